@@ -143,9 +143,9 @@ class RecordReader : public Reader {
   RecordReader(const RecordReader&) = delete;
   RecordReader& operator=(const RecordReader&) = delete;
   std::size_t rows_max() const { return rows_max_; }
-  IntegerSet set() {
+  void set(IntegerSet& set) {
     if (!sets_) sets_.emplace(*this);
-    return sets_->read();
+    sets_->read(set);
   }
 
  private:
@@ -154,7 +154,7 @@ class RecordReader : public Reader {
   std::optional<SetReader> sets_{};
 };
 inline void read_set(RecordReader& in, IntegerSet& set) {
-  set = in.set();
+  in.set(set);
 }
 
 // Entries whose types are known. A key is one index, or a std::tuple of several.

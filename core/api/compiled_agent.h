@@ -26,10 +26,10 @@ bool changes(T& held, const Operand& operand) {
       if (operand.subset_of(held)) return false;
       held.insert(operand);
       return true;
-    } else if constexpr (is_decrease(op) && op != UpdateOp::Intersect && mono != Mono::Up) {
-      const std::uint64_t size = held.size();
+    } else if constexpr (is_decrease(op) && mono != Mono::Up) {
+      const std::pair before{held.size(), held.covered()};
       update_value(op, held, operand);
-      return held.size() != size;
+      return std::pair{held.size(), held.covered()} != before;
     }
   }
   T after = held;
@@ -131,6 +131,7 @@ inline IntegerSet removed_from(const IntegerSet& before, const IntegerSet& now) 
 /// Effect: the domain has the indexes of the entries, too, at a position of their keys.
 template <std::size_t position = 0, class Domain, class Key, class T>
 void add_indexes(Domain& domain, const std::map<Key, T>& entries) {
+  domain.reserve(domain.size() + entries.size());
   for (const auto& [key, value] : entries) {
     if constexpr (std::is_same_v<Key, typename Domain::value_type>) {
       domain.push_back(key);

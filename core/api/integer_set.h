@@ -12,9 +12,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
-#include <vector>
+#include <span>
 
 #include "core/base/codec.h"
+#include "core/base/small_vector.h"
 
 namespace parley {
 
@@ -45,12 +46,18 @@ class IntegerSet {
     return size;
   }
   std::uint64_t covered() const { return covered_; }
-  const std::vector<Range>& ranges() const { return ranges_; }
+  /// Borrowed until the set is changed or moved.
+  std::span<const Range> ranges() const { return {ranges_.begin(), ranges_.size()}; }
   bool contains(std::uint64_t number) const {
     const auto at = reaching(number);
     return at != ranges_.end() && at->first <= number;
   }
 
+  /// Effect: empty, and known to be. Keeps its memory.
+  void clear() {
+    ranges_.clear();
+    covered_ = everything;
+  }
   /// What is beyond `covered` stays unknown; 0 is no number.
   void insert(std::uint64_t number) { insert(Range{number, number}); }
   void insert(Range range);
@@ -65,9 +72,9 @@ class IntegerSet {
   IntegerSet& operator|=(const IntegerSet& other);
   IntegerSet& operator&=(const IntegerSet& other);
   IntegerSet& operator-=(const IntegerSet& other);
-  friend IntegerSet operator|(IntegerSet left, const IntegerSet& right) { return left |= right; }
-  friend IntegerSet operator&(IntegerSet left, const IntegerSet& right) { return left &= right; }
-  friend IntegerSet operator-(IntegerSet left, const IntegerSet& right) { return left -= right; }
+  friend IntegerSet operator|(IntegerSet a, const IntegerSet& b) { return std::move(a |= b); }
+  friend IntegerSet operator&(IntegerSet a, const IntegerSet& b) { return std::move(a &= b); }
+  friend IntegerSet operator-(IntegerSet a, const IntegerSet& b) { return std::move(a -= b); }
 
   /// Whether it holds as far as both are known.
   bool subset_of(const IntegerSet& other) const;
@@ -102,7 +109,7 @@ class IntegerSet {
   void assign(Reader& in, std::uint64_t base = 0, std::size_t ranges_max = 65'536);
 
  private:
-  using Iterator = std::vector<Range>::const_iterator;
+  using Iterator = const Range*;
   /// The first range that ends at `number` or after it.
   Iterator reaching(std::uint64_t number) const {
     return std::lower_bound(
@@ -115,12 +122,12 @@ class IntegerSet {
   /// writes one at most.
   void make_room(std::size_t room) {
     const std::size_t own = ranges_.size();
-    ranges_.resize(own + room);
+    ranges_.resize_for_overwrite(own + room);
     std::move_backward(ranges_.begin(), ranges_.begin() + static_cast<std::ptrdiff_t>(own),
                        ranges_.end());
   }
 
-  std::vector<Range> ranges_{};
+  SmallVector<Range, 3> ranges_{};  ///< Most sets are a prefix, and little more.
   std::uint64_t covered_ = everything;
 };
 
@@ -176,7 +183,9 @@ inline IntegerSet& IntegerSet::operator|=(const IntegerSet& other) {
 }
 
 inline IntegerSet& IntegerSet::operator&=(const IntegerSet& other) {
-  if (this == &other) return *this;
+  if (other.empty()) ranges_.clear();
+  limit(other.covered_);
+  if (this == &other || empty()) return *this;
   make_room(other.ranges_.size());
   auto left = ranges_.begin() + static_cast<std::ptrdiff_t>(other.ranges_.size());
   auto out = ranges_.begin();
@@ -188,7 +197,6 @@ inline IntegerSet& IntegerSet::operator&=(const IntegerSet& other) {
     left_ends ? right : ++right;
   }
   ranges_.erase(out, ranges_.end());
-  limit(other.covered_);
   return *this;
 }
 
@@ -222,12 +230,15 @@ inline IntegerSet& IntegerSet::operator-=(const IntegerSet& other) {
 }
 
 inline bool IntegerSet::subset_of(const IntegerSet& other) const {
-  return std::all_of(ranges_.begin(), ranges_.end(), [&](const Range& range) {
-    if (range.first > other.covered_) return true;
-    const auto at = other.reaching(range.first);
-    return at != other.ranges_.end() && at->first <= range.first &&
-           at->last >= std::min(range.last, other.covered_);
-  });
+  if (empty()) return true;
+  Iterator at = other.reaching(ranges_[0].first);
+  for (const Range& range : ranges_) {
+    if (range.first > other.covered_) break;
+    while (at != other.ranges_.end() && at->last < range.first) ++at;
+    if (at == other.ranges_.end() || at->first > range.first) return false;
+    if (at->last < std::min(range.last, other.covered_)) return false;
+  }
+  return true;
 }
 
 // set = count * 2 + (is anything unknown):varint (gap:varint length-1:varint)* [covered:varint]
@@ -271,8 +282,7 @@ inline IntegerSet::Iterator IntegerSet::fitting(Iterator begin, std::uint64_t ba
 }
 
 inline void IntegerSet::assign(Reader& in, std::uint64_t base, std::size_t ranges_max) {
-  ranges_.clear();
-  covered_ = everything;
+  clear();
   const std::uint64_t head = in.varint();
   if (head / 2 > ranges_max || head / 2 > in.remaining()) in.fail();
   std::uint64_t last = base;
@@ -291,7 +301,7 @@ inline void IntegerSet::assign(Reader& in, std::uint64_t base, std::size_t range
     if (beyond >= everything - last) in.fail();
     covered_ = last + beyond;
   }
-  if (!in.ok()) *this = {};
+  if (!in.ok()) clear();
 }
 
 }  // namespace parley

@@ -75,7 +75,9 @@ void for_each_run(SetRuns runs, std::uint64_t base, std::uint64_t last, Visit&& 
 template <class Visit>
 void for_each_difference(SetRuns left, SetRuns right, std::uint64_t base, std::uint64_t last,
                          Visit&& visit) {
-  if (right.empty()) return for_each_run(left, base, last, visit);
+  if (left.empty() || right.empty()) {
+    return for_each_run(left.empty() ? right : left, base, last, visit);
+  }
   Borders a{left, base, last};
   Borders b{right, base, last};
   std::uint64_t first = 0;

@@ -3,8 +3,8 @@
 // The sets of one record. Sets that a protocol keeps of the same numbers are seldom unrelated:
 // what was not committed was aborted, and what is decided was voted on. So a set is written as
 // what differs, up to its own last number, from nothing, from everything, or from one of the sets
-// before it, whichever is least. What differs is written as runs, number by number, or as one bit
-// a number where runs are short.
+// before it, whichever is least or nearly so. What differs is written as runs, number by number, or
+// as one bit a number where runs are short.
 //
 // A set has several forms, and who reads takes each of them: to refuse all but the shortest would
 // cost more than to find it.
@@ -39,16 +39,12 @@ class SetWriter {
       return write(shorter);
     }
     const std::size_t before = out_.size();
-    // The first is the longest, and of use to the others only if they get as far.
-    const std::size_t room = std::max(room_ / 4 * 3, set_size_min) - head_size_max;
-    const Choice best = choose(set);
-    const std::uint64_t fits = reach(set, best, room);
-    if (fits < last_of(set)) {
-      IntegerSet shorter = set;
-      shorter.limit(fits);
-      put(shorter, choose(shorter));
+    if (const std::optional<std::size_t> reference = alike(set)) {
+      put_head(set, *reference, Shape::Runs);
+      if (last_of(set) > base_) out_.u8(0);
+      remember(set);
     } else {
-      put(set, best);
+      put_what_fits(set);
     }
     room_ -= std::min(room_, out_.size() - before);
   }
@@ -63,9 +59,22 @@ class SetWriter {
   };
   static constexpr std::size_t head_size_max = 21;
   static constexpr std::size_t set_size_min = 64;
+  static constexpr std::size_t short_runs_max = 8;
+  static constexpr std::size_t size_good_enough = 4;  ///< No search is worth the bytes it can save.
 
   std::uint64_t last_of(const IntegerSet& set) const {
     return set.empty() ? base_ : std::max(base_, set.ranges().back().last);
+  }
+
+  /// A reference from which the set differs in nothing, where that is seen at a glance. It is so
+  /// with most: they are empty, a prefix, or said twice.
+  std::optional<std::size_t> alike(const IntegerSet& set) const {
+    if (last_of(set) == base_) return 0;
+    if (set.ranges().back().first - 1 <= base_) return 1;
+    for (std::size_t reference = 2; reference < references_.count(); ++reference) {
+      if (std::ranges::equal(set.ranges(), references_.of(reference))) return reference;
+    }
+    return std::nullopt;
   }
 
   Choice choose(const IntegerSet& set) const {
@@ -81,15 +90,15 @@ class SetWriter {
       const Shape shape = sizes.least();
       if (sizes.of(shape) < best.size) best = {reference, shape, sizes.of(shape), sizes};
     };
+    // Nothing and everything are alike, but for who has to name the fewer numbers.
+    const std::size_t plain = set.size() > (last - base_) / 2 ? 1 : 0;
+    const bool is_short = set.ranges().size() <= short_runs_max;
+    if (is_short) consider(plain);
     // The latest first: what is much like it is soon found to be so.
     for (std::size_t reference = 2; reference < references_.count(); ++reference) {
-      if (std::ranges::equal(set.ranges(), references_.of(reference))) {
-        return {.reference = reference, .size = 1, .sizes = detail::ShapeSizes{base_}};
-      }
-      consider(reference);
+      if (best.size > size_good_enough && !references_.of(reference).empty()) consider(reference);
     }
-    // Nothing and everything are alike, but for who has to name the fewer numbers.
-    consider(set.size() > (last - base_) / 2 ? 1 : 0);
+    if (!is_short) consider(plain);
     return best;
   }
 
@@ -109,14 +118,32 @@ class SetWriter {
     return fits;
   }
 
+  void put_what_fits(const IntegerSet& set) {
+    // The first is the longest, and of use to the others only if they get as far.
+    const std::size_t room = std::max(room_ / 4 * 3, set_size_min) - head_size_max;
+    const Choice best = choose(set);
+    const std::uint64_t fits = reach(set, best, room);
+    if (fits >= last_of(set)) return put(set, best);
+    IntegerSet shorter = set;
+    shorter.limit(fits);
+    put(shorter, choose(shorter));
+  }
+
   void put(const IntegerSet& set, const Choice& choice) {
+    put_head(set, choice.reference, choice.shape);
+    if (last_of(set) > base_) put_differences(set, choice, last_of(set));
+    remember(set);
+  }
+
+  void put_head(const IntegerSet& set, std::size_t reference, Shape shape) {
     const std::uint64_t last = last_of(set);
     const bool is_partial = set.covered() != IntegerSet::everything;
-    out_.varint(choice.reference * 8 + static_cast<std::uint64_t>(choice.shape) * 2 +
-                (is_partial ? 1 : 0));
+    out_.varint(reference * 8 + static_cast<std::uint64_t>(shape) * 2 + (is_partial ? 1 : 0));
     out_.varint(last - base_);
     if (is_partial) out_.varint(std::max(set.covered(), last) - last);
-    if (last > base_) put_differences(set, choice, last);
+  }
+
+  void remember(const IntegerSet& set) {
     runs_left_ -= set.ranges().size();
     references_.add(set);
   }
@@ -167,6 +194,12 @@ class SetReader {
   /// The next set: its numbers above `base`. Total: empty, and the reader has failed, where it is
   /// malformed.
   IntegerSet read() {
+    IntegerSet set;
+    read(set);
+    return set;
+  }
+  /// The same into memory that is there already.
+  void read(IntegerSet& set) {
     const std::uint64_t form = in_.varint();
     const std::uint64_t length = in_.varint();
     const bool is_known = form / 8 < references_.count() && form / 2 % 4 <= 2;
@@ -174,24 +207,27 @@ class SetReader {
     const std::uint64_t last = base_ + length;
     const std::uint64_t beyond = form % 2 == 1 ? in_.varint() : IntegerSet::everything - last;
     if (beyond > IntegerSet::everything - last) in_.fail();
+    set.clear();
+    if (last > base_) read_numbers(form, last, set);
+    if (!in_.ok()) return set.clear();
+    runs_left_ -= set.ranges().size();
+    if (form % 2 == 1) set.limit(last + beyond);
+    references_.add(set);
+  }
+
+ private:
+  void read_numbers(std::uint64_t form, std::uint64_t last, IntegerSet& set) {
     different_.clear();
-    if (last > base_) read_differences(static_cast<detail::SetShape>(form / 2 % 4), last);
-    IntegerSet set;
-    if (!in_.ok()) return set;
+    read_differences(static_cast<detail::SetShape>(form / 2 % 4), last);
+    if (!in_.ok()) return;
     detail::for_each_difference(different_, references_.of(form / 8), base_, last,
                                 [&](const IntegerSet::Range& run) {
                                   set.insert(run);
                                   return set.ranges().size() <= runs_left_;
                                 });
     if (set.ranges().size() > runs_left_) in_.fail();
-    if (!in_.ok()) return {};
-    runs_left_ -= set.ranges().size();
-    set.limit(last + beyond);
-    references_.add(set);
-    return set;
   }
 
- private:
   void read_differences(detail::SetShape shape, std::uint64_t last) {
     if (shape == detail::SetShape::Bits) return read_bits(last);
     const std::uint64_t count = in_.varint();
@@ -238,7 +274,7 @@ class SetReader {
   std::uint64_t base_;
   std::size_t runs_left_ = set_record_runs_max;
   detail::SetReferences references_{};
-  std::vector<IntegerSet::Range> different_{};
+  SmallVector<IntegerSet::Range, 4> different_{};
 };
 
 }  // namespace parley

@@ -75,7 +75,12 @@ class Reader {
     if (value > 1) fail();
     return value == 1;
   }
-  std::uint64_t varint();
+  std::uint64_t varint() {
+    if (in_.empty() || in_.front() >= 0x80) return long_varint();
+    const std::uint8_t value = in_.front();
+    in_ = in_.subspan(1);
+    return value;
+  }
 
   /// The next `size` bytes; borrowed from the input. Empty after a failure.
   ByteView raw(std::uint64_t size) {
@@ -109,6 +114,7 @@ class Reader {
   }
 
  private:
+  std::uint64_t long_varint();
   template <class Number>
   Number fixed() {
     const ByteView taken = raw(sizeof(Number));

@@ -219,7 +219,7 @@ std::string out_of_order(const Moment& now) {
   const std::uint32_t self = now.said.component;
   const std::uint64_t last =
       std::max(now.past.last(self, "Apply"), now.past.last(self, "Restored"));
-  const std::vector<IntegerSet::Range>& ranges = now.said.numbers.ranges();
+  const std::span<const IntegerSet::Range> ranges = now.said.numbers.ranges();
   const bool follows = ranges.size() == 1 && ranges.front().first == last + 1;
   return follows ? std::string{} : "expected request " + std::to_string(last + 1);
 }
