@@ -96,9 +96,8 @@ bool hear_offer(Offer<Sets>& offer, const Sets& offered, bool is_component) {
 template <class Sets, class Key, class Able>
 IntegerSet take_offered(Offer<Sets>& offer, const Key& key, const Taker& taker, Able&& able) {
   const auto* offered = find_entry(offer.offered, key);
-  if (auto* held = find_entry(offer.taken, key); held != nullptr && !taker.is_component) {
-    able(*set_in(*held));  // What its members have lost is another one's to do.
-  }
+  auto* held = taker.is_component ? nullptr : find_entry(offer.taken, key);
+  if (held != nullptr) able(*set_in(*held));  // What its members have lost is another one's to do.
   if (offer.is_new && offered != nullptr) {
     IntegerSet turn = turn_of(*set_in(*offered), taker);
     able(turn);
@@ -111,14 +110,15 @@ IntegerSet take_offered(Offer<Sets>& offer, const Key& key, const Taker& taker, 
   return taker.is_component ? IntegerSet{} : set_of(offer.taken, key);
 }
 
-/// What a member says that it took: entries that are not empty.
+/// The entries that have something. No others are said of what a member took, nor offered of a
+/// table: members would make one for each, and offer it in turn, down to the components.
 template <class Sets>
-Sets receipts_of(const Sets& taken) {
-  Sets receipts;
-  for_each_entry(taken, [&](const auto& key, const auto& set) {
-    if (!set_in(set)->empty()) set_at(receipts, key) = *set_in(set);
+Sets not_empty(const Sets& sets) {
+  Sets some;
+  for_each_entry(sets, [&](const auto& key, const auto& set) {
+    if (!set_in(set)->empty()) set_at(some, key) = *set_in(set);
   });
-  return receipts;
+  return some;
 }
 
 /// Effect: the entity offers no more of `property` what its members took. What has left the
@@ -156,12 +156,11 @@ void hand_over(Offer<Sets>& offer, const Sets& receipts) {
 
 /// What is still offered.
 template <class Sets>
-Sets not_given(const Sets& property, const Sets& given) {
-  Sets rest = property;
+Sets not_given(Sets property, const Sets& given) {
   for_each_entry(given, [&](const auto& key, const auto& numbers) {
-    if (find_entry(rest, key) != nullptr) set_at(rest, key).erase(*set_in(numbers));
+    if (find_entry(property, key) != nullptr) set_at(property, key).erase(*set_in(numbers));
   });
-  return rest;
+  return property;
 }
 
 }  // namespace parley

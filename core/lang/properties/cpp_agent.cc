@@ -234,7 +234,7 @@ void CppAgent::contribute(CppText& out) const {
     const std::string& part = names_.parts[i];
     const std::string speaks = channel.strict ? ", full)" : ")";
     if (channel.receipts) {
-      body.line("const auto " + part + " = receipts_of(" + names_.flows[records_.flow_of(i)] +
+      body.line("const auto " + part + " = not_empty(" + names_.flows[records_.flow_of(i)] +
                 ".taken);");
       parts.push_back("saying(" + part + ", has_entries(" + part + "))");
     } else {
@@ -360,7 +360,9 @@ void CppAgent::note_given(CppText& out) const {
 void CppAgent::announce(CppText& out) const {
   std::vector<std::string> all = names_.properties;
   for (std::size_t i = 0; i < all.size(); ++i) {
-    if (!names_.given[i].empty()) all[i] = "not_given(" + all[i] + ", " + names_.given[i] + ')';
+    if (names_.given[i].empty()) continue;
+    if (!protocol_.properties[i].indexes.empty()) all[i] = "not_empty(" + all[i] + ')';
+    all[i] = "not_given(" + all[i] + ", " + names_.given[i] + ')';
   }
   for (const std::string& shared : names_.shared) {
     if (!shared.empty()) all.push_back(shared);

@@ -187,7 +187,7 @@ void InterpretedAgent::contribute(bool full, Writer& out) {
     if (channel.strict && !full) continue;
     Contributed& said = contribution[i];
     Entries entries = properties_[channel.property];
-    if (channel.receipts) entries = receipts_of(offers_[records().flow_of(i)].taken);
+    if (channel.receipts) entries = not_empty(offers_[records().flow_of(i)].taken);
     if (entries.empty()) {
       said.state = channel.receipts ? SaidState::Nothing : SaidState::Undefined;
       continue;
@@ -237,7 +237,11 @@ void InterpretedAgent::announce(Writer& out) {
   const std::size_t ranges_max = surroundings_.ranges_max;
   RecordWriter record{out};
   for (std::uint32_t i = 0; i < properties_.size(); ++i) {
-    const Entries entries = not_given(properties_[i], given_[i]);
+    const auto erases = [&](const Flow& flow) { return flow.erase && flow.property == i; };
+    const bool is_offered_table =
+        !protocol().properties[i].indexes.empty() && std::ranges::any_of(protocol().flows, erases);
+    const Entries entries =
+        not_given(is_offered_table ? not_empty(properties_[i]) : properties_[i], given_[i]);
     record.flag(!entries.empty());
     if (!entries.empty()) records().write_entries(record, i, entries, ranges_max);
   }
