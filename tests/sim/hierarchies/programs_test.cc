@@ -125,6 +125,7 @@ const KnownSchedule known_schedules[] = {
     {"two_phase_commit_tokens", 20005844},
     // A replica went on by what a root had said that was lost,
     {"state_machine", 20005377},
+    {"state_machine", 1036348},
     // and another one came back with outcomes that the others had decided anew.
     {"certified_transactions", 20000660},
     // An entity kept the offer of a message that its members had lost.
