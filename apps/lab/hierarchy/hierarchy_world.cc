@@ -127,9 +127,12 @@ void HierarchyWorld::run_until(std::uint64_t time) {
 
 bool HierarchyWorld::settle(std::uint64_t time_max) {
   trial_.unsettle();
-  for (const std::uint64_t end = now_ + time_max; now_ < end && !trial_.violation();) {
+  for (std::uint64_t end = now_ + time_max; now_ < end && !trial_.violation();) {
     if (trial_.is_settled()) return true;
+    const std::uint64_t backlog = trial_.backlog();
     run_until(now_ + settling_step);
+    const std::uint64_t left = trial_.backlog();
+    if (left != 0 && left < backlog) end = now_ + time_max;
   }
   return false;
 }

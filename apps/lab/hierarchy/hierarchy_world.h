@@ -40,7 +40,8 @@ class HierarchyWorld {
   void begin();
   void run_until(std::uint64_t time);
   void step();
-  /// Effect: goes on until the trial is settled, or that much time has passed. Whether it is.
+  /// Effect: goes on until the trial is settled, or that much time has passed in which its backlog
+  /// did not shrink. Whether it is.
   bool settle(std::uint64_t time_max);
 
   /// Whoever acts in the step with this number crashes with it, when `sends` of its tokens left.

@@ -57,8 +57,9 @@ StormReport run_storm(const Protocols& protocols, const TopologyFactory& topolog
                      .numbers = world.trial().numbers()};
   if (!report.violation && !is_settled) {
     report.violation =
-        Violation{"settles", "expected everybody to be full and to hear of " +
-                                 std::string{"everything, found:"} + world.trial().unsettled()};
+        Violation{"settles", "expected everybody to be full and to hear of everything, found:" +
+                                 world.trial().unsettled() +
+                                 "; before that:" + world.trial().chronicle().tail()};
   }
   return report;
 }

@@ -250,6 +250,21 @@ bool Trial::is_settled() {
   return unsettled().empty();
 }
 
+std::uint64_t Trial::backlog() const {
+  std::uint64_t most = 0;
+  for (const Play& play : plays_) {
+    const bool counts =
+        play.practice != nullptr && play.practice->outcome == AwaitedCalls::Counting;
+    if (!expects_ || !counts) continue;
+    const std::uint64_t end = play.expected.ranges().back().last;
+    for (const PrincipalId member : members_) {
+      const std::uint64_t last = play.past.last(member.value, play.practice->upcalls[0]);
+      if (stage_.stacks(member.value) != nullptr && last < end) most = std::max(most, end - last);
+    }
+  }
+  return most;
+}
+
 std::string Trial::unsettled() const {
   const Standing now = standing();
   std::string missing;

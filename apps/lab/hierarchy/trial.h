@@ -48,6 +48,9 @@ class Trial {
   bool is_settled();
   /// Effect: all of that once more.
   void unsettle() { expects_ = false; }
+  /// How many upcalls the slowest component is from the end, where they count; else 0. After the
+  /// loss of a root all may have to go through every phase that one of them had gone through alone.
+  std::uint64_t backlog() const;
   /// What is missing.
   std::string unsettled() const;
 
