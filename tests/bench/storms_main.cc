@@ -4,7 +4,7 @@
 // schedules of crashes, joins and false suspicions as one likes, each judged by its claims.
 #include <fmt/core.h>
 
-#include <cstdlib>
+#include <charconv>
 #include <mutex>
 #include <string_view>
 
@@ -36,71 +36,91 @@ struct StormProgram {
   Protocols protocols;
 };
 
-/// All of apps, or the one that is asked for. Empty: there is none of that name.
+/// All of apps that have claims, or the one that is asked for.
 std::vector<StormProgram> programs_of(const StormRequest& request) {
   std::vector<StormProgram> programs;
   for (const fuzz::CompiledProgram& program : fuzz::compiled_programs()) {
     const std::string_view name{program.description->name};
     if (!request.only.empty() && request.only != name) continue;
-    programs.push_back({name, program.factory->protocols()});
+    const Protocols protocols = program.factory->protocols();
+    if (practice_of(*protocols.front()) != nullptr) programs.push_back({name, protocols});
   }
   return programs;
 }
 
 /// False: the option is unknown or its value makes no sense.
-bool take_option(std::string_view name, const char* value, StormRequest& request) {
+bool take_option(std::string_view name, std::string_view value, StormRequest& request) {
   if (name == "--only") {
     request.only = value;
     return true;
   }
-  const std::uint64_t number = std::strtoull(value, nullptr, 10);
-  if (name == "--schedules") request.schedules = number;
-  if (name == "--first") request.first = number;
-  if (name == "--seconds") request.seconds = number;
-  if (name == "--nodes") request.nodes = static_cast<std::uint32_t>(number);
-  return number > 0 && request.nodes >= 3;
+  const auto take = [&](auto& number, std::uint32_t least) {
+    const auto [end, fault] = std::from_chars(value.begin(), value.end(), number);
+    return fault == std::errc{} && end == value.end() && number >= least;
+  };
+  if (name == "--schedules") return take(request.schedules, 1);
+  if (name == "--first") return take(request.first, 1);
+  if (name == "--seconds") return take(request.seconds, 2);
+  return name == "--nodes" && take(request.nodes, 3);
 }
 
 struct StormFigures {
+  std::uint64_t schedules = 0;
   std::uint64_t crashes = 0;
   std::uint64_t steps = 0;
   std::uint64_t violations = 0;
+  double begun = wall_seconds();
+
+  void add(const StormReport& report) {
+    ++schedules;
+    crashes += report.crashes;
+    steps += report.steps;
+    if (report.violation) ++violations;
+  }
+  void print(std::string_view name) const {
+    const double took = wall_seconds() - begun;
+    fmt::print("{:>24} {:>10} {:>10} {:>12} {:>8.0f} {:>8.0f} {:>10}\n", name, schedules, crashes,
+               steps, took, static_cast<double>(schedules) / took, violations);
+    std::fflush(stdout);
+  }
 };
 
-/// Returns how many schedules broke a claim.
-std::uint64_t endure(const StormProgram& program, std::uint64_t schedules,
-                     const StormRequest& request, ThreadCrew& crew) {
+/// Effect: `all` has so many schedules more, with the seeds behind those that it had.
+void endure(const StormProgram& program, std::uint64_t schedules, const StormRequest& request,
+            ThreadCrew& crew, StormFigures& all) {
   const CertifierFactory certifier;
   const Config config{};
-  const double begun = wall_seconds();
-  StormFigures all;
+  const std::uint64_t first = request.first + all.schedules;
+  StormFigures own;
   std::mutex mutex;
   crew(schedules, [&](std::size_t number) {
-    const std::uint64_t seed = request.first + number;
+    const std::uint64_t seed = first + number;
     const Shape& shape = shapes()[seed % shapes().size()];
     const ShapeFactory topology{shape};
     const StormReport report = run_storm(
         program.protocols, topology, config, seed,
         {.nodes_max = request.nodes, .lasts = request.seconds * 1'000, .application = &certifier});
     const std::lock_guard lock{mutex};
-    all.crashes += report.crashes;
-    all.steps += report.steps;
+    own.add(report);
+    all.add(report);
     if (!report.violation) return;
     // What came before is told of the first one. The others can be repeated by their seeds.
     const std::string_view message{report.violation->message};
     fmt::print("{}, seed {}, {}: {}: {}\n", program.name, seed, shape.name,
                report.violation->invariant,
-               all.violations++ == 0 ? message : message.substr(0, message.find('\n')));
+               own.violations == 1 ? message : message.substr(0, message.find('\n')));
     std::fflush(stdout);
   });
-  const double took = wall_seconds() - begun;
-  fmt::print("{:>24} {:>10} {:>10} {:>12} {:>8.0f} {:>8.0f} {:>10}\n", program.name, schedules,
-             all.crashes, all.steps, took, static_cast<double>(schedules) / took, all.violations);
-  std::fflush(stdout);
-  return all.violations;
+  own.print(program.name);
 }
 
 int run(const StormRequest& request) {
+  const std::vector<StormProgram> programs = programs_of(request);
+  if (programs.empty()) {
+    fmt::print(stderr, "--only: expected a program of apps that has claims, found '{}'\n",
+               request.only);
+    return exit_usage;
+  }
   const std::size_t threads = std::max(1U, std::thread::hardware_concurrency());
   fmt::print(
       "a schedule: 3 to {} components, mostly few, are hurt for {} s, come back and have to "
@@ -108,15 +128,12 @@ int run(const StormRequest& request) {
       "{} threads, {}\n{:>24} {:>10} {:>10} {:>12} {:>8} {:>8} {:>10}\n",
       request.nodes, request.seconds, threads, PARLEY_BUILD_TYPE, "program", "schedules", "crashes",
       "steps", "seconds", "a second", "violations");
-  const std::vector<StormProgram> programs = programs_of(request);
-  if (programs.empty()) return exit_usage;
   ThreadCrew crew{threads};
-  std::uint64_t violations = 0;
+  StormFigures all;
   const std::uint64_t share = (request.schedules + programs.size() - 1) / programs.size();
-  for (const StormProgram& program : programs) {
-    violations += endure(program, share, request, crew);
-  }
-  return violations == 0 ? 0 : 1;
+  for (const StormProgram& program : programs) endure(program, share, request, crew, all);
+  if (programs.size() > 1) all.print("all");
+  return all.violations == 0 ? 0 : 1;
 }
 
 }  // namespace
