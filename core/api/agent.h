@@ -44,11 +44,11 @@ struct Surroundings {
   Epoch epoch{};           ///< Of the entity that this one is a member of; of the root, its own.
   std::uint64_t view = 0;  ///< Number of the map.
   EntityId self{};
-  bool full = true;                      ///< Otherwise a candidate, in the entity above it.
-  std::uint32_t ranges_max = 100;        ///< Sets are cut to so many ranges where they are written.
-  Duration period{};                     ///< Between ticks.
-  std::uint32_t seat = 0;                ///< Among its siblings.
-  std::span<const EntityId> siblings{};  ///< Itself included; empty at the root.
+  bool full = true;                       ///< Otherwise a candidate, in the entity above it.
+  std::uint32_t ranges_max = UINT32_MAX;  ///< Sets are cut to so many ranges in tokens.
+  Duration period{};                      ///< Between ticks.
+  std::uint32_t seat = 0;                 ///< Among its siblings.
+  std::span<const EntityId> siblings{};   ///< Itself included; empty at the root.
 };
 
 /// A finished round, as the entity's agent hears of it.
@@ -100,6 +100,8 @@ class Agent {
   /// Becomes the agent that said this, where that one's host crashed.
   virtual void restore(Reader& announcement) = 0;
 
+  /// Surroundings::ranges_max from now on. No rule runs for it.
+  virtual void cut_sets(std::uint32_t /*ranges_max*/) {}
   /// Whether something changed since the last contribution or announcement.
   virtual bool changed() const = 0;
   /// Canonical, as Machine::encode.
@@ -141,8 +143,7 @@ struct TopologyUse {
   const Config* config = nullptr;
   std::uint32_t fanout = 8;
   Duration period{};
-  /// A contribution or an announcement of all protocols together takes no more: sets are cut
-  /// (IntegerSet::write), by each protocol to its part.
+  /// Sets are cut until a contribution, and an announcement, of all protocols take half of it each.
   std::size_t token_bytes_max = 0;
   /// Maps come from an Oracle behind port_configuration; else all components are members.
   bool oracle = false;

@@ -50,8 +50,8 @@ bool update(std::optional<T>& held, const OperandOf<op, T>& operand) {
   if (held) return changes<op, mono>(*held, operand);
   if constexpr (is_decrease(op)) {
     return false;
-  } else if constexpr (op == UpdateOp::Insert) {
-    held.emplace().insert(operand);
+  } else if constexpr (op == UpdateOp::Insert || op == UpdateOp::Union) {
+    held.emplace().insert(operand);  // Not cut where the operand is: it could never grow again.
   } else {
     held = operand;
   }
@@ -172,7 +172,7 @@ class CompiledAgent : public PlacedAgent {
   ByteView written(const Arguments&... arguments) {
     arguments_.clear();
     [[maybe_unused]] Writer out{arguments_};
-    (write_agent_value(out, arguments, surroundings_.ranges_max), ...);
+    (write_agent_value(out, arguments, SIZE_MAX), ...);
     return arguments_;
   }
 

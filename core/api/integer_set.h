@@ -46,6 +46,7 @@ class IntegerSet {
     return size;
   }
   std::uint64_t covered() const { return covered_; }
+  bool is_whole() const { return covered_ == everything; }
   /// Borrowed until the set is changed or moved.
   std::span<const Range> ranges() const { return {ranges_.begin(), ranges_.size()}; }
   bool contains(std::uint64_t number) const {

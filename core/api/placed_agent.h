@@ -18,6 +18,7 @@ class PlacedAgent : public Agent {
     settle(application);
   }
   void tick(Application& /*application*/) override { ++ticks_; }
+  void cut_sets(std::uint32_t ranges_max) override { surroundings_.ranges_max = ranges_max; }
   bool caught_up() const override { return caught_up_; }
   bool changed() const override { return changed_; }
 

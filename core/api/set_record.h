@@ -137,7 +137,7 @@ class SetWriter {
 
   void put_head(const IntegerSet& set, std::size_t reference, Shape shape) {
     const std::uint64_t last = last_of(set);
-    const bool is_partial = set.covered() != IntegerSet::everything;
+    const bool is_partial = !set.is_whole();
     out_.varint(reference * 8 + static_cast<std::uint64_t>(shape) * 2 + (is_partial ? 1 : 0));
     out_.varint(last - base_);
     if (is_partial) out_.varint(std::max(set.covered(), last) - last);

@@ -20,15 +20,16 @@ namespace {
 
 constexpr int exit_usage = 2;
 constexpr const char* usage =
-    "usage: bench_storms [--schedules N] [--first SEED] [--nodes MOST] [--seconds S] [--only "
-    "PROGRAM]\n";
+    "usage: bench_storms [--schedules N] [--first SEED] [--nodes MOST] [--seconds S]\n"
+    "                    [--token-bytes MOST] [--only PROGRAM]\n";
 
 struct StormRequest {
   std::uint64_t schedules = 1'000'000;  ///< Of all programs together.
   std::uint64_t first = 1;
   std::uint32_t nodes = 64;
   std::uint64_t seconds = 10;  ///< That a storm lasts. Most of what can go wrong does so early.
-  std::string_view only{};     ///< Empty: all.
+  std::size_t token_bytes = StormOptions{}.token_bytes_max;
+  std::string_view only{};  ///< Empty: all.
 };
 
 struct StormProgram {
@@ -59,6 +60,7 @@ bool take_option(std::string_view name, std::string_view value, StormRequest& re
     return fault == std::errc{} && end == value.end() && number >= least;
   };
   if (name == "--schedules") return take(request.schedules, 1);
+  if (name == "--token-bytes") return take(request.token_bytes, 3);
   if (name == "--first") return take(request.first, 1);
   if (name == "--seconds") return take(request.seconds, 2);
   return name == "--nodes" && take(request.nodes, 3);
@@ -97,9 +99,11 @@ void endure(const StormProgram& program, std::uint64_t schedules, const StormReq
     const std::uint64_t seed = first + number;
     const Shape& shape = shapes()[seed % shapes().size()];
     const ShapeFactory topology{shape};
-    const StormReport report = run_storm(
-        program.protocols, topology, config, seed,
-        {.nodes_max = request.nodes, .lasts = request.seconds * 1'000, .application = &certifier});
+    const StormReport report = run_storm(program.protocols, topology, config, seed,
+                                         {.nodes_max = request.nodes,
+                                          .lasts = request.seconds * 1'000,
+                                          .token_bytes_max = request.token_bytes,
+                                          .application = &certifier});
     const std::lock_guard lock{mutex};
     own.add(report);
     all.add(report);

@@ -82,6 +82,7 @@ class TimedAgent final : public Agent {
   void tick(Application& application) override { agent_->tick(application); }
   bool caught_up() const override { return agent_->caught_up(); }
   void restore(Reader& announcement) override { agent_->restore(announcement); }
+  void cut_sets(std::uint32_t ranges_max) override { agent_->cut_sets(ranges_max); }
   bool changed() const override { return agent_->changed(); }
   void keep(Writer& out) const override { agent_->keep(out); }
   void recover(Reader& kept) override { agent_->recover(kept); }

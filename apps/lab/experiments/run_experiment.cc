@@ -8,7 +8,6 @@ namespace {
 
 constexpr std::uint32_t repair_s = 5;
 constexpr std::uint64_t drain_rounds = 40;  ///< At most, until the last transaction is decided.
-constexpr std::size_t bytes_of_range = 3;   ///< As a rule: how long tokens are is measured.
 
 /// Effect: the world goes on for as long as is measured.
 ExperimentFigures measure(const ExperimentSetting& setting, LargeHierarchy& world,
@@ -89,10 +88,8 @@ ExperimentFigures run_experiment(const ExperimentSetting& setting, std::uint64_t
                                         .seed = seed};
   const Config config;
   const std::size_t room = setting.token_bytes_max == 0 ? SIZE_MAX : setting.token_bytes_max;
-  StackPlan plan{.topology = &kit.topology(setting.topology),
-                 .config = &config,
-                 .ranges_max = static_cast<std::uint32_t>(
-                     std::min<std::size_t>(room / bytes_of_range, UINT32_MAX))};
+  StackPlan plan{
+      .topology = &kit.topology(setting.topology), .config = &config, .token_bytes_max = room};
   // A token has an announcement and a fold.
   plan.protocols.assign(setting.instances, kit.protocol(setting, room / 2 / setting.instances));
   return setting.transactions == 0 ? run_phases(setting, hierarchy, plan, kit)

@@ -92,7 +92,8 @@ HierarchyWorld::HierarchyWorld(const Protocols& protocols, const TopologyFactory
       plan_{.protocols = protocols,
             .topology = &topology,
             .config = &config,
-            .period = std::chrono::milliseconds{options.period}},
+            .period = std::chrono::milliseconds{options.period},
+            .token_bytes_max = options.token_bytes_max},
       nodes_(options.nodes),
       trial_(protocols, stage(), options.seed) {}
 

@@ -24,6 +24,7 @@ struct HierarchyOptions {
   std::uint64_t delay_max = 20;  ///< Of a token; from 1. Tokens overtake each other.
   std::uint64_t period = 100;
   std::uint64_t oracle_delay_max = 200;
+  std::size_t token_bytes_max = StackPlan{}.token_bytes_max;
   /// The application side of the components; null: they hear nothing, and answer no.
   const ComponentFactory* application = nullptr;
 };

@@ -19,6 +19,7 @@ HierarchyOptions drawn(Prng& random, std::uint64_t seed, const StormOptions& opt
       .loss_ppm = loses ? 20'000u : 0u,
       .repeat_ppm = 20'000,
       .delay_max = 5 + random.below(100),
+      .token_bytes_max = options.token_bytes_max,
       .application = options.application};
 }
 

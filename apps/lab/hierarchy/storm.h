@@ -15,6 +15,7 @@ struct StormOptions {
   bool suspicions = true;        ///< Some are taken for dead, and join again as they are.
   std::uint64_t lasts = 40'000;  ///< Milliseconds.
   std::uint64_t settles_within = 40'000;
+  std::size_t token_bytes_max = StackPlan{}.token_bytes_max;  ///< With 3, sets have one range.
   const ComponentFactory* application = nullptr;
 };
 

@@ -59,13 +59,11 @@ std::unique_ptr<Machine> run_agents(AgentSpec spec) {
 }
 
 AgentMachine::Plan::Plan(AgentSpec given) : spec(std::move(given)), ports(spec.protocols) {
-  constexpr std::size_t bytes_of_range = 30;  // As the Properties Framework counts them.
   stack = {.protocols = spec.protocols,
            .topology = spec.topology.factory,
            .config = spec.topology.config,
            .period = spec.topology.period,
-           .ranges_max = static_cast<std::uint32_t>(
-               std::max<std::size_t>(1, spec.topology.token_bytes_max / bytes_of_range))};
+           .token_bytes_max = spec.topology.token_bytes_max};
   const std::vector<PrincipalId> components = spec.components.members();
   shape = {.fanout = spec.topology.fanout,
            .components = components.empty() ? 1 : components.back().value + 1,

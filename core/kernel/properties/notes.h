@@ -20,6 +20,9 @@ inline constexpr NoteDeclaration outdated{
     "properties_outdated", "A token of another epoch had no effect.", "entity round"};
 inline constexpr NoteDeclaration late{
     "properties_late", "A token that came late or again had no effect.", "entity round"};
+inline constexpr NoteDeclaration cut{
+    "properties_cut", "What this node had to say did not fit into a token: its sets were cut.",
+    "entity round"};
 inline constexpr NoteDeclaration leads{
     "properties_leads", "This node leads an entity that it did not lead before.", "entity epoch"};
 inline constexpr NoteDeclaration restored{
@@ -73,7 +76,7 @@ inline constexpr NoteDeclaration asked{
 inline constexpr const NoteDeclaration* all[] = {
     &round,    &refused,   &malformed,     &outdated,  &late,      &leads,  &restored,
     &promoted, &waits,     &configured,    &suspected, &removed,   &silent, &not_admitted,
-    &lags,     &stays_out, &input_refused, &asked,     &forgotten, &anew,
+    &lags,     &stays_out, &input_refused, &asked,     &forgotten, &anew,   &cut,
 };
 
 }  // namespace parley::properties_notes

@@ -13,7 +13,9 @@ class Stack::OwnSeat final : public Seat, public TokenSink {
   OwnSeat(Stack& stack, std::uint32_t level, StackEffects& effects)
       : stack_(stack), level_(level), effects_(effects) {}
 
-  void contribute(Version /*learnt*/, Bytes& out) override { stack_.contribute(level_, out); }
+  void contribute(Version /*learnt*/, Bytes& out) override {
+    stack_.contribute(level_, out, effects_);
+  }
   void fold(ByteView left, ByteView right, Bytes& out) const override {
     fold_contributions(stack_.plan_->protocols, left, right, out);
   }

@@ -176,8 +176,7 @@ void Stack::unlearn(std::size_t level, Epoch epoch, StackEffects& effects) {
 /// reach whom its protocol names.
 void Stack::inform(std::size_t level, StackEffects& effects) {
   const Actor& actor = actors_[level];
-  Surroundings surroundings{
-      .self = component_entity(self_), .ranges_max = plan_->ranges_max, .period = plan_->period};
+  Surroundings surroundings{.self = component_entity(self_), .period = plan_->period};
   std::array<EntityId, fanout_max> siblings;
   if (const Entity* above = actor.above.get(); above != nullptr) {
     std::transform(above->members.begin(), above->members.end(), siblings.begin(),

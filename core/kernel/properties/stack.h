@@ -19,8 +19,8 @@ struct StackPlan {
   Protocols protocols{};
   const TopologyFactory* topology = nullptr;
   const Config* config = nullptr;
-  Duration period{};               ///< Between ticks.
-  std::uint32_t ranges_max = 100;  ///< Of a set in a token.
+  Duration period{};                    ///< Between ticks.
+  std::size_t token_bytes_max = 3'072;  ///< As in TopologyUse.
 
   /// The first protocol that the topology cannot carry, because it may fold a contribution more
   /// than once; null: there is none.
@@ -156,7 +156,9 @@ class Stack {
   void settle(StackEffects& effects);
 
   // What its seat on a level does (stack_rounds.cc).
-  void contribute(std::uint32_t level, Bytes& out);
+  template <class Write>
+  bool write_what_fits(const Actor& actor, Bytes& out, Write&& write) const;
+  void contribute(std::uint32_t level, Bytes& out, StackEffects& effects);
   void announce(std::uint32_t level, Version round, Bytes& out, StackEffects& effects);
   void learn(std::uint32_t level, Version round, ByteView announcement, StackEffects& effects);
   void follow(std::uint64_t incarnation, bool takes_over);

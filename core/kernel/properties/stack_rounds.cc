@@ -5,6 +5,7 @@
 //   announcement = flags:u8 [incarnation:varint] [promoted seats:varint] [values:rest]
 #include <algorithm>
 #include <bit>
+#include <functional>
 
 #include "core/kernel/properties/notes.h"
 #include "core/kernel/properties/own_seat.h"
@@ -32,7 +33,32 @@ bool stands_still(std::uint32_t pursuit) {
 
 }  // namespace
 
-void Stack::contribute(std::uint32_t level, Bytes& out) {
+/// Appends what `write` makes of each agent. What a range takes, from a bit to twenty bytes, is
+/// known only afterwards; so what is too long is written again with shorter sets. The rest of them
+/// follows when their beginnings are done with. Returns whether it fitted as it was.
+template <class Write>
+bool Stack::write_what_fits(const Actor& actor, Bytes& out, Write&& write) const {
+  constexpr std::size_t bytes_of_range = 3;  // As a rule.
+  constexpr std::size_t ranges_min = 8;      // Below that it is not the sets that are long.
+  const std::size_t room = plan_->token_bytes_max / 2;
+  const std::size_t before = out.size();
+  const auto fits = [&] {
+    out.resize(before);
+    Writer writer{out};
+    for (const auto& agent : actor.agents) write(*agent, writer);
+    return out.size() - before <= room;
+  };
+  const auto cut_sets = [&](std::size_t ranges) {
+    for (const auto& agent : actor.agents) agent->cut_sets(static_cast<std::uint32_t>(ranges));
+  };
+  if (fits()) return true;
+  std::size_t ranges = std::max<std::size_t>(1, room / bytes_of_range);
+  for (cut_sets(ranges); !fits() && ranges / 2 >= ranges_min;) cut_sets(ranges /= 2);
+  cut_sets(Surroundings{}.ranges_max);
+  return false;
+}
+
+void Stack::contribute(std::uint32_t level, Bytes& out, StackEffects& effects) {
   Actor& actor = actors_[level];
   Writer writer{out};
   const Member& own = actor.member;
@@ -46,20 +72,18 @@ void Stack::contribute(std::uint32_t level, Bytes& out) {
   const bool counts = own.is_full && has_values;
   writer.varint((counts ? 1U : 4U) + (remembers ? 2U : 0U));
   if (remembers) write_memory(writer, {actor.incarnation, own.learnt, own.announcement});
-  if (counts) {
-    for (const auto& agent : actor.agents) agent->contribute(true, writer);
-    return;
-  }
+  const auto say = [&](bool full, Bytes& values) {
+    const auto write = [&](Agent& agent, Writer& to) { agent.contribute(full, to); };
+    if (write_what_fits(actor, values, write)) return;
+    effects.note(properties_notes::cut, *actor.above, own.learnt.round);
+  };
+  if (counts) return say(true, out);
   Bytes follows;
   Bytes joins;
-  Writer as_candidate{follows};
-  Writer as_member{joins};
-  bool caught_up = own.is_current && has_values;
-  for (const auto& agent : actor.agents) {
-    caught_up = caught_up && agent->caught_up();
-    agent->contribute(false, as_candidate);
-    agent->contribute(true, as_member);
-  }
+  say(false, follows);
+  say(true, joins);
+  const bool caught_up =
+      own.is_current && has_values && std::ranges::all_of(actor.agents, &Agent::caught_up);
   write_candidate(writer, {.seat = own.seat,
                            .caught_up = caught_up,
                            .has_values = has_values,
@@ -79,8 +103,8 @@ void Stack::announce(std::uint32_t level, Version round, Bytes& out, StackEffect
       static_cast<int>(place_of(level + 1)) << place_shift));
   if (entity.incarnation > 1) writer.varint(entity.incarnation);
   if (office.promoted != 0) writer.varint(office.promoted);
-  if (!office.asks) {
-    for (const auto& agent : entity.agents) agent->announce(writer);
+  if (!office.asks && !write_what_fits(entity, out, std::mem_fn(&Agent::announce))) {
+    effects.note(properties_notes::cut, *actors_[level].above, round.round);
   }
   // Its own member hears of it before anybody else can (§3.6, write-ahead).
   learn(level, round, ByteView{out}.subspan(before), effects);

@@ -65,8 +65,8 @@ const std::vector<std::string>& builtin_types() {
   return names;
 }
 const std::vector<std::string>& builtin_functions() {
-  static const std::vector<std::string> names = {"maxcontig", "card", "below",
-                                                 "above",     "fst",  "snd"};
+  static const std::vector<std::string> names = {"maxcontig", "card", "below", "above",
+                                                 "fst",       "snd",  "whole"};
   return names;
 }
 const std::vector<std::string>& builtin_values() {

@@ -65,9 +65,10 @@ struct Function {
   std::array<TypeKind, 2> parameters;  ///< Unknown: there is none.
   TypeKind result;
 };
-constexpr std::array<Function, 4> functions = {{
+constexpr std::array<Function, 5> functions = {{
     {"maxcontig", Op::Contiguous, {TypeKind::IntSet, TypeKind::Int}, TypeKind::Int},
     {"card", Op::Card, {TypeKind::IntSet, TypeKind::Unknown}, TypeKind::Int},
+    {"whole", Op::Whole, {TypeKind::IntSet, TypeKind::Unknown}, TypeKind::Bool},
     {"below", Op::Below, {TypeKind::Int, TypeKind::Unknown}, TypeKind::IntSet},
     {"above", Op::Above, {TypeKind::IntSet, TypeKind::Int}, TypeKind::IntSet},
 }};
@@ -263,7 +264,7 @@ Expr Analyzer::call(const Tree& tree, Scope& scope) {
   for (std::size_t i = 0; i < count; ++i) {
     // card() takes both kinds of sets.
     Expr value = expression(tree.operands[i], scope);
-    const bool fits = function->op == Op::Card && is_set(value.type);
+    const bool fits = (function->op == Op::Card || function->op == Op::Whole) && is_set(value.type);
     if (!fits) {
       fit(value, {.kind = function->parameters[i]}, tree.operands[i].span, "'" + tree.text + "'");
     }

@@ -313,6 +313,8 @@ CppPhrase CppBlock::unary(const Expr& expression) {
   switch (expression.op) {
     case Op::Not:
       return {.text = '!' + operand.within(Strength::Prefix), .strength = Strength::Prefix};
+    case Op::Whole:
+      return {.text = operand.member("is_whole()")};
     case Op::Card:
       return {.text = operand.member("size()")};
     case Op::Below:

@@ -45,7 +45,7 @@ Value InterpretedAgent::evaluate_operator(const Expr& expression, const Slots& s
     Bytes arguments;
     Writer out{arguments};
     for (std::size_t i = 0; i < operands.size(); ++i) {
-      write(out, expression.operands[i].type, operands[i], surroundings_.ranges_max);
+      write(out, expression.operands[i].type, operands[i], SIZE_MAX);
     }
     return Value::truth(asked_->ask(static_cast<std::uint16_t>(expression.index), arguments));
   }

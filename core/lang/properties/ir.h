@@ -126,6 +126,7 @@ enum class Op : std::uint8_t {
   Above,       ///< above(set, k): its members greater than k
   First,       ///< fst(pair)
   Second,      ///< snd(pair)
+  Whole,       ///< whole(set): IntegerSet::is_whole
 };
 
 struct Expr {

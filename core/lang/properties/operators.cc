@@ -56,6 +56,8 @@ Value unary(Op op, const Value& value) {
   switch (op) {
     case Op::Not:
       return Value::truth(!value.truth());
+    case Op::Whole:
+      return Value::truth(value.set().is_whole());
     case Op::Card:
       return Value::number(value.set().size());
     case Op::Below:

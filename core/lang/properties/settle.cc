@@ -17,8 +17,9 @@ Value updated(const Type& type, const Value& before, UpdateOp op, const Value& v
     update_value(op, set.set(), value.number() + (is_address ? 1 : 0));
     return set;
   }
-  if (op == UpdateOp::Assign || !before.defined()) return value;
-  Value after = before;
+  if (op == UpdateOp::Assign || (!before.defined() && op != UpdateOp::Union)) return value;
+  // Not cut where its first operand is: it could never grow again.
+  Value after = before.defined() ? before : Value::set({});
   if (after.is_set()) {
     update_value(op, after.set(), value.set());
   } else if (type.kind == TypeKind::Int) {
@@ -200,7 +201,7 @@ bool InterpretedAgent::run_action(const Action& action, Slots& slots, Applicatio
       Bytes arguments;
       Writer out{arguments};
       for (std::size_t i = 0; i < values.size(); ++i) {
-        write(out, action.values[i].type, values[i], surroundings_.ranges_max);
+        write(out, action.values[i].type, values[i], SIZE_MAX);
       }
       application.call(static_cast<std::uint16_t>(action.index), arguments);
       return false;

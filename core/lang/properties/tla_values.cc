@@ -441,6 +441,8 @@ Term TlaValues::operated(const Expr& expression, const Terms& operands) {
       return sign("*");
     case Op::Minus:
       return call(uses("Less"), operands);
+    case Op::Whole:
+      return "TRUE";  // Sets of a specification are never cut.
     case Op::Card:
       return call("Cardinality", operands);
     case Op::Contiguous:

@@ -71,6 +71,22 @@ TEST(ExperimentsTest, TokensOfPhasesGrowByAFewBytesAnInstance) {
   EXPECT_LE(run_table(0, 100).token_bytes, 1'300);
 }
 
+// Goal: with the limit that a deployment has, which is one of bytes.
+TEST(ExperimentsTest, AProgramCutsItsSetsUntilTheyFit) {
+  ExperimentSetting setting{.components = 27,
+                            .fanout = 3,
+                            .transactions = 4'000,
+                            .commits = 0.5,
+                            .compiled = true,
+                            .seconds = 1};
+  EXPECT_GT(run_experiment(setting, 1, kit()).longest_token, 512);
+  setting.token_bytes_max = 512;
+  const ExperimentFigures figures = run_experiment(setting, 1, kit());
+  EXPECT_LE(figures.longest_token, 512);
+  EXPECT_LT(figures.undecided, 1);
+  EXPECT_EQ(figures.violations, 0u);
+}
+
 // Goal: what does not fit into a token is said later, and never differently.
 TEST(ExperimentsTest, VerdictsComeThroughWholeOrUpToSomeNumber) {
   using hand_written::Verdicts;

@@ -52,6 +52,25 @@ TEST_P(HierarchyProgramTest, WhoIsTakenForDeadBreaksNothing) {
   survive(protocols_, {.application = &certifier_});
 }
 
+// Goal: what was cut off is never taken for absent. It comes later, unless a number before it
+// never does: one that only some were given, who crashed.
+TEST_P(HierarchyProgramTest, SetsOfOneRangeBreakNoPromise) {
+  const bool leaves_gaps = std::ranges::any_of(
+      practice_of(*protocols_.front())->habits,
+      [](const Habit& habit) { return habit.reach != Habit::Reach::Everybody; });
+  for (std::uint64_t seed = 1; seed <= 10 * schedules; ++seed) {
+    const ShapeFactory topology{shapes()[seed % shapes().size()]};
+    const StormReport report = run_storm(protocols_, topology, Config{}, seed,
+                                         {.nodes_max = 12,
+                                          .lasts = 10'000,
+                                          .settles_within = leaves_gaps ? 3'000U : 40'000U,
+                                          .token_bytes_max = 3,
+                                          .application = &certifier_});
+    if (!report.violation || (leaves_gaps && report.violation->invariant == "settles")) continue;
+    FAIL() << "seed " << seed << ": " << report.violation->message;
+  }
+}
+
 INSTANTIATE_TEST_SUITE_P(All, HierarchyProgramTest,
                          testing::Values("agreement", "certified_transactions", "cleanup",
                                          "coordinated_phases", "forwarding", "gossip_set",

@@ -114,6 +114,38 @@ TEST_F(PropertiesMemoryTest, WhatDidNotFitIsToldToTheNextLeaderAgain) {
   EXPECT_EQ(heard_.numbers, IntegerSet::of(1, 9));
 }
 
+TEST_F(PropertiesMemoryTest, WhatAccumulatesGrowsThoughItBeganWithASetThatWasCut) {
+  begin(gossip);
+  for (const std::uint64_t number : {1, 3, 5, 7}) {
+    component_->input_each(0, IntegerSet::of(number, number), heard_);
+  }
+  round();
+  component_->input_each(0, IntegerSet::of(1, 9), heard_);
+  round();
+  component_ = create(EntityKind::Component);
+  heard_ = {};
+  round();
+  EXPECT_EQ(heard_.numbers, IntegerSet::of(1, 9));
+}
+
+TEST_F(PropertiesMemoryTest, WhatAComponentIsToldIsNotCut) {
+  struct Told final : Application {
+    void call(std::uint16_t, ByteView arguments) override {
+      Reader in{arguments};
+      set = IntegerSet::read(in);
+    }
+    void call_each(std::uint16_t, const IntegerSet&) override {}
+    bool ask(std::uint16_t, ByteView) override { return false; }
+    IntegerSet set{};
+  } told;
+  begin(
+      "protocol P { interface { callback Say(int m); Tell(intset all); } properties { intset S; }\n"
+      "  bindings { on Say(m): S += m; on update S(add A): Tell(A); } }");
+  const IntegerSet three = IntegerSet::of(1, 1) | IntegerSet::of(3, 3) | IntegerSet::of(5, 5);
+  component_->input_each(0, three, told);
+  EXPECT_EQ(told.set, three);
+}
+
 TEST_F(PropertiesMemoryTest, AComponentBeginsWithWhatIsDurable) {
   begin(gossip);
   component_->input_each(0, IntegerSet::of(4, 6), heard_);
