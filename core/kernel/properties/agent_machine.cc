@@ -93,6 +93,7 @@ class AgentMachine::Surface final : public StackEffects, public Application {
                               out.raw(token);
                             })});
   }
+  bool is_silent() const override { return machine_.is_silent(); }
   void promote(const Entity& entity, EntityId member) override {
     if (!machine_.has_oracle()) return;
     machine_.oracle_.report({.kind = MapChangeKind::Promote,
@@ -291,6 +292,7 @@ void AgentMachine::on_timer(TimerId timer, Effects& effects) {
   if (timer == timer_tick) return on_tick(effects);
   if (timer == timer_beat) return on_beat(effects);
   if (!oracle_.on_timer(timer) || part_.empty()) return;
+  neighbours_.forget_silences();  // Their leases may have ended a moment earlier.
   effects.push_back(Note{&properties_notes::silent, {oracle_.map()}});
 }
 

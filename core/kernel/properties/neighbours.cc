@@ -37,6 +37,10 @@ void Neighbours::told(PrincipalId host) {
   }
 }
 
+void Neighbours::forget_silences() {
+  for (Neighbour& one : all_) one.silence = 0;
+}
+
 void Neighbours::encode(StateWriter& out) const {
   out.varint(all_.size());
   for (const Neighbour& one : all_) {

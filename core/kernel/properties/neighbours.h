@@ -32,6 +32,8 @@ class Neighbours {
   void configure(const HierarchyPart& part, PrincipalId self);
   void heard(PrincipalId host);
   void told(PrincipalId host);
+  /// Effect: all count as heard just now, and nothing is learnt from that.
+  void forget_silences();
   /// Calls `greet` with who has to be told that this component is there, and `suspect` with who
   /// is silent for too long: once for each such time.
   template <class Greet, class Suspect>
@@ -58,7 +60,9 @@ void Neighbours::beat(Greet&& greet, Suspect&& suspect) {
   for (Neighbour& one : all_) {
     if (!one.told) greet(one);
     one.told = false;
-    if (++one.silence % patience(one) == 0) suspect(one);
+    // It may have spoken just before the first of these heartbeats.
+    const std::uint32_t surely = one.silence++;
+    if (surely != 0 && surely % patience(one) == 0) suspect(one);
   }
 }
 

@@ -11,6 +11,10 @@ namespace {
 
 constexpr int questions_per_lease = 3;
 
+bool is_suspicion(const MapChange& change) {
+  return change.kind == MapChangeKind::Suspect;
+}
+
 }  // namespace
 
 OracleClient::OracleClient(const OracleOptions& options)
@@ -131,9 +135,7 @@ OracleClient::News OracleClient::take(const OracleAnswer& answer) {
   if (answer.part.empty()) return News::Removed;
   part_ = answer.part;
   std::erase_if(reports_, [&](const MapChange& change) { return is_settled(change); });
-  closes_ = std::any_of(reports_.begin(), reports_.end(), [](const MapChange& change) {
-    return change.kind == MapChangeKind::Suspect;
-  });
+  closes_ = std::any_of(reports_.begin(), reports_.end(), is_suspicion);
   hurries_ = hurries_ || closes_;
   return News::Part;
 }
@@ -147,7 +149,11 @@ void OracleClient::extend_lease(Effects& effects) {
 }
 
 bool OracleClient::on_timer(TimerId timer) {
-  if (timer == options_.timers[held_]) return std::exchange(has_lease_, false);
+  if (timer == options_.timers[held_]) {
+    // Whom it suspected may only have been the first to miss the Oracle.
+    std::erase_if(reports_, is_suspicion);
+    return std::exchange(has_lease_, false);
+  }
   if (timer == options_.timers[1u - held_]) may_extend_ = false;
   return false;
 }

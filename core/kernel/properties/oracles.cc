@@ -144,7 +144,8 @@ Oracles::News Oracles::on_answer(RequestId request, ByteView result, Effects& ef
   }
   if (news != News::Removed) return news;
   above_->forget_part();  // The whole domain was taken for dead.
-  lead(effects);
+  // Without its own Oracle it is silent, and would hold up the others again.
+  home_.has_lease() ? lead(effects) : stop_leading();
   return News::Part;
 }
 

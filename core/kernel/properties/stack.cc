@@ -128,7 +128,7 @@ void Stack::configure(const HierarchyPart& part, StackEffects& effects) {
   if (level < actors_.size()) leave(actors_[level]);
   // Nobody waits for a period after a new configuration.
   for (std::uint32_t i = 0; i < level; ++i) {
-    if ((begins >> i & 1) == 0) continue;
+    if ((begins >> i & 1) == 0 || effects.is_silent()) continue;
     OwnSeat seat{*this, i, effects};
     actors_[i].topology->tick(seat, seat);
   }
@@ -301,6 +301,7 @@ void Stack::observe(std::size_t level) {
 /// Effect: topologies hear of news, on its way up and then down. What comes of that later waits
 /// for the next input, since an entity of one member could go on for ever.
 void Stack::settle(StackEffects& effects) {
+  if (effects.is_silent()) return;
   const auto tell = [&](std::size_t level) {
     Actor& actor = actors_[level];
     const bool has_news = std::exchange(actor.has_news, false);

@@ -35,6 +35,8 @@ class StackEffects {
   virtual Application& application(std::size_t protocol) = 0;
   /// To who sits beside it on this level. The bytes are borrowed for the call.
   virtual void send(PrincipalId to, std::uint32_t level, ByteView token) = 0;
+  /// Its place may be another one's by now: news waits, and begins no round.
+  virtual bool is_silent() const { return false; }
   /// This component leads `entity`, and found that a member has caught up.
   virtual void promote(const Entity& entity, EntityId member) = 0;
   virtual void note(const NoteDeclaration& note, const Entity& entity, std::uint64_t value) = 0;

@@ -117,6 +117,7 @@ class Cluster {
   const oracle::Map& map_of(std::uint32_t domain) const {
     return *domains_.at(domain).map(InstanceId{7});
   }
+  void stop_oracle_of(std::optional<std::uint32_t> domain) { stopped_domain_ = domain; }
   void make_demanding() { is_demanding_ = true; }
   /// Whatever is sent comes again, and later than what was sent after it.
   void add_echo() { has_echo_ = true; }
@@ -231,6 +232,7 @@ class Cluster {
       const auto call = decode_call(local.value);
       ASSERT_TRUE(call);
       const bool is_of_domain = domain_ > 0 && local.port == port_configuration;
+      if (is_of_domain && index / domain_ == stopped_domain_) return;
       oracle::Oracle& oracle = is_of_domain ? domains_[index / domain_] : oracle_;
       const SharedBytes answer{encode_result({.value = oracle.apply(call->method)})};
       step_later(index, 20, [this, index, request = local.request, answer] {
@@ -247,6 +249,7 @@ class Cluster {
   bool has_echo_ = false;
   oracle::Oracle oracle_{};  ///< Above the domains, if there are any.
   std::uint32_t domain_ = 0;
+  std::optional<std::uint32_t> stopped_domain_{};
   std::map<std::uint32_t, oracle::Oracle> domains_{};
   Prng random_{1};
   std::priority_queue<Event> events_{};
@@ -422,6 +425,37 @@ TEST(AgentMachineTest, DomainsBringInOtherProtocolsOneAfterTheOther) {
   cluster.run(5'000);
   EXPECT_EQ(cluster.map().present(), 2u);
   cluster.expect_progress();
+}
+
+TEST(AgentMachineTest, ADomainWithoutItsOracleHoldsUpNoOther) {
+  Cluster cluster{12, true};
+  cluster.set_domain(4);
+  cluster.start_all();
+  cluster.run(4'000);
+  cluster.stop_oracle_of(1);
+  cluster.run(7'000);
+  const std::uint64_t map = cluster.map().number();
+  cluster.run(10'000);
+  EXPECT_EQ(cluster.map().number(), map);
+  EXPECT_EQ(cluster.map().present(), 2u);
+  cluster.stop_oracle_of(std::nullopt);
+  cluster.run(6'000);
+  cluster.expect_progress();
+}
+
+// Goal: who was alone in its last map could decide by itself, while others have its place.
+TEST(AgentMachineTest, WithoutALeaseInputsWait) {
+  Cluster cluster{1, true};
+  cluster.start_all();
+  cluster.run(3'000);
+  cluster.cut_off(0, true);
+  cluster.run(4'000);
+  const std::uint64_t rounds = cluster.notes(properties_notes::round);
+  EXPECT_EQ(cluster.submit(0, 0, Bytes{5}), InputAnswer::Taken);  // Receive
+  EXPECT_EQ(cluster.notes(properties_notes::round), rounds);
+  cluster.cut_off(0, false);
+  cluster.run(3'000);
+  EXPECT_EQ(cluster.cleaned(0), std::vector{IntegerSet::of(5, 5)});
 }
 
 TEST(AgentMachineTest, WhoNeverCatchesUpSaysSo) {

@@ -24,13 +24,13 @@ HierarchyPart pair() {
              .members = {{EntityId{0}, self, true}, {EntityId{1}, other, true}}})};
 }
 
-/// Heartbeats until the neighbour is suspected.
+/// From the next heartbeat to that at which the neighbour is suspected.
 std::uint32_t silence_until_suspected(Neighbours& neighbours) {
   std::uint32_t beats = 0;
   for (bool suspected = false; !suspected && beats < 1'000; ++beats) {
     neighbours.beat([](const Neighbour&) {}, [&](const Neighbour&) { suspected = true; });
   }
-  return beats;
+  return beats - 1;
 }
 
 void stay_silent(Neighbours& neighbours, std::uint32_t beats) {
@@ -133,6 +133,20 @@ TEST_F(OracleClientTest, ALeaseLastsFromItsQuestionOn) {
   EXPECT_NE(timer(), first);
   EXPECT_TRUE(client_.on_timer(first));
   EXPECT_FALSE(client_.has_lease());
+}
+
+// Goal: where the Oracle is away, neighbours fall silent one after the other, and none is dead.
+TEST_F(OracleClientTest, SuspicionsEndWithTheLease) {
+  const TimerId lease = timer();
+  answer(present_);
+  client_.report({.kind = MapChangeKind::Suspect, .component = other}, effects_);
+  const auto reports = [&] {
+    for (int beat = 0; beat < 5; ++beat) client_.beat(effects_);
+    return latest_question().changes.size();
+  };
+  EXPECT_EQ(reports(), 1u);
+  EXPECT_TRUE(client_.on_timer(lease));
+  EXPECT_EQ(reports(), 0u);
 }
 
 TEST_F(OracleClientTest, AnAnswerThatIsOlderThanALeaseGivesNone) {
