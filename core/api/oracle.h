@@ -23,7 +23,7 @@ namespace parley {
 enum class MapChangeKind : std::uint8_t {
   Join = 0,     ///< `component` is here, in its life number `life`.
   Leave = 1,    ///< It goes, and says so itself, in its life number `life`; 0: whichever.
-  Suspect = 2,  ///< It was silent as a host in `entity`, in the configuration `epoch`.
+  Suspect = 2,  ///< It is below `entity`, and was silent in its configuration `epoch`.
   Promote = 3,  ///< `member` of `entity` has caught up; said by the leader of `epoch`.
   Lead = 4,     ///< `component` is a domain, and `host` acts for it in its epoch `life`.
 };

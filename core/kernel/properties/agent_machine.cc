@@ -75,7 +75,8 @@ AgentMachine::AgentMachine(AgentSpec spec)
     : plan_(std::make_shared<const Plan>(std::move(spec))),
       stack_(plan_->stack, plan_->spec.self),
       oracle_(oracle_options(plan_->spec, plan_->shape), plan_->spec.topology.domain),
-      neighbours_(silence_min(plan_->spec.topology.detector)) {}
+      neighbours_(silence_min(plan_->spec.topology.detector), plan_->shape.fanout,
+                  plan_->spec.components) {}
 
 /// What the stack does, as effects of this step.
 class AgentMachine::Surface final : public StackEffects, public Application {
@@ -99,8 +100,7 @@ class AgentMachine::Surface final : public StackEffects, public Application {
     machine_.oracle_.report({.kind = MapChangeKind::Promote,
                              .entity = entity.id,
                              .member = member,
-                             .epoch = entity.epoch},
-                            effects_);
+                             .epoch = entity.epoch});
   }
   void note(const NoteDeclaration& note, const Entity& entity, std::uint64_t value) override {
     effects_.push_back(Note{&note, {entity.id.value, value}});
@@ -189,7 +189,7 @@ void AgentMachine::on_start(const Start& start, Effects& effects) {
 void AgentMachine::on_deliver(const Deliver& deliver, Effects& effects) {
   if (is_gone_) return;
   Reader in{deliver.record};
-  neighbours_.heard(deliver.issuer);
+  if (neighbours_.heard(deliver.issuer)) return;  // Of an entity that is not ours.
   if (deliver.type == type_greeting) return on_greeting(deliver.issuer, in, effects);
   const std::uint8_t level = in.u8();
   if (deliver.type != type_token || !in.ok() || is_silent()) return;
@@ -321,10 +321,11 @@ void AgentMachine::on_tick(Effects& effects) {
 void AgentMachine::on_beat(Effects& effects) {
   if (is_gone_) return;
   set_timer(timer_beat, plan_->spec.topology.detector.heartbeat, effects);
+  if (!is_silent()) {
+    watch_neighbours(effects);
+    note_laggards(effects);
+  }
   oracle_.beat(effects);
-  if (is_silent()) return;
-  watch_neighbours(effects);
-  note_laggards(effects);
 }
 
 void AgentMachine::watch_neighbours(Effects& effects) {
@@ -332,12 +333,19 @@ void AgentMachine::watch_neighbours(Effects& effects) {
       [&](const Neighbour& one) { greet(one.host, one.level, effects); },
       [&](const Neighbour& one) {
         effects.push_back(Note{&properties_notes::suspected, {one.host.value, one.silence}});
-        oracle_.report({.kind = MapChangeKind::Suspect,
-                        .component = one.host,
-                        .entity = part_[one.level]->id,
-                        .epoch = part_[one.level]->epoch},
-                       effects);
+        const auto suspect = [&](PrincipalId component) {
+          oracle_.report({.kind = MapChangeKind::Suspect,
+                          .component = component,
+                          .entity = part_[one.level]->id,
+                          .epoch = part_[one.level]->epoch});
+        };
+        suspect(one.host);
+        one.absent.for_each(suspect);
       });
+  // Whoever has a place knows a later epoch than this, and says so.
+  for (const Neighbour& one : neighbours_.all()) {
+    one.absent.for_each([&](PrincipalId other) { effects.push_back(greeting(other, 0, Epoch{})); });
+  }
 }
 
 /// Effect: a condition that does not come to hold is heard of.

@@ -158,17 +158,21 @@ class Map::Changing {
     --map_.present_;
   }
 
+  bool is_below(PrincipalId component, EntityId entity) const {
+    std::uint32_t position = component.value;
+    for (std::uint32_t level = 0; level <= level_of(entity); ++level)
+      position /= map_.shape_.fanout;
+    return position == position_of(entity);
+  }
+
   void suspect(const MapChange& change) {
     const SharedEntity where = map_.entity(change.entity);
     // Silence in an earlier configuration says nothing of this one.
     if (where == nullptr || where->epoch != change.epoch || joined_.contains(change.component)) {
       return;
     }
-    const bool hosts =
-        std::any_of(where->members.begin(), where->members.end(),
-                    [&](const EntityMember& member) { return member.host == change.component; });
-    const auto component = hosts ? map_.hosted_by(change.component) : std::nullopt;
-    if (!component) return;
+    const auto component = map_.hosted_by(change.component);
+    if (!component || !is_below(*component, change.entity)) return;
     Entity& home = draft(0, component->value / map_.shape_.fanout).entity;
     const auto found = find(home, component_entity(*component));
     // Somebody else may act for the domain by now.

@@ -4,6 +4,10 @@
 // members their leader. Time is counted in heartbeats of its own: a process that stood still
 // suspects nobody for what it slept through. How much silence is too much depends on how long each
 // neighbour was silent before it spoke again.
+//
+// Where all below an entity are gone at once nobody there tells of it, and the Oracle names one
+// dead host after the other. So with the third in a row the roll is called: who does not answer is
+// suspected together with that host.
 #pragma once
 
 #include <algorithm>
@@ -17,20 +21,26 @@ namespace parley {
 struct Neighbour {
   PrincipalId host{};
   std::uint32_t level = 0;
+  EntityId member{};          ///< That it acts for.
   std::uint32_t silence = 0;  ///< Heartbeats since it was heard.
   /// The longest silence that ended, in fractions of a heartbeat: it fades.
   std::uint32_t longest = 0;
-  bool told = false;  ///< Anything, since the last heartbeat.
+  bool told = false;               ///< Anything, since the last heartbeat.
+  std::uint32_t silent_hosts = 0;  ///< Of that member, in a row before this one.
+  PrincipalSet absent{};  ///< Others below that member who are called, and have not answered.
 };
 
 class Neighbours {
  public:
-  /// `silence_min`: in heartbeats, from 2 on.
-  explicit Neighbours(std::uint32_t silence_min) : silence_min_(silence_min) {}
+  /// `silence_min`: in heartbeats, from 2 on. Only who is among the `components` is ever called.
+  explicit Neighbours(std::uint32_t silence_min, std::uint32_t fanout = 2,
+                      PrincipalSet components = {})
+      : silence_min_(silence_min), fanout_(fanout), components_(std::move(components)) {}
 
   /// Effect: these are the neighbours; whom it knows already keeps its past.
   void configure(const HierarchyPart& part, PrincipalId self);
-  void heard(PrincipalId host);
+  /// Returns whether it was called.
+  bool heard(PrincipalId host);
   void told(PrincipalId host);
   /// Effect: all count as heard just now, and nothing is learnt from that.
   void forget_silences();
@@ -50,8 +60,13 @@ class Neighbours {
   /// Of a heartbeat; as many heartbeats it takes for a silence to fade to a third.
   static constexpr std::uint32_t fraction = 64;
   static constexpr std::uint32_t patience_max = 8;  ///< Times the least silence.
+  static constexpr std::uint32_t called_max = 256;  ///< At once, below one member.
+
+  Neighbour successor(const EntityMember& member, std::uint32_t level) const;
 
   std::uint32_t silence_min_;
+  std::uint32_t fanout_;
+  PrincipalSet components_;
   std::vector<Neighbour> all_{};
 };
 

@@ -52,13 +52,14 @@ void OracleClient::beat(Effects& effects) {
   if (is_due || (hurries_ && !is_asking_)) ask(effects);
 }
 
-void OracleClient::report(const MapChange& change, Effects& effects) {
+void OracleClient::report(const MapChange& change) {
   if (std::find(reports_.begin(), reports_.end(), change) != reports_.end()) return;
+  if (reports_.size() == detail::map_changes_max) return;  // It is suspected again.
   reports_.push_back(change);
   // The others go on at once; promotions can wait for the next map.
-  if (change.kind != MapChangeKind::Suspect) return;
+  if (!is_suspicion(change)) return;
   closes_ = true;
-  hurry(effects);
+  hurries_ = true;
 }
 
 void OracleClient::hurry(Effects& effects) {

@@ -40,8 +40,9 @@ class OracleClient {
   /// Effect: goes for good, also if it has not joined yet.
   void leave(Effects& effects);
   void beat(Effects& effects);
-  /// Reported until a map shows that it is known, or that it is out of date.
-  void report(const MapChange& change, Effects& effects);
+  /// Reported until a map shows that it is known, or that it is out of date. Suspicions go with
+  /// the next `beat`, all in one question.
+  void report(const MapChange& change);
   /// There seems to be a later map.
   void hurry(Effects& effects);
 

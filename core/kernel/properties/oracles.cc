@@ -114,11 +114,11 @@ void Oracles::beat(Effects& effects) {
   if (leads_) above_->beat(effects);
 }
 
-void Oracles::report(const MapChange& change, Effects& effects) {
+void Oracles::report(const MapChange& change) {
   if (!is_above(level_of(change.entity))) {
-    home_.report(home_place_.numbered(change), effects);
+    home_.report(home_place_.numbered(change));
   } else if (leads_) {
-    above_->report(above_place_.numbered(change), effects);
+    above_->report(above_place_.numbered(change));
   }
 }
 

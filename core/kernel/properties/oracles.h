@@ -38,7 +38,7 @@ class Oracles {
   void begin(Effects& effects);
   void leave(Effects& effects) { home_.leave(effects); }
   void beat(Effects& effects);
-  void report(const MapChange& change, Effects& effects);
+  void report(const MapChange& change);
   /// There seems to be a later map that has an entity on this level.
   void hurry(std::uint32_t level, Effects& effects);
 

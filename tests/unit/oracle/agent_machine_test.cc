@@ -458,6 +458,28 @@ TEST(AgentMachineTest, WithoutALeaseInputsWait) {
   EXPECT_EQ(cluster.cleaned(0), std::vector{IntegerSet::of(5, 5)});
 }
 
+// Goal: not one silence after the other, though nobody is left there to tell of them.
+TEST(AgentMachineTest, AllBelowAnEntityAreMissedTogether) {
+  for (const std::uint32_t first : {0u, 16u}) {  // With the root's leader, and without.
+    Cluster cluster{48, true};
+    cluster.start_all();
+    cluster.run(3'000);
+    for (std::uint32_t i = first; i < first + 16; ++i) cluster.crash(i);
+    cluster.run(4'000);
+    EXPECT_EQ(cluster.map().present(), 32u);
+  }
+}
+
+TEST(AgentMachineTest, WhoAnswersTheRollStays) {
+  Cluster cluster{48, true};
+  cluster.start_all();
+  cluster.run(3'000);
+  for (std::uint32_t i = 16; i < 31; ++i) cluster.crash(i);
+  cluster.run(8'000);
+  EXPECT_EQ(cluster.map().present(), 33u);
+  EXPECT_EQ(cluster.notes(properties_notes::removed), 0u);
+}
+
 TEST(AgentMachineTest, WhoNeverCatchesUpSaysSo) {
   Cluster cluster{4, true};
   cluster.make_demanding();

@@ -139,7 +139,7 @@ TEST_F(OracleClientTest, ALeaseLastsFromItsQuestionOn) {
 TEST_F(OracleClientTest, SuspicionsEndWithTheLease) {
   const TimerId lease = timer();
   answer(present_);
-  client_.report({.kind = MapChangeKind::Suspect, .component = other}, effects_);
+  client_.report({.kind = MapChangeKind::Suspect, .component = other});
   const auto reports = [&] {
     for (int beat = 0; beat < 5; ++beat) client_.beat(effects_);
     return latest_question().changes.size();
