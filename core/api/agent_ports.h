@@ -15,7 +15,9 @@
 
 namespace parley {
 
-// What components say to each other. token = level:u8 bytes:rest; greeting = level:u8 epoch:varint
+// What components say to each other. Where no Oracle admits them, tokens say what their sender is.
+//   token = level:u8 [digest of the HierarchyShape:u32] bytes:rest
+//   greeting = level:u8 epoch:varint
 inline constexpr StatementType type_token{1};
 inline constexpr StatementType type_greeting{2};  ///< "I am here, and this is how I know us."
 

@@ -40,13 +40,17 @@ struct MapChange {
   friend bool operator==(const MapChange&, const MapChange&) = default;
 };
 
+/// It has an application that answers what protocols ask. Without one the answer is no, to all.
+inline constexpr std::uint32_t capability_answers = 1;
+
 /// Must be the same for all components of a hierarchy; the first to join says what it is.
 struct HierarchyShape {
-  std::uint32_t fanout = 8;      ///< 2 to fanout_max
-  std::uint32_t components = 1;  ///< Their numbers are below.
-  std::uint64_t protocols = 0;   ///< Fingerprint of what runs on it,
-  std::uint64_t topology = 0;    ///< and of how its tokens travel.
-  std::uint32_t levels = 1;      ///< At least: what leads a domain is on the last one.
+  std::uint32_t fanout = 8;        ///< 2 to fanout_max
+  std::uint32_t components = 1;    ///< Their numbers are below.
+  std::uint64_t protocols = 0;     ///< Fingerprint of what runs on it,
+  std::uint64_t topology = 0;      ///< and of how its tokens travel.
+  std::uint32_t levels = 1;        ///< At least: what leads a domain is on the last one.
+  std::uint32_t capabilities = 0;  ///< What a component can do for its protocols, a bit each.
   friend bool operator==(const HierarchyShape&, const HierarchyShape&) = default;
 };
 
@@ -56,11 +60,13 @@ enum class Misfit : std::uint8_t {
   OtherProtocols = 1,
   OtherTopology = 2,
   OtherSize = 3,  ///< It knows another fanout, or other components.
+  OtherCapabilities = 4,
 };
 
 constexpr Misfit misfit_of(const HierarchyShape& own, const HierarchyShape& wanted) {
   if (own.protocols != wanted.protocols) return Misfit::OtherProtocols;
   if (own.topology != wanted.topology) return Misfit::OtherTopology;
+  if (own.capabilities != wanted.capabilities) return Misfit::OtherCapabilities;
   return own == wanted ? Misfit::None : Misfit::OtherSize;
 }
 
@@ -75,6 +81,8 @@ constexpr std::string_view reason_of(Misfit misfit) {
       return "its [[topology]] is another one";
     case Misfit::OtherSize:
       return "it knows another fanout, or other components";
+    case Misfit::OtherCapabilities:
+      return "it has a `component` plugin more or less";
   }
   return "";
 }
@@ -123,7 +131,7 @@ inline void write_shape(Writer& out, const HierarchyShape& shape) {
   out.varint(shape.components);
   out.u64(shape.protocols);
   out.u64(shape.topology);
-  out.varint(shape.levels);
+  out.varint(std::uint64_t{shape.capabilities} << 32 | shape.levels);
 }
 
 inline HierarchyShape read_shape(Reader& in) {
@@ -132,7 +140,9 @@ inline HierarchyShape read_shape(Reader& in) {
   shape.components = read_u32(in);
   shape.protocols = in.u64();
   shape.topology = in.u64();
-  shape.levels = read_u32(in);
+  const std::uint64_t both = in.varint();
+  shape.levels = static_cast<std::uint32_t>(both);
+  shape.capabilities = static_cast<std::uint32_t>(both >> 32);
   return shape;
 }
 
@@ -240,7 +250,7 @@ inline std::optional<OracleAnswer> decode_oracle_answer(ByteView bytes) {
   OracleAnswer answer;
   answer.map = in.varint();
   const std::uint8_t misfit = in.u8();
-  if (misfit > static_cast<std::uint8_t>(Misfit::OtherSize)) in.fail();
+  if (misfit > static_cast<std::uint8_t>(Misfit::OtherCapabilities)) in.fail();
   answer.misfit = static_cast<Misfit>(misfit);
   answer.changes_wait = in.flag();
   answer.life = in.varint();

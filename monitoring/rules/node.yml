@@ -142,6 +142,7 @@ groups:
       - alert: ParleyComponentOutside
         expr: >-
           increase(parley_properties_not_admitted_total[15m]) > 0
+          or increase(parley_properties_stranger_total[15m]) > 0
           or increase(parley_properties_lags_total[15m]) > 0
         labels: { severity: warning }
         annotations:

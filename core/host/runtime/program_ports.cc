@@ -121,6 +121,9 @@ void ProgramPorts::warn(Played& played, const Note& note) {
   if (note.declaration == &properties_notes::not_admitted) {
     what = "is not admitted: " + std::string{reason_of(static_cast<Misfit>(note.values[1]))} +
            " than those who are there";
+  } else if (note.declaration == &properties_notes::stranger) {
+    what = "takes no tokens of " + principals_[note.values[0]] +
+           ", whose protocols, [[topology]], `component` or principals are others";
   } else if (note.declaration == &properties_notes::lags) {
     const ProgramFactory& program = program_of(*played.route);
     what = "has followed for " + std::to_string(note.values[2]) +

@@ -15,11 +15,20 @@ namespace {
 /// every change of what tokens hold.
 constexpr std::uint64_t token_format = 2;
 
+std::uint64_t mixed_with(std::uint64_t mixed, std::uint64_t next) {
+  return (mixed ^ next) * 0x9E3779B97F4A7C15;
+}
+
+std::uint32_t digest_of(const HierarchyShape& shape) {
+  const SharedBytes bytes = written([&](Writer& out) { detail::write_shape(out, shape); });
+  std::uint64_t mixed = 0;
+  for (const std::uint8_t byte : bytes.view()) mixed = mixed_with(mixed, byte);
+  return static_cast<std::uint32_t>(mixed >> 32);
+}
+
 std::uint64_t fingerprint_of(const Protocols& protocols) {
   std::uint64_t mixed = token_format;
-  for (const auto& protocol : protocols) {
-    mixed = (mixed ^ protocol->fingerprint()) * 0x9E3779B97F4A7C15;  // In their order.
-  }
+  for (const auto& protocol : protocols) mixed = mixed_with(mixed, protocol->fingerprint());
   return mixed;
 }
 
@@ -68,7 +77,9 @@ AgentMachine::Plan::Plan(AgentSpec given) : spec(std::move(given)), ports(spec.p
   shape = {.fanout = spec.topology.fanout,
            .components = components.empty() ? 1 : components.back().value + 1,
            .protocols = fingerprint_of(spec.protocols),
-           .topology = spec.topology.fingerprint};
+           .topology = spec.topology.fingerprint,
+           .capabilities = spec.component != nullptr ? capability_answers : 0};
+  shape_digest = digest_of(shape);
 }
 
 AgentMachine::AgentMachine(AgentSpec spec)
@@ -91,6 +102,7 @@ class AgentMachine::Surface final : public StackEffects, public Application {
     machine_.neighbours_.told(to);
     effects_.push_back(Send{to, type_token, written([&](Writer& out) {
                               out.u8(static_cast<std::uint8_t>(level));
+                              if (!machine_.has_oracle()) out.u32(machine_.plan_->shape_digest);
                               out.raw(token);
                             })});
   }
@@ -193,6 +205,9 @@ void AgentMachine::on_deliver(const Deliver& deliver, Effects& effects) {
   if (deliver.type == type_greeting) return on_greeting(deliver.issuer, in, effects);
   const std::uint8_t level = in.u8();
   if (deliver.type != type_token || !in.ok() || is_silent()) return;
+  if (!has_oracle() && in.u32() != plan_->shape_digest) {
+    return effects.push_back(Note{&properties_notes::stranger, {deliver.issuer.value}});
+  }
   Surface surface{*this, effects};
   stack_.on_token(deliver.issuer, level, in.rest(), surface);
 }

@@ -43,6 +43,7 @@ class AgentMachine final : public Machine {
     AgentPorts ports;
     StackPlan stack{};
     HierarchyShape shape{};
+    std::uint32_t shape_digest = 0;
   };
 
   void on_start(const Start& start, Effects& effects);

@@ -57,9 +57,12 @@ inline constexpr NoteDeclaration forgotten{
     "map"};
 inline constexpr NoteDeclaration not_admitted{
     "properties_not_admitted",
-    "The hierarchy runs other protocols (1), has other tokens (2) or is larger or smaller (3) than "
-    "this node believes.",
+    "The hierarchy runs other protocols (1), has other tokens (2), is larger or smaller (3) or has "
+    "other capabilities (4) than this node.",
     "map misfit"};
+inline constexpr NoteDeclaration stranger{
+    "properties_stranger",
+    "A token had no effect: an Oracle would not have admitted its sender with this node.", "node"};
 inline constexpr NoteDeclaration lags{
     "properties_lags",
     "This node, or an entity that it leads, follows for long and does not catch up.",
@@ -74,9 +77,10 @@ inline constexpr NoteDeclaration asked{
     "properties_asked", "The component was asked for a decision: 1 is yes.", "output answer"};
 
 inline constexpr const NoteDeclaration* all[] = {
-    &round,    &refused,   &malformed,     &outdated,  &late,      &leads,  &restored,
-    &promoted, &waits,     &configured,    &suspected, &removed,   &silent, &not_admitted,
-    &lags,     &stays_out, &input_refused, &asked,     &forgotten, &anew,   &cut,
+    &round,     &refused,      &malformed, &outdated,   &late,          &leads,
+    &restored,  &promoted,     &waits,     &configured, &suspected,     &removed,
+    &silent,    &not_admitted, &lags,      &stays_out,  &input_refused, &asked,
+    &forgotten, &anew,         &cut,       &stranger,
 };
 
 }  // namespace parley::properties_notes

@@ -85,7 +85,8 @@ class Cluster {
                                             .oracle = has_oracle_,
                                             .lease = 3s,
                                             .domain = domain_,
-                                            .instance = InstanceId{7}}});
+                                            .instance = InstanceId{7}},
+                               .component = node.component});
     ++node.life;
     node.phase = 0;
     step(index, Start{PrincipalId{index}, nullptr, node.recovered});
@@ -112,6 +113,7 @@ class Cluster {
 
   void cut_off(std::uint32_t index, bool is_cut) { nodes_[index].is_cut = is_cut; }
   void make_stranger(std::uint32_t index) { nodes_[index].is_stranger = true; }
+  void give_component(std::uint32_t index, Component& one) { nodes_[index].component = &one; }
   /// Components of one. Before they start.
   void set_domain(std::uint32_t size) { domain_ = size; }
   const oracle::Map& map_of(std::uint32_t domain) const {
@@ -156,6 +158,7 @@ class Cluster {
     std::vector<IntegerSet> cleaned{};
     bool is_cut = false;  ///< From the Oracle.
     bool is_stranger = false;
+    Component* component = nullptr;
   };
   struct Event {
     std::uint64_t time;
@@ -478,6 +481,31 @@ TEST(AgentMachineTest, WhoAnswersTheRollStays) {
   cluster.run(8'000);
   EXPECT_EQ(cluster.map().present(), 33u);
   EXPECT_EQ(cluster.notes(properties_notes::removed), 0u);
+}
+
+TEST(AgentMachineTest, WhoCannotAnswerIsNotAdmittedAmongThoseWhoCan) {
+  struct Willing final : Component {
+    Bytes call(std::string_view, ByteView) override { return Bytes{1}; }
+    void upcall(std::string_view, ByteView, ProgramInputs&) override {}
+  } willing;
+  Cluster cluster{3, true};
+  for (const std::uint32_t i : {0u, 1u}) cluster.give_component(i, willing);
+  cluster.start_all();
+  cluster.run(3'000);
+  const HierarchyShape refused = cluster.oracle().strangers(InstanceId{7}).at(PrincipalId{2});
+  EXPECT_EQ(misfit_of(refused, cluster.map().shape()), Misfit::OtherCapabilities);
+  EXPECT_GT(cluster.notes(properties_notes::not_admitted), 0u);
+  cluster.expect_progress(2);
+}
+
+TEST(AgentMachineTest, WithoutAnOracleTokensOfOtherProtocolsAreCountedAndHaveNoEffect) {
+  Cluster cluster{3, false};
+  cluster.make_stranger(2);
+  cluster.start_all();
+  cluster.run(3'000);
+  EXPECT_GT(cluster.notes(properties_notes::stranger), 0u);
+  EXPECT_EQ(cluster.notes(properties_notes::malformed), 0u);
+  EXPECT_EQ(cluster.phase(2), 0u);
 }
 
 TEST(AgentMachineTest, WhoNeverCatchesUpSaysSo) {
