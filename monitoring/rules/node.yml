@@ -139,6 +139,13 @@ groups:
           summary: "the component of {{ $labels.exported_instance }} at {{ $labels.instance }} heard nothing of its Oracle for a lease"
           description: "It goes on as soon as a majority of the Oracle's members answers: parley oracle status."
 
+      - alert: ParleyEntityStuck
+        expr: increase(parley_properties_stuck_total[15m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "rounds of {{ $labels.exported_instance }} that {{ $labels.instance }} leads do not end"
+          description: "Two members of its entity cannot reach each other, or a static one is gone: parley oracle map says who they are."
+
       - alert: ParleyComponentOutside
         expr: >-
           increase(parley_properties_not_admitted_total[15m]) > 0

@@ -258,3 +258,17 @@ tests:
             exp_annotations:
               summary: "the component of phases at c2 does not take part"
               description: "It runs other protocols, or does not catch up: parley oracle status and its log say which."
+
+  - name: rounds that do not end
+    interval: 15s
+    input_series:
+      - { series: 'parley_properties_stuck_total{job="parley", instance="c1", exported_instance="phases"}', values: "0x20 1x20" }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: ParleyEntityStuck, exp_alerts: [] }
+      - eval_time: 6m
+        alertname: ParleyEntityStuck
+        exp_alerts:
+          - exp_labels: { severity: critical, job: parley, instance: c1, exported_instance: phases }
+            exp_annotations:
+              summary: "rounds of phases that c1 leads do not end"
+              description: "Two members of its entity cannot reach each other, or a static one is gone: parley oracle map says who they are."

@@ -2,7 +2,6 @@
 #include "apps/lab/hierarchy/hierarchy_world.h"
 
 #include <algorithm>
-#include <set>
 
 namespace parley {
 namespace {
@@ -35,7 +34,9 @@ class HierarchyWorld::Surface final : public StackEffects,
     world_.later(world_.options_.oracle_delay_max,
                  [&world = world_, change] { world.change({change}); });
   }
-  void note(const NoteDeclaration&, const Entity&, std::uint64_t) override {}
+  void note(const NoteDeclaration& note, const Entity&, std::uint64_t) override {
+    ++world_.notes_[&note];
+  }
 
   void call(std::uint16_t method, ByteView arguments) override {
     tell(port_of(method, false), arguments);
@@ -247,7 +248,7 @@ void HierarchyWorld::send(std::uint32_t from, std::uint32_t to, std::uint32_t le
   }
   ++tokens_;
   token_bytes_ += token.size();
-  if (random_.chance(options_.loss_ppm)) return;
+  if (cut_links_.contains({from, to}) || random_.chance(options_.loss_ppm)) return;
   const int times = random_.chance(options_.repeat_ppm) ? 2 : 1;
   for (int i = 0; i < times; ++i) {
     later(options_.delay_max, [this, from, to, level, token] {

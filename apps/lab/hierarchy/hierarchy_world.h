@@ -7,6 +7,7 @@
 #pragma once
 
 #include <functional>
+#include <set>
 #include <tuple>
 
 #include "apps/lab/hierarchy/trial.h"
@@ -51,6 +52,8 @@ class HierarchyWorld {
   /// The Oracle believes that it is gone.
   void suspect_falsely(std::uint32_t node);
   void join(std::uint32_t node);
+  /// No token gets through from now on, and nobody is suspected for it.
+  void cut_link(std::uint32_t from, std::uint32_t to) { cut_links_.emplace(from, to); }
   /// Effect: the component, if it is up, says that to its protocol.
   void give(std::uint32_t node, PortId port, ByteView arguments);
 
@@ -64,6 +67,9 @@ class HierarchyWorld {
   std::uint64_t crashes() const { return crashes_; }
   std::uint64_t tokens() const { return tokens_; }
   std::uint64_t token_bytes() const { return token_bytes_; }
+  std::uint64_t notes(const NoteDeclaration& note) const {
+    return notes_.contains(&note) ? notes_.at(&note) : 0;
+  }
 
  private:
   class Surface;
@@ -105,6 +111,8 @@ class HierarchyWorld {
   std::vector<Event> events_{};  ///< A heap: the next one is in front.
   std::vector<std::function<void()>> acts_{};
   std::vector<std::size_t> free_acts_{};
+  std::set<std::pair<std::uint32_t, std::uint32_t>> cut_links_{};
+  std::map<const NoteDeclaration*, std::uint64_t> notes_{};
   std::uint64_t events_count_ = 0;
   std::uint64_t now_ = 0;
   std::uint64_t steps_ = 0;

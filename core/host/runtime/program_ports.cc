@@ -124,6 +124,10 @@ void ProgramPorts::warn(Played& played, const Note& note) {
   } else if (note.declaration == &properties_notes::stranger) {
     what = "takes no tokens of " + principals_[note.values[0]] +
            ", whose protocols, [[topology]], `component` or principals are others";
+  } else if (note.declaration == &properties_notes::stuck) {
+    what = "leads an entity that has not heard all its members for " +
+           std::to_string(note.values[1]) +
+           " periods: see whether they are up and reach each other";
   } else if (note.declaration == &properties_notes::lags) {
     const ProgramFactory& program = program_of(*played.route);
     what = "has followed for " + std::to_string(note.values[2]) +

@@ -63,6 +63,9 @@ inline constexpr NoteDeclaration not_admitted{
 inline constexpr NoteDeclaration stranger{
     "properties_stranger",
     "A token had no effect: an Oracle would not have admitted its sender with this node.", "node"};
+inline constexpr NoteDeclaration stuck{
+    "properties_stuck", "No round of an entity that this node leads has ended for long.",
+    "entity periods"};
 inline constexpr NoteDeclaration lags{
     "properties_lags",
     "This node, or an entity that it leads, follows for long and does not catch up.",
@@ -80,7 +83,7 @@ inline constexpr const NoteDeclaration* all[] = {
     &round,     &refused,      &malformed, &outdated,   &late,          &leads,
     &restored,  &promoted,     &waits,     &configured, &suspected,     &removed,
     &silent,    &not_admitted, &lags,      &stays_out,  &input_refused, &asked,
-    &forgotten, &anew,         &cut,       &stranger,
+    &forgotten, &anew,         &cut,       &stranger,   &stuck,
 };
 
 }  // namespace parley::properties_notes

@@ -248,6 +248,7 @@ void Stack::tick(StackEffects& effects) {
     for_each_agent(actors_[level], effects,
                    [](Agent& agent, Application& application) { agent.tick(application); });
     observe(level);
+    if (level > 0) wait_for_round(level, effects);
     if (actors_[level].topology == nullptr) continue;
     OwnSeat seat{*this, level, effects};
     actors_[level].topology->tick(seat, seat);
@@ -255,12 +256,29 @@ void Stack::tick(StackEffects& effects) {
   settle(effects);
 }
 
+/// Effect: an entity that stands still says so, and again whenever the time has doubled. Only
+/// leaders and their members watch each other, while tokens also go from member to member.
+void Stack::wait_for_round(std::size_t level, StackEffects& effects) {
+  constexpr std::uint32_t periods_min = 64;
+  constexpr Duration time_min = 10s;  // Who is dead has been missed by then.
+  const std::uint32_t waited = ++actors_[level].office.waited;
+  if (waited < periods_min || !std::has_single_bit(waited) || plan_->period * waited < time_min) {
+    return;
+  }
+  effects.note(properties_notes::stuck, *actors_[level - 1].above, waited);
+}
+
 void Stack::on_token(PrincipalId from, std::uint32_t level, ByteView token, StackEffects& effects) {
-  if (level >= actors_.size() || actors_[level].above == nullptr) return;
+  // Only in another configuration would it come here, or from there.
+  if (level >= actors_.size() || actors_[level].above == nullptr) {
+    return effects.note(properties_notes::outdated, Entity{}, 0);
+  }
   const std::vector<EntityMember>& members = actors_[level].above->members;
   const auto sender = std::find_if(members.begin(), members.end(),
                                    [&](const EntityMember& one) { return one.host == from; });
-  if (sender == members.end()) return;
+  if (sender == members.end()) {
+    return effects.note(properties_notes::outdated, *actors_[level].above, 0);
+  }
   OwnSeat seat{*this, level, effects};
   actors_[level].topology->on_token(static_cast<std::uint32_t>(sender - members.begin()), token,
                                     seat, seat);
@@ -330,6 +348,7 @@ void Stack::encode(StateWriter& out) const {
     out.flag(actor.office.asks);
     out.flag(actor.office.has_computed);
     out.varint(actor.office.pursuit);
+    out.varint(actor.office.waited);
     out.varint(actor.office.announced);
     out.varint(actor.office.last_void);
     out.flag(actor.above != nullptr);

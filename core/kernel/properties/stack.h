@@ -115,6 +115,7 @@ class Stack {
     bool asks = false;            ///< The agents are new, and want to know what was announced.
     bool has_computed = false;    ///< From all full members, in this epoch.
     std::uint32_t pursuit = 0;    ///< Rounds that some candidate has followed and is not full.
+    std::uint32_t waited = 0;     ///< Periods since a round that all full members were heard in.
     std::uint64_t announced = 0;  ///< The latest round,
     std::uint64_t last_void = 0;  ///< and that whose members may not know the present root.
   };
@@ -154,6 +155,7 @@ class Stack {
   void unlearn(std::size_t level, Epoch epoch, StackEffects& effects);
   void begin_anew(std::size_t level, std::uint64_t incarnation, StackEffects& effects);
   void become_full(std::size_t level, StackEffects& effects);
+  void wait_for_round(std::size_t level, StackEffects& effects);
   void observe(std::size_t level);
   void settle(StackEffects& effects);
 

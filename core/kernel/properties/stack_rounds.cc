@@ -181,6 +181,7 @@ void Stack::finish(std::uint32_t level, Version round, Seats contributors, ByteV
   });
   const Seats heard = contributors & office.full & ~silent;
   const bool is_whole = heard == office.full;
+  if (is_whole) office.waited = 0;
   if (office.asks) {
     // Any full member may be the one that knows most.
     if (!is_whole) return;

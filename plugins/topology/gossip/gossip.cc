@@ -88,7 +88,7 @@ void Gossip::on_token(std::uint32_t from, ByteView bytes, Seat& seat, TokenSink&
     fold_.add(seat, seat_bit(place_.self), own_, scratch_);
   } else if (token->round.round != round_ || (place_.leads() && !open_) ||
              (token->contributors & ~fold_.contributors) == 0) {
-    return;
+    return tokens.ignored(token->round);
   }
   if (token->contributors != 0) fold_.add(seat, token->contributors, token->fold, scratch_);
   if (place_.leads() && fold_.contributors == others()) return finish(seat, tokens);

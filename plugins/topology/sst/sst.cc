@@ -90,7 +90,7 @@ void Sst::on_token(std::uint32_t from, ByteView bytes, Seat& seat, TokenSink& to
 
 void Sst::on_announcement(const Token& token, Seat& seat, TokenSink& tokens) {
   heard_ = std::max(heard_, std::min(token.number, number_));
-  if (token.round <= round_) return;
+  if (token.round <= round_) return tokens.ignored(version(token.round));
   round_ = token.round;
   seat.learn(version(round_), token.bytes);
   // The leader waits for a row of everybody who has learnt the round.
@@ -101,6 +101,7 @@ void Sst::on_row(std::uint32_t from, const Token& token, Seat& seat, TokenSink& 
   if (from == 0 || from >= place_.members || token.number == 0 || token.round > round_) return;
   Row& row = rows_[from];
   if (token.number <= row.number) {
+    tokens.ignored(version(token.round));
     // Its member does not know that it came.
     return send(from, {.round = round_, .number = row.number, .bytes = own_}, tokens);
   }

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "apps/lab/hierarchy/storm.h"
+#include "core/kernel/properties/notes.h"
 #include "tests/fixtures/properties/cleanup.h"
 #include "tests/fixtures/properties/coordinated_phases.h"
 #include "tests/fixtures/properties/shapes.h"
@@ -68,7 +69,17 @@ TEST_P(StackTest, LostRepeatedAndReorderedTokensAreHarmless) {
     world.begin();
     world.run_until(5'000);
     expect_progress(world, 12);
+    EXPECT_GT(world.notes(properties_notes::late), 0u);
+    EXPECT_EQ(world.notes(properties_notes::stuck), 0u);
   }
+}
+
+TEST_P(StackTest, AnEntityWhoseRoundsDoNotEndSaysSo) {
+  HierarchyWorld world = make_world({.nodes = 3, .fanout = 3});
+  for (const std::uint32_t to : {0u, 2u}) world.cut_link(1, to);
+  world.begin();
+  world.run_until(30'000);
+  EXPECT_EQ(world.notes(properties_notes::stuck), 2u);
 }
 
 // Goal: a crash before, between and after all that a node sends, in every step of two periods.
