@@ -9,6 +9,9 @@
 namespace parley::oracle {
 namespace {
 
+/// Of an operator's call, which is for a hierarchy of any shape and makes a map at once.
+constexpr HierarchyShape any_shape{.components = 0};
+
 std::string words_of(const Entity& entity) {
   std::string text = "entity " + std::to_string(entity.id.value) + " epoch " +
                      std::to_string(entity.epoch.value) + " of";
@@ -59,10 +62,11 @@ void Oracle::change(const OracleCall& call) {
   if (call.changes.empty() && call.closes == 0) return;
   Hierarchy* const hierarchy = opened(call);
   if (hierarchy == nullptr) return;
-  const bool fits = hierarchy->map.shape() == call.shape;
+  const bool is_operator = call.shape == any_shape;
+  const bool fits = is_operator || hierarchy->map.shape() == call.shape;
   fits ? hierarchy->take(call) : hierarchy->refuse(call);
   // Whoever closes an older map has what it wanted: the changes are in a later one.
-  if (call.closes == hierarchy->map.number() && !hierarchy->waiting.empty()) {
+  if ((is_operator || call.closes == hierarchy->map.number()) && !hierarchy->waiting.empty()) {
     hierarchy->map.apply(hierarchy->waiting);
     hierarchy->waiting.clear();
   }
@@ -113,7 +117,7 @@ OracleAnswer Oracle::answer(const OracleCall& call) const {
     return {.misfit = Map::is_sound(call.shape) ? Misfit::None : Misfit::OtherSize};
   }
   const Hierarchy& hierarchy = *found->second;
-  if (hierarchy.map.shape() != call.shape) {
+  if (hierarchy.map.shape() != call.shape && call.shape != any_shape) {
     return {.map = hierarchy.map.number(),
             .misfit = misfit_of(call.shape, hierarchy.map.shape()),
             .changes_wait = !hierarchy.waiting.empty(),
@@ -232,12 +236,13 @@ std::optional<Bytes> Oracle::parse_method(std::string_view words) const {
   OracleCall call{.instance = InstanceId{static_cast<std::uint16_t>(instance)},
                   .shape = {.fanout = 8, .components = 64},
                   .self = PrincipalId{component}};
-  if (verb != "part") {
+  if (verb == "join") {
     const Map* now = map(call.instance);
     call.closes = now == nullptr ? 1 : now->number();
-    call.changes.push_back({.kind = verb == "join" ? MapChangeKind::Join : MapChangeKind::Leave,
-                            .component = call.self,
-                            .life = 1});
+    call.changes.push_back({.kind = MapChangeKind::Join, .component = call.self, .life = 1});
+  } else if (verb == "leave") {
+    call.shape = any_shape;
+    call.changes.push_back({.kind = MapChangeKind::Leave, .component = call.self});
   }
   return encode_oracle(call);
 }

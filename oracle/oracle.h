@@ -37,8 +37,8 @@ class Oracle final : public Object {
   /// Each instance is a part of its own.
   std::optional<Bytes> partition(ByteView method) const override;
 
-  /// As ConfigurationMaster, and `part INSTANCE COMPONENT`, `join INSTANCE COMPONENT`,
-  /// `leave INSTANCE COMPONENT` for a hierarchy of 64 components with a fanout of 8.
+  /// As ConfigurationMaster, and `leave INSTANCE COMPONENT`; for a hierarchy of 64 components with
+  /// a fanout of 8 also `part INSTANCE COMPONENT` and `join INSTANCE COMPONENT`.
   std::optional<Bytes> parse_method(std::string_view words) const override;
   std::string describe(ByteView result) const override;
   std::vector<std::string> examples() const override {

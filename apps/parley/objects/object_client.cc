@@ -68,6 +68,13 @@ HttpAnswer ObjectClient::ask(std::string_view method, std::string_view what,
   return last;
 }
 
+HttpAnswer ObjectClient::call(std::string_view words) {
+  HttpAnswer answer = ask("POST", "pull?state=0", words);
+  const std::string branch = "?branch=" + text_in(answer, "branch");
+  if (answer.status == 200) answer = ask("POST", "invoke" + branch, words);
+  return answer.status == 200 ? ask("POST", "push" + branch) : answer;
+}
+
 /// The owner that the answer names, else the next in turn.
 std::size_t ObjectClient::after(const HttpAnswer& answer, std::size_t asked) const {
   const std::string owner = text_in(answer, "owner");

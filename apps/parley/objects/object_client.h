@@ -16,7 +16,6 @@ namespace parley {
 
 class ObjectClient {
  public:
-  /// Both outlive it.
   ObjectClient(const Deployment& deployment, const ObjectEntry& object);
 
   /// Whether any node listens.
@@ -26,6 +25,8 @@ class ObjectClient {
   /// the answer is Ok or such that asking again is of no use. The last answer; its
   /// status is 0 when nobody listened.
   HttpAnswer ask(std::string_view method, std::string_view what, std::string_view body = {});
+  /// Pull, invoke and push of a method in words. The answer to the last one that it came to.
+  HttpAnswer call(std::string_view words);
 
  private:
   std::size_t after(const HttpAnswer& answer, std::size_t asked) const;

@@ -22,6 +22,7 @@ namespace {
 struct Reading {
   Deployment deployment;
   oracle::Oracle oracle{};
+  std::optional<ObjectClient> client{};
   std::size_t first = 0;       ///< Of the principals: its first component.
   bool is_of_domains = false;  ///< Its components are domains.
 
@@ -105,7 +106,7 @@ std::variant<Reading, int> read_oracle(const OracleRequest& request) {
   // A domain's Oracle runs on the principals of that domain.
   const PrincipalId first = object.hosts().members().front();
   if (has_domains && !reading.is_of_domains) reading.first = first.value;
-  ObjectClient client{reading.deployment, object};
+  ObjectClient& client = reading.client.emplace(reading.deployment, object);
   if (!client.anybody_listens()) {
     return fail(exit_code::unavailable, "the Oracle does not answer: no node of it runs here",
                 request.json);
@@ -228,6 +229,31 @@ int oracle_map(const OracleRequest& request) {
   }
   fmt::print("{}\n{}", title, map_as_text(map, reading.hosts()));
   return exit_code::ok;
+}
+
+int oracle_evict(const OracleRequest& request) {
+  auto read = read_oracle(request);
+  if (const int* exit = std::get_if<int>(&read)) return *exit;
+  Reading& reading = std::get<Reading>(read);
+  bool is_known = false;
+  for (const InstanceId program : reading.oracle.hierarchies()) {
+    // Also who takes no part any more by this file.
+    for (PrincipalId one{0}; one.value < reading.oracle.map(program)->shape().components;
+         ++one.value) {
+      if (reading.component(one) != request.component) continue;
+      is_known = true;
+      const HttpAnswer answer =
+          reading.client->call(fmt::format("leave {} {}", program.value, one.value));
+      if (answer.status != 200) {
+        return fail(exit_code::unavailable, "the Oracle does not answer: " + reason_of(answer));
+      }
+      fmt::print("program {}: {} is out\n", reading.name_of(program), request.component);
+    }
+  }
+  if (is_known) return exit_code::ok;
+  return fail(
+      exit_code::configuration,
+      "expected a component that `parley oracle map` shows, found '" + request.component + "'");
 }
 
 }  // namespace parley

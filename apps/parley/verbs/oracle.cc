@@ -50,6 +50,11 @@ void add_oracle(CLI::App& app, Action& action) {
   map->add_option("-p,--program,program", drawn->request.program,
                   "Name of the program (default: the first)");
   map->add_option("--svg", drawn->request.svg, "Write a picture of it");
+  CLI::App* evict =
+      verb->add_subcommand("evict", "Take out a component whom nobody is left to miss");
+  evict->footer("Example:\n  parley oracle evict configs/coordinated_phases.toml c9");
+  const auto evicted = add_command(*evict, action, &oracle_evict);
+  evict->add_option("component", evicted->request.component, "Its name, or 'domain N'")->required();
 }
 
 }  // namespace parley::verbs

@@ -21,6 +21,16 @@ class OracleTest : public ProgramTest {
     for (const auto& [node, address] : metrics_) ASSERT_TRUE(is_ready(node)) << node;
   }
 
+  void start_with_cleanup(const std::string& node) {
+    std::ifstream in{file()};
+    const std::string text{std::istreambuf_iterator<char>{in}, {}};
+    const std::string other = (directory_ / (node + ".toml")).string();
+    std::ofstream{other} << std::regex_replace(text, std::regex{"coordinated_phases\\.pf"},
+                                               "../cleanup/cleanup.pf");
+    processes_.insert_or_assign(
+        node, Process{{"run", other, "--node", node}, directory_ / (node + ".log")});
+  }
+
   /// What `parley oracle status` says of the hierarchy; null: nothing yet.
   Json status() const {
     const Finished told = run_parley("oracle status --json " + file(), "2>/dev/null");
@@ -140,16 +150,11 @@ TEST_F(OracleTest, WhoIsStoppedLeaves) {
 }
 
 TEST_F(OracleTest, WhoRunsOtherProtocolsIsNotAdmitted) {
-  std::ifstream in{file()};
-  const std::string text{std::istreambuf_iterator<char>{in}, {}};
-  const std::string other = (directory_ / "other.toml").string();
-  std::ofstream{other} << std::regex_replace(text, std::regex{"coordinated_phases\\.pf"},
-                                             "../cleanup/cleanup.pf");
   for (const auto& [node, address] : metrics_) {
     if (node != "c9") start(node);
   }
   EXPECT_TRUE(eventually([&] { return present() == 8; })) << status();
-  processes_.insert_or_assign("c9", Process{{"run", other, "--node", "c9"}, directory_ / "c9.log"});
+  start_with_cleanup("c9");
   EXPECT_TRUE(eventually([&] { return status()["not_admitted"].size() == 1; })) << status();
   const Finished told = run_parley("oracle status " + file());
   EXPECT_NE(told.output.find("c9 is not admitted: it runs other protocols"), std::string::npos)
@@ -160,6 +165,21 @@ TEST_F(OracleTest, WhoRunsOtherProtocolsIsNotAdmitted) {
   start("c9");
   EXPECT_TRUE(is_whole()) << status();
   EXPECT_TRUE(status()["not_admitted"].empty()) << status();
+}
+
+TEST_F(OracleTest, WhoDiedAsTheLastOfTheOldProtocolsCanBeEvicted) {
+  start_all();
+  ASSERT_TRUE(is_whole()) << status();
+  for (const auto& [node, address] : metrics_) kill_hard(node);
+  for (const auto& [node, address] : metrics_) {
+    if (node != "c9") start_with_cleanup(node);
+  }
+  EXPECT_TRUE(eventually([&] { return status()["not_admitted"].size() == 8 && present() == 1; }))
+      << status();
+  EXPECT_EQ(run_parley("oracle evict " + file() + " c10").status, 78);
+  const Finished evicted = run_parley("oracle evict " + file() + " c9");
+  EXPECT_EQ(evicted.status, 0) << evicted.output;
+  EXPECT_TRUE(eventually([&] { return present() == 8; })) << status();
 }
 
 class CleanupTest : public OracleTest {
