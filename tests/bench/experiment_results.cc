@@ -115,11 +115,11 @@ void ExperimentResults::draw(const Experiment& experiment) {
       "Dots are medians over seeds, whiskers reach to the least and the most; dashes: the paper");
 }
 
-std::uint64_t ExperimentResults::violations() const {
+std::uint64_t ExperimentResults::runs_with(const char* figure) const {
   std::uint64_t sum = 0;
   for (const json& experiment : all_.value("experiments", json::object())) {
     for (const json& point : experiment["points"]) {
-      for (const json& run : point["runs"]) sum += run["violations"].get<std::uint64_t>();
+      for (const json& run : point["runs"]) sum += run[figure] > 0 ? 1 : 0;
     }
   }
   return sum;

@@ -24,7 +24,8 @@ class ExperimentResults {
   nlohmann::json& point(const Experiment& experiment, const ExperimentPoint& point);
   void save() const;
   void draw(const Experiment& experiment);
-  std::uint64_t violations() const;
+  /// In how many that figure is not 0.
+  std::uint64_t runs_with(const char* figure) const;
 
  private:
   nlohmann::json& entry(const Experiment& experiment);

@@ -45,7 +45,13 @@ bool take_option(const std::string& name, const std::string& value, Request& req
   if (name == "--x") return (request.x = std::atof(value.c_str())) > 0;
   if (name == "--only") {
     std::istringstream in{value};
-    for (std::string word; std::getline(in, word, ',');) request.only.insert(word);
+    for (std::string word; std::getline(in, word, ',');) {
+      if (word == "E12") word = "E11";  // Two figures of the same runs, as are both tables.
+      if (word == "ET1" || word == "ET2") word = "ET";
+      const auto is_meant = [&](const Experiment& one) { return one.name == word; };
+      if (std::ranges::none_of(experiments(), is_meant)) return false;
+      request.only.insert(word);
+    }
     return !request.only.empty();
   }
   const auto number = static_cast<std::uint32_t>(std::max(0, std::atoi(value.c_str())));
@@ -61,7 +67,7 @@ std::shared_ptr<const Protocol> protocol_for(const ExperimentSetting& setting,
   if (!setting.compiled && commits)
     return std::make_shared<hand_written::TwoPhaseCommit>(bytes_max);
   if (!setting.compiled) return std::make_shared<hand_written::CoordinatedPhases>();
-  const std::string_view name = commits ? "two_phase_commit_tokens" : "coordinated_phases";
+  const std::string_view name = setting.program();
   const auto all = fuzz::compiled_programs();
   const auto found = std::find_if(all.begin(), all.end(), [&](const fuzz::CompiledProgram& one) {
     return one.description->name == name;
@@ -97,12 +103,13 @@ void print_row(const json& point) {
   const auto median = [&](const char* name) {
     return point["spread"][name]["median"].get<double>();
   };
+  const auto most = [&](const char* name) { return point["spread"][name]["max"].get<double>(); };
   fmt::print(
       "{:>31} {:>8g} {:>8.3f} {:>8.3f} {:>9.3f} {:>9.3f} {:>8.0f} {:>8.0f} {:>8.2f} "
       "{:>8.0f} {:>10.0f} {:>5}\n",
       point["line"].get<std::string>(), point["x"].get<double>(), median("seconds"),
-      median("p99_seconds"), median("longest_seconds"), median("undecided"), median("token_bytes"),
-      median("longest_token_bytes"), median("token_us"), median("crashes"), median("violations"),
+      median("p99_seconds"), median("longest_seconds"), most("undecided"), median("token_bytes"),
+      median("longest_token_bytes"), median("token_us"), median("crashes"), most("violations"),
       point["runs"].size());
   if (point.contains("parts_us")) {
     const json& parts = point["parts_us"];
@@ -158,9 +165,13 @@ int run(const Request& request) {
     if (!request.only.empty() && !request.only.contains(experiment.name)) continue;
     run_one(experiment, request, kit, results);
   }
-  fmt::print("\n{} violations, {} MB of memory; figures and pictures are in {}\n",
-             results.violations(), resident_megabytes(), request.out.string());
-  return results.violations() == 0 ? 0 : 1;
+  const std::uint64_t violated = results.runs_with("violations");
+  const std::uint64_t behind = results.runs_with("undecided");
+  fmt::print(
+      "\n{} runs with violations, {} that did not keep up, {} MB of memory; figures and pictures "
+      "are in {}\n",
+      violated, behind, resident_megabytes(), request.out.string());
+  return violated + behind == 0 ? 0 : 1;
 }
 
 }  // namespace

@@ -23,7 +23,7 @@ void CommitApplications::prepare(std::uint32_t components, std::uint32_t shards)
 }
 
 void CommitApplications::begin(const Occasion& occasion) {
-  heard_[occasion.component] = latest(occasion.now);
+  heard_[occasion.component] = 0;  // Who joins has to vote on what is still open.
 }
 
 void CommitApplications::inform(const Occasion& occasion, Stack& stack, StackEffects& effects) {

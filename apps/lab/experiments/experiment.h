@@ -31,6 +31,12 @@ struct ExperimentSetting {
   std::string topology = "ring";
   bool compiled = false;      ///< From the program in apps, instead of written by hand.
   std::uint32_t seconds = 4;  ///< That are measured, after half as many.
+
+  /// Of apps. Only the commit in three phases agrees with who has crashed since.
+  const char* program() const {
+    if (transactions == 0) return "coordinated_phases";
+    return fail_s == 0 ? "two_phase_commit_tokens" : "three_phase_commit";
+  }
 };
 
 struct ExperimentPoint {

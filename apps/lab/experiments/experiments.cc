@@ -217,7 +217,32 @@ Experiment figure_14() {
                                    {.components = components,
                                     .fanout = 8,
                                     .fail_s = fail,
+                                    .compiled = true,
                                     .seconds = components > 10'000 ? 20U : 40U}});
+    }
+  }
+  return experiment;
+}
+
+Experiment commits_with_crashes() {
+  Experiment experiment{
+      .name = "E14C",
+      .title =
+          "As Figure 14, with 20 transactions a second of three_phase_commit, half of which commit",
+      .varies = "seconds to a component's failure",
+      .says = "nothing: its commit does not outlive a crash",
+      .shows = {"seconds", "longest_seconds"}};
+  for (const auto& [line, components] : {std::pair{"4,096", 4'096U}, {"32,768", 32'768U}}) {
+    for (const std::uint32_t fail : {1, 10, 100}) {
+      experiment.points.push_back({line,
+                                   static_cast<double>(fail),
+                                   {.components = components,
+                                    .fanout = 8,
+                                    .transactions = 20,
+                                    .commits = 0.5,
+                                    .fail_s = fail,
+                                    .compiled = true,
+                                    .seconds = components > 10'000 ? 6U : 20U}});
     }
   }
   return experiment;
@@ -268,8 +293,9 @@ Experiment tables_1_and_2() {
 }  // namespace
 
 std::vector<Experiment> experiments() {
-  return {figure_8(),  figure_9(),    figure_10(), figures_11_and_12(),
-          figure_13(), section_6_1(), figure_14(), tables_1_and_2()};
+  return {figure_8(),      figure_9(),    figure_10(), figures_11_and_12(),
+          figure_13(),     section_6_1(), figure_14(), commits_with_crashes(),
+          tables_1_and_2()};
 }
 
 }  // namespace parley

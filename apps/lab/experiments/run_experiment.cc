@@ -7,7 +7,7 @@ namespace parley {
 namespace {
 
 constexpr std::uint32_t repair_s = 5;
-constexpr std::uint64_t drain_rounds = 40;  ///< At most, until the last transaction is decided.
+constexpr std::uint64_t drain_rounds = 100;  ///< At most, until the last transaction is decided.
 
 /// Effect: the world goes on for as long as is measured.
 ExperimentFigures measure(const ExperimentSetting& setting, LargeHierarchy& world,
@@ -58,8 +58,11 @@ ExperimentFigures run_commits(const ExperimentSetting& setting,
   applications.count(world.now(), world.now() + setting.seconds * second);
   ExperimentFigures figures = measure(setting, world, kit);
   DecisionFigures seen = applications.figures();
-  const std::uint64_t due = seen.begun * setting.components;
-  for (std::uint64_t i = 0; i < drain_rounds && seen.decided < due; ++i) {
+  // Where components come and go, a transaction is decided once somebody knows its outcome.
+  const bool all_stay = setting.fail_s == 0;
+  const std::uint64_t due = seen.begun * (all_stay ? setting.components : 1);
+  const std::uint64_t& decided = all_stay ? seen.decided : seen.outcomes;
+  for (std::uint64_t i = 0; i < drain_rounds && decided < due; ++i) {
     world.run(1);
     seen = applications.figures();
   }
@@ -70,7 +73,7 @@ ExperimentFigures run_commits(const ExperimentSetting& setting,
   figures.median = seconds(seen.median);
   figures.p99 = seconds(seen.p99);
   figures.longest = seconds(seen.longest);
-  figures.undecided = 1 - static_cast<double>(seen.decided) / static_cast<double>(due);
+  figures.undecided = 1 - static_cast<double>(decided) / static_cast<double>(due);
   figures.violations = static_cast<double>(seen.violations);
   return figures;
 }

@@ -20,10 +20,7 @@ namespace {
 std::shared_ptr<const Protocol> protocol_for(const ExperimentSetting& setting,
                                              std::size_t bytes_max) {
   const bool commits = setting.transactions > 0;
-  if (setting.compiled) {
-    const char* const name = commits ? "two_phase_commit_tokens" : "coordinated_phases";
-    return interpret(program_source(name)).at(0);
-  }
+  if (setting.compiled) return interpret(program_source(setting.program())).at(0);
   if (commits) return std::make_shared<hand_written::TwoPhaseCommit>(bytes_max);
   return std::make_shared<hand_written::CoordinatedPhases>();
 }
@@ -85,6 +82,28 @@ TEST(ExperimentsTest, AProgramCutsItsSetsUntilTheyFit) {
   EXPECT_LE(figures.longest_token, 512);
   EXPECT_LT(figures.undecided, 1);
   EXPECT_EQ(figures.violations, 0u);
+}
+
+// Goal: what large hierarchies with crashes are judged by can fail.
+TEST(ExperimentsTest, UnderCrashesATransactionHasOneOutcome) {
+  const ExperimentSetting setting{.components = 64,
+                                  .fanout = 4,
+                                  .transactions = 20,
+                                  .commits = 0.5,
+                                  .fail_s = 5,
+                                  .compiled = true,
+                                  .seconds = 10};
+  ExperimentKit mistaken = kit();
+  mistaken.protocol = [](const ExperimentSetting&, std::size_t) {
+    SourceText source = program_source("three_phase_commit");
+    constexpr std::string_view right = "ToAbort ∪= AllAbort";  // And not at the first no.
+    source.text.replace(source.text.find(right), right.size(), "ToAbort ∪= AbortOk");
+    return interpret(source).at(0);
+  };
+  EXPECT_GT(run_experiment(setting, 1, mistaken).violations, 0);
+  const ExperimentFigures figures = run_experiment(setting, 1, kit());
+  EXPECT_EQ(figures.violations, 0);
+  EXPECT_EQ(figures.undecided, 0);
 }
 
 // Goal: what does not fit into a token is said later, and never differently.
