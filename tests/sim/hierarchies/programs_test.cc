@@ -131,6 +131,7 @@ TEST(CertifiedTransactionsTest, OfTwoThatConflictOneAborts) {
 struct KnownSchedule {
   const char* program;
   std::uint64_t seed;  ///< Of `./dev campaign storms`.
+  std::uint32_t nodes_max = 64;
 };
 
 const KnownSchedule known_schedules[] = {
@@ -155,6 +156,10 @@ const KnownSchedule known_schedules[] = {
     {"two_phase_commit_tokens", 100013284},
     // Who joined knew nothing of outcomes that others had acted upon, and was left alone.
     {"three_phase_commit", 100031828},
+    // The same of a commit between the announcement that it had caught up with and its admission.
+    {"three_phase_commit", 3012925, 16},
+    // A candidate kept what a lost root had in mind.
+    {"three_phase_commit", 3024674, 16},
     // Who had aborted was told by its group that a lost root would have committed.
     {"certified_transactions", 100054921},
     // Who came back told a new root what it had deleted alone,
@@ -174,7 +179,7 @@ TEST(HierarchyScheduleTest, WhatFoundAMistakeOnceFindsNoneNow) {
     const ShapeFactory topology{shapes()[known.seed % shapes().size()]};
     const StormReport report =
         run_storm(protocols, topology, config, known.seed,
-                  {.nodes_max = 64, .lasts = 10'000, .application = &certifier});
+                  {.nodes_max = known.nodes_max, .lasts = 10'000, .application = &certifier});
     EXPECT_FALSE(report.violation) << known.program << ": " << report.violation->invariant << ": "
                                    << report.violation->message;
   }
