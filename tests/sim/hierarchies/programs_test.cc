@@ -160,6 +160,8 @@ const KnownSchedule known_schedules[] = {
     {"three_phase_commit", 3012925, 16},
     // A candidate kept what a lost root had in mind.
     {"three_phase_commit", 3024674, 16},
+    // A group held on to an abort that a lost leader had in mind, and the next one would commit.
+    {"certified_transactions", 91953},
     // Who had aborted was told by its group that a lost root would have committed.
     {"certified_transactions", 100054921},
     // Who came back told a new root what it had deleted alone,
