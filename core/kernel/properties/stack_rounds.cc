@@ -255,7 +255,8 @@ void Stack::finish_with_candidates(std::uint32_t level, const Round& round,
     const Seats one = std::rotl(from_turn & (~from_turn + 1), turn);
     if (one != ready && admit(level, one, round, said, effects)) return;
   }
-  if (stands_still(++office.pursuit)) {
+  // Not with agents that have computed nothing: the entity above would measure candidates by that.
+  if (stands_still(++office.pursuit) && office.has_computed) {
     return effects.note(properties_notes::waits, *actors_[level].above, office.pursuit);
   }
   Bytes values;

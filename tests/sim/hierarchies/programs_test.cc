@@ -169,6 +169,8 @@ const KnownSchedule known_schedules[] = {
     {"reliable_groups", 100011236},
     // or delivered.
     {"virtual_synchrony", 100011588},
+    // A group stood still before it had values, and the one above admitted who knew too little.
+    {"virtual_synchrony", 956388},
     // No stall: under a new root all go through the 142 phases that one had gone through alone.
     {"coordinated_phases", 400008164},
 };
