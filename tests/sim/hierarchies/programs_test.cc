@@ -171,6 +171,8 @@ const KnownSchedule known_schedules[] = {
     {"virtual_synchrony", 100011588},
     // A group stood still before it had values, and the one above admitted who knew too little.
     {"virtual_synchrony", 956388},
+    // No promise: who was excluded deleted a message, and told who did not know that it counted.
+    {"virtual_synchrony", 932442},
     // No stall: under a new root all go through the 142 phases that one had gone through alone.
     {"coordinated_phases", 400008164},
 };
