@@ -75,12 +75,15 @@ std::uint64_t Standing::renewals(std::uint32_t component) const {
   return sum;
 }
 
+std::optional<std::uint64_t> Standing::root() const {
+  for (const auto& [id, entity] : entities()) {
+    if (entity->is_root()) return entity->renewed.value;
+  }
+  return std::nullopt;
+}
+
 bool Standing::follows_root(std::uint32_t component) const {
-  const Stack* own = stacks_(component);
-  return own != nullptr &&
-         std::any_of(entities().begin(), entities().end(), [&](const auto& entity) {
-           return entity.second->is_root() && entity.second->renewed.value == own->incarnation();
-         });
+  return is_up(component) && root() == incarnation(component);
 }
 
 }  // namespace parley

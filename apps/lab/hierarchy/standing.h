@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 
 #include "core/kernel/properties/stack.h"
 
@@ -38,6 +39,8 @@ class Standing {
   /// Whether what it is told now comes from the present root. After a total failure of the root
   /// others are full, and what the last one decided may still be on its way.
   bool follows_root(std::uint32_t component) const;
+  /// Whether the present root is the first one: none was ever lost.
+  bool has_first_root() const { return root() == 1; }
   /// Of the root that it follows. Precondition: it is up.
   std::uint64_t incarnation(std::uint32_t component) const {
     return stacks_(component)->incarnation();
@@ -45,6 +48,8 @@ class Standing {
 
  private:
   const std::map<EntityId, SharedEntity>& entities() const;
+  /// Its incarnation; nothing: nobody knows of one.
+  std::optional<std::uint64_t> root() const;
   bool counts_to_root(std::uint32_t component, bool for_leaders) const;
   bool counts(const Entity& entity, std::size_t level, EntityId member, bool for_leader) const;
 

@@ -58,8 +58,8 @@ void Trial::come_up(Play& play, std::uint64_t last) {
   const Standing now = standing();
   for (const PrincipalId member : members_) {
     if (!now.is_full_for_good(member.value)) continue;
-    // Who has yet to hear that its root was lost is still told what that one decides without it.
-    if (now.incarnation(member.value) != 0 && !now.follows_root(member.value)) continue;
+    // Until it hears of the present root, it or another one may hear what a lost one decides alone.
+    if (!now.has_first_root() && !now.follows_root(member.value)) continue;
     play.past.involve(member.value, news, now.renewals(member.value));
   }
 }
