@@ -71,7 +71,7 @@ Deployment make_deployment(const std::string& mechanism, std::size_t hierarchies
   deployment.authentication = {{everywhere, {{mechanism, {}}}}};
   deployment.topologies = {
       {.name = "rings",
-       .topology = {"token_ring", Config{{{"eager", true}, {"deltas", false}}}},
+       .topology = {"token_ring", Config{{{"eager", true}, {"deltas", false}, {"direct", true}}}},
        .fanout = 2,
        .period = 100ms,
        .token_bytes_max = 3'000}};

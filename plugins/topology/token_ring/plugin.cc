@@ -9,8 +9,9 @@ class Factory final : public TopologyFactory {
  public:
   bool folds_repeatedly() const override { return false; }
   std::unique_ptr<Aggregation> create(const Config& config) const override {
-    return std::make_unique<TokenRing>(
-        RingOptions{.eager = config.boolean("eager"), .deltas = config.boolean("deltas")});
+    return std::make_unique<TokenRing>(RingOptions{.eager = config.boolean("eager"),
+                                                   .deltas = config.boolean("deltas"),
+                                                   .direct = config.boolean("direct")});
   }
 };
 
@@ -19,6 +20,8 @@ constexpr parley_field fields[] = {
      "A token leaves as soon as the one before is back and somebody has news."},
     {"deltas", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
      "Tokens say what changed since an earlier one: shorter, for some memory and time."},
+    {"direct", PARLEY_FIELD_BOOL, 0, "true", 0, 0,
+     "After a crash or a join the leader asks all members at once: faster, for more tokens."},
 };
 
 constexpr PluginDescription description =

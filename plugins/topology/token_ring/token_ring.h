@@ -6,6 +6,10 @@
 //
 // A lost token is not mended: the next one takes its place. A silent member stops them all,
 // until the Oracle takes it out of the ring.
+//
+// Not in the paper: rounds that make up for a reconfiguration are direct. The leader asks all
+// members at once, which takes two delays instead of one for each. An entity whose host is new
+// needs such a round on each level below it, and the next crash must not come sooner.
 #pragma once
 
 #include "core/api/round_token.h"
@@ -16,6 +20,7 @@ namespace parley::token_ring {
 struct RingOptions {
   bool eager = false;   ///< Rounds begin as soon as somebody has news.
   bool deltas = false;  ///< Tokens say what changed since an earlier one.
+  bool direct = true;   ///< The first round of an epoch, and those that are hurried.
 };
 
 class TokenRing final : public Aggregation {
@@ -31,8 +36,20 @@ class TokenRing final : public Aggregation {
   std::unique_ptr<Aggregation> clone() const override { return std::make_unique<TokenRing>(*this); }
 
  private:
+  /// How the round goes that is wished for, if any; by urgency.
+  enum class Route : std::uint8_t { None, Around, Direct };
+
   Version version(std::uint64_t round) const { return {place_.epoch, round}; }
-  void begin(Seat& seat, TokenSink& tokens);
+  Seats followers() const { return place_.everybody() & ~seat_bit(0); }
+  Route shortest() const {
+    return options_.direct && place_.members > 2 ? Route::Direct : Route::Around;
+  }
+  void wish(Route route, Seat& seat, TokenSink& tokens);
+  void grant(Seat& seat, TokenSink& tokens);
+  void begin(Route route, Seat& seat, TokenSink& tokens);
+  bool lead(std::uint32_t from, RoundToken& token, Seat& seat, TokenSink& tokens);
+  bool lead_direct(std::uint32_t from, const RoundToken& token, Seat& seat, TokenSink& tokens);
+  bool follow(std::uint32_t from, RoundToken& token, Seat& seat, TokenSink& tokens);
   void finish(const RoundToken& token, Seat& seat, TokenSink& tokens);
   void pass_on(const RoundToken& token, Seat& seat, TokenSink& tokens);
   void send_on(const RoundToken& token, TokenSink& tokens);
@@ -42,10 +59,12 @@ class TokenRing final : public Aggregation {
   SeatPlace place_{};
   std::uint64_t round_ = 0;     ///< The latest begun (leader) or contributed to.
   std::uint64_t finished_ = 0;  ///< Leader only.
-  bool wished_ = false;         ///< Another round is to follow at once.
+  std::uint64_t asked_ = 0;     ///< Leader only: the latest direct round,
+  PartialFold answers_{};       ///< and what has come of it, until it is finished.
+  Route wished_ = Route::None;  ///< Another round is to follow at once.
 
   // For deltas only.
-  std::uint64_t returned_ = 0;  ///< The round that had come back when the latest one began.
+  std::uint64_t returned_ = 0;  ///< The latest round that is known to have gone all around.
   TokenHistory sent_{};
   TokenHistory received_{};
 

@@ -173,6 +173,8 @@ const KnownSchedule known_schedules[] = {
     {"virtual_synchrony", 956388},
     // No promise: who was excluded deleted a message, and told who did not know that it counted.
     {"virtual_synchrony", 932442},
+    // The same of an intention to commit, where that was the first thing that it heard.
+    {"three_phase_commit", 11234, 10},
     // No stall: under a new root all go through the 142 phases that one had gone through alone.
     {"coordinated_phases", 400008164},
 };
@@ -182,7 +184,8 @@ TEST(HierarchyScheduleTest, WhatFoundAMistakeOnceFindsNoneNow) {
   const Config config{};
   for (const KnownSchedule& known : known_schedules) {
     const Protocols protocols = interpret(program_source(known.program));
-    const ShapeFactory topology{shapes()[known.seed % shapes().size()]};
+    // With direct rounds the seeds of rings would be other schedules than those that were found.
+    const ShapeFactory topology{shapes<false>()[known.seed % shapes().size()]};
     const StormReport report =
         run_storm(protocols, topology, config, known.seed,
                   {.nodes_max = known.nodes_max, .lasts = 10'000, .application = &certifier});

@@ -41,7 +41,9 @@ void keeps_the_rules(Options options, bool repeats = false) {
 TEST(TopologyTest, TokenRingKeepsTheRules) {
   for (const bool eager : {false, true}) {
     for (const bool deltas : {false, true}) {
-      keeps_the_rules<token_ring::TokenRing>(token_ring::RingOptions{eager, deltas});
+      for (const bool direct : {false, true}) {
+        keeps_the_rules<token_ring::TokenRing>(token_ring::RingOptions{eager, deltas, direct});
+      }
     }
   }
 }

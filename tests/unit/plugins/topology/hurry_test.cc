@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <deque>
+#include <utility>
 
 #include "plugins/topology/token_ring/token_ring.h"
 #include "plugins/topology/tree/tree.h"
@@ -11,13 +12,13 @@
 namespace parley::hurry_test {
 namespace {
 
-/// Two members without a clock.
-class Pair final : public TokenSink {
+/// Members without a clock.
+class Members final : public TokenSink {
  public:
-  explicit Pair(const Aggregation& made) {
-    for (std::uint32_t self = 0; self < 2; ++self) {
+  Members(const Aggregation& made, std::uint32_t count) : members_(count) {
+    for (std::uint32_t self = 0; self < count; ++self) {
       members_[self].aggregation = made.clone();
-      members_[self].aggregation->configure({.epoch = Epoch{1}, .members = 2, .self = self});
+      members_[self].aggregation->configure({.epoch = Epoch{1}, .members = count, .self = self});
     }
   }
   void tick_leader() {
@@ -33,9 +34,11 @@ class Pair final : public TokenSink {
     deliver();
   }
   std::uint64_t rounds() const { return members_[0].seat.finished; }
+  /// Tokens that followed one another, of the latest call.
+  std::uint32_t delays() const { return longest_; }
 
   void send(std::uint32_t member, ByteView token) override {
-    tokens_.push_back({sender_, member, to_bytes(token)});
+    tokens_.push_back({sender_, member, to_bytes(token), delays_ + 1});
   }
 
  private:
@@ -60,6 +63,7 @@ class Pair final : public TokenSink {
     std::uint32_t from;
     std::uint32_t to;
     Bytes bytes;
+    std::uint32_t delays;
   };
 
   TokenSink& from(std::uint32_t self) {
@@ -69,12 +73,16 @@ class Pair final : public TokenSink {
   void deliver() {
     for (; !tokens_.empty(); tokens_.pop_front()) {
       const Token token = tokens_.front();
+      delays_ = token.delays;
       Member& to = members_[token.to];
       to.aggregation->on_token(token.from, token.bytes, to.seat, from(token.to));
     }
+    longest_ = std::exchange(delays_, 0);
   }
 
-  Member members_[2];
+  std::vector<Member> members_;
+  std::uint32_t delays_ = 0;
+  std::uint32_t longest_ = 0;
   std::uint32_t sender_ = 0;
   std::deque<Token> tokens_{};
 };
@@ -83,7 +91,7 @@ TEST(HurryTest, WhoeverHurriesIsHeardBeforeThePeriodIsOver) {
   const token_ring::TokenRing ring{token_ring::RingOptions{}};
   const tree::Tree tree{tree::TreeOptions{}};
   for (const Aggregation* patient : std::initializer_list<const Aggregation*>{&ring, &tree}) {
-    Pair pair{*patient};
+    Members pair{*patient, 2};
     pair.tick_leader();
     const std::uint64_t rounds = pair.rounds();
     pair.change(1);
@@ -92,6 +100,22 @@ TEST(HurryTest, WhoeverHurriesIsHeardBeforeThePeriodIsOver) {
     EXPECT_EQ(pair.rounds(), rounds + 1);
     pair.hurry(0);
     EXPECT_EQ(pair.rounds(), rounds + 2);
+  }
+}
+
+TEST(HurryTest, ARingAsksAllAtOnceOnlyToMakeUpForAConfiguration) {
+  for (const bool direct : {false, true}) {
+    Members ring{token_ring::TokenRing{{.deltas = true, .direct = direct}}, 8};
+    const std::uint32_t hurried = direct ? 2 : 8;
+    ring.tick_leader();
+    EXPECT_EQ(ring.delays(), hurried);
+    ring.tick_leader();
+    EXPECT_EQ(ring.delays(), 8u);
+    ring.hurry(5);
+    EXPECT_EQ(ring.delays(), 1 + hurried);
+    ring.tick_leader();
+    EXPECT_EQ(ring.delays(), 8u);
+    EXPECT_EQ(ring.rounds(), 4u);
   }
 }
 
