@@ -4,7 +4,7 @@
 // there are two things that most rounds lack. Candidates send their values apart, in both forms,
 // since only the leader knows whether they are full by now. Entities whose host is new have no
 // values until all of their own members have spoken, full or not. And where a leader is new,
-// everybody sends the latest announcement that it remembers.
+// each full member sends the latest announcement that it remembers.
 //
 //   contribution = head:varint [memory] candidate* [values:rest]
 //   head         = candidates * 4 + (has a memory) * 2 + (has values)

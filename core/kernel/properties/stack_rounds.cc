@@ -64,7 +64,8 @@ void Stack::contribute(std::uint32_t level, Bytes& out, StackEffects& effects) {
   const Member& own = actor.member;
   // What it learnt a moment ago goes with this: no other round is needed for it.
   if (own.seat != 0) actor.has_news = false;
-  const bool remembers = own.is_asked && own.learnt.epoch != Epoch{};
+  // No leader waits for candidates: the one before may have gone on without what this one learnt.
+  const bool remembers = own.is_asked && own.is_full && own.learnt.epoch != Epoch{};
   // Who followed another root, and came back before it heard of this one, may say what is void.
   const bool was_there = own.is_full && !actor.was_away;
   const bool is_known = was_there || actor.place != Place::Unknown || actor.incarnation == 0;
@@ -208,8 +209,8 @@ void Stack::finish(std::uint32_t level, Version round, Seats contributors, ByteV
   observe(level + 1);
 }
 
-/// Effect: the agents of a new leader go on from the latest announcement that anybody learnt, if
-/// there is one and it is not void. What they learnt themselves meanwhile is later.
+/// Effect: the agents of a new leader go on from the latest announcement that a full member learnt,
+/// if there is one and it is not void. What they learnt themselves meanwhile is later.
 void Stack::restore(Actor& entity, const Memory& memory, StackEffects& effects) {
   entity.office.asks = false;
   if (memory.version.epoch == Epoch{} || memory.incarnation < entity.incarnation) return;
