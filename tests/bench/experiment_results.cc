@@ -85,7 +85,8 @@ json& ExperimentResults::entry(const Experiment& experiment) {
 
 json& ExperimentResults::point(const Experiment& experiment, const ExperimentPoint& point) {
   json& points = entry(experiment)["points"];
-  const json setting = facts_of(point.setting);
+  json setting = facts_of(point.setting);
+  setting["revision"] = all_["revision"];  // What other sources did is measured again.
   const auto found = std::find_if(points.begin(), points.end(), [&](const json& one) {
     return one["line"] == point.line && one["x"] == point.x;
   });

@@ -30,11 +30,13 @@ inline const TopologyFactory& topology_named(const std::string& name) {
   static const Rings rings;
   static const Rings eager_rings{{.eager = true}};
   static const Rings delta_rings{{.deltas = true}};
+  static const Rings plain_rings{{.direct = false}};
   static const SharedTables tables;
   static const EagerStars eager_stars;
   if (name == "ring") return rings;
   if (name == "eager ring") return eager_rings;
   if (name == "delta ring") return delta_rings;
+  if (name == "plain ring") return plain_rings;
   if (name == "eager star") return eager_stars;
   PARLEY_ASSERT(name == "sst");
   return tables;

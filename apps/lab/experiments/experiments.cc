@@ -197,7 +197,7 @@ Experiment figure_14() {
       .title = "Figure 14: phases in rings of 8, while components crash and come back after 5 s",
       .varies = "seconds to a component's failure; 1,000: none fails",
       .says = "20 percent slower where a component lasts for 10 s, useless below a few seconds",
-      .shows = {"seconds", "longest_seconds", "lost_rounds"}};
+      .shows = {"seconds", "longest_seconds", "lost_rounds", "tokens"}};
   for (const auto& [line, fail, seconds] : {std::tuple{"512 components", 10, .82},
                                             {"512 components", 100, .70},
                                             {"512 components", 1'000, .68},
@@ -220,6 +220,13 @@ Experiment figure_14() {
                                     .compiled = true,
                                     .seconds = components > 10'000 ? 20U : 40U}});
     }
+  }
+  // What direct rounds gain and cost. Without them it stalls at 1 s.
+  for (const std::uint32_t fail : {2, 10, 100}) {
+    ExperimentSetting setting = experiment.points.back().setting;
+    setting.fail_s = fail;
+    setting.topology = "plain ring";
+    experiment.points.push_back({"32,768, never direct", static_cast<double>(fail), setting});
   }
   return experiment;
 }

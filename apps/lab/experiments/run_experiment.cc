@@ -29,6 +29,15 @@ ExperimentFigures measure(const ExperimentSetting& setting, LargeHierarchy& worl
               static_cast<double>(seen.recovery) / ticks_per_period / std::max(recoveries, 1.0)};
 }
 
+/// Seconds without a new phase that are a stall: ten times a period each way and a circulation, on
+/// every level.
+double stall_seconds(const ExperimentSetting& setting) {
+  double levels = 1;
+  for (std::uint64_t all = setting.fanout; all < setting.components; all *= setting.fanout)
+    ++levels;
+  return 10 * levels * (2.0 / setting.rounds + setting.fanout * setting.latency_ms / 1e3);
+}
+
 ExperimentFigures run_phases(const ExperimentSetting& setting,
                              const LargeHierarchySetting& hierarchy, const StackPlan& plan,
                              const ExperimentKit& kit) {
@@ -40,7 +49,8 @@ ExperimentFigures run_phases(const ExperimentSetting& setting,
   const double second = static_cast<double>(setting.rounds) * ticks_per_period;
   figures.seconds = applications.phase_time() / second;
   figures.longest = static_cast<double>(applications.longest_phase()) / second;
-  figures.undecided = applications.phases() == 0 ? 1 : 0;
+  const bool stalls = applications.phases() == 0 || figures.longest > stall_seconds(setting);
+  figures.undecided = stalls ? 1 : 0;
   figures.violations = static_cast<double>(applications.violations());
   return figures;
 }
