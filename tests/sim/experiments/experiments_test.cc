@@ -96,7 +96,8 @@ TEST(ExperimentsTest, UnderCrashesATransactionHasOneOutcome) {
   ExperimentKit mistaken = kit();
   mistaken.protocol = [](const ExperimentSetting&, std::size_t) {
     SourceText source = program_source("three_phase_commit");
-    constexpr std::string_view right = "ToAbort ∪= AllAbort";  // And not at the first no.
+    // And not at the first no.
+    constexpr std::string_view right = "ToAbort ∪= AllAbort ∖ Committed ∖ ToCommit";
     source.text.replace(source.text.find(right), right.size(), "ToAbort ∪= AbortOk");
     return interpret(source).at(0);
   };
@@ -104,6 +105,30 @@ TEST(ExperimentsTest, UnderCrashesATransactionHasOneOutcome) {
   const ExperimentFigures figures = run_experiment(setting, 1, kit());
   EXPECT_EQ(figures.violations, 0);
   EXPECT_EQ(figures.undecided, 0);
+}
+
+// Goal: groups that lost all their full members are admitted again while the others go on.
+TEST(ExperimentsTest, UnderCrashesCommitsKeepUp) {
+  const ExperimentFigures figures = run_experiment({.components = 125,
+                                                    .fanout = 5,
+                                                    .transactions = 20,
+                                                    .commits = 0.5,
+                                                    .fail_s = 5,
+                                                    .compiled = true,
+                                                    .seconds = 20},
+                                                   1, kit());
+  EXPECT_EQ(figures.undecided, 0);
+  EXPECT_LE(figures.p99, 2);
+}
+
+// Goal: a hierarchy is mended faster than it breaks.
+TEST(ExperimentsTest, DirectRoundsKeepPhasesGoingWhereComponentsLastASecond) {
+  ExperimentSetting setting{.components = 4'096, .fanout = 8, .fail_s = 1, .seconds = 20};
+  const ExperimentFigures figures = run_experiment(setting, 1, kit());
+  EXPECT_EQ(figures.undecided, 0);
+  EXPECT_EQ(figures.violations, 0);
+  setting.topology = "plain ring";
+  EXPECT_GT(run_experiment(setting, 1, kit()).longest, 4 * figures.longest);
 }
 
 // Goal: what does not fit into a token is said later, and never differently.
