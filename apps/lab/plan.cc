@@ -21,4 +21,15 @@ Plan default_plan() {
   return plan;
 }
 
+Plan hierarchy_plan() {
+  Plan plan = default_plan();
+  plan.hurt_ticks = 12'000;
+  plan.inputs = 10;
+  for (FaultPlan& fault : plan.faults) {
+    fault.every_ticks = 2'000;
+    fault.lasts_ticks = {50, 6'000};
+  }
+  return plan;
+}
+
 }  // namespace parley

@@ -110,5 +110,8 @@ struct Plan {
 /// must withstand, as a swarm. Drift beyond the bound is left out: a lease may
 /// break under it.
 Plan default_plan();
+/// The same where the deployment has a topology: faults last until components are taken for dead,
+/// and some longer than a lease.
+Plan hierarchy_plan();
 
 }  // namespace parley

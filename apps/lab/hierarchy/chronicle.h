@@ -39,7 +39,7 @@ class Chronicle {
   /// Effect: no full member was left, and whatever was decided is void.
   void begin_root();
   /// The numbers came up while the component counted: nothing happens to them without the
-  /// component, until `renewals` (Standing) says that others had to go on without.
+  /// component, until `renewals` (HierarchyStanding) says that others had to go on without.
   void involve(std::uint32_t component, const IntegerSet& numbers, std::uint64_t renewals);
 
   std::uint32_t components() const { return static_cast<std::uint32_t>(components_.size()); }
@@ -61,7 +61,9 @@ class Chronicle {
   const IntegerSet& ever_had(std::uint32_t component, std::string_view method) const;
   /// The same of anybody, in any life.
   const IntegerSet& ever(std::string_view method) const;
-  /// The same under the present root.
+  /// Effect: ever() has it, and nothing else: nobody may hear whether it was taken.
+  void offer(const PortCall& said) { ever_[said.method].insert(said.numbers); }
+  /// As ever(), under the present root.
   const IntegerSet& under_root(std::string_view method) const;
   /// The latest calls, a line each.
   std::string tail() const;

@@ -21,7 +21,7 @@ using ClaimMemory = std::map<std::pair<std::uint64_t, std::uint64_t>, IntegerSet
 /// A call that is checked.
 struct Moment {
   const Chronicle& past;  ///< All that was said before.
-  const Standing& standing;
+  const HierarchyStanding& standing;
   const PortCall& said;
   ClaimMemory& memory;
 };

@@ -37,7 +37,9 @@ TrialStage ProgramTrials::stage(const InstanceRoute& instance,
           .give =
               [this, id = instance.id](std::uint32_t component, PortId port, const Bytes& arguments,
                                        Duration after) {
-                if (nodes_.give) nodes_.give(PrincipalId{component}, id, port, arguments, after);
+                if (!nodes_.give) return;
+                trials_.at(id)->on_offered(component, port, arguments);
+                nodes_.give(PrincipalId{component}, id, port, arguments, after);
               }};
 }
 
@@ -63,6 +65,8 @@ void ProgramTrials::on_notes(PrincipalId node, const std::vector<NodeOutput::Not
     if (noted.note.declaration == &properties_notes::removed)
       trial->second->on_excluded(node.value);
     if (noted.note.declaration == &properties_notes::anew) trial->second->on_begun(node.value);
+    // A domain that was taken for dead may have missed something, and its components are not told.
+    if (noted.note.declaration == &properties_notes::promoted) trial->second->unsettle();
     if (noted.note.declaration != &properties_notes::asked) continue;
     const PortId port{static_cast<std::uint16_t>(noted.note.values[0])};
     trial->second->on_asked(node.value, port, noted.note.detail, noted.note.values[1] != 0);

@@ -5,7 +5,7 @@
 
 namespace parley {
 
-const std::map<EntityId, SharedEntity>& Standing::entities() const {
+const std::map<EntityId, SharedEntity>& HierarchyStanding::entities() const {
   if (!entities_.empty()) return entities_;
   for (std::uint32_t component = 0; component < components_; ++component) {
     const Stack* stack = stacks_(component);
@@ -24,8 +24,8 @@ const std::map<EntityId, SharedEntity>& Standing::entities() const {
 }
 
 /// Whoever leads the entity says who is full; until somebody does, the Oracle.
-bool Standing::counts(const Entity& entity, std::size_t level, EntityId member,
-                      bool for_leader) const {
+bool HierarchyStanding::counts(const Entity& entity, std::size_t level, EntityId member,
+                               bool for_leader) const {
   const auto found = std::find_if(entity.members.begin(), entity.members.end(),
                                   [&](const EntityMember& one) { return one.id == member; });
   if (found == entity.members.end()) return false;
@@ -37,7 +37,16 @@ bool Standing::counts(const Entity& entity, std::size_t level, EntityId member,
   return is_known ? (leader->full_members(level + 1) >> seat & 1) != 0 : found->full;
 }
 
-bool Standing::is_there(std::uint32_t component) const {
+/// Without an Oracle to ask, the entity above may be known only as it was before this one lost all
+/// full members: until its new host sits there.
+bool HierarchyStanding::is_known_above(const Entity& entity, std::size_t level) const {
+  if (oracle_ || entity.renewed == Epoch{1}) return true;
+  const Stack* host = stacks_(entity.members.front().host.value);
+  return host != nullptr && host->levels() > level + 1 && host->epoch(level) >= entity.renewed &&
+         host->entity(level + 1) != nullptr;
+}
+
+bool HierarchyStanding::is_there(std::uint32_t component) const {
   const Stack* own = stacks_(component);
   if (own == nullptr || own->entity(0) == nullptr) return false;
   const auto found = entities().find(own->entity(0)->id);
@@ -46,7 +55,7 @@ bool Standing::is_there(std::uint32_t component) const {
                      [&](const EntityMember& one) { return one.id.value == component; });
 }
 
-bool Standing::counts_to_root(std::uint32_t component, bool for_leaders) const {
+bool HierarchyStanding::counts_to_root(std::uint32_t component, bool for_leaders) const {
   const Stack* own = stacks_(component);
   if (own == nullptr || own->entity(0) == nullptr) return false;
   EntityId member = component_entity(PrincipalId{component});
@@ -56,12 +65,13 @@ bool Standing::counts_to_root(std::uint32_t component, bool for_leaders) const {
     if (found == entities().end() || !counts(*found->second, level, member, for_leaders))
       return false;
     if (found->second->is_root()) return true;
+    if (!is_known_above(*found->second, level)) return false;
     member = found->second->id;
     above = found->second->parent;
   }
 }
 
-std::uint64_t Standing::renewals(std::uint32_t component) const {
+std::uint64_t HierarchyStanding::renewals(std::uint32_t component) const {
   const Stack* own = stacks_(component);
   if (own == nullptr || own->entity(0) == nullptr) return 0;
   std::uint64_t sum = 0;
@@ -75,14 +85,14 @@ std::uint64_t Standing::renewals(std::uint32_t component) const {
   return sum;
 }
 
-std::optional<std::uint64_t> Standing::root() const {
+std::optional<std::uint64_t> HierarchyStanding::root() const {
   for (const auto& [id, entity] : entities()) {
     if (entity->is_root()) return entity->renewed.value;
   }
   return std::nullopt;
 }
 
-bool Standing::follows_root(std::uint32_t component) const {
+bool HierarchyStanding::follows_root(std::uint32_t component) const {
   return is_up(component) && root() == incarnation(component);
 }
 

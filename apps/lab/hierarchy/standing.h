@@ -19,10 +19,10 @@ using StackOf = std::function<const Stack*(std::uint32_t component)>;
 using EntityOf = std::function<SharedEntity(EntityId)>;
 
 /// The components of one moment. Looks at them when it is asked for the first time.
-class Standing {
+class HierarchyStanding {
  public:
   /// Without `oracle` entities are taken to be what the latest of those in them knows.
-  Standing(StackOf stacks, std::uint32_t components, EntityOf oracle = {})
+  HierarchyStanding(StackOf stacks, std::uint32_t components, EntityOf oracle = {})
       : stacks_(std::move(stacks)), components_(components), oracle_(std::move(oracle)) {}
 
   bool is_up(std::uint32_t component) const { return stacks_(component) != nullptr; }
@@ -51,6 +51,7 @@ class Standing {
   /// Its incarnation; nothing: nobody knows of one.
   std::optional<std::uint64_t> root() const;
   bool counts_to_root(std::uint32_t component, bool for_leaders) const;
+  bool is_known_above(const Entity& entity, std::size_t level) const;
   bool counts(const Entity& entity, std::size_t level, EntityId member, bool for_leader) const;
 
   StackOf stacks_;

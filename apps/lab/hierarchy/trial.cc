@@ -55,7 +55,7 @@ void Trial::come_up(Play& play, std::uint64_t last) {
   if (last <= play.numbers) return;
   const IntegerSet news = IntegerSet::of(play.numbers + 1, last);
   play.numbers = last;
-  const Standing now = standing();
+  const HierarchyStanding now = standing();
   for (const PrincipalId member : members_) {
     if (!now.is_full_for_good(member.value)) continue;
     // Until it hears of the present root, it or another one may hear what a lost one decides alone.
@@ -127,6 +127,11 @@ PortCall Trial::read(const MethodPort& port, bool is_input, std::uint32_t compon
   return said;
 }
 
+void Trial::on_offered(std::uint32_t component, PortId port, ByteView arguments) {
+  const MethodPort& method = ports_.inputs[port.value];
+  plays_[method.protocol].past.offer(read(method, true, component, arguments));
+}
+
 void Trial::on_input(std::uint32_t component, PortId port, ByteView arguments) {
   const MethodPort& method = ports_.inputs[port.value];
   const PortCall said = read(method, true, component, arguments);
@@ -157,7 +162,7 @@ void Trial::say(std::size_t protocol, const PortCall& said, bool is_upcall) {
   Play& play = plays_[protocol];
   const bool is_current = follows_latest_root(said.component);
   if (is_upcall && play.practice != nullptr && !violation_) {
-    const Standing now = standing();
+    const HierarchyStanding now = standing();
     for (const Claim& claim : play.practice->claims) {
       if (claim.about != said.method) continue;
       const std::string fault = claim.fault({play.past, now, said, play.memories[&claim]});
@@ -222,7 +227,7 @@ bool Trial::lacks_outcome(const Play& play, std::uint32_t component) const {
 }
 
 bool Trial::is_settled() {
-  const Standing now = standing();
+  const HierarchyStanding now = standing();
   const bool are_there = std::all_of(members_.begin(), members_.end(), [&](PrincipalId member) {
     return !now.is_up(member.value) ||
            (now.is_full(member.value) &&
@@ -268,7 +273,7 @@ std::uint64_t Trial::backlog() const {
 }
 
 std::string Trial::unsettled() const {
-  const Standing now = standing();
+  const HierarchyStanding now = standing();
   std::string missing;
   for (const PrincipalId member : members_) {
     const std::uint32_t component = member.value;

@@ -38,6 +38,8 @@ class Trial {
   void on_begun(std::uint32_t component);
   /// It was taken for dead, and heard of that.
   void on_excluded(std::uint32_t component);
+  /// An input is on its way. It may be stored, and its answer lost in a crash.
+  void on_offered(std::uint32_t component, PortId port, ByteView arguments);
   /// The component's input was taken. Numbers that are new with it come up by themselves, too.
   void on_input(std::uint32_t component, PortId port, ByteView arguments);
   void on_output(std::uint32_t component, PortId port, ByteView arguments);
@@ -56,7 +58,7 @@ class Trial {
 
   const std::optional<Violation>& violation() const { return violation_; }
   /// At this moment.
-  Standing standing() const { return {stage_.stacks, components_, stage_.oracle}; }
+  HierarchyStanding standing() const { return {stage_.stacks, components_, stage_.oracle}; }
   /// Of protocol number `protocol`.
   const Chronicle& chronicle(std::size_t protocol = 0) const { return plays_[protocol].past; }
   /// How many numbers came up by themselves.

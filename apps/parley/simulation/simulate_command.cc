@@ -27,20 +27,16 @@ std::optional<std::string> read_file(const std::string& path) {
   return std::string{std::istreambuf_iterator<char>{in}, {}};
 }
 
-/// The plan in the file, or the default one about the deployment in the file; or what to exit
-/// with, when all there is to say was said.
-std::variant<Plan, int> plan_of(const SimulateRequest& request) {
+/// The plan in the file, or none if that is a deployment; or what to exit with, when all there is
+/// to say was said.
+std::variant<std::optional<Plan>, int> plan_of(const SimulateRequest& request) {
   const std::optional<std::string> text = read_file(request.file);
   if (!text) {
     return fail(exit_code::configuration, request.file + ": cannot be read", request.json);
   }
-  if (!is_plan(*text)) {
-    Plan plan = default_plan();
-    plan.deployment = request.file;
-    return plan;
-  }
+  if (!is_plan(*text)) return std::nullopt;
   PlanReading reading = read_plan({request.file, *text});
-  if (reading.plan) return std::move(*reading.plan);
+  if (reading.plan) return std::move(reading.plan);
   say_what_is_wrong(reading.diagnostics, reading.sources, request.json);
   return exit_code::configuration;
 }
@@ -171,18 +167,22 @@ int exit_code_of(const SimulateOutcome& outcome) {
 }  // namespace
 
 int simulate(const SimulateRequest& request) {
-  std::variant<Plan, int> planned = plan_of(request);
+  const auto planned = plan_of(request);
   if (const int* exit = std::get_if<int>(&planned)) return *exit;
-  Plan& plan = std::get<Plan>(planned);
+  const auto& written = std::get<std::optional<Plan>>(planned);
+  const std::string& file = written ? written->deployment : request.file;
+  const auto opening = open_deployment(
+      file, {.directories = {request.directories.begin(), request.directories.end()},
+             .exploration = true,
+             .json = request.json});
+  if (const int* exit = std::get_if<int>(&opening)) return *exit;
+  const OpenedDeployment& opened = std::get<OpenedDeployment>(opening);
+  const bool has_hierarchy = !opened.deployment.topologies.empty();
+  Plan plan = written.value_or(has_hierarchy ? hierarchy_plan() : default_plan());
+  plan.deployment = file;
   if (Status applied = apply(request, plan); !applied) {
     return fail(exit_code::usage, applied.error().message, request.json);
   }
-  const auto opening = open_deployment(
-      plan.deployment, {.directories = {request.directories.begin(), request.directories.end()},
-                        .exploration = true,
-                        .json = request.json});
-  if (const int* exit = std::get_if<int>(&opening)) return *exit;
-  const OpenedDeployment& opened = std::get<OpenedDeployment>(opening);
 
   const Result<std::shared_ptr<const Simulator>> made =
       Simulator::make(opened.deployment, *opened.catalogue, &sha256,

@@ -10,22 +10,11 @@
 namespace parley {
 namespace {
 
-/// Some faults last longer than a lease.
-Plan long_faults() {
-  Plan plan = default_plan();
-  plan.hurt_ticks = 12'000;
-  for (FaultPlan& fault : plan.faults) {
-    fault.every_ticks = 2'000;
-    fault.lasts_ticks = {50, 6'000};
-  }
-  return plan;
-}
-
 CampaignReport hurt(const std::string& file, std::uint32_t seeds) {
   const SimulatedDeployment lab{file};
   if (lab.simulator == nullptr) return {};
   CampaignReport report =
-      run_campaign(*lab.simulator, long_faults(), {.first_seed = 1, .seeds = seeds, .jobs = 2},
+      run_campaign(*lab.simulator, hierarchy_plan(), {.first_seed = 1, .seeds = seeds, .jobs = 2},
                    [](const CampaignReport&) {});
   for (const RunReport& run : report.violations) {
     ADD_FAILURE() << run.seed << ": " << run.violation->invariant << ": " << run.violation->message;
@@ -49,6 +38,22 @@ TEST(HierarchySimulationTest, MapsHoldWhoeverIsHurt) {
 // Goal: the same where each domain has an Oracle, and one is above these.
 TEST(HierarchySimulationTest, MapsOfDomainsHoldWhoeverIsHurt) {
   EXPECT_EQ(hurt("domains.toml", 30).runs, 30u);
+}
+
+TEST(HierarchySimulationTest, WhatWasTakenForAViolationOnceIsNone) {
+  for (const auto& [file, seed] : {
+           // A group began anew, and the one above was known only as it had been before.
+           std::pair{"domains.toml", 231u},
+           // A domain was taken for dead after the healing, and skipped some phases.
+           std::pair{"domains.toml", 614u},
+           // A proposal was stored, and its answer lost.
+           std::pair{"../../configs/agreement.toml", 353u},
+       }) {
+    const SimulatedDeployment lab{file};
+    ASSERT_NE(lab.simulator, nullptr);
+    const RunReport run = lab.simulator->run(hierarchy_plan(), seed);
+    EXPECT_FALSE(run.violation) << file << ": " << run.violation->message;
+  }
 }
 
 }  // namespace
