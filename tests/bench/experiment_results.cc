@@ -16,6 +16,13 @@ using nlohmann::json;
 
 constexpr double share_that_counts = 0.01;  ///< Of what is undecided.
 
+/// Of the running program: a revision says nothing of edits, and changes with every document.
+std::string program_digest() {
+  std::ifstream in{"/proc/self/exe", std::ios::binary};
+  const std::string bytes{std::istreambuf_iterator<char>{in}, {}};
+  return fmt::format("{:016x}", std::hash<std::string>{}(bytes));
+}
+
 json facts_of(const ExperimentSetting& setting) {
   return {{"components", setting.components},
           {"members_of_an_entity", setting.fanout},
@@ -71,7 +78,14 @@ ExperimentResults::ExperimentResults(std::filesystem::path folder, const json& a
     : folder_(std::move(folder)) {
   std::ifstream in{folder_ / "experiments.json"};
   if (in) all_ = json::parse(in);
+  const std::string program = program_digest();
+  if (in && all_["program"] != program) {
+    std::filesystem::rename(folder_ / "experiments.json", folder_ / "experiments.before.json");
+    fmt::print("what other code has measured is in experiments.before.json now\n");
+    all_ = json::object();
+  }
   all_.update(about);
+  all_["program"] = program;
 }
 
 json& ExperimentResults::entry(const Experiment& experiment) {
@@ -85,8 +99,7 @@ json& ExperimentResults::entry(const Experiment& experiment) {
 
 json& ExperimentResults::point(const Experiment& experiment, const ExperimentPoint& point) {
   json& points = entry(experiment)["points"];
-  json setting = facts_of(point.setting);
-  setting["revision"] = all_["revision"];  // What other sources did is measured again.
+  const json setting = facts_of(point.setting);
   const auto found = std::find_if(points.begin(), points.end(), [&](const json& one) {
     return one["line"] == point.line && one["x"] == point.x;
   });

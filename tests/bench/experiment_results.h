@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // What experiments gave, in a folder: experiments.json and a picture of each. A campaign that was
-// broken off goes on where it was; to begin anew, remove the folder.
+// broken off goes on where it was, if the program is the same; to begin anew, remove the folder.
 //
 //   experiments.json = machine, build, experiments by name
 //   experiment       = title, varies, paper_says, paper, points

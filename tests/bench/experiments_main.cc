@@ -94,9 +94,9 @@ json take_apart(const ExperimentSetting& setting, ExperimentKit kit) {
 void print_head(const Experiment& experiment) {
   fmt::print("\n{} {}\n  by {}\n  the paper: {}\n", experiment.name, experiment.title,
              experiment.varies, experiment.says);
-  fmt::print("{:>40} {:>8} {:>8} {:>9} {:>9} {:>8} {:>8} {:>8} {:>8} {:>10} {:>5}\n", "", "mean s",
-             "p99 s", "longest s", "undecided", "B/token", "longest", "us/token", "crashes",
-             "violations", "seeds");
+  fmt::print("{:>40} {:>8} {:>8} {:>9} {:>9} {:>8} {:>8} {:>8} {:>8} {:>5} {:>10} {:>5}\n", "",
+             "mean s", "p99 s", "longest s", "undecided", "B/token", "longest", "us/token",
+             "crashes", "full", "violations", "seeds");
 }
 
 void print_row(const json& point) {
@@ -106,11 +106,11 @@ void print_row(const json& point) {
   const auto most = [&](const char* name) { return point["spread"][name]["max"].get<double>(); };
   fmt::print(
       "{:>31} {:>8g} {:>8.3f} {:>8.3f} {:>9.3f} {:>9.3f} {:>8.0f} {:>8.0f} {:>8.2f} "
-      "{:>8.0f} {:>10.0f} {:>5}\n",
+      "{:>8.0f} {:>5.2f} {:>10.0f} {:>5}\n",
       point["line"].get<std::string>(), point["x"].get<double>(), median("seconds"),
       median("p99_seconds"), median("longest_seconds"), most("undecided"), median("token_bytes"),
-      median("longest_token_bytes"), median("token_us"), median("crashes"), most("violations"),
-      point["runs"].size());
+      median("longest_token_bytes"), median("token_us"), median("crashes"), median("full"),
+      most("violations"), point["runs"].size());
   if (point.contains("parts_us")) {
     const json& parts = point["parts_us"];
     fmt::print("{:>31} {:.2f} us of a token aggregate, {:.2f} disseminate; inputs take {:.2f}\n",

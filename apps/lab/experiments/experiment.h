@@ -58,6 +58,7 @@ struct ExperimentFigures {
   double crashes = 0;      ///< And joins: as many.
   double recoveries = 0;   ///< Entities that had a round after their configuration changed,
   double lost_rounds = 0;  ///< and the periods that passed until then: the mean.
+  double full = 0;  ///< Share of the components that are up, in the end: only these are waited for.
   double violations = 0;
 };
 
@@ -81,6 +82,7 @@ inline constexpr ExperimentFigure experiment_figures[] = {
     {"crashes", "crashes", "", &ExperimentFigures::crashes},
     {"recoveries", "recoveries", "", &ExperimentFigures::recoveries},
     {"lost_rounds", "lost by a new configuration", "rounds", &ExperimentFigures::lost_rounds},
+    {"full", "full members", "share of who is up", &ExperimentFigures::full},
     {"violations", "violations", "", &ExperimentFigures::violations},
 };
 

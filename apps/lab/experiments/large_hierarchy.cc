@@ -290,6 +290,12 @@ bool LargeHierarchy::is_full(std::uint32_t component) const {
   return map_.is_full(PrincipalId{component});
 }
 
+double LargeHierarchy::full_share() const {
+  double full = 0;
+  for (std::uint32_t i = 0; i < setting_.components; ++i) full += is_full(i) ? 1 : 0;
+  return full / static_cast<double>(std::max<std::size_t>(map_.present(), 1));
+}
+
 LargeHierarchyFigures LargeHierarchy::figures() const {
   LargeHierarchyFigures sum = figures_;
   for (const Shard& shard : shards_) {

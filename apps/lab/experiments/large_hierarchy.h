@@ -102,6 +102,8 @@ class LargeHierarchy {
   bool is_up(std::uint32_t component) const { return stacks_[component] != nullptr; }
   /// Full in its entity, which is full in the one above, up to the root.
   bool is_full(std::uint32_t component) const;
+  /// The share of those among the components that are up.
+  double full_share() const;
 
  private:
   class Surface;

@@ -26,7 +26,8 @@ ExperimentFigures measure(const ExperimentSetting& setting, LargeHierarchy& worl
           .crashes = static_cast<double>(seen.crashes),
           .recoveries = recoveries,
           .lost_rounds =
-              static_cast<double>(seen.recovery) / ticks_per_period / std::max(recoveries, 1.0)};
+              static_cast<double>(seen.recovery) / ticks_per_period / std::max(recoveries, 1.0),
+          .full = world.full_share()};
 }
 
 /// Seconds without a new phase that are a stall: ten times a period each way and a circulation, on

@@ -119,6 +119,7 @@ TEST(ExperimentsTest, UnderCrashesCommitsKeepUp) {
                                                    1, kit());
   EXPECT_EQ(figures.undecided, 0);
   EXPECT_LE(figures.p99, 2);
+  EXPECT_GE(figures.full, 0.75);
 }
 
 // Goal: a hierarchy is mended faster than it breaks.
@@ -127,6 +128,7 @@ TEST(ExperimentsTest, DirectRoundsKeepPhasesGoingWhereComponentsLastASecond) {
   const ExperimentFigures figures = run_experiment(setting, 1, kit());
   EXPECT_EQ(figures.undecided, 0);
   EXPECT_EQ(figures.violations, 0);
+  EXPECT_GE(figures.full, 0.75) << "it is a remnant that goes on";
   setting.topology = "plain ring";
   EXPECT_GT(run_experiment(setting, 1, kit()).longest, 4 * figures.longest);
 }
