@@ -16,9 +16,10 @@ constexpr std::uint64_t schedules_max = 300;
 
 struct Mistake {
   const char* program;
-  const char* claim;     ///< That finds it.
-  const char* right;     ///< A text that the program has once.
-  const char* mistaken;  ///< What stands there instead.
+  const char* claim;       ///< That finds it.
+  const char* right;       ///< A text that the program has once.
+  const char* mistaken;    ///< What stands there instead.
+  std::uint64_t seed = 0;  ///< Of one that takes thousands: `./dev campaign storms --nodes 24`.
 };
 
 const Mistake mistakes[] = {
@@ -50,6 +51,10 @@ const Mistake mistakes[] = {
     // Before all know of it.
     {"three_phase_commit", "one_outcome_ever", "global.ToAbort ∪= AllAbort",
      "global.ToAbort ∪= WillAbort"},
+    {"three_phase_commit", "one_outcome_ever", "AllCommit ∩ (CommitOk ∪ Committed)", "WillCommit",
+     1816},
+    // What candidates have done is lost with the root.
+    {"certified_transactions", "same_sequence", "(R1)", "(R1) local.Committed ∖= ToCommit;", 6704},
     {"agreement", "one_value", "local.Known max= Chosen;", ""},
     // Messages are delivered while a view is being agreed on.
     {"virtual_synchrony", "same_messages_in_a_view", " ∧ Wedged ≤ Inst", ""},
@@ -71,10 +76,13 @@ TEST_P(HierarchyMistakeTest, IsFound) {
   ASSERT_FALSE(protocols.empty());
   const CertifierFactory certifier;
   const Config config{};
-  for (std::uint64_t seed = 1; seed <= schedules_max; ++seed) {
+  StormOptions options =
+      mistake.seed == 0 ? StormOptions{} : StormOptions{.nodes_max = 24, .lasts = 10'000};
+  options.application = &certifier;
+  const std::uint64_t first = std::max<std::uint64_t>(mistake.seed, 1);
+  for (std::uint64_t seed = first; seed < first + schedules_max; ++seed) {
     const ShapeFactory topology{shapes()[seed % shapes().size()]};
-    const StormReport report =
-        run_storm(protocols, topology, config, seed, {.application = &certifier});
+    const StormReport report = run_storm(protocols, topology, config, seed, options);
     if (!report.violation) continue;
     EXPECT_EQ(report.violation->invariant, mistake.claim)
         << "seed " << seed << ": " << report.violation->message;
@@ -85,7 +93,8 @@ TEST_P(HierarchyMistakeTest, IsFound) {
 
 INSTANTIATE_TEST_SUITE_P(All, HierarchyMistakeTest, testing::ValuesIn(mistakes),
                          [](const auto& each) {
-                           return std::string{each.param.program} + "_" + each.param.claim;
+                           return std::string{each.param.program} + "_" + each.param.claim + "_" +
+                                  std::to_string(each.index);
                          });
 
 }  // namespace

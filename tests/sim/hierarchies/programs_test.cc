@@ -130,7 +130,7 @@ TEST(CertifiedTransactionsTest, OfTwoThatConflictOneAborts) {
 
 struct KnownSchedule {
   const char* program;
-  std::uint64_t seed;  ///< Of `./dev campaign storms`.
+  std::uint64_t seed;  ///< That `./dev campaign storms` found.
   std::uint32_t nodes_max = 64;
 };
 
