@@ -46,6 +46,7 @@ Stack::Stack(const Stack& other)
     : plan_(other.plan_),
       self_(other.self_),
       follows_(other.follows_),
+      outlived_root_(other.outlived_root_),
       is_void_(other.is_void_),
       has_changed_(other.has_changed_) {
   for (const Actor& from : other.actors_) {
@@ -334,6 +335,7 @@ void Stack::settle(StackEffects& effects) {
 
 void Stack::encode(StateWriter& out) const {
   out.varint(follows_);
+  out.flag(outlived_root_);
   out.flag(is_void_);
   for (const Actor& actor : actors_) {
     for (const auto& agent : actor.agents) agent->encode(out);

@@ -87,7 +87,7 @@ class Stack {
   /// Of the root whose decisions it took over last; 0: it heard of none. Grows when no full member
   /// of the root was left, and all began anew.
   std::uint64_t incarnation() const { return follows_; }
-  /// They did so without this component. What it knows is void, and it learns nothing more: its
+  /// They went on without this component. What it knows is void, and it learns nothing more: its
   /// owner begins anew, as after a crash.
   bool is_void() const { return is_void_; }
   /// Canonical.
@@ -180,6 +180,7 @@ class Stack {
   PrincipalId self_;
   std::vector<Actor> actors_{};
   std::uint64_t follows_ = 0;
+  bool outlived_root_ = false;  ///< It followed another one before.
   bool is_void_ = false;
   bool has_changed_ = true;  ///< The component, since somebody asked.
 };

@@ -124,12 +124,16 @@ void Stack::take_place(Actor& actor, Place above) {
   actor.place = above == Place::Inside && !actor.member.is_full ? Place::Outside : above;
 }
 
-/// Effect: the component follows that root once it takes over what it says, unless others began
-/// anew with it, and this component still knows what was before.
+/// Effect: the component follows that root once it takes over what it says, unless it still knows
+/// what was before, and others went on without it. That holds even if it was among those who began
+/// anew: nothing tells whether they had heard all that it knows by the time it was excluded.
 void Stack::follow(std::uint64_t incarnation, bool takes_over) {
   const Place place = place_of(0);
-  is_void_ = is_void_ || (place == Place::Outside && follows_ != 0 && follows_ != incarnation);
-  if (!is_void_ && takes_over && place != Place::Unknown) follows_ = incarnation;
+  const bool knows_another = outlived_root_ || (follows_ != 0 && follows_ != incarnation);
+  is_void_ = is_void_ || (place == Place::Outside && knows_another);
+  if (is_void_ || !takes_over || place == Place::Unknown) return;
+  follows_ = incarnation;
+  outlived_root_ = knows_another;
 }
 
 void Stack::learn(std::uint32_t level, Version round, ByteView announcement,
