@@ -46,9 +46,9 @@ std::string all_had(const Moment& now, Names methods) {
 }
 
 /// Nobody who is there had any of these numbers by that method. Others had to go on without those
-/// whose entity had lost all full members.
+/// whose entity had lost all full members, or whose admission was lost with a leader.
 std::string nobody_had(const Moment& now, std::string_view method) {
-  if (!now.standing.is_there(now.said.component)) return {};
+  if (!now.standing.is_full(now.said.component)) return {};
   for (std::uint32_t other = 0; other < now.past.components(); ++other) {
     const IntegerSet both = now.said.numbers & now.past.had_while_counting(other, method);
     if (!both.empty() && now.standing.is_there(other) &&
