@@ -70,7 +70,7 @@ endforeach()
 # In random schedules, the programs of apps/*/*.pf: compiled, several times as many in an hour.
 add_executable(bench_storms EXCLUDE_FROM_ALL storms_main.cc)
 target_link_libraries(bench_storms PRIVATE compiled_apps parley_lab topology_token_ring_objects
-  topology_tree_objects topology_sst_objects topology_gossip_objects component_certifier_objects
+  topology_tree_objects topology_sst_objects topology_gossip_objects
   fmt::fmt PkgConfig::jemalloc Threads::Threads)
 target_compile_definitions(bench_storms PRIVATE
   PARLEY_BUILD_TYPE="${CMAKE_BUILD_TYPE} ${CMAKE_CXX_FLAGS_RELEASE}")

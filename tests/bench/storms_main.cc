@@ -90,7 +90,6 @@ struct StormFigures {
 /// Effect: `all` has so many schedules more, with the seeds behind those that it had.
 void endure(const StormProgram& program, std::uint64_t schedules, const StormRequest& request,
             ThreadCrew& crew, StormFigures& all) {
-  const CertifierFactory certifier;
   const Config config{};
   const std::uint64_t first = request.first + all.schedules;
   StormFigures own;
@@ -99,11 +98,12 @@ void endure(const StormProgram& program, std::uint64_t schedules, const StormReq
     const std::uint64_t seed = first + number;
     const Shape& shape = shapes()[seed % shapes().size()];
     const ShapeFactory topology{shape};
+    const RandomVoters voters{seed};
     const StormReport report = run_storm(program.protocols, topology, config, seed,
                                          {.nodes_max = request.nodes,
                                           .lasts = request.seconds * 1'000,
                                           .token_bytes_max = request.token_bytes,
-                                          .application = &certifier});
+                                          .application = &voters});
     const std::lock_guard lock{mutex};
     own.add(report);
     all.add(report);

@@ -80,7 +80,7 @@ TEST(CandidateTest, NobodyIsAdmittedWhileOutcomesDoNotFitIntoAToken) {
   EXPECT_TRUE(three.world.is_full(2));
 }
 
-struct Voter final : Application {
+struct Vote final : Application {
   bool says_yes = true;
   void call(std::uint16_t /*method*/, ByteView /*arguments*/) override {}
   void call_each(std::uint16_t /*method*/, const IntegerSet& /*set*/) override {}
@@ -89,7 +89,7 @@ struct Voter final : Application {
 
 /// Effect: the candidate learns what a new root intends whose only member voted so.
 void hear_of_vote(const Protocol& protocol, Epoch epoch, bool yes, Agent& candidate) {
-  Voter voter;
+  Vote voter;
   voter.says_yes = yes;
   const auto member = protocol.create(EntityKind::Component);
   const auto root = protocol.create(EntityKind::Root);

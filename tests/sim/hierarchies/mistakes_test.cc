@@ -19,7 +19,7 @@ struct Mistake {
   const char* claim;       ///< That finds it.
   const char* right;       ///< A text that the program has once.
   const char* mistaken;    ///< What stands there instead.
-  std::uint64_t seed = 0;  ///< Of one that takes thousands: `./dev campaign storms --nodes 24`.
+  std::uint64_t seed = 0;  ///< Of `./dev campaign storms --nodes 24`, where it takes thousands.
 };
 
 const Mistake mistakes[] = {
@@ -52,9 +52,9 @@ const Mistake mistakes[] = {
     {"three_phase_commit", "one_outcome_ever", "global.ToAbort ∪= AllAbort",
      "global.ToAbort ∪= WillAbort"},
     {"three_phase_commit", "one_outcome_ever", "AllCommit ∩ (CommitOk ∪ Committed)", "WillCommit",
-     1816},
+     734},
     // What candidates have done is lost with the root.
-    {"certified_transactions", "same_sequence", "(R1)", "(R1) local.Committed ∖= ToCommit;", 6704},
+    {"certified_transactions", "same_sequence", "(R1)", "(R1) local.Committed ∖= ToCommit;", 1101},
     {"agreement", "one_value", "local.Known max= Chosen;", ""},
     // Messages are delivered while a view is being agreed on.
     {"virtual_synchrony", "same_messages_in_a_view", " ∧ Wedged ≤ Inst", ""},
@@ -76,12 +76,12 @@ TEST_P(HierarchyMistakeTest, IsFound) {
   ASSERT_FALSE(protocols.empty());
   const CertifierFactory certifier;
   const Config config{};
-  StormOptions options =
-      mistake.seed == 0 ? StormOptions{} : StormOptions{.nodes_max = 24, .lasts = 10'000};
-  options.application = &certifier;
   const std::uint64_t first = std::max<std::uint64_t>(mistake.seed, 1);
   for (std::uint64_t seed = first; seed < first + schedules_max; ++seed) {
     const ShapeFactory topology{shapes()[seed % shapes().size()]};
+    const RandomVoters voters{seed};
+    StormOptions options{.application = &certifier};
+    if (mistake.seed != 0) options = {.nodes_max = 24, .lasts = 10'000, .application = &voters};
     const StormReport report = run_storm(protocols, topology, config, seed, options);
     if (!report.violation) continue;
     EXPECT_EQ(report.violation->invariant, mistake.claim)

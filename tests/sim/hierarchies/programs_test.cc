@@ -179,18 +179,40 @@ const KnownSchedule known_schedules[] = {
     {"coordinated_phases", 400008164},
 };
 
+void expect_no_violation(const KnownSchedule& known, const std::vector<Shape>& all,
+                         const ComponentFactory& application) {
+  const ShapeFactory topology{all[known.seed % all.size()]};
+  const StormReport report =
+      run_storm(interpret(program_source(known.program)), topology, Config{}, known.seed,
+                {.nodes_max = known.nodes_max, .lasts = 10'000, .application = &application});
+  EXPECT_FALSE(report.violation) << known.program << ": " << report.violation->invariant << ": "
+                                 << report.violation->message;
+}
+
+// As they were found: with certifiers, and on rings without direct rounds.
 TEST(HierarchyScheduleTest, WhatFoundAMistakeOnceFindsNoneNow) {
-  const CertifierFactory certifier;
-  const Config config{};
   for (const KnownSchedule& known : known_schedules) {
-    const Protocols protocols = interpret(program_source(known.program));
-    // With direct rounds the seeds of rings would be other schedules than those that were found.
-    const ShapeFactory topology{shapes<false>()[known.seed % shapes().size()]};
-    const StormReport report =
-        run_storm(protocols, topology, config, known.seed,
-                  {.nodes_max = known.nodes_max, .lasts = 10'000, .application = &certifier});
-    EXPECT_FALSE(report.violation) << known.program << ": " << report.violation->invariant << ": "
-                                   << report.violation->message;
+    expect_no_violation(known, shapes<false>(), CertifierFactory{});
+  }
+}
+
+const KnownSchedule voters_schedules[] = {
+    // Who had outlived a root was excluded before it had told the others what it knew.
+    {"certified_transactions", 31468, 24},
+    {"certified_transactions", 49725, 24},
+    // Nobody could decide what one replica had taken over under a lost root.
+    {"certified_transactions", 21985, 24},
+    // A replica applied what only a lost root had committed.
+    {"certified_transactions", 33715, 24},
+    // A group was admitted again with an outcome of a lost leader, and told it to who joined.
+    {"two_phase_commit_tokens", 29514, 24},
+    // No promise: the same while that group was a candidate.
+    {"two_phase_commit_tokens", 13296, 24},
+};
+
+TEST(HierarchyScheduleTest, NorDoesItWhereComponentsVoteAsTheyLike) {
+  for (const KnownSchedule& known : voters_schedules) {
+    expect_no_violation(known, shapes(), RandomVoters{known.seed});
   }
 }
 
