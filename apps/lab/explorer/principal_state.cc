@@ -71,12 +71,11 @@ PrincipalState::PrincipalState(const PrincipalState& other)
       inputs_given_(other.inputs_given_) {
   hosted_.reserve(other.hosted_.size());
   for (const Hosted& from : other.hosted_) {
-    hosted_.push_back(
-        Hosted{.route = from.route,
-               .machine = from.machine == nullptr ? nullptr : from.machine->clone(),
-               .membership = from.membership,
-               .decides_next = from.decides_next,
-               .log = from.log});
+    hosted_.push_back(Hosted{.route = from.route,
+                             .machine = from.machine == nullptr ? nullptr : from.machine->clone(),
+                             .membership = from.membership,
+                             .decides_next = from.decides_next,
+                             .log = from.log});
     if (from.component != nullptr) copy_component(*from.component, hosted_.back());
   }
 }

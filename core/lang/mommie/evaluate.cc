@@ -9,8 +9,10 @@ namespace parley::mommie {
 
 Value least_value(const Program& program, const Type& type) {
   switch (type.kind) {
-    case TypeKind::Int: return Value{std::clamp(std::int64_t{0}, type.low, type.high)};
-    case TypeKind::Bytes: return Value{SharedBytes{}};
+    case TypeKind::Int:
+      return Value{std::clamp(std::int64_t{0}, type.low, type.high)};
+    case TypeKind::Bytes:
+      return Value{SharedBytes{}};
     case TypeKind::Record: {
       Value::List fields;
       for (const Slot& field : program.records[type.index].fields) {
@@ -21,8 +23,10 @@ Value least_value(const Program& program, const Type& type) {
     case TypeKind::Set:
     case TypeKind::Map:
     case TypeKind::Seq:
-    case TypeKind::Option: return Value{Value::List{}};
-    default: return Value{};
+    case TypeKind::Option:
+      return Value{Value::List{}};
+    default:
+      return Value{};
   }
 }
 
@@ -102,11 +106,16 @@ bool Evaluator::all_hold(const std::vector<Expr>& conjuncts) {
 Value Evaluator::evaluate(const Expr& expression) {
   const auto operand = [&](std::size_t i) { return evaluate(expression.operands[i]); };
   switch (expression.op) {
-    case Op::Literal: return expression.value;
-    case Op::Constant: return constants_[expression.index];
-    case Op::Local: return slots_[expression.index];
-    case Op::Me: return Value::principal(me_);
-    case Op::Variable: return (*variables_)[expression.index];
+    case Op::Literal:
+      return expression.value;
+    case Op::Constant:
+      return constants_[expression.index];
+    case Op::Local:
+      return slots_[expression.index];
+    case Op::Me:
+      return Value::principal(me_);
+    case Op::Variable:
+      return (*variables_)[expression.index];
     case Op::Definition: {
       const Definition& definition =
           expression.role == nowhere
@@ -114,44 +123,53 @@ Value Evaluator::evaluate(const Expr& expression) {
               : program_.roles[expression.role].definitions[expression.index];
       return apply(definition, expression, 0);
     }
-    case Op::RecordOf: return record(expression);
+    case Op::RecordOf:
+      return record(expression);
     case Op::Field: {
       const Value whole = operand(0);
       const Value::List& fields = whole.list();
       // A model's uninterpreted values have no fields.
-      return expression.index < fields.size() ? fields[expression.index]
-                                              : undefined(expression);
+      return expression.index < fields.size() ? fields[expression.index] : undefined(expression);
     }
-    case Op::Not: return Value::boolean(!operand(0).truth());
-    case Op::And: return Value::boolean(operand(0).truth() && operand(1).truth());
-    case Op::Or: return Value::boolean(operand(0).truth() || operand(1).truth());
-    case Op::Implies: return Value::boolean(!operand(0).truth() || operand(1).truth());
-    case Op::Equal: return Value::boolean(operand(0) == operand(1));
-    case Op::Differs: return Value::boolean(operand(0) != operand(1));
-    case Op::Less: return Value::boolean(operand(0).number() < operand(1).number());
-    case Op::AtMost: return Value::boolean(operand(0).number() <= operand(1).number());
-    case Op::If: return operand(operand(0).truth() ? 1 : 2);
+    case Op::Not:
+      return Value::boolean(!operand(0).truth());
+    case Op::And:
+      return Value::boolean(operand(0).truth() && operand(1).truth());
+    case Op::Or:
+      return Value::boolean(operand(0).truth() || operand(1).truth());
+    case Op::Implies:
+      return Value::boolean(!operand(0).truth() || operand(1).truth());
+    case Op::Equal:
+      return Value::boolean(operand(0) == operand(1));
+    case Op::Differs:
+      return Value::boolean(operand(0) != operand(1));
+    case Op::Less:
+      return Value::boolean(operand(0).number() < operand(1).number());
+    case Op::AtMost:
+      return Value::boolean(operand(0).number() <= operand(1).number());
+    case Op::If:
+      return operand(operand(0).truth() ? 1 : 2);
     case Op::Let:
       for (const Binding& binding : expression.binders) {
         slots_[binding.slot] = evaluate(binding.value.front());
       }
       return operand(0);
     case Op::ForAll:
-      return Value::boolean(
-          for_each_binding(expression, 0, [&] { return operand(0).truth(); }));
+      return Value::boolean(for_each_binding(expression, 0, [&] { return operand(0).truth(); }));
     case Op::Exists:
-      return Value::boolean(
-          !for_each_binding(expression, 0, [&] { return !operand(0).truth(); }));
+      return Value::boolean(!for_each_binding(expression, 0, [&] { return !operand(0).truth(); }));
     case Op::Plus:
     case Op::Minus:
     case Op::Times:
     case Op::Div:
     case Op::Mod:
-    case Op::Negate: return arithmetic(expression);
+    case Op::Negate:
+      return arithmetic(expression);
     case Op::At:
     case Op::Nth:
     case Op::Least:
-    case Op::Greatest: return element(expression);
+    case Op::Greatest:
+      return element(expression);
     case Op::VariableOf:
     case Op::DefinitionOf:
     case Op::External:
@@ -161,8 +179,10 @@ Value Evaluator::evaluate(const Expr& expression) {
     case Op::Published:
     case Op::PublishedSet:
     case Op::Faulty:
-    case Op::Happened: return in_world(expression);
-    default: return collection(expression);
+    case Op::Happened:
+      return in_world(expression);
+    default:
+      return collection(expression);
   }
 }
 
@@ -184,10 +204,18 @@ Value Evaluator::arithmetic(const Expr& expression) {
   std::int64_t result = 0;
   bool overflows = false;
   switch (expression.op) {
-    case Op::Plus: overflows = __builtin_add_overflow(left, right, &result); break;
-    case Op::Minus: overflows = __builtin_sub_overflow(left, right, &result); break;
-    case Op::Times: overflows = __builtin_mul_overflow(left, right, &result); break;
-    case Op::Negate: overflows = __builtin_sub_overflow(std::int64_t{0}, left, &result); break;
+    case Op::Plus:
+      overflows = __builtin_add_overflow(left, right, &result);
+      break;
+    case Op::Minus:
+      overflows = __builtin_sub_overflow(left, right, &result);
+      break;
+    case Op::Times:
+      overflows = __builtin_mul_overflow(left, right, &result);
+      break;
+    case Op::Negate:
+      overflows = __builtin_sub_overflow(std::int64_t{0}, left, &result);
+      break;
     default:
       // Rounded down, as TLA+ divides; its MOD is of positive divisors only.
       if (right <= 0) return undefined(expression);
@@ -242,12 +270,18 @@ Value Evaluator::collection(const Expr& expression) {
       }
       return Value::boolean(contains(evaluate(set).list(), member));
     }
-    case Op::SubsetEq: return Value::boolean(is_subset(operand(0), operand(1)));
-    case Op::Union: return set_union(operand(0), operand(1));
-    case Op::Intersect: return set_intersection(operand(0), operand(1));
-    case Op::Without: return set_difference(operand(0), operand(1));
-    case Op::Card: return Value{static_cast<std::int64_t>(operand(0).list().size())};
-    case Op::Some: return Value{Value::List{operand(0)}};
+    case Op::SubsetEq:
+      return Value::boolean(is_subset(operand(0), operand(1)));
+    case Op::Union:
+      return set_union(operand(0), operand(1));
+    case Op::Intersect:
+      return set_intersection(operand(0), operand(1));
+    case Op::Without:
+      return set_difference(operand(0), operand(1));
+    case Op::Card:
+      return Value{static_cast<std::int64_t>(operand(0).list().size())};
+    case Op::Some:
+      return Value{Value::List{operand(0)}};
     case Op::Keys: {
       const Value map = operand(0);
       Value::List keys;
@@ -290,7 +324,8 @@ Value Evaluator::collection(const Expr& expression) {
       });
       return Value{std::move(pairs)};
     }
-    default: return Value{Value::List{}};  // None
+    default:
+      return Value{Value::List{}};  // None
   }
 }
 
@@ -324,9 +359,12 @@ Value Evaluator::in_world(const Expr& expression) {
   switch (expression.op) {
     case Op::VariableOf:
       return world_->variable(expression.role, expression.index, operands.front().as_principal());
-    case Op::DefinitionOf: return as_node(expression);
-    case Op::Faulty: return Value::principals(world_->faulty());
-    case Op::External: return world_->external(expression.role, expression.index, operands);
+    case Op::DefinitionOf:
+      return as_node(expression);
+    case Op::Faulty:
+      return Value::principals(world_->faulty());
+    case Op::External:
+      return world_->external(expression.role, expression.index, operands);
     case Op::Choose: {
       const Value::List& set = operands.front().list();
       if (set.empty()) return undefined(expression);
@@ -337,7 +375,8 @@ Value Evaluator::in_world(const Expr& expression) {
       operands.erase(operands.begin());
       return Value::boolean(world_->happened(expression, who, operands));
     }
-    default: break;
+    default:
+      break;
   }
   const Pattern& pattern = expression.patterns.front();
   const std::vector<Said> found = matches(pattern, world_->said_for(pattern, *this));

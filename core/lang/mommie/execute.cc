@@ -23,15 +23,25 @@ class Execution {
  private:
   void run(const Statement& statement) {
     switch (statement.kind) {
-      case StatementKind::Let: evaluator_.slot(statement.index) = value(statement, 0); break;
-      case StatementKind::Assign: assign(statement); break;
+      case StatementKind::Let:
+        evaluator_.slot(statement.index) = value(statement, 0);
+        break;
+      case StatementKind::Assign:
+        assign(statement);
+        break;
       case StatementKind::Publish:
         deeds_.publish(statement, principals(statement.verifiers), principals(statement.auditors),
                        value(statement, 0));
         break;
-      case StatementKind::Output: output(statement); break;
-      case StatementKind::Start: deeds_.start(statement); break;
-      case StatementKind::Stop: deeds_.stop(statement.index); break;
+      case StatementKind::Output:
+        output(statement);
+        break;
+      case StatementKind::Start:
+        deeds_.start(statement);
+        break;
+      case StatementKind::Stop:
+        deeds_.stop(statement.index);
+        break;
       case StatementKind::If:
         block(value(statement, 0).truth() ? statement.body : statement.otherwise);
         break;
@@ -98,8 +108,7 @@ class Execution {
     Value::List list = values(statement);
     const std::vector<Slot>& parameters = role_.outputs[statement.index].parameters;
     for (std::size_t i = 0; i < list.size(); ++i) {
-      list[i] = evaluator_.fitted(parameters[i].type, std::move(list[i]),
-                                  statement.values[i].span);
+      list[i] = evaluator_.fitted(parameters[i].type, std::move(list[i]), statement.values[i].span);
     }
     deeds_.output(statement.index, std::move(list));
   }
@@ -124,8 +133,8 @@ class Execution {
 
 }  // namespace
 
-std::uint64_t execute(const std::vector<Statement>& block, std::uint32_t role,
-                      Evaluator& evaluator, std::vector<Value>& variables, Deeds& deeds) {
+std::uint64_t execute(const std::vector<Statement>& block, std::uint32_t role, Evaluator& evaluator,
+                      std::vector<Value>& variables, Deeds& deeds) {
   Execution execution{role, evaluator, variables, deeds};
   execution.block(block);
   return execution.changed;

@@ -23,8 +23,8 @@ class Deeds {
 
 /// Effect: the evaluator's node has done what the block says. Returns the variables that were
 /// assigned, as bits; those from the 63rd on share the last.
-std::uint64_t execute(const std::vector<Statement>& block, std::uint32_t role,
-                      Evaluator& evaluator, std::vector<Value>& variables, Deeds& deeds);
+std::uint64_t execute(const std::vector<Statement>& block, std::uint32_t role, Evaluator& evaluator,
+                      std::vector<Value>& variables, Deeds& deeds);
 
 /// The bit of a variable.
 constexpr std::uint64_t variable_bit(std::uint32_t variable) {

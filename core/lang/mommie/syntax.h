@@ -41,14 +41,14 @@ enum class Form : std::uint8_t {
   Let,       ///< binders, operands[0]
   ForAll,    ///< binders, operands[0]
   Exists,
-  SetOf,       ///< { operands[0] : binders : operands[1]? }; one binder alone: { x IN s : p }
-  Set,         ///< { operands }
-  Seq,         ///< << operands >>
-  MapOf,       ///< [ x IN s -> operands[0] ]
-  Choose,      ///< CHOOSE x IN set; operands[0]: the set.
-  Known,       ///< KNOWN pattern
-  KnownSet,    ///< KNOWN SET OF pattern
-  Published,   ///< PUBLISHED pattern
+  SetOf,      ///< { operands[0] : binders : operands[1]? }; one binder alone: { x IN s : p }
+  Set,        ///< { operands }
+  Seq,        ///< << operands >>
+  MapOf,      ///< [ x IN s -> operands[0] ]
+  Choose,     ///< CHOOSE x IN set; operands[0]: the set.
+  Known,      ///< KNOWN pattern
+  KnownSet,   ///< KNOWN SET OF pattern
+  Published,  ///< PUBLISHED pattern
   PublishedSet,
   InputEvent,   ///< INPUT text ( operands ) AT binders[0]?.value
   OutputEvent,  ///< OUTPUT ...
@@ -211,8 +211,8 @@ struct AuditSource {
 /// One line of a TEST block.
 struct TestLine {
   SourceSpan span{};
-  std::string word{};               ///< "=": a constant or a type's values; else the keyword.
-  Name name{};                      ///< What it is about.
+  std::string word{};                ///< "=": a constant or a type's values; else the keyword.
+  Name name{};                       ///< What it is about.
   std::vector<Expression> values{};  ///< Value, bound, set.
 };
 
