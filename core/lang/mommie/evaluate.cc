@@ -58,6 +58,11 @@ Value clamped_members(const Type& type, const Value::List& members, bool& change
   return map;
 }
 
+const Definition& definition_of(const Program& program, const Expr& call) {
+  return call.role == nowhere ? program.definitions[call.index]
+                              : program.roles[call.role].definitions[call.index];
+}
+
 }  // namespace
 
 std::optional<Value> clamped(const Type& type, const Value& value) {
@@ -116,13 +121,8 @@ Value Evaluator::evaluate(const Expr& expression) {
       return Value::principal(me_);
     case Op::Variable:
       return (*variables_)[expression.index];
-    case Op::Definition: {
-      const Definition& definition =
-          expression.role == nowhere
-              ? program_.definitions[expression.index]
-              : program_.roles[expression.role].definitions[expression.index];
-      return apply(definition, expression, 0);
-    }
+    case Op::Definition:
+      return apply(definition_of(program_, expression), expression, 0);
     case Op::RecordOf:
       return record(expression);
     case Op::Field: {
@@ -132,21 +132,16 @@ Value Evaluator::evaluate(const Expr& expression) {
       return expression.index < fields.size() ? fields[expression.index] : undefined(expression);
     }
     case Op::Not:
-      return Value::boolean(!operand(0).truth());
     case Op::And:
-      return Value::boolean(operand(0).truth() && operand(1).truth());
     case Op::Or:
-      return Value::boolean(operand(0).truth() || operand(1).truth());
     case Op::Implies:
-      return Value::boolean(!operand(0).truth() || operand(1).truth());
     case Op::Equal:
-      return Value::boolean(operand(0) == operand(1));
     case Op::Differs:
-      return Value::boolean(operand(0) != operand(1));
     case Op::Less:
-      return Value::boolean(operand(0).number() < operand(1).number());
     case Op::AtMost:
-      return Value::boolean(operand(0).number() <= operand(1).number());
+    case Op::ForAll:
+    case Op::Exists:
+      return Value::boolean(logic(expression));
     case Op::If:
       return operand(operand(0).truth() ? 1 : 2);
     case Op::Let:
@@ -154,10 +149,6 @@ Value Evaluator::evaluate(const Expr& expression) {
         slots_[binding.slot] = evaluate(binding.value.front());
       }
       return operand(0);
-    case Op::ForAll:
-      return Value::boolean(for_each_binding(expression, 0, [&] { return operand(0).truth(); }));
-    case Op::Exists:
-      return Value::boolean(!for_each_binding(expression, 0, [&] { return !operand(0).truth(); }));
     case Op::Plus:
     case Op::Minus:
     case Op::Times:
@@ -183,6 +174,32 @@ Value Evaluator::evaluate(const Expr& expression) {
       return in_world(expression);
     default:
       return collection(expression);
+  }
+}
+
+bool Evaluator::logic(const Expr& expression) {
+  const auto operand = [&](std::size_t i) { return evaluate(expression.operands[i]); };
+  switch (expression.op) {
+    case Op::Not:
+      return !operand(0).truth();
+    case Op::And:
+      return operand(0).truth() && operand(1).truth();
+    case Op::Or:
+      return operand(0).truth() || operand(1).truth();
+    case Op::Implies:
+      return !operand(0).truth() || operand(1).truth();
+    case Op::Equal:
+      return operand(0) == operand(1);
+    case Op::Differs:
+      return operand(0) != operand(1);
+    case Op::Less:
+      return operand(0).number() < operand(1).number();
+    case Op::AtMost:
+      return operand(0).number() <= operand(1).number();
+    case Op::ForAll:
+      return for_each_binding(expression, 0, [&] { return operand(0).truth(); });
+    default:  // Exists
+      return !for_each_binding(expression, 0, [&] { return !operand(0).truth(); });
   }
 }
 

@@ -95,6 +95,7 @@ class Evaluator {
   const Program& program() const { return program_; }
 
  private:
+  bool logic(const Expr& expression);
   Value record(const Expr& expression);
   Value arithmetic(const Expr& expression);
   Value collection(const Expr& expression);
