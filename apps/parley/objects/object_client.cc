@@ -50,9 +50,7 @@ HttpAnswer ObjectClient::ask(std::string_view method, std::string_view what,
   HttpAnswer last;
   HttpAnswer telling;  // Who leads says more than those who only know that it does.
   for (std::size_t tries = 1; !nodes_.empty(); ++tries) {
-    const std::string& address = nodes_[next_].address;
-    Result<HttpAnswer> answer =
-        ask_http(address, method, path_ + std::string{what}, body, answer_patience);
+    Result<HttpAnswer> answer = ask_once(method, what, body);
     if (answer) {
       last = *std::move(answer);
       if (!is_worth_another_try(last.status)) return last;
@@ -69,10 +67,21 @@ HttpAnswer ObjectClient::ask(std::string_view method, std::string_view what,
 }
 
 HttpAnswer ObjectClient::call(std::string_view words) {
-  HttpAnswer answer = ask("POST", "pull?state=0", words);
-  const std::string branch = "?branch=" + text_in(answer, "branch");
-  if (answer.status == 200) answer = ask("POST", "invoke" + branch, words);
-  return answer.status == 200 ? ask("POST", "push" + branch) : answer;
+  for (const Clock::time_point end = Clock::now() + patience;;) {
+    const HttpAnswer pulled = ask("POST", "pull?state=0", words);
+    if (pulled.status != 200) return pulled;
+    // The branch is one of the node that answered. A stale one never happens: a new one is pulled.
+    const std::string branch = "?branch=" + text_in(pulled, "branch");
+    Result<HttpAnswer> answer = ask_once("POST", "invoke" + branch, words);
+    if (answer && answer->status == 200) answer = ask_once("POST", "push" + branch, {});
+    if (!answer) return {.body = answer.error().message};
+    if (text_in(*answer, "kind") != "stale" || Clock::now() > end) return *std::move(answer);
+  }
+}
+
+Result<HttpAnswer> ObjectClient::ask_once(std::string_view method, std::string_view what,
+                                          std::string_view body) const {
+  return ask_http(nodes_[next_].address, method, path_ + std::string{what}, body, answer_patience);
 }
 
 /// The owner that the answer names, else the next in turn.

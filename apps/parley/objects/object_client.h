@@ -25,10 +25,13 @@ class ObjectClient {
   /// the answer is Ok or such that asking again is of no use. The last answer; its
   /// status is 0 when nobody listened.
   HttpAnswer ask(std::string_view method, std::string_view what, std::string_view body = {});
-  /// Pull, invoke and push of a method in words. The answer to the last one that it came to.
+  /// Pull, invoke and push of a method in words, again where another caller came between.
+  /// The answer to the last one that it came to.
   HttpAnswer call(std::string_view words);
 
  private:
+  Result<HttpAnswer> ask_once(std::string_view method, std::string_view what,
+                              std::string_view body) const;
   std::size_t after(const HttpAnswer& answer, std::size_t asked) const;
 
   struct Node {

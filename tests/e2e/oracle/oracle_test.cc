@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Nine components in a process each, three of them the Oracle, and `parley oracle` beside them.
+#include <future>
 #include <nlohmann/json.hpp>
 
 #include "tests/e2e/program_fixture.h"
@@ -180,6 +181,23 @@ TEST_F(OracleTest, WhoDiedAsTheLastOfTheOldProtocolsCanBeEvicted) {
   const Finished evicted = run_parley("oracle evict " + file() + " c9");
   EXPECT_EQ(evicted.status, 0) << evicted.output;
   EXPECT_TRUE(eventually([&] { return present() == 8; })) << status();
+}
+
+// Goal: whose branch another caller has made stale pulls a new one.
+TEST_F(OracleTest, EvictionsThatMeetAllSucceed) {
+  start_all();
+  ASSERT_TRUE(is_whole()) << status();
+  kill_hard("c9");
+  std::vector<std::future<Finished>> all;
+  for (int i = 0; i < 24; ++i) {
+    all.push_back(std::async(std::launch::async, [command = "oracle evict " + file() + " c9"] {
+      return run_parley(command);
+    }));
+  }
+  for (auto& one : all) {
+    const Finished evicted = one.get();
+    EXPECT_EQ(evicted.status, 0) << evicted.output;
+  }
 }
 
 class CleanupTest : public OracleTest {
