@@ -153,7 +153,7 @@ class Run final : public WorldObserver {
         callers_(world_, *simulator.tables_, plan_, seed),
         processes_(world_, *simulator.tables_, plan_, seed),
         trials_(world_, *simulator.tables_, seed),
-        upcalls_(world_, *simulator.tables_),
+        upcalls_(world_, *simulator.tables_, &trials_.programs()),
         invention_(seed ^ 0x696E7075) {
     report_.seed = seed;
     for (const FaultPlan& fault : plan_.faults) {

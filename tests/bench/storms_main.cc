@@ -70,6 +70,8 @@ struct StormFigures {
   std::uint64_t schedules = 0;
   std::uint64_t crashes = 0;
   std::uint64_t steps = 0;
+  std::uint64_t numbers = 0;
+  std::uint64_t commits = 0;
   std::uint64_t violations = 0;
   double begun = wall_seconds();
 
@@ -77,12 +79,13 @@ struct StormFigures {
     ++schedules;
     crashes += report.crashes;
     steps += report.steps;
+    numbers += report.numbers;
+    commits += report.commits;
     if (report.violation) ++violations;
   }
   void print(std::string_view name) const {
-    const double took = wall_seconds() - begun;
-    fmt::print("{:>24} {:>10} {:>10} {:>12} {:>8.0f} {:>8.0f} {:>10}\n", name, schedules, crashes,
-               steps, took, static_cast<double>(schedules) / took, violations);
+    fmt::print("{:>24} {:>10} {:>10} {:>12} {:>9} {:>8} {:>8.0f} {:>10}\n", name, schedules,
+               crashes, steps, numbers, commits, wall_seconds() - begun, violations);
     std::fflush(stdout);
   }
 };
@@ -98,12 +101,12 @@ void endure(const StormProgram& program, std::uint64_t schedules, const StormReq
     const std::uint64_t seed = first + number;
     const Shape& shape = shapes()[seed % shapes().size()];
     const ShapeFactory topology{shape};
-    const RandomVoters voters{seed};
-    const StormReport report = run_storm(program.protocols, topology, config, seed,
-                                         {.nodes_max = request.nodes,
-                                          .lasts = request.seconds * 1'000,
-                                          .token_bytes_max = request.token_bytes,
-                                          .application = &voters});
+    StormOptions options{.nodes_max = request.nodes,
+                         .lasts = request.seconds * 1'000,
+                         .token_bytes_max = request.token_bytes};
+    const RandomVoters voters{seed, storm_size(seed, options)};
+    options.application = &voters;
+    const StormReport report = run_storm(program.protocols, topology, config, seed, options);
     const std::lock_guard lock{mutex};
     own.add(report);
     all.add(report);
@@ -129,9 +132,9 @@ int run(const StormRequest& request) {
   fmt::print(
       "a schedule: 3 to {} components, mostly few, are hurt for {} s, come back and have to "
       "settle\n"
-      "{} threads, {}\n{:>24} {:>10} {:>10} {:>12} {:>8} {:>8} {:>10}\n",
+      "{} threads, {}\n{:>24} {:>10} {:>10} {:>12} {:>9} {:>8} {:>8} {:>10}\n",
       request.nodes, request.seconds, threads, PARLEY_BUILD_TYPE, "program", "schedules", "crashes",
-      "steps", "seconds", "a second", "violations");
+      "steps", "numbers", "commits", "seconds", "violations");
   ThreadCrew crew{threads};
   StormFigures all;
   const std::uint64_t share = (request.schedules + programs.size() - 1) / programs.size();

@@ -45,8 +45,8 @@ std::string all_had(const Moment& now, Names methods) {
   });
 }
 
-/// Nobody who is there had any of these numbers by that method. Others had to go on without those
-/// whose entity had lost all full members, or whose admission was lost with a leader.
+/// Nobody had any of these numbers by that method who has counted ever since. Others had to go on
+/// without those whose entity had lost all full members, or whose admission was lost with a leader.
 std::string nobody_had(const Moment& now, std::string_view method) {
   if (!now.standing.is_full(now.said.component)) return {};
   for (std::uint32_t other = 0; other < now.past.components(); ++other) {
@@ -153,7 +153,7 @@ std::string ahead_of_others(const Moment& now) {
   });
 }
 
-// S-AC1: nobody who is there has done the opposite.
+// S-AC1, of full members only: none has done the opposite.
 std::string aborted_elsewhere(const Moment& now) {
   return nobody_had(now, "Abort");
 }

@@ -27,20 +27,24 @@ ProgramTrials::ProgramTrials(const Tables& tables, TrialNodes nodes, std::uint64
 
 TrialStage ProgramTrials::stage(const InstanceRoute& instance,
                                 const TopologyEntry& topology) const {
-  return {.members = instance.hosts,
-          .period = topology.period,
-          .stacks = [this, id = instance.id](std::uint32_t component) -> const Stack* {
-            const auto* machine =
-                dynamic_cast<const AgentMachine*>(nodes_.machine(PrincipalId{component}, id));
-            return machine == nullptr ? nullptr : &machine->stack();
-          },
-          .give =
-              [this, id = instance.id](std::uint32_t component, PortId port, const Bytes& arguments,
-                                       Duration after) {
-                if (!nodes_.give) return;
-                trials_.at(id)->on_offered(component, port, arguments);
-                nodes_.give(PrincipalId{component}, id, port, arguments, after);
-              }};
+  return {
+      .members = instance.hosts,
+      .period = topology.period,
+      .stacks = [this, id = instance.id](std::uint32_t component) -> const Stack* {
+        const auto* machine =
+            dynamic_cast<const AgentMachine*>(nodes_.machine(PrincipalId{component}, id));
+        return machine == nullptr ? nullptr : &machine->stack();
+      },
+      .give = [this, id = instance.id](
+                  std::uint32_t component, PortId port, const Bytes& arguments,
+                  Duration after) { give(PrincipalId{component}, id, port, arguments, after); }};
+}
+
+void ProgramTrials::give(PrincipalId node, InstanceId instance, PortId port, const Bytes& arguments,
+                         Duration after) const {
+  if (!nodes_.give) return;
+  trials_.at(instance)->on_offered(node.value, port, arguments);
+  nodes_.give(node, instance, port, arguments, after);
 }
 
 bool ProgramTrials::judges(InstanceId program) const {

@@ -37,6 +37,11 @@ class ProgramTrials {
   /// Effect: in each trial somebody does something by himself.
   void act();
 
+  /// Effect: the component is given an input after a while, and the trial hears of it.
+  /// Precondition: the program is judged.
+  void give(PrincipalId node, InstanceId instance, PortId port, const Bytes& arguments,
+            Duration after) const;
+
   void on_booted(PrincipalId node);
   void on_notes(PrincipalId node, const std::vector<NodeOutput::Noted>& notes);
   /// The component's input was taken.

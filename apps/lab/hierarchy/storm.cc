@@ -37,6 +37,11 @@ void strike(HierarchyWorld& world, std::uint32_t node, std::uint64_t dice,
 
 }  // namespace
 
+std::uint32_t storm_size(std::uint64_t seed, const StormOptions& options) {
+  Prng random{seed};
+  return drawn(random, seed, options).nodes;
+}
+
 StormReport run_storm(const Protocols& protocols, const TopologyFactory& topology,
                       const Config& config, std::uint64_t seed, const StormOptions& options) {
   Prng random{seed};
@@ -55,7 +60,8 @@ StormReport run_storm(const Protocols& protocols, const TopologyFactory& topolog
   StormReport report{.violation = world.trial().violation(),
                      .crashes = world.crashes(),
                      .steps = world.steps(),
-                     .numbers = world.trial().numbers()};
+                     .numbers = world.trial().numbers(),
+                     .commits = world.trial().chronicle().ever("Commit").size()};
   if (!report.violation && !is_settled) {
     report.violation =
         Violation{"settles", "expected everybody to be full and to hear of everything, found:" +

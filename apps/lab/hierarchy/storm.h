@@ -24,7 +24,11 @@ struct StormReport {
   std::uint64_t crashes = 0;
   std::uint64_t steps = 0;
   std::uint64_t numbers = 0;  ///< That came up by themselves, of the first protocol.
+  std::uint64_t commits = 0;  ///< Those of them that somebody was told to commit.
 };
+
+/// How many components take part in the schedule.
+std::uint32_t storm_size(std::uint64_t seed, const StormOptions& options);
 
 StormReport run_storm(const Protocols& protocols, const TopologyFactory& topology,
                       const Config& config, std::uint64_t seed, const StormOptions& options = {});

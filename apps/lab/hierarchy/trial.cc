@@ -203,7 +203,8 @@ void Trial::react(std::size_t protocol, const PortCall& said) {
   }
 }
 
-/// The number of a state that somebody has: the one that is asked for, or his own if it is later.
+/// The number of the state that is asked for, or somebody's later one. It comes even if all who had
+/// it are dead, as from a backup.
 IntegerSet Trial::taken_over(const Play& play, std::string_view state, const IntegerSet& asked) {
   const PrincipalId other = members_[prng_.below(members_.size())];
   const std::uint64_t own =

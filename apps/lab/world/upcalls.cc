@@ -24,8 +24,11 @@ void Upcalls::on_released(PrincipalId node, const std::vector<NodeOutput::Told>&
   }
 }
 
-/// Nobody waits for the answer: the request is none of any caller's or process's.
+/// Only a trial waits for the answer: the request is none of any caller's or process's.
 void Upcalls::submit(PrincipalId node, InstanceId instance, PortId port, SharedBytes arguments) {
+  if (trials_ != nullptr && trials_->judges(instance)) {
+    return trials_->give(node, instance, port, to_bytes(arguments), answer_time);
+  }
   const RequestId request{(++inputs_ << 32) | 0xFFFF'FFFE};
   world_.submit(node, instance, request, port, std::move(arguments), answer_time);
 }

@@ -6,6 +6,7 @@
 
 #include <vector>
 
+#include "apps/lab/hierarchy/program_trials.h"
 #include "apps/lab/world/world.h"
 #include "core/kernel/tables.h"
 
@@ -13,8 +14,9 @@ namespace parley {
 
 class Upcalls {
  public:
-  /// Both outlive it.
-  Upcalls(World& world, const Tables& tables) : world_(world), tables_(tables) {}
+  /// All outlive it. `trials`: null where no program is judged.
+  Upcalls(World& world, const Tables& tables, const ProgramTrials* trials = nullptr)
+      : world_(world), tables_(tables), trials_(trials) {}
 
   void on_released(PrincipalId node, const std::vector<NodeOutput::Told>& outputs);
 
@@ -23,6 +25,7 @@ class Upcalls {
 
   World& world_;
   const Tables& tables_;
+  const ProgramTrials* trials_;
   std::uint64_t inputs_ = 0;
 };
 

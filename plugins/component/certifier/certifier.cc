@@ -11,13 +11,16 @@ Bytes Certifier::call(std::string_view function, ByteView arguments) {
   return Bytes{fits ? std::uint8_t{1} : std::uint8_t{0}};
 }
 
-void Certifier::upcall(std::string_view name, ByteView value, ProgramInputs& /*inputs*/) {
+void Certifier::upcall(std::string_view name, ByteView value, ProgramInputs& inputs) {
   Reader in{value};
   if (name == "Abort") {
     const std::uint64_t transaction = in.varint();
     if (in.finished()) aborted_.insert(transaction);
   } else if (name == "Abort_each") {
     aborted_.insert(IntegerSet::read(in));
+  } else if (name == "Fetch") {
+    // It keeps nothing but aborts, and says no where it has missed one: it need not wait.
+    inputs.submit("Restored", value);
   }
 }
 

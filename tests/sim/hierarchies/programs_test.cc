@@ -128,6 +128,39 @@ TEST(CertifiedTransactionsTest, OfTwoThatConflictOneAborts) {
   }
 }
 
+TEST(CertifiedTransactionsTest, ACertifierThatIsBackNeedsNoHelp) {
+  struct Inputs final : ProgramInputs {
+    void submit(std::string_view input, ByteView arguments) override {
+      said += std::string{input} + ' ' + std::to_string(Reader{arguments}.varint());
+    }
+    std::string said;
+  } inputs;
+  certifier::Certifier certifier;
+  certifier.upcall("Fetch", Bytes{7}, inputs);
+  EXPECT_EQ(inputs.said, "Restored 7");
+  EXPECT_EQ(certifier.call("Ok", Bytes{8}), Bytes{0}) << "5 may have committed";
+}
+
+// Goal: what is promised of outcomes is put to the test, however many vote.
+TEST(RandomVotersTest, LargeStormsHaveCommitsAndAborts) {
+  const Protocols protocols = interpret(program_source("two_phase_commit_tokens"));
+  std::uint64_t numbers = 0;
+  std::uint64_t commits = 0;
+  for (std::uint64_t seed = 1; numbers < 60; ++seed) {
+    StormOptions options{.nodes_max = 64, .lasts = 10'000};
+    if (storm_size(seed, options) < 30) continue;
+    const RandomVoters voters{seed, storm_size(seed, options)};
+    options.application = &voters;
+    const StormReport report =
+        run_storm(protocols, ShapeFactory{shapes()[0]}, Config{}, seed, options);
+    ASSERT_FALSE(report.violation) << report.violation->message;
+    numbers += report.numbers;
+    commits += report.commits;
+  }
+  EXPECT_GT(commits, numbers / 5);
+  EXPECT_LT(commits, numbers * 4 / 5);
+}
+
 struct KnownSchedule {
   const char* program;
   std::uint64_t seed;  ///< That `./dev campaign storms` found.

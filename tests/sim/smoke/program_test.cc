@@ -40,6 +40,16 @@ TEST(ProgramSimulationTest, ComponentsOfAnyProtocolSaySomething) {
   EXPECT_GT(joined, 0u);
 }
 
+// Goal: a replica that says Restored by itself is not blamed for what it then skips.
+TEST(ProgramSimulationTest, WhatAComponentSaysIsHeardByWhoJudgesIt) {
+  const SimulatedDeployment lab{"../../configs/certified_transactions.toml"};
+  ASSERT_NE(lab.simulator, nullptr);
+  for (const std::uint64_t seed : {13, 16}) {
+    const RunReport run = lab.simulator->run(default_plan(), seed);
+    EXPECT_FALSE(run.violation) << seed << ": " << run.violation->message;
+  }
+}
+
 TEST(ProgramSimulationTest, EqualSeedsAskApplicationsTheSame) {
   const SimulatedDeployment lab{"survey.toml"};
   ASSERT_NE(lab.simulator, nullptr);
