@@ -58,6 +58,7 @@ inline constexpr std::string_view bad_feed = "D0054";
 inline constexpr std::string_view unknown_topology = "D0060";
 inline constexpr std::string_view needs_one_oracle = "D0061";
 inline constexpr std::string_view contradiction = "D0062";
+inline constexpr std::string_view not_covered = "D0063";
 
 /// All of them, for the test that wants an example of each.
 inline constexpr std::string_view all[] = {
@@ -75,6 +76,7 @@ inline constexpr std::string_view all[] = {
     bad_plugin_default, needs_configuration, bad_configuration,
     needs_log,          bad_constant,        assumption_fails,
     two_roles,          needs_evidence,      bad_feed,
-    unknown_topology,   needs_one_oracle,    contradiction};
+    unknown_topology,   needs_one_oracle,    contradiction,
+    not_covered};
 
 }  // namespace parley::codes

@@ -104,6 +104,8 @@ constexpr parley_field program_fields[] = {
     {"use", type_name, 0, "", 0, 0, "A program plugin; or `source`."},
     {"constants", type_constants, 0, "{}", 0, 0,
      "The program's constants; sets of principals by the name of a group."},
+    {"requires", type_path, 0, "", 0, 0,
+     "The .pf file that the application was written for; the program may be a stronger one."},
     {"component", type_plugin, 0, "", 0, 0, "Component plugin: the application side."},
     {"store", type_plugin, 0, nullptr, 0, 0,
      "Store plugin of each node, for what has to outlive a crash."},

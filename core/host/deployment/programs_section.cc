@@ -50,6 +50,7 @@ class ProgramsSection {
     const bool has_topology = read_program_topology(table, program);
     const bool has_program = source != nullptr ? read_source(table, constants, program, read)
                                                : read_use(table, constants, program, read);
+    if (has_program) check_requirement(table, read);
     const bool has_store = read_store(table, has_program, read, program.store);
     const bool has_component = table.entry("component") == nullptr ||
                                read_plugin_key(table, "component", program.component);

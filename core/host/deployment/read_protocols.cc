@@ -5,8 +5,11 @@
 
 #include "core/host/deployment/reading.h"
 #include "core/host/deployment/text_file.h"
+#include "core/lang/language.h"
 #include "core/lang/properties/compile.h"
+#include "core/lang/properties/covering.h"
 #include "core/lang/properties/interpreted_protocols.h"
+#include "core/lang/token.h"
 
 namespace parley {
 namespace {
@@ -95,6 +98,35 @@ void find_durable(const Reading& reading, const properties::Unit& unit, ReadProg
   read.stores = read.durable.somewhere() || reading.static_members;
 }
 
+struct ReadUnit {
+  SourceText whole;      ///< With the files that it uses.
+  std::uint32_t source;  ///< The number of its first file in diagnostics.
+  properties::Unit unit;
+};
+
+/// `is_whole`: it carries the files that it uses, as a plugin's does. nullopt: errors were said.
+std::optional<ReadUnit> read_unit(Reading& reading, const SourceText& source, bool is_whole,
+                                  const properties::Options& options) {
+  Diagnostics faults;
+  SourceText whole = is_whole ? source : properties::with_files(source, read_used_file, faults);
+  const auto first = static_cast<std::uint32_t>(reading.program_sources.size() + 1);
+  for (SourceText& file : properties::files_of(whole)) {
+    reading.program_sources.push_back(std::move(file));
+  }
+  properties::CompiledSource compiled = properties::compile(whole, faults, options);
+  if (compiled.ok) return ReadUnit{std::move(whole), first, std::move(compiled.analysis.unit)};
+  adopt_errors(faults, first, reading.diagnostics);
+  reading.source_is_bad = true;
+  return std::nullopt;
+}
+
+/// Null: several run, so that methods go by other names.
+std::shared_ptr<const properties::Protocol> only_protocol(const properties::Unit& unit) {
+  const auto is_base = &properties::Protocol::is_base;
+  if (std::ranges::count(unit.protocols, false, is_base) != 1) return nullptr;
+  return std::make_shared<properties::Protocol>(*std::ranges::find(unit.protocols, false, is_base));
+}
+
 }  // namespace
 
 bool read_protocols(Reading& reading, const SourceText& source, const GivenConstants& given,
@@ -106,27 +138,17 @@ bool read_protocols(Reading& reading, const SourceText& source, const GivenConst
         .suggest("add [[topology]] with a name, and topology = \"NAME\" here");
     return false;
   }
-  Diagnostics faults;
-  // A plugin carries all of its text.
-  const SourceText whole =
-      read.is_plugin ? source : properties::with_files(source, read_used_file, faults);
-  read.source = static_cast<std::uint32_t>(reading.program_sources.size() + 1);
-  for (SourceText& file : properties::files_of(whole)) {
-    reading.program_sources.push_back(std::move(file));
-  }
-  properties::CompiledSource compiled =
-      properties::compile(whole, faults,
-                          {.joins = !reading.static_members,
-                           .folds_repeatedly = folds_repeatedly(reading, entry.topology)});
-  if (!compiled.ok) {
-    adopt_errors(faults, read.source, reading.diagnostics);
-    reading.source_is_bad = true;
-    return false;
-  }
-  check_views(reading, compiled.analysis.unit, read);
-  find_durable(reading, compiled.analysis.unit, read);
-  read.protocols = std::make_shared<const properties::InterpretedProtocols>(
-      whole, std::move(compiled.analysis.unit));
+  std::optional<ReadUnit> found =
+      read_unit(reading, source, read.is_plugin,
+                {.joins = !reading.static_members,
+                 .folds_repeatedly = folds_repeatedly(reading, entry.topology)});
+  if (!found) return false;
+  read.source = found->source;
+  check_views(reading, found->unit, read);
+  find_durable(reading, found->unit, read);
+  read.only_protocol = only_protocol(found->unit);
+  read.protocols = std::make_shared<const properties::InterpretedProtocols>(std::move(found->whole),
+                                                                            std::move(found->unit));
   TableReader table{reading,     given.table, given.path,
                     given.title, read.place,  agents_program_fields};
   const std::optional<ConfigValue> members = table.value(components_constant);
@@ -134,6 +156,37 @@ bool read_protocols(Reading& reading, const SourceText& source, const GivenConst
   if (!members) return false;
   read.constants = Config{{{components_constant, *members}}};
   return true;
+}
+
+void check_requirement(TableReader& table, const ReadProgram& read) {
+  Reading& reading = table.reading();
+  const std::string path = table.text("requires");
+  if (path.empty()) return;
+  const SourceSpan place = table.entry("requires")->value.span;
+  std::optional<std::string> text = content_of(path, source_size_max, place, reading.diagnostics);
+  if (!text) return;
+  const SourceText source{path, std::move(*text)};
+  std::optional<ReadUnit> found;
+  if (language_of(source) == Language::Properties) {
+    found = read_unit(reading, source, false, {});
+    if (!found) return;
+  }
+  const auto required = found ? only_protocol(found->unit) : nullptr;
+  if (required == nullptr || read.only_protocol == nullptr) {
+    reading.diagnostics
+        .error(codes::not_covered, place,
+               "expected " + (required == nullptr ? "this" : read.user) +
+                   " to be a .pf source in which one protocol runs")
+        .suggest("leave out 'requires'; or where there are several, let one inherit from them all");
+    return;
+  }
+  std::optional<properties::Shortfall> shortfall = shortfall_of(*read.only_protocol, *required);
+  if (!shortfall) return;
+  shortfall->label.span.source += shortfall->is_missing ? found->source : read.source;
+  reading.diagnostics
+      .error(codes::not_covered, place, read.user + " does not cover " + required->name)
+      .relate(shortfall->label.span, shortfall->label.text)
+      .suggest("run " + required->name + " itself, or an heir that only reads what it inherits");
 }
 
 }  // namespace parley

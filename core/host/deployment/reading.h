@@ -26,7 +26,8 @@ struct Program;
 }  // namespace mommie
 namespace properties {
 class InterpretedProtocols;
-}
+struct Protocol;
+}  // namespace properties
 
 /// Principals and groups by name, each with its members in order.
 class Names {
@@ -64,6 +65,7 @@ struct ReadProgram {
   std::string user{};                                        ///< "program 'x'", for messages.
   std::shared_ptr<const mommie::InterpretedProgram> text{};  ///< Null: a plugin without any.
   std::shared_ptr<const properties::InterpretedProtocols> protocols{};  ///< Of a .pf source.
+  std::shared_ptr<const properties::Protocol> only_protocol{};          ///< If one of them runs.
   Config constants{};
   bool is_plugin = false;    ///< The text is what it was compiled from.
   std::uint32_t source = 0;  ///< The number of its first file in diagnostics, from 1.
@@ -211,6 +213,8 @@ bool read_program(Reading& reading, const SourceText& source, const GivenConstan
 /// The same of protocols over properties, whose only constant are the members.
 bool read_protocols(Reading& reading, const SourceText& source, const GivenConstants& given,
                     const ProgramEntry& entry, ReadProgram& read);
+/// Effect: it is reported if the program does not cover what its table `requires`.
+void check_requirement(TableReader& table, const ReadProgram& read);
 /// Effect: errors of a program's source, whose first file has that number, are the deployment's,
 /// too. Warnings are for those who write it.
 void adopt_errors(const Diagnostics& faults, std::uint32_t source, Diagnostics& diagnostics);

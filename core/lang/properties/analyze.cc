@@ -183,6 +183,11 @@ void Analyzer::declare_method(const syntax::Method& source) {
     description += type_text(method.parameters.back().type) + ' ' + parameter.name.text;
   }
   if (method.name.empty() || is_known_method(source, method)) return;
+  if (method.name.ends_with("_each")) {
+    findings_.error("P0116", method.span, "'" + method.name + "' is a name that is taken")
+        .note("NAME_each stands for the method NAME with each number of a set")
+        .suggest("give it another ending");
+  }
   const std::uint32_t symbol =
       symbols_.declare({.kind = source.is_callback ? Symbol::Kind::Callback : Symbol::Kind::Upcall,
                         .name = method.name,

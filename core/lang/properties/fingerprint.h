@@ -11,4 +11,9 @@ namespace parley::properties {
 /// no part of that. Guards against mistakes, not against enemies.
 std::uint64_t fingerprint_of(const Protocol& protocol);
 
+/// Of a Method, Property, Rule, Binding or Condition of the protocol. It is the same in another
+/// protocol that says the same, whatever else that has in its tables.
+template <class Part>
+std::uint64_t fingerprint_of(const Part& part, const Protocol& protocol);
+
 }  // namespace parley::properties

@@ -99,7 +99,7 @@ TEST(ConfigGoldenTest, EveryCodeIsExplained) {
       codes::too_many,       codes::secret_file,      codes::bad_plugin_default,
       codes::bad_constant,   codes::assumption_fails, codes::two_roles,
       codes::needs_evidence, codes::unknown_topology, codes::needs_one_oracle,
-      codes::bad_feed};
+      codes::bad_feed,       codes::not_covered};
   for (const std::string_view code : codes::all) {
     const fs::path file = fs::path{PARLEY_SOURCE_DIR} / "docs/codes" / (std::string{code} + ".md");
     const std::string document = content(file);
