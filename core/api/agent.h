@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <string_view>
 #include <vector>
 
 #include "core/api/component.h"
@@ -37,6 +38,9 @@ class Application {
   virtual void call_each(std::uint16_t method, const IntegerSet& set) = 0;
   /// An upcall that returns bool.
   virtual bool ask(std::uint16_t method, ByteView arguments) = 0;
+  /// At any kind of entity: [mono] kept the rule of that name from taking a value back. Of several
+  /// in one step, the last.
+  virtual void refused(std::string_view /*rule*/) {}
 };
 
 /// What an agent knows of where it is. The engine says it again whenever something changes.

@@ -9,34 +9,43 @@
 
 namespace parley {
 
-/// `held op= operand`, unless [mono] forbids it. Returns whether that changed it.
+/// What came of an update. As a truth: whether it changed something.
+struct UpdateResult {
+  bool changed = false;
+  bool refused = false;  ///< By [mono].
+  operator bool() const { return changed; }
+};
+
+/// `held op= operand`, unless [mono] forbids it.
 template <UpdateOp op, Mono mono, class T, class Operand>
-bool changes(T& held, const Operand& operand) {
+UpdateResult changes(T& held, const Operand& operand) {
   if constexpr (op == UpdateOp::Assign) {
-    if (held == operand || !keeps(mono, held, operand)) return false;
+    if (held == operand) return {};
+    if (!keeps(mono, held, operand)) return {.refused = true};
     held = operand;
-    return true;
+    return {.changed = true};
   } else if constexpr (std::is_same_v<T, IntegerSet> && mono != Mono::Down) {
     // What such a set becomes need not be compared with all that it was.
     if constexpr (op == UpdateOp::Insert) {
-      if (operand == 0 || operand > held.covered() || held.contains(operand)) return false;
+      if (operand == 0 || operand > held.covered() || held.contains(operand)) return {};
       held.insert(operand);
-      return true;
+      return {.changed = true};
     } else if constexpr (op == UpdateOp::Union) {
-      if (operand.subset_of(held)) return false;
+      if (operand.subset_of(held)) return {};
       held.insert(operand);
-      return true;
+      return {.changed = true};
     } else if constexpr (is_decrease(op) && mono != Mono::Up) {
       const std::pair before{held.size(), held.covered()};
       update_value(op, held, operand);
-      return std::pair{held.size(), held.covered()} != before;
+      return {.changed = std::pair{held.size(), held.covered()} != before};
     }
   }
   T after = held;
   update_value(op, after, operand);
-  if (after == held || !keeps(mono, held, after)) return false;
+  if (after == held) return {};
+  if (!keeps(mono, held, after)) return {.refused = true};
   held = std::move(after);
-  return true;
+  return {.changed = true};
 }
 
 /// What an update takes: a member of the set, or a value like the one that is there.
@@ -46,31 +55,31 @@ using OperandOf =
 
 /// The same for a property, which may be undefined.
 template <UpdateOp op, Mono mono = Mono::None, class T>
-bool update(std::optional<T>& held, const OperandOf<op, T>& operand) {
+UpdateResult update(std::optional<T>& held, const OperandOf<op, T>& operand) {
   if (held) return changes<op, mono>(*held, operand);
   if constexpr (is_decrease(op)) {
-    return false;
+    return {};
   } else if constexpr (op == UpdateOp::Insert || op == UpdateOp::Union) {
     held.emplace().insert(operand);  // Not cut where the operand is: it could never grow again.
   } else {
     held = operand;
   }
-  return true;
+  return {.changed = true};
 }
 /// The same for one entry of a table. `takes_new` says whether it may have another one.
 template <UpdateOp op, Mono mono, class Key, class T, class TakesNew>
-bool update_entry(std::map<Key, T>& table, const Key& key, const OperandOf<op, T>& operand,
-                  TakesNew&& takes_new) {
+UpdateResult update_entry(std::map<Key, T>& table, const Key& key, const OperandOf<op, T>& operand,
+                          TakesNew&& takes_new) {
   const auto found = table.find(key);
   if (found != table.end()) return changes<op, mono>(found->second, operand);
   std::optional<T> first;
-  if (!update<op, mono>(first, operand) || !takes_new()) return false;
+  if (!update<op, mono>(first, operand) || !takes_new()) return {};
   table.emplace(key, *std::move(first));
-  return true;
+  return {.changed = true};
 }
 template <UpdateOp op, Mono mono = Mono::None, class Key, class T>
-bool update(std::map<Key, T>& table, const std::type_identity_t<Key>& key,
-            const OperandOf<op, T>& operand) {
+UpdateResult update(std::map<Key, T>& table, const std::type_identity_t<Key>& key,
+                    const OperandOf<op, T>& operand) {
   return update_entry<op, mono>(table, key, operand, [] { return true; });
 }
 
@@ -80,8 +89,8 @@ struct ByView {
   std::uint64_t view = 0;
 };
 template <UpdateOp op, Mono mono = Mono::None, std::size_t index, class Key, class T>
-bool update(ByView<index> present, std::map<Key, T>& table, const std::type_identity_t<Key>& key,
-            const OperandOf<op, T>& operand) {
+UpdateResult update(ByView<index> present, std::map<Key, T>& table,
+                    const std::type_identity_t<Key>& key, const OperandOf<op, T>& operand) {
   const auto view_of = [](const Key& one) -> std::uint64_t {
     if constexpr (std::is_same_v<Key, std::uint64_t>) {
       return one;
@@ -158,6 +167,11 @@ class CompiledAgent : public PlacedAgent {
   template <class... Arguments>
   bool ask(Application& application, std::uint16_t method, const Arguments&... arguments) {
     return application.ask(method, written(arguments...));
+  }
+  /// Whether the update of a rule with [mono] changed something. Effect: a refusal is remembered.
+  bool guarded(const char* rule, UpdateResult result) {
+    if (result.refused) refused_ = rule;
+    return result;
   }
   /// Effect: runs `pass` until it changes nothing more. Returns whether it ever did.
   template <class Pass>

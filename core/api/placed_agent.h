@@ -4,6 +4,8 @@
 // time passes. Interpreted and compiled agents add the properties and the rules.
 #pragma once
 
+#include <utility>
+
 #include "core/api/agent.h"
 #include "core/api/agent_offers.h"
 
@@ -31,6 +33,11 @@ class PlacedAgent : public Agent {
 
   /// Effect: runs rules and bindings until nothing more follows from what changed.
   virtual void settle(Application& application) = 0;
+
+  /// Effect: the application hears of `refused_`, once.
+  void tell_of_refusal(Application& application) {
+    if (refused_ != nullptr) application.refused(std::exchange(refused_, nullptr));
+  }
 
   bool is_component() const { return kind_ == EntityKind::Component; }
   /// Its address: that of the component that acts for it.
@@ -66,6 +73,7 @@ class PlacedAgent : public Agent {
   EntityKind kind_;
   bool caught_up_ = false;
   bool changed_ = true;
+  const char* refused_ = nullptr;  ///< The rule that [mono] has stopped, while it settles.
   Surroundings surroundings_{};
   std::vector<EntityId> siblings_{};
   std::uint64_t ticks_ = 0;

@@ -136,6 +136,10 @@ class AgentMachine::Surface final : public StackEffects, public Application {
         Note{&properties_notes::asked, {port.value, answer ? 1U : 0U}, SharedBytes{arguments}});
     return answer;
   }
+  void refused(std::string_view rule) override {
+    effects_.push_back(
+        Note{&properties_notes::update_refused, {protocol_}, SharedBytes{view_of(rule)}});
+  }
 
  private:
   PortId port_of(std::uint16_t method, bool each) const {

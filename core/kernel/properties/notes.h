@@ -13,6 +13,9 @@ inline constexpr NoteDeclaration round{"properties_round",
 inline constexpr NoteDeclaration refused{
     "properties_refused", "A fold was not taken over, because an aggregate would have gone back.",
     "entity protocol"};
+inline constexpr NoteDeclaration update_refused{
+    "properties_update_refused",
+    "A rule with [mono], which the detail names, did not take a value back.", "protocol"};
 inline constexpr NoteDeclaration malformed{
     "properties_malformed", "What a member said was no contribution or announcement.",
     "entity round"};
@@ -47,7 +50,7 @@ inline constexpr NoteDeclaration removed{
     "properties_removed", "The Oracle took this node for dead; it joins again.", "map"};
 inline constexpr NoteDeclaration anew{
     "properties_anew",
-    "The others began anew without this node, so what it knew is void: it begins anew as well.",
+    "This node knew a root that was lost, and the others went on without it: it begins anew.",
     "map"};
 inline constexpr NoteDeclaration silent{
     "properties_silent", "No answer of the Oracle came for a lease: this node says nothing.",
@@ -83,7 +86,7 @@ inline constexpr const NoteDeclaration* all[] = {
     &round,     &refused,      &malformed, &outdated,   &late,          &leads,
     &restored,  &promoted,     &waits,     &configured, &suspected,     &removed,
     &silent,    &not_admitted, &lags,      &stays_out,  &input_refused, &asked,
-    &forgotten, &anew,         &cut,       &stranger,   &stuck,
+    &forgotten, &anew,         &cut,       &stranger,   &stuck,         &update_refused,
 };
 
 }  // namespace parley::properties_notes

@@ -45,10 +45,11 @@ const CppReserved& reserved_by_agents() {
       // Members of every agent
       "announce", "arguments_", "ask", "call", "callbacks", "caught_up", "caught_up_", "changed",
       "changed_", "clone", "configure", "contribute", "encode", "encode_place", "fingerprint",
-      "folds_repeatedly", "has_caught_up", "input", "input_each", "is_component", "is_new", "keep",
-      "kind_", "learn", "learnt_", "passes_max", "peers", "protocol_name", "recover", "restore",
-      "run_component", "run_inner", "run_root", "self", "settle", "siblings_", "start",
-      "surroundings_", "take", "taker", "tick", "ticks_", "until_settled", "upcalls", "written",
+      "folds_repeatedly", "guarded", "has_caught_up", "input", "input_each", "is_component",
+      "is_new", "keep", "kind_", "learn", "learnt_", "passes_max", "peers", "protocol_name",
+      "recover", "refused_", "restore", "run_component", "run_inner", "run_root", "self", "settle",
+      "siblings_", "start", "surroundings_", "take", "taker", "tell_of_refusal", "tick", "ticks_",
+      "until_settled", "upcalls", "written",
       // Parameters and locals
       "again", "aggregate", "announcement", "application", "arguments", "before", "description",
       "difference", "entry", "moved", "old", "pass", "fold", "full", "in", "is_most", "is_news",

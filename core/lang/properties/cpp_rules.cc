@@ -33,6 +33,8 @@ void CppAgent::settle(CppText& out) const {
   for (std::size_t i = 0; i < protocol_.flows.size(); ++i) {
     if (protocol_.flows[i].erase) body.line(names_.flows[i] + ".is_new = false;");
   }
+  const auto is_guarded = [](const Rule& rule) { return rule.mono != Mono::None; };
+  if (std::ranges::any_of(protocol_.rules, is_guarded)) body.line("tell_of_refusal(application);");
   body.line(protocol_.conditions.empty()
                 ? "caught_up_ = true;"
                 : "caught_up_ = kind_ == EntityKind::Root || has_caught_up();");
@@ -155,6 +157,7 @@ void CppAgent::rule(std::uint32_t number, CppText& out) const {
     std::string update = "update<" + cpp_update(rule.op, rule.mono) + ">(" +
                          cpp_target(target, name) + ", " + key + (key.empty() ? "" : ", ") +
                          operand + ')';
+    if (rule.mono != Mono::None) update = "guarded(\"" + rule.name + "\", " + update + ')';
     if (rule.once) {
       const std::string is_first =
           key.empty() ? '!' + name : "find_entry(" + name + ", " + key + ") == nullptr";

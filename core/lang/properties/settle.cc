@@ -44,6 +44,7 @@ void InterpretedAgent::settle(Application& application) {
     if (!again) break;
   }
   for (Offer<Entries>& offer : offers_) offer.is_new = false;
+  tell_of_refusal(application);
   caught_up_ = std::all_of(protocol().conditions.begin(), protocol().conditions.end(),
                            [&](const Condition& condition) {
                              if (!condition.kinds.has(kind_)) return true;
@@ -118,7 +119,10 @@ bool InterpretedAgent::update(std::uint32_t property, Key key, UpdateOp op, cons
   if (rule != nullptr && rule->once && before.defined()) return false;
   Value after = updated(protocol().properties[property].type, before, op, value);
   if (!after.defined() || after == before) return false;
-  if (rule != nullptr && !keeps(rule->mono, before, after)) return false;
+  if (rule != nullptr && !keeps(rule->mono, before, after)) {
+    refused_ = rule->name.c_str();
+    return false;
+  }
   if (!before.defined() && !takes_entry(property, key)) return false;
   entries.insert_or_assign(std::move(key), std::move(after));
   changed_ = true;

@@ -33,6 +33,7 @@ class Listener final : public Application {
     note("ask", method, arguments);
     return (arguments.size() + (arguments.empty() ? 0 : arguments.back())) % 2 == 1;
   }
+  void refused(std::string_view rule) override { heard_ += "refused " + std::string{rule} + '\n'; }
   std::string take() { return std::exchange(heard_, {}); }
 
  private:

@@ -16,8 +16,10 @@ class Heard final : public Application {
   }
   void call_each(std::uint16_t /*method*/, const IntegerSet& set) override { numbers.insert(set); }
   bool ask(std::uint16_t /*method*/, ByteView /*arguments*/) override { return false; }
+  void refused(std::string_view rule) override { refusals.emplace_back(rule); }
 
   IntegerSet numbers{};
+  std::vector<std::string> refusals{};
 };
 
 /// A component that is all that the root has.
@@ -96,6 +98,33 @@ constexpr const char* gossip =
     "  bindings { on Publish(m): { Own += m; Last max= m; }\n"
     "    on update Known(add A): foreach (m in A) Heard(m); }\n"
     "  rules { local.Known ∪= Own; Known ∪= children(∪).Known; Known ∪= parent.Known; } }";
+
+TEST_F(PropertiesMemoryTest, AValueThatMonoRefusesIsToldOfByItsRule) {
+  begin(
+      "protocol P { interface { callback Say(int k); Hear(int k); }\n"
+      "  properties { int Said = 0, Most; }\n"
+      "  bindings { on Say(k): Said := k; on update Most(assign k): Hear(k); }\n"
+      "  rules { local.Most [mono] := Said; (R7) } }");
+  for (const std::uint8_t number : Bytes{5, 3, 2, 5, 6}) {
+    component_->input(0, Bytes{number}, heard_);
+  }
+  EXPECT_EQ(heard_.numbers, IntegerSet::of(5, 6));
+  EXPECT_EQ(heard_.refusals, (std::vector<std::string>{"R7", "R7"}));
+}
+
+// Goal: docs/properties-grammar.md, "Who does not catch up".
+TEST_F(PropertiesMemoryTest, AProtocolCanTellItsApplicationThatItHasFollowedForLong) {
+  begin(documented("properties-grammar.md", "pf").at(0));
+  const auto wait = [&](bool full, int rounds) {
+    component_->configure({.full = full}, heard_);
+    for (int i = 0; i < rounds; ++i) component_->tick(heard_);
+  };
+  wait(false, 299);
+  wait(true, 1'000);
+  EXPECT_TRUE(heard_.numbers.empty());
+  wait(false, 301);
+  EXPECT_EQ(heard_.numbers, IntegerSet::of(300, 300));
+}
 
 // Goal: an announcement has room for two ranges here. The next leader must not take the rest for
 // something that it will never know.
