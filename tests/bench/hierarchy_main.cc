@@ -18,7 +18,8 @@ namespace {
 constexpr std::uint64_t periods_per_second = 10;  ///< The paper's rate of tokens.
 constexpr std::uint64_t second = periods_per_second * ticks_per_period;
 
-void measure(const LargeHierarchySetting& setting, std::uint64_t seconds, std::size_t threads) {
+/// Whether no promise was broken.
+bool measure(const LargeHierarchySetting& setting, std::uint64_t seconds, std::size_t threads) {
   const Rings rings;
   const Config config;
   const StackPlan plan{.protocols = {std::make_shared<hand_written::CoordinatedPhases>()},
@@ -51,6 +52,7 @@ void measure(const LargeHierarchySetting& setting, std::uint64_t seconds, std::s
       spent * 1e9 / tokens, static_cast<double>(figures.token_bytes) / tokens, figures.crashes,
       applications.violations(), resident_megabytes());
   std::fflush(stdout);
+  return applications.violations() == 0;
 }
 
 /// `components`: only a hierarchy of so many, for so many seconds; 0: several.
@@ -61,19 +63,21 @@ int run(std::uint32_t components, std::uint64_t seconds) {
       PARLEY_BUILD_TYPE, "members", "fail", "threads", "s/phase", "longest", "wall s/s", "cpu s/s",
       "ns/token", "B/token", "crashes", "violations", "MB");
   const std::size_t processors = std::max(1U, std::thread::hardware_concurrency());
-  if (components > 0) return measure({.components = components}, seconds, processors), 0;
+  if (components > 0) return measure({.components = components}, seconds, processors) ? 0 : 1;
+  bool holds = true;
   constexpr std::uint64_t tenth = second / 10;
   for (const std::uint32_t size : {512u, 4'096u, 32'768u}) {
     for (const std::uint64_t tenths : {0u, 1'000u, 316u, 100u, 32u, 10u}) {
-      measure({.components = size, .time_to_fail = tenths * tenth, .time_to_repair = 5 * second},
-              size > 10'000 ? 20 : 60, 1);
+      holds &= measure(
+          {.components = size, .time_to_fail = tenths * tenth, .time_to_repair = 5 * second},
+          size > 10'000 ? 20 : 60, 1);
     }
   }
   // Smaller ones have their threads wait for each other longer than they work.
   for (const std::size_t threads : {std::size_t{1}, processors}) {
-    measure({.components = 262'144}, 5, threads);
+    holds &= measure({.components = 262'144}, 5, threads);
   }
-  return 0;
+  return holds ? 0 : 1;
 }
 
 }  // namespace

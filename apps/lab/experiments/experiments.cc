@@ -23,7 +23,7 @@ Experiment figure_8() {
          {{"seconds", 1.20}, {"longest_seconds", 1.68}, {"token_bytes", bytes}}});
   }
   const ExperimentSetting common{.token_bytes_max = paper_token};
-  const auto add = [&](const char* line, ExperimentSetting setting,
+  const auto add = [&](const std::string& line, ExperimentSetting setting,
                        std::initializer_list<std::uint32_t> rates) {
     for (const std::uint32_t rate : rates) {
       setting.transactions = rate;
@@ -40,6 +40,9 @@ Experiment figure_8() {
     setting.fanout = fanout;
     setting.topology = topology;
     add(line, setting, some);
+    setting.compiled = true;
+    setting.seconds = 2;
+    add(std::string{line} + ", compiled program", setting, {1'024});
   }
   ExperimentSetting compiled = common;
   compiled.compiled = true;
@@ -130,6 +133,14 @@ Experiment figures_11_and_12() {
                                     .token_bytes_max = paper_token}});
     }
   }
+  experiment.points.push_back({"rings of 8, compiled program",
+                               100'000,
+                               {.components = 100'000,
+                                .fanout = 8,
+                                .transactions = 1'000,
+                                .token_bytes_max = paper_token,
+                                .compiled = true,
+                                .seconds = 3}});
   return experiment;
 }
 
@@ -276,7 +287,6 @@ Experiment tables_1_and_2() {
   const auto add = [&](const char* line, std::uint32_t transactions, bool compiled,
                        const char* topology = "ring") {
     for (const std::uint32_t count : {1, 10, 100}) {
-      if (compiled && transactions > 0 && count > 10) continue;  // Minutes a second.
       experiment.points.push_back({line,
                                    static_cast<double>(count),
                                    {.components = 3'125,
