@@ -64,5 +64,13 @@ TEST_F(RateControlTest, SendersShareWhatTheSlowestTakes) {
   EXPECT_EQ(settled_rates(), (Rates{100, 300}));
 }
 
+TEST_F(RateControlTest, WhoWantsAllThatThereIsHasItsShare) {
+  world_.begin();
+  say(0, takes, 400);
+  say(5, wants, UINT64_MAX);
+  say(39, wants, UINT64_MAX);
+  EXPECT_EQ(settled_rates(), (Rates{200, 200}));
+}
+
 }  // namespace
 }  // namespace parley::rate_control_test
