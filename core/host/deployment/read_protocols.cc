@@ -182,7 +182,7 @@ void check_requirement(TableReader& table, const ReadProgram& read) {
   }
   std::optional<properties::Shortfall> shortfall = shortfall_of(*read.only_protocol, *required);
   if (!shortfall) return;
-  shortfall->label.span.source += shortfall->is_missing ? found->source : read.source;
+  shortfall->label.span.source += shortfall->is_in_required ? found->source : read.source;
   reading.diagnostics
       .error(codes::not_covered, place, read.user + " does not cover " + required->name)
       .relate(shortfall->label.span, shortfall->label.text)

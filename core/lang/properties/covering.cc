@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/lang/properties/dataflow.h"
 #include "core/lang/properties/fingerprint.h"
 
 namespace parley::properties {
@@ -22,6 +23,11 @@ class Covering {
       check(rule->value);
     }
     for (const Binding* binding : added(&Protocol::bindings, "binding")) check(binding->body);
+    // What is added makes the rules run more often.
+    const auto restless = std::ranges::find_if(required.rules, counts_its_runs);
+    if (shortfall_ || restless == required.rules.end()) return;
+    shortfall_ = {.is_in_required = true,
+                  .label = {restless->span, "this depends on how often the rules run (P0511)"}};
   }
   const std::optional<Shortfall>& shortfall() const { return shortfall_; }
 
@@ -94,7 +100,7 @@ class Covering {
 
   void lacks(SourceSpan place, const std::string& kind) {
     if (shortfall_) return;
-    shortfall_ = {.is_missing = true, .label = {place, offered_.name + " has no such " + kind}};
+    shortfall_ = {.is_in_required = true, .label = {place, offered_.name + " has no such " + kind}};
   }
 
   const Protocol& offered_;

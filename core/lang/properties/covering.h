@@ -16,7 +16,7 @@ namespace parley::properties {
 
 /// Why a protocol does not cover the one that is required.
 struct Shortfall {
-  bool is_missing = false;  ///< Then the place is in the required one, else in the one offered.
+  bool is_in_required = false;  ///< The place; else it is in the one that is offered.
   SourceLabel label{};
 };
 

@@ -24,6 +24,13 @@ void order_rules(Protocol& protocol, Findings& findings);
 enum class Direction : std::uint8_t { Replaces, Increases, Decreases };
 Direction direction_of(UpdateOp op);
 
+/// Whether the rule changes its property again whenever it runs, with the same operands.
+inline bool counts_its_runs(const Rule& rule) {
+  const bool computes =
+      rule.op == UpdateOp::Plus || rule.op == UpdateOp::Minus || rule.op == UpdateOp::Times;
+  return computes && !rule.once;
+}
+
 /// Calls `visit(binding, action)` for each update of a property by a binding.
 template <class Visit>
 void for_each_update(const Protocol& protocol, Visit&& visit) {

@@ -47,7 +47,10 @@ class Lints {
       revocable(binding);
       for_each_choice(binding.body);
     }
-    for (const Rule& rule : protocol_.rules) shrinking(rule);
+    for (const Rule& rule : protocol_.rules) {
+      shrinking(rule);
+      restless(rule);
+    }
     joining();
     different_hand_downs();
     forgotten();
@@ -276,6 +279,12 @@ class Lints {
       findings_.warning("P0509", expr.span, "what is divided by 0 never has a value");
     }
     for (const Expr& operand : expr.operands) constants(operand);
+  }
+
+  void restless(const Rule& rule) {
+    if (!counts_its_runs(rule)) return;
+    findings_.warning("P0511", rule.span, "this is done again whenever the rules run")
+        .suggest("compute the value with ':=', or count in a binding");
   }
 
   bool is_hand_down(const Rule& rule) const {

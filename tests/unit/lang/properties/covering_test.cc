@@ -85,6 +85,18 @@ TEST(CoveringTest, WhatIsAddedMayNotInterfere) {
             "this calls Ok, which is for Weak alone to do");
 }
 
+TEST(CoveringTest, WhatCountsHowOftenRulesRunCannotBeRequired) {
+  const std::string counting =
+      "protocol Counting { properties { int A = 5, B = 0; } rules { local.B += A; } }";
+  const std::string heir =
+      "protocol Heir : Counting { properties { int Old; } "
+      "rules { local.Old := [delay] A; } }";
+  const std::optional<Shortfall> found =
+      shortfall_of(compiled(counting + heir), compiled(counting));
+  ASSERT_TRUE(found);
+  EXPECT_EQ(found->label.text, "this depends on how often the rules run (P0511)");
+}
+
 TEST(CoveringTest, NoMethodPassesForTheSetFormOfAnother) {
   EXPECT_FALSE(codes_of(weak).contains("P0116"));
   EXPECT_TRUE(codes_of(weak + "protocol Sly : Weak { interface { Done_each(intset s); } }")

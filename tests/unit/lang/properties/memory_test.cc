@@ -119,10 +119,20 @@ TEST_F(PropertiesMemoryTest, AProtocolCanTellItsApplicationThatItHasFollowedForL
     component_->configure({.full = full}, heard_);
     for (int i = 0; i < rounds; ++i) component_->tick(heard_);
   };
+  round();
   wait(false, 299);
   wait(true, 1'000);
   EXPECT_TRUE(heard_.numbers.empty());
   wait(false, 301);
+  EXPECT_EQ(std::exchange(heard_.numbers, {}), IntegerSet::of(300, 300));
+  wait(true, 1'000);
+
+  // It is full in a group that is the candidate.
+  root_ = create(EntityKind::Inner);
+  root_->configure({.full = false}, heard_);
+  round();
+  EXPECT_TRUE(heard_.numbers.empty());
+  wait(true, 301);
   EXPECT_EQ(heard_.numbers, IntegerSet::of(300, 300));
 }
 
