@@ -81,6 +81,7 @@ target_link_libraries(bench_tokens PRIVATE parley_host topology_token_ring_objec
   PkgConfig::jemalloc Threads::Threads)
 target_compile_definitions(bench_tokens PRIVATE PARLEY_BUILD_DIR="${CMAKE_BINARY_DIR}"
   PARLEY_BUILD_TYPE="${CMAKE_BUILD_TYPE} ${CMAKE_CXX_FLAGS_RELEASE}")
+add_dependencies(bench_tokens program_compiled_phases)
 
 # The same as real processes over loopback, and what processes hold under steady load.
 add_executable(bench_components EXCLUDE_FROM_ALL components_main.cc components/cluster.cc

@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// ./dev bench tokens: what a token of CoordinatedPhases costs on the way that it takes in
-// production: a frame, its evidence, a datagram, two threads on loopback. Every hierarchy has two
-// components, and a token that is always under way; more of them are more tokens in flight.
+// ./dev bench tokens: what a token of coordinated_phases, compiled, costs on the way that it takes
+// in production: a frame, its evidence, a datagram, two threads on loopback. Every hierarchy has
+// two components, and a token that is always under way; more of them are more tokens in flight.
 #include <fmt/core.h>
 #include <unistd.h>
 
-#include <atomic>
 #include <filesystem>
+#include <sstream>
 #include <thread>
 
-#include "core/api/agent_ports.h"
+#include "core/api/agents_program.h"
 #include "core/host/crypto/sha256.h"
 #include "core/host/plugins/loader.h"
 #include "core/host/runtime/host.h"
+#include "core/host/runtime/http_client.h"
 #include "core/host/runtime/log.h"
 #include "tests/bench/hierarchy_setting.h"
 #include "tests/bench/processes.h"
-#include "tests/fixtures/properties/coordinated_phases.h"
 
 namespace parley::bench {
 namespace {
@@ -26,38 +26,18 @@ constexpr PrincipalId leader{0};
 constexpr PrincipalId member{1};
 const PrincipalSet both{leader, member};
 
-/// Every round of two members is folded once, and takes two tokens.
-std::atomic<std::uint64_t> folds{0};
-
-class CountedPhases final : public hand_written::HandWritten<hand_written::PhasesAgent> {
- public:
-  CountedPhases() { upcalls_ = {{.name = "Phase", .parameters = {"int"}}}; }
-  const char* name() const override { return "CoordinatedPhases"; }
-  void fold(Reader& left, Reader& right, Writer& out) const override {
-    folds.fetch_add(1, std::memory_order_relaxed);
-    hand_written::CoordinatedPhases{}.fold(left, right, out);
+/// Of all hierarchies, as the leader's metrics have them. A round takes two tokens.
+double rounds_so_far(const Deployment& deployment) {
+  const Result<HttpAnswer> answer =
+      ask_http(deployment.principals[leader.value].metrics, "GET", "/metrics", {}, 1s);
+  std::istringstream lines{answer ? answer->body : ""};
+  double sum = 0;
+  for (std::string line; std::getline(lines, line);) {
+    if (!line.starts_with("parley_properties_round_total{")) continue;
+    sum += std::atof(line.c_str() + line.rfind(' '));
   }
-};
-
-class PhasesProgram final : public ProgramFactory {
- public:
-  std::vector<RoleMembers> roles(const Config& /*config*/) const override {
-    RoleMembers components{.name = "component", .members = both};
-    for (const MethodPort& port : ports_.outputs) components.outputs.push_back(port.name.c_str());
-    return {std::move(components)};
-  }
-  std::span<const StatementNeed> needs() const override { return {}; }
-  std::unique_ptr<Machine> create(const ProgramSpec& spec) const override {
-    return spec.agents({.self = spec.self,
-                        .components = both,
-                        .protocols = protocols_,
-                        .topology = *spec.topology});
-  }
-
- private:
-  Protocols protocols_{std::make_shared<CountedPhases>()};
-  AgentPorts ports_{protocols_};
-};
+  return sum;
+}
 
 Deployment make_deployment(const std::string& mechanism, std::size_t hierarchies,
                            const std::filesystem::path& directory) {
@@ -65,8 +45,8 @@ Deployment make_deployment(const std::string& mechanism, std::size_t hierarchies
   Deployment deployment;
   deployment.name = "tokens";
   deployment.data_dir = directory;
-  const std::vector<std::string> addresses = free_addresses(2);
-  deployment.principals = {{"a", addresses[0], "", ""}, {"b", addresses[1], "", ""}};
+  const std::vector<std::string> addresses = free_addresses(3);
+  deployment.principals = {{"a", addresses[0], addresses[2], ""}, {"b", addresses[1], "", ""}};
   deployment.links = {{.scope = everywhere, .kind = LinkKind::Udp}};
   deployment.authentication = {{everywhere, {{mechanism, {}}}}};
   deployment.topologies = {
@@ -76,10 +56,11 @@ Deployment make_deployment(const std::string& mechanism, std::size_t hierarchies
        .period = 100ms,
        .token_bytes_max = 3'000}};
   for (std::size_t i = 0; i < hierarchies; ++i) {
-    deployment.programs.push_back({.name = "phases_" + std::to_string(i),
-                                   .program = {"phases", {}},
-                                   .store = {"memory", {}},
-                                   .topology = "rings"});
+    deployment.programs.push_back(
+        {.name = "phases_" + std::to_string(i),
+         .program = {"compiled_phases", Config{{{components_constant, both}}}},
+         .store = {"memory", {}},
+         .topology = "rings"});
   }
   return deployment;
 }
@@ -89,8 +70,8 @@ bool measure(const Catalogue& plugins, const std::string& mechanism, std::size_t
              double seconds) {
   const std::filesystem::path directory = std::filesystem::temp_directory_path() /
                                           ("parley_bench_tokens." + std::to_string(::getpid()));
-  const auto tables =
-      make_tables(make_deployment(mechanism, hierarchies, directory), plugins, &sha256);
+  const Deployment deployment = make_deployment(mechanism, hierarchies, directory);
+  const auto tables = make_tables(deployment, plugins, &sha256);
   if (!tables) return fmt::print(stderr, "bench_tokens: {}\n", tables.error().message), false;
   auto host = Host::open({.tables = *tables,
                           .nodes = {leader, member},
@@ -101,17 +82,16 @@ bool measure(const Catalogue& plugins, const std::string& mechanism, std::size_t
   if (!host) return fmt::print(stderr, "bench_tokens: {}\n", host.error().message), false;
   std::thread running{[&] { static_cast<void>((*host)->run()); }};
   // Until the link is up there are no rounds.
-  for (int tries = 0; folds < 1'000 && tries < 100; ++tries) ::usleep(50'000);
-  const std::uint64_t folds_before = folds;
+  for (int tries = 0; rounds_so_far(deployment) < 1'000 && tries < 100; ++tries) ::usleep(50'000);
+  const double rounds_before = rounds_so_far(deployment);
   const double processor = processor_seconds();
   const double wall = wall_seconds();
   ::usleep(static_cast<useconds_t>(seconds * 1e6));
   const double spent = processor_seconds() - processor;
   const double took = wall_seconds() - wall;
-  const auto tokens = static_cast<double>(2 * (folds - folds_before));
+  const double tokens = 2 * (rounds_so_far(deployment) - rounds_before);
   (*host)->stop();
   running.join();
-  folds = 0;
   std::filesystem::remove_all(directory);
   fmt::print("{:>12} {:>10} {:>10.0f} {:>14.2f}\n", mechanism, hierarchies, tokens / took,
              spent * 1e6 / tokens);
@@ -122,12 +102,8 @@ bool measure(const Catalogue& plugins, const std::string& mechanism, std::size_t
 int run(double seconds) {
   set_log_level("warn");
   const std::filesystem::path build{PARLEY_BUILD_DIR};
-  LoadedPlugins plugins =
-      load_plugins(scan_plugins(std::vector<std::filesystem::path>{build / "plugins"}));
-  parley_plugin descriptor{};
-  descriptor.kind = PARLEY_KIND_PROGRAM;
-  descriptor.name = "phases";
-  plugins.catalogue.add({&descriptor, std::make_shared<PhasesProgram>()});
+  const LoadedPlugins plugins = load_plugins(
+      scan_plugins(std::vector<std::filesystem::path>{build / "plugins", build / "bench_plugins"}));
   fmt::print(
       "CoordinatedPhases between two threads, udp on loopback\n{}\n{:>12} {:>10} {:>10} {:>14}\n",
       PARLEY_BUILD_TYPE, "mechanism", "in flight", "tokens/s", "cpu us/token");
