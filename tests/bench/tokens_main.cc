@@ -4,8 +4,11 @@
 // in production: a frame, its evidence, a datagram, two threads on loopback. Every hierarchy has
 // two components, and a token that is always under way; more of them are more tokens in flight.
 #include <fmt/core.h>
+#include <netinet/in.h>
+#include <poll.h>
 #include <unistd.h>
 
+#include <array>
 #include <filesystem>
 #include <sstream>
 #include <thread>
@@ -65,6 +68,13 @@ Deployment make_deployment(const std::string& mechanism, std::size_t hierarchies
   return deployment;
 }
 
+void print_row(std::string_view what, std::size_t in_flight, double tokens, double took,
+               double spent) {
+  fmt::print("{:>12} {:>10} {:>10.0f} {:>14.2f}\n", what, in_flight, tokens / took,
+             spent * 1e6 / tokens);
+  std::fflush(stdout);
+}
+
 /// False, with a message, where the deployment does not run.
 bool measure(const Catalogue& plugins, const std::string& mechanism, std::size_t hierarchies,
              double seconds) {
@@ -93,10 +103,43 @@ bool measure(const Catalogue& plugins, const std::string& mechanism, std::size_t
   (*host)->stop();
   running.join();
   std::filesystem::remove_all(directory);
-  fmt::print("{:>12} {:>10} {:>10.0f} {:>14.2f}\n", mechanism, hierarchies, tokens / took,
-             spent * 1e6 / tokens);
-  std::fflush(stdout);
+  print_row(mechanism, hierarchies, tokens, took, spent);
   return tokens > 0;
+}
+
+/// The least that one token at a time can cost: two threads that wake each other with datagrams.
+void measure_datagrams() {
+  constexpr int rounds = 50'000;
+  std::array<int, 2> sockets{};
+  std::array<sockaddr_in, 2> addresses{};
+  const auto address = [&](std::size_t i) { return reinterpret_cast<sockaddr*>(&addresses[i]); };
+  socklen_t size = sizeof(sockaddr_in);
+  for (std::size_t i = 0; i < 2; ++i) {
+    sockets[i] = ::socket(AF_INET, SOCK_DGRAM, 0);
+    addresses[i].sin_family = AF_INET;
+    addresses[i].sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    const bool is_bound = ::bind(sockets[i], address(i), size) == 0 &&
+                          ::getsockname(sockets[i], address(i), &size) == 0;
+    PARLEY_ASSERT(is_bound);
+  }
+  const auto play = [&](std::size_t self) {
+    std::array<char, 100> token{};
+    pollfd waiting{.fd = sockets[self], .events = POLLIN, .revents = 0};
+    for (int round = 0; round < rounds; ++round) {
+      if (self == 0) ::sendto(sockets[0], token.data(), token.size(), 0, address(1), size);
+      const bool has_come = ::poll(&waiting, 1, 10'000) == 1 &&
+                            ::recv(sockets[self], token.data(), token.size(), 0) > 0;
+      PARLEY_ASSERT(has_come);
+      if (self == 1) ::sendto(sockets[1], token.data(), token.size(), 0, address(0), size);
+    }
+  };
+  const double processor = processor_seconds();
+  const double wall = wall_seconds();
+  std::thread other{play, 1};
+  play(0);
+  other.join();
+  print_row("bare udp", 1, 2 * rounds, wall_seconds() - wall, processor_seconds() - processor);
+  for (const int socket : sockets) ::close(socket);
 }
 
 int run(double seconds) {
@@ -107,6 +150,7 @@ int run(double seconds) {
   fmt::print(
       "CoordinatedPhases between two threads, udp on loopback\n{}\n{:>12} {:>10} {:>10} {:>14}\n",
       PARLEY_BUILD_TYPE, "mechanism", "in flight", "tokens/s", "cpu us/token");
+  measure_datagrams();
   for (const char* mechanism : {"plain", "hmac_sha256"}) {
     for (const std::size_t hierarchies : {1, 8, 64}) {
       if (!measure(plugins.catalogue, mechanism, hierarchies, seconds)) return 1;
