@@ -97,9 +97,9 @@ bool measure(const Catalogue& plugins, const std::string& mechanism, std::size_t
   const double processor = processor_seconds();
   const double wall = wall_seconds();
   ::usleep(static_cast<useconds_t>(seconds * 1e6));
+  const double tokens = 2 * (rounds_so_far(deployment) - rounds_before);
   const double spent = processor_seconds() - processor;
   const double took = wall_seconds() - wall;
-  const double tokens = 2 * (rounds_so_far(deployment) - rounds_before);
   (*host)->stop();
   running.join();
   std::filesystem::remove_all(directory);
