@@ -36,4 +36,4 @@ target_compile_definitions(parley_host PUBLIC BOOST_DLL_USE_STD_FS)
 target_link_libraries(parley_host
   PUBLIC parley_kernel parley_lang
   PRIVATE Boost::headers PkgConfig::botan tomlplusplus::tomlplusplus prometheus-cpp::core fmt::fmt
-          spdlog::spdlog Threads::Threads dl)
+          spdlog::spdlog PkgConfig::xxhash Threads::Threads dl)

@@ -5,6 +5,8 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
+#include <optional>
 #include <variant>
 #include <vector>
 
@@ -13,6 +15,28 @@
 #include "core/base/ids.h"
 
 namespace parley {
+
+/// The records of a log, read one at a time so that they need not be in memory together.
+class RecordStream {
+ public:
+  struct Record {
+    LogIndex index;
+    ByteView bytes;  ///< Valid until the next call of the cursor.
+  };
+  class Cursor {
+   public:
+    virtual ~Cursor() = default;
+    /// The next record; nullopt after the last one.
+    virtual std::optional<Record> next() = 0;
+  };
+
+  virtual ~RecordStream() = default;
+  /// Starts at the first record. Every cursor yields the same records. Cursors are valid until
+  /// the store is next written to.
+  virtual std::unique_ptr<Cursor> open() const = 0;
+  /// The index of the last record; the snapshot's if there is none.
+  virtual LogIndex last() const = 0;
+};
 
 /// What a store kept of a machine's earlier life: the latest snapshot, then
 /// every record after it that was durable (and possibly some that were being
@@ -25,6 +49,9 @@ struct Recovered {
   LogIndex snapshot_index{};  ///< 0: no snapshot.
   std::vector<Bytes> snapshot_chunks{};
   std::vector<Record> records{};
+  /// If set, the records are here and `records` is empty. Only a backend that declares
+  /// PARLEY_GUARANTEE_STREAMS_RECOVERY is given a stream.
+  std::shared_ptr<const RecordStream> stream{};
 };
 
 /// The first input of every machine, once. The only restart path there is.

@@ -14,6 +14,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -204,6 +205,24 @@ class Object {
   /// know nothing else of the object, such as suites and simulations. At least one
   /// writes and one reads.
   virtual std::vector<std::string> examples() const { return {}; }
+
+  /// Like restore, from a snapshot that is cut at arbitrary places. `next` returns the next part,
+  /// valid until its next call, and an empty one at the end.
+  virtual bool restore_parts(const std::function<ByteView()>& next) {
+    Bytes whole;
+    for (ByteView part = next(); !part.empty(); part = next()) {
+      whole.insert(whole.end(), part.begin(), part.end());
+    }
+    return restore(whole);
+  }
+  /// Like restore, for an export that replaces a live state. Counters that clients may have seen
+  /// must not go back.
+  virtual bool import_snapshot(ByteView snapshot) { return restore(snapshot); }
+  /// A snapshot as text, for objects whose snapshots do not look like their results.
+  virtual std::string describe_snapshot(ByteView snapshot) const { return describe(snapshot); }
+  /// Methods are applied under the rules of this cluster version from now on. An object starts
+  /// at version 1.
+  virtual void set_cluster_version(std::uint32_t /*version*/) {}
 };
 
 class ObjectFactory {

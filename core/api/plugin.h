@@ -75,6 +75,8 @@ enum parley_guarantee : std::uint64_t {
   PARLEY_GUARANTEE_NEEDS_LOG = 1u << 10,            ///< object: no use with a single method.
   PARLEY_GUARANTEE_NEEDS_CONFIGURATION = 1u << 11,  ///< backend: a master decides its members.
   PARLEY_GUARANTEE_RECONFIGURES = 1u << 12,         ///< backend: its log changes its members.
+  PARLEY_GUARANTEE_RECOVERS = 1u << 13,             ///< backend: serves core/api/recovery.h.
+  PARLEY_GUARANTEE_STREAMS_RECOVERY = 1u << 14,     ///< backend: reads Recovered::stream.
 };
 
 inline constexpr std::uint32_t parley_plugin_magic = 0x59'4C'52'50;  // "PRLY"

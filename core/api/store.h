@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <memory>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "core/api/config.h"
@@ -23,6 +24,23 @@ namespace parley {
 struct StoreChange {
   InstanceId instance;
   Persist persist;
+};
+
+/// What a store's files look like, found without changing them.
+struct StoreReport {
+  enum class Condition : std::uint8_t {
+    Unchecked,  ///< The store cannot inspect its files.
+    Intact,     ///< Also an empty directory.
+    /// The last append is incomplete. A crash may have torn it before it was synced, or it may
+    /// have been acknowledged and damaged later. Opening the store drops it.
+    TornTail,
+    /// Data that was synced is damaged or missing. Opening the store fails.
+    Damaged,
+  };
+  Condition condition = Condition::Unchecked;
+  std::string detail{};  ///< For TornTail and Damaged: the file, the byte and what was found.
+  std::uint64_t files = 0;
+  std::uint64_t bytes = 0;
 };
 
 class Store {
@@ -40,6 +58,9 @@ class Store {
 
   /// Effect: all appends so far survive a crash of the machine.
   virtual Status sync() = 0;
+
+  /// Like recover, but the records may come as Recovered::stream, which reads them from disk.
+  virtual Result<Recovered> recover_as_stream(InstanceId instance) { return recover(instance); }
 };
 
 class StoreFactory {
@@ -50,6 +71,18 @@ class StoreFactory {
   /// `directory` exists, belongs to this store alone and outlives it.
   virtual Result<std::unique_ptr<Store>> open(const std::filesystem::path& directory,
                                               const Config& config) const = 0;
+  /// Checks every file of a store that is not open, and changes nothing. An error means that the
+  /// check could not be made (no permission, a later format), not that data is damaged.
+  virtual Result<StoreReport> inspect(const std::filesystem::path& /*directory*/,
+                                      const Config& /*config*/) const {
+    return StoreReport{};
+  }
+  /// Opens a damaged store with the longest intact prefix of what was written to it. The files
+  /// may be changed, so `directory` should be a copy.
+  virtual Result<std::unique_ptr<Store>> open_damaged(const std::filesystem::path& directory,
+                                                      const Config& config) const {
+    return open(directory, config);
+  }
 };
 
 }  // namespace parley

@@ -170,11 +170,15 @@ struct Deployment {
     Duration request_timeout{};
     std::size_t clients_max = 0;
     std::size_t bulk_bytes_max = 0;
-    Duration idle_timeout{};           ///< 0: clients may be silent for ever.
-    Duration login_timeout{};          ///< Until the password is said.
-    std::string auth_file;             ///< Empty: no password.
-    std::string tls_certificate_file;  ///< Empty: no TLS.
-    std::string tls_key_file;          ///< With the certificate.
+    Duration idle_timeout{};             ///< 0: clients may be silent for ever.
+    Duration login_timeout{};            ///< Until the password is said.
+    std::string auth_file;               ///< Empty: no password.
+    std::string tls_certificate_file;    ///< Empty: no TLS.
+    std::string tls_key_file;            ///< With the certificate.
+    std::uint64_t memory_quota = 0;      ///< 0: derived from the members' memory limits.
+    Duration clock_skew_max = 1s;        ///< How far wall clocks may differ and still agree.
+    std::size_t pipeline_bytes_max = 0;  ///< Unanswered requests of one client.
+    std::size_t replies_bytes_max = 0;   ///< Unread replies of all clients of a node.
   } resp;
 };
 

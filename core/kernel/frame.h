@@ -5,8 +5,8 @@
 //
 //   frame    = body evidence
 //   body     = version:u8 mechanism:u8 instance:u16 type:u16 flags:u8 issuer:varint
-//              publication:varint verifiers auditors record:bytes
-//   flags    = 1: to be acknowledged | 2: the record is in pieces (references.h)
+//              publication:varint verifiers auditors record:bytes [records:varint]
+//   flags    = 1: to be acknowledged | 2: the record is in pieces (references.h) | 4: records
 //   evidence = bytes
 //
 // What is sealed is the body behind a prefix that binds it to one deployment and
@@ -49,6 +49,7 @@ struct FrameView {
   ByteView record{};
   ByteView body{};
   ByteView evidence{};
+  std::uint64_t records = 0;  ///< As FrameHeader::records.
 };
 
 /// What frame_header says beside the statement itself.
@@ -57,6 +58,8 @@ struct FrameHeader {
   bool acknowledge = false;
   bool in_pieces = false;
   std::uint64_t publication = 0;
+  /// How many records the issuer's log of the instance had when it sent this. 0: not stated.
+  std::uint64_t records = 0;
 };
 
 SharedBytes encode_body(const Statement& statement, const FrameHeader& header);

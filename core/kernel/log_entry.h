@@ -26,6 +26,7 @@ SharedBytes wrap(const LogHead& head, ByteView record);
 
 /// Where a log ends.
 inline LogIndex last_of(const Recovered& log) {
+  if (log.stream != nullptr) return log.stream->last();
   return log.records.empty() ? log.snapshot_index : log.records.back().index;
 }
 

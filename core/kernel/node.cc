@@ -55,6 +55,10 @@ SharedMembership Node::membership(InstanceId instance) const {
   return hosted == nullptr ? nullptr : hosted->membership;
 }
 
+Participation Node::participation(InstanceId /*instance*/) const {
+  return Participation::Voting;
+}
+
 std::variant<CheckJob, Refusal> Node::inspect(PrincipalId from, ByteView bytes) const {
   const Tables& tables = state_->tables;
   Result<FrameView> frame =

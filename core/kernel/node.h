@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -26,10 +27,30 @@
 
 namespace parley {
 
+class RecoveryGuard;
+
+/// How much of what a node has written may be missing from its stores. Ordered by severity.
+enum class DataLoss : std::uint8_t {
+  None,
+  LastAppend,  ///< A torn tail was dropped. It may have been acknowledged.
+  Unbounded,   ///< A store was damaged, emptied or rolled back.
+};
+
+/// Whether a node takes part in an instance.
+enum class Participation : std::uint8_t {
+  Voting,
+  Unconfirmed,  ///< It waits for peers to confirm that its stores are current.
+  Recovering,   ///< It lost data, and restores it from its peers.
+  Refused,      ///< It lost data that it cannot restore, and must stop.
+};
+
 /// The first input, once: what the stores recovered, per instance; instances
 /// that are missing start empty.
 struct Boot {
   std::map<InstanceId, Recovered> recovered;
+  /// What the driver found when it opened the stores. Without it the node trusts its stores and
+  /// does not compare them with what its peers remember.
+  std::optional<DataLoss> loss{};
 };
 
 /// A frame whose evidence was checked with Node::inspect and convinced this node.
@@ -175,6 +196,9 @@ class Node {
   Component* component(InstanceId instance) const;
   /// Who takes part in it, as far as this node knows; null when not hosted here.
   SharedMembership membership(InstanceId instance) const;
+  Participation participation(InstanceId instance) const;
+  /// Null on a node that trusts its stores (Boot::loss), or hosts no object.
+  const RecoveryGuard* recovery_guard() const;
 
  private:
   struct State;

@@ -196,6 +196,8 @@ class TablesBuilder {
         .store = entry.store,
         .wires = entry.wires};
     route.layout = entry.layout;
+    if ((promises & PARLEY_GUARANTEE_RECOVERS) != 0) route.on_data_loss = OnDataLoss::Recover;
+    route.streams_recovery = (promises & PARLEY_GUARANTEE_STREAMS_RECOVERY) != 0;
     tables_->instances.push_back(std::move(route));
     return {};
   }

@@ -71,6 +71,16 @@ struct Feed {
   PortId input;
 };
 
+/// What a node does about an instance when its stores have lost data.
+enum class OnDataLoss : std::uint8_t {
+  Refuse,   ///< It stops: the instance cannot continue safely.
+  Recover,  ///< The backend restores its state from its peers (core/api/recovery.h).
+  Rejoin,   ///< Nothing depends on what it wrote: a component joins its hierarchy as a candidate.
+};
+
+/// The recovery guard (core/kernel/recovery) has a log and statements like an instance.
+inline constexpr InstanceId guard_instance{0xFEFF};
+
 /// How a node makes one of its machine instances.
 struct InstanceRoute {
   InstanceId id;
@@ -86,6 +96,8 @@ struct InstanceRoute {
   std::vector<RoleMembers> roles{};
   std::function<std::unique_ptr<Component>(PrincipalId self)> create_component{};
   std::vector<Feed> feeds{};
+  OnDataLoss on_data_loss = OnDataLoss::Refuse;
+  bool streams_recovery = false;  ///< PARLEY_GUARANTEE_STREAMS_RECOVERY.
 
   /// The role that the principal plays; null: none.
   const RoleMembers* role_of(PrincipalId principal) const;

@@ -95,6 +95,7 @@ const std::vector<Library>& libraries() {
       {"botan/", "Botan", {"core/host/crypto", "plugins/authenticator", "tests"}},
       {"openssl/", "OpenSSL", {"apps/kv/tls_channel", "tests"}},
       {"rocksdb/", "RocksDB", {"plugins/store/rocksdb", "tests"}},
+      {"xxhash.h", "xxHash", {"core/host/runtime", "plugins/store", "tests"}},
       {"toml++/", "toml++", {"core/host/deployment", "tests"}},
       {"prometheus/", "prometheus-cpp", {"core/host/runtime", "tests"}},
       {"spdlog/", "spdlog", {"core/host", "tests"}},

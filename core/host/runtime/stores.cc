@@ -76,6 +76,10 @@ Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId s
     const Result<std::size_t> place = stores->open_store(tables, instance, directory);
     if (!place) return place.error();
     stores->store_of_instance_[instance.id] = *place;
+    // A trace holds all that a node starts from.
+    if (instance.streams_recovery && tables.deployment.trace.file.empty()) {
+      stores->streamed_.insert(instance.id);
+    }
   }
   if (Status known = stores->recognise(directory, *record); !known) return known.error();
   // Machine parts of mechanisms have no store of their own: they use the first.
@@ -136,7 +140,9 @@ Stores::~Stores() {
 Result<std::map<InstanceId, Recovered>> Stores::recover() {
   std::map<InstanceId, Recovered> recovered;
   for (const auto& [instance, place] : store_of_instance_) {
-    Result<Recovered> one = stores_[place].store->recover(instance);
+    Store& store = *stores_[place].store;
+    Result<Recovered> one =
+        streamed_.contains(instance) ? store.recover_as_stream(instance) : store.recover(instance);
     if (!one) return one.error();
     recovered[instance] = std::move(*one);
   }

@@ -10,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <vector>
 
@@ -53,6 +54,7 @@ class Stores {
   bool durable_ = false;
   std::vector<Opened> stores_;
   std::map<InstanceId, std::size_t> store_of_instance_;
+  std::set<InstanceId> streamed_;  ///< Their records are read from disk while they start.
 };
 
 }  // namespace parley

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// How a node tells a backend that its store may have lost data. Only backends that declare
+// PARLEY_GUARANTEE_RECOVERS are told; with any other backend the node stops instead.
+//
+// The node submits a RecoveryRequest to port_recovery, before it delivers any statement if the
+// loss is known at the start. From then on the backend must neither vote nor acknowledge until it
+// has restored its promises from its peers. It replies, with any value, when its log has caught
+// up. The request is repeated after every restart until the reply is durable.
+#pragma once
+
+#include <cstdint>
+
+#include "core/api/message.h"
+#include "core/api/note.h"
+#include "core/base/ids.h"
+
+namespace parley {
+
+inline constexpr PortId port_recovery{0xFE00};
+/// A Submit without a value: a peer has voted with a log that was rolled back, so the other
+/// members may have committed entries that contradict this node's. The backend must not replace
+/// its state by a snapshot. It replies when it has found its log to agree with a later leader's.
+inline constexpr PortId port_suspect_fork{0xFE01};
+
+struct RecoveryRequest {
+  /// Random, and the same in every repetition of one request.
+  std::uint64_t episode = 1;
+  /// At most the last append is missing. Otherwise any amount may be.
+  bool last_append_only = false;
+
+  static void fields(auto& message, auto&& field) {
+    field(message.episode, as_count_from_1);
+    field(message.last_append_only, as_flag);
+  }
+};
+
+namespace ado_notes {
+
+/// Emitted by a recovering backend before any other note of core/api/refinement.h.
+inline constexpr NoteDeclaration restored{
+    "ado_restored", "This node lost data; it now has this promise, and its log ends at last.",
+    "time last_time last_version"};
+
+}  // namespace ado_notes
+}  // namespace parley
