@@ -101,6 +101,12 @@ add_dependencies(e2e_mommie_test parley)
 parley_add_test(e2e objects parley_processes parley_torture_campaign nlohmann_json::nlohmann_json)
 add_dependencies(e2e_objects_test parley ${plugins} backend_multi_paxos_SmallerQuorum)
 
+# Data that 0.1.0 wrote, and the commands that read the files of a stopped node.
+parley_add_test(e2e stores parley_processes parley_torture_campaign nlohmann_json::nlohmann_json)
+if(TARGET e2e_stores_test)
+  add_dependencies(e2e_stores_test parley ${plugins})
+endif()
+
 # A short fault campaign with each store; `./dev torture` is the long one.
 parley_add_test(e2e torture parley_processes parley_torture_campaign)
 add_dependencies(e2e_torture_test parley parley_torture ${plugins})
