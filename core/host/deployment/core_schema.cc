@@ -183,6 +183,10 @@ constexpr parley_field resp_fields[] = {
     {"tls_certificate_file", type_path, 0, "", 0, 0,
      "Certificate chain (PEM); with it, clients must speak TLS."},
     {"tls_key_file", PARLEY_FIELD_STRING, 0, "", 0, 0, "Private key of the certificate (PEM)."},
+    {"memory_quota", PARLEY_FIELD_SIZE, 0, "0B", 0, std::int64_t{1} << 50,
+     "Most data that the object may hold; 0B derives it from the members' memory limits."},
+    {"clock_skew_max", PARLEY_FIELD_DURATION, 0, "1s", 10 * millisecond, hour,
+     "Largest difference between wall clocks that still counts as agreement."},
 };
 
 constexpr CoreTable all_tables[] = {

@@ -22,6 +22,8 @@ void read_keys(TableReader& table, Deployment::Resp& resp) {
   resp.auth_file = table.text("auth_file");
   resp.tls_certificate_file = table.text("tls_certificate_file");
   resp.tls_key_file = table.text("tls_key_file");
+  resp.memory_quota = static_cast<std::uint64_t>(table.integer("memory_quota"));
+  resp.clock_skew_max = duration_of(table, "clock_skew_max");
 }
 
 /// Effect: reports one of certificate and key without the other.
