@@ -56,7 +56,8 @@ parley_add_test(unit plugins/backend parley_host parley_lab backend_single_paxos
 parley_add_test(unit plugins/disseminator parley_kernel disseminator_optimistic_quorum_objects)
 parley_add_test(unit plugins/object parley_kernel object_register_objects object_kv_objects
   object_queue_objects object_lock_objects)
-parley_add_test(unit oracle parley_kernel object_oracle_objects topology_tree_objects)
+parley_add_test(unit oracle parley_kernel object_oracle_objects topology_token_ring_objects
+  topology_tree_objects topology_sst_objects topology_gossip_objects)
 parley_add_test(unit plugins/topology parley_lab topology_token_ring_objects
   topology_tree_objects topology_sst_objects topology_gossip_objects)
 parley_add_test(unit plugins/store parley_lab store_memory_objects store_rocksdb_objects

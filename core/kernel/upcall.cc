@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/kernel/evidence.h"
+#include "core/kernel/properties/state_loss.h"
 
 namespace parley {
 namespace {
@@ -29,6 +30,9 @@ void upcall(Component& component, const RoleMembers& role, const NodeOutput::Tol
             const GiveInput& give) {
   if (told.port == port_evidence) return;  // For whoever runs the node.
   Inputs inputs{role, give};
+  if (const char* name = loss_upcall_name(told.port)) {
+    return component.upcall(name, told.value, inputs);
+  }
   const std::size_t port = told.port.value;
   component.upcall(port < role.outputs.size() ? role.outputs[port] : "", told.value, inputs);
 }

@@ -5,6 +5,7 @@
 
 #include "core/kernel/properties/agent_machine.h"
 #include "core/kernel/properties/notes.h"
+#include "core/kernel/properties/state_loss.h"
 
 namespace parley {
 
@@ -86,7 +87,8 @@ void ProgramTrials::on_input(PrincipalId node, InstanceId instance, PortId port,
 void ProgramTrials::on_outputs(PrincipalId node, const std::vector<NodeOutput::Told>& outputs) {
   for (const NodeOutput::Told& told : outputs) {
     const auto trial = trials_.find(told.instance);
-    if (trial != trials_.end()) trial->second->on_output(node.value, told.port, told.value);
+    if (trial == trials_.end() || loss_upcall_name(told.port) != nullptr) continue;
+    trial->second->on_output(node.value, told.port, told.value);
   }
 }
 

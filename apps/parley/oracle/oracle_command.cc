@@ -12,6 +12,7 @@
 #include "apps/parley/objects/object_client.h"
 #include "apps/parley/oracle/map_drawing.h"
 #include "core/api/agents_program.h"
+#include "core/kernel/properties/state_loss.h"
 #include "core/lang/suggestion.h"
 #include "oracle/oracle.h"
 
@@ -25,6 +26,7 @@ struct Reading {
   std::optional<ObjectClient> client{};
   std::size_t first = 0;       ///< Of the principals: its first component.
   bool is_of_domains = false;  ///< Its components are domains.
+  bool is_of_one_domain = false;
 
   /// Null: this file has fewer programs than the Oracle knows.
   const ProgramEntry* entry(InstanceId program) const {
@@ -105,7 +107,8 @@ std::variant<Reading, int> read_oracle(const OracleRequest& request) {
   reading.is_of_domains = has_domains && &object == joined_oracle(reading.deployment);
   // A domain's Oracle runs on the principals of that domain.
   const PrincipalId first = object.hosts().members().front();
-  if (has_domains && !reading.is_of_domains) reading.first = first.value;
+  reading.is_of_one_domain = has_domains && !reading.is_of_domains;
+  if (reading.is_of_one_domain) reading.first = first.value;
   ObjectClient& client = reading.client.emplace(reading.deployment, object);
   if (!client.anybody_listens()) {
     return fail(exit_code::unavailable, "the Oracle does not answer: no node of it runs here",
@@ -148,6 +151,31 @@ Outsiders outsiders_of(const Reading& reading, InstanceId program) {
   return outsiders;
 }
 
+/// Such as "the hierarchy" or "group 2 of level 1 (c4 to c6)".
+std::string name_of_lost(const Reading& reading, const oracle::Map& map, const Entity& entity) {
+  if (entity.is_root()) return reading.is_of_one_domain ? "the domain" : "the hierarchy";
+  const std::uint32_t level = oracle::level_of(entity.id);
+  std::uint64_t width = 1;
+  for (std::uint32_t i = 0; i <= level; ++i) width *= map.shape().fanout;
+  const std::uint64_t first = oracle::position_of(entity.id) * width;
+  const std::uint64_t last = std::min<std::uint64_t>(first + width, map.shape().components) - 1;
+  return fmt::format("{} ({} to {})", describe_group(level, oracle::position_of(entity.id)),
+                     reading.component(PrincipalId{static_cast<std::uint32_t>(first)}),
+                     reading.component(PrincipalId{static_cast<std::uint32_t>(last)}));
+}
+
+nlohmann::json losses_as_json(const Reading& reading, const oracle::Map& map) {
+  nlohmann::json losses = nlohmann::json::array();
+  for (const SharedEntity& entity : map.lost_entities()) {
+    nlohmann::json loss = {{"entity", name_of_lost(reading, map, *entity)},
+                           {"root", entity->is_root()},
+                           {"generation", nullptr}};
+    if (!entity->members.empty()) loss["generation"] = entity->renewed.value;
+    losses.push_back(std::move(loss));
+  }
+  return losses;
+}
+
 nlohmann::json status_as_json(const Reading& reading, InstanceId program) {
   const oracle::Map& map = *reading.oracle.map(program);
   const Outsiders outsiders = outsiders_of(reading, program);
@@ -162,7 +190,8 @@ nlohmann::json status_as_json(const Reading& reading, InstanceId program) {
           {"levels", map.levels()},
           {"candidates", outsiders.candidates},
           {"absent", outsiders.absent},
-          {"not_admitted", std::move(not_admitted)}};
+          {"not_admitted", std::move(not_admitted)},
+          {"lost", losses_as_json(reading, map)}};
 }
 
 std::string status_as_text(const Reading& reading, InstanceId program) {
@@ -179,6 +208,12 @@ std::string status_as_text(const Reading& reading, InstanceId program) {
   }
   for (const auto& [component, reason] : outsiders.not_admitted) {
     text += fmt::format("  {} is not admitted: {}\n", component, reason);
+  }
+  for (const SharedEntity& entity : map.lost_entities()) {
+    text += fmt::format("  {} lost its last full member", name_of_lost(reading, map, *entity));
+    text += entity->members.empty()
+                ? " and is empty\n"
+                : fmt::format(" and started anew as generation {}\n", entity->renewed.value);
   }
   return text;
 }

@@ -14,7 +14,9 @@
 #include "core/host/runtime/replace_file.h"
 #include "core/kernel/evidence.h"
 #include "core/kernel/properties/hierarchy_route.h"
+#include "core/kernel/properties/map.h"
 #include "core/kernel/properties/notes.h"
+#include "core/kernel/properties/state_loss.h"
 #include "core/kernel/upcall.h"
 #include "core/lang/json_writer.h"
 #include "core/lang/mommie/compile.h"
@@ -140,8 +142,28 @@ void ProgramPorts::warn(Played& played, const Note& note) {
         "program stored, then start them";
   } else if (note.declaration == &properties_notes::silent) {
     what = "stands still: the Oracle has not answered for a lease";
+  } else if (note.declaration == &properties_notes::detour) {
+    what = "cannot reach " + principals_[note.values[0]] + " directly and sends through " +
+           principals_[note.values[1]];
+  } else if (note.declaration == &properties_notes::detour_ended) {
+    what = "reaches " + principals_[note.values[0]] + " directly again";
+  } else if (note.declaration == &properties_notes::cut_off) {
+    const std::string& neighbour = principals_[note.values[0]];
+    what = "was excluded and cannot reach " + neighbour + ". It rejoins when " + neighbour +
+           " answers or is no longer a member";
+  } else if (note.declaration == &properties_notes::group_lost) {
+    const EntityId group{static_cast<std::uint32_t>(note.values[0])};
+    what = "reports that " + describe_group(oracle::level_of(group), oracle::position_of(group)) +
+           " lost its last full member; its members must catch up before they count again";
+  } else if (note.declaration == &properties_notes::state_lost) {
+    what =
+        "reports that the hierarchy lost its last full member: its state is lost, and it starts "
+        "anew from what the candidates know, as generation " +
+        std::to_string(note.values[0]);
   }
-  if (what.empty() || !worth_saying(++played.warnings[note.declaration])) return;
+  const bool is_loss = note.declaration == &properties_notes::state_lost ||
+                       note.declaration == &properties_notes::group_lost;
+  if (what.empty() || (!is_loss && !worth_saying(++played.warnings[note.declaration]))) return;
   log_warning(principals_[self_.value], "component of '" + played.route->name + "' " + what);
 }
 
@@ -161,7 +183,11 @@ void ProgramPorts::on_outputs(const std::vector<NodeOutput::Told>& outputs) {
     }
     Played* played = this->played(told.instance);
     if (played == nullptr) continue;
-    add_event(*played, "output", words_of(*played, told));
+    if (const char* loss = loss_upcall_name(told.port)) {
+      add_event(*played, std::string_view{loss}.substr(1), describe_loss(told.port, told.value));
+    } else {
+      add_event(*played, "output", words_of(*played, told));
+    }
     give_component(*played, told);
     feed(*played, told);
   }

@@ -87,7 +87,10 @@ AgentMachine::AgentMachine(AgentSpec spec)
       stack_(plan_->stack, plan_->spec.self),
       oracle_(oracle_options(plan_->spec, plan_->shape), plan_->spec.topology.domain),
       neighbours_(silence_min(plan_->spec.topology.detector), plan_->shape.fanout,
-                  plan_->spec.components) {}
+                  plan_->spec.components),
+      detours_(plan_->spec.self, plan_->spec.components),
+      rejoin_(oracle_options(plan_->spec, plan_->shape), plan_->spec.topology.domain),
+      progress_(plan_->spec.self, plan_->stack.period, plan_->spec.topology.detector.heartbeat) {}
 
 /// What the stack does, as effects of this step.
 class AgentMachine::Surface final : public StackEffects, public Application {
@@ -100,11 +103,12 @@ class AgentMachine::Surface final : public StackEffects, public Application {
   }
   void send(PrincipalId to, std::uint32_t level, ByteView token) override {
     machine_.neighbours_.told(to);
-    effects_.push_back(Send{to, type_token, written([&](Writer& out) {
-                              out.u8(static_cast<std::uint8_t>(level));
-                              if (!machine_.has_oracle()) out.u32(machine_.plan_->shape_digest);
-                              out.raw(token);
-                            })});
+    const SharedBytes record = written([&](Writer& out) {
+      out.u8(static_cast<std::uint8_t>(level));
+      if (!machine_.has_oracle()) out.u32(machine_.plan_->shape_digest);
+      out.raw(token);
+    });
+    machine_.detours_.send({to, type_token, record}, effects_);
   }
   bool is_silent() const override { return machine_.is_silent(); }
   void promote(const Entity& entity, EntityId member) override {
@@ -116,6 +120,9 @@ class AgentMachine::Surface final : public StackEffects, public Application {
   }
   void note(const NoteDeclaration& note, const Entity& entity, std::uint64_t value) override {
     effects_.push_back(Note{&note, {entity.id.value, value}});
+  }
+  void state_lost(std::uint64_t generation, bool followed_another) override {
+    machine_.losses_.on_generation(generation, followed_another, effects_);
   }
 
   void call(std::uint16_t method, ByteView arguments) override {
@@ -200,20 +207,28 @@ void AgentMachine::on_start(const Start& start, Effects& effects) {
   oracle::Map map{plan_->shape};
   map.apply(joins);
   configure(map.part_of(plan_->spec.self), effects);
+  set_timer(timer_beat, plan_->spec.topology.detector.heartbeat, effects);
 }
 
 void AgentMachine::on_deliver(const Deliver& deliver, Effects& effects) {
   if (is_gone_) return;
-  Reader in{deliver.record};
-  if (neighbours_.heard(deliver.issuer)) return;  // Of an entity that is not ours.
-  if (deliver.type == type_greeting) return on_greeting(deliver.issuer, in, effects);
+  const std::optional<Detours::Message> message = detours_.receive(deliver, effects);
+  // A probe without a report tests a link. Its sender may have no lease or no place.
+  if (!message || (message->is_probe && message->record.empty())) return;
+  const PrincipalId from = message->from;
+  Reader in{message->record};
+  // A neighbour that can send but not receive stalls the rounds as a failed one does.
+  const bool answers_roll_call = !detours_.is_unreachable(from) && neighbours_.heard(from);
+  if (answers_roll_call) return;  // Of an entity that is not ours.
+  if (message->is_probe) return progress_.on_report(from, message->record);
+  if (message->type == type_greeting) return on_greeting(from, in, effects);
   const std::uint8_t level = in.u8();
-  if (deliver.type != type_token || !in.ok() || is_silent()) return;
+  if (message->type != type_token || !in.ok() || is_silent()) return;
   if (!has_oracle() && in.u32() != plan_->shape_digest) {
-    return effects.push_back(Note{&properties_notes::stranger, {deliver.issuer.value}});
+    return effects.push_back(Note{&properties_notes::stranger, {from.value}});
   }
   Surface surface{*this, effects};
-  stack_.on_token(deliver.issuer, level, in.rest(), surface);
+  stack_.on_token(from, level, in.rest(), surface);
 }
 
 /// Effect: of two neighbours the one that lags behind hears of it.
@@ -223,18 +238,18 @@ void AgentMachine::on_greeting(PrincipalId from, Reader& in, Effects& effects) {
   if (!in.finished()) return;
   const Epoch own = level < part_.size() ? part_[level]->epoch : Epoch{};
   if (epoch < own) return greet(from, level, effects);
-  if (epoch > own && has_oracle()) oracle_.hurry(level, effects);
+  if (epoch > own && has_oracle() && !delays_rejoin_) oracle_.hurry(level, effects);
 }
 
-void AgentMachine::greet(PrincipalId to, std::uint32_t level, Effects& effects) const {
-  effects.push_back(greeting(to, level, part_[level]->epoch));
+void AgentMachine::greet(PrincipalId to, std::uint32_t level, Effects& effects) {
+  detours_.send(greeting(to, level, part_[level]->epoch), effects);
 }
 
 /// Effect: its neighbours know that there is a later configuration: without it.
-void AgentMachine::say_goodbye(Effects& effects) const {
+void AgentMachine::say_goodbye(Effects& effects) {
   for (const Neighbour& one : neighbours_.all()) {
     const Epoch later{part_[one.level]->epoch.value + 1};
-    effects.push_back(greeting(one.host, one.level, later));
+    detours_.send(greeting(one.host, one.level, later), effects);
   }
 }
 
@@ -269,15 +284,14 @@ void AgentMachine::on_leave(RequestId request, Effects& effects) {
 }
 
 void AgentMachine::on_answered(const Answered& answered, Effects& effects) {
+  if (rejoin_.on_answer(answered)) return;
   switch (oracle_.on_answer(answered.request, answered.value, effects)) {
     case Oracles::News::None:
       return;
     case Oracles::News::Part:
       return configure(oracle_.part(), effects);
     case Oracles::News::Removed:
-      effects.push_back(Note{&properties_notes::removed, {oracle_.map()}});
-      configure({}, effects);
-      return oracle_.begin(effects);
+      return on_removed(effects);
     case Oracles::News::Forgot:
       return effects.push_back(Note{&properties_notes::forgotten, {oracle_.map()}});
     case Oracles::News::NotAdmitted:
@@ -291,6 +305,28 @@ void AgentMachine::on_answered(const Answered& answered, Effects& effects) {
   }
 }
 
+void AgentMachine::on_removed(Effects& effects) {
+  effects.push_back(Note{&properties_notes::removed, {oracle_.map()}});
+  was_excluded_ = true;
+  PrincipalSet unreachable;
+  for (const Neighbour& one : neighbours_.all()) {
+    if (detours_.is_unreachable(one.host)) unreachable.insert(one.host);
+  }
+  rejoin_.begin(unreachable);
+  delays_rejoin_ = !rejoin_.awaited().empty();
+  configure({}, effects);
+  if (!delays_rejoin_) return oracle_.begin(effects);
+  oracle_.pause();
+  effects.push_back(Note{&properties_notes::cut_off, {rejoin_.awaited().members().front().value}});
+}
+
+void AgentMachine::delay_rejoin(Effects& effects) {
+  rejoin_.beat(detours_, effects);
+  if (!rejoin_.awaited().empty()) return;
+  delays_rejoin_ = false;
+  oracle_.begin(effects);
+}
+
 void AgentMachine::configure(const HierarchyPart& part, Effects& effects) {
   const bool is_same =
       std::equal(part.begin(), part.end(), part_.begin(), part_.end(),
@@ -298,7 +334,10 @@ void AgentMachine::configure(const HierarchyPart& part, Effects& effects) {
   if (is_same) return;
   const std::uint64_t epoch = part.empty() ? 0 : part.front()->epoch.value;
   effects.push_back(Note{&properties_notes::configured, {oracle_.map(), part.size(), epoch}});
+  losses_.configure(part_, part, plan_->spec.self, effects);
   part_ = part;
+  detours_.configure(hosts_in(part) | rejoin_.awaited());
+  progress_.configure(part);
   follows_.resize(part.size());
   neighbours_.configure(part, plan_->spec.self);
   Surface surface{*this, effects};
@@ -324,6 +363,7 @@ void AgentMachine::begin_anew(Effects& effects) {
   part_.clear();
   follows_.clear();
   neighbours_.configure(part_, plan_->spec.self);
+  progress_.configure(part_);
   Surface surface{*this, effects};
   stack_.start(surface);
   oracle_.begin(effects);
@@ -331,26 +371,51 @@ void AgentMachine::begin_anew(Effects& effects) {
 
 void AgentMachine::on_tick(Effects& effects) {
   set_timer(timer_tick, plan_->stack.period, effects);
-  if (stack_.is_void() && !leaving_ && !is_gone_) return begin_anew(effects);
+  if (stack_.is_void() && !leaving_ && !is_gone_ && !delays_rejoin_) return begin_anew(effects);
   if (is_silent()) return;
   Surface surface{*this, effects};
   stack_.tick(surface);
+  progress_.tick(stack_);
 }
 
 void AgentMachine::on_beat(Effects& effects) {
   if (is_gone_) return;
   set_timer(timer_beat, plan_->spec.topology.detector.heartbeat, effects);
-  if (!is_silent()) {
+  if (!has_oracle()) {
+    const auto nothing = [](const Neighbour&) {};  // Static members cannot be excluded.
+    neighbours_.beat(nothing, nothing);
+  } else if (!is_silent()) {
     watch_neighbours(effects);
     note_laggards(effects);
   }
-  oracle_.beat(effects);
+  progress_.beat(neighbours_, detours_);
+  if (has_oracle()) delays_rejoin_ && !leaving_ ? delay_rejoin(effects) : oracle_.beat(effects);
+  detours_.beat(
+      [&](PrincipalId peer) { return is_silent() ? Bytes{} : progress_.report_for(peer); },
+      effects);
+}
+
+/// A component that reaches no other one is probably the one at fault. It waits until its
+/// neighbours have had the time to exclude it, or it would exclude them one after the other. A
+/// candidate waits twice as long, so that a full member wins if both are isolated.
+bool AgentMachine::may_suspect() const {
+  const std::uint32_t isolated = detours_.isolated_for();
+  const bool is_full = progress_.counts_from(0);
+  const bool is_tie = is_full && plan_->spec.components.size() == 2;
+  if (isolated < Detours::unreachable_after || is_tie) return true;
+  const TopologyUse& use = plan_->spec.topology;
+  const std::int64_t between_questions =
+      use.lease / 3 / std::max(use.detector.heartbeat, Duration{1});
+  const std::int64_t head_start =
+      between_questions + Detours::unreachable_after + 2 * std::int64_t{silence_min(use.detector)};
+  return isolated >= (is_full ? head_start : 2 * head_start);
 }
 
 void AgentMachine::watch_neighbours(Effects& effects) {
   neighbours_.beat(
       [&](const Neighbour& one) { greet(one.host, one.level, effects); },
       [&](const Neighbour& one) {
+        if (!may_suspect()) return;
         effects.push_back(Note{&properties_notes::suspected, {one.host.value, one.silence}});
         const auto suspect = [&](PrincipalId component) {
           oracle_.report({.kind = MapChangeKind::Suspect,
@@ -380,6 +445,21 @@ void AgentMachine::note_laggards(Effects& effects) {
   }
 }
 
+ComponentHealth AgentMachine::health() const {
+  if (leaving_ || is_gone_) return ComponentHealth::Leaving;
+  if (part_.empty()) {
+    if (!has_oracle()) return ComponentHealth::StaysOut;
+    if (delays_rejoin_) return ComponentHealth::CutOff;
+    if (oracle_.misfit() != Misfit::None) return ComponentHealth::NotAdmitted;
+    return was_excluded_ ? ComponentHealth::Excluded : ComponentHealth::Joining;
+  }
+  if (is_silent()) return ComponentHealth::NoOracle;
+  if (progress_.is_stalled()) return ComponentHealth::Stalled;
+  if (stack_.incarnation() == 0 || stack_.is_void()) return ComponentHealth::Joining;
+  if (!progress_.counts_from(1)) return ComponentHealth::GroupIsCandidate;
+  return progress_.counts_from(0) ? ComponentHealth::Ready : ComponentHealth::Candidate;
+}
+
 void AgentMachine::encode(StateWriter& out) const {
   stack_.encode(out);
   if (has_oracle()) oracle_.encode(out);
@@ -387,6 +467,12 @@ void AgentMachine::encode(StateWriter& out) const {
   for (const std::uint32_t follows : follows_) out.varint(follows);
   out.varint(leaving_ ? leaving_->value + 1 : 0);
   out.flag(is_gone_);
+  detours_.encode(out);
+  rejoin_.encode(out);
+  progress_.encode(out);
+  losses_.encode(out);
+  out.flag(was_excluded_);
+  out.flag(delays_rejoin_);
 }
 
 }  // namespace parley

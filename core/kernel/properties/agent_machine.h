@@ -14,12 +14,30 @@
 #include "core/api/machine.h"
 #include "core/kernel/properties/neighbours.h"
 #include "core/kernel/properties/oracles.h"
+#include "core/kernel/properties/progress_watch.h"
+#include "core/kernel/properties/rejoin_delay.h"
 #include "core/kernel/properties/stack.h"
+#include "core/kernel/properties/state_loss.h"
 
 namespace parley {
 
 /// An AgentEngine.
 std::unique_ptr<Machine> run_agents(AgentSpec spec);
+
+/// hierarchy_health.h has the text for each of these.
+enum class ComponentHealth : std::uint8_t {
+  Ready,
+  Joining,
+  NotAdmitted,
+  Excluded,
+  CutOff,
+  StaysOut,
+  Leaving,
+  NoOracle,
+  Stalled,
+  Candidate,
+  GroupIsCandidate,
+};
 
 class AgentMachine final : public Machine {
  public:
@@ -30,6 +48,7 @@ class AgentMachine final : public Machine {
   std::unique_ptr<Machine> clone() const override { return std::make_unique<AgentMachine>(*this); }
 
   const Stack& stack() const { return stack_; }
+  ComponentHealth health() const;
 
   static constexpr TimerId timer_tick{1};
   static constexpr TimerId timer_beat{2};  ///< And OracleOptions::timers.
@@ -49,6 +68,9 @@ class AgentMachine final : public Machine {
   void on_start(const Start& start, Effects& effects);
   void on_deliver(const Deliver& deliver, Effects& effects);
   void on_greeting(PrincipalId from, Reader& in, Effects& effects);
+  void on_removed(Effects& effects);
+  void delay_rejoin(Effects& effects);
+  bool may_suspect() const;
   void on_submit(const Submit& submit, Effects& effects);
   void on_answered(const Answered& answered, Effects& effects);
   void on_timer(TimerId timer, Effects& effects);
@@ -60,8 +82,8 @@ class AgentMachine final : public Machine {
   void begin_anew(Effects& effects);
   void keep(std::size_t before, Effects& effects);
   void configure(const HierarchyPart& part, Effects& effects);
-  void say_goodbye(Effects& effects) const;
-  void greet(PrincipalId to, std::uint32_t level, Effects& effects) const;
+  void say_goodbye(Effects& effects);
+  void greet(PrincipalId to, std::uint32_t level, Effects& effects);
   bool has_oracle() const { return plan_->spec.topology.oracle; }
   bool is_silent() const { return has_oracle() && !oracle_.has_lease(); }
 
@@ -69,6 +91,10 @@ class AgentMachine final : public Machine {
   Stack stack_;
   Oracles oracle_;
   Neighbours neighbours_;
+  Detours detours_;
+  RejoinDelay rejoin_;
+  ProgressWatch progress_;
+  StateLossWatch losses_{};
   HierarchyPart part_{};
   std::optional<Bytes> kept_{};  ///< What the store has; none: it is new.
   Bytes blank_{};                ///< What the application's side was at the start.
@@ -76,6 +102,8 @@ class AgentMachine final : public Machine {
   std::vector<std::uint32_t> follows_{};
   std::optional<RequestId> leaving_{};  ///< Who asked it to go, until the others know.
   bool is_gone_ = false;
+  bool was_excluded_ = false;
+  bool delays_rejoin_ = false;
 };
 
 }  // namespace parley

@@ -323,6 +323,19 @@ bool Map::is_full(PrincipalId component) const {
   return true;
 }
 
+std::vector<SharedEntity> Map::lost_entities() const {
+  std::vector<SharedEntity> lost;
+  for (auto level = levels_.rbegin(); level != levels_.rend(); ++level) {
+    for (const SharedEntity& entity : *level) {
+      if (entity == nullptr) continue;
+      // Every entity is renewed once, in epoch 1, by the first components that join it.
+      const Epoch harmless{entity->members.empty() ? 0u : 1u};
+      if (entity->renewed > harmless) lost.push_back(entity);
+    }
+  }
+  return lost;
+}
+
 void Map::write(Writer& out) const {
   detail::write_shape(out, shape_);
   out.varint(number_);

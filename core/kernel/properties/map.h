@@ -53,6 +53,10 @@ class Map {
   /// Whether it counts in all folds up to the root. Who became full a moment ago may not be known.
   bool is_full(PrincipalId component) const;
 
+  /// Entities that have lost their last full member at some time, from the root down. One without
+  /// members has not restarted yet; any other did so in its epoch `renewed`.
+  std::vector<SharedEntity> lost_entities() const;
+
   /// Canonical.
   void write(Writer& out) const;
   static std::optional<Map> read(Reader& in);

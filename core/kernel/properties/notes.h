@@ -82,11 +82,28 @@ inline constexpr NoteDeclaration input_refused{
 inline constexpr NoteDeclaration asked{
     "properties_asked", "The component was asked for a decision: 1 is yes.", "output answer"};
 
+inline constexpr NoteDeclaration detour{
+    "properties_detour", "The link to a peer is broken, and another node relays the messages.",
+    "node relay"};
+inline constexpr NoteDeclaration detour_ended{
+    "properties_detour_ended", "The link to a peer works again, and needs no relay.", "node"};
+inline constexpr NoteDeclaration cut_off{
+    "properties_cut_off",
+    "This node was excluded and cannot reach a neighbour on any route, so it waits to rejoin.",
+    "node"};
+inline constexpr NoteDeclaration state_lost{
+    "properties_state_lost",
+    "The hierarchy lost its last full member and restarted from what its candidates know.",
+    "generation"};
+inline constexpr NoteDeclaration group_lost{
+    "properties_group_lost", "A group below the root lost its last full member.", "entity"};
+
 inline constexpr const NoteDeclaration* all[] = {
     &round,     &refused,      &malformed, &outdated,   &late,          &leads,
     &restored,  &promoted,     &waits,     &configured, &suspected,     &removed,
     &silent,    &not_admitted, &lags,      &stays_out,  &input_refused, &asked,
     &forgotten, &anew,         &cut,       &stranger,   &stuck,         &update_refused,
+    &detour,    &detour_ended, &cut_off,   &state_lost, &group_lost,
 };
 
 }  // namespace parley::properties_notes

@@ -36,6 +36,8 @@ class Oracles {
   Oracles(const OracleOptions& options, std::uint32_t domain);
 
   void begin(Effects& effects);
+  /// Stops acting for the domain, until `begin`.
+  void pause() { stop_leading(); }
   void leave(Effects& effects) { home_.leave(effects); }
   void beat(Effects& effects);
   void report(const MapChange& change);

@@ -8,6 +8,7 @@
 // whoever owns it says who is in the hierarchy.
 #pragma once
 
+#include <optional>
 #include <utility>
 
 #include "core/kernel/properties/contribution.h"
@@ -40,6 +41,8 @@ class StackEffects {
   /// This component leads `entity`, and found that a member has caught up.
   virtual void promote(const Entity& entity, EntityId member) = 0;
   virtual void note(const NoteDeclaration& note, const Entity& entity, std::uint64_t value) = 0;
+  /// The component is about to learn from a root that replaced a lost one (state_loss.h).
+  virtual void state_lost(std::uint64_t /*generation*/, bool /*followed_another*/) {}
 };
 
 class Stack {
@@ -79,6 +82,12 @@ class Stack {
   std::size_t protocols() const { return plan_->protocols.size(); }
   /// Of whom it acts for on this level, from 1 on; and in which epoch.
   Seats full_members(std::size_t level) const { return actors_[level].office.full; }
+  /// Of the entity that it leads on this level, from 1 on: periods since a round had all full
+  /// members. Nothing if there was no such round in this epoch.
+  std::optional<std::uint32_t> periods_since_round(std::size_t level) const {
+    if (level >= actors_.size() || !actors_[level].office.has_computed) return std::nullopt;
+    return actors_[level].office.waited;
+  }
   Epoch epoch(std::size_t level) const {
     return actors_[level].above == nullptr ? Epoch{} : actors_[level].above->epoch;
   }

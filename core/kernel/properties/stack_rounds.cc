@@ -154,6 +154,9 @@ void Stack::learn(std::uint32_t level, Version round, ByteView announcement,
   // Who asks may not know the latest root yet, and then names the first one.
   const bool knows_root = !own.is_asked || incarnation > 1 || place != 0;
   if (incarnation < actor.incarnation || !knows_root) return;
+  if (level == 0 && incarnation > std::max<std::uint64_t>(actor.incarnation, 1)) {
+    effects.state_lost(incarnation, follows_ != 0);
+  }
   // What it says next it says to this root: nothing may be of what an earlier one made of it.
   if (incarnation > actor.incarnation) begin_anew(level, incarnation, effects);
   take_place(actor, static_cast<Place>(place));

@@ -8,15 +8,18 @@
 #include <functional>
 #include <map>
 #include <queue>
+#include <set>
 
 #include "core/api/call.h"
 #include "core/base/overloaded.h"
 #include "core/base/prng.h"
+#include "core/kernel/properties/hierarchy_health.h"
 #include "core/kernel/properties/notes.h"
 #include "oracle/oracle.h"
 #include "plugins/topology/tree/tree.h"
 #include "tests/fixtures/properties/cleanup.h"
 #include "tests/fixtures/properties/coordinated_phases.h"
+#include "tests/fixtures/properties/shapes.h"
 
 namespace parley {
 namespace {
@@ -77,7 +80,7 @@ class Cluster {
     node.machine = run_agents({.self = PrincipalId{index},
                                .components = components,
                                .protocols = protocols,
-                               .topology = {.factory = &star_,
+                               .topology = {.factory = topology_,
                                             .config = &config_,
                                             .fanout = 4,
                                             .period = 100ms,
@@ -112,6 +115,14 @@ class Cluster {
   }
 
   void cut_off(std::uint32_t index, bool is_cut) { nodes_[index].is_cut = is_cut; }
+  /// Drops all messages in this direction.
+  void break_link(std::uint32_t from, std::uint32_t to) { broken_.emplace(from, to); }
+  void repair_links() { broken_.clear(); }
+  /// Call before the nodes start.
+  void set_topology(const TopologyFactory& topology) { topology_ = &topology; }
+  void deliver_now(std::uint32_t from, std::uint32_t to, ByteView greeting) {
+    step(to, Deliver{PrincipalId{from}, type_greeting, greeting});
+  }
   void make_stranger(std::uint32_t index) { nodes_[index].is_stranger = true; }
   void give_component(std::uint32_t index, Component& one) { nodes_[index].component = &one; }
   /// Components of one. Before they start.
@@ -135,6 +146,17 @@ class Cluster {
   bool is_full(std::uint32_t index) const {
     return static_cast<const AgentMachine&>(*nodes_[index].machine).stack().is_full();
   }
+  ComponentHealth health(std::uint32_t index) const {
+    return static_cast<const AgentMachine&>(*nodes_[index].machine).health();
+  }
+  /// Of the nodes that run.
+  std::size_t ready() const {
+    return static_cast<std::size_t>(std::ranges::count_if(nodes_, [](const Node& node) {
+      return node.machine != nullptr && hierarchy_unready_reason(*node.machine).empty();
+    }));
+  }
+  /// The loss events that the node's application received, as text.
+  const std::vector<std::string>& losses(std::uint32_t index) const { return nodes_[index].losses; }
   const std::vector<IntegerSet>& cleaned(std::uint32_t index) const {
     return nodes_[index].cleaned;
   }
@@ -156,6 +178,7 @@ class Cluster {
     std::map<TimerId, std::uint64_t> timers{};  ///< How often each was set or cancelled.
     std::uint64_t phase = 0;
     std::vector<IntegerSet> cleaned{};
+    std::vector<std::string> losses{};
     bool is_cut = false;  ///< From the Oracle.
     bool is_stranger = false;
     Component* component = nullptr;
@@ -212,6 +235,9 @@ class Cluster {
                    [&](const CancelTimer& timer) { ++node.timers[timer.timer]; },
                    [&](const Output& output) {
                      Reader in{output.value};
+                     if (loss_upcall_name(output.port) != nullptr) {
+                       node.losses.push_back(describe_loss(output.port, output.value));
+                     }
                      // Phase, Cleanup, Phase_each, Cleanup_each
                      if (output.port == PortId{0}) node.phase = in.varint();
                      if (output.port == PortId{3}) node.cleaned.push_back(IntegerSet::read(in));
@@ -224,7 +250,9 @@ class Cluster {
   }
 
   void deliver(std::uint32_t from, const Send& send, std::uint64_t delay) {
-    if (nodes_[send.to.value].machine == nullptr) return;
+    ASSERT_NE(from, send.to.value);
+    if (nodes_.at(send.to.value).machine == nullptr) return;
+    if (broken_.contains({from, send.to.value})) return;
     step_later(send.to.value, delay, [this, from, send] {
       step(send.to.value, Deliver{PrincipalId{from}, send.type, send.record});
     });
@@ -245,6 +273,8 @@ class Cluster {
   }
 
   Star star_{};
+  const TopologyFactory* topology_ = &star_;
+  std::set<std::pair<std::uint32_t, std::uint32_t>> broken_{};
   Config config_{};
   std::vector<Node> nodes_;
   bool has_oracle_;
@@ -565,6 +595,317 @@ TEST(AgentMachineTest, InputsAndOutputsArePorts) {
     for (const IntegerSet& set : cluster.cleaned(i)) all |= set;
     EXPECT_EQ(all, IntegerSet::of(5, 5) | IntegerSet::of(7, 9));
   }
+}
+
+// Broken links
+
+class BrokenLinkTest : public testing::TestWithParam<Shape> {
+ protected:
+  /// Twelve components in groups of four; 0, 4 and 8 lead them, and 0 leads the root.
+  void expect_detour(bool has_oracle, std::uint32_t from, std::uint32_t to, bool both_ways) {
+    SCOPED_TRACE(testing::Message() << from << (both_ways ? " <-> " : " -> ") << to);
+    Cluster cluster{12, has_oracle};
+    cluster.set_topology(topology_);
+    cluster.start_all();
+    cluster.run(5'000 + 30 * (from + to));  // The link breaks at different points of a heartbeat.
+    cluster.break_link(from, to);
+    if (both_ways) cluster.break_link(to, from);
+    cluster.run(1'000);
+    for (int i = 0; i < 2; ++i) {
+      const std::uint64_t phase = cluster.phase(11);
+      cluster.run(4'000);
+      EXPECT_GT(cluster.phase(11), phase);
+      EXPECT_EQ(cluster.ready(), 12u);
+    }
+    EXPECT_EQ(cluster.notes(properties_notes::suspected), 0u);
+    cluster.repair_links();
+    cluster.run(1'000);
+    EXPECT_EQ(cluster.notes(properties_notes::detour_ended),
+              cluster.notes(properties_notes::detour));
+  }
+
+  const ShapeFactory topology_{GetParam()};
+};
+
+TEST_P(BrokenLinkTest, AnyLinkIsRoutedAroundAndNoMemberIsExcluded) {
+  for (const std::vector<std::uint32_t>& hosts : {std::vector{4u, 5u, 6u, 7u}, {0u, 4u, 8u}}) {
+    for (const std::uint32_t from : hosts) {
+      for (const std::uint32_t to : hosts) {
+        if (from != to) expect_detour((from + to) % 3 != 0, from, to, false);
+        if (from < to) expect_detour((from + to) % 3 == 0, from, to, true);
+      }
+    }
+  }
+}
+
+// Goal: only the Oracle is reachable, so there is no relay. The member goes, and not its leader.
+TEST_P(BrokenLinkTest, AnIsolatedMemberIsExcludedOnceAndRejoinsAfterTheRepair) {
+  for (const std::uint32_t victim : {0u, 4u, 6u}) {
+    for (const int directions : {1, 2, 3}) {
+      SCOPED_TRACE(testing::Message() << victim << ", directions " << directions);
+      Cluster cluster{12, true};
+      cluster.set_topology(topology_);
+      cluster.start_all();
+      cluster.run(5'000);
+      for (std::uint32_t other = 0; other < 12; ++other) {
+        if ((directions & 1) != 0) cluster.break_link(victim, other);
+        if ((directions & 2) != 0) cluster.break_link(other, victim);
+      }
+      cluster.run(5'000);
+      EXPECT_EQ(cluster.ready(), 11u);
+      const std::uint64_t map = cluster.map().number();
+      const std::uint64_t phase = cluster.phase(11);
+      cluster.run(20'000);
+      EXPECT_EQ(cluster.map().number(), map);
+      EXPECT_GT(cluster.phase(11), phase + 5);
+      EXPECT_EQ(cluster.health(victim), ComponentHealth::CutOff);
+      EXPECT_EQ(cluster.notes(properties_notes::removed), 1u);
+      cluster.repair_links();
+      cluster.run(15'000);
+      EXPECT_EQ(cluster.ready(), 12u);
+    }
+  }
+}
+
+// Goal: the test for a stall has no false alarms, whatever the pace of the topology.
+TEST_P(BrokenLinkTest, AHealthyIdleHierarchyBecomesReadyAndStaysReady) {
+  for (const bool has_oracle : {true, false}) {
+    Cluster cluster{20, has_oracle};
+    cluster.set_topology(topology_);
+    cluster.start_all();
+    EXPECT_EQ(cluster.health(7), ComponentHealth::Joining);
+    cluster.run(5'000);
+    for (int i = 0; i < 400; ++i) {
+      ASSERT_EQ(cluster.ready(), 20u) << i;
+      cluster.run(50);
+    }
+    EXPECT_EQ(cluster.notes(properties_notes::detour), 0u);
+    EXPECT_EQ(cluster.notes(properties_notes::group_lost), 0u);
+    EXPECT_EQ(cluster.notes(properties_notes::state_lost), 0u);
+  }
+}
+
+TEST_P(BrokenLinkTest, AStallIsKnownEverywhereWithinThreeSeconds) {
+  Cluster cluster{12, false};
+  cluster.set_topology(topology_);
+  cluster.start_all();
+  cluster.run(5'000);
+  for (std::uint32_t other = 0; other < 12; ++other) cluster.break_link(other, 6);
+  cluster.run(3'000);
+  for (std::uint32_t i = 0; i < 12; ++i)
+    EXPECT_EQ(cluster.health(i), ComponentHealth::Stalled) << i;
+  cluster.repair_links();
+  cluster.run(4'000);
+  EXPECT_EQ(cluster.ready(), 12u);
+}
+
+INSTANTIATE_TEST_SUITE_P(All, BrokenLinkTest, testing::ValuesIn(shapes()),
+                         [](const auto& each) { return std::string{each.param.name}; });
+
+TEST(DetourTest, AGroupOfTwoUsesARelayFromAnotherGroup) {
+  Cluster cluster{6, true};
+  cluster.start_all();
+  cluster.run(3'000);
+  cluster.break_link(4, 5);
+  cluster.expect_progress();
+  EXPECT_EQ(cluster.notes(properties_notes::detour), 2u);
+  EXPECT_EQ(cluster.notes(properties_notes::suspected), 0u);
+}
+
+TEST(DetourTest, AFailedRelayIsReplaced) {
+  Cluster cluster{4, true};
+  cluster.start_all();
+  cluster.run(3'000);
+  cluster.break_link(0, 1);
+  for (const std::uint32_t relay : {2u, 3u}) {
+    cluster.run(3'000);
+    cluster.crash(relay);
+    cluster.run(2'000);
+    cluster.expect_progress(relay);
+    cluster.start(relay);
+  }
+  EXPECT_EQ(cluster.notes(properties_notes::removed), 0u);
+}
+
+TEST(DetourTest, AnIsolatedCandidateExcludesNoFullMember) {
+  for (const std::uint32_t nodes : {2u, 4u}) {
+    Cluster cluster{nodes, true};
+    cluster.start_all();
+    cluster.run(3'000);
+    cluster.crash(1);
+    for (std::uint32_t other = 0; other < nodes; ++other) cluster.break_link(other, 1);
+    cluster.run(3'000);
+    cluster.start(1);
+    cluster.run(20'000);
+    EXPECT_EQ(cluster.health(1), ComponentHealth::CutOff);
+    EXPECT_EQ(cluster.ready(), nodes - 1);
+    EXPECT_TRUE(cluster.map().lost_entities().empty());
+  }
+}
+
+TEST(DetourTest, AnExcludedMemberRejoinsWhenTheUnreachableNeighbourIsGone) {
+  Cluster cluster{4, true};
+  cluster.start_all();
+  cluster.run(3'000);
+  for (std::uint32_t other = 0; other < 4; ++other) cluster.break_link(1, other);
+  cluster.run(5'000);
+  ASSERT_EQ(cluster.health(1), ComponentHealth::CutOff);
+  cluster.crash(0);
+  cluster.repair_links();
+  cluster.run(8'000);
+  EXPECT_EQ(cluster.ready(), 3u);
+}
+
+TEST(DetourTest, MalformedRecordsAreDropped) {
+  Cluster cluster{4, true};
+  cluster.start_all();
+  cluster.run(3'000);
+  for (const Bytes& record :
+       {Bytes{}, Bytes{0xF0, 0x80}, Bytes{0xF2}, Bytes{0xF2, 2}, Bytes{0xFF}, Bytes{0xF2, 0, 2, 0},
+        Bytes{0xF2, 99, 2, 0}, Bytes{0xF3, 0, 2, 0, 0xF0}, Bytes{0xF3, 99, 2, 0, 0xF0},
+        Bytes{0xF3, 2, 2, 0, 0xF3, 3, 2, 0}}) {
+    cluster.deliver_now(1, 0, record);
+  }
+  cluster.expect_progress();
+  EXPECT_EQ(cluster.ready(), 4u);
+}
+
+// Health
+
+TEST(ComponentHealthTest, ACandidateIsNotReadyAndNeitherIsACandidateGroup) {
+  Cluster cluster{8, true};
+  cluster.make_demanding();
+  cluster.start_all();
+  cluster.run(3'000);
+  ASSERT_EQ(cluster.ready(), 8u);
+  for (const std::uint32_t node : {3u, 4u, 5u, 6u, 7u}) {
+    cluster.crash(node);
+    cluster.start(node);
+  }
+  cluster.run(10'000);
+  EXPECT_EQ(cluster.health(3), ComponentHealth::Candidate);
+  for (std::uint32_t i = 4; i < 8; ++i) {
+    EXPECT_TRUE(cluster.is_full(i));
+    EXPECT_EQ(cluster.health(i), ComponentHealth::GroupIsCandidate) << i;
+  }
+  EXPECT_EQ(cluster.ready(), 3u);
+}
+
+TEST(ComponentHealthTest, TheReasonNamesWhatKeepsAComponentOut) {
+  Cluster cluster{4, true};
+  cluster.make_stranger(3);
+  for (const std::uint32_t node : {0u, 1u, 2u}) cluster.start(node);
+  cluster.run(1'000);
+  cluster.start(3);
+  cluster.run(3'000);
+  EXPECT_EQ(cluster.health(3), ComponentHealth::NotAdmitted);
+  cluster.cut_off(2, true);
+  cluster.run(3'000);
+  EXPECT_EQ(cluster.health(2), ComponentHealth::NoOracle);
+  cluster.leave(1);
+  EXPECT_EQ(cluster.health(1), ComponentHealth::Leaving);
+  Cluster fixed{2, false};
+  fixed.start_all();
+  fixed.crash(1);
+  fixed.start(1);
+  fixed.run(3'000);
+  EXPECT_EQ(fixed.health(1), ComponentHealth::StaysOut);
+  EXPECT_EQ(fixed.health(0), ComponentHealth::Stalled);
+}
+
+TEST(ComponentHealthTest, DomainsBecomeReady) {
+  Cluster cluster{12, true};
+  cluster.set_domain(4);
+  cluster.start_all();
+  cluster.run(6'000);
+  EXPECT_EQ(cluster.ready(), 12u);
+}
+
+/// Restarts each node as soon as `is_back` holds for the one before. Returns the number of entities
+/// that lost their last full member.
+template <class IsBack>
+std::size_t losses_in_rolling_restart(std::uint32_t nodes, IsBack&& is_back) {
+  Cluster cluster{nodes, true};
+  cluster.start_all();
+  cluster.run(3'000);
+  for (std::uint32_t step = 0; step < 2 * nodes; ++step) {
+    const std::uint32_t node = step % nodes;
+    cluster.crash(node);
+    cluster.start(node);
+    for (int i = 0; i < 5'000 && !is_back(cluster, node); ++i) cluster.run(2);
+    EXPECT_TRUE(is_back(cluster, node)) << node;
+  }
+  return cluster.map().lost_entities().size();
+}
+
+TEST(ComponentHealthTest, ARollingRestartThatWaitsForReadinessLosesNothing) {
+  for (const std::uint32_t nodes : {2u, 3u, 6u, 12u}) {
+    const auto is_ready = [](const Cluster& cluster, std::uint32_t node) {
+      return cluster.health(node) == ComponentHealth::Ready;
+    };
+    EXPECT_EQ(losses_in_rolling_restart(nodes, is_ready), 0u) << nodes;
+  }
+}
+
+// Goal: a mutant of the rule above, which trusts a promotion that the Oracle has not recorded.
+TEST(ComponentHealthTest, ARollingRestartThatWaitsOnlyForThePromotionLosesTheState) {
+  const auto is_promoted = [](const Cluster& cluster, std::uint32_t node) {
+    return cluster.is_full(node);
+  };
+  EXPECT_GT(losses_in_rolling_restart(2, is_promoted), 0u);
+}
+
+// Loss of the last full member
+
+TEST(StateLossTest, CandidatesThatOutliveAllFullMembersReportTheLossOnce) {
+  Cluster cluster{8, true};
+  cluster.make_demanding();
+  cluster.start_all();
+  cluster.run(3'000);
+  for (std::uint32_t node = 0; node < 8; ++node) {
+    EXPECT_EQ(cluster.notes(properties_notes::state_lost), 0u);
+    cluster.crash(node);
+    cluster.start(node);
+    cluster.run(3'000);
+  }
+  const SharedEntity root = cluster.map().lost_entities().at(0);
+  ASSERT_TRUE(root->is_root());
+  const std::string generation = "generation " + std::to_string(root->renewed.value);
+  for (std::uint32_t node = 0; node < 8; ++node) {
+    const std::string group = "group " + std::to_string(node / 4 + 1) + " of level 1";
+    EXPECT_EQ(cluster.losses(node), (std::vector{group, generation})) << node;
+  }
+  // The last node started after the loss and is in no root configuration.
+  EXPECT_EQ(cluster.notes(properties_notes::state_lost), 7u);
+  // A component that starts later informs its application, which may be older than the loss.
+  cluster.crash(2);
+  cluster.start(2);
+  cluster.run(3'000);
+  EXPECT_EQ(cluster.losses(2).size(), 3u);
+  EXPECT_EQ(cluster.losses(2).back(), generation);
+  EXPECT_EQ(cluster.notes(properties_notes::state_lost), 7u);
+}
+
+TEST(StateLossTest, ARestartOfAllComponentsAtOnceIsALoss) {
+  Cluster cluster{3, true};
+  cluster.start_all();
+  cluster.run(3'000);
+  cluster.start_all();
+  cluster.run(3'000);
+  EXPECT_GE(cluster.notes(properties_notes::state_lost), 1u);
+  for (std::uint32_t node = 0; node < 3; ++node) EXPECT_FALSE(cluster.losses(node).empty()) << node;
+}
+
+TEST(StateLossTest, TheParentReportsAGroupThatHasNoMemberLeft) {
+  Cluster cluster{8, true};
+  cluster.start_all();
+  cluster.run(3'000);
+  for (std::uint32_t node = 4; node < 8; ++node) cluster.crash(node);
+  cluster.run(6'000);
+  EXPECT_EQ(cluster.losses(0), std::vector<std::string>{"group 2 of level 1"});
+  ASSERT_EQ(cluster.map().lost_entities().size(), 1u);
+  EXPECT_TRUE(cluster.map().lost_entities()[0]->members.empty());
+  EXPECT_EQ(cluster.notes(properties_notes::state_lost), 0u);
 }
 
 }  // namespace
