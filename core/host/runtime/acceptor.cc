@@ -18,7 +18,7 @@ Acceptor::Acceptor(EventLoop& loop, std::string who, Take take)
       }) {}
 
 Status Acceptor::listen(const std::string& text) {
-  const Result<SocketAddress> address = resolve_address(text, false);
+  const Result<SocketAddress> address = resolve_own_address(text);
   if (!address) return address.error();
   Result<int> fd = listen_tcp(*address);
   if (!fd) return fd.error();

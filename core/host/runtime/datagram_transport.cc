@@ -13,17 +13,20 @@
 // proves that by answering the peer's last nonce, and is answered at once when it
 // does not. Frames are taken from whoever has proven itself lately, while they come
 // from its address and its life.
+//
+// A peer that is not linked is sent beats at all addresses of its name, and the name is looked up
+// again. Frames go to the address from which it last proved itself.
 #include <algorithm>
 #include <array>
 #include <deque>
 
 #include "core/base/codec.h"
 #include "core/host/runtime/entropy.h"
+#include "core/host/runtime/legacy_link.h"
 #include "core/host/runtime/link_frame.h"
 #include "core/host/runtime/links.h"
 #include "core/host/runtime/log.h"
 #include "core/host/runtime/socket.h"
-#include "core/host/runtime/workers.h"
 
 namespace parley {
 namespace {
@@ -35,6 +38,11 @@ static_assert(datagram_frame_size_max + 2 * link_header_size + bare_hello_size_m
 constexpr auto beat_interval = std::chrono::milliseconds{500};
 constexpr auto silence_max = std::chrono::seconds{2};
 constexpr std::size_t nonces_count = silence_max / beat_interval;  ///< That may be answered.
+/// A peer that answers no newer nonce does not receive from this node, even if its beats arrive.
+constexpr auto answered_age_max = std::chrono::milliseconds{2'750};
+/// Beats between two lookups of a peer's name.
+constexpr std::uint64_t unlinked_lookup_beats = 4;
+constexpr std::uint64_t linked_lookup_beats = 60;
 constexpr int datagrams_per_wakeup_max = 256;
 
 class DatagramTransport final : public Transport {
@@ -46,9 +54,9 @@ class DatagramTransport final : public Transport {
         beat_(context.loop, [this] { on_beat(); }) {}
 
   Status listen() override {
-    const std::string& text = context_.deployment.principals[context_.self.value].address;
-    const Result<SocketAddress> own = resolve_address(text, false);
+    const Result<SocketAddress> own = resolve_own_address(context_.address(context_.self));
     if (!own) return own.error();
+    family_ = own->family();
     Result<int> fd = -1;
     if (multicast_) {
       group_ = group_address();
@@ -66,21 +74,13 @@ class DatagramTransport final : public Transport {
 
   void dial(PrincipalId peer) override {
     Peer& to = peers_[peer.value];
-    if (to.dialled || !socket_.is_open()) return;
-    to.dialled = true;
-    const auto& text = context_.deployment.principals[peer.value].address;
-    if (const Result<SocketAddress> address = resolve_address(text, true)) {
-      to.address = *address;
-      return beat(peer);
-    }
-    // A name server may take its time, and may not know the peer yet. As in TCP, the
-    // node's loop outlives the workers' tasks, and this lives as long as the loop runs.
-    context_.workers.submit([this, peer, text, loop = &context_.loop] {
-      loop->post([this, peer, address = resolve_address(text, false)] {
-        if (address) peers_[peer.value].address = *address;
-        peers_[peer.value].dialled = address.ok();  // Otherwise it is looked up again.
-      });
-    });
+    if (to.lookup != nullptr || !socket_.is_open()) return;
+    to.lookup = std::make_unique<NameLookup>(context_.loop, context_.address(peer),
+                                             context_.resolver, [this, peer](bool changed) {
+                                               if (changed) on_addresses(peer);
+                                             });
+    to.lookup->refresh();
+    on_addresses(peer);
   }
 
   void send(PrincipalId to, const Frame& frame) override {
@@ -116,11 +116,13 @@ class DatagramTransport final : public Transport {
   }
 
   bool linked(PrincipalId peer) const override {
+    return hears(peer) && SteadyClock::now() - peers_[peer.value].answered_at < answered_age_max;
+  }
+
+  bool hears(PrincipalId peer) const override {
     const auto proven = peers_[peer.value].proven_at;
     return proven && SteadyClock::now() - *proven < silence_max;
   }
-
-  bool hears(PrincipalId peer) const override { return linked(peer); }
 
   void resume(PrincipalId /*peer*/) override {}
   void stop_receiving() override { receiving_ = false; }
@@ -128,12 +130,17 @@ class DatagramTransport final : public Transport {
 
  private:
   struct Peer {
-    bool dialled = false;
+    std::unique_ptr<NameLookup> lookup;  ///< Null: not dialled.
     bool unflushed = false;
     std::optional<SocketAddress> address;
     Bytes packet;
     std::uint64_t nonce = 0;  ///< Its last one.
     std::optional<SteadyClock::time_point> proven_at;
+    SteadyClock::time_point answered_at{};  ///< When the newest nonce that it answered was made.
+  };
+  struct Nonce {
+    std::uint64_t value;
+    SteadyClock::time_point made_at;
   };
 
   /// An administratively scoped group (RFC 2365) that the deployment's name picks.
@@ -146,7 +153,11 @@ class DatagramTransport final : public Transport {
   }
 
   void transmit(PrincipalId to, Bytes& packet) {
-    const SocketAddress& address = multicast_ ? group_ : *peers_[to.value].address;
+    transmit(to, multicast_ ? group_ : *peers_[to.value].address, packet);
+    packet.clear();
+  }
+
+  void transmit(PrincipalId to, const SocketAddress& address, ByteView packet) {
     const ssize_t done = ::sendto(socket_.fd(), packet.data(), packet.size(), MSG_NOSIGNAL,
                                   address.pointer(), address.size);
     LinkCounters& counters = context_.counters(to);
@@ -155,21 +166,49 @@ class DatagramTransport final : public Transport {
     } else {
       ++counters.dropped_queue_full;
     }
-    packet.clear();
   }
 
   void on_beat() {
     beat_.start_after(beat_interval);
     if (nonces_.size() == nonces_count) nonces_.pop_front();
-    nonces_.push_back(random_number());
-    for (std::uint32_t peer = 0; peer < peers_.size(); ++peer) beat(PrincipalId{peer});
+    nonces_.push_back({random_number(), SteadyClock::now()});
+    ++beats_;
+    for (std::uint32_t index = 0; index < peers_.size(); ++index) {
+      if (peers_[index].lookup == nullptr) continue;
+      const PrincipalId peer{index};
+      beat(peer);
+      if (beats_ % (linked(peer) ? linked_lookup_beats : unlinked_lookup_beats) != 0) continue;
+      peers_[index].lookup->refresh();
+      if (!hears(peer)) send_to_all(peer, context_.greeter.legacy_probe(HelloKind::Beats, peer));
+    }
+  }
+
+  void on_addresses(PrincipalId id) {
+    Peer& peer = peers_[id.value];
+    const std::vector<SocketAddress>& addresses = peer.lookup->addresses();
+    if (addresses.empty()) return;
+    if (!peer.address || std::count(addresses.begin(), addresses.end(), *peer.address) == 0) {
+      peer.address = addresses.front();
+    }
+    send_to_all(id, beat_for(id));
+  }
+
+  Bytes beat_for(PrincipalId to) const {
+    return context_.greeter.hello(HelloKind::Beats, to, nonces_.back().value,
+                                  peers_[to.value].nonce);
   }
 
   void beat(PrincipalId to) {
-    const Peer& peer = peers_[to.value];
-    if (!peer.address) return;
-    Bytes packet = context_.greeter.hello(HelloKind::Beats, to, nonces_.back(), peer.nonce);
-    transmit(to, packet);
+    Bytes packet = beat_for(to);
+    if (linked(to)) return transmit(to, packet);
+    send_to_all(to, packet);
+  }
+
+  void send_to_all(PrincipalId to, ByteView packet) {
+    if (multicast_) return transmit(to, group_, packet);
+    for (const SocketAddress& address : peers_[to.value].lookup->addresses()) {
+      if (address.family() == family_) transmit(to, address, packet);
+    }
   }
 
   void on_readable() {
@@ -189,7 +228,12 @@ class DatagramTransport final : public Transport {
     LinkMessages messages{datagram};
     LinkRefusals& refusals = context_.statistics.refusals;
     const std::optional<ByteView> head = messages.next();
-    if (!head) return static_cast<void>(++refusals.corrupt);
+    if (!head) {
+      if (const std::optional<ByteView> legacy = messages.legacy()) {
+        return take_legacy(*legacy, source);
+      }
+      return static_cast<void>(++refusals.corrupt);
+    }
     const Result<SealedHello> sealed = context_.greeter.read(*head);
     if (!sealed) return static_cast<void>(++refusals.hello);
     const Hello& hello = sealed->hello;
@@ -207,18 +251,36 @@ class DatagramTransport final : public Transport {
 
   bool comes_from(PrincipalId peer, const SocketAddress& source) {
     dial(peer);
-    const auto& address = peers_[peer.value].address;
+    const std::vector<SocketAddress>& addresses = peers_[peer.value].lookup->addresses();
     // A group is spoken to from the group's port.
-    return address && source.same_host(*address) &&
-           (multicast_ || source.port() == address->port());
+    return std::any_of(addresses.begin(), addresses.end(), [&](const SocketAddress& address) {
+      return multicast_ ? source.same_host(address) : source == address;
+    });
+  }
+
+  void take_legacy(ByteView message, const SocketAddress& source) {
+    const std::optional<Hello> hello = decode_legacy_hello(message);
+    if (!hello) return;  // A probe that is meant for a 0.1.0 node.
+    if (!context_.greeter.knows(*hello) || hello->principal == context_.self ||
+        !comes_from(hello->principal, source)) {
+      return static_cast<void>(++context_.statistics.refusals.hello);
+    }
+    context_.refuse_legacy(hello->principal, source.text());
+    // Parley 0.1.0 logs a version mismatch only on TCP.
+    context_.dial_tcp(hello->principal);
   }
 
   void take_beat(const SealedHello& sealed, const SocketAddress& source) {
     const Hello& hello = sealed.hello;
     const PrincipalId from = hello.principal;
-    peers_[from.value].nonce = hello.nonce;
-    const bool answers = std::find(nonces_.begin(), nonces_.end(), hello.answered) != nonces_.end();
-    if (!answers) return beat(from);  // It cannot know our nonce yet.
+    Peer& peer = peers_[from.value];
+    peer.nonce = hello.nonce;
+    const auto answered = std::find_if(nonces_.begin(), nonces_.end(), [&](const Nonce& nonce) {
+      return nonce.value == hello.answered;
+    });
+    // It cannot know our nonce yet.
+    if (answered == nonces_.end())
+      return transmit(from, multicast_ ? group_ : source, beat_for(from));
     if (!context_.greeter.proves(sealed, HelloKind::Beats, hello.answered)) {
       return context_.refuse_evidence(from, source.text());
     }
@@ -226,14 +288,16 @@ class DatagramTransport final : public Transport {
       return static_cast<void>(++context_.statistics.refusals.outlived);
     }
     const bool is_new = !linked(from);
-    peers_[from.value].proven_at = SteadyClock::now();
+    peer.proven_at = SteadyClock::now();
+    peer.answered_at = std::max(peer.answered_at, answered->made_at);
+    peer.address = source;
     if (is_new) beat(from);
   }
 
   void take_frames(const Hello& hello, LinkMessages& messages) {
     const PrincipalId from = hello.principal;
     LinkRefusals& refusals = context_.statistics.refusals;
-    if (!linked(from) || hello.incarnation != context_.lives[from.value].current) {
+    if (!hears(from) || hello.incarnation != context_.lives[from.value].current) {
       return static_cast<void>(++refusals.outlived);
     }
     LinkCounters& counters = context_.counters(from);
@@ -249,10 +313,12 @@ class DatagramTransport final : public Transport {
   LinkContext& context_;
   bool multicast_;
   bool receiving_ = false;
+  int family_ = AF_INET;
   SocketAddress group_;
   Descriptor socket_;
   std::vector<Peer> peers_;
-  std::deque<std::uint64_t> nonces_;  ///< Of the last beats, the newest behind.
+  std::uint64_t beats_ = 0;
+  std::deque<Nonce> nonces_;  ///< Of the last beats, the newest behind.
   Bytes group_packet_;
   Frame last_;
   std::vector<PrincipalId> unflushed_;

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/digest.h"
+#include "core/host/runtime/legacy_link.h"
 #include "core/kernel/node.h"
 
 namespace parley {
@@ -92,6 +93,20 @@ Bytes Greeter::hello(HelloKind kind, PrincipalId to, std::uint64_t nonce,
   Bytes out;
   append_link_message(out, greeting);
   return out;
+}
+
+Bytes Greeter::legacy_probe(HelloKind kind, PrincipalId to) const {
+  Bytes out;
+  append_legacy_probe(out, {.kind = kind,
+                            .deployment = deployment_,
+                            .principals = all_of(principals_),
+                            .principal = self_,
+                            .wanted = to});
+  return out;
+}
+
+bool Greeter::knows(const Hello& hello) const {
+  return hello.deployment == deployment_ && hello.principal.value < all_of(principals_).count;
 }
 
 Result<SealedHello> Greeter::read(ByteView message) const {

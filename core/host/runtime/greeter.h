@@ -26,6 +26,11 @@ class Greeter {
   /// A whole link message. It is sealed when it answers a nonce.
   Bytes hello(HelloKind kind, PrincipalId to, std::uint64_t nonce, std::uint64_t answered) const;
 
+  /// A whole link message that only a 0.1.0 node answers (legacy_link.h).
+  Bytes legacy_probe(HelloKind kind, PrincipalId to) const;
+  /// Whether the hello names this deployment and one of its principals. It proves nothing.
+  bool knows(const Hello& hello) const;
+
   /// What somebody says of itself; the error: why it is not welcome, whoever it is.
   Result<SealedHello> read(ByteView message) const;
   /// Whether it is of that kind and for this node, answers `nonce`, and was made by

@@ -1,20 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/host/runtime/link_frame.h"
 
+#include <xxhash.h>
+
 #include <algorithm>
 #include <cstring>
 #include <string>
 
 #include "core/base/codec.h"
 #include "core/base/digest.h"
+#include "core/host/runtime/legacy_link.h"
 
 namespace parley {
 namespace {
 
-constexpr std::string_view hello_magic = "PRLYLINK";
-
 std::uint32_t checksum(ByteView bytes) {
-  return static_cast<std::uint32_t>(fingerprint(bytes));
+  return static_cast<std::uint32_t>(XXH3_64bits(bytes.data(), bytes.size()));
 }
 
 void store_u32(std::uint8_t* out, std::uint32_t value) {
@@ -32,6 +33,12 @@ void seal_header(Bytes& out, std::size_t start) {
   const ByteView bytes = ByteView{out}.subspan(start + link_header_size);
   store_u32(out.data() + start, static_cast<std::uint32_t>(bytes.size()));
   store_u32(out.data() + start + 4, checksum(bytes));
+}
+
+std::string versions_text(const LinkVersions& versions) {
+  const std::string oldest = std::to_string(versions.oldest);
+  if (versions.newest == versions.oldest) return oldest;
+  return oldest + " to " + std::to_string(versions.newest);
 }
 
 NamesInOrder read_names(Reader& reader, std::size_t count_max) {
@@ -64,7 +71,8 @@ Bytes encode_greeting(const Hello& hello) {
   Bytes out;
   Writer writer{out};
   writer.raw(view_of(hello_magic));
-  writer.u8(link_version);
+  writer.u8(hello.versions.oldest);
+  writer.u8(hello.versions.newest);
   writer.u8(static_cast<std::uint8_t>(hello.kind));
   writer.u64(hello.deployment);
   for (const NamesInOrder& names : {hello.principals, hello.objects}) {
@@ -76,6 +84,7 @@ Bytes encode_greeting(const Hello& hello) {
   writer.u64(hello.incarnation);
   writer.u64(hello.nonce);
   writer.u64(hello.answered);
+  writer.bytes(hello.extensions);
   return out;
 }
 
@@ -84,14 +93,15 @@ Result<SealedHello> decode_hello(ByteView message) {
   if (text_of(reader.raw(hello_magic.size())) != hello_magic) {
     return Error{ErrorCode::BadSource, "hello: expected a Parley link, found other bytes"};
   }
-  const std::uint8_t version = reader.u8();
-  if (reader.ok() && version != link_version) {
-    return Error{ErrorCode::BadSource, "hello: expected link version " +
-                                           std::to_string(link_version) + ", found " +
-                                           std::to_string(version)};
-  }
   SealedHello sealed;
   Hello& hello = sealed.hello;
+  hello.versions = {reader.u8(), reader.u8()};
+  if (reader.ok() && (hello.versions.oldest > link_versions.newest ||
+                      hello.versions.newest < link_versions.oldest)) {
+    return Error{ErrorCode::BadSource,
+                 "hello: expected link version " + versions_text(link_versions) + ", found " +
+                     versions_text(hello.versions) + "; see docs/upgrading.md"};
+  }
   const std::uint8_t kind = reader.u8();
   hello.kind = static_cast<HelloKind>(kind);
   hello.deployment = reader.u64();
@@ -102,9 +112,11 @@ Result<SealedHello> decode_hello(ByteView message) {
   hello.incarnation = reader.u64();
   hello.nonce = reader.u64();
   hello.answered = reader.u64();
+  hello.extensions = reader.bytes();
   sealed.greeting = message.first(message.size() - reader.remaining());
   sealed.evidence = reader.bytes();
-  const bool possible = kind <= static_cast<std::uint8_t>(HelloKind::Carries) &&
+  const bool possible = hello.versions.oldest <= hello.versions.newest &&
+                        kind <= static_cast<std::uint8_t>(HelloKind::Carries) &&
                         principal < hello.principals.count && wanted < hello.principals.count &&
                         sealed.evidence.size() <= limits::evidence_size_max;
   if (!reader.finished() || !possible) return Error{ErrorCode::BadSource, "hello: malformed"};
@@ -148,9 +160,11 @@ LinkParser::Next LinkParser::next(ByteView& message) {
   if (size > message_size_max_) return Next::TooLong;
   if (available < link_header_size + size) return Next::Incomplete;
   message = ByteView{buffer_}.subspan(begin_ + link_header_size, size);
-  if (checksum(message) != load_u32(header + 4)) return Next::Corrupt;
+  const std::uint32_t stated = load_u32(header + 4);
+  const bool intact = checksum(message) == stated;
+  if (!intact && !is_legacy_message(message, stated)) return Next::Corrupt;
   begin_ += link_header_size + size;
-  return Next::Message;
+  return intact ? Next::Message : Next::Legacy;
 }
 
 std::optional<ByteView> LinkMessages::next() {
@@ -160,6 +174,15 @@ std::optional<ByteView> LinkMessages::next() {
   const ByteView message = rest_.subspan(link_header_size, size);
   if (checksum(message) != load_u32(rest_.data() + 4)) return std::nullopt;
   rest_ = rest_.subspan(link_header_size + size);
+  return message;
+}
+
+std::optional<ByteView> LinkMessages::legacy() const {
+  Reader reader{rest_};
+  const std::uint32_t size = reader.u32();
+  const std::uint32_t stated = reader.u32();
+  const ByteView message = reader.raw(size);
+  if (!reader.ok() || !is_legacy_message(message, stated)) return std::nullopt;
   return message;
 }
 

@@ -3,15 +3,20 @@
 // What travels over a link. Pure: bytes in, frames out; any bytes may come.
 //
 //   stream  = hello { message }            both ends greet; the dialler sends frames
-//   message = length:u32 checksum:u32 bytes
+//   message = length:u32 checksum:u32 bytes      an empty message is a keepalive
 //   hello   = a message of: greeting evidence:bytes
-//   greeting = magic:"PRLYLINK" version:u8 kind:u8 deployment:u64 principals objects
+//   greeting = magic:"PRLYLINK" oldest:u8 newest:u8 kind:u8 deployment:u64 principals objects
 //              principal:varint wanted:varint incarnation:u64 nonce:u64 answered:u64
+//              extensions:bytes
 //   principals, objects = count:varint digest:u64
 //
 // What a hello proves, and how, is greeter.h.
 //
-// The checksum is the low half of the fingerprint of the bytes: it finds broken
+// The layout of a hello is fixed for all later versions, so that upgrades can roll node by node.
+// Two nodes link if their ranges of versions overlap, and use the newest version that both speak.
+// New fields go into the extensions, which are authenticated and which older nodes ignore.
+//
+// The checksum is the low half of the 64-bit XXH3 of the bytes: it finds broken
 // memory, software and wires. Against an adversary there is the evidence.
 #pragma once
 
@@ -27,7 +32,16 @@
 
 namespace parley {
 
-inline constexpr std::uint8_t link_version = 2;
+struct LinkVersions {
+  std::uint8_t oldest = 0;
+  std::uint8_t newest = 0;
+};
+
+/// The versions that this build speaks. Parley 0.1.0 speaks version 2 (legacy_link.h).
+inline constexpr LinkVersions link_versions{3, 3};
+inline constexpr std::string_view hello_magic = "PRLYLINK";
+/// The only byte that the accepting end of a stream sends after its hello.
+inline constexpr std::uint8_t link_acknowledgement = 0x06;
 inline constexpr std::size_t link_header_size = 8;
 inline constexpr std::size_t bare_hello_size_max = 96;  ///< Without evidence.
 inline constexpr std::size_t hello_size_max = bare_hello_size_max + limits::evidence_size_max;
@@ -57,6 +71,8 @@ struct Hello {
   std::uint64_t incarnation = 0;
   std::uint64_t nonce = 0;     ///< To be answered by the other end.
   std::uint64_t answered = 0;  ///< The other end's nonce; 0: not heard yet.
+  LinkVersions versions = link_versions;
+  ByteView extensions{};  ///< This version sends none.
 };
 
 /// A hello as it came: what was said, the bytes that say it, and what vouches for them.
@@ -79,7 +95,8 @@ Result<SealedHello> decode_hello(ByteView message);
 /// it said Incomplete.
 class LinkParser {
  public:
-  enum class Next { Message, Incomplete, TooLong, Corrupt };
+  /// Legacy: a hello with the checksum of link version 2. It is consumed like a Message.
+  enum class Next { Message, Incomplete, TooLong, Corrupt, Legacy };
 
   explicit LinkParser(std::size_t message_size_max) : message_size_max_(message_size_max) {}
 
@@ -108,6 +125,8 @@ class LinkMessages {
  public:
   explicit LinkMessages(ByteView datagram) : rest_(datagram) {}
   std::optional<ByteView> next();
+  /// The next message, if it is a hello with the checksum of link version 2.
+  std::optional<ByteView> legacy() const;
   /// Whether all bytes were whole messages.
   bool finished() const { return rest_.empty(); }
 

@@ -30,9 +30,18 @@ void LinkContext::refuse_evidence(PrincipalId peer, const std::string& address) 
                                std::to_string(count) + " so far)");
 }
 
+void LinkContext::refuse_legacy(PrincipalId peer, const std::string& source) const {
+  ++statistics.refusals.hello;
+  if (!worth_saying(++counters(peer).legacy_hellos)) return;
+  log_error(self_name(), "refused " + name(peer) + " at " + source +
+                             ": it runs Parley 0.1.0 (link version 2), which cannot share a " +
+                             "cluster with this version. Stop all nodes, upgrade all of them, " +
+                             "then start them; see docs/upgrading.md");
+}
+
 Links::Links(EventLoop& loop, const Tables& tables, const Keys& keys, PrincipalId self,
-             std::uint64_t incarnation, Workers& workers, LinkReceiver& receiver,
-             const LinkPatience& patience)
+             std::uint64_t incarnation, LinkReceiver& receiver, const LinkPatience& patience,
+             Resolver resolver)
     : statistics_{.peers = std::vector<LinkCounters>(tables.deployment.principals.size()),
                   .refusals = {}},
       lives_(tables.deployment.principals.size()),
@@ -41,11 +50,12 @@ Links::Links(EventLoop& loop, const Tables& tables, const Keys& keys, PrincipalI
                .deployment = tables.deployment,
                .self = self,
                .greeter = greeter_,
-               .workers = workers,
                .receiver = receiver,
                .statistics = statistics_,
                .lives = lives_,
-               .patience = patience} {
+               .patience = patience,
+               .resolver = std::move(resolver),
+               .dial_tcp = [this](PrincipalId peer) { transport(LinkKind::Tcp).dial(peer); }} {
   for (std::uint32_t peer = 0; peer < tables.deployment.principals.size(); ++peer) {
     kind_of_peer_.push_back(kind(self, PrincipalId{peer}));
   }

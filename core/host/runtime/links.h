@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -13,11 +14,10 @@
 #include "core/base/result.h"
 #include "core/host/runtime/event_loop.h"
 #include "core/host/runtime/greeter.h"
+#include "core/host/runtime/name_lookup.h"
 #include "core/kernel/deployment.h"
 
 namespace parley {
-
-class Workers;
 
 /// Who takes what links bring. Calls come on the loop's thread.
 class LinkReceiver {
@@ -42,8 +42,10 @@ struct LinkCounters {
   std::uint64_t dropped_too_long = 0;
   std::uint64_t connects = 0;
   std::uint64_t connect_failures = 0;
+  std::uint64_t redials = 0;  ///< Connections given up because they delivered nothing.
   std::uint64_t restarts = 0;
-  std::uint64_t queue_bytes = 0;  ///< A gauge.
+  std::uint64_t legacy_hellos = 0;  ///< Refused because the peer runs Parley 0.1.0.
+  std::uint64_t queue_bytes = 0;    ///< A gauge.
 };
 
 /// What came over links from nobody in particular and was thrown away.
@@ -55,7 +57,7 @@ struct LinkRefusals {
   std::uint64_t crowded = 0;     ///< Closed for a newer one: too many of one peer, or of strangers.
   std::uint64_t silent = 0;      ///< No hello in time.
   std::uint64_t outlived = 0;    ///< Of a life of the peer that has ended.
-  std::uint64_t unfinished = 0;  ///< A frame that did not arrive whole in time.
+  std::uint64_t unfinished = 0;  ///< A frame that stopped arriving.
 };
 
 struct LinkStatistics {
@@ -71,10 +73,17 @@ struct PeerLife {
 
 /// How long the other end of a link may take, and is left alone where it cannot be reached.
 struct LinkPatience {
-  Duration greeting = 5s;    ///< To connect and say hello.
-  Duration frame = 10s;      ///< To send all of a frame that it has begun.
+  Duration greeting = 5s;  ///< For the handshake of an accepted connection.
+  Duration frame = 10s;    ///< An accepted connection is closed after this long without progress.
+  /// The dialler redials after this long without an answer or an acknowledgement.
+  Duration silence = 2500ms;
   Duration rest_min = 20ms;  ///< After the first attempt that failed, then twice as long,
   Duration rest_max = 2s;    ///< up to this.
+
+  /// A keepalive is sent after this long without an acknowledgement.
+  Duration keepalive() const { return silence * 3 / 10; }
+  /// The least time between acknowledgements. Shorter than keepalive(), so each keepalive gets one.
+  Duration acknowledgement() const { return silence / 5; }
 };
 
 /// What every transport of a node works with.
@@ -83,14 +92,18 @@ struct LinkContext {
   const Deployment& deployment;
   PrincipalId self;
   const Greeter& greeter;
-  Workers& workers;
   LinkReceiver& receiver;
   LinkStatistics& statistics;
   std::vector<PeerLife>& lives;  ///< By principal.
   LinkPatience patience;
+  Resolver resolver;
+  std::function<void(PrincipalId)> dial_tcp;  ///< Whatever the kind of the link.
 
   const std::string& name(PrincipalId principal) const {
     return deployment.principals[principal.value].name;
+  }
+  const std::string& address(PrincipalId principal) const {
+    return deployment.principals[principal.value].address;
   }
   const std::string& self_name() const { return name(self); }
   LinkCounters& counters(PrincipalId peer) const { return statistics.peers[peer.value]; }
@@ -99,6 +112,8 @@ struct LinkContext {
   bool met(PrincipalId peer, std::uint64_t its_incarnation) const;
   /// Effect: counts and says, not too often, that somebody could not prove to be `peer`.
   void refuse_evidence(PrincipalId peer, const std::string& address) const;
+  /// Counts a hello of Parley 0.1.0, and logs the upgrade steps at growing intervals.
+  void refuse_legacy(PrincipalId peer, const std::string& source) const;
 };
 
 class Transport {
@@ -142,8 +157,8 @@ class Links final : public FrameOutlet {
  public:
   /// `tables` and `keys` outlive the links. `incarnation`: of this start of the process.
   Links(EventLoop& loop, const Tables& tables, const Keys& keys, PrincipalId self,
-        std::uint64_t incarnation, Workers& workers, LinkReceiver& receiver,
-        const LinkPatience& patience = {});
+        std::uint64_t incarnation, LinkReceiver& receiver, const LinkPatience& patience = {},
+        Resolver resolver = system_resolver);
   ~Links() override;
 
   /// Effect: listens on every kind of link that leads to this node.
@@ -152,8 +167,9 @@ class Links final : public FrameOutlet {
   void send(PrincipalId to, const Frame& frame) override;
   void flush() override;
   void resume(PrincipalId peer) override;
+  /// Whether the peer has recently acknowledged what this node sends.
   bool linked(PrincipalId peer) const;
-  /// Whether frames of the peer have a way to this node.
+  /// Whether frames or keepalives of the peer have recently arrived.
   bool hears(PrincipalId peer) const;
   void stop_receiving();
   bool idle() const;

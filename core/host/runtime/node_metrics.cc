@@ -142,6 +142,8 @@ constexpr LinkMetric link_metrics[] = {
     {"parley_link_connects_total", "Links made to a peer.", &LinkCounters::connects},
     {"parley_link_connect_failures_total", "Links to a peer that failed or were lost.",
      &LinkCounters::connect_failures},
+    {"parley_link_redials_total", "Connections to a peer given up because they delivered nothing.",
+     &LinkCounters::redials},
     {"parley_link_peer_restarts_total", "New incarnations seen of a peer.",
      &LinkCounters::restarts},
 };

@@ -67,7 +67,7 @@ Status NodeRuntime::open_parts() {
       // From a task of its own: links are being read further up the stack.
       .failed = [this](const Error& error) { loop_.post([this, error] { finish(error); }); }});
   links_ = std::make_unique<Links>(loop_, setup_.tables, *setup_.keys, setup_.self, random_number(),
-                                   setup_.workers, *driver_);
+                                   *driver_);
   driver_->attach(*links_);
   service_ =
       std::make_unique<NodeService>(setup_.tables, setup_.self, *driver_, *links_, setup_.process);

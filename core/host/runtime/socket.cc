@@ -7,6 +7,7 @@
 #include <netinet/tcp.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 
@@ -32,6 +33,16 @@ int open_socket(int family, int type) {
 template <class Value>
 bool set_option(int fd, int level, int name, const Value& value) {
   return ::setsockopt(fd, level, name, &value, sizeof(value)) == 0;
+}
+
+/// A port that is in use still belongs to this machine.
+bool is_own_address(const SocketAddress& address) {
+  const int fd = open_socket(address.family(), SOCK_STREAM);
+  if (fd < 0) return false;
+  set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1);
+  const bool own = ::bind(fd, address.pointer(), address.size) == 0 || errno != EADDRNOTAVAIL;
+  ::close(fd);
+  return own;
 }
 
 std::ptrdiff_t outcome(ssize_t done) {
@@ -79,7 +90,7 @@ std::string SocketAddress::text() const {
   return (v6 ? "[" : "") + std::string{host} + (v6 ? "]:" : ":") + service;
 }
 
-Result<SocketAddress> resolve_address(std::string_view text, bool numeric_only) {
+Result<std::vector<SocketAddress>> resolve_addresses(std::string_view text, bool numeric_only) {
   const std::size_t colon = text.rfind(':');
   if (colon == std::string_view::npos || colon == 0) {
     return Error{ErrorCode::Configuration,
@@ -96,11 +107,31 @@ Result<SocketAddress> resolve_address(std::string_view text, bool numeric_only) 
     return Error{ErrorCode::Io,
                  "address '" + std::string{text} + "': " + std::string{::gai_strerror(error)}};
   }
-  SocketAddress address;
-  std::memcpy(&address.storage, found->ai_addr, found->ai_addrlen);
-  address.size = found->ai_addrlen;
+  std::vector<SocketAddress> addresses;
+  for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
+    SocketAddress address;
+    std::memcpy(&address.storage, each->ai_addr, each->ai_addrlen);
+    address.size = each->ai_addrlen;
+    if (std::find(addresses.begin(), addresses.end(), address) == addresses.end()) {
+      addresses.push_back(address);
+    }
+  }
   ::freeaddrinfo(found);
-  return address;
+  return addresses;
+}
+
+Result<SocketAddress> resolve_address(std::string_view text, bool numeric_only) {
+  const Result<std::vector<SocketAddress>> addresses = resolve_addresses(text, numeric_only);
+  if (!addresses) return addresses.error();
+  return addresses->front();
+}
+
+Result<SocketAddress> resolve_own_address(std::string_view text) {
+  const Result<std::vector<SocketAddress>> addresses = resolve_addresses(text, false);
+  if (!addresses) return addresses.error();
+  const auto own = std::find_if(addresses->begin(), addresses->end(), is_own_address);
+  // Binding a foreign address gives the caller an error that names it.
+  return own == addresses->end() ? addresses->front() : *own;
 }
 
 Result<int> listen_tcp(const SocketAddress& address) {
@@ -142,7 +173,6 @@ void tune_link(int fd) {
   set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, 10);
   set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, 5);
   set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, 3);
-  set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, 30'000u);
 }
 
 Result<int> bind_udp(const SocketAddress& address) {
@@ -188,6 +218,10 @@ std::ptrdiff_t read_some(int fd, std::span<std::uint8_t> room) {
 
 std::ptrdiff_t write_some(int fd, ByteView bytes) {
   return outcome(::send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL));
+}
+
+bool write_whole(int fd, ByteView bytes) {
+  return write_some(fd, bytes) == static_cast<std::ptrdiff_t>(bytes.size());
 }
 
 }  // namespace parley

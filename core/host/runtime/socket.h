@@ -10,6 +10,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
@@ -28,11 +29,18 @@ struct SocketAddress {
   /// Whether only the ports may differ.
   bool same_host(const SocketAddress& other) const;
   std::string text() const;
+  bool operator==(const SocketAddress& other) const {
+    return same_host(other) && port() == other.port();
+  }
 };
 
 /// "host:port" or "[v6]:port". `numeric_only` never asks a name server; without
 /// it the call may block.
 Result<SocketAddress> resolve_address(std::string_view text, bool numeric_only);
+/// Like resolve_address, with every result. Never empty.
+Result<std::vector<SocketAddress>> resolve_addresses(std::string_view text, bool numeric_only);
+/// The first result that belongs to this machine, for listening. May block.
+Result<SocketAddress> resolve_own_address(std::string_view text);
 
 Result<int> listen_tcp(const SocketAddress& address);
 /// Starts connecting; writable when that has ended one way or the other.
@@ -41,7 +49,7 @@ Result<int> connect_tcp(const SocketAddress& address);
 int accept_tcp(int listener, SocketAddress& peer);
 /// What became of connecting: 0 or an errno.
 int socket_error(int fd);
-/// No Nagle delay, and a dead peer is noticed within half a minute.
+/// No Nagle delay, and an idle connection to a dead host is closed within half a minute.
 void tune_link(int fd);
 
 Result<int> bind_udp(const SocketAddress& address);
@@ -54,5 +62,7 @@ SocketAddress local_address(int fd);
 /// A positive count; 0: the peer closed; -1: would block; -2: failed.
 std::ptrdiff_t read_some(int fd, std::span<std::uint8_t> room);
 std::ptrdiff_t write_some(int fd, ByteView bytes);
+/// For short messages on a new socket, whose buffer takes them whole. False if it did not.
+bool write_whole(int fd, ByteView bytes);
 
 }  // namespace parley

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A few threads for work that would hold up an event loop: costly checks, name
-// look-ups. Tasks hand their results back by EventLoop::post.
+// A few threads for work that would hold up an event loop: costly checks.
+// Tasks hand their results back by EventLoop::post.
 #pragma once
 
 #include <condition_variable>

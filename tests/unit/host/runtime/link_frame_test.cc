@@ -161,11 +161,29 @@ TEST(HelloTest, RefusesStrangersAndOtherVersions) {
   Hello impossible = said;
   impossible.principal = PrincipalId{3};
   EXPECT_FALSE(decode_hello(hello_message(impossible)).ok()) << "the fourth of three";
-  Bytes newer = good;
-  newer[8] = link_version + 1;
-  const auto refused = decode_hello(newer);
+  Hello newer = said;
+  newer.versions = {4, 5};
+  const auto refused = decode_hello(hello_message(newer));
   ASSERT_FALSE(refused.ok());
-  EXPECT_NE(refused.error().message.find("expected link version 2, found 3"), std::string::npos);
+  EXPECT_NE(refused.error().message.find("expected link version 3, found 4 to 5"),
+            std::string::npos);
+}
+
+// Goal: a later release can join a cluster of this one, so that upgrades roll node by node.
+TEST(HelloTest, AcceptsALaterReleaseThatAlsoSpeaksThisVersion) {
+  Hello later = said;
+  later.versions = {3, 7};
+  later.extensions = view_of("fields of version 7");
+  const Bytes message = hello_message(later);
+  const Result<SealedHello> decoded = decode_hello(message);
+  ASSERT_TRUE(decoded.ok());
+  EXPECT_EQ(decoded->hello.versions.newest, 7);
+  EXPECT_TRUE(equal(decoded->greeting, encode_greeting(later))) << "extensions are authenticated";
+}
+
+TEST(LinkMessagesTest, TheChecksumIsTheLowHalfOfXxh3) {
+  // The XXH3 of no bytes is 0x2D06800538D394C2.
+  EXPECT_EQ(message_of(""), (Bytes{0, 0, 0, 0, 0xC2, 0x94, 0xD3, 0x38}));
 }
 
 }  // namespace

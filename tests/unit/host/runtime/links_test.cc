@@ -4,9 +4,15 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <atomic>
+#include <future>
+#include <list>
+#include <thread>
+
+#include "core/host/runtime/acceptor.h"
+#include "core/host/runtime/legacy_link.h"
 #include "core/host/runtime/link_frame.h"
 #include "core/host/runtime/socket.h"
-#include "core/host/runtime/workers.h"
 #include "tests/unit/host/runtime/host_fixture.h"
 
 namespace parley::links_test {
@@ -54,7 +60,7 @@ class LinksTest : public testing::Test {
 
   std::unique_ptr<Links> open(PrincipalId self, Receiver& receiver, std::uint64_t incarnation) {
     auto links = std::make_unique<Links>(loop_, cluster_.tables(), cluster_.keys, self, incarnation,
-                                         workers_, receiver, patience_);
+                                         receiver, patience_);
     EXPECT_TRUE(links->listen().ok());
     return links;
   }
@@ -135,12 +141,11 @@ class LinksTest : public testing::Test {
   }
 
   /// A machine under load must not make a stranger of anybody.
-  LinkPatience patience_{.greeting = 3600s, .frame = 3600s};
+  LinkPatience patience_{.greeting = 3600s, .frame = 3600s, .silence = 3600s};
   EventLoop loop_;
   Cluster cluster_;
   Receiver at_a_;
   Receiver at_b_;
-  Workers workers_{1};
 };
 
 class EveryKindTest : public LinksTest, public testing::WithParamInterface<LinkKind> {};
@@ -288,7 +293,7 @@ TEST_F(TcpLinksTest, NodesLinkWhileOneFileHasMorePrincipalsAtItsEnd) {
   }
   grown.deployment.objects[0].membership = cluster_.deployment.objects[0].membership;
   const auto links_a = open(a, at_a_, 1);
-  Links links_b{loop_, grown.tables(), grown.keys, b, 2, workers_, at_b_, patience_};
+  Links links_b{loop_, grown.tables(), grown.keys, b, 2, at_b_, patience_};
   ASSERT_TRUE(links_b.listen().ok());
   EXPECT_TRUE(sends(*links_a, b, at_b_, "to the longer file"));
   EXPECT_TRUE(sends(links_b, a, at_a_, "to the shorter one"));
@@ -366,7 +371,7 @@ TEST_P(EveryKindTest, PeersWithoutTheRightKeysDoNotLink) {
   Cluster other{3};
   other.spoil_keys();
   other.deployment = cluster_.deployment;
-  Links links_b{loop_, other.tables(), other.keys, b, 2, workers_, at_b_, patience_};
+  Links links_b{loop_, other.tables(), other.keys, b, 2, at_b_, patience_};
   ASSERT_TRUE(links_b.listen().ok());
   links_a->dial({b});
   links_b.dial({a});
@@ -431,6 +436,7 @@ TEST_F(TcpLinksTest, WhoStopsInTheMiddleOfAFrameIsClosed) {
   patience_.frame = 20ms;
   const auto links_b = open(b, at_b_, 2);
   const int fd = greet_b_as(c, 7);
+  tune_link(fd);  // Nagle's algorithm would hold the bytes back until the link is closed as idle.
   ASSERT_EQ(write_some(fd, Bytes{0, 0, 1, 0, 0, 0, 0, 0, 'b', 'e', 'g', 'u', 'n'}), 13);
   std::uint8_t room[1];
   EXPECT_TRUE(run_until(loop_, [&] { return read_some(fd, room) == 0; }));
@@ -534,12 +540,285 @@ TEST_F(TcpLinksTest, HearsAPeerOnceThatPeerHasDialled) {
 
 TEST_F(TcpLinksTest, APortInUseIsAnErrorThatNamesTheAddress) {
   const auto links_b = open(b, at_b_, 2);
-  Links second{loop_, cluster_.tables(), cluster_.keys, b, 3, workers_, at_a_};
+  Links second{loop_, cluster_.tables(), cluster_.keys, b, 3, at_a_};
   const Status refused = second.listen();
   ASSERT_FALSE(refused.ok());
   EXPECT_EQ(refused.error().code, ErrorCode::Io);
   EXPECT_NE(refused.error().message.find(cluster_.deployment.principals[1].address),
             std::string::npos);
+}
+
+/// A TCP proxy that can lose or delay bytes without closing the connection.
+class Relay {
+ public:
+  struct Connection {
+    Descriptor dialler;
+    Descriptor acceptor;
+    std::string forward{};
+    std::string backward{};
+    bool loses_forward = false;
+    bool loses_backward = false;
+  };
+
+  Relay(EventLoop& loop, const std::string& target)
+      : acceptor_(loop, "relay",
+                  [this, &loop, target](int fd, const SocketAddress&) {
+                    const int onward = connect_tcp(*resolve_address(target, true)).value();
+                    connections.push_back({.dialler = {loop, fd, [] {}, [] {}},
+                                           .acceptor = {loop, onward, [] {}, [] {}},
+                                           .loses_forward = loses_new});
+                  }),
+        timer_(loop, [this] { pump(); }) {
+    EXPECT_TRUE(acceptor_.listen("127.0.0.1:0").ok());
+    pump();
+  }
+  std::string address() const { return acceptor_.address(); }
+
+  std::list<Connection> connections;
+  bool loses_new = false;
+  std::size_t bytes_per_ms = 1 << 20;
+
+ private:
+  void pump() {
+    for (Connection& each : connections) {
+      pass(each.dialler, each.forward, each.acceptor, each.loses_forward);
+      pass(each.acceptor, each.backward, each.dialler, each.loses_backward);
+    }
+    timer_.start_after(1ms);
+  }
+  /// The buffer has no limit, so the sender's socket never blocks.
+  void pass(const Descriptor& from, std::string& buffer, const Descriptor& to, bool loses) const {
+    std::uint8_t room[65'536];
+    for (std::ptrdiff_t size = 0; (size = read_some(from.fd(), room)) > 0;) {
+      if (!loses) buffer += text_of(ByteView{room}.first(static_cast<std::size_t>(size)));
+    }
+    const auto done =
+        write_some(to.fd(), view_of(std::string_view{buffer}.substr(0, bytes_per_ms)));
+    if (done > 0) buffer.erase(0, static_cast<std::size_t>(done));
+  }
+
+  Acceptor acceptor_;
+  LoopTimer timer_;
+};
+
+/// Node a knows b under another address than the one at which b listens.
+class IndirectLinksTest : public LinksTest {
+ protected:
+  std::unique_ptr<Links> open_a(const std::string& address_of_b,
+                                Resolver resolver = system_resolver) {
+    view_.deployment = cluster_.deployment;
+    view_.deployment.principals[b.value].address = address_of_b;
+    auto links = std::make_unique<Links>(loop_, view_.tables(), view_.keys, a, 1, at_a_, patience_,
+                                         std::move(resolver));
+    EXPECT_TRUE(links->listen().ok());
+    return links;
+  }
+  const std::string& address(PrincipalId node) const {
+    return cluster_.deployment.principals[node.value].address;
+  }
+
+  Cluster view_{3};
+};
+
+class RelayedLinksTest : public IndirectLinksTest {
+ protected:
+  void link(Duration silence) {
+    patience_.silence = silence;
+    links_b_ = open(b, at_b_, 2);
+    links_a_ = open_a(relay_.address());
+    links_a_->dial({b});
+    ASSERT_TRUE(run_until(loop_, [&] { return links_a_->linked(b) && links_b_->hears(a); }));
+  }
+  void run_for(Duration time) {
+    const auto end = SteadyClock::now() + time;
+    run_until(loop_, [&] { return SteadyClock::now() > end; });
+  }
+  const LinkCounters& counters() const { return links_a_->statistics().peers[b.value]; }
+
+  Relay relay_{loop_, address(b)};
+  std::unique_ptr<Links> links_a_;
+  std::unique_ptr<Links> links_b_;
+};
+
+TEST_F(RelayedLinksTest, AnIdleLinkThatLosesEitherDirectionIsRedialled) {
+  link(300ms);
+  for (const auto direction :
+       {&Relay::Connection::loses_forward, &Relay::Connection::loses_backward}) {
+    const std::uint64_t before = counters().redials;
+    relay_.connections.back().*direction = true;
+    ASSERT_TRUE(run_until(loop_, [&] { return counters().redials > before; }));
+    EXPECT_TRUE(sends(*links_a_, b, at_b_, std::to_string(before)));
+  }
+}
+
+TEST_F(RelayedLinksTest, ABusyLinkThatDeliversNothingIsDownAtBothEndsUntilItHeals) {
+  link(300ms);
+  relay_.connections.back().loses_forward = relay_.loses_new = true;
+  EXPECT_TRUE(run_until(loop_, [&] {
+    links_a_->send(b, frame("lost"));
+    links_a_->flush();
+    // All but the first redial abandon a handshake.
+    return counters().redials >= 3 && !links_a_->linked(b) && !links_b_->hears(a);
+  }));
+  relay_.loses_new = false;
+  EXPECT_TRUE(sends(*links_a_, b, at_b_, "healed"));
+  EXPECT_TRUE(links_b_->hears(a));
+}
+
+TEST_F(RelayedLinksTest, KeepalivesDoNotSustainAStreamThatLostPartOfAFrame) {
+  link(300ms);
+  const std::uint64_t before = counters().redials;
+  relay_.connections.back().forward += std::string{"\0\0\1\0\0\0\0\0", 8};  // 64 KiB are to come.
+  EXPECT_TRUE(run_until(loop_, [&] { return counters().redials > before; }));
+}
+
+TEST_F(RelayedLinksTest, AFrameThatTakesLongerThanEveryTimeoutArrives) {
+  patience_.frame = 1500ms;
+  link(1500ms);
+  relay_.bytes_per_ms = 1'000;
+  links_a_->send(b, frame(std::string(2'000'000, 'x')));
+  links_a_->flush();
+  EXPECT_TRUE(run_until(loop_, [&] { return !at_b_.frames.empty(); }));
+  EXPECT_EQ(counters().connects, 1u);
+}
+
+TEST_F(RelayedLinksTest, BackpressureDoesNotCutALink) {
+  patience_.frame = 1500ms;
+  link(1500ms);
+  at_b_.is_congested = true;
+  ASSERT_TRUE(sends(*links_a_, b, at_b_, "pauses the link"));
+  run_for(2500ms);
+  EXPECT_TRUE(links_b_->hears(a));
+  at_b_.is_congested = false;
+  links_b_->resume(a);
+  EXPECT_TRUE(sends(*links_a_, b, at_b_, "after the pause"));
+  EXPECT_EQ(counters().connects, 1u);
+}
+
+TEST_F(RelayedLinksTest, AnIdleLinkSurvivesAStalledLoopAndDeliversNoKeepalives) {
+  link(1500ms);
+  const std::uint64_t sent = counters().sent_bytes;
+  ASSERT_TRUE(run_until(loop_, [&] { return counters().sent_bytes > sent; }));
+  std::this_thread::sleep_for(1600ms);  // The keepalive is not acknowledged yet.
+  run_for(1s);
+  EXPECT_EQ(counters().connects, 1u);
+  EXPECT_TRUE(links_a_->linked(b));
+  EXPECT_TRUE(at_b_.frames.empty());
+}
+
+class NamedLinksTest : public IndirectLinksTest, public testing::WithParamInterface<LinkKind> {};
+
+TEST_P(NamedLinksTest, EveryAddressOfANameIsTried) {
+  use(GetParam());
+  const host_test::ReservedAddress unused;
+  const std::vector found{*resolve_address(unused.text(), true),
+                          *resolve_address(address(b), true)};
+  const auto links_b = open(b, at_b_, 2);
+  const auto links_a = open_a("b.test:1", [found](const std::string&) { return found; });
+  EXPECT_TRUE(sends(*links_a, b, at_b_, "at the second address"));
+}
+
+TEST_P(NamedLinksTest, ANameIsLookedUpAgainUntilItLeadsToThePeer) {
+  use(GetParam());
+  const host_test::ReservedAddress unused;
+  const auto links_b = open(b, at_b_, 2);
+  const auto links_a =
+      open_a("b.test:1", [lookups = std::make_shared<std::atomic<int>>(0), stale = unused.text(),
+                          current = address(b)](const std::string&) {
+        const int number = ++*lookups;
+        return resolve_addresses(number == 1 ? "no port" : number == 2 ? stale : current, true);
+      });
+  EXPECT_TRUE(sends(*links_a, b, at_b_, "at the new address"));
+}
+
+INSTANTIATE_TEST_SUITE_P(Kinds, NamedLinksTest, testing::Values(LinkKind::Tcp, LinkKind::Udp));
+
+TEST(NameLookupTest, HangingLookupsDelayNeitherOthersNorDestruction) {
+  std::promise<void> release;
+  {
+    EventLoop loop;
+    const Resolver resolver = [released = release.get_future().share()](const std::string& text) {
+      if (text == "hangs.test:1") released.wait();
+      return resolve_addresses("127.0.0.1:1", true);
+    };
+    std::list<NameLookup> hanging;
+    for (int i = 0; i < 8; ++i) {
+      hanging.emplace_back(loop, "hangs.test:1", resolver, [](bool) { ADD_FAILURE(); }).refresh();
+    }
+    NameLookup quick{loop, "quick.test:1", resolver, [](bool changed) { EXPECT_TRUE(changed); }};
+    quick.refresh();
+    EXPECT_TRUE(run_until(loop, [&] { return !quick.addresses().empty(); }));
+  }
+  release.set_value();
+}
+
+/// The first hello that Parley 0.1.0 sends as a to b.
+Bytes legacy_hello(HelloKind kind) {
+  Bytes hello = to_bytes("PRLYLINK\2");
+  Writer fields{hello};
+  fields.u8(static_cast<std::uint8_t>(kind));
+  fields.u64(deployment_number("test"));
+  for (const std::uint64_t count : {3u, 1u}) {
+    fields.varint(count);
+    fields.u64(7);
+  }
+  fields.varint(a.value);
+  fields.varint(b.value);
+  for (const std::uint64_t number : {9u, 5u, 0u}) fields.u64(number);
+  fields.bytes(ByteView{});
+  Bytes out;
+  Writer message{out};
+  message.u32(static_cast<std::uint32_t>(hello.size()));
+  message.u32(static_cast<std::uint32_t>(fingerprint(hello)));
+  message.raw(hello);
+  return out;
+}
+
+TEST_F(TcpLinksTest, ADiallerOfVersion010IsRefusedAndSentTheVersion) {
+  const auto links_b = open(b, at_b_, 2);
+  const int fd = connect_to_b();
+  ASSERT_TRUE(run_until(loop_, [&] { return write_whole(fd, legacy_hello(HelloKind::Dials)); }));
+  std::uint8_t room[256];
+  std::ptrdiff_t size = 0;
+  ASSERT_TRUE(run_until(loop_, [&] { return (size = read_some(fd, room)) > 0; }));
+  const auto notice = LinkMessages{ByteView{room}.first(static_cast<std::size_t>(size))}.legacy();
+  ASSERT_TRUE(notice.has_value());
+  EXPECT_EQ(text_of(*notice), "PRLYLINK\3");
+  EXPECT_EQ(links_b->statistics().peers[a.value].legacy_hellos, 1u);
+  EXPECT_FALSE(links_b->hears(a));
+  ::close(fd);
+}
+
+TEST_F(TcpLinksTest, AnAcceptorOfVersion010IsRefused) {
+  std::list<Descriptor> accepted;
+  Acceptor old{loop_, "a", [&](int fd, const SocketAddress&) {
+                 accepted.emplace_back(
+                     loop_, fd, [] {}, [] {});
+                 write_whole(fd, legacy_hello(HelloKind::Answers));
+               }};
+  ASSERT_TRUE(old.listen(cluster_.deployment.principals[a.value].address).ok());
+  const auto links_b = open(b, at_b_, 2);
+  links_b->dial({a});
+  const LinkCounters& counters = links_b->statistics().peers[a.value];
+  EXPECT_TRUE(run_until(loop_, [&] { return counters.legacy_hellos > 0; }));
+  EXPECT_EQ(counters.connects, 0u);
+}
+
+TEST_F(LinksTest, DatagramsOfVersion010AreRefusedButProbesAreIgnored) {
+  use(LinkKind::Udp);
+  const auto links_b = open(b, at_b_, 2);
+  const auto to = *resolve_address(cluster_.deployment.principals[1].address, true);
+  const int fd =
+      bind_udp(*resolve_address(cluster_.deployment.principals[0].address, true)).value();
+  const Greeter greeter{cluster_.tables(), cluster_.keys, a, 1};
+  for (const Bytes& datagram : {greeter.legacy_probe(HelloKind::Beats, b),
+                                legacy_hello(HelloKind::Beats), to_bytes("the end")}) {
+    ASSERT_GT(::sendto(fd, datagram.data(), datagram.size(), 0, to.pointer(), to.size), 0);
+  }
+  ASSERT_TRUE(run_until(loop_, [&] { return links_b->statistics().refusals.corrupt == 1; }));
+  EXPECT_EQ(links_b->statistics().peers[a.value].legacy_hellos, 1u);
+  EXPECT_FALSE(links_b->hears(a));
+  ::close(fd);
 }
 
 }  // namespace
