@@ -5,6 +5,7 @@
 
 #include "core/api/configuration.h"
 #include "core/base/overloaded.h"
+#include "core/kernel/clock_drift.h"
 #include "core/kernel/wires.h"
 #include "core/lang/json_writer.h"
 #include "core/lang/units.h"
@@ -17,11 +18,12 @@ class Explainer {
   explicit Explainer(const Deployment& deployment) : deployment_(deployment) {}
 
   ExplainedChoice link(PrincipalId first, PrincipalId second) const {
+    const std::uint32_t drift = clock_drift_max_ppm(deployment_, first, second);
     for (const LinkRule& rule : deployment_.links) {
       if (!rule.scope.covers(first, second) && !rule.scope.covers(second, first)) continue;
-      return {link_text(rule), rule.scope.line};
+      return {link_text(rule, drift), rule.scope.line};
     }
-    return {link_text({}), {}};
+    return {link_text({}, drift), {}};
   }
 
   ExplainedDirection direction(PrincipalId issuer, PrincipalId verifier) const {
@@ -75,12 +77,12 @@ class Explainer {
     return explained;
   }
 
-  static std::string link_text(const LinkRule& rule) {
+  static std::string link_text(const LinkRule& rule, std::uint32_t drift_ppm) {
     std::string text = rule.kind == LinkKind::Udp         ? "udp"
                        : rule.kind == LinkKind::Multicast ? "multicast"
                                                           : "tcp";
     text += rule.is_private ? ", private" : ", not private";
-    return text + ", clock drift at most " + std::to_string(rule.clock_drift_max_ppm) + "ppm";
+    return text + ", clock drift at most " + std::to_string(drift_ppm) + "ppm";
   }
 
   std::string mechanisms_text(const AuthenticationRule& rule) const {

@@ -7,6 +7,7 @@
 #include <regex>
 
 #include "core/host/deployment/json_schema.h"
+#include "core/kernel/clock_drift.h"
 #include "core/lang/units.h"
 #include "tests/unit/host/deployment/deployment_fixture.h"
 
@@ -38,6 +39,25 @@ TEST(ExplainTest, NamesTheLineOfTheRuleThatWins) {
             "    authentication   hmac_sha256, also accepts ed25519  (configs/test.toml:29)\n"
             "    non-repudiation  none  (default)\n"
             "    dissemination    to all verifiers at once  (default)\n");
+}
+
+TEST(ExplainTest, ALinkRuleSetsTheDriftBoundOnlyOfThePairsForWhichItWins) {
+  const DeploymentReading reading = read_text(valid_deployment);
+  ASSERT_TRUE(reading.ok());
+  Deployment deployment = *reading.deployment;
+  const LinkRule everybody = deployment.links.front();
+  constexpr PrincipalId r1{0}, r2{1}, r3{2};
+  deployment.links.front().scope = {PrincipalSet{r1}, PrincipalSet{r2}, true, {}, {}};
+  EXPECT_THAT(explain_pair(deployment, r1, r2).link.value, HasSubstr("at most 200ppm"));
+  EXPECT_THAT(explain_pair(deployment, r1, r3).link.value, HasSubstr("at most 200000ppm"));
+  EXPECT_EQ(clock_drift_max_ppm(deployment), clock_drift_usual_ppm);
+
+  deployment.links.push_back(everybody);
+  deployment.links.push_back(everybody);
+  deployment.links[1].clock_drift_max_ppm = 50;
+  deployment.links[2].clock_drift_max_ppm = 900;  // It never wins.
+  EXPECT_THAT(explain_pair(deployment, r1, r3).link.value, HasSubstr("at most 50ppm"));
+  EXPECT_EQ(clock_drift_max_ppm(deployment), 200u);
 }
 
 TEST(ExplainTest, JsonSaysTheSame) {
