@@ -111,6 +111,7 @@ void ObjectEngine::step(const Input& input, Effects& effects) {
       on_call(*submit, effects);
       return drain(effects);
     }
+    if (pushes_.answers(*submit, effects)) return;
   }
   if (const Drawn* drawn = std::get_if<Drawn>(&input)) {
     drawing_ = false;
@@ -166,11 +167,12 @@ void ObjectEngine::drain(Effects& effects) {
 
 void ObjectEngine::sort_out(Effects& from_backend, Effects& effects) {
   for (Effect& effect : from_backend) {
-    const Reply* reply = std::get_if<Reply>(&effect);
+    Reply* reply = std::get_if<Reply>(&effect);
     if (reply != nullptr && (reply->request.value & engine_request_bit) != 0) {
       on_outcome(reply->request, reply->value, effects);
       continue;
     }
+    if (reply != nullptr) pushes_.on_reply(*reply);
     if (const Note* note = std::get_if<Note>(&effect)) standing_.on_note(self_, *note);
     if (const ChangeMembership* change = std::get_if<ChangeMembership>(&effect)) {
       members_ = change->membership;
@@ -460,6 +462,7 @@ void ObjectEngine::answer_forward(PrincipalId member, const ForwardId& id, const
 std::unique_ptr<Machine> ObjectEngine::clone() const {
   auto copy = std::make_unique<ObjectEngine>(spec_, backend_->clone());
   copy->caretaker_ = caretaker_;
+  copy->pushes_ = pushes_;
   copy->self_ = self_;
   copy->members_ = members_;
   copy->asked_ = asked_;

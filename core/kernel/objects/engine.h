@@ -23,6 +23,7 @@
 #include "core/api/machine.h"
 #include "core/api/object.h"
 #include "core/kernel/objects/caretaker.h"
+#include "core/kernel/objects/push_history.h"
 #include "core/kernel/objects/session_object.h"
 #include "core/kernel/objects/standing.h"
 
@@ -174,6 +175,7 @@ class ObjectEngine final : public Machine {
   EngineSpec spec_;
   std::unique_ptr<Machine> backend_;
   std::optional<Caretaker> caretaker_;
+  PushHistory pushes_;
   PrincipalId self_{};
   SharedMembership members_ = std::make_shared<const Membership>();  ///< As far as is known here.
   std::optional<PrincipalId> asked_{};  ///< By a node that is no member.
