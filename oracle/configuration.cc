@@ -213,8 +213,12 @@ std::optional<Bytes> ConfigurationMaster::parse_method(std::string_view words) c
 std::string ConfigurationMaster::describe(ByteView result) const {
   Reader reader{result};
   if (const auto decided = read(reader); decided && reader.finished()) return words_of(*decided);
+  return describe_snapshot(result);
+}
+
+std::string ConfigurationMaster::describe_snapshot(ByteView snapshot) const {
   ConfigurationMaster master;
-  if (!master.restore(result)) return "(not understood)";
+  if (!master.restore(snapshot)) return "(not understood)";
   std::string text;
   for (const auto& [instance, decided] : master.instances_) {
     text += (text.empty() ? "instance " : "\ninstance ") + std::to_string(instance.value) + ": " +

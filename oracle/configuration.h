@@ -36,6 +36,7 @@ class ConfigurationMaster final : public Object {
   /// members and learners are numbers of principals, separated by commas.
   std::optional<Bytes> parse_method(std::string_view words) const override;
   std::string describe(ByteView result) const override;
+  std::string describe_snapshot(ByteView snapshot) const override;
   std::vector<std::string> examples() const override { return {"propose 9 {n} 0", "get 9"}; }
 
  private:

@@ -249,11 +249,15 @@ std::optional<Bytes> Oracle::parse_method(std::string_view words) const {
 
 std::string Oracle::describe(ByteView result) const {
   if (const auto answer = decode_oracle_answer(result)) return words_of(*answer);
+  return Oracle{}.restore(result) ? describe_snapshot(result) : configurations_.describe(result);
+}
+
+std::string Oracle::describe_snapshot(ByteView snapshot) const {
   Oracle state;
-  if (!state.restore(result)) return configurations_.describe(result);
+  if (!state.restore(snapshot)) return "(not understood)";
   Bytes configurations;
   state.configurations_.snapshot(configurations);
-  std::string text = configurations_.describe(configurations);
+  std::string text = configurations_.describe_snapshot(configurations);
   for (const auto& [instance, hierarchy] : state.hierarchies_) {
     const Map& map = hierarchy->map;
     text += "\nhierarchy " + std::to_string(instance.value) + ": map " +

@@ -41,6 +41,7 @@ class Oracle final : public Object {
   /// a fanout of 8 also `part INSTANCE COMPONENT` and `join INSTANCE COMPONENT`.
   std::optional<Bytes> parse_method(std::string_view words) const override;
   std::string describe(ByteView result) const override;
+  std::string describe_snapshot(ByteView snapshot) const override;
   std::vector<std::string> examples() const override {
     return {"propose 9 {n} 0", "get 9", "join 7 {n}", "part 7 0"};
   }

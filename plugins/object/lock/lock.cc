@@ -72,10 +72,13 @@ std::optional<Bytes> Lock::parse_method(std::string_view words) const {
 }
 
 std::string Lock::describe(ByteView result) const {
+  if (result.empty() || result[0] != result_state) return "(not understood)";
+  return describe_snapshot(result.subspan(1));
+}
+
+std::string Lock::describe_snapshot(ByteView snapshot) const {
   Lock state;
-  if (result.empty() || result[0] != result_state || !state.restore(result.subspan(1))) {
-    return "(not understood)";
-  }
+  if (!state.restore(snapshot)) return "(not understood)";
   if (state.owner_.empty()) return "(free)";
   return "held by " + std::string{text_of(state.owner_)} + " with token " +
          std::to_string(state.token_);

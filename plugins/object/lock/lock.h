@@ -27,6 +27,7 @@ class Lock final : public Object {
   /// `acquire OWNER`, `release OWNER`, `holder`. OWNER is everything after one space.
   std::optional<Bytes> parse_method(std::string_view words) const override;
   std::string describe(ByteView result) const override;
+  std::string describe_snapshot(ByteView snapshot) const override;
   std::vector<std::string> examples() const override {
     return {"acquire v{n}", "release v{n}", "holder"};
   }

@@ -103,4 +103,20 @@ std::string Queue::describe(ByteView result) const {
   return "(not understood)";
 }
 
+std::string Queue::describe_snapshot(ByteView snapshot) const {
+  Queue state;
+  if (!state.restore(snapshot)) return "(not understood)";
+  if (state.values_.empty()) return "(empty)";
+  std::string text;
+  for (std::size_t i = 0; i < state.values_.size(); ++i) {
+    if (i > 0) text += '\n';
+    if (i == described_values_max) {
+      return text + "(and " + std::to_string(state.values_.size() - i) + " more)";
+    }
+    text += std::to_string(i + 1) + ") ";
+    text += text_of(state.values_[i]);
+  }
+  return text;
+}
+
 }  // namespace parley::queue

@@ -12,6 +12,7 @@ namespace parley::queue {
 
 inline constexpr std::size_t value_size_max = std::size_t{64} << 10;
 inline constexpr std::size_t values_count_max = 65'536;
+inline constexpr std::size_t described_values_max = 100;
 
 /// method = 1 value | 2 | 3 | 4                     push, pop, peek, len
 /// result = 0 | 1 value | 2 count:varint | 3 | 4    empty, a value, how many there
@@ -29,6 +30,8 @@ class Queue final : public Object {
   /// `push VALUE`, where VALUE is everything after one space, `pop`, `peek`, `len`.
   std::optional<Bytes> parse_method(std::string_view words) const override;
   std::string describe(ByteView result) const override;
+  /// `(empty)`, or the first values from the head on, one numbered line each.
+  std::string describe_snapshot(ByteView snapshot) const override;
   std::vector<std::string> examples() const override { return {"push v{n}", "pop", "peek"}; }
 
  private:
