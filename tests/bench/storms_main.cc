@@ -103,7 +103,8 @@ void endure(const StormProgram& program, std::uint64_t schedules, const StormReq
     const ShapeFactory topology{shape};
     StormOptions options{.nodes_max = request.nodes,
                          .lasts = request.seconds * 1'000,
-                         .token_bytes_max = request.token_bytes};
+                         .token_bytes_max = request.token_bytes,
+                         .breaks_links = seed / shapes().size() % 4 == 0};
     const RandomVoters voters{seed, storm_size(seed, options)};
     options.application = &voters;
     const StormReport report = run_storm(program.protocols, topology, config, seed, options);

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "core/kernel/properties/state_loss.h"
+
 namespace parley {
 namespace {
 
@@ -36,6 +38,14 @@ class HierarchyWorld::Surface final : public StackEffects,
   }
   void note(const NoteDeclaration& note, const Entity&, std::uint64_t) override {
     ++world_.notes_[&note];
+  }
+  void state_lost(std::uint64_t generation, bool /*followed_another*/) override {
+    if (world_.options_.hides_state_loss) return;
+    world_.trial_.on_state_lost(node_, generation);
+    Component* application = world_.nodes_[node_].application.get();
+    if (application == nullptr) return;
+    const SharedBytes value = written([&](Writer& out) { out.varint(generation); });
+    application->upcall(loss_upcall_name(port_state_lost), value, *this);
   }
 
   void call(std::uint16_t method, ByteView arguments) override {
@@ -98,10 +108,14 @@ HierarchyWorld::HierarchyWorld(const Protocols& protocols, const TopologyFactory
       nodes_(options.nodes),
       trial_(protocols, stage(), options.seed) {}
 
-TrialStage HierarchyWorld::stage() {
+PrincipalSet HierarchyWorld::everybody() const {
   PrincipalSet members;
   for (std::uint32_t node = 0; node < options_.nodes; ++node) members.insert(PrincipalId{node});
-  return {.members = members,
+  return members;
+}
+
+TrialStage HierarchyWorld::stage() {
+  return {.members = everybody(),
           .period = std::chrono::milliseconds{options_.period},
           .stacks = stacks(),
           .oracle = [this](EntityId entity) { return map_.entity(entity); },
@@ -113,7 +127,8 @@ TrialStage HierarchyWorld::stage() {
                    [this, node, port, arguments, boots = nodes_[node].boots] {
                      if (nodes_[node].boots == boots) give(node, port, arguments);
                    });
-              }};
+              },
+          .checks_loss_notices = true};
 }
 
 void HierarchyWorld::begin() {
@@ -207,6 +222,10 @@ MapChange HierarchyWorld::start(std::uint32_t index) {
   }
   ++node.boots;
   ++node.life;
+  if (options_.heartbeat != 0) {
+    node.detours.emplace(self, everybody());
+    beat(index, node.boots);
+  }
   trial_.on_begun(index);
   Surface surface{*this, index};
   node.stack->start(surface);
@@ -240,6 +259,14 @@ void HierarchyWorld::give(std::uint32_t node, PortId port, ByteView arguments) {
   }
 }
 
+/// Passes a message over one link, which may lose, repeat or delay it.
+template <class Arrive>
+void HierarchyWorld::carry(std::uint32_t from, std::uint32_t to, const Arrive& arrive) {
+  if (cut_links_.contains({from, to}) || random_.chance(options_.loss_ppm)) return;
+  const int times = random_.chance(options_.repeat_ppm) ? 2 : 1;
+  for (int i = 0; i < times; ++i) later(options_.delay_max, arrive);
+}
+
 void HierarchyWorld::send(std::uint32_t from, std::uint32_t to, std::uint32_t level,
                           const SharedBytes& token) {
   if (crash_after_ != 0 && steps_ >= crash_after_ && sends_left_-- == 0) {
@@ -248,15 +275,54 @@ void HierarchyWorld::send(std::uint32_t from, std::uint32_t to, std::uint32_t le
   }
   ++tokens_;
   token_bytes_ += token.size();
-  if (cut_links_.contains({from, to}) || random_.chance(options_.loss_ppm)) return;
-  const int times = random_.chance(options_.repeat_ppm) ? 2 : 1;
-  for (int i = 0; i < times; ++i) {
-    later(options_.delay_max, [this, from, to, level, token] {
+  if (!nodes_[from].detours) {
+    return carry(from, to, [this, from, to, level, token] {
       if (!is_up(to)) return;
       Surface surface{*this, to};
       nodes_[to].stack->on_token(PrincipalId{from}, level, token, surface);
     });
   }
+  const SharedBytes record = written([&](Writer& out) {
+    out.u8(static_cast<std::uint8_t>(level));
+    out.raw(token);
+  });
+  Effects effects;
+  nodes_[from].detours->send({PrincipalId{to}, type_token, record}, effects);
+  transmit(from, effects);
+}
+
+void HierarchyWorld::beat(std::uint32_t node, std::uint64_t boots) {
+  at(now_ + options_.heartbeat, [this, node, boots] {
+    if (!is_up(node) || nodes_[node].boots != boots) return;
+    beat(node, boots);
+    Effects effects;
+    nodes_[node].detours->beat([](PrincipalId) { return Bytes{}; }, effects);
+    transmit(node, effects);
+  });
+}
+
+void HierarchyWorld::transmit(std::uint32_t from, const Effects& effects) {
+  for (const Effect& effect : effects) {
+    if (const auto* note = std::get_if<Note>(&effect)) {
+      ++notes_[note->declaration];
+      continue;
+    }
+    const Send& sent = std::get<Send>(effect);
+    carry(from, sent.to.value, [this, from, sent] { receive(from, sent); });
+  }
+}
+
+void HierarchyWorld::receive(std::uint32_t from, const Send& sent) {
+  const std::uint32_t to = sent.to.value;
+  if (!is_up(to)) return;
+  Effects effects;
+  const auto message =
+      nodes_[to].detours->receive({PrincipalId{from}, sent.type, sent.record}, effects);
+  transmit(to, effects);
+  if (!message || message->type != type_token) return;
+  Surface surface{*this, to};
+  nodes_[to].stack->on_token(message->from, message->record.front(), message->record.subspan(1),
+                             surface);
 }
 
 /// Effect: the next map; who is concerned hears of it.
@@ -276,6 +342,7 @@ void HierarchyWorld::configure(std::uint32_t index) {
   if (!is_up(index) || map_.life_of(PrincipalId{index}) != nodes_[index].life) return;
   Surface surface{*this, index};
   const HierarchyPart part = map_.part_of(PrincipalId{index});
+  if (nodes_[index].detours) nodes_[index].detours->configure(hosts_in(part));
   nodes_[index].stack->configure(part, surface);
   if (!part.empty()) return;
   // It was taken for dead, and joins again; one of its joins may still be on its way.

@@ -11,6 +11,7 @@
 #include <tuple>
 
 #include "apps/lab/hierarchy/trial.h"
+#include "core/kernel/properties/detours.h"
 #include "core/kernel/properties/map.h"
 
 namespace parley {
@@ -28,6 +29,10 @@ struct HierarchyOptions {
   std::size_t token_bytes_max = StackPlan{}.token_bytes_max;
   /// The application side of the components; null: they hear nothing, and answer no.
   const ComponentFactory* application = nullptr;
+  /// Between the probes that find routes around broken links (Detours); 0: there are none.
+  std::uint64_t heartbeat = 0;
+  /// A seeded bug: the application is not notified when the hierarchy has lost its state.
+  bool hides_state_loss = false;
 };
 
 class HierarchyWorld {
@@ -54,6 +59,7 @@ class HierarchyWorld {
   void join(std::uint32_t node);
   /// No token gets through from now on, and nobody is suspected for it.
   void cut_link(std::uint32_t from, std::uint32_t to) { cut_links_.emplace(from, to); }
+  void repair_links() { cut_links_.clear(); }
   /// Effect: the component, if it is up, says that to its protocol.
   void give(std::uint32_t node, PortId port, ByteView arguments);
 
@@ -84,7 +90,8 @@ class HierarchyWorld {
   struct Node {
     std::unique_ptr<Stack> stack{};  ///< Null: it is down.
     std::unique_ptr<Component> application{};
-    Bytes kept{};  ///< What its store had when it crashed last.
+    std::optional<Detours> detours{};  ///< Only with a heartbeat.
+    Bytes kept{};                      ///< What its store had when it crashed last.
     std::uint64_t boots = 0;
     std::uint64_t life = 0;  ///< In the map; another one, too, after it was taken for dead.
   };
@@ -92,12 +99,18 @@ class HierarchyWorld {
   StackOf stacks() const {
     return [this](std::uint32_t node) { return nodes_[node].stack.get(); };
   }
+  PrincipalSet everybody() const;
   TrialStage stage();
   void at(std::uint64_t time, std::function<void()> act);
   void later(std::uint64_t delay_max, std::function<void()> act);
   MapChange start(std::uint32_t node);
   void tick(std::uint32_t node, std::uint64_t life, std::uint64_t delay);
   void send(std::uint32_t from, std::uint32_t to, std::uint32_t level, const SharedBytes& token);
+  void beat(std::uint32_t node, std::uint64_t boots);
+  void transmit(std::uint32_t from, const Effects& effects);
+  void receive(std::uint32_t from, const Send& sent);
+  template <class Arrive>
+  void carry(std::uint32_t from, std::uint32_t to, const Arrive& arrive);
   void change(const std::vector<MapChange>& changes);
   void configure(std::uint32_t node);
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/hierarchy/storm.h"
 
+#include "core/kernel/properties/notes.h"
+
 namespace parley {
 namespace {
 
@@ -20,7 +22,21 @@ HierarchyOptions drawn(Prng& random, std::uint64_t seed, const StormOptions& opt
       .repeat_ppm = 20'000,
       .delay_max = 5 + random.below(100),
       .token_bytes_max = options.token_bytes_max,
-      .application = options.application};
+      .application = options.application,
+      .heartbeat = options.breaks_links && !options.lacks_detours ? 200u : 0u,
+      .hides_state_loss = options.hides_state_loss};
+}
+
+/// Breaks a link inside a group or between the first members of two groups, where tokens travel.
+void break_a_link(HierarchyWorld& world, const HierarchyOptions& setting, Prng& random) {
+  const bool is_above = setting.nodes > setting.fanout && random.below(3) == 0;
+  const std::uint64_t step = is_above ? setting.fanout : 1;
+  const std::uint64_t from = random.below(setting.nodes) / step * step;
+  const std::uint64_t first = from - from % (step * setting.fanout);
+  const std::uint64_t to = (first + random.below(setting.fanout) * step) % setting.nodes;
+  world.cut_link(static_cast<std::uint32_t>(from), static_cast<std::uint32_t>(to));
+  if (random.below(2) == 0) return;
+  world.cut_link(static_cast<std::uint32_t>(to), static_cast<std::uint32_t>(from));
 }
 
 /// Effect: something happens to somebody.
@@ -54,12 +70,20 @@ StormReport run_storm(const Protocols& protocols, const TopologyFactory& topolog
     world.run_until(time);
     const auto node = static_cast<std::uint32_t>(random.below(setting.nodes));
     strike(world, node, random.below(10), options);
+    if (!options.breaks_links || random.below(3) != 0) continue;
+    if (random.below(3) == 0) world.repair_links();
+    break_a_link(world, setting, random);
+  }
+  if (options.breaks_links) {
+    world.repair_links();
+    break_a_link(world, setting, random);
   }
   for (std::uint32_t node = 0; node < setting.nodes; ++node) world.join(node);
   const bool is_settled = world.settle(options.settles_within);
   StormReport report{.violation = world.trial().violation(),
                      .crashes = world.crashes(),
                      .steps = world.steps(),
+                     .detours = world.notes(properties_notes::detour),
                      .numbers = world.trial().numbers(),
                      .commits = world.trial().chronicle().ever("Commit").size()};
   if (!report.violation && !is_settled) {

@@ -17,12 +17,18 @@ struct StormOptions {
   std::uint64_t settles_within = 40'000;
   std::size_t token_bytes_max = StackPlan{}.token_bytes_max;  ///< With 3, sets have one range.
   const ComponentFactory* application = nullptr;
+  /// Links break in one or both directions. The last one stays broken while the trial settles.
+  bool breaks_links = false;
+  // Seeded bugs, for tests of the checks.
+  bool lacks_detours = false;
+  bool hides_state_loss = false;
 };
 
 struct StormReport {
   std::optional<Violation> violation{};
   std::uint64_t crashes = 0;
   std::uint64_t steps = 0;
+  std::uint64_t detours = 0;
   std::uint64_t numbers = 0;  ///< That came up by themselves, of the first protocol.
   std::uint64_t commits = 0;  ///< Those of them that somebody was told to commit.
 };

@@ -90,6 +90,7 @@ void Trial::give(std::size_t protocol, std::string_view callback, std::uint32_t 
 /// Whoever is new hears of everything again that all hear of.
 void Trial::on_begun(std::uint32_t component) {
   expects_ = false;  // What only this component had is gone.
+  notified_.erase(component);
   for (std::size_t protocol = 0; protocol < plays_.size(); ++protocol) {
     Play& play = plays_[protocol];
     play.past.begin_life(component);
@@ -161,6 +162,7 @@ void Trial::on_asked(std::uint32_t component, PortId port, ByteView arguments, b
 void Trial::say(std::size_t protocol, const PortCall& said, bool is_upcall) {
   Play& play = plays_[protocol];
   const bool is_current = follows_latest_root(said.component);
+  if (is_upcall && stage_.checks_loss_notices && !violation_) check_loss_notice(said);
   if (is_upcall && play.practice != nullptr && !violation_) {
     const HierarchyStanding now = standing();
     for (const Claim& claim : play.practice->claims) {
@@ -175,6 +177,18 @@ void Trial::say(std::size_t protocol, const PortCall& said, bool is_upcall) {
     }
   }
   play.past.add(said, is_current);
+}
+
+/// No upcall follows from a new root before the application knows that the old one was lost.
+void Trial::check_loss_notice(const PortCall& said) {
+  const Stack* stack = stage_.stacks(said.component);
+  const std::uint64_t generation = stack == nullptr ? 0 : stack->incarnation();
+  if (generation <= 1 || notified_[said.component] >= generation) return;
+  violation_ =
+      Violation{"loss_reported", "component " + std::to_string(said.component) + ", " +
+                                     std::string{said.method} + '(' + to_text(said.numbers) +
+                                     "): expected a notice of generation " +
+                                     std::to_string(generation) + " first, found none"};
 }
 
 bool Trial::follows_latest_root(std::uint32_t component) {

@@ -23,6 +23,9 @@ struct TrialStage {
   EntityOf oracle{};  ///< Where it can be asked.
   /// Gives a component an input after a while; it is lost if the component is down by then.
   std::function<void(std::uint32_t component, PortId port, Bytes arguments, Duration after)> give{};
+  /// Whether each output is passed on at the moment it is made, so that it can be compared with
+  /// the root that its component follows.
+  bool checks_loss_notices = false;
 };
 
 class Trial {
@@ -38,6 +41,10 @@ class Trial {
   void on_begun(std::uint32_t component);
   /// It was taken for dead, and heard of that.
   void on_excluded(std::uint32_t component);
+  /// Its application was notified that the hierarchy restarted as this generation.
+  void on_state_lost(std::uint32_t component, std::uint64_t generation) {
+    notified_[component] = generation;
+  }
   /// An input is on its way. It may be stored, and its answer lost in a crash.
   void on_offered(std::uint32_t component, PortId port, ByteView arguments);
   /// The component's input was taken. Numbers that are new with it come up by themselves, too.
@@ -86,6 +93,7 @@ class Trial {
   void react(std::size_t protocol, const PortCall& said);
   IntegerSet taken_over(const Play& play, std::string_view state, const IntegerSet& asked);
   void say(std::size_t protocol, const PortCall& said, bool is_upcall);
+  void check_loss_notice(const PortCall& said);
   bool follows_latest_root(std::uint32_t component);
   PortCall read(const MethodPort& port, bool is_input, std::uint32_t component, ByteView arguments);
   static bool has_begun(const Play& play, std::uint32_t component);
@@ -99,8 +107,9 @@ class Trial {
   Prng prng_;
   std::vector<Play> plays_{};
   std::optional<Violation> violation_{};
-  std::uint64_t incarnation_ = 0;  ///< Of the latest root that anybody follows.
-  bool expects_ = false;           ///< The last numbers have come up.
+  std::map<std::uint32_t, std::uint64_t> notified_{};  ///< By component, since it started.
+  std::uint64_t incarnation_ = 0;                      ///< Of the latest root that anybody follows.
+  bool expects_ = false;                               ///< The last numbers have come up.
 };
 
 }  // namespace parley

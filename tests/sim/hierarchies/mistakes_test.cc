@@ -97,5 +97,28 @@ INSTANTIATE_TEST_SUITE_P(All, HierarchyMistakeTest, testing::ValuesIn(mistakes),
                                   std::to_string(each.index);
                          });
 
+/// The invariant that the first failing schedule of `state_machine` on a ring violates.
+std::string first_violation(StormOptions options) {
+  const Protocols protocols = interpret(program_source("state_machine"));
+  const ShapeFactory ring{*std::ranges::find(shapes(), std::string_view{"ring"}, &Shape::name)};
+  options.nodes_max = 8;
+  options.lasts = 10'000;
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    const StormReport report = run_storm(protocols, ring, Config{}, seed, options);
+    if (report.violation) return report.violation->invariant;
+  }
+  return "none";
+}
+
+TEST(EngineMutantTest, ARingWithoutDetoursIsFoundToStall) {
+  EXPECT_EQ(first_violation({.breaks_links = true}), "none");
+  EXPECT_EQ(first_violation({.breaks_links = true, .lacks_detours = true}), "settles");
+}
+
+TEST(EngineMutantTest, AStateLossWithoutANoticeIsFound) {
+  EXPECT_EQ(first_violation({}), "none");
+  EXPECT_EQ(first_violation({.hides_state_loss = true}), "loss_reported");
+}
+
 }  // namespace
 }  // namespace parley

@@ -52,6 +52,11 @@ TEST_P(HierarchyProgramTest, WhoIsTakenForDeadBreaksNothing) {
   survive(protocols_, {.application = &certifier_});
 }
 
+TEST_P(HierarchyProgramTest, BrokenLinksBreakNothing) {
+  survive(protocols_,
+          {.nodes_max = 16, .lasts = 15'000, .application = &certifier_, .breaks_links = true});
+}
+
 // Goal: what was cut off is never taken for absent. It comes later, unless a number before it
 // never does: one that only some were given, who crashed.
 TEST_P(HierarchyProgramTest, SetsOfOneRangeBreakNoPromise) {

@@ -15,6 +15,7 @@
 #include "core/base/prng.h"
 #include "core/kernel/properties/hierarchy_health.h"
 #include "core/kernel/properties/notes.h"
+#include "core/kernel/upcall.h"
 #include "oracle/oracle.h"
 #include "plugins/topology/tree/tree.h"
 #include "tests/fixtures/properties/cleanup.h"
@@ -884,6 +885,21 @@ TEST(StateLossTest, CandidatesThatOutliveAllFullMembersReportTheLossOnce) {
   EXPECT_EQ(cluster.losses(2).size(), 3u);
   EXPECT_EQ(cluster.losses(2).back(), generation);
   EXPECT_EQ(cluster.notes(properties_notes::state_lost), 7u);
+}
+
+TEST(StateLossTest, AComponentPluginReceivesTheLossAsAnUpcall) {
+  struct Listener final : Component {
+    Bytes call(std::string_view, ByteView) override { return {}; }
+    void upcall(std::string_view name, ByteView value, ProgramInputs&) override {
+      received.emplace_back(name, to_bytes(value));
+    }
+    std::vector<std::pair<std::string, Bytes>> received;
+  } listener;
+  for (const PortId port : {port_state_lost, port_group_lost}) {
+    upcall(listener, RoleMembers{}, {InstanceId{7}, port, SharedBytes{Bytes{6}}}, {});
+  }
+  EXPECT_EQ(listener.received,
+            (decltype(listener.received){{"@state_lost", Bytes{6}}, {"@group_lost", Bytes{6}}}));
 }
 
 TEST(StateLossTest, ARestartOfAllComponentsAtOnceIsALoss) {

@@ -144,6 +144,21 @@ TEST_P(StackTest, RandomCrashesAndJoinsBreakNothing) {
   }
 }
 
+// Goal: the census counts every contribution once, although routes change while tokens are in
+// flight.
+TEST_P(StackTest, BrokenLinksBreakNothing) {
+  std::uint64_t detours = 0;
+  for (std::uint64_t seed = 1; seed <= 20 && !HasFailure(); ++seed) {
+    witness_ = {};
+    const StormReport report = run_storm(protocols_, factory_, config_, seed,
+                                         {.nodes_max = 16, .lasts = 15'000, .breaks_links = true});
+    detours += report.detours;
+    EXPECT_FALSE(report.violation) << "seed " << seed << ": " << report.violation->invariant << ": "
+                                   << report.violation->message;
+  }
+  EXPECT_GT(detours, 0u);
+}
+
 INSTANTIATE_TEST_SUITE_P(All, StackTest, ::testing::ValuesIn(shapes()),
                          [](const auto& each) { return std::string{each.param.name}; });
 
