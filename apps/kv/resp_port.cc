@@ -13,6 +13,7 @@
 
 #include "apps/kv/connection.h"
 #include "apps/kv/port_metrics.h"
+#include "core/api/replica_status.h"
 #include "core/host/deployment/secret_file.h"
 #include "core/host/runtime/acceptor.h"
 #include "core/host/runtime/log.h"
@@ -27,7 +28,6 @@ namespace {
 constexpr Duration answer_grace = 1s;
 /// Of the words of one request beside its largest one.
 constexpr std::size_t request_bytes_beside = std::size_t{1} << 20;
-constexpr std::size_t password_max = 512;
 constexpr std::size_t clients_listed_max = 10'000;
 /// Descriptors that clients leave to files and links, or a quarter of all there may be.
 constexpr rlim_t descriptors_kept = 1'024;
@@ -38,24 +38,6 @@ bool is_one_too_many(int fd) {
   ::getrlimit(RLIMIT_NOFILE, &limit);
   const rlim_t kept = std::min(descriptors_kept, limit.rlim_cur / 4);
   return static_cast<rlim_t>(fd) >= limit.rlim_cur - kept;
-}
-
-Result<std::string> read_password(const std::string& file) {
-  if (file.empty()) return std::string{};
-  const std::string place = "[resp] auth_file: ";
-  if (const std::optional<SecretFileFault> fault = check_secret_file(file)) {
-    return Error{ErrorCode::Configuration,
-                 place + fault->message + (fault->help.empty() ? "" : "; " + fault->help)};
-  }
-  std::ifstream in{file, std::ios::binary};
-  std::string password;
-  std::getline(in, password);
-  if (!password.empty() && password.back() == '\r') password.pop_back();
-  if (!password.empty() && password.size() <= password_max) return password;
-  return Error{ErrorCode::Configuration, place + "expected a password of 1 to " +
-                                             std::to_string(password_max) + " bytes on the first " +
-                                             "line of " + file + ", found " +
-                                             std::to_string(password.size()) + " bytes"};
 }
 
 std::uint64_t resident_bytes() {
@@ -170,6 +152,13 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
     if (engine == nullptr) return status;
     const Standing& standing = engine->standing();
     if (standing.owner) status.owner = name_of(*standing.owner);
+    // Notes do not show that a leader stepped down, or who leads after a restart.
+    const auto* const reporter = dynamic_cast<const ReplicaReporter*>(&engine->backend());
+    if (reporter != nullptr && membership->members.contains(parts_.self)) {
+      const ReplicaStatus replica = reporter->replica_status();
+      const std::optional<PrincipalId> owner = replica.leads ? parts_.self : replica.follows;
+      status.owner = owner ? name_of(*owner) : std::string{};
+    }
     status.time = standing.time;
     status.log = standing.log;
     status.committed = standing.committed;
@@ -223,7 +212,7 @@ Result<std::unique_ptr<ClientPort>> make_resp_port(const ClientPortParts& parts)
     return Error{ErrorCode::Configuration, "[resp] object: expected an object that " + self.name +
                                                " hosts, found '" + resp.object + "'"};
   }
-  Result<std::string> password = read_password(resp.auth_file);
+  Result<std::string> password = read_password_file(resp.auth_file);
   if (!password) return password.error();
   std::optional<TlsIdentity> tls;
   if (!resp.tls_certificate_file.empty()) {

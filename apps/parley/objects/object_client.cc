@@ -21,6 +21,10 @@ bool is_worth_another_try(int status) {
   return status == 0 || status == 409 || status == 503 || status == 504;
 }
 
+bool refuses_caller(int status) {
+  return status == 401 || status == 403;
+}
+
 std::string text_in(const HttpAnswer& answer, const char* key) {
   const Json body = Json::parse(answer.body, nullptr, false);
   return body.is_object() && body.contains(key) && body[key].is_string()
@@ -32,15 +36,14 @@ std::string text_in(const HttpAnswer& answer, const char* key) {
 
 ObjectClient::ObjectClient(const Deployment& deployment, const ObjectEntry& object)
     : path_("/objects/" + object.name + '/') {
-  object.hosts().for_each([&](PrincipalId node) {
-    const PrincipalEntry& principal = deployment.principals[node.value];
-    if (!principal.metrics.empty()) nodes_.push_back({principal.name, principal.metrics});
-  });
+  object.hosts().for_each([&](PrincipalId node) { nodes_.emplace_back(deployment, node); });
+  std::stable_partition(nodes_.begin(), nodes_.end(),
+                        [](const AdminClient& node) { return node.has_socket(); });
 }
 
 bool ObjectClient::anybody_listens() const {
-  return std::any_of(nodes_.begin(), nodes_.end(), [](const Node& node) {
-    return ask_http(node.address, "GET", "/healthz", {}, answer_patience).ok();
+  return std::any_of(nodes_.begin(), nodes_.end(), [](const AdminClient& node) {
+    return node.ask("GET", "/healthz", {}, answer_patience).ok();
   });
 }
 
@@ -49,12 +52,21 @@ HttpAnswer ObjectClient::ask(std::string_view method, std::string_view what,
   const Clock::time_point end = Clock::now() + patience;
   HttpAnswer last;
   HttpAnswer telling;  // Who leads says more than those who only know that it does.
-  for (std::size_t tries = 1; !nodes_.empty(); ++tries) {
+  for (std::size_t tries = 1;; ++tries) {
     Result<HttpAnswer> answer = ask_once(method, what, body);
+    if (answer && refuses_caller(answer->status) && nodes_.size() > 1) {
+      // It runs on another machine, or has another password. One of the others may serve.
+      if (telling.status == 0) telling = *std::move(answer);
+      nodes_.erase(nodes_.begin() + static_cast<std::ptrdiff_t>(next_));
+      next_ %= nodes_.size();
+      continue;
+    }
     if (answer) {
       last = *std::move(answer);
       if (!is_worth_another_try(last.status)) return last;
-      if (telling.status == 0 || text_in(last, "kind") != "preempted") telling = last;
+      if (telling.status == 0 || refuses_caller(telling.status) ||
+          text_in(last, "kind") != "preempted")
+        telling = last;
     } else if (last.status == 0) {
       last.body = answer.error().message;
     }
@@ -62,8 +74,6 @@ HttpAnswer ObjectClient::ask(std::string_view method, std::string_view what,
     next_ = after(last, next_);
     if (tries % nodes_.size() == 0) std::this_thread::sleep_for(pause);
   }
-  last.body = "no node that hosts it has a `metrics` address, where it could be asked";
-  return last;
 }
 
 HttpAnswer ObjectClient::call(std::string_view words) {
@@ -81,14 +91,14 @@ HttpAnswer ObjectClient::call(std::string_view words) {
 
 Result<HttpAnswer> ObjectClient::ask_once(std::string_view method, std::string_view what,
                                           std::string_view body) const {
-  return ask_http(nodes_[next_].address, method, path_ + std::string{what}, body, answer_patience);
+  return nodes_[next_].ask(method, path_ + std::string{what}, body, answer_patience);
 }
 
 /// The owner that the answer names, else the next in turn.
 std::size_t ObjectClient::after(const HttpAnswer& answer, std::size_t asked) const {
   const std::string owner = text_in(answer, "owner");
   const auto named = std::find_if(nodes_.begin(), nodes_.end(),
-                                  [&](const Node& node) { return node.name == owner; });
+                                  [&](const AdminClient& node) { return node.name() == owner; });
   const auto place = static_cast<std::size_t>(named - nodes_.begin());
   return named == nodes_.end() || place == asked ? (asked + 1) % nodes_.size() : place;
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Asks a running deployment about one of its objects: over the HTTP listeners of the
-// nodes that host it, which answer callers on their own machine alone.
+// Asks a running deployment about one of its objects: through the nodes that host it, which
+// answer callers on their own machine alone.
 #pragma once
 
 #include <string>
@@ -9,10 +9,13 @@
 #include <vector>
 
 #include "core/base/duration.h"
-#include "core/host/runtime/http_client.h"
+#include "core/host/admin/admin_client.h"
 #include "core/kernel/deployment.h"
 
 namespace parley {
+
+// The simulator has a class of the same name, and both are linked into one program.
+inline namespace cli {
 
 class ObjectClient {
  public:
@@ -34,14 +37,12 @@ class ObjectClient {
                               std::string_view body) const;
   std::size_t after(const HttpAnswer& answer, std::size_t asked) const;
 
-  struct Node {
-    std::string name;
-    std::string address;
-  };
   std::string path_;
-  std::vector<Node> nodes_;
+  std::vector<AdminClient> nodes_;
   std::size_t next_ = 0;  ///< Whom to ask first: who answered last.
 };
+
+}  // namespace cli
 
 /// What a failed answer says, for people.
 std::string reason_of(const HttpAnswer& answer);

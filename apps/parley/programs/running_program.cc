@@ -11,8 +11,8 @@
 #include "apps/parley/deployment/opened_deployment.h"
 #include "apps/parley/failure.h"
 #include "apps/parley/objects/object_client.h"
+#include "core/host/admin/admin_client.h"
 #include "core/host/plugins/loader.h"
-#include "core/host/runtime/http_client.h"
 #include "core/lang/json_writer.h"
 #include "core/lang/suggestion.h"
 
@@ -25,7 +25,7 @@ using Json = nlohmann::json;
 constexpr Duration answer_patience = 30s;
 
 struct Address {
-  std::string node;     ///< host:port
+  AdminClient node;
   std::string program;  ///< "/programs/NAME/"
 };
 
@@ -48,13 +48,12 @@ std::optional<Address> find(const Deployment& deployment, const ProgramRequest& 
     return refuse_name("--program", program, programs, request.json);
   }
   std::vector<std::string> nodes;
-  for (const PrincipalEntry& principal : deployment.principals) {
-    if (principal.metrics.empty()) continue;
-    nodes.push_back(principal.name);
-    if (principal.name == request.node)
-      return Address{principal.metrics, "/programs/" + program + '/'};
+  for (std::uint32_t id = 0; id < deployment.principals.size(); ++id) {
+    nodes.push_back(deployment.principals[id].name);
+    if (nodes.back() != request.node) continue;
+    return Address{AdminClient{deployment, PrincipalId{id}}, "/programs/" + program + '/'};
   }
-  return refuse_name("--node, which needs a `metrics` address", request.node, nodes, request.json);
+  return refuse_name("--node", request.node, nodes, request.json);
 }
 
 /// The address, or what to exit with. No plugin is loaded: the node knows the program.
@@ -95,8 +94,7 @@ int submit_input(const ProgramRequest& request, const std::string& input) {
   const std::variant<Address, int> address = address_of(request);
   if (const int* exit = std::get_if<int>(&address)) return *exit;
   const auto& [node, program] = std::get<Address>(address);
-  const Result<HttpAnswer> answer =
-      ask_http(node, "POST", program + "input", input, answer_patience);
+  const Result<HttpAnswer> answer = node.ask("POST", program + "input", input, answer_patience);
   if (!answer) return fail(exit_code::unavailable, answer.error().message, request.json);
   if (answer->status != 200)
     return fail(exit_of(*answer), request.node + ": " + reason_of(*answer), request.json);
@@ -111,7 +109,7 @@ int watch_program(const ProgramRequest& request, const WatchRequest& watch) {
   std::string after = watch.remembered ? "?after=0" : "";
   for (std::uint64_t left = watch.count;;) {
     const Result<HttpAnswer> answer =
-        ask_http(node, "GET", program + "events" + after, {}, answer_patience);
+        node.ask("GET", program + "events" + after, {}, answer_patience);
     if (!answer) return fail(exit_code::unavailable, answer.error().message, request.json);
     if (answer->status != 200)
       return fail(exit_of(*answer), request.node + ": " + reason_of(*answer), request.json);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Speaks with a program of a running deployment: gives it inputs, and tells what it does. Over
-// the node's HTTP listener, which answers callers on its own machine alone.
+// Speaks with a program of a running deployment: gives it inputs, and tells what it does. The
+// node answers callers on its own machine alone.
 #pragma once
 
 #include <filesystem>

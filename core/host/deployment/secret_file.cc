@@ -6,6 +6,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <fstream>
 
 namespace parley {
 
@@ -27,6 +28,25 @@ std::optional<SecretFileFault> check_secret_file(const std::filesystem::path& fi
                            "chmod 600 " + file.string()};
   }
   return std::nullopt;
+}
+
+Result<std::string> read_password_file(const std::string& file) {
+  constexpr std::size_t password_max = 512;
+  if (file.empty()) return std::string{};
+  const std::string place = "[resp] auth_file: ";
+  if (const std::optional<SecretFileFault> fault = check_secret_file(file)) {
+    return Error{ErrorCode::Configuration,
+                 place + fault->message + (fault->help.empty() ? "" : "; " + fault->help)};
+  }
+  std::ifstream in{file, std::ios::binary};
+  std::string password;
+  std::getline(in, password);
+  if (!password.empty() && password.back() == '\r') password.pop_back();
+  if (!password.empty() && password.size() <= password_max) return password;
+  return Error{ErrorCode::Configuration, place + "expected a password of 1 to " +
+                                             std::to_string(password_max) + " bytes on the first " +
+                                             "line of " + file + ", found " +
+                                             std::to_string(password.size()) + " bytes"};
 }
 
 }  // namespace parley

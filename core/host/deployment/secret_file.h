@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Whether a file may hold a secret: a regular file of ours that nobody else can
-// touch. Only its metadata is looked at.
+// touch. Also reads the password of [resp] auth_file.
 #pragma once
 
 #include <filesystem>
 #include <optional>
 #include <string>
+
+#include "core/base/result.h"
 
 namespace parley {
 
@@ -16,5 +18,8 @@ struct SecretFileFault {
 };
 
 std::optional<SecretFileFault> check_secret_file(const std::filesystem::path& file);
+
+/// The first line of [resp] auth_file. Empty if `file` is empty: there is no password.
+Result<std::string> read_password_file(const std::string& file);
 
 }  // namespace parley

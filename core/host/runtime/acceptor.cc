@@ -22,9 +22,13 @@ Status Acceptor::listen(const std::string& text) {
   if (!address) return address.error();
   Result<int> fd = listen_tcp(*address);
   if (!fd) return fd.error();
-  socket_ = Descriptor{loop_, *fd, [this] { on_readable(); }, [] {}};
-  socket_.await_readable();
+  listen_on(*fd);
   return {};
+}
+
+void Acceptor::listen_on(int fd) {
+  socket_ = Descriptor{loop_, fd, [this] { on_readable(); }, [] {}};
+  socket_.await_readable();
 }
 
 void Acceptor::close() {

@@ -23,6 +23,8 @@ class Acceptor {
 
   /// Effect: listens at "host:port". The error names the address.
   Status listen(const std::string& address);
+  /// Takes over a socket that already listens.
+  void listen_on(int fd);
   /// Effect: takes no new connection.
   void close();
   /// Where it listens; empty when it does not.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/overloaded.h"
+#include "core/host/health/heartbeat.h"
 #include "core/host/runtime/entropy.h"
 #include "core/host/runtime/program_guard.h"
 #include "core/host/runtime/refinement_guard.h"
@@ -80,6 +81,7 @@ void Driver::boot(const Boot& boot) {
 
 void Driver::on_frame(PrincipalId from, ByteView frame) {
   if (failed_) return;
+  if (is_heartbeat(frame) && take_heartbeat_) return take_heartbeat_(from, frame);
   const auto inspected = node_.inspect(from, frame);
   if (const Refusal* refusal = std::get_if<Refusal>(&inspected)) {
     return step(Dropped{from, refusal->reason});

@@ -95,6 +95,10 @@ class Driver final : public LinkReceiver, private Chooser {
   void attach(FrameOutlet& outlet) { outlet_ = &outlet; }
   /// The same for programs; without it nobody hears them.
   void attach(ProgramWatcher& watcher) { watcher_ = &watcher; }
+  /// Where health checks go, which are frames but no statements (core/host/health/heartbeat.h).
+  void attach_heartbeats(std::function<void(PrincipalId from, ByteView frame)> take) {
+    take_heartbeat_ = std::move(take);
+  }
   /// The node's first step.
   void boot(const Boot& boot);
 
@@ -112,6 +116,7 @@ class Driver final : public LinkReceiver, private Chooser {
   bool idle() const {
     return !committing_ && next_.output.persists.empty() && answered_.empty() && checks_.idle();
   }
+  bool syncing() const { return committing_; }
   bool has_failed() const { return failed_; }
   const DriverStatistics& statistics() const { return statistics_; }
   const Node& node() const { return node_; }
@@ -159,6 +164,7 @@ class Driver final : public LinkReceiver, private Chooser {
   Node node_;
   FrameOutlet* outlet_ = nullptr;
   ProgramWatcher* watcher_ = nullptr;
+  std::function<void(PrincipalId, ByteView)> take_heartbeat_;
   CheckQueue checks_;
   DriverStatistics statistics_;
   std::vector<std::uint64_t> chosen_;

@@ -88,12 +88,22 @@ Result<HttpAnswer> ask_http(const std::string& address, std::string_view method,
   if (!to) return to.error();
   const Result<int> fd = connect_tcp(*to);
   if (!fd) return fd.error();
-  const ClientConnection connection{*fd, Clock::now() + patience};
+  return ask_http_over(*fd, address, {.method = method, .path = path, .body = body}, patience);
+}
+
+Result<HttpAnswer> ask_http_over(int fd, const std::string& address, const HttpQuestion& question,
+                                 Duration patience) {
+  const ClientConnection connection{fd, Clock::now() + patience};
   if (!connection.connected()) return Error{ErrorCode::Unavailable, address + ": nobody listens"};
-  std::string request{method};
-  request.append(" ").append(path).append(" HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n");
-  request += "Content-Length: " + std::to_string(body.size()) + "\r\n\r\n";
-  const auto answered = connection.send(request.append(body)) ? connection.receive() : std::nullopt;
+  std::string request{question.method};
+  request.append(" ").append(question.path);
+  request += " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n";
+  if (!question.authorization.empty()) {
+    request += "Authorization: " + question.authorization + "\r\n";
+  }
+  request += "Content-Length: " + std::to_string(question.body.size()) + "\r\n\r\n";
+  request += question.body;
+  const auto answered = connection.send(request) ? connection.receive() : std::nullopt;
   std::optional<HttpAnswer> answer = answered ? parse(*answered) : std::nullopt;
   if (answer) return *std::move(answer);
   return Error{ErrorCode::Unavailable, address + ": no whole answer came in time"};

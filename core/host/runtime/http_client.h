@@ -16,8 +16,19 @@ struct HttpAnswer {
   std::string body;
 };
 
+struct HttpQuestion {
+  std::string_view method;
+  std::string_view path;
+  std::string_view body{};
+  std::string authorization{};  ///< The value of that header; empty: none.
+};
+
 /// The error, Unavailable, says that nobody listens, or that no whole answer came.
 Result<HttpAnswer> ask_http(const std::string& address, std::string_view method,
                             std::string_view path, std::string_view body, Duration patience);
+/// The same over a socket that is connected or connecting, which is closed afterwards. Errors name
+/// the `address`.
+Result<HttpAnswer> ask_http_over(int fd, const std::string& address, const HttpQuestion& question,
+                                 Duration patience);
 
 }  // namespace parley

@@ -132,7 +132,7 @@ struct HttpListener::State {
       const std::shared_ptr<HttpConnection> gone = *silent;
       gone->make_way();
     }
-    tune_link(fd);
+    if (peer.family() != AF_UNIX) tune_link(fd);
     const auto made = std::make_shared<HttpConnection>(
         loop, fd, peer.is_loopback(), handler,
         [this](const std::shared_ptr<HttpConnection>& gone) { std::erase(connections, gone); });
@@ -153,6 +153,10 @@ HttpListener::~HttpListener() = default;
 
 Status HttpListener::listen(const std::string& address) {
   return state_->acceptor.listen(address);
+}
+
+void HttpListener::listen_on(int fd) {
+  state_->acceptor.listen_on(fd);
 }
 
 void HttpListener::stop_listening() {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A node's one HTTP listener: connections, limits and deadlines. What is answered
+// One HTTP listener of a node: connections, limits and deadlines. What is answered
 // is the handler's business.
 #pragma once
 
@@ -26,6 +26,8 @@ class HttpListener {
 
   /// Effect: listens at "host:port". The error names the address.
   Status listen(const std::string& address);
+  /// Takes over a socket that already listens.
+  void listen_on(int fd);
   /// Effect: takes no new connection.
   void stop_listening();
   /// Whether no request is being answered.

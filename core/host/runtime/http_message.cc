@@ -64,6 +64,7 @@ int parse_header(std::string_view line, Head& head, bool& sized) {
   const std::string_view value = trimmed(line.substr(colon + 1));
   if (name == "transfer-encoding") return 501;
   if (name == "origin") head.request.origin = true;
+  if (name == "authorization") head.request.authorization = value;
   if (name == "host") head.request.host = value;
   if (name == "connection") {
     const std::string wish = lower(value);
@@ -86,6 +87,8 @@ const char* reason(int status) {
       return "OK";
     case 400:
       return "Bad Request";
+    case 401:
+      return "Unauthorized";
     case 403:
       return "Forbidden";
     case 404:
@@ -155,6 +158,9 @@ std::string encode_response(const HttpResponse& response, bool keep_alive) {
                     "\r\nContent-Type: " + response.content_type +
                     "\r\nContent-Length: " + std::to_string(response.body.size());
   if (!response.allow.empty()) out += "\r\nAllow: " + response.allow;
+  if (response.status == 401) {
+    out += "\r\nWWW-Authenticate: Basic realm=\"parley\", Bearer realm=\"parley\"";
+  }
   if (!keep_alive) out += "\r\nConnection: close";
   return out + "\r\nX-Content-Type-Options: nosniff\r\n\r\n" + response.body;
 }

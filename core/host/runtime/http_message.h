@@ -20,8 +20,9 @@ struct HttpRequest {
   std::string query;  ///< What follows the '?', as it came.
   std::string body;
   bool keep_alive = true;
-  std::string host{};   ///< The Host header; what the caller believes to talk to.
-  bool origin = false;  ///< Sent by a page in a browser: there is an Origin header.
+  std::string host{};           ///< The Host header; what the caller believes to talk to.
+  bool origin = false;          ///< Sent by a page in a browser: there is an Origin header.
+  std::string authorization{};  ///< That header. It is a secret, and never logged.
 };
 
 struct HttpResponse {

@@ -5,6 +5,7 @@
 #include <array>
 #include <set>
 
+#include "core/host/health/node_health.h"
 #include "core/host/runtime/metrics.h"
 #include "core/host/runtime/node_service.h"
 #include "core/host/runtime/program_guard.h"
@@ -197,6 +198,7 @@ std::string NodeService::metrics() const {
   MetricsText out;
   add_information(out, tables_, self_, process_);
   out.gauge("parley_ready", "1 when the node can serve.", {}, unready_because().empty() ? 1 : 0);
+  health_.add_metrics(out);
   add_steps(out, driver);
   out.gauge("parley_requests_pending", "Requests that wait for an answer.", {},
             static_cast<double>(driver_.requests_count()));

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "core/host/deployment/secret_file.h"
 #include "core/host/runtime/entropy.h"
 #include "core/host/runtime/log.h"
 #include "core/kernel/properties/hierarchy_route.h"
@@ -69,22 +70,50 @@ Status NodeRuntime::open_parts() {
   links_ = std::make_unique<Links>(loop_, setup_.tables, *setup_.keys, setup_.self, random_number(),
                                    *driver_);
   driver_->attach(*links_);
-  service_ =
-      std::make_unique<NodeService>(setup_.tables, setup_.self, *driver_, *links_, setup_.process);
+  health_ = std::make_unique<NodeHealth>(setup_.tables, setup_.self, loop_, *driver_, *links_);
+  driver_->attach_heartbeats(
+      [this](PrincipalId from, ByteView frame) { health_->on_heartbeat(from, frame); });
+  service_ = std::make_unique<NodeService>(setup_.tables, setup_.self, *driver_, *links_, *health_,
+                                           setup_.process);
   programs_ = std::make_unique<ProgramPorts>(setup_.tables, setup_.self, *driver_, loop_);
   driver_->attach(*programs_);
   service_->serve(*programs_);
+  if (Status listening = links_->listen(); !listening) return listening;
+  // Posted before anybody can ask anything of this node.
+  loop_.post([this] { boot(std::exchange(recovered_, {})); });
+  if (Status opened = open_client_port(); !opened) return opened;
+  return open_http();
+}
+
+/// A node needs neither its socket nor the password to replicate, so it starts without them.
+Status NodeRuntime::open_http() {
+  const Deployment& deployment = setup_.tables.deployment;
   http_ = std::make_unique<HttpListener>(
       loop_, name(),
       [this](const HttpRequest& request, bool loopback, HttpListener::Respond respond) {
         service_->handle(request, loopback, std::move(respond));
       });
-  if (Status listening = links_->listen(); !listening) return listening;
-  // Posted before anybody can ask anything of this node.
-  loop_.post([this] { boot(std::exchange(recovered_, {})); });
-  if (Status opened = open_client_port(); !opened) return opened;
+  admin_ = std::make_unique<HttpListener>(
+      loop_, name(), [this](const HttpRequest& request, bool, HttpListener::Respond respond) {
+        service_->handle_trusted(request, std::move(respond));
+      });
+  admin_socket_ = std::make_unique<AdminSocket>(admin_socket_path(deployment, setup_.self));
+  if (const Result<int> fd = admin_socket_->listen()) {
+    admin_->listen_on(*fd);
+  } else {
+    log_warning(name(), "no administration socket: " + fd.error().message);
+  }
   const std::string& address = deployment.principals[setup_.self.value].metrics;
-  return address.empty() ? Status{} : http_->listen(address);
+  if (address.empty()) return {};
+  if (!deployment.resp.auth_file.empty()) {
+    const Result<std::string> password = read_password_file(deployment.resp.auth_file);
+    if (!password) {
+      log_warning(name(), "/objects and /programs at " + address +
+                              " refuse every caller: " + password.error().message);
+    }
+    service_->require_password(password ? *password : std::string{});
+  }
+  return http_->listen(address);
 }
 
 Status NodeRuntime::open_client_port() {
@@ -103,7 +132,7 @@ Status NodeRuntime::open_client_port() {
 }
 
 bool NodeRuntime::clients_idle() const {
-  return http_->idle() && programs_->has_left() &&
+  return http_->idle() && admin_->idle() && programs_->has_left() &&
          (client_port_ == nullptr || client_port_->idle());
 }
 
@@ -115,6 +144,7 @@ void NodeRuntime::boot(Boot boot) {
   driver_->boot(boot);
   links_->dial(companions());
   service_->set_running(true);
+  health_->start();
   tick_.start_after(tick_interval);
   setup_.ready();
 }
@@ -147,7 +177,9 @@ void NodeRuntime::begin_stop() {
   log_info(name(), "stopping");
   stop_began_ = SteadyClock::now();
   service_->set_running(false);
+  health_->stop();
   http_->stop_listening();
+  admin_->stop_listening();
   programs_->answer_all();
   programs_->leave();
   if (client_port_ != nullptr) client_port_->stop();

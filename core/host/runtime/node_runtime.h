@@ -10,6 +10,8 @@
 #include <memory>
 #include <thread>
 
+#include "core/host/admin/admin_socket.h"
+#include "core/host/health/node_health.h"
 #include "core/host/runtime/client_port.h"
 #include "core/host/runtime/driver.h"
 #include "core/host/runtime/http_listener.h"
@@ -54,6 +56,7 @@ class NodeRuntime {
   explicit NodeRuntime(Setup setup);
   Status open_parts();
   Status open_client_port();
+  Status open_http();
   void boot(Boot boot);
   void begin_stop();
   void continue_stop();
@@ -75,9 +78,12 @@ class NodeRuntime {
   Boot recovered_;
   std::unique_ptr<Driver> driver_;
   std::unique_ptr<Links> links_;
+  std::unique_ptr<NodeHealth> health_;
   std::unique_ptr<ProgramPorts> programs_;
   std::unique_ptr<NodeService> service_;
   std::unique_ptr<HttpListener> http_;
+  std::unique_ptr<AdminSocket> admin_socket_;  // Removed before the stores release their lock.
+  std::unique_ptr<HttpListener> admin_;
   std::unique_ptr<ClientPort> client_port_;  // Null: the node has none.
   LoopTimer tick_;
   LoopTimer stop_timer_;

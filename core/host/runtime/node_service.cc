@@ -4,35 +4,59 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/host/admin/http_password.h"
+#include "core/host/health/node_health.h"
 #include "core/host/runtime/object_call.h"
 #include "core/host/runtime/object_state.h"
-#include "core/kernel/properties/hierarchy_route.h"
 
 namespace parley {
 namespace {
 
 constexpr Duration answer_time_max = 10s;
+constexpr std::string_view objects_prefix = "/objects/";
+constexpr std::string_view programs_prefix = "/programs/";
 
 }  // namespace
 
 void NodeService::handle(const HttpRequest& request, bool loopback, HttpListener::Respond respond) {
-  constexpr std::string_view objects = "/objects/";
-  constexpr std::string_view programs = "/programs/";
-  const bool reads = request.method == "GET";
-  const bool is_program = request.path.starts_with(programs);
-  if (is_program || request.path.starts_with(objects)) {
-    const std::string what = is_program ? "programs" : "objects";
-    if (!loopback) return respond(json_failure(403, what + " are served to this machine alone"));
-    // A page from anywhere, open in a browser here, also calls from this machine.
-    if (request.origin || !names_loopback(request.host)) {
-      return respond(
-          json_failure(403, what + " are not served to web pages: expected no Origin header, and "
-                                   "a Host header that is localhost, [::1] or in 127.0.0.0/8"));
-    }
-    const std::string_view path = request.path;
-    if (is_program) return serve_program(request, path.substr(programs.size()), std::move(respond));
-    return serve_object(request, path.substr(objects.size()), std::move(respond));
+  if (std::optional<HttpResponse> refusal = refusal_of(request, loopback)) {
+    return respond(*std::move(refusal));
   }
+  handle_trusted(request, std::move(respond));
+}
+
+std::optional<HttpResponse> NodeService::refusal_of(const HttpRequest& request,
+                                                    bool loopback) const {
+  const bool is_program = request.path.starts_with(programs_prefix);
+  if (!is_program && !request.path.starts_with(objects_prefix)) return std::nullopt;
+  const std::string what = is_program ? "programs" : "objects";
+  if (!loopback) return json_failure(403, what + " are served to this machine alone");
+  // A page from anywhere, open in a browser here, also calls from this machine.
+  if (request.origin || !names_loopback(request.host)) {
+    return json_failure(403, what +
+                                 " are not served to web pages: expected no Origin header, and "
+                                 "a Host header that is localhost, [::1] or in 127.0.0.0/8");
+  }
+  if (!password_ || carries_password(request.authorization, *password_)) return std::nullopt;
+  if (password_->empty()) {
+    return json_failure(401, what +
+                                 " require the password, and this node found none in [resp] "
+                                 "auth_file; use its administration socket");
+  }
+  return json_failure(401, what + " require the password of [resp] auth_file as 'Authorization: " +
+                               "Bearer PASSWORD' or Basic authentication, found " +
+                               (request.authorization.empty() ? "none" : "a wrong one"));
+}
+
+void NodeService::handle_trusted(const HttpRequest& request, HttpListener::Respond respond) {
+  const std::string_view path = request.path;
+  if (path.starts_with(programs_prefix)) {
+    return serve_program(request, path.substr(programs_prefix.size()), std::move(respond));
+  }
+  if (path.starts_with(objects_prefix)) {
+    return serve_object(request, path.substr(objects_prefix.size()), std::move(respond));
+  }
+  const bool reads = request.method == "GET";
   const bool known =
       request.path == "/metrics" || request.path == "/healthz" || request.path == "/readyz";
   if (!known) return respond(json_failure(404, "there is nothing here"));
@@ -51,24 +75,7 @@ void NodeService::handle(const HttpRequest& request, bool loopback, HttpListener
 }
 
 std::string NodeService::unready_because() const {
-  if (!running_) return "not running";
-  for (const InstanceRoute& instance : tables_.instances) {
-    // Components are ready when they reach their Oracle.
-    if (!instance.hosts.contains(self_) || follows_maps(instance)) continue;
-    // As it is now; the deployment's is where it began.
-    const SharedMembership membership = driver_.node().membership(instance.id);
-    const PrincipalSet& members = membership->members;
-    std::size_t reached = 0;
-    members.for_each([&](PrincipalId member) {
-      if (member == self_ || (links_.linked(member) && links_.hears(member))) ++reached;
-    });
-    if (reached < majority(members.size())) {
-      return (instance.roles.empty() ? "object " : "program ") + instance.name +
-             ": linked both ways to " + std::to_string(reached) + " of " +
-             std::to_string(members.size()) + " members, a majority is needed";
-    }
-  }
-  return {};
+  return health_.unready_because();
 }
 
 void NodeService::serve_object(const HttpRequest& request, std::string_view rest,

@@ -4,16 +4,18 @@
 //
 //   GET  /metrics                 Prometheus text
 //   GET  /healthz                 the loop turns
-//   GET  /readyz                  booted, linked both ways to a majority of each object's members
+//   GET  /readyz                  core/host/health/node_health.h
 //   POST /objects/NAME/CALL       object_call.h
 //        /objects/NAME/members    object_members.h
 //        /objects/NAME/state      object_state.h
 //        /programs/NAME/...       program_ports.h
 //
-// What is below /objects and /programs is for callers on this machine alone.
+// What is below /objects and /programs is for callers on this machine alone. Unless they come
+// through the administration socket, they need the password of [resp] auth_file, if there is one.
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,6 +29,8 @@
 
 namespace parley {
 
+class NodeHealth;
+
 /// What does not change while the process runs.
 struct ProcessFacts {
   std::string version;
@@ -37,15 +41,21 @@ struct ProcessFacts {
 class NodeService {
  public:
   NodeService(const Tables& tables, PrincipalId self, Driver& driver, const Links& links,
-              const ProcessFacts& process)
+              NodeHealth& health, const ProcessFacts& process)
       : tables_(tables),
         self_(self),
         driver_(driver),
         links_(links),
+        health_(health),
         process_(process),
         members_(tables, driver) {}
 
+  /// Answers a request to the `metrics` address.
   void handle(const HttpRequest& request, bool loopback, HttpListener::Respond respond);
+  /// Answers a request of a caller that may do anything.
+  void handle_trusted(const HttpRequest& request, HttpListener::Respond respond);
+  /// `handle` asks for this password from now on. An empty one admits no caller.
+  void require_password(std::string password) { password_ = std::move(password); }
   /// Effect: the node has booted, or is about to stop.
   void set_running(bool running) { running_ = running; }
   bool running() const { return running_; }
@@ -60,6 +70,7 @@ class NodeService {
   std::string metrics() const;
 
  private:
+  std::optional<HttpResponse> refusal_of(const HttpRequest& request, bool loopback) const;
   void serve_object(const HttpRequest& request, std::string_view rest,
                     HttpListener::Respond respond);
   void serve_program(const HttpRequest& request, std::string_view rest,
@@ -75,7 +86,9 @@ class NodeService {
   PrincipalId self_;
   Driver& driver_;
   const Links& links_;
+  NodeHealth& health_;
   const ProcessFacts& process_;
+  std::optional<std::string> password_;
   ObjectMembers members_;
   bool running_ = false;
   const ClientPort* client_port_ = nullptr;

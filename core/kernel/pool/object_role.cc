@@ -80,6 +80,14 @@ void ObjectRole::step(const Input& input, Effects& effects) {
   starting_ = false;
 }
 
+ReplicaStatus ObjectRole::replica_status() const {
+  return {.leads = leader_.has_value(),
+          .follows = leader_ ? std::nullopt : other_,
+          .term = leader_ ? leader_->term : 0,
+          .committed = replica_->commit(),
+          .last = replica_->log().last()};
+}
+
 /// Effect: the role has taken the input; what it says about the log is heard here.
 void ObjectRole::run(const Input& input, Effects& effects) {
   Effects own;

@@ -14,6 +14,7 @@
 
 #include "core/api/backend.h"
 #include "core/api/branches.h"
+#include "core/api/replica_status.h"
 #include "core/kernel/pool/role_machine.h"
 
 namespace parley {
@@ -21,7 +22,7 @@ namespace parley {
 /// A RoleBackend.
 std::unique_ptr<Machine> serve_object(std::unique_ptr<Role> role, const BackendSpec& spec);
 
-class ObjectRole final : public Machine {
+class ObjectRole final : public Machine, public ReplicaReporter {
  public:
   /// `snapshot_after` as RoleSpec's.
   ObjectRole(std::unique_ptr<Role> role, const BackendSpec& spec,
@@ -31,6 +32,7 @@ class ObjectRole final : public Machine {
   void step(const Input& input, Effects& effects) override;
   void encode(StateWriter& out) const override;
   std::unique_ptr<Machine> clone() const override { return std::make_unique<ObjectRole>(*this); }
+  ReplicaStatus replica_status() const override;
 
   // The first inputs and outputs of the role.
   static constexpr PortId input_lead{0};

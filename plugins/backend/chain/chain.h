@@ -24,6 +24,7 @@
 #include "core/api/configuration.h"
 #include "core/api/log_replica.h"
 #include "core/api/machine.h"
+#include "core/api/replica_status.h"
 #include "plugins/backend/chain/facts.h"
 #include "plugins/backend/chain/messages.h"
 #include "plugins/backend/chain/mutation.h"
@@ -46,7 +47,7 @@ inline constexpr std::uint32_t ask_patience = 4;
 /// Heartbeats after which the head asks the master whether anybody else proposed an epoch.
 inline constexpr std::uint32_t beats_per_look = 64;
 
-class Chain final : public Machine {
+class Chain final : public Machine, public ReplicaReporter {
  public:
   /// `initial` outlives the machine.
   Chain(const Object& initial, const Options& options);
@@ -56,6 +57,7 @@ class Chain final : public Machine {
   /// interchangeable under a renaming.
   void encode(StateWriter& out) const override;
   std::unique_ptr<Machine> clone() const override { return std::make_unique<Chain>(*this); }
+  ReplicaStatus replica_status() const override;
 
  private:
   /// A call that waits, and whether timer_calls saw it before.

@@ -81,6 +81,24 @@ void Chain::confirm_rounds(Effects& effects) {
   if (wanted && round == head_->round) begin_round(effects);
 }
 
+ReplicaStatus Chain::replica_status() const {
+  ReplicaStatus status{.leads = head_.has_value(),
+                       .term = epoch(),
+                       .committed = commit(),
+                       .last = log().last(),
+                       .heartbeat = options_.heartbeat};
+  if (!head_) {
+    status.follows = head_id();
+    return status;
+  }
+  // Not head_->confirmed, which the first branch raises without an acknowledgement.
+  status.round = status.round_confirmed = head_->round;
+  for (const auto& [id, member] : head_->members) {
+    status.round_confirmed = std::min(status.round_confirmed, member.round);
+  }
+  return status;
+}
+
 PrincipalSet Chain::silent_members() {
   PrincipalSet silent;
   for (auto& [id, member] : head_->members) {

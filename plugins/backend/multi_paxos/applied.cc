@@ -26,6 +26,20 @@ void MultiPaxos::announce_members(Effects& effects) {
   if (!std::holds_alternative<Leader>(role_)) set_election_timer(effects);
 }
 
+ReplicaStatus MultiPaxos::replica_status() const {
+  ReplicaStatus status{
+      .committed = commit(), .last = log().last(), .heartbeat = options_.heartbeat};
+  if (const Leader* role = std::get_if<Leader>(&role_)) {
+    status.leads = true;
+    status.term = role->ballot;
+    status.round = role->round;
+    status.round_confirmed = role->round_confirmed;
+  } else if (leader_) {
+    status.follows = owner_of(*leader_);
+  }
+  return status;
+}
+
 PrincipalSet MultiPaxos::peers() const {
   PrincipalSet others = membership().members | membership().learners;
   others.erase(self_);

@@ -158,6 +158,22 @@ void VerticalPaxos::confirm_rounds(Effects& effects) {
   if (wanted && round == leader.round) begin_round(effects);
 }
 
+ReplicaStatus VerticalPaxos::replica_status() const {
+  ReplicaStatus status{.term = epoch(),
+                       .committed = commit(),
+                       .last = log().last(),
+                       .heartbeat = options_.heartbeat};
+  if (const Leader* leader = std::get_if<Leader>(&role_)) {
+    status.leads = true;
+    status.round = leader->round;
+    // Not leader->confirmed, which the first branch raises without an acknowledgement.
+    status.round_confirmed = held_by_write_quorum(leader->round, &Peer::round);
+  } else {
+    status.follows = leader_id();
+  }
+  return status;
+}
+
 /// Effect: what a write quorum has is committed. Entries of earlier epochs commit
 /// with one of this epoch after them.
 void VerticalPaxos::advance_commit(Effects& effects) {

@@ -89,9 +89,9 @@ class ShippedCluster {
   ShippedCluster(const ShippedCluster&) = delete;
   ShippedCluster& operator=(const ShippedCluster&) = delete;
 
-  void start(const std::string& node) {
+  void start(const std::string& node, const std::vector<std::string>& environment = {}) {
     processes_.insert_or_assign(
-        node, Process{{"run", file(), "--node", node}, folder_ / (node + ".log")});
+        node, Process{{"run", file(), "--node", node}, folder_ / (node + ".log"), environment});
   }
   void start_all() {
     for (const std::string& node : nodes_) start(node);
@@ -100,6 +100,7 @@ class ShippedCluster {
   bool is_ready(const std::string& node) const {
     return eventually([&] { return http(metrics_.at(node), "GET", "/readyz").status == 200; });
   }
+  void signal(const std::string& node, int number) const { processes_.at(node).signal(number); }
   void kill_hard(const std::string& node) {
     processes_.at(node).signal(SIGKILL);
     EXPECT_EQ(processes_.at(node).wait(), 128 + SIGKILL);
@@ -140,6 +141,7 @@ class ShippedCluster {
   const std::filesystem::path& folder() const { return folder_; }
   std::filesystem::path data_of(const std::string& node) const { return folder_ / "data" / node; }
   const std::string& resp(const std::string& node) const { return resp_.at(node); }
+  const std::string& metrics(const std::string& node) const { return metrics_.at(node); }
   std::vector<std::string> addresses() const {
     std::vector<std::string> all;
     for (const std::string& node : nodes_) all.push_back(resp_.at(node));

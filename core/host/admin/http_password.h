@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The password of [resp] auth_file in an HTTP Authorization header: "Bearer PASSWORD", or "Basic"
+// with any user name (RFC 7617).
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace parley {
+
+/// Whether the header's value carries the password. The time taken does not depend on where they
+/// differ. Nothing matches an empty password.
+bool carries_password(std::string_view authorization, std::string_view password);
+
+/// The header's value for any password.
+std::string basic_authorization(std::string_view password);
+
+}  // namespace parley
