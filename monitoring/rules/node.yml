@@ -37,8 +37,42 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} is not linked to a majority"
-          description: "Ask its /readyz which object lacks which links."
+          summary: "{{ $labels.instance }} is not ready"
+          description: "Its /readyz gives the reason."
+
+      # A backend written in .mommie has a quorum and no leader until the first call.
+      - alert: ParleyNoLeader
+        expr: parley_has_leader == 0 and parley_has_quorum == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} knows no working leader of {{ $labels.exported_instance }}"
+          description: "Calls through this node fail. Its /readyz names the members that it cannot reach."
+
+      - alert: ParleyNoQuorum
+        expr: parley_has_quorum == 0 unless parley_has_leader
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} reaches no majority of {{ $labels.exported_instance }}"
+          description: "Calls through this node fail. Its /readyz names the members that it cannot reach."
+
+      - alert: ParleyTooFewMembers
+        expr: >-
+          max by (job, exported_instance) (parley_members_available)
+          < max by (job, exported_instance) (parley_members_expected)
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "only {{ $value }} members of {{ $labels.exported_instance }} are available"
+          description: "A member is down, cut off or recovering, or its disk has stalled. Repair or replace it before another one fails."
+
+      - alert: ParleyFrequentElections
+        expr: max by (job, exported_instance) (increase(parley_leader_changes_total[15m])) >= 4
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.exported_instance }} elected {{ $value | humanize }} leaders in 15 minutes"
+          description: "Calls stall during each election. Look for a slow disk, an overloaded node or a bad link."
 
       - alert: ParleyConfigurationDiffers
         expr: count by (job) (count by (job, hash) (parley_config_hash_info)) > 1
@@ -59,7 +93,10 @@ groups:
           description: "It is slow, or cannot hear those who decide: look at its links and its disk."
 
       - alert: ParleyRequestsExpire
-        expr: rate(parley_requests_expired_total[5m]) > 0
+        # The engine ends most calls itself, before their request expires.
+        expr: >-
+          rate(parley_requests_expired_total[5m]) > 0
+          or sum without (exported_instance) (rate(parley_engine_timed_out_total[5m])) > 0
         for: 5m
         labels: { severity: warning }
         annotations:

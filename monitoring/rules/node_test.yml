@@ -59,8 +59,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: parley, instance: r2 }
             exp_annotations:
-              summary: "r2 is not linked to a majority"
-              description: "Ask its /readyz which object lacks which links."
+              summary: "r2 is not ready"
+              description: "Its /readyz gives the reason."
 
   - name: nodes that run different files
     interval: 1m

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The alerts of monitoring/rules against the metrics of real nodes in each condition. Every scrape
+// stands for one minute, and promtool evaluates the rules over them.
+#include "tests/e2e/health/watched_cluster.h"
+
+namespace parley::e2e {
+namespace {
+
+class AlertsTest : public testing::Test {
+ protected:
+  static constexpr std::size_t minutes = 8;
+
+  void SetUp() override {
+    if (!has_program("promtool")) GTEST_SKIP() << "there is no promtool; ./dev test installs it";
+  }
+
+  /// Scrapes these nodes as Prometheus would. The other nodes are down.
+  void scrape(const WatchedCluster& cluster, const std::vector<std::string>& nodes = replicas,
+              std::size_t times = minutes) {
+    for (std::size_t i = 0; i < times; ++i, ++scrapes_) {
+      for (const std::string& node : replicas) {
+        const bool asked = std::find(nodes.begin(), nodes.end(), node) != nodes.end();
+        const HttpReply reply =
+            asked ? http(cluster.metrics(node), "GET", "/metrics") : HttpReply{};
+        std::istringstream lines{reply.body + (reply.status == 200 ? "up 1\n" : "up 0\n")};
+        for (std::string line; std::getline(lines, line);) {
+          if (!line.empty() && line.front() != '#') add_sample(node, line);
+        }
+      }
+    }
+  }
+
+  /// Checks that these alerts fire at the last scrape, and no other one unless `others_may`.
+  void expect_firing(const WatchedCluster& cluster, const std::vector<std::string>& alerts,
+                     bool others_may = false) const {
+    const std::filesystem::path file = cluster.folder() / "alerts_test.yml";
+    std::ofstream out{file};
+    out << "rule_files: [" << PARLEY_SOURCE_DIR << "/monitoring/rules/node.yml]\n"
+        << "tests:\n- interval: 1m\n  input_series:\n";
+    for (const auto& [series, values] : series_) {
+      out << "  - series: '" << series << "'\n    values: '";
+      for (std::size_t i = 0; i < scrapes_; ++i) {
+        out << (i == 0 ? "" : " ") << (values.contains(i) ? values.at(i) : "stale");
+      }
+      out << "'\n";
+    }
+    std::string names;
+    for (const std::string& alert : alerts) names += alert + "|";
+    out << "  promql_expr_test:\n  - eval_time: " << scrapes_ - 1 << "m\n"
+        << "    expr: group by (alertname) (ALERTS{alertstate=\"firing\", alertname=~\""
+        << (others_may ? names : ".+") << "\"})\n    exp_samples:\n";
+    for (const std::string& alert : alerts) {
+      out << "    - { labels: '{alertname=\"" << alert << "\"}', value: 1 }\n";
+    }
+    out.close();
+    const Finished checked = run_shell("promtool test rules " + file.string());
+    EXPECT_EQ(checked.status, 0) << checked.output;
+  }
+
+ private:
+  void add_sample(const std::string& node, const std::string& line) {
+    const std::size_t value_at = line.rfind(' ') + 1;
+    const std::size_t name_end = line.find_first_of("{ ");
+    std::string labels =
+        line[name_end] == '{' ? "," + line.substr(name_end + 1, value_at - name_end - 3) : "";
+    if (const std::size_t at = labels.find(",instance="); at != std::string::npos) {
+      labels.insert(at + 1, "exported_");
+    }
+    series_[line.substr(0, name_end) + "{job=\"parley\",instance=\"" + node + "\"" + labels + "}"]
+           [scrapes_] = line.substr(value_at);
+  }
+
+  std::map<std::string, std::map<std::size_t, std::string>> series_;
+  std::size_t scrapes_ = 0;
+};
+
+void await_all_members(const WatchedCluster& cluster) {
+  for (const std::string& node : replicas) {
+    ASSERT_TRUE(eventually([&] { return cluster.of_kv(node, "parley_members_available") == 3; }));
+  }
+}
+
+TEST_F(AlertsTest, AHealthyClusterFiresNone) {
+  WatchedCluster cluster{"kv.toml"};
+  cluster.start_all();
+  await_all_members(cluster);
+  for (std::size_t minute = 0; minute < minutes; ++minute) {
+    ASSERT_TRUE(cluster.writes("r1"));
+    scrape(cluster, replicas, 1);
+  }
+  expect_firing(cluster, {});
+}
+
+TEST_F(AlertsTest, OneFailedMember) {
+  WatchedCluster cluster{"kv_chain.toml"};
+  cluster.start_all();
+  cluster.kill_hard("r3");
+  ASSERT_TRUE(cluster.members_become({"r1", "r2"}));
+  for (const std::string node : {"r1", "r2"}) {
+    ASSERT_TRUE(eventually([&] { return cluster.of_kv(node, "parley_members_available") == 2; }));
+    ASSERT_TRUE(cluster.is_ready(node));
+  }
+  scrape(cluster, {"r1", "r2"});
+  expect_firing(cluster, {"ParleyNodeDown", "ParleyTooFewMembers"});
+}
+
+TEST_F(AlertsTest, AnOutageWithOpenConnections) {
+  WatchedCluster cluster{"kv.toml", {{"\\[resp\\]", "[resp]\nrequest_timeout = \"200ms\""}}};
+  cluster.start_all();
+  for (const std::string node : {"r2", "r3"}) cluster.signal(node, SIGSTOP);
+  ASSERT_TRUE(cluster.is_unready("r1", "1 of 3 members"));
+  for (std::size_t minute = 0; minute < minutes; ++minute) {
+    EXPECT_TRUE(cluster.redis("r1", "GET key").starts_with('-'));
+    scrape(cluster, {"r1"}, 1);
+  }
+  expect_firing(cluster, {"ParleyNoLeader", "ParleyNodeDown", "ParleyNodeNotReady",
+                          "ParleyRequestsExpire", "ParleyTooFewMembers"});
+}
+
+TEST_F(AlertsTest, AnOutageOfABackendWithoutALeader) {
+  WatchedCluster cluster{"kv.toml", {{"backend = .*", "backend = { use = \"caspaxos\" }"}}};
+  cluster.start("r1");
+  ASSERT_TRUE(cluster.is_unready("r1", "1 of 3 members"));
+  scrape(cluster, {"r1"});
+  expect_firing(cluster,
+                {"ParleyNoQuorum", "ParleyNodeDown", "ParleyNodeNotReady", "ParleyTooFewMembers"});
+}
+
+TEST_F(AlertsTest, FrequentElections) {
+  WatchedCluster cluster{"kv.toml"};
+  cluster.start_all();
+  scrape(cluster, replicas, 1);
+  for (int election = 0; election < 4; ++election) {
+    const std::string leader = cluster.leader();
+    cluster.signal(leader, SIGSTOP);
+    ASSERT_FALSE(cluster.leader(cluster.others(leader)).empty());
+    cluster.signal(leader, SIGCONT);
+    for (const std::string& node : replicas) {
+      ASSERT_TRUE(eventually(
+          [&] { return cluster.of_kv(node, "parley_leader_changes_total") >= election + 2; }));
+    }
+    scrape(cluster, replicas, 1);
+  }
+  expect_firing(cluster, {"ParleyFrequentElections"}, true);
+}
+
+}  // namespace
+}  // namespace parley::e2e
