@@ -72,16 +72,26 @@ parley_add_plugin(object lock
 
 parley_add_plugin(store memory
   store/memory/plugin.cc store/memory/memory.cc)
+# What the stores on disk share. Each of them links its own copy.
+add_library(parley_store_disk STATIC
+  store/disk/checksum.cc store/disk/file.cc store/disk/sync_mark.cc)
+set_target_properties(parley_store_disk PROPERTIES
+  CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON POSITION_INDEPENDENT_CODE ON)
+target_link_libraries(parley_store_disk PUBLIC parley::api PRIVATE PkgConfig::xxhash)
+target_compile_options(parley_store_disk PRIVATE $<$<CXX_COMPILER_ID:GNU>:-fno-gnu-unique>)
 parley_add_plugin(store rocksdb
   store/rocksdb/plugin.cc store/rocksdb/rocksdb.cc store/rocksdb/layout.cc
-  store/rocksdb/wal_scan.cc
-  LIBRARIES RocksDB::rocksdb-shared)
+  store/rocksdb/wal_scan.cc store/rocksdb/engine.cc store/rocksdb/rows.cc store/rocksdb/inspect.cc
+  LIBRARIES RocksDB::rocksdb-shared parley_store_disk)
 parley_add_plugin(store journal
   store/journal/plugin.cc store/journal/journal.cc store/journal/change.cc
-  store/journal/frame.cc store/journal/log_file.cc)
+  store/journal/frame.cc store/journal/log_file.cc store/journal/file_reader.cc
+  store/journal/log_reader.cc store/journal/scan.cc
+  LIBRARIES parley_store_disk)
 parley_add_plugin(store faulty
   store/faulty/plugin.cc store/faulty/faulty.cc store/faulty/faults.cc store/faulty/frame.cc
-  store/faulty/log_state.cc store/faulty/disk_file.cc)
+  store/faulty/log_state.cc
+  LIBRARIES parley_store_disk)
 
 parley_add_plugin(component counter
   component/counter/plugin.cc component/counter/counter.cc)

@@ -70,6 +70,8 @@ const std::vector<Room>& rooms() {
 }
 
 bool may_include(const Source& source, const Room& room, std::string_view target) {
+  // The stores share their code for files, which is no plugin.
+  if (within(target, "plugins/store/disk") && source.in("plugins/store")) return true;
   if (within(target, "plugins")) {
     // Tests link a plugin's object library; a plugin is otherwise alone.
     return room.folder == std::string_view("tests") ||

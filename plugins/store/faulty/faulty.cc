@@ -9,7 +9,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/codec.h"
-#include "plugins/store/faulty/disk_file.h"
+#include "plugins/store/disk/file.h"
 #include "plugins/store/faulty/faults.h"
 #include "plugins/store/faulty/frame.h"
 #include "plugins/store/faulty/log_state.h"
@@ -44,16 +44,55 @@ class Faulty final : public Store {
         control_(directory_ / faults_file) {}
 
   /// The first call of all. Effect: the file is read, its torn end cut off.
-  Status open() {
+  Status open(bool accept_damage) {
+    if (!accept_damage) {
+      const Result<StoreReport> report = inspect();
+      if (!report) return report.error();
+      if (report->condition == StoreReport::Condition::Damaged) {
+        return Error{ErrorCode::Io, report->detail};
+      }
+    }
     if (Status known = look_for_faults(); !known) return known;
-    Result<DiskFile> mark = DiskFile::open(directory_ / "log.synced");
+    Result<disk::File> mark = disk::File::open(directory_ / "log.synced", disk::File::Mode::Write);
     if (!mark) return mark.error();
     mark_ = std::move(*mark);
     if (!fs::exists(directory_ / "log")) return write_anew();
-    Result<DiskFile> log = DiskFile::open(directory_ / "log");
+    Result<disk::File> log = disk::File::open(directory_ / "log", disk::File::Mode::Write);
     if (!log) return log.error();
     log_ = std::move(*log);
     return read_log();
+  }
+
+  /// What `open` will find. Changes no file.
+  Result<StoreReport> inspect() {
+    if (Status known = look_for_faults(); !known) return known.error();
+    const Result<std::vector<fs::path>> files = disk::list_files(directory_);
+    if (!files) return files.error();
+    StoreReport report = disk::intact_report(*files);
+    const auto found = [&](StoreReport::Condition condition, std::uint64_t offset,
+                           const std::string& what) {
+      disk::add_finding(report, condition, damaged(offset, what).message);
+      return report;
+    };
+    constexpr auto is_damaged = StoreReport::Condition::Damaged;
+    const std::optional<SyncedMark> mark = read_mark();
+    if (!fs::exists(directory_ / "log")) {
+      return mark ? found(is_damaged, 0, "the file is missing") : report;
+    }
+    Result<Bytes> content = read_file("log");
+    if (!content) return content.error();
+    const std::optional<std::uint64_t> generation = decode_head(*content);
+    if (!generation) return found(is_damaged, 0, "expected the head of a log");
+    generation_ = *generation;
+    if (faults_.torn_tail) tear(*content);
+    const Scan scan = scan_frames(*content);
+    const bool marked = mark && mark->generation == generation_;
+    if (scan.damaged || (marked && scan.intact < mark->size)) {
+      found(is_damaged, scan.intact, "expected an intact log, found damage before what was synced");
+    } else if (scan.intact < content->size()) {
+      found(StoreReport::Condition::TornTail, scan.intact, "the last append is incomplete");
+    }
+    return report;
   }
 
   Result<Recovered> recover(InstanceId instance) override {
@@ -145,8 +184,14 @@ class Faulty final : public Store {
     return mark_.write_at(0, bytes);
   }
 
+  Result<Bytes> read_file(const char* name) const {
+    const Result<disk::File> file = disk::File::open(directory_ / name, disk::File::Mode::Read);
+    if (!file) return file.error();
+    return file->read_all();
+  }
+
   std::optional<SyncedMark> read_mark() const {
-    const Result<Bytes> bytes = mark_.read_all();
+    const Result<Bytes> bytes = read_file("log.synced");
     if (!bytes || bytes->size() != 16) return std::nullopt;
     Reader in{*bytes};
     SyncedMark mark;
@@ -163,9 +208,6 @@ class Faulty final : public Store {
     generation_ = *generation;
     if (faults_.torn_tail) tear(*content);
     const Scan scan = scan_frames(*content);
-    if (scan.damaged) {
-      return damaged(scan.intact, "expected an intact log, found damage before what was synced");
-    }
     for (const ByteView payload : scan.payloads) {
       const auto changes = decode_changes(payload);
       if (!changes) return damaged(scan.intact, "expected changes, found something else");
@@ -198,14 +240,13 @@ class Faulty final : public Store {
       write_frame(content, 0, encode_changes(log.as_changes(instance)));
     }
     std::error_code failure;
-    fs::remove(directory_ / "log.new", failure);
-    Result<DiskFile> file = DiskFile::open(directory_ / "log.new");
+    Result<disk::File> file = disk::File::open(directory_ / "log.new", disk::File::Mode::Replace);
     if (!file) return file.error();
     if (Status written = file->write_at(0, content); !written) return written;
     if (Status synced = file->sync(); !synced) return synced;
     fs::rename(directory_ / "log.new", directory_ / "log", failure);
     if (failure) return damaged(0, "rename failed: " + failure.message());
-    if (Status synced = sync_directory(directory_); !synced) return synced;
+    if (Status synced = disk::sync_directory(directory_); !synced) return synced;
     log_ = std::move(*file);
     generation_ = generation;
     size_ = content.size();
@@ -218,8 +259,8 @@ class Faulty final : public Store {
   Faults configured_;
   Faults faults_ = configured_;
   FaultsFile control_;
-  DiskFile log_;
-  DiskFile mark_;
+  disk::File log_;
+  disk::File mark_;
   std::uint64_t generation_ = 0;
   std::uint64_t size_ = 0;       ///< Of the log.
   std::uint64_t synced_ = 0;     ///< So much of it is durable.
@@ -230,14 +271,28 @@ class Faulty final : public Store {
   std::optional<Error> failed_;
 };
 
+Result<std::unique_ptr<Store>> open_faulty(const fs::path& directory, const Config& config,
+                                           bool accept_damage) {
+  auto store = std::make_unique<Faulty>(
+      directory, static_cast<std::uint64_t>(config.integer("rewrite_after")), faults_of(config));
+  if (Status opened = store->open(accept_damage); !opened) return opened.error();
+  return std::unique_ptr<Store>{std::move(store)};
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Store>> Factory::open(const fs::path& directory,
                                              const Config& config) const {
-  auto store = std::make_unique<Faulty>(
-      directory, static_cast<std::uint64_t>(config.integer("rewrite_after")), faults_of(config));
-  if (Status opened = store->open(); !opened) return opened.error();
-  return std::unique_ptr<Store>{std::move(store)};
+  return open_faulty(directory, config, /*accept_damage=*/false);
+}
+
+Result<std::unique_ptr<Store>> Factory::open_damaged(const fs::path& directory,
+                                                     const Config& config) const {
+  return open_faulty(directory, config, /*accept_damage=*/true);
+}
+
+Result<StoreReport> Factory::inspect(const fs::path& directory, const Config& config) const {
+  return Faulty{directory, 0, faults_of(config)}.inspect();
 }
 
 }  // namespace parley::faulty

@@ -31,30 +31,18 @@ Change change_of(const StoreChange& change, std::uint64_t next) {
   return out;
 }
 
+void write_change_head(Writer& out, InstanceId instance, ChangeKind kind, std::uint64_t index) {
+  out.u16(instance.value);
+  out.u8(static_cast<std::uint8_t>(kind));
+  out.varint(index);
+}
+
 void write_change(Writer& out, const Change& change) {
-  out.u16(change.instance.value);
-  out.u8(static_cast<std::uint8_t>(change.kind));
-  out.varint(change.index);
+  write_change_head(out, change.instance, change.kind, change.index);
   if (change.kind == ChangeKind::Append) out.bytes(change.record);
   if (change.kind != ChangeKind::Snapshot) return;
   out.varint(change.chunks.size());
   for (const ByteView chunk : change.chunks) out.bytes(chunk);
-}
-
-std::optional<Change> read_change(Reader& in) {
-  Change change{.instance = InstanceId{in.u16()}};
-  const std::uint8_t kind = in.u8();
-  change.kind = static_cast<ChangeKind>(kind);
-  change.index = in.varint();
-  if (change.kind == ChangeKind::Append) change.record = in.bytes();
-  if (change.kind == ChangeKind::Snapshot) {
-    for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
-      change.chunks.push_back(in.bytes());
-    }
-  }
-  const bool known = kind >= static_cast<std::uint8_t>(ChangeKind::Append) &&
-                     kind <= static_cast<std::uint8_t>(ChangeKind::Snapshot);
-  return known && in.ok() ? std::optional{std::move(change)} : std::nullopt;
 }
 
 }  // namespace parley::journal

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <vector>
 
 #include "core/api/store.h"
@@ -28,7 +27,7 @@ struct Change {
 Change change_of(const StoreChange& change, std::uint64_t next);
 
 void write_change(Writer& out, const Change& change);
-/// Total; nullopt if there is no change.
-std::optional<Change> read_change(Reader& in);
+/// Writes what precedes the record or the chunks.
+void write_change_head(Writer& out, InstanceId instance, ChangeKind kind, std::uint64_t index);
 
 }  // namespace parley::journal

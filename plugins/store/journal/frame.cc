@@ -2,32 +2,26 @@
 #include "plugins/store/journal/frame.h"
 
 #include <algorithm>
+#include <array>
+#include <bit>
 
 #include "core/base/codec.h"
 #include "core/base/digest.h"
+#include "plugins/store/disk/checksum.h"
 
 namespace parley::journal {
 namespace {
 
-constexpr std::string_view frame_mark = "jrnl";
-
-std::uint64_t check_of(std::uint64_t size, const Frame& frame, std::uint64_t salt) {
-  Fingerprint sum;
-  for (const std::uint64_t number : {salt, size, frame.number, frame.synced}) sum.add(number);
-  return sum.value();
-}
-
-/// Of a frame whose head has this check.
-std::uint64_t fingerprint_of(std::uint64_t check, ByteView payload) {
-  Fingerprint sum;
-  sum.add(check);
-  sum.add(payload);
-  return sum.value();
+template <std::size_t Count>
+std::uint64_t checksum_of_numbers(const std::array<std::uint64_t, Count>& numbers,
+                                  std::uint64_t salt) {
+  static_assert(std::endian::native == std::endian::little);
+  return disk::checksum(std::bit_cast<std::array<std::uint8_t, 8 * Count>>(numbers), salt);
 }
 
 }  // namespace
 
-Bytes file_head(std::uint64_t salt) {
+Bytes encode_file_head(std::uint64_t salt) {
   Bytes head;
   Writer out{head};
   out.raw(view_of(format_text));
@@ -35,52 +29,54 @@ Bytes file_head(std::uint64_t salt) {
   return head;
 }
 
-std::optional<std::uint64_t> salt_of(ByteView file) {
-  Reader in{file};
-  const bool ours = text_of(in.raw(format_text.size())) == format_text;
-  const std::uint64_t salt = in.u64();
-  return ours && in.ok() ? std::optional{salt} : std::nullopt;
+std::optional<FileHead> decode_file_head(ByteView bytes) {
+  Reader in{bytes};
+  const std::string_view text = text_of(in.raw(format_text.size()));
+  const FileHead head{in.u64(), text == format_2_text};
+  if (!in.ok() || (text != format_text && !head.format_2)) return std::nullopt;
+  return head;
 }
 
-void seal_frame(Bytes& frame, std::uint64_t salt, std::uint64_t number, std::uint64_t synced) {
-  const ByteView payload = ByteView{frame}.subspan(frame_head_size);
+Bytes encode_frame_head(const FrameHead& frame) {
   Bytes head;
   head.reserve(frame_head_size);
   Writer out{head};
   out.raw(view_of(frame_mark));
-  out.u64(payload.size());
-  out.u64(number);
-  out.u64(synced);
-  const std::uint64_t check = check_of(payload.size(), {number, synced}, salt);
-  out.u64(check);
-  out.u64(fingerprint_of(check, payload));
-  std::copy(head.begin(), head.end(), frame.begin());
+  for (const std::uint64_t number :
+       {frame.size, frame.number, frame.synced, frame.check, frame.checksum}) {
+    out.u64(number);
+  }
+  return head;
 }
 
-std::optional<Frame> read_frame(ByteView bytes, std::uint64_t salt) {
+std::optional<FrameHead> decode_frame_head(ByteView bytes) {
   Reader in{bytes};
   if (text_of(in.raw(frame_mark.size())) != frame_mark) return std::nullopt;
-  const std::uint64_t size = in.u64();
-  Frame frame;
-  frame.number = in.u64();
-  frame.synced = in.u64();
-  const std::uint64_t check = in.u64();
-  const std::uint64_t expected = in.u64();
-  if (!in.ok() || check_of(size, frame, salt) != check) return std::nullopt;
-  frame.payload = in.raw(size);
-  if (!in.ok() || fingerprint_of(check, frame.payload) != expected) return std::nullopt;
-  return frame;
+  const FrameHead frame{in.u64(), in.u64(), in.u64(), in.u64(), in.u64()};
+  return in.ok() ? std::optional{frame} : std::nullopt;
 }
 
-std::uint64_t highest_synced(ByteView bytes, std::uint64_t salt) {
-  std::uint64_t highest = 0;
-  const std::string_view text = text_of(bytes);
-  for (std::size_t at = text.find(frame_mark); at != std::string_view::npos;
-       at = text.find(frame_mark, at + 1)) {
-    const std::optional<Frame> frame = read_frame(bytes.subspan(at), salt);
-    if (frame) highest = std::max(highest, frame->synced);
-  }
-  return highest;
+std::uint64_t check_of(const FrameHead& frame, const FileHead& file) {
+  const std::array numbers{frame.size, frame.number, frame.synced};
+  if (!file.format_2) return checksum_of_numbers(numbers, file.salt);
+  Fingerprint sum;
+  sum.add(file.salt);
+  for (const std::uint64_t number : numbers) sum.add(number);
+  return sum.value();
+}
+
+std::uint64_t end_marker(std::uint64_t salt, std::uint64_t next_number) {
+  // No byte is zero, so that zeroing any part of the marker changes it.
+  return checksum_of_numbers(std::array{next_number}, salt) | 0x8080808080808080;
+}
+
+void seal_frame(Bytes& frame, std::uint64_t salt, std::uint64_t number, std::uint64_t synced) {
+  const ByteView payload = ByteView{frame}.subspan(frame_head_size);
+  FrameHead head{payload.size(), number, synced};
+  head.check = check_of(head, {salt});
+  head.checksum = disk::checksum(payload, payload_seed(salt, number));
+  const Bytes encoded = encode_frame_head(head);
+  std::copy(encoded.begin(), encoded.end(), frame.begin());
 }
 
 }  // namespace parley::journal

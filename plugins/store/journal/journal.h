@@ -15,6 +15,10 @@ class Factory final : public StoreFactory {
   bool durable() const override { return true; }
   Result<std::unique_ptr<Store>> open(const std::filesystem::path& directory,
                                       const Config& config) const override;
+  Result<StoreReport> inspect(const std::filesystem::path& directory,
+                              const Config& config) const override;
+  Result<std::unique_ptr<Store>> open_damaged(const std::filesystem::path& directory,
+                                              const Config& config) const override;
 };
 
 }  // namespace parley::journal

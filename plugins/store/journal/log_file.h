@@ -1,57 +1,66 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One file that is written from its beginning to its end. Zeros are written ahead of
-// what is appended, so that a sync finds the file as long as before and needs not
-// write down where it ends: it takes a third of the time. Every failure is told as
-// "PATH: CALL failed: REASON".
+// The journal file that is being written. Zeros are written ahead of the frames, so that a sync
+// finds the size unchanged and need not record it, which takes a third of the time.
 #pragma once
 
 #include <cstdint>
 #include <filesystem>
-#include <utility>
 
-#include "core/base/bytes.h"
-#include "core/base/result.h"
+#include "plugins/store/disk/file.h"
+#include "plugins/store/journal/log_reader.h"
 
 namespace parley::journal {
 
+/// What a scan found in a journal file.
+struct FileState {
+  FileNumber number = 0;
+  FileHead head{};
+  std::uint64_t size = 0;
+  std::uint64_t end = file_head_size;         ///< Of the intact frames.
+  std::uint64_t synced_end = file_head_size;  ///< Of the frames that are known to be synced.
+  std::uint64_t next_frame = 0;
+  bool torn = false;  ///< The frames are followed by anything but the end marker and zeros.
+};
+
 class LogFile {
  public:
-  /// Opens it for reading and writing; makes it if it is not there.
-  static Result<LogFile> open(const std::filesystem::path& path);
+  /// Starts a file under a temporary name, which a scan ignores until `publish` is called.
+  static Result<LogFile> create(const std::filesystem::path& directory, FileNumber number);
+  /// Continues a file. Durably removes a torn tail, and rewrites the frames that are not known to
+  /// be synced: after a failed sync, they may exist only in the page cache.
+  static Result<LogFile> resume(const std::filesystem::path& directory, const FileState& state);
 
-  LogFile() = default;
-  ~LogFile();
-  LogFile(LogFile&& other) noexcept { swap(other); }
-  LogFile& operator=(LogFile&& other) noexcept {
-    swap(other);
-    return *this;
-  }
-
-  const std::filesystem::path& path() const { return path_; }
-  /// Where the next append goes.
+  FileNumber number() const { return number_; }
+  std::uint64_t salt() const { return salt_; }
+  /// Where the next frame goes.
   std::uint64_t end() const { return end_; }
+  std::uint64_t size() const { return size_; }
+  std::uint64_t last_frame() const { return next_frame_ - 1; }
 
-  Result<Bytes> read() const;
-  /// Effect: what lies after `end` is gone, durably, and appends go on there.
-  Status cut(std::uint64_t end);
-  Status append(ByteView bytes);
-  Status sync();
+  /// Writes a frame whose payload follows frame_head_size reserved bytes in `frame`.
+  Status append(Bytes& frame, std::uint64_t synced);
+  /// Copies an instance's log from older files into one frame, a record at a time, and returns
+  /// its new places. Precondition: the file is not published yet.
+  Result<Places> copy_log(InstanceId instance, const Places& places);
+  Status sync() { return file_.sync(); }
+  /// Makes the file durable under its final name.
+  Status publish();
+  /// Removes the zeros after the end marker. Nothing is appended afterwards.
+  Status shrink() { return file_.truncate(end_ + end_marker_size); }
 
  private:
-  void swap(LogFile& other) noexcept {
-    std::swap(path_, other.path_);
-    std::swap(descriptor_, other.descriptor_);
-    std::swap(end_, other.end_);
-    std::swap(reserved_, other.reserved_);
-  }
-  Status write_at(std::uint64_t offset, ByteView bytes);
-  Error failed(const char* call) const;
+  /// Extends the file with zeros if it is shorter than `size`.
+  Status reserve(std::uint64_t size);
+  Status write_end_marker();
 
-  std::filesystem::path path_;
-  int descriptor_ = -1;
+  std::filesystem::path directory_;
+  disk::File file_;
+  FileNumber number_ = 0;
+  std::uint64_t salt_ = 0;
+  std::uint64_t next_frame_ = 1;
   std::uint64_t end_ = 0;
-  std::uint64_t reserved_ = 0;  ///< How far zeros were written.
+  std::uint64_t size_ = 0;
 };
 
 }  // namespace parley::journal

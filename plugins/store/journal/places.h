@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <utility>
 
 #include "plugins/store/journal/change.h"
 
@@ -16,58 +17,81 @@ namespace parley::journal {
 /// A file, by the number of its first frame.
 using FileNumber = std::uint64_t;
 
+/// Where a change is: its file, and the offsets of its frame and of itself.
+struct Place {
+  FileNumber file = 0;
+  std::uint64_t frame = 0;
+  std::uint64_t offset = 0;
+};
+
 class Places {
  public:
+  /// Records with consecutive indices in one file. A run ends where the next one begins.
+  struct Run {
+    Place start{};
+    std::uint64_t bytes = 0;
+  };
+  /// By their first index.
+  using Runs = std::map<std::uint64_t, Run>;
+
   /// The index that the next record gets.
   std::uint64_t next() const { return last_ + 1; }
   /// The last record that is gone from the front.
   std::uint64_t trimmed() const { return trimmed_; }
   /// At most so many bytes are needed.
   std::uint64_t bytes() const { return head_bytes_ + records_bytes_; }
+  const std::optional<Place>& snapshot() const { return snapshot_; }
+  const Runs& runs() const { return records_; }
+  /// Whether every record after trimmed() has a place. Otherwise the oldest files are missing.
+  bool complete() const {
+    return last_ == trimmed_ || (!records_.empty() && records_.begin()->first <= trimmed_ + 1);
+  }
   /// The oldest file with anything of the log; nullopt: nothing is kept.
   std::optional<FileNumber> oldest() const {
     std::optional<FileNumber> oldest = head_;
     if (!records_.empty()) {
-      oldest = std::min(oldest.value_or(UINT64_MAX), records_.begin()->second.file);
+      oldest = std::min(oldest.value_or(UINT64_MAX), records_.begin()->second.start.file);
     }
     return oldest;
   }
 
-  /// The newest file with anything of the log.
-  FileNumber newest() const { return newest_; }
-
-  /// The change lies in `file` and takes so many bytes there.
-  void add(const Change& change, FileNumber file, std::uint64_t bytes) {
-    newest_ = file;
-    switch (change.kind) {
+  /// Adds a change that takes `bytes` at `place`.
+  void add(ChangeKind kind, std::uint64_t index, const Place& place, std::uint64_t bytes) {
+    switch (kind) {
       case ChangeKind::Append:
-        last_ = change.index;
-        if (records_.empty() || records_.rbegin()->second.file != file) records_[last_] = {file};
-        records_.rbegin()->second.bytes += bytes;
-        records_bytes_ += bytes;
-        return;
+        return append(index, place, bytes);
       case ChangeKind::TruncateSuffix:
-        last_ = std::min(last_, std::max(change.index, trimmed_ + 1) - 1);
-        return forget(records_.upper_bound(last_), records_.end());
+        return truncate(index);
       case ChangeKind::TrimPrefix:
-        if (!has_snapshot_) head_ = file;
-        return trim(change.index);
+        if (!snapshot_) head_ = place.file;
+        return trim(index);
       case ChangeKind::Snapshot:
-        has_snapshot_ = true;
-        head_ = file;
+        snapshot_ = place;
+        head_ = place.file;
         head_bytes_ = bytes;
-        return trim(change.index);
+        return trim(index);
     }
   }
 
  private:
-  /// Records that follow each other in one file.
-  struct Run {
-    FileNumber file = 0;
-    std::uint64_t bytes = 0;
-  };
-  using Runs = std::map<std::uint64_t, Run>;
-
+  void append(std::uint64_t index, const Place& place, std::uint64_t bytes) {
+    // A log that was moved to a newer file repeats its indices.
+    if (index <= last_) truncate(index);
+    if (index > last_ + 1) forget(records_.begin(), records_.end());
+    last_ = index;
+    if (std::exchange(run_ended_, false) || records_.empty() ||
+        records_.rbegin()->second.start.file != place.file) {
+      records_[index] = {place};
+    }
+    records_.rbegin()->second.bytes += bytes;
+    records_bytes_ += bytes;
+  }
+  void truncate(std::uint64_t from) {
+    last_ = std::min(last_, std::max(from, trimmed_ + 1) - 1);
+    run_ended_ = true;
+    forget(records_.upper_bound(last_), records_.end());
+    trim(trimmed_);
+  }
   void forget(Runs::const_iterator first, Runs::const_iterator last) {
     for (auto run = first; run != last; ++run) records_bytes_ -= run->second.bytes;
     records_.erase(first, last);
@@ -88,10 +112,10 @@ class Places {
   std::uint64_t last_ = 0;
   std::uint64_t head_bytes_ = 0;  ///< Of the snapshot.
   std::uint64_t records_bytes_ = 0;
-  FileNumber newest_ = 0;
-  bool has_snapshot_ = false;
+  bool run_ended_ = false;
+  std::optional<Place> snapshot_;
   std::optional<FileNumber> head_;
-  Runs records_;  ///< By their first index.
+  Runs records_;
 };
 
 }  // namespace parley::journal

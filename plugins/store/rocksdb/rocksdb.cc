@@ -1,36 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plugins/store/rocksdb/rocksdb.h"
 
-#include <rocksdb/cache.h>
-#include <rocksdb/db.h>
-#include <rocksdb/env.h>
-#include <rocksdb/table.h>
 #include <rocksdb/write_batch.h>
 
 #include <map>
 
+#include "core/api/store_damage.h"
 #include "core/base/assert.h"
 #include "core/base/overloaded.h"
-#include "plugins/store/rocksdb/layout.h"
+#include "plugins/store/disk/sync_mark.h"
+#include "plugins/store/rocksdb/inspect.h"
+#include "plugins/store/rocksdb/rows.h"
 #include "plugins/store/rocksdb/wal_scan.h"
 
 namespace parley::rocksdb {
 namespace {
-
-namespace engine = ::rocksdb;
-
-engine::Slice slice(ByteView bytes) {
-  return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
-}
-ByteView view(const engine::Slice& bytes) {
-  return view_of({bytes.data(), bytes.size()});
-}
-
-/// An instance's head, and where its log ends.
-struct Log {
-  Head head{};
-  std::uint64_t last = 0;
-};
 
 /// Turns changes into one write batch; the logs run ahead of the database.
 class BatchWriter {
@@ -98,35 +82,64 @@ class BatchWriter {
 
 class RocksDb final : public Store {
  public:
-  RocksDb(std::string directory, std::unique_ptr<engine::DB> db, std::uint64_t segment_bytes)
-      : directory_(std::move(directory)), db_(std::move(db)), segment_bytes_(segment_bytes) {
-    synced_through_ = db_->GetLatestSequenceNumber();
+  RocksDb(std::string directory, disk::File lock, std::uint64_t segment_bytes)
+      : directory_(std::move(directory)), lock_(std::move(lock)), segment_bytes_(segment_bytes) {}
+  ~RocksDb() override {
+    database_.db.reset();
+    if (!opened_ || failed_) return;
+    mark_.boot = 0;
+    record_manifest(directory_, mark_);
+    // If this fails, the mark is stale, as after a power failure.
+    static_cast<void>(mark_file_.write_durably(mark_).ok());
   }
 
-  Result<Recovered> recover(InstanceId instance) override {
-    if (failed_) return *failed_;
-    Log log;
-    Result<Recovered> recovered = read(instance, log);
-    if (recovered) logs_[instance] = log;
-    return recovered;
+  /// The first call of all. `kept`: the directory's sync mark, if it has one that still applies.
+  Status open(const engine::Options& options, const std::optional<disk::SyncMark>& kept,
+              bool accept_damage) {
+    if (kept) {
+      // Opening replaces the log file and the manifest.
+      mark_ = {.synced = kept->synced, .synced_before = kept->synced_before, .boot = kept->boot};
+      if (Status done = mark_file_.open(directory_, current_format, mark_); !done) return done;
+    }
+    database_ = open_database(options, directory_, /*read_only=*/false);
+    if (!database_.db) return fail("open", database_.status);
+    Survey survey = survey_rows(db());
+    if (!survey.damage.empty() && !accept_damage) {
+      return Error{ErrorCode::Io, directory_ + ": " + survey.damage};
+    }
+    logs_ = std::move(survey.logs);
+    digest_ = survey.digest;
+    // The format is durable before the mark exists, and the mark before the first summary.
+    if (!kept) {
+      engine::Status status = db().Put({}, format_key, std::string{format_value});
+      if (status.ok()) status = db().FlushWAL(true);
+      if (!status.ok()) return fail("open", status);
+      if (Status done = mark_file_.open(directory_, current_format, mark_); !done) return done;
+    }
+    begin_batch();
+    if (accept_damage) erase_unreadable(survey.instances);
+    Status done = write_batch();
+    if (done) done = sync_log();
+    if (done) done = record_log_file();
+    opened_ = done.ok();
+    return done;
   }
+
+  Result<Recovered> recover(InstanceId instance) override { return read(instance, false); }
+  Result<Recovered> recover_as_stream(InstanceId instance) override { return read(instance, true); }
 
   Status append(std::span<const StoreChange> changes) override {
     if (failed_) return *failed_;
-    batch_.Clear();
-    // First, so that every batch says what was durable before it (wal_scan.h).
-    if (auto status = batch_.PutLogData(slice(encode_watermark(synced_through_))); !status.ok()) {
-      return fail("append", status);
-    }
+    begin_batch();
     for (const StoreChange& change : changes) {
       const auto log = logs_.find(change.instance);
       PARLEY_ASSERT(log != logs_.end());  // Recovered before written to.
+      digest_ -= digest_of(change.instance, log->second);
       BatchWriter{change.instance, log->second, batch_}.apply(change.persist);
+      digest_ += digest_of(change.instance, log->second);
     }
     if (batch_.Count() == 0) return {};
-    if (auto status = db_->Write({}, &batch_); !status.ok()) return fail("append", status);
-    unsynced_ = true;
-    segment_used_ += batch_.GetDataSize();
+    if (Status written = write_batch(); !written) return written;
     // Bounds memory even if nobody ever syncs.
     if (segment_used_ >= 2 * segment_bytes_) return sync();
     return {};
@@ -134,227 +147,154 @@ class RocksDb final : public Store {
 
   Status sync() override {
     if (failed_) return *failed_;
-    if (!unsynced_) return {};
-    if (auto status = db_->FlushWAL(true); !status.ok()) return fail("sync", status);
-    synced_through_ = db_->GetLatestSequenceNumber();
-    unsynced_ = false;
+    if (mark_.synced == sequence_) return {};
+    if (Status synced = sync_log(); !synced) return synced;
     return segment_used_ < segment_bytes_ ? Status{} : next_segment();
   }
 
  private:
+  engine::DB& db() { return *database_.db; }
+
+  Result<Recovered> read(InstanceId instance, bool as_stream) {
+    if (failed_) return *failed_;
+    return read_rows(db(), instance, logs_[instance], as_stream);
+  }
+
+  void begin_batch() {
+    batch_.Clear();
+    // First, so that every batch says what was durable before it (wal_scan.h).
+    PARLEY_ASSERT(batch_.PutLogData(slice(encode_watermark(mark_.synced))).ok());
+  }
+
+  Status write_batch() {
+    sequence_ = db().GetLatestSequenceNumber() + batch_.Count() + 1;
+    const Bytes summary = encode_summary({sequence_, digest_});
+    engine::Status status = batch_.Put(summary_key, seal_value(summary_key, summary));
+    if (status.ok()) status = db().Write({}, &batch_);
+    if (!status.ok()) return fail("append", status);
+    segment_used_ += batch_.GetDataSize();
+    return {};
+  }
+
+  Status sync_log() {
+    if (auto status = db().FlushWAL(true); !status.ok()) return fail("sync", status);
+    mark_.synced_before = std::exchange(mark_.synced, sequence_);
+    return remember_failure(mark_file_.write(mark_));
+  }
+
+  /// Removes the rows that a damaged store holds outside of its logs.
+  void erase_unreadable(const std::set<InstanceId>& instances) {
+    for (const InstanceId instance : instances) {
+      const Log& log = logs_[instance];
+      const auto erase = [&](Part part, std::uint64_t first, std::uint64_t end) {
+        const engine::Status status =
+            batch_.DeleteRange(key_of(instance, part, first), key_of(instance, part, end));
+        PARLEY_ASSERT(status.ok());
+      };
+      if (digest_of(instance, log) == 0) erase(Part::Head, 0, 1);
+      erase(Part::Chunk, log.head.chunks_count, UINT64_MAX);
+      erase(Part::Record, 0, log.head.trimmed + 1);
+      erase(Part::Record, log.last + 1, UINT64_MAX);
+    }
+  }
+
   /// Only here does a log file end, hence never with anything unsynced in it:
   /// a crash cannot take the end of one file and leave the beginning of the next.
   Status next_segment() {
     engine::FlushOptions options;
     options.wait = false;
     options.allow_write_stall = true;
-    if (auto status = db_->Flush(options); !status.ok()) return fail("flush", status);
+    if (auto status = db().Flush(options); !status.ok()) return fail("flush", status);
     segment_used_ = 0;
-    return {};
+    return record_log_file();
   }
 
+  /// Durably records the number of the log file that is being written.
+  Status record_log_file() {
+    std::unique_ptr<engine::LogFile> file;
+    if (auto status = db().GetCurrentWalFile(&file); !status.ok()) return fail("flush", status);
+    mark_.newest_file = file->LogNumber();
+    mark_.synced_before = mark_.synced;
+    mark_.boot = disk::current_boot();
+    Status done = disk::sync_directory(directory_);
+    if (done) done = mark_file_.write_durably(mark_);
+    return remember_failure(done);
+  }
+
+  Status remember_failure(Status status) {
+    if (!status) failed_ = status.error();
+    return status;
+  }
   Error fail(const char* what, const engine::Status& status) {
     failed_ = Error{ErrorCode::Io, directory_ + ": " + what + " failed: " + status.ToString()};
     return *failed_;
   }
 
-  Error damaged(InstanceId instance, const std::string& what) const {
-    return {ErrorCode::Io,
-            directory_ + ": instance " + std::to_string(instance.value) + ": " + what};
-  }
-
-  Result<Recovered> read(InstanceId instance, Log& log) {
-    Recovered recovered;
-    const std::string begin = key_of(instance, Part::Head, 0);
-    const std::string end = key_of(instance, Part::Record, UINT64_MAX);
-    const engine::Slice bound{end};
-    engine::ReadOptions options;
-    options.iterate_upper_bound = &bound;
-    options.fill_cache = false;
-    const std::unique_ptr<engine::Iterator> row{db_->NewIterator(options)};
-    for (row->Seek(begin); row->Valid(); row->Next()) {
-      const std::string key = row->key().ToString();
-      const std::optional<ByteView> content = open_value(key, view(row->value()));
-      if (!content || key.size() != begin.size()) {
-        return damaged(instance,
-                       "expected an intact entry, found a damaged one at key " + to_hex_key(key));
-      }
-      if (Status added = add(instance, key, *content, log, recovered); !added) {
-        return added.error();
-      }
-    }
-    if (!row->status().ok()) return fail("recover", row->status());
-    if (recovered.snapshot_chunks.size() != log.head.chunks_count) {
-      return damaged(instance, "expected " + std::to_string(log.head.chunks_count) +
-                                   " snapshot chunks, found " +
-                                   std::to_string(recovered.snapshot_chunks.size()));
-    }
-    return recovered;
-  }
-
-  /// Entries come in the order of the keys: head, chunks, records.
-  Status add(InstanceId instance, const std::string& key, ByteView content, Log& log,
-             Recovered& recovered) const {
-    const std::uint64_t number = number_of(key);
-    switch (static_cast<Part>(key[2])) {
-      case Part::Head: {
-        const std::optional<Head> head = decode_head(content);
-        if (!head) return damaged(instance, "the log's head is malformed");
-        log = {*head, head->trimmed};
-        recovered.snapshot_index = LogIndex{head->snapshot_index};
-        return {};
-      }
-      case Part::Chunk:
-        if (number != recovered.snapshot_chunks.size()) break;
-        recovered.snapshot_chunks.push_back(to_bytes(content));
-        return {};
-      case Part::Record:
-        if (number != log.last + 1) break;
-        log.last = number;
-        recovered.records.push_back({LogIndex{number}, to_bytes(content)});
-        return {};
-    }
-    return damaged(instance, "expected record " + std::to_string(log.last + 1) + ", found " +
-                                 std::to_string(number));
-  }
-
-  static std::string to_hex_key(const std::string& key) {
-    return engine::Slice{key}.ToString(/*hex=*/true);
-  }
-
   std::string directory_;
-  std::unique_ptr<engine::DB> db_;
+  disk::File lock_;
+  Database database_;
   std::uint64_t segment_bytes_;
   std::uint64_t segment_used_ = 0;
-  std::uint64_t synced_through_ = 0;
-  bool unsynced_ = false;
+  std::uint64_t sequence_ = 0;  ///< After the last batch.
+  std::uint64_t digest_ = 0;    ///< Of all logs, as in Summary.
+  disk::SyncMark mark_;
+  disk::SyncMarkFile mark_file_;
   std::map<InstanceId, Log> logs_;
   engine::WriteBatch batch_;
+  bool opened_ = false;
   std::optional<Error> failed_;
 };
 
-/// The engine's own log would be a file on the same disk: when that is full, its
-/// second failed line aborts the process. What matters comes back as a status.
-class NoLog final : public engine::Logger {
- public:
-  using engine::Logger::Logv;
-  void Logv(const char*, va_list) override {}
-};
-
-engine::Options engine_options(std::uint64_t segment_bytes) {
-  engine::Options options;
-  options.create_if_missing = true;
-  options.paranoid_checks = true;
-  options.info_log = std::make_shared<NoLog>();
-  options.info_log_level = engine::FATAL_LEVEL;
-  options.stats_dump_period_sec = 0;
-  options.stats_persist_period_sec = 0;
-  options.max_background_jobs = 2;
-  options.max_open_files = 64;
-  // An append stays in the process; sync is one write and one fdatasync.
-  options.manual_wal_flush = true;
-  options.wal_recovery_mode = engine::WALRecoveryMode::kPointInTimeRecovery;
-  options.avoid_flush_during_recovery =
-      false;  // What recovery kept must not depend on the old log.
-  options.allow_concurrent_memtable_write = false;
-  // Never full by itself: segments end where the store says (next_segment).
-  options.write_buffer_size = 8 * segment_bytes;
-  options.max_write_buffer_number = 4;
-  options.compression = engine::kNoCompression;
-  engine::BlockBasedTableOptions table;
-  table.block_cache = engine::NewLRUCache(1 << 20);
-  options.table_factory.reset(engine::NewBlockBasedTableFactory(table));
-  return options;
-}
-
-/// The engine does not say whether somebody else has the directory; its lock does.
-class DirectoryLock {
- public:
-  DirectoryLock(engine::Env& env, const std::string& directory) : env_(env) {
-    status_ = env_.LockFile(directory + "/LOCK", &lock_);
+Result<std::unique_ptr<Store>> open_store(const std::string& directory, const Config& config,
+                                          bool accept_damage) {
+  const auto segment_bytes = static_cast<std::uint64_t>(config.integer("segment_size"));
+  engine::Options options = engine_options(segment_bytes);
+  Result<disk::File> lock = disk::File::lock_directory(directory);
+  if (!lock) return lock.error();
+  Result<Inspection> found = [&]() -> Result<Inspection> {
+    // 0.1.0 holds only the engine's lock.
+    const DirectoryLock engine_lock{*options.env, directory};
+    if (engine_lock.status().ok()) return inspect_database(directory, options, false);
+    return Error{ErrorCode::Io, directory + ": expected to be the directory's only user: " +
+                                    engine_lock.status().ToString()};
+  }();
+  if (!found) return found.error();
+  const bool damaged = found->report.condition == StoreReport::Condition::Damaged;
+  if (damaged) {
+    if (!accept_damage) return Error{ErrorCode::Io, found->report.detail};
+    found->mark.reset();
   }
-  ~DirectoryLock() {
-    if (status_.ok()) env_.UnlockFile(lock_).PermitUncheckedError();
+  if (damaged && !only_last_append_damaged(found->report)) {
+    options.force_consistency_checks = false;
+    // A compaction would fail at a damaged table, and the store with it.
+    options.disable_auto_compactions = true;
+    if (Status repaired = make_openable(directory, options); !repaired) return repaired.error();
   }
-  DirectoryLock(const DirectoryLock&) = delete;
-  DirectoryLock& operator=(const DirectoryLock&) = delete;
-  const engine::Status& status() const { return status_; }
-
- private:
-  engine::Env& env_;
-  engine::FileLock* lock_ = nullptr;
-  engine::Status status_;
-};
-
-/// What point-in-time recovery would keep, found without changing a file.
-Result<std::uint64_t> sequence_kept(const std::string& directory, const engine::Options& options) {
-  engine::DB* raw = nullptr;
-  const engine::Status status = engine::DB::OpenForReadOnly(options, directory, &raw);
-  const std::unique_ptr<engine::DB> db{raw};
-  if (!status.ok()) return Error{ErrorCode::Io, directory + ": " + status.ToString()};
-  return db->GetLatestSequenceNumber();
-}
-
-/// Refuses a directory whose recovery would lose what was synced.
-Status check_logs(const std::string& directory, const engine::Options& options) {
-  const Result<WalScan> scan = scan_wal_files(directory);
-  if (!scan) return scan.error();
-  if (!scan->damage) return {};
-  const Result<std::uint64_t> kept = sequence_kept(directory, options);
-  if (!kept) return kept.error();
-  if (scan->synced_through <= *kept) return {};
-  return Error{ErrorCode::Io,
-               scan->damage->file.string() + ": expected an intact log, found damage at byte " +
-                   std::to_string(scan->damage->offset) + " before data that was synced (entry " +
-                   std::to_string(scan->synced_through) + ", recoverable up to " +
-                   std::to_string(*kept) + ")"};
-}
-
-/// Marks a new database as ours, and refuses one that is not.
-Status check_format(engine::DB& db, const std::string& directory) {
-  std::string found;
-  const engine::Status status = db.Get({}, format_key, &found);
-  if (status.ok()) {
-    if (found == format_value) return {};
-    return Error{
-        ErrorCode::Configuration,
-        directory + ": expected format '" + std::string{format_value} + "', found '" + found + "'"};
-  }
-  if (!status.IsNotFound()) return Error{ErrorCode::Io, directory + ": " + status.ToString()};
-  const std::unique_ptr<engine::Iterator> row{db.NewIterator({})};
-  row->SeekToFirst();
-  if (row->Valid()) {
-    return Error{ErrorCode::Configuration,
-                 directory + ": expected a store of Parley, found another RocksDB database"};
-  }
-  engine::WriteOptions durable;
-  engine::Status written = db.Put(durable, format_key, std::string{format_value});
-  if (written.ok()) written = db.FlushWAL(true);
-  if (!written.ok()) return Error{ErrorCode::Io, directory + ": " + written.ToString()};
-  return {};
+  auto store = std::make_unique<RocksDb>(directory, std::move(*lock), segment_bytes);
+  if (Status opened = store->open(options, found->mark, damaged); !opened) return opened.error();
+  return std::unique_ptr<Store>{std::move(store)};
 }
 
 }  // namespace
 
 Result<std::unique_ptr<Store>> Factory::open(const std::filesystem::path& directory,
                                              const Config& config) const {
-  const std::string path = directory.string();
+  return open_store(directory, config, /*accept_damage=*/false);
+}
+
+Result<std::unique_ptr<Store>> Factory::open_damaged(const std::filesystem::path& directory,
+                                                     const Config& config) const {
+  return open_store(directory, config, /*accept_damage=*/true);
+}
+
+Result<StoreReport> Factory::inspect(const std::filesystem::path& directory,
+                                     const Config& config) const {
+  const Result<disk::File> lock = disk::File::lock_directory(directory);
+  if (!lock) return lock.error();
   const auto segment_bytes = static_cast<std::uint64_t>(config.integer("segment_size"));
-  const engine::Options options = engine_options(segment_bytes);
-  {
-    const DirectoryLock lock{*options.env, path};
-    if (!lock.status().ok()) {
-      return Error{ErrorCode::Io, path + ": expected to be the directory's only user: " +
-                                      lock.status().ToString()};
-    }
-    if (Status checked = check_logs(path, options); !checked) return checked.error();
-  }
-  engine::DB* raw = nullptr;
-  const engine::Status status = engine::DB::Open(options, path, &raw);
-  std::unique_ptr<engine::DB> db{raw};
-  if (!status.ok()) return Error{ErrorCode::Io, path + ": " + status.ToString()};
-  if (Status marked = check_format(*db, path); !marked) return marked.error();
-  return std::unique_ptr<Store>{std::make_unique<RocksDb>(path, std::move(db), segment_bytes)};
+  Result<Inspection> found = inspect_database(directory, engine_options(segment_bytes), true);
+  if (!found) return found.error();
+  return std::move(found->report);
 }
 
 }  // namespace parley::rocksdb

@@ -3,11 +3,10 @@
 
 #include <algorithm>
 #include <array>
-#include <fstream>
-#include <iterator>
 #include <vector>
 
 #include "core/base/codec.h"
+#include "plugins/store/disk/file.h"
 
 namespace parley::rocksdb {
 namespace {
@@ -62,43 +61,43 @@ std::optional<Fragment> fragment_at(ByteView rest) {
   return Fragment{type, rest.subspan(header_size, length)};
 }
 
-/// Where the zeros begin that reach to the end: reserved space, never written.
-std::size_t written_size(ByteView content) {
-  const auto last =
-      std::find_if(content.rbegin(), content.rend(), [](std::uint8_t byte) { return byte != 0; });
-  return static_cast<std::size_t>(content.rend() - last);
-}
-
 /// Walks one file: intact fragments, and what lies between them.
 class WalReader {
  public:
-  WalReader(const std::filesystem::path& file, ByteView content, WalScan& scan)
-      : file_(file), content_(content), written_(written_size(content)), scan_(scan) {}
+  WalReader(const std::filesystem::path& file, WalScan& scan) : file_(file), scan_(scan) {}
 
-  void read() {
-    while (offset_ < content_.size()) {
-      const std::size_t block_rest = block_size - offset_ % block_size;
-      const ByteView rest =
-          content_.subspan(offset_).first(std::min(block_rest, content_.size() - offset_));
-      if (block_rest < header_size) {
-        offset_ += rest.size();  // Trailer of a block.
-      } else if (const std::optional<Fragment> fragment = fragment_at(rest)) {
+  /// Takes the next block of the file. Only the last one may be short.
+  void read_block(ByteView block) {
+    const auto last =
+        std::find_if(block.rbegin(), block.rend(), [](std::uint8_t byte) { return byte != 0; });
+    const auto written = static_cast<std::size_t>(block.rend() - last);
+    // Zeros are reserved space only if they reach to the end of the file.
+    if (written > 0 && after_zeros_) damaged();
+    for (std::size_t at = 0; at < block.size() && block_size - at >= header_size;) {
+      if (const std::optional<Fragment> fragment = fragment_at(block.subspan(at))) {
         take(*fragment);
-        offset_ += header_size + fragment->payload.size();
-      } else if (offset_ >= written_) {
+        at += header_size + fragment->payload.size();
+        intact_end_ = block_offset_ + at;
+      } else if (at >= written) {
+        after_zeros_ = true;
         break;
       } else {
         damaged();
-        ++offset_;  // The length may be what is damaged: look everywhere.
+        ++at;  // The length may be what is damaged: look everywhere.
       }
     }
+    block_offset_ += block.size();
+  }
+
+  void finish() {
     if (batch_open_) damaged();
   }
 
  private:
   void damaged() {
-    if (!scan_.damage) scan_.damage = WalDamage{file_, offset_};
+    if (!scan_.damage) scan_.damage = WalDamage{file_, intact_end_};
     batch_open_ = false;
+    after_zeros_ = false;
   }
 
   void take(const Fragment& fragment) {
@@ -119,10 +118,10 @@ class WalReader {
   }
 
   const std::filesystem::path& file_;
-  ByteView content_;
-  std::size_t written_;
   WalScan& scan_;
-  std::size_t offset_ = 0;
+  std::uint64_t block_offset_ = 0;
+  std::uint64_t intact_end_ = 0;  ///< Of the last intact fragment.
+  bool after_zeros_ = false;
   bool batch_open_ = false;
 };
 
@@ -135,25 +134,30 @@ Bytes encode_watermark(std::uint64_t synced_through) {
 }
 
 void scan_wal(const std::filesystem::path& file, ByteView content, WalScan& scan) {
-  WalReader{file, content, scan}.read();
+  WalReader reader{file, scan};
+  for (std::size_t at = 0; at < content.size(); at += block_size) {
+    reader.read_block(content.subspan(at, std::min(block_size, content.size() - at)));
+  }
+  reader.finish();
 }
 
 Result<WalScan> scan_wal_files(const std::filesystem::path& directory) {
-  std::vector<std::filesystem::path> files;
-  std::error_code failure;
-  for (std::filesystem::directory_iterator entry{directory, failure}, end; entry != end;
-       entry.increment(failure)) {
-    if (failure) break;
-    if (entry->path().extension() == ".log") files.push_back(entry->path());
-  }
-  if (failure) return Error{ErrorCode::Io, directory.string() + ": " + failure.message()};
-  std::sort(files.begin(), files.end());  // Numbers of equal width.
+  const Result<std::vector<std::filesystem::path>> files = disk::list_files(directory);
+  if (!files) return files.error();
   WalScan scan;
-  for (const std::filesystem::path& file : files) {
-    std::ifstream stream{file, std::ios::binary};
-    if (!stream) return Error{ErrorCode::Io, file.string() + ": expected a readable log file"};
-    const std::string content{std::istreambuf_iterator<char>{stream}, {}};
-    scan_wal(file, view_of(content), scan);
+  Bytes block(block_size);
+  for (const std::filesystem::path& path : *files) {
+    if (path.extension() != ".log") continue;
+    const Result<disk::File> file = disk::File::open(path, disk::File::Mode::Read);
+    if (!file) return file.error();
+    WalReader reader{path, scan};
+    for (std::uint64_t at = 0;; at += block_size) {
+      const Result<std::size_t> count = file->read_at(at, block);
+      if (!count) return count.error();
+      reader.read_block(ByteView{block}.first(*count));
+      if (*count < block_size) break;
+    }
+    reader.finish();
   }
   return scan;
 }

@@ -12,6 +12,7 @@
 #include <fstream>
 
 #include "core/api/store.h"
+#include "plugins/store/disk/sync_mark.h"
 
 namespace parley {
 
@@ -29,6 +30,15 @@ class FileSizeLimit {
  private:
   rlimit before_{};
 };
+
+/// Leaves the sync mark of a closed store as a power failure may: without any of its syncs.
+inline void make_mark_stale(const std::filesystem::path& directory, std::uint64_t format) {
+  StoreReport report;
+  disk::SyncMark mark = disk::read_sync_mark(directory, format, report).value().value();
+  mark.synced = mark.synced_before = mark.file_size = 0;
+  mark.boot = disk::current_boot() + 2;
+  ASSERT_TRUE(disk::SyncMarkFile{}.open(directory, format, mark).ok());
+}
 
 template <class Factory>
 class DurableStoreTest : public ::testing::Test {

@@ -235,6 +235,23 @@ TEST_F(FaultyTest, DamageBeforeWhatWasSyncedIsRefused) {
       << opened.error().message;
 }
 
+TEST_F(FaultyTest, InspectDistinguishesATornTailFromLostData) {
+  using Condition = StoreReport::Condition;
+  const auto condition = [&] { return Factory{}.inspect(directory_, config_with({}))->condition; };
+  open();
+  ASSERT_TRUE(append().ok() && store_->sync().ok());
+  const std::uintmax_t synced = fs::file_size(directory_ / "log");
+  ASSERT_TRUE(append().ok());
+  store_.reset();
+  EXPECT_EQ(condition(), Condition::Intact);
+  fs::resize_file(directory_ / "log", synced + 1);
+  EXPECT_EQ(condition(), Condition::TornTail);
+  fs::resize_file(directory_ / "log", synced - 1);
+  EXPECT_EQ(condition(), Condition::Damaged);
+  fs::remove(directory_ / "log");
+  EXPECT_EQ(condition(), Condition::Damaged);
+}
+
 TEST_F(FaultyTest, ACutLogLeavesWholeAppends) {
   open();
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(append().ok());
@@ -243,6 +260,7 @@ TEST_F(FaultyTest, ACutLogLeavesWholeAppends) {
   for (auto size = fs::file_size(directory_ / "log"); size > head_size; size -= size / 40 + 1) {
     if (size > fs::file_size(directory_ / "log")) continue;
     fs::resize_file(directory_ / "log", std::max<std::uintmax_t>(size, head_size));
+    fs::remove(directory_ / "log.synced");  // As after a power failure.
     open();
     EXPECT_LE(count(), before);
     before = count();

@@ -26,7 +26,7 @@ class JournalTest : public DurableStoreTest<Factory> {
   }
 
   /// A closed store with records that were synced one by one, and some that never were.
-  /// The file ends with the last of them, without the zeros behind it.
+  /// The file ends with the last of them, without the zeros behind it. The sync mark is stale.
   void fill(std::size_t synced, std::size_t pending) {
     auto store = open(directory_).value();
     ASSERT_TRUE(store->recover(instance).ok());
@@ -38,11 +38,14 @@ class JournalTest : public DurableStoreTest<Factory> {
     for (std::size_t i = 1; i <= pending; ++i) append(*store, synced + i);
     store.reset();
     fs::resize_file(only_file(directory_), written_size(only_file(directory_)));
+    make_mark_stale(directory_, current_format);
   }
 
   static std::vector<fs::path> files(const fs::path& directory) {
     std::vector<fs::path> found;
-    for (const auto& entry : fs::directory_iterator{directory}) found.push_back(entry.path());
+    for (const auto& entry : fs::directory_iterator{directory}) {
+      if (entry.path().extension() == ".journal") found.push_back(entry.path());
+    }
     std::sort(found.begin(), found.end());
     return found;
   }
@@ -50,11 +53,11 @@ class JournalTest : public DurableStoreTest<Factory> {
     EXPECT_EQ(files(directory).size(), 1u);
     return files(directory).front();
   }
-  /// Records end in bytes that are not zero.
+  /// Up to the end marker, none of whose bytes is zero.
   static std::uint64_t written_size(const fs::path& file) {
     std::ifstream stream{file, std::ios::binary};
     const std::string content{std::istreambuf_iterator<char>{stream}, {}};
-    return content.find_last_not_of('\0') + 1;
+    return content.find_last_not_of('\0') + 1 - end_marker_size;
   }
 };
 
@@ -255,17 +258,79 @@ TEST_F(JournalTest, AMissingFileIsAnError) {
 
 TEST_F(JournalTest, AnotherFormatIsRefused) {
   fill(1, 0);
-  overwrite(only_file(directory_), 0, "parley journal 1");
-  expect_refused(directory_, only_file(directory_), "'parley journal 2'");
+  ASSERT_TRUE(disk::SyncMarkFile{}.open(directory_, current_format + 1, {}).ok());
+  overwrite(only_file(directory_), 0, "parley journal 4");
+  expect_refused(directory_, directory_ / "synced", "expected store format 3, found format 4");
+  EXPECT_FALSE(Factory{}.inspect(directory_, {}).ok());
   EXPECT_EQ(open(directory_).error().code, ErrorCode::Configuration);
 }
 
 TEST_F(JournalTest, AFileThatWasBeingMadeIsNoDamage) {
   fill(3, 0);
+  ASSERT_TRUE(open(directory_).ok());  // Restores the end marker.
   for (const std::size_t size : {0u, 5'000u}) {
     std::ofstream{directory_ / "00000000000000000004.journal"} << std::string(size, '\0');
     EXPECT_EQ(intact_prefix(directory_), 3u);
   }
+}
+
+// Goal: with a stale sync mark, a log that lost whole frames still does not pass for intact.
+TEST_F(JournalTest, TheEndMarkerShowsThatFramesAreMissing) {
+  fill(3, 1);
+  ASSERT_TRUE(open(directory_).ok());
+  make_mark_stale(directory_, current_format);
+  ASSERT_EQ(Factory{}.inspect(directory_, {})->condition, StoreReport::Condition::Intact);
+  const fs::path zeroed = image();
+  overwrite(only_file(zeroed), synced_size_, std::string(4'096, '\0'));
+  EXPECT_EQ(Factory{}.inspect(zeroed, {})->condition, StoreReport::Condition::TornTail);
+  fs::resize_file(only_file(directory_), synced_size_);
+  EXPECT_EQ(Factory{}.inspect(directory_, {})->condition, StoreReport::Condition::TornTail);
+}
+
+// Goal: a power failure during a change of files leaves no damage, at any step of it.
+TEST_F(JournalTest, AnInterruptedChangeOfFilesIsIntact) {
+  auto store = open(directory_, small_segment).value();
+  ASSERT_TRUE(store->recover(instance).ok());
+  append(*store, instance, {Append{SharedBytes{Bytes(small_segment, 'x')}}});
+  ASSERT_TRUE(store->sync().ok());
+  append(*store, instance, {Snapshot{LogIndex{1}, {}}});
+  append(*store, instance, {Append{SharedBytes{Bytes(small_segment, 'y')}}});
+  const fs::path before = image();
+  ASSERT_TRUE(store->sync().ok());
+  store.reset();
+  const fs::path newest = files(directory_).back();
+  ASSERT_NE(files(before).front().filename(), files(directory_).front().filename());
+  const auto expect_intact = [&](const char* step) {
+    const fs::path copy = scratch_ / step;
+    fs::copy(before, copy);
+    EXPECT_EQ(Factory{}.inspect(copy, {})->condition, StoreReport::Condition::Intact) << step;
+    EXPECT_EQ(open(copy).value()->recover(instance)->records.size(), 1u) << step;
+    EXPECT_EQ(Factory{}.inspect(copy, {})->condition, StoreReport::Condition::Intact) << step;
+    EXPECT_EQ(files(copy).size(), std::string_view{step} == "written" ? 1u : 2u) << step;
+  };
+  std::ofstream{before / "next.new"} << "parley jour";
+  expect_intact("written");
+  fs::copy(newest, before / newest.filename());
+  expect_intact("renamed");
+  fs::copy(directory_ / "synced", before / "synced", fs::copy_options::overwrite_existing);
+  expect_intact("recorded");
+}
+
+TEST_F(JournalTest, ASnapshotAfterTheDamageIsSalvaged) {
+  fill(5, 0);
+  auto store = open(directory_).value();
+  ASSERT_TRUE(store->recover(instance).ok());
+  append(*store, instance, {Snapshot{LogIndex{5}, {SharedBytes{record(9)}}}});
+  append(*store, 6);
+  ASSERT_TRUE(store->sync().ok());
+  store.reset();
+  flip_byte(only_file(directory_), 400);
+  const Config config{{{"segment_size", small_segment}}};
+  const Recovered log =
+      Factory{}.open_damaged(directory_, config).value()->recover(instance).value();
+  EXPECT_EQ(log.snapshot_chunks, std::vector<Bytes>{record(9)});
+  ASSERT_EQ(log.records.size(), 1u);
+  EXPECT_EQ(log.records[0].bytes, record(6));
 }
 
 TEST_F(JournalTest, TheDirectoryHasOneUser) {

@@ -14,9 +14,13 @@ namespace {
 
 namespace fs = std::filesystem;
 
+/// The first record of the log, which is synced before the sync mark is created.
+constexpr std::uint64_t format_record_size = 37;
+
 class RocksDbTest : public DurableStoreTest<Factory> {
  protected:
   /// A store with `synced` batches synced one by one and `pending` only appended, closed.
+  /// The sync mark is stale.
   void fill(std::size_t synced, std::size_t pending) {
     auto store = open(directory_).value();
     ASSERT_TRUE(store->recover(instance).ok());
@@ -27,6 +31,8 @@ class RocksDbTest : public DurableStoreTest<Factory> {
     }
     synced_size_ = fs::file_size(log_of(directory_));
     for (std::size_t i = 0; i < pending; ++i) ASSERT_TRUE(append_next(*store, next).ok());
+    store.reset();
+    make_mark_stale(directory_, current_format);
   }
 
   static fs::path log_of(const fs::path& directory) {
@@ -43,7 +49,7 @@ TEST_F(RocksDbTest, ATruncatedTailLeavesWholeBatches) {
   std::size_t kept_before = intact_prefix(image());
   EXPECT_EQ(kept_before, 10u);
   const std::uint64_t size = fs::file_size(log_of(directory_));
-  for (std::uint64_t cut = 1; cut < size; cut += 173) {
+  for (std::uint64_t cut = 1; cut < size - format_record_size; cut += 173) {
     const fs::path copy = image();
     fs::resize_file(log_of(copy), size - cut);
     const std::size_t kept = intact_prefix(copy);
@@ -136,12 +142,12 @@ TEST_F(RocksDbTest, AnotherDatabaseIsRefused) {
 TEST_F(RocksDbTest, AnotherFormatIsRefused) {
   fill(1, 0);
   with_engine(directory_, [](::rocksdb::DB& db) {
-    ASSERT_TRUE(db.Put({}, format_key, "parley store 2").ok());
+    ASSERT_TRUE(db.Put({}, format_key, "parley store 3").ok());
   });
   const auto store = open(directory_);
   ASSERT_FALSE(store.ok());
   EXPECT_EQ(store.error().code, ErrorCode::Configuration);
-  EXPECT_NE(store.error().message.find("'parley store 2'"), std::string::npos);
+  EXPECT_NE(store.error().message.find("'parley store 3'"), std::string::npos);
 }
 
 TEST_F(RocksDbTest, AMissingRecordIsAnError) {
@@ -149,9 +155,7 @@ TEST_F(RocksDbTest, AMissingRecordIsAnError) {
   with_engine(directory_, [](::rocksdb::DB& db) {
     ASSERT_TRUE(db.Delete({}, key_of(instance, Part::Record, 3)).ok());
   });
-  const auto recovered = (*open(directory_))->recover(instance);
-  ASSERT_FALSE(recovered.ok());
-  EXPECT_NE(recovered.error().message.find("expected record 3, found 4"), std::string::npos);
+  expect_refused(directory_, directory_, "expected record 3, found 4");
 }
 
 TEST_F(RocksDbTest, ARecordInTheWrongPlaceIsAnError) {
@@ -161,9 +165,30 @@ TEST_F(RocksDbTest, ARecordInTheWrongPlaceIsAnError) {
     ASSERT_TRUE(db.Get({}, key_of(instance, Part::Record, 4), &value).ok());
     ASSERT_TRUE(db.Put({}, key_of(instance, Part::Record, 3), value).ok());
   });
-  const auto recovered = (*open(directory_))->recover(instance);
-  ASSERT_FALSE(recovered.ok());
-  EXPECT_NE(recovered.error().message.find("damaged"), std::string::npos);
+  expect_refused(directory_, directory_, "damaged");
+}
+
+TEST_F(RocksDbTest, AMissingLastRecordIsAnError) {
+  fill(5, 0);
+  with_engine(directory_, [](::rocksdb::DB& db) {
+    ASSERT_TRUE(db.Delete({}, key_of(instance, Part::Record, 5)).ok());
+  });
+  expect_refused(directory_, directory_, "differ from their summary");
+}
+
+TEST_F(RocksDbTest, AfterAPowerFailureTheEndOfTheLogIsInDoubt) {
+  fill(5, 0);
+  const Config config{{{"segment_size", std::int64_t{8 << 20}}}};
+  EXPECT_EQ(Factory{}.inspect(directory_, config)->condition, StoreReport::Condition::TornTail);
+  EXPECT_EQ(intact_prefix(directory_), 5u);
+  EXPECT_EQ(Factory{}.inspect(directory_, config)->condition, StoreReport::Condition::Intact);
+}
+
+// Goal: RocksDB skips a zeroed block, and must not keep the unsynced batches after it.
+TEST_F(RocksDbTest, UnsyncedBatchesAfterAnUnwrittenBlockAreDropped) {
+  fill(5, 300);
+  overwrite(log_of(directory_), synced_size_, std::string(32'768 - synced_size_, '\0'));
+  EXPECT_EQ(intact_prefix(directory_), 5u);
 }
 
 TEST_F(RocksDbTest, AfterAFailedWriteEveryCallFails) {

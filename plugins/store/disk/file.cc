@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "plugins/store/disk/file.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+
+namespace parley::disk {
+
+namespace fs = std::filesystem;
+
+Result<File> File::open(const fs::path& path, Mode mode) {
+  const int flags = mode == Mode::Read    ? O_RDONLY
+                    : mode == Mode::Write ? O_RDWR | O_CREAT
+                                          : O_RDWR | O_CREAT | O_TRUNC;
+  File file;
+  file.path_ = path;
+  file.descriptor_ = ::open(path.c_str(), flags | O_CLOEXEC, 0600);
+  if (file.descriptor_ < 0) return file.failed("open");
+  return file;
+}
+
+Result<File> File::lock_directory(const fs::path& path) {
+  Result<File> directory = open(path, Mode::Read);
+  if (!directory || ::flock(directory->descriptor_, LOCK_EX | LOCK_NB) == 0) return directory;
+  return Error{ErrorCode::Io, path.string() + ": expected to be the directory's only user"};
+}
+
+File::~File() {
+  if (descriptor_ >= 0) ::close(descriptor_);
+}
+
+Result<std::uint64_t> File::size() const {
+  struct stat status {};
+  if (::fstat(descriptor_, &status) != 0) return failed("stat");
+  return static_cast<std::uint64_t>(status.st_size);
+}
+
+Result<std::size_t> File::read_at(std::uint64_t offset, std::span<std::uint8_t> into) const {
+  std::size_t done = 0;
+  while (done < into.size()) {
+    const ssize_t count =
+        ::pread(descriptor_, &into[done], into.size() - done, static_cast<off_t>(offset + done));
+    if (count == 0 || (count < 0 && errno == EIO)) break;
+    if (count < 0 && errno != EINTR) return failed("read");
+    if (count > 0) done += static_cast<std::size_t>(count);
+  }
+  return done;
+}
+
+Result<Bytes> File::read_all() const {
+  const Result<std::uint64_t> length = size();
+  if (!length) return length.error();
+  Bytes bytes(static_cast<std::size_t>(*length));
+  const Result<std::size_t> count = read_at(0, bytes);
+  if (!count) return count.error();
+  bytes.resize(*count);
+  return bytes;
+}
+
+Status File::write_at(std::uint64_t offset, ByteView bytes) {
+  while (!bytes.empty()) {
+    const ssize_t count =
+        ::pwrite(descriptor_, bytes.data(), bytes.size(), static_cast<off_t>(offset));
+    if (count < 0 && errno != EINTR) return failed("write");
+    if (count <= 0) continue;
+    bytes = bytes.subspan(static_cast<std::size_t>(count));
+    offset += static_cast<std::uint64_t>(count);
+  }
+  return {};
+}
+
+Status File::truncate(std::uint64_t size) {
+  if (::ftruncate(descriptor_, static_cast<off_t>(size)) != 0) return failed("truncate");
+  return {};
+}
+
+Status File::sync() {
+  if (::fdatasync(descriptor_) != 0) return failed("sync");
+  return {};
+}
+
+Status File::publish_as(const fs::path& path) {
+  if (Status synced = sync(); !synced) return synced;
+  if (::rename(path_.c_str(), path.c_str()) != 0) return failed("rename");
+  path_ = path;
+  return sync_directory(path.parent_path());
+}
+
+void File::drop_cached_pages() const {
+  ::posix_fadvise(descriptor_, 0, 0, POSIX_FADV_DONTNEED);
+}
+
+Error File::failed(const char* call) const {
+  return {ErrorCode::Io, path_.string() + ": " + call + " failed: " + std::strerror(errno)};
+}
+
+Status sync_directory(const fs::path& directory) {
+  const int descriptor = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  const int failure = descriptor >= 0 && ::fsync(descriptor) == 0 ? 0 : errno;
+  if (descriptor >= 0) ::close(descriptor);
+  if (failure == 0) return {};
+  return Error{ErrorCode::Io, directory.string() + ": sync failed: " + std::strerror(failure)};
+}
+
+Status remove_file(const fs::path& path) {
+  std::error_code failure;
+  fs::remove(path, failure);
+  if (!failure) return {};
+  return Error{ErrorCode::Io, path.string() + ": remove failed: " + failure.message()};
+}
+
+Result<std::vector<fs::path>> list_files(const fs::path& directory) {
+  std::vector<fs::path> files;
+  std::error_code failure;
+  for (fs::directory_iterator entry{directory, failure}, end; !failure && entry != end;
+       entry.increment(failure)) {
+    std::error_code removed;
+    if (entry->is_regular_file(removed)) files.push_back(entry->path());
+  }
+  if (failure) {
+    return Error{ErrorCode::Io, directory.string() + ": list failed: " + failure.message()};
+  }
+  std::sort(files.begin(), files.end());
+  return files;
+}
+
+StoreReport intact_report(std::span<const fs::path> files) {
+  StoreReport report{.condition = StoreReport::Condition::Intact, .files = files.size()};
+  for (const fs::path& file : files) {
+    std::error_code failure;
+    const std::uintmax_t size = fs::file_size(file, failure);
+    if (!failure) report.bytes += size;
+  }
+  return report;
+}
+
+void add_finding(StoreReport& report, StoreReport::Condition condition, std::string detail) {
+  if (condition <= report.condition) return;
+  report.condition = condition;
+  report.detail = std::move(detail);
+}
+
+void exit_on_failed_read(const Error& error) {
+  std::fprintf(stderr, "parley: %s\n", error.message.c_str());
+  std::_Exit(EX_IOERR);
+}
+
+}  // namespace parley::disk

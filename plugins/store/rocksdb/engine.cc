@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "plugins/store/rocksdb/engine.h"
+
+#include <rocksdb/cache.h>
+#include <rocksdb/table.h>
+#include <rocksdb/wal_filter.h>
+#include <rocksdb/write_batch.h>
+
+#include "core/base/codec.h"
+
+namespace parley::rocksdb {
+namespace {
+
+/// The engine's own log would be a file on the same disk: when that is full, its
+/// second failed line aborts the process. What matters comes back as a status.
+class NoLog final : public engine::Logger {
+ public:
+  using engine::Logger::Logv;
+  void Logv(const char*, va_list) override {}
+};
+
+/// Stops the replay of a log file at a gap in its sequence numbers. RocksDB skips a zeroed block
+/// and goes on, which would keep a later unsynced batch without the one before it.
+class StopAtGap final : public engine::WalFilter {
+ public:
+  const char* Name() const override { return "parley.stop_at_gap"; }
+  WalProcessingOption LogRecordFound(unsigned long long file, const std::string&,
+                                     const engine::WriteBatch& batch, engine::WriteBatch*,
+                                     bool*) override {
+    const std::uint64_t sequence = Reader{view_of(batch.Data())}.u64();
+    if (file == file_ && sequence != expected_) return WalProcessingOption::kStopReplay;
+    // Recovery begins a file with an empty batch, whose number says nothing about the next.
+    file_ = batch.Count() == 0 ? 0 : file;
+    expected_ = sequence + batch.Count();
+    return WalProcessingOption::kContinueProcessing;
+  }
+
+ private:
+  unsigned long long file_ = 0;
+  std::uint64_t expected_ = 0;
+};
+
+}  // namespace
+
+engine::Options engine_options(std::uint64_t segment_bytes) {
+  engine::Options options;
+  options.create_if_missing = true;
+  options.paranoid_checks = true;
+  options.info_log = std::make_shared<NoLog>();
+  options.info_log_level = engine::FATAL_LEVEL;
+  options.stats_dump_period_sec = 0;
+  options.stats_persist_period_sec = 0;
+  options.max_background_jobs = 2;
+  options.max_open_files = 64;
+  // An append stays in the process; sync is one write and one fdatasync.
+  options.manual_wal_flush = true;
+  options.wal_recovery_mode = engine::WALRecoveryMode::kPointInTimeRecovery;
+  options.avoid_flush_during_recovery =
+      false;  // What recovery kept must not depend on the old log.
+  options.allow_concurrent_memtable_write = false;
+  // Never full by itself: segments end where the store says (next_segment).
+  options.write_buffer_size = 8 * segment_bytes;
+  options.max_write_buffer_number = 4;
+  options.compression = engine::kNoCompression;
+  engine::BlockBasedTableOptions table;
+  table.block_cache = engine::NewLRUCache(1 << 20);
+  options.table_factory.reset(engine::NewBlockBasedTableFactory(table));
+  return options;
+}
+
+Database open_database(engine::Options options, const std::string& directory, bool read_only) {
+  Database opened;
+  opened.filter = std::make_shared<StopAtGap>();
+  options.wal_filter = opened.filter.get();
+  options.create_if_missing = !read_only;
+  engine::DB* raw = nullptr;
+  opened.status = read_only ? engine::DB::OpenForReadOnly(options, directory, &raw)
+                            : engine::DB::Open(options, directory, &raw);
+  opened.db.reset(raw);
+  return opened;
+}
+
+}  // namespace parley::rocksdb

@@ -1,0 +1,265 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Both durable stores under damage to every file: flipped bits, zeroed blocks, truncation and
+// removal. A store that inspect calls intact must hold every synced record, one with a torn tail
+// all but the last append, and a damaged one must be refused.
+#include <gtest/gtest.h>
+
+#include <functional>
+
+#include "core/api/store_damage.h"
+#include "core/base/prng.h"
+#include "plugins/store/journal/journal.h"
+#include "plugins/store/rocksdb/rocksdb.h"
+#include "tests/unit/plugins/store/durable_store_fixture.h"
+
+namespace parley::damage_test {
+namespace {
+
+namespace fs = std::filesystem;
+using Condition = StoreReport::Condition;
+
+constexpr InstanceId busy{1};
+constexpr InstanceId idle{2};
+constexpr std::int64_t segment_size = 64 << 10;
+
+std::string content_of(const fs::path& file) {
+  std::ifstream in{file, std::ios::binary};
+  std::string content(fs::file_size(file), '\0');
+  in.read(content.data(), std::ssize(content));
+  return content;
+}
+
+template <class Factory>
+class DamageTest : public DurableStoreTest<Factory> {
+ protected:
+  using Base = DurableStoreTest<Factory>;
+  static constexpr bool is_journal = std::is_same_v<Factory, journal::Factory>;
+
+  static Config config() { return Config{{{"segment_size", segment_size}}}; }
+  static StoreReport inspect(const fs::path& directory) {
+    const Result<StoreReport> report = Factory{}.inspect(directory, config());
+    EXPECT_TRUE(report.ok()) << report.error().message;
+    return report ? *report : StoreReport{};
+  }
+  static Bytes record(std::size_t number, std::size_t size) {
+    return Bytes(size + number % 7, static_cast<std::uint8_t>(number % 250 + 1));
+  }
+
+  /// Writes and syncs records one by one, after a snapshot of another instance. `killed`: the
+  /// files are kept as they were while the store was open.
+  void fill(std::size_t count, std::size_t size, bool killed = false) {
+    count_ = count;
+    size_ = size;
+    auto store = Base::open(this->directory_, segment_size).value();
+    ASSERT_TRUE(store->recover(busy).ok() && store->recover(idle).ok());
+    for (std::size_t i = 0; i <= count; ++i) {
+      const StoreChange change =
+          i == 0 ? StoreChange{idle, {Snapshot{LogIndex{4}, {SharedBytes{record(0, 9)}}}}}
+                 : StoreChange{busy, {Append{SharedBytes{record(i, size)}}}};
+      ASSERT_TRUE(store->append({&change, 1}).ok() && store->sync().ok());
+    }
+    if (killed) this->directory_ = this->image();
+    store.reset();
+    ASSERT_EQ(inspect(this->directory_).condition, Condition::Intact);
+  }
+
+  /// How many records a store holds, all as they were written.
+  std::size_t records_of(Store& store) const {
+    const Recovered log = store.recover_as_stream(busy).value();
+    std::size_t count = 0;
+    const auto cursor = log.stream->open();
+    while (const auto next = cursor->next()) {
+      EXPECT_EQ(next->index.value, ++count);
+      EXPECT_EQ(to_bytes(next->bytes), record(count, size_));
+    }
+    EXPECT_EQ(log.stream->last().value, count);
+    return count;
+  }
+
+  /// Damages one file of a copy, and checks that the report is true of what the copy holds.
+  Condition check(const fs::path& file, const std::function<void(const fs::path&)>& damage) {
+    const fs::path copy = this->image();
+    damage(copy / file.filename());
+    const StoreReport report = inspect(copy);
+    SCOPED_TRACE(file.filename().string() + ": " + report.detail);
+    const bool damaged = report.condition == Condition::Damaged;
+    auto store = Base::open(copy, segment_size);
+    // Only inspect reads the parts of a table that hold no rows.
+    if (!damaged || file.extension() != ".sst") {
+      EXPECT_EQ(store.ok(), !damaged);
+    }
+    if (damaged && !store) store = Factory{}.open_damaged(copy, config());
+    EXPECT_TRUE(store.ok()) << store.error().message;
+    if (store) {
+      const std::size_t kept = records_of(**store);
+      if (!damaged || only_last_append_damaged(report)) {
+        EXPECT_GE(kept, damaged ? count_ - 1 : count_);
+        EXPECT_EQ((*store)->recover(idle)->snapshot_chunks, std::vector<Bytes>{record(0, 9)});
+        store->reset();
+        EXPECT_EQ(inspect(copy).condition, Condition::Intact);
+      }
+      store->reset();
+    }
+    fs::remove_all(copy);
+    return report.condition;
+  }
+
+  /// The files that hold data. RocksDB writes the others anew when they are missing.
+  std::vector<fs::path> files() const {
+    std::vector<fs::path> all = disk::list_files(this->directory_).value();
+    std::erase_if(all, [](const fs::path& file) {
+      const std::string name = file.filename();
+      return name == "LOCK" || name == "IDENTITY" || name.starts_with("OPTIONS");
+    });
+    return all;
+  }
+  static bool is_log(const fs::path& file) {
+    return file.extension() == ".journal" || file.extension() == ".log";
+  }
+  /// The size without the zeros that are reserved at the end.
+  static std::size_t used_size(const fs::path& file) {
+    return content_of(file).find_last_not_of('\0') + 1;
+  }
+
+  /// Applies `damage` at every offset of every file, and only inspects the result.
+  void inspect_everywhere(const std::function<void(std::string&, std::size_t)>& damage) {
+    for (const fs::path& file : files()) {
+      const std::string original = content_of(file);
+      const std::size_t used = used_size(file);
+      for (std::size_t at = 0; at < used; at += is_log(file) ? 1 : 5) {
+        std::string content = original;
+        damage(content, at);
+        Base::overwrite(file, 0, content.substr(0, used));
+        fs::resize_file(file, content.size());
+        const bool in_end_marker = file.extension() == ".journal" && at + 8 >= used;
+        const Condition least =
+            in_end_marker || file.filename() == "synced" ? Condition::TornTail : Condition::Damaged;
+        EXPECT_GE(inspect(this->directory_).condition, least) << file << " at " << at;
+      }
+      Base::overwrite(file, 0, original);
+    }
+  }
+
+  std::size_t count_ = 0;
+  std::size_t size_ = 0;
+};
+
+using DurableFactories = testing::Types<journal::Factory, rocksdb::Factory>;
+TYPED_TEST_SUITE(DamageTest, DurableFactories);
+
+TYPED_TEST(DamageTest, AnEmptyDirectoryIsIntactAndStaysEmpty) {
+  EXPECT_EQ(this->inspect(this->directory_).condition, Condition::Intact);
+  EXPECT_TRUE(fs::is_empty(this->directory_));
+}
+
+TYPED_TEST(DamageTest, InspectChangesNothingAndRefusesAnOpenStore) {
+  this->fill(30, 5'000);
+  const auto listing = [&] {
+    std::map<fs::path, std::string> all;
+    for (const auto& entry : fs::directory_iterator{this->directory_}) {
+      EXPECT_TRUE(entry.is_regular_file());
+      all[entry.path()] = content_of(entry.path());
+    }
+    return all;
+  };
+  const auto before = listing();
+  EXPECT_EQ(this->inspect(this->directory_).files, before.size());
+  EXPECT_TRUE(listing() == before);
+  const auto store = this->open(this->directory_);
+  EXPECT_FALSE(TypeParam{}.inspect(this->directory_, this->config()).ok());
+}
+
+TYPED_TEST(DamageTest, AFlippedBitInAnyByteIsFound) {
+  this->fill(3, 10);
+  this->inspect_everywhere([](std::string& content, std::size_t at) {
+    content[at] = static_cast<char>(content[at] ^ (1 << (at % 8)));
+  });
+}
+
+TYPED_TEST(DamageTest, ATruncationAtAnyByteIsFound) {
+  this->fill(3, 10);
+  this->inspect_everywhere([](std::string& content, std::size_t at) { content.resize(at); });
+}
+
+TYPED_TEST(DamageTest, EveryMissingFileIsDamage) {
+  this->fill(50, 5'000);
+  EXPECT_GE(this->files().size(), 5u);
+  for (const fs::path& file : this->files()) {
+    EXPECT_EQ(this->check(file, [](const fs::path& copy) { fs::remove(copy); }), Condition::Damaged)
+        << file;
+  }
+}
+
+TYPED_TEST(DamageTest, NoDamageToAStoreOfManyFilesGoesUnnoticed) {
+  this->fill(45, 5'000);
+  Prng prng{1};
+  for (const fs::path& file : this->files()) {
+    const std::size_t used = this->used_size(file);
+    if (used == 0) continue;
+    for (const std::size_t at : {std::size_t{0}, prng.below(used), used - 9}) {
+      const auto flip = [&](const fs::path& copy) { this->flip_byte(copy, at); };
+      const auto cut = [&](const fs::path& copy) { fs::resize_file(copy, at); };
+      const auto zero = [&](const fs::path& copy) {
+        const std::size_t block = at / 4'096 * 4'096;
+        this->overwrite(copy, block, std::string(std::min<std::size_t>(4'096, used - block), '\0'));
+      };
+      // The footer of a table has padding that nothing reads.
+      const Condition flipped = this->check(file, flip);
+      EXPECT_TRUE(flipped != Condition::Intact || (file.extension() == ".sst" && at + 53 >= used))
+          << file << " at " << at;
+      EXPECT_EQ(this->check(file, cut), Condition::Damaged) << file << " at " << at;
+      EXPECT_EQ(this->check(file, zero), Condition::Damaged) << file << " at " << at;
+    }
+  }
+}
+
+TYPED_TEST(DamageTest, AfterAKillDamageToTheLastAppendIsNotATornTail) {
+  this->fill(5, 100, /*killed=*/true);
+  for (const fs::path& file : this->files()) {
+    if (!this->is_log(file)) continue;
+    const std::size_t used = this->used_size(file);
+    for (const std::size_t back : {50u, 250u}) {
+      const auto flip = [&](const fs::path& copy) {
+        this->flip_byte(copy, used - back);
+        EXPECT_EQ(only_last_append_damaged(this->inspect(copy.parent_path())), back == 50);
+      };
+      EXPECT_EQ(this->check(file, flip), Condition::Damaged);
+    }
+    const auto tear = [&](const fs::path& copy) {
+      this->overwrite(copy, this->is_journal ? used - 8 : fs::file_size(copy), "half a record");
+    };
+    EXPECT_EQ(this->check(file, tear), Condition::TornTail);
+  }
+}
+
+// Goal: the mark of any earlier sync, which a power failure can leave, is not damage.
+TYPED_TEST(DamageTest, AStaleMarkIsNotDamage) {
+  auto store = this->open(this->directory_).value();
+  ASSERT_TRUE(store->recover(busy).ok());
+  std::vector<std::string> marks;
+  for (std::size_t next = 1; next <= 5;) {
+    marks.push_back(content_of(this->directory_ / "synced"));
+    ASSERT_TRUE(this->append_next(*store, next).ok() && store->sync().ok());
+  }
+  store.reset();
+  for (const std::string& mark : marks) {
+    const fs::path copy = this->image();
+    this->overwrite(copy / "synced", 0, mark);
+    EXPECT_EQ(this->inspect(copy).condition, Condition::Intact);
+    EXPECT_EQ(this->intact_prefix(copy), 5u);
+  }
+}
+
+TYPED_TEST(DamageTest, EveryCursorOfAStreamYieldsTheRecords) {
+  this->fill(40, 70'000);
+  const auto store = this->open(this->directory_).value();
+  EXPECT_EQ(this->records_of(*store), 40u);
+  EXPECT_EQ(this->records_of(*store), 40u);
+  const Recovered log = store->recover_as_stream(idle).value();
+  EXPECT_EQ(log.stream->last(), LogIndex{4});
+  EXPECT_FALSE(log.stream->open()->next());
+}
+
+}  // namespace
+}  // namespace parley::damage_test
