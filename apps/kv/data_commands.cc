@@ -98,6 +98,21 @@ bool wants_tick(const CommandReply& reply) {
   return failure != nullptr && failure->text.starts_with("TICK ");
 }
 
+bool is_out_of_memory(const CommandReply& reply) {
+  const auto* failure = std::get_if<CommandReply::Failure>(&reply.value);
+  return failure != nullptr && failure->text.starts_with("OOM ");
+}
+
+void restamp(Bytes& method, std::uint64_t stamp_ms) {
+  Reader reader{method};
+  reader.varint();
+  Bytes stamped;
+  Writer writer{stamped};
+  writer.varint(stamp_ms);
+  writer.raw(reader.rest());
+  method = std::move(stamped);
+}
+
 DataCommands::DataCommands(const Object& object) : object_(object) {
   const CommandReply table = ask_empty({"COMMAND"});
   const auto* entries = std::get_if<CommandReply::Array>(&table.value);

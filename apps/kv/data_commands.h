@@ -42,6 +42,9 @@ Bytes encode_batch(std::uint64_t stamp_ms, const std::vector<const Words*>& comm
 Bytes encode_tick(ByteView method);
 /// Whether an object answers so: a deadline has come that the log does not know of.
 bool wants_tick(const CommandReply& reply);
+bool is_out_of_memory(const CommandReply& reply);
+/// Replaces the stamp. Precondition: the method is one of those above.
+void restamp(Bytes& method, std::uint64_t stamp_ms);
 
 class DataCommands {
  public:
@@ -61,6 +64,7 @@ class DataCommands {
   /// Whether the object knows PARLEY.BATCH.
   bool has_batch() const { return known_.contains("parley.batch"); }
   bool has_tick() const { return known_.contains("parley.tick"); }
+  bool has_watch() const { return known_.contains("parley.watch"); }
   /// What an empty object answers.
   CommandReply ask_empty(const Words& words) const;
 

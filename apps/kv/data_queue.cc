@@ -27,6 +27,11 @@ bool failed(const CommandReply& reply) {
   return std::holds_alternative<CommandReply::Failure>(reply.value);
 }
 
+void count_refusal(const CommandReply& reply, SessionHost& host) {
+  host.count_error(ErrorKind::Object);
+  if (is_out_of_memory(reply)) host.count_out_of_memory();
+}
+
 CommandReply counted(CommandReply reply, ErrorKind kind, SessionHost& host) {
   host.count_error(kind);
   return reply;
@@ -48,7 +53,7 @@ CommandReply reply_of(const PortFacts& facts, const std::optional<CallResult>& r
     case CallResultKind::Ok: {
       std::optional<CommandReply> reply = decode_command_reply(result->value);
       if (!reply) reply = failure("ERR the object's answer is malformed");
-      if (failed(*reply) && !wants_tick(*reply)) host.count_error(ErrorKind::Object);
+      if (failed(*reply) && !wants_tick(*reply)) count_refusal(*reply, host);
       return *std::move(reply);
     }
     case CallResultKind::NotApplied: {
@@ -132,7 +137,7 @@ std::vector<DataQueue::Answered> DataQueue::answer(const std::optional<CallResul
   std::vector<Answered> answered;
   answered.reserve(count);
   for (std::size_t i = 0; i < count; ++i) {
-    if (one_each && failed((*replies)[i])) host.count_error(ErrorKind::Object);
+    if (one_each && failed((*replies)[i])) count_refusal((*replies)[i], host);
     answered.push_back({one_each ? std::move((*replies)[i]) : reply, entries_[i].silent});
   }
   drop(count);

@@ -73,6 +73,7 @@ using Sections = std::vector<std::pair<const char*, Lines>>;
 
 Sections sections_of(const PortFacts& facts, const PortStatus& now) {
   constexpr std::uint64_t day = 86'400;
+  const std::uint64_t used = now.object.memory_used.value_or(now.memory_bytes);
   return {{"Server", Lines{}
                          .add("redis_version", redis_version)
                          .add("redis_mode", "standalone")
@@ -87,10 +88,11 @@ Sections sections_of(const PortFacts& facts, const PortStatus& now) {
                           .add("maxclients", std::uint64_t{facts.clients_max})
                           .add("blocked_clients", std::uint64_t{0})},
           {"Memory", Lines{}
-                         .add("used_memory", now.memory_bytes)
-                         .add("used_memory_human", human_bytes(now.memory_bytes))
+                         .add("used_memory", used)
+                         .add("used_memory_human", human_bytes(used))
                          .add("used_memory_rss", now.memory_bytes)
-                         .add("maxmemory", std::uint64_t{0})
+                         .add("maxmemory", now.object.memory_quota)
+                         .add("maxmemory_human", human_bytes(now.object.memory_quota))
                          .add("maxmemory_policy", "noeviction")},
           {"Persistence", Lines{}.add("loading", std::uint64_t{0})},
           {"Stats", Lines{}
@@ -114,7 +116,8 @@ Sections sections_of(const PortFacts& facts, const PortStatus& now) {
                          .add("role", role_of(facts.node, now.object))
                          .add("owner", now.object.owner)
                          .add("ready", std::uint64_t{now.unready_because.empty()})
-                         .add("unready_because", now.unready_because)}};
+                         .add("unready_because", now.unready_because)
+                         .add("cluster_version", std::uint64_t{now.object.cluster_version})}};
 }
 
 }  // namespace
@@ -156,6 +159,7 @@ CommandReply status_reply(const PortFacts& facts, const PortStatus& now, Branch 
   add("log", place(object.log));
   add("committed", place(object.committed));
   add("branch", number_reply(branch));
+  add("cluster_version", number_reply(object.cluster_version));
   return {std::move(map)};
 }
 

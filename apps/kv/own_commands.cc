@@ -135,7 +135,7 @@ CommandReply answer_command(const DataCommands& data, const Words& words) {
 }
 
 CommandReply answer_config(const Words& words, std::size_t clients_max, std::size_t bulk_max,
-                           std::uint64_t idle_seconds) {
+                           std::uint64_t idle_seconds, std::uint64_t memory_quota) {
   if (!equal_words(words[1], "GET")) {
     return failure("ERR only CONFIG GET is served: settings are those of the deployment file");
   }
@@ -147,7 +147,7 @@ CommandReply answer_config(const Words& words, std::size_t clients_max, std::siz
       {"appendonly", "no"},
       {"databases", "1"},
       {"maxclients", std::to_string(clients_max)},
-      {"maxmemory", "0"},
+      {"maxmemory", std::to_string(memory_quota)},
       {"maxmemory-policy", "noeviction"},
       {"proto-max-bulk-len", std::to_string(bulk_max)},
       {"save", ""},

@@ -54,7 +54,7 @@ const OwnCommand* find_own_command(std::string_view name);
 CommandReply answer_command(const DataCommands& data, const Words& words);
 /// CONFIG GET: what tools ask a server before they begin.
 CommandReply answer_config(const Words& words, std::size_t clients_max, std::size_t bulk_max,
-                           std::uint64_t idle_seconds);
+                           std::uint64_t idle_seconds, std::uint64_t memory_quota);
 /// Whether the text matches a pattern of '*', '?' and other characters.
 bool matches(std::string_view pattern, std::string_view text);
 

@@ -38,6 +38,8 @@ void PortMetrics::add_to(MetricsText& out, std::size_t connections) const {
     out.counter("parley_resp_errors_total", "Errors told to clients, by kind.",
                 {{"kind", error_kind_words[i]}}, static_cast<double>(errors_[i]));
   }
+  out.counter("parley_kv_oom_total", "Writes of this node's clients that the quota refused.", {},
+              static_cast<double>(out_of_memory_total_));
   out.histogram("parley_resp_command_seconds",
                 "From the submission of a command, or of a batch, to its answer.", call_seconds_);
 }

@@ -21,6 +21,7 @@ class PortMetrics {
     ++commands_total_;
   }
   void count_error(ErrorKind kind) { ++errors_.at(static_cast<std::size_t>(kind)); }
+  void count_out_of_memory() { ++out_of_memory_total_; }
   void count_client() { ++clients_total_; }
   void observe(std::chrono::nanoseconds took) { call_seconds_.observe(took); }
 
@@ -38,6 +39,7 @@ class PortMetrics {
   std::array<std::uint64_t, std::size(error_kind_words)> errors_{};
   std::uint64_t commands_total_ = 0;
   std::uint64_t clients_total_ = 0;
+  std::uint64_t out_of_memory_total_ = 0;
   DurationHistogram call_seconds_{std::chrono::microseconds{62}};
 };
 

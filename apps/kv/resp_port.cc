@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <deque>
 #include <fstream>
 #include <map>
 #include <utility>
@@ -18,6 +19,7 @@
 #include "core/host/runtime/acceptor.h"
 #include "core/host/runtime/log.h"
 #include "core/host/runtime/node_service.h"
+#include "core/host/runtime/replica_supervisor.h"
 #include "core/host/runtime/socket.h"
 #include "core/kernel/objects/engine.h"
 
@@ -26,6 +28,7 @@ namespace {
 
 /// The engine answers within the call's own timeout; this is for when it cannot.
 constexpr Duration answer_grace = 1s;
+constexpr Duration held_calls_interval = 5ms;
 /// Of the words of one request beside its largest one.
 constexpr std::size_t request_bytes_beside = std::size_t{1} << 20;
 constexpr std::size_t clients_listed_max = 10'000;
@@ -56,8 +59,10 @@ double seconds(const timeval& time) {
 class RespPort final : public ClientPort, public Connection::Owner, public SessionHost {
  public:
   RespPort(const ClientPortParts& parts, InstanceId instance, PortFacts facts,
-           std::optional<TlsIdentity> tls)
+           std::optional<TlsIdentity> tls, std::unique_ptr<Object> commands_object)
       : parts_(parts),
+        supervisor_(parts.replicas.find(instance)),
+        commands_object_(std::move(commands_object)),
         instance_(instance),
         tls_(std::move(tls)),
         facts_(std::move(facts)),
@@ -105,6 +110,10 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
         if (const auto self = weak.lock()) self->refuse("the node is stopping");
       });
     }
+    if (supervisor_ != nullptr && !supervisor_->takes_commands()) {
+      if (held_.empty()) held_timer_.start_after(held_calls_interval);
+      return held_.push_back({weak, ask, SteadyClock::now()});
+    }
     parts_.driver.request(
         instance_, ask.port, ask.value, facts_.request_timeout + answer_grace,
         [this, weak, began = SteadyClock::now()](std::optional<SharedBytes> value) {
@@ -115,10 +124,37 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
         });
   }
 
+  /// A node that has just started has no time to stamp commands with until it has heard from a
+  /// majority of the members. Calls wait for that as they would for a quorum.
+  void release_held_calls() {
+    const bool goes_on = supervisor_->takes_commands() || !parts_.service.running();
+    while (!held_.empty()) {
+      const Duration left = facts_.request_timeout - (SteadyClock::now() - held_.front().since);
+      const bool expired = left < call_timeout_min;
+      if (!goes_on && !expired) return held_timer_.start_after(held_calls_interval);
+      HeldCall held = std::move(held_.front());
+      held_.pop_front();
+      const std::shared_ptr<Connection> connection = held.connection.lock();
+      if (connection == nullptr) continue;
+      if (expired) {
+        connection->refuse("no quorum");
+        continue;
+      }
+      if (held.ask.port == port_call) {
+        Call call = decode_call(held.ask.value).value();
+        call.timeout = left;
+        restamp(call.method, wall_clock_ms());
+        held.ask.value = encode_call(call);
+      }
+      submit(connection, held.ask);
+    }
+  }
+
   void on_gone(const Connection& connection) override { connections_.erase(connection.id()); }
   const TlsIdentity* tls() const override { return tls_ ? &*tls_ : nullptr; }
 
   std::uint64_t wall_clock_ms() override {
+    if (supervisor_ != nullptr) return supervisor_->stamp_ms();
     const auto now = std::chrono::system_clock::now().time_since_epoch();
     return static_cast<std::uint64_t>(
         std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
@@ -159,6 +195,9 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
       const std::optional<PrincipalId> owner = replica.leads ? parts_.self : replica.follows;
       status.owner = owner ? name_of(*owner) : std::string{};
     }
+    status.cluster_version = engine->cluster_version();
+    status.memory_used = engine->memory_used();
+    if (engine->memory_quota() != no_memory_quota) status.memory_quota = engine->memory_quota();
     status.time = standing.time;
     status.log = standing.log;
     status.committed = standing.committed;
@@ -188,8 +227,17 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
 
   void count_command(bool own, std::size_t index) override { metrics_.count_command(own, index); }
   void count_error(ErrorKind kind) override { metrics_.count_error(kind); }
+  void count_out_of_memory() override { metrics_.count_out_of_memory(); }
+
+  struct HeldCall {
+    std::weak_ptr<Connection> connection;
+    Ask ask;
+    SteadyClock::time_point since;
+  };
 
   const ClientPortParts parts_;
+  ReplicaSupervisor* supervisor_;            ///< Null: the backend keeps no log.
+  std::unique_ptr<Object> commands_object_;  ///< What facts_.object refers to.
   InstanceId instance_;
   std::optional<TlsIdentity> tls_;
   PortFacts facts_;
@@ -197,6 +245,8 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
   Acceptor acceptor_;
   SteadyClock::time_point started_ = SteadyClock::now();
   std::uint64_t last_id_ = 0;
+  std::deque<HeldCall> held_;
+  LoopTimer held_timer_{parts_.loop, [this] { release_held_calls(); }};
   std::map<std::uint64_t, std::shared_ptr<Connection>> connections_;
 };
 
@@ -224,7 +274,11 @@ Result<std::unique_ptr<ClientPort>> make_resp_port(const ClientPortParts& parts)
   const ObjectEntry& entry = deployment.objects[position];
   const Object& replicated = *parts.tables.objects[position];
   const auto* remembering = dynamic_cast<const SessionObject*>(&replicated);
-  const Object& object = remembering == nullptr ? replicated : remembering->inner();
+  std::unique_ptr<Object> empty =
+      (remembering == nullptr ? replicated : remembering->inner()).clone();
+  // The port offers the commands that every node knows.
+  if (remembering != nullptr) empty->set_cluster_version(cluster_version_baseline);
+  const Object& object = *empty;
   PortFacts facts{.node = self.name,
                   .deployment = deployment.name,
                   .object_name = entry.name,
@@ -248,8 +302,8 @@ Result<std::unique_ptr<ClientPort>> make_resp_port(const ClientPortParts& parts)
                  "COMMAND, found '" +
                      entry.name + "' of type " + entry.object.name};
   }
-  return std::unique_ptr<ClientPort>{
-      std::make_unique<RespPort>(parts, instance->id, std::move(facts), std::move(tls))};
+  return std::unique_ptr<ClientPort>{std::make_unique<RespPort>(
+      parts, instance->id, std::move(facts), std::move(tls), std::move(empty))};
 }
 
 }  // namespace parley::resp

@@ -36,7 +36,7 @@ void Session::watch(Words words) {
 }
 
 void Session::ask_versions(Words keys, bool ticks) {
-  Words words{"PARLEY.VERSION"};
+  Words words{facts_.commands.has_watch() ? "PARLEY.WATCH" : "PARLEY.VERSION"};
   words.insert(words.end(), keys.begin(), keys.end());
   Bytes method = encode_words(host_.wall_clock_ms(), words);
   asked_ = Versions{std::move(keys)};
@@ -202,6 +202,7 @@ void Session::on_answer(Invoking& /*asked*/, const std::optional<ByteView>& valu
     return refuse_command(ErrorKind::NotApplied, branch_is_over);
   }
   const std::optional<CommandReply> answer = decode_command_reply(outcome->value);
+  if (answer && is_out_of_memory(*answer)) host_.count_out_of_memory();
   if (answer) return reply(*answer);
   refuse_command(ErrorKind::Object, "ERR the object's answer is malformed");
 }

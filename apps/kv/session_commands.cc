@@ -73,7 +73,7 @@ CommandReply Session::answer_own(const OwnCommand& command, const Words& words) 
       return answer_command(facts_.commands, words);
     case Id::Config:
       return answer_config(words, facts_.clients_max, facts_.limits.bulk_max,
-                           whole_seconds(facts_.idle_timeout));
+                           whole_seconds(facts_.idle_timeout), host_.status().object.memory_quota);
     case Id::Info:
       return text_reply(info_text(facts_, host_.status(), words));
     case Id::Status:

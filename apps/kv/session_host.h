@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -69,6 +70,9 @@ struct ObjectStatus {
   std::uint64_t time = 0;
   Position log{};
   Position committed{};
+  std::uint32_t cluster_version = 1;
+  std::optional<std::uint64_t> memory_used{};  ///< Nullopt: the object or backend does not say.
+  std::uint64_t memory_quota = 0;              ///< 0: none.
 };
 
 /// The moment's figures, for INFO and PARLEY.STATUS.
@@ -90,7 +94,7 @@ struct PortStatus {
 class SessionHost {
  public:
   virtual ~SessionHost() = default;
-  /// Milliseconds since 1970.
+  /// For Command::stamp_ms: the time that the members agree on.
   virtual std::uint64_t wall_clock_ms() = 0;
   virtual PortStatus status() = 0;
   /// One line a client, as CLIENT LIST has them.
@@ -99,6 +103,8 @@ class SessionHost {
   /// its size for a command nobody knows.
   virtual void count_command(bool own, std::size_t index) = 0;
   virtual void count_error(ErrorKind kind) = 0;
+  /// The object refused a write because of its memory quota.
+  virtual void count_out_of_memory() {}
 };
 
 }  // namespace parley::resp

@@ -104,6 +104,12 @@ HttpAnswer upload(ObjectClient& client, ByteView state) {
     HttpAnswer answer = client.ask("POST", "state", text_of(body));
     if (answer.status != 200) return answer;
     const std::optional<UploadAnswer> taken = decode_upload_answer(view_of(answer.body));
+    if (taken && taken->kind == UploadAnswer::Kind::OverQuota) {
+      return {.status = 413,
+              .body = fmt::format("it exceeds the memory quota of {} bytes, and nothing was "
+                                  "changed; raise [resp] memory_quota",
+                                  taken->have)};
+    }
     if (!taken || taken->kind == UploadAnswer::Kind::Refused || taken->have > state.size()) {
       return {.status = 400, .body = "the state is none of this object"};
     }
@@ -153,12 +159,14 @@ int import_object(const ObjectRequest& request, const std::string& file, bool re
                                                ": expected the state of a " + type +
                                                ", found that of a " + from->type});
   }
-  const HttpAnswer now = served.client().ask("GET", "state");
-  if (now.status != 200) return served.fail_with(now, "its state cannot be read");
-  if (!replace && !equal(view_of(now.body), served.initial_state())) {
-    return fail({ErrorCode::Configuration,
-                 "object " + request.object +
-                     ": expected nothing in it, found a state; --replace gives that up"});
+  if (!replace) {
+    const HttpAnswer now = served.client().ask("GET", "state");
+    if (now.status != 200) return served.fail_with(now, "its state cannot be read");
+    if (!equal(view_of(now.body), served.initial_state())) {
+      return fail({ErrorCode::Configuration,
+                   "object " + request.object +
+                       ": expected nothing in it, found a state; --replace gives that up"});
+    }
   }
   const HttpAnswer done = upload(served.client(), from->state);
   if (done.status != 200) return served.fail_with(done, "the state is not in it");

@@ -17,6 +17,7 @@
 namespace parley {
 
 class NodeService;
+class ReplicaSupervisors;
 struct ProcessFacts;
 
 class ClientPort {
@@ -39,6 +40,7 @@ struct ClientPortParts {
   Driver& driver;
   const NodeService& service;
   const ProcessFacts& process;
+  const ReplicaSupervisors& replicas;
 };
 
 /// Null: the node has no such port.

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/host/runtime/log.h"
+#include "core/host/runtime/memory_limits.h"
 #include "core/host/runtime/node_runtime.h"
 #include "core/host/runtime/refinement_guard.h"
 #include "core/host/runtime/sd_notify.h"
@@ -74,6 +75,7 @@ Host::~Host() = default;
 
 Result<std::unique_ptr<Host>> Host::open(HostOptions options) {
   raise_descriptor_limit();
+  shrink_thread_stacks_if_limited();
   std::unique_ptr<Host> host{new Host{std::make_unique<State>(std::move(options))}};
   State* state = host->state_.get();
   const Tables& tables = *state->options.tables;
@@ -95,7 +97,8 @@ Result<std::unique_ptr<Host>> Host::open(HostOptions options) {
          .stopped =
              [state](const Status& status) {
                state->loop.post([state, status] { state->on_stopped(status); });
-             }});
+             },
+         .nodes_in_process = state->options.nodes.size()});
     if (!runtime) return runtime.error();
     state->nodes.emplace(node, std::move(*runtime));
   }

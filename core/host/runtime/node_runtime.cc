@@ -6,6 +6,7 @@
 #include "core/host/deployment/secret_file.h"
 #include "core/host/runtime/entropy.h"
 #include "core/host/runtime/log.h"
+#include "core/host/runtime/replica_supervisor.h"
 #include "core/kernel/properties/hierarchy_route.h"
 
 namespace parley {
@@ -76,6 +77,9 @@ Status NodeRuntime::open_parts() {
   service_ = std::make_unique<NodeService>(setup_.tables, setup_.self, *driver_, *links_, *health_,
                                            setup_.process);
   programs_ = std::make_unique<ProgramPorts>(setup_.tables, setup_.self, *driver_, loop_);
+  replicas_ = std::make_unique<ReplicaSupervisors>(
+      ReplicaSupervisor::Parts{loop_, setup_.tables, setup_.self, *driver_});
+  service_->tell_of(*replicas_);
   driver_->attach(*programs_);
   service_->serve(*programs_);
   if (Status listening = links_->listen(); !listening) return listening;
@@ -123,7 +127,8 @@ Status NodeRuntime::open_client_port() {
                                                                       .self = setup_.self,
                                                                       .driver = *driver_,
                                                                       .service = *service_,
-                                                                      .process = setup_.process});
+                                                                      .process = setup_.process,
+                                                                      .replicas = *replicas_});
   if (!port) return port.error();
   client_port_ = std::move(*port);
   if (client_port_ == nullptr) return {};
@@ -143,6 +148,7 @@ void NodeRuntime::start() {
 void NodeRuntime::boot(Boot boot) {
   driver_->boot(boot);
   links_->dial(companions());
+  replicas_->start(setup_.nodes_in_process);
   service_->set_running(true);
   health_->start();
   tick_.start_after(tick_interval);
@@ -182,6 +188,7 @@ void NodeRuntime::begin_stop() {
   admin_->stop_listening();
   programs_->answer_all();
   programs_->leave();
+  replicas_->stop();
   if (client_port_ != nullptr) client_port_->stop();
   continue_stop();
 }

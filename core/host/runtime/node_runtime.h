@@ -22,6 +22,8 @@
 
 namespace parley {
 
+class ReplicaSupervisors;
+
 class NodeRuntime {
  public:
   struct Setup {
@@ -35,6 +37,7 @@ class NodeRuntime {
     /// From the node's thread, once each: it is up; it has stopped, and whether well.
     std::function<void()> ready;
     std::function<void(const Status&)> stopped;
+    std::size_t nodes_in_process = 1;
   };
 
   /// Opens stores, trace and listeners. The error says which cannot be had.
@@ -80,6 +83,7 @@ class NodeRuntime {
   std::unique_ptr<Links> links_;
   std::unique_ptr<NodeHealth> health_;
   std::unique_ptr<ProgramPorts> programs_;
+  std::unique_ptr<ReplicaSupervisors> replicas_;
   std::unique_ptr<NodeService> service_;
   std::unique_ptr<HttpListener> http_;
   std::unique_ptr<AdminSocket> admin_socket_;  // Removed before the stores release their lock.

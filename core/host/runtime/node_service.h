@@ -61,6 +61,7 @@ class NodeService {
   bool running() const { return running_; }
   /// Effect: the port's metrics are told with the node's. It outlives this.
   void tell_of(const ClientPort& port) { client_port_ = &port; }
+  void tell_of(const ReplicaSupervisors& replicas) { replicas_ = &replicas; }
 
   /// Effect: they are served, too. They outlive this.
   void serve(ProgramPorts& programs) { programs_ = &programs; }
@@ -92,6 +93,7 @@ class NodeService {
   ObjectMembers members_;
   bool running_ = false;
   const ClientPort* client_port_ = nullptr;
+  const ReplicaSupervisors* replicas_ = nullptr;
   ProgramPorts* programs_ = nullptr;
 };
 

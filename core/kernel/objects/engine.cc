@@ -107,11 +107,8 @@ void ObjectEngine::step(const Input& input, Effects& effects) {
   }
   if (const Submit* submit = std::get_if<Submit>(&input)) {
     PARLEY_ASSERT((submit->request.value & engine_request_bit) == 0);
-    if (submit->port == port_call) {
-      on_call(*submit, effects);
-      return drain(effects);
-    }
-    if (pushes_.answers(*submit, effects)) return;
+    on_submit(*submit, effects);
+    return drain(effects);
   }
   if (const Drawn* drawn = std::get_if<Drawn>(&input)) {
     drawing_ = false;
@@ -121,6 +118,7 @@ void ObjectEngine::step(const Input& input, Effects& effects) {
     }
   }
   if (const Deliver* deliver = std::get_if<Deliver>(&input)) {
+    if (deliver->type == type_host_report) return on_report(*deliver, effects);
     if (deliver->type == type_forward) {
       on_forward(*deliver, effects);
       return drain(effects);
@@ -147,6 +145,15 @@ void ObjectEngine::step(const Input& input, Effects& effects) {
   }
   pass(input, effects);
   drain(effects);
+}
+
+void ObjectEngine::on_submit(const Submit& submit, Effects& effects) {
+  if (submit.port == port_call) return on_call(submit, effects);
+  if (pushes_.answers(submit, effects)) return;
+  if (submit.port == port_invoke) return on_invoke(submit, effects);
+  if (submit.port == port_engine_settings) return on_settings(submit, effects);
+  if (submit.port == port_host_reports) return on_reports(submit, effects);
+  pass(submit, effects);
 }
 
 void ObjectEngine::pass(const Input& input, Effects& effects) {
@@ -238,18 +245,21 @@ void ObjectEngine::on_outcome(RequestId request, ByteView value, Effects& effect
   PARLEY_ASSERT(false && "a call that waits has asked nothing");
 }
 
+/// The Submit is taken up again by begin_life.
+void ObjectEngine::draw_life(const Submit& submit, Effects& effects) {
+  early_ = EarlyCall{submit.request, submit.port, to_bytes(submit.value)};
+  drawing_ = true;
+  effects.push_back(Draw{life_numbers});
+}
+
 void ObjectEngine::begin_life(const Drawn& drawn, Effects& effects) {
   life_ = drawn.value + 1;
   const EarlyCall first = *std::exchange(early_, std::nullopt);
-  on_call(Submit{first.request, port_call, first.value}, effects);
+  on_submit(Submit{first.request, first.port, first.value}, effects);
 }
 
 void ObjectEngine::on_call(const Submit& submit, Effects& effects) {
-  if (life_ == 0) {
-    early_ = EarlyCall{submit.request, to_bytes(submit.value)};
-    drawing_ = true;
-    return effects.push_back(Draw{life_numbers});
-  }
+  if (life_ == 0) return draw_life(submit, effects);
   const auto refuse = [&](CallResultKind kind, std::string_view why = {}) {
     effects.push_back(
         Reply{submit.request, SharedBytes{encode_result({.kind = kind, .value = to_bytes(why)})}});
@@ -342,6 +352,7 @@ bool ObjectEngine::Taken::take(std::uint64_t number) {
 }
 
 bool ObjectEngine::understands(const ActiveCall& call, ByteView result) {
+  if (call.opens && !call.method.empty()) return decode_announced_session(result).has_value();
   if (call.opens) return decode_session(result).has_value();
   return !call.memoised || decode_memo_result(result).has_value();
 }
@@ -468,6 +479,10 @@ std::unique_ptr<Machine> ObjectEngine::clone() const {
   copy->asked_ = asked_;
   copy->session_ = session_;
   copy->opening_ = opening_;
+  copy->settings_ = settings_;
+  copy->opening_epoch_ = opening_epoch_;
+  copy->announced_epoch_ = announced_epoch_;
+  copy->reports_ = reports_;
   copy->ticking_ = ticking_;
   copy->next_call_ = next_call_;
   copy->calls_ = calls_;
@@ -483,7 +498,9 @@ std::unique_ptr<Machine> ObjectEngine::clone() const {
 
 SharedBytes ObjectEngine::rename(StatementType type, const SharedBytes& record,
                                  const Renaming& renaming) const {
-  if (type == type_forward || type == type_forward_answer) return record;
+  if (type == type_forward || type == type_forward_answer || type == type_host_report) {
+    return record;
+  }
   return backend_->rename(type, record, renaming);
 }
 
@@ -496,7 +513,12 @@ void ObjectEngine::encode(StateWriter& out) const {
   out.principals(members_->members);
   write_one(asked_);
   out.varint(session_);
-  out.u8(static_cast<std::uint8_t>((opening_ ? 1 : 0) | (ticking_ ? 2 : 0)));
+  out.u8(static_cast<std::uint8_t>((opening_ ? 1 : 0) | (ticking_ ? 2 : 0) | (settings_ ? 4 : 0)));
+  if (settings_) {
+    out.bytes(written([&](Writer& inside) { write_change(inside, *settings_); }));
+    out.varint(opening_epoch_.value);
+    out.varint(announced_epoch_ ? announced_epoch_->value + 1 : 0);
+  }
   out.varint(next_call_);
   out.varint(life_);
   out.varint(forwards_);

@@ -8,6 +8,10 @@
 // go to one that is, and from there to the owner. Where an Oracle says who is there,
 // it proposes other members to the backend. Everything else passes through.
 //
+// Once its host has submitted settings, methods carry the cluster version and the memory quota
+// (cluster_settings.h) until the log has them. Before that it writes what release 0.1.0 wrote, so
+// traces of that release replay.
+//
 // The loop is around the whole triple, with one request id: once preempted,
 // repeating the push alone never succeeds (the macro on the ADO slides spins).
 #pragma once
@@ -32,6 +36,11 @@ namespace parley {
 /// Statement types from here on are the kernel's own; a machine uses lower ones.
 inline constexpr StatementType type_forward{0xFF00};
 inline constexpr StatementType type_forward_answer{0xFF01};
+inline constexpr StatementType type_host_report{0xFF02};
+/// The host's ports. Each is answered at once, with no value.
+inline constexpr PortId port_engine_settings{0xFE10};  ///< Takes encode_engine_settings.
+inline constexpr PortId port_host_reports{0xFE11};     ///< Takes any number of append_host_report.
+inline constexpr std::size_t host_report_size_max = 256;
 /// The engine's own timer; a backend uses lower ones.
 inline constexpr TimerId timer_engine_tick{0x8000'0000};
 /// Requests of the engine to its backend carry this bit; nobody else's do.
@@ -51,7 +60,14 @@ struct EngineSpec {
   PrincipalSet hosts{};
   /// Backend changes its members (PARLEY_GUARANTEE_RECONFIGURES), and an Oracle says who is there.
   std::optional<CaretakerOptions> caretaker{};
+  /// What this node announces; equal to that of the SessionObject.
+  std::uint32_t version_supported = cluster_version_supported;
 };
+
+/// `quota`: what this node proposes from now on.
+Bytes encode_engine_settings(const QuotaProposal& quota);
+/// The report is sent once, unacknowledged, and shows up in host_reports() of that node's engine.
+void append_host_report(Bytes& value, PrincipalId to, ByteView report);
 
 /// Names one forwarded attempt of a member, and its answer.
 struct ForwardId {
@@ -67,7 +83,10 @@ class ObjectEngine final : public Machine {
   static constexpr std::uint32_t forward_ticks = 50;  ///< A forwarded attempt is given up after.
 
   ObjectEngine(const EngineSpec& spec, std::unique_ptr<Machine> backend)
-      : spec_(spec), backend_(std::move(backend)), caretaker_(spec.caretaker) {}
+      : spec_(spec),
+        backend_(std::move(backend)),
+        observed_(dynamic_cast<const ObservableBackend*>(backend_.get())),
+        caretaker_(spec.caretaker) {}
 
   void step(const Input& input, Effects& effects) override;
   void encode(StateWriter& out) const override;
@@ -77,6 +96,20 @@ class ObjectEngine final : public Machine {
 
   const Machine& backend() const { return *backend_; }
   const Standing& standing() const { return standing_; }
+
+  /// What the host submitted last; nullopt if it has not yet.
+  const std::optional<SettingsChange>& settings() const { return settings_; }
+  /// Whether the host should submit its settings again, so that the supported version is announced.
+  bool has_to_announce() const;
+  /// The latest report of each other host.
+  const std::map<PrincipalId, SharedBytes>& host_reports() const { return reports_; }
+  /// This node's replica, valid until the next step; null if the backend does not show one.
+  const SessionObject* committed_state() const;
+  /// The version and the quota under which this node's next write would be applied.
+  std::uint32_t cluster_version() const;
+  std::uint64_t memory_quota() const;
+  /// Nullopt if the backend or the object does not say.
+  std::optional<std::uint64_t> memory_used() const;
 
  private:
   using CallId = std::uint64_t;
@@ -126,14 +159,24 @@ class ObjectEngine final : public Machine {
   };
 
   // Inputs.
+  void on_submit(const Submit& submit, Effects& effects);
   void on_call(const Submit& submit, Effects& effects);
   void on_forward(const Deliver& deliver, Effects& effects);
   void on_forward_answer(const Deliver& deliver, Effects& effects);
   void on_tick(Effects& effects);
+  void draw_life(const Submit& submit, Effects& effects);
   void begin_life(const Drawn& drawn, Effects& effects);
   bool take_forward(PrincipalId member, const ForwardId& id);
   void answer_forward(PrincipalId member, const ForwardId& id, const CallResult& result,
                       std::optional<PrincipalId> owner, Effects& effects) const;
+
+  // For the host, in engine_settings.cc.
+  void on_settings(const Submit& submit, Effects& effects);
+  void on_reports(const Submit& submit, Effects& effects);
+  void on_report(const Deliver& deliver, Effects& effects);
+  void on_invoke(const Submit& submit, Effects& effects);
+  std::optional<SettingsChange> pending_change() const;
+  Bytes with_settings(Bytes method) const;
 
   // A node that is no member hears nothing of who owns the time, and asks.
   bool stands_outside() const {
@@ -174,6 +217,7 @@ class ObjectEngine final : public Machine {
 
   EngineSpec spec_;
   std::unique_ptr<Machine> backend_;
+  const ObservableBackend* observed_;  ///< The backend, if it is one.
   std::optional<Caretaker> caretaker_;
   PushHistory pushes_;
   PrincipalId self_{};
@@ -182,6 +226,9 @@ class ObjectEngine final : public Machine {
 
   SessionId session_ = 0;  ///< 0: none yet.
   bool opening_ = false;
+  std::optional<SettingsChange> settings_{};
+  Epoch opening_epoch_{};                   ///< Of the members when opening_ was set.
+  std::optional<Epoch> announced_epoch_{};  ///< The same, of the last announcement in the log.
   bool ticking_ = false;
   CallId next_call_ = 1;  ///< Also the sequence of the call in its session. 0: none.
   std::map<CallId, ActiveCall> calls_;
@@ -192,6 +239,7 @@ class ObjectEngine final : public Machine {
   std::map<PrincipalId, TakenLives> taken_;
   struct EarlyCall {
     RequestId request;
+    PortId port;
     Bytes value;
   };
   std::optional<EarlyCall> early_;  ///< Waits for the Drawn that follows at once.
@@ -205,6 +253,7 @@ class ObjectEngine final : public Machine {
   bool drawing_ = false;      ///< A Draw waits for its Drawn.
   Effects from_backend_;      ///< Of one pass; kept for its room, empty between them.
   Standing standing_;         ///< Told, never acted on, and so no part of the encoding.
+  std::map<PrincipalId, SharedBytes> reports_;  ///< Likewise.
 };
 
 }  // namespace parley

@@ -61,11 +61,17 @@ void ObjectEngine::attempt(CallId id, ActiveCall& call, Effects& effects) {
 void ObjectEngine::open_session(Effects& effects) {
   if (opening_) return;
   opening_ = true;
+  opening_epoch_ = members_->epoch;
+  Bytes announcement;
+  if (settings_) {
+    announcement =
+        announce_method({self_, spec_.version_supported, opening_epoch_.value, members_->members});
+  }
   add({.asker = {},
        .mode = CallMode::AtLeastOnce,
        .attempts_left = UINT32_MAX,
        .ticks_left = open_session_ticks,
-       .method = {},
+       .method = std::move(announcement),
        .memoised = false,
        .opens = true},
       effects);
@@ -97,7 +103,13 @@ void ObjectEngine::after_push(CallId id, ActiveCall& call, const Outcome& outcom
 /// `result` is the backend's, here or at the member that the call was sent to.
 void ObjectEngine::succeed(CallId id, ActiveCall& call, ByteView result, Effects& effects) {
   if (call.opens) {
-    const std::optional<SessionId> opened = decode_session(result);
+    std::optional<SessionId> opened = decode_session(result);
+    if (const std::optional<AnnouncedSession> announced = decode_announced_session(result)) {
+      opened = announced->session;
+      require_cluster_version(announced->version, spec_.version_supported);
+      settings_->version = std::max(settings_->version, announced->version);
+      announced_epoch_ = opening_epoch_;
+    }
     PARLEY_ASSERT(opened.has_value() && "our own object opens sessions");
     end(id, {}, effects);
     session_ = *opened;
@@ -181,10 +193,11 @@ void ObjectEngine::resume_waiting(Effects& effects) {
 /// The method as the backend takes it.
 Bytes ObjectEngine::wrapped_method(CallId id, const ActiveCall& call) const {
   if (call.wrapped) return call.method;
-  if (call.opens) return open_session_method();
+  if (call.opens) return call.method.empty() ? open_session_method() : call.method;
   if (!spec_.memoises) return call.method;
-  if (!call.memoised) return plain_method(call.method);
-  return memoised_method(call.session, id, answered_below(call.session), call.method);
+  if (!call.memoised) return with_settings(plain_method(call.method));
+  return with_settings(
+      memoised_method(call.session, id, answered_below(call.session), call.method));
 }
 
 /// No attempt of a call below it will follow in that session: it is the oldest

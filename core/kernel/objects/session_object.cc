@@ -14,6 +14,42 @@ enum class MethodKind : std::uint8_t {
   ReplaceState = 4
 };
 
+/// Release 0.1.0 passed methods of unknown kinds to the wrapped object, so the later kinds have
+/// longer prefixes.
+constexpr std::uint8_t settings_prefix[] = {5, 'C', 'V'};
+constexpr std::uint8_t announce_prefix[] = {6, 'C', 'V'};
+constexpr std::uint8_t versioned_snapshot_prefix[] = {0, 'C', 'V'};
+
+/// What a cursor of snapshot_part points into; its first byte.
+enum SnapshotSection : std::uint8_t { section_inner, section_upload };
+
+bool has_method_prefix(ByteView method, ByteView prefix) {
+  return method.size() >= prefix.size() && method[0] == prefix[0] &&
+         equal(method.first(prefix.size()), prefix);
+}
+
+struct MethodWithSettings {
+  SettingsChange change;
+  ByteView method;
+};
+
+std::optional<MethodWithSettings> decode_with_settings(ByteView method) {
+  if (!has_method_prefix(method, settings_prefix)) return std::nullopt;
+  Reader reader{method.subspan(sizeof(settings_prefix))};
+  return reader.finished(MethodWithSettings{read_change(reader), reader.rest()});
+}
+
+ByteView without_settings(ByteView method) {
+  const std::optional<MethodWithSettings> outer = decode_with_settings(method);
+  return outer ? outer->method : method;
+}
+
+std::optional<VersionAnnouncement> decode_announce_method(ByteView method) {
+  if (!has_method_prefix(method, announce_prefix)) return std::nullopt;
+  Reader reader{method.subspan(sizeof(announce_prefix))};
+  return reader.finished(read_announcement(reader));
+}
+
 struct Memoised {
   SessionId session;
   std::uint64_t sequence;
@@ -101,6 +137,32 @@ Bytes replace_state_method(const StatePiece& piece) {
   return method;
 }
 
+Bytes method_with_settings(const SettingsChange& change, ByteView method) {
+  constexpr std::size_t prefix_size_max = 19;
+  Bytes outer;
+  outer.reserve(method.size() + prefix_size_max);
+  Writer writer{outer};
+  for (const std::uint8_t byte : settings_prefix) writer.u8(byte);
+  write_change(writer, change);
+  writer.raw(method);
+  return outer;
+}
+
+Bytes announce_method(const VersionAnnouncement& announcement) {
+  Bytes method = to_bytes(ByteView{announce_prefix});
+  Writer writer{method};
+  write_announcement(writer, announcement);
+  return method;
+}
+
+std::optional<AnnouncedSession> decode_announced_session(ByteView result) {
+  Reader reader{result};
+  const SessionId session = reader.varint();
+  const std::uint64_t version = reader.varint();
+  if (session == 0 || version > UINT32_MAX) return std::nullopt;
+  return reader.finished(AnnouncedSession{session, static_cast<std::uint32_t>(version)});
+}
+
 std::optional<SessionId> decode_session(ByteView result) {
   Reader reader{result};
   const SessionId session = reader.varint();
@@ -116,6 +178,7 @@ std::optional<MemoResult> decode_memo_result(ByteView result) {
 SessionObject::SessionObject(const SessionObject& other)
     : Object(other),
       inner_(other.inner_->clone()),
+      supported_(other.supported_),
       memory_(other.memory_),
       upload_(other.upload_) {}
 
@@ -129,6 +192,57 @@ SessionObject::Memory& SessionObject::memory() {
 }
 
 Bytes SessionObject::apply(ByteView method) {
+  if (const std::optional<MethodWithSettings> outer = decode_with_settings(method)) {
+    return apply_with_settings(outer->change, outer->method);
+  }
+  return apply_bare(method);
+}
+
+Bytes SessionObject::apply_with_settings(const SettingsChange& change, ByteView method) {
+  require_cluster_version(change.version, supported_);
+  if (settings().is_changed_by(change)) {
+    if (reads_only(method)) {
+      // A read is not logged, so it must leave the settings alone.
+      inner_->set_cluster_version(std::max(change.version, settings().version()));
+      Bytes result = apply_bare(method);
+      inner_->set_cluster_version(settings().version());
+      return result;
+    }
+    memory().settings.apply(change);
+    adopt_settings();
+  }
+  const ManagedObject* const bounded = managed();
+  if (change.quota.kind != QuotaProposal::Kind::Headroom || bounded == nullptr) {
+    return apply_bare(method);
+  }
+  const std::uint64_t used = bounded->memory_used();
+  set_inner_quota(used + std::min(change.quota.bytes, no_memory_quota - used));
+  Bytes result = apply_bare(method);
+  set_inner_quota(settings().quota());
+  return result;
+}
+
+Bytes SessionObject::apply_announcement(const VersionAnnouncement& announcement) {
+  memory().settings.apply(announcement);
+  adopt_settings();
+  Bytes result;
+  Writer writer{result};
+  writer.varint(memory().next_session++);
+  writer.varint(settings().version());
+  return result;
+}
+
+void SessionObject::adopt_settings() {
+  require_cluster_version(settings().version(), supported_);
+  inner_->set_cluster_version(settings().version());
+  set_inner_quota(settings().quota());
+}
+
+void SessionObject::set_inner_quota(std::uint64_t bytes) {
+  if (auto* bounded = dynamic_cast<ManagedObject*>(inner_.get())) bounded->set_memory_quota(bytes);
+}
+
+Bytes SessionObject::apply_bare(ByteView method) {
   const std::optional<MethodKind> kind = kind_of(method);
   if (kind == MethodKind::Memoised) return apply_memoised(method);
   if (kind == MethodKind::OpenSession && method.size() == 1) {
@@ -138,13 +252,20 @@ Bytes SessionObject::apply(ByteView method) {
   }
   if (kind == MethodKind::ReadState && method.size() == 1) {
     Bytes state;
-    inner_->snapshot(state);
+    if (const ManagedObject* const bounded = managed()) {
+      bounded->export_snapshot(state);
+    } else {
+      inner_->snapshot(state);
+    }
     return state;
   }
   if (kind == MethodKind::ReplaceState) {
     const std::optional<StatePiece> piece = decode_state_piece(method.subspan(1));
-    return encode(piece ? upload_.take(*piece, *inner_)
+    return encode(piece ? upload_.take(*piece, *inner_, settings())
                         : UploadAnswer{UploadAnswer::Kind::Refused, 0});
+  }
+  if (const std::optional<VersionAnnouncement> announcement = decode_announce_method(method)) {
+    return apply_announcement(*announcement);
   }
   // What has no kind is the wrapped object's to refuse.
   return inner_->apply(kind == MethodKind::Plain ? method.subspan(1) : method);
@@ -190,8 +311,10 @@ SessionObject::Session* SessionObject::Memory::use(SessionId id) {
 void SessionObject::Memory::remember(Session& session, std::uint64_t sequence, Bytes result) {
   bytes += bytes_of(result);
   session.results.emplace(sequence, std::move(result));
-  while (bytes > results_bytes_max && sessions.size() > 1) forget(unused_longest());
-  while (bytes > results_bytes_max && session.results.size() > 1) {
+  const std::uint64_t limit =
+      std::clamp<std::uint64_t>(settings.quota(), results_bytes_min, results_bytes_max);
+  while (bytes > limit && sessions.size() > 1) forget(unused_longest());
+  while (bytes > limit && session.results.size() > 1) {
     drop_below(session, session.results.begin()->first + 1);
   }
 }
@@ -219,6 +342,10 @@ void SessionObject::Memory::forget(Sessions::iterator session) {
 
 void SessionObject::write_memory(Bytes& out) const {
   Writer writer{out};
+  if (settings().version() > 1) {
+    for (const std::uint8_t byte : versioned_snapshot_prefix) writer.u8(byte);
+    writer.bytes(written([&](Writer& inside) { settings().encode(inside); }));
+  }
   writer.varint(memory_->next_session);
   writer.varint(memory_->forgotten_up_to);
   writer.varint(memory_->uses);
@@ -233,19 +360,30 @@ void SessionObject::write_memory(Bytes& out) const {
       writer.bytes(result);
     }
   }
-  upload_.encode(writer);
+  upload_.encode_head(writer);
 }
 
 void SessionObject::snapshot(Bytes& out) const {
   write_memory(out);
+  for (const SharedBytes& piece : upload_.pieces()) Writer{out}.bytes(piece);
   inner_->snapshot(out);
 }
 
-/// What is remembered is the first part; the cursor is a byte, then the inner one's.
+/// The sessions are the first part, and each piece of an upload is one more. The cursor is a
+/// SnapshotSection, then the number of the next piece or the wrapped object's cursor.
 bool SessionObject::snapshot_part(Bytes& cursor, std::size_t size, Bytes& out) const {
-  if (cursor.empty()) {
-    write_memory(out);
-    cursor = {0};
+  if (cursor.empty() || cursor.front() == section_upload) {
+    std::uint64_t next_piece = 0;
+    if (cursor.empty()) {
+      write_memory(out);
+    } else {
+      next_piece = Reader{ByteView{cursor}.subspan(1)}.varint();
+      Writer{out}.bytes(upload_.pieces()[next_piece++]);
+    }
+    const bool more_pieces = next_piece < upload_.pieces().size();
+    cursor.clear();
+    cursor.push_back(more_pieces ? section_upload : section_inner);
+    if (more_pieces) Writer{cursor}.varint(next_piece);
     return true;
   }
   Bytes inner{cursor.begin() + 1, cursor.end()};
@@ -256,7 +394,15 @@ bool SessionObject::snapshot_part(Bytes& cursor, std::size_t size, Bytes& out) c
 }
 
 /// Effect: the reader is at the inner snapshot. False: malformed.
-bool SessionObject::read_memory(Reader& reader, Memory& memory, StateUpload& upload) {
+bool SessionObject::read_memory(PartReader& reader, Memory& memory, StateUpload& upload) const {
+  if (reader.peek() == versioned_snapshot_prefix[0]) {
+    const ByteView prefix{versioned_snapshot_prefix};
+    if (!equal(reader.raw(prefix.size()), prefix)) return false;
+    std::optional<ClusterSettings> decoded = ClusterSettings::decode(reader.bytes(), supported_);
+    if (!decoded) return false;
+    require_cluster_version(decoded->version(), supported_);
+    memory.settings = *std::move(decoded);
+  }
   memory.next_session = reader.varint();
   memory.forgotten_up_to = reader.varint();
   memory.uses = reader.varint();
@@ -282,24 +428,32 @@ bool SessionObject::read_memory(Reader& reader, Memory& memory, StateUpload& upl
 }
 
 bool SessionObject::restore(ByteView snapshot) {
-  Reader reader{snapshot};
+  return restore_parts(single_part(snapshot));
+}
+
+bool SessionObject::restore_parts(const NextPart& next) {
+  PartReader reader{next};
   Memory memory;
   StateUpload upload;
-  if (!read_memory(reader, memory, upload) || !inner_->restore(reader.rest())) return false;
+  if (!read_memory(reader, memory, upload)) return false;
+  if (!inner_->restore_parts([&reader] { return reader.next_part(); })) return false;
   upload_ = std::move(upload);
   memory_ = std::make_shared<Memory>(std::move(memory));
+  adopt_settings();
   return true;
 }
 
 bool SessionObject::reads_only(ByteView method) const {
+  method = without_settings(method);
   const std::optional<MethodKind> kind = kind_of(method);
   if (kind == MethodKind::ReadState) return method.size() == 1;
   return kind == MethodKind::Plain && inner_->reads_only(method.subspan(1));
 }
 
 std::optional<Bytes> SessionObject::partition(ByteView method) const {
+  method = without_settings(method);
   // Sessions are opened in a partition of their own, which no method names.
-  if (kind_of(method) == MethodKind::OpenSession) return Bytes{0};
+  if (kind_of(method) == MethodKind::OpenSession || decode_announce_method(method)) return Bytes{0};
   const std::optional<ByteView> inner = inner_of(method);
   std::optional<Bytes> part = inner ? inner_->partition(*inner) : std::nullopt;
   if (part) part->insert(part->begin(), 1);
@@ -317,15 +471,18 @@ std::string SessionObject::describe(ByteView result) const {
 }
 
 std::string SessionObject::describe_state(ByteView snapshot) const {
-  Reader reader{snapshot};
+  const NextPart next = single_part(snapshot);
+  PartReader reader{next};
   Memory memory;
   StateUpload upload;
-  return inner_->describe(read_memory(reader, memory, upload) ? reader.rest() : ByteView{});
+  return inner_->describe_snapshot(read_memory(reader, memory, upload) ? reader.next_part()
+                                                                       : ByteView{});
 }
 
 std::string state_in_words(const Object& object, ByteView snapshot) {
   const auto* remembering = dynamic_cast<const SessionObject*>(&object);
-  return remembering == nullptr ? object.describe(snapshot) : remembering->describe_state(snapshot);
+  return remembering == nullptr ? object.describe_snapshot(snapshot)
+                                : remembering->describe_state(snapshot);
 }
 
 }  // namespace parley

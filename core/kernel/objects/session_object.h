@@ -9,6 +9,12 @@
 //          | 2 session sequence answered_below inner     at most once, ever
 //          | 3                                           reads the whole state
 //          | 4 piece                                     replaces it (state_upload.h)
+//          | 5 'C' 'V' change method                     changes settings first
+//          (cluster_settings.h) | 6 'C' 'V' announcement                      opens a session: its
+//          number, the version
+//
+// A snapshot of cluster version 1 is `sessions upload inner`. Later versions put
+// `0 'C' 'V' settings:bytes` in front, which no snapshot of version 1 starts with.
 //
 // A session is a number from a counter in the replicated state, never given out
 // twice. It is remembered from its first method on and forgotten, the longest
@@ -21,7 +27,8 @@
 #include <map>
 #include <memory>
 
-#include "core/api/object.h"
+#include "core/api/managed_object.h"
+#include "core/kernel/objects/cluster_settings.h"
 #include "core/kernel/objects/state_upload.h"
 
 namespace parley {
@@ -46,6 +53,19 @@ Bytes read_state_method();
 /// Its result is an UploadAnswer.
 Bytes replace_state_method(const StatePiece& piece);
 
+/// The method, after a change of settings. A method that only reads is answered under the
+/// change's version and leaves the settings as they are.
+Bytes method_with_settings(const SettingsChange& change, ByteView method);
+/// Opens a session and announces the version that a node supports.
+Bytes announce_method(const VersionAnnouncement& announcement);
+
+struct AnnouncedSession {
+  SessionId session;
+  std::uint32_t version;  ///< The cluster version after the announcement.
+};
+/// The result of announce_method. Total.
+std::optional<AnnouncedSession> decode_announced_session(ByteView result);
+
 /// The session that was opened. Total.
 std::optional<SessionId> decode_session(ByteView result);
 
@@ -61,12 +81,19 @@ class SessionObject final : public Object {
   static constexpr std::size_t results_per_session_max = 8'192;
   static constexpr std::size_t results_bytes_max = std::size_t{32} << 20;  ///< Of all sessions.
 
-  explicit SessionObject(std::unique_ptr<Object> inner) : inner_(std::move(inner)) {}
+  /// Under a smaller memory quota results may take as much as the quota, but at least this.
+  static constexpr std::size_t results_bytes_min = std::size_t{4} << 20;
+
+  /// `supported`: the highest cluster version that it applies entries under.
+  explicit SessionObject(std::unique_ptr<Object> inner,
+                         std::uint32_t supported = cluster_version_supported)
+      : inner_(std::move(inner)), supported_(supported) {}
 
   Bytes apply(ByteView method) override;
   void snapshot(Bytes& out) const override;
   bool snapshot_part(Bytes& cursor, std::size_t size, Bytes& out) const override;
   bool restore(ByteView snapshot) override;
+  bool restore_parts(const NextPart& next) override;
   std::unique_ptr<Object> clone() const override;
   bool reads_only(ByteView method) const override;
   std::optional<Bytes> partition(ByteView method) const override;
@@ -77,6 +104,9 @@ class SessionObject final : public Object {
   std::vector<std::string> examples() const override { return inner_->examples(); }
 
   const Object& inner() const { return *inner_; }
+  /// The wrapped object if it takes a memory quota, otherwise null.
+  const ManagedObject* managed() const { return dynamic_cast<const ManagedObject*>(inner_.get()); }
+  const ClusterSettings& settings() const { return memory_->settings; }
 
  private:
   struct Session {
@@ -91,6 +121,7 @@ class SessionObject final : public Object {
     std::uint64_t uses = 0;
     std::size_t bytes = 0;  ///< Of all results.
     Sessions sessions{};
+    ClusterSettings settings{};
 
     Session* use(SessionId id);
     void remember(Session& session, std::uint64_t sequence, Bytes result);
@@ -101,12 +132,18 @@ class SessionObject final : public Object {
   };
 
   SessionObject(const SessionObject& other);
+  Bytes apply_bare(ByteView method);
+  Bytes apply_with_settings(const SettingsChange& change, ByteView method);
+  Bytes apply_announcement(const VersionAnnouncement& announcement);
   Bytes apply_memoised(ByteView method);
+  void adopt_settings();
+  void set_inner_quota(std::uint64_t bytes);
   void write_memory(Bytes& out) const;
-  static bool read_memory(Reader& reader, Memory& memory, StateUpload& upload);
+  bool read_memory(PartReader& reader, Memory& memory, StateUpload& upload) const;
   Memory& memory();
 
   std::unique_ptr<Object> inner_;
+  std::uint32_t supported_;
   /// Shared by clones until one of them changes it.
   std::shared_ptr<Memory> memory_ = std::make_shared<Memory>();
   StateUpload upload_;

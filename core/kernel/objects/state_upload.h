@@ -10,8 +10,10 @@
 #include <vector>
 
 #include "core/api/object.h"
+#include "core/api/part_reader.h"
 #include "core/base/bytes.h"
 #include "core/base/codec.h"
+#include "core/kernel/objects/cluster_settings.h"
 
 namespace parley {
 
@@ -25,9 +27,10 @@ struct StatePiece {
 
 struct UploadAnswer {
   enum class Kind : std::uint8_t {
-    More = 0,    ///< The next piece begins at `have`.
-    Done = 1,    ///< The object became this state when its last piece came.
-    Refused = 2  ///< The state is damaged, or none of this object; nothing has changed.
+    More = 0,      ///< The next piece begins at `have`.
+    Done = 1,      ///< The object became this state when its last piece came.
+    Refused = 2,   ///< The state is damaged, or none of this object; nothing has changed.
+    OverQuota = 3  ///< It exceeds the memory quota, which is `have`; nothing has changed.
   };
   Kind kind = Kind::More;
   std::uint64_t have = 0;
@@ -42,11 +45,13 @@ class StateUpload {
  public:
   /// Effect: takes the piece if it is the next one or begins another upload; with the
   /// last one the object becomes that state, once.
-  UploadAnswer take(const StatePiece& piece, Object& object);
+  UploadAnswer take(const StatePiece& piece, Object& object, const ClusterSettings& settings);
 
-  void encode(Writer& out) const;
+  /// The encoding is the head, then each piece as Writer::bytes.
+  void encode_head(Writer& out) const;
+  const std::vector<SharedBytes>& pieces() const { return pieces_; }
   /// Total; a malformed one fails the reader.
-  void decode(Reader& in);
+  void decode(PartReader& in);
 
  private:
   std::uint64_t upload_ = 0;

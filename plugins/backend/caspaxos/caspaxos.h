@@ -20,6 +20,7 @@
 #include <variant>
 
 #include "core/api/machine.h"
+#include "core/api/managed_object.h"
 #include "core/api/object.h"
 #include "core/base/duration.h"
 #include "plugins/backend/caspaxos/records.h"
@@ -38,7 +39,7 @@ struct Options {
   std::uint64_t snapshot_after = std::uint64_t{4} << 20;
 };
 
-class CasPaxos final : public Machine {
+class CasPaxos final : public Machine, public ObservableBackend {
  public:
   /// `initial` outlives the machine.
   CasPaxos(const Object& initial, const Options& options) : initial_(initial), options_(options) {}
@@ -47,6 +48,10 @@ class CasPaxos final : public Machine {
   /// Ballots carry the rank of their proposer, so members that propose are not
   /// interchangeable under a renaming; those that only accept are.
   void encode(StateWriter& out) const override;
+  std::uint64_t partitions_bytes() const override {
+    constexpr std::uint64_t register_charge = 256;
+    return registers_bytes_ + register_charge * registers_.size();
+  }
   std::unique_ptr<Machine> clone() const override { return std::make_unique<CasPaxos>(*this); }
 
   std::size_t registers_count() const { return registers_.size(); }

@@ -24,6 +24,7 @@
 #include "core/api/configuration.h"
 #include "core/api/log_replica.h"
 #include "core/api/machine.h"
+#include "core/api/managed_object.h"
 #include "core/api/replica_status.h"
 #include "plugins/backend/chain/facts.h"
 #include "plugins/backend/chain/messages.h"
@@ -47,7 +48,7 @@ inline constexpr std::uint32_t ask_patience = 4;
 /// Heartbeats after which the head asks the master whether anybody else proposed an epoch.
 inline constexpr std::uint32_t beats_per_look = 64;
 
-class Chain final : public Machine, public ReplicaReporter {
+class Chain final : public Machine, public ReplicaReporter, public ObservableBackend {
  public:
   /// `initial` outlives the machine.
   Chain(const Object& initial, const Options& options);
@@ -56,6 +57,7 @@ class Chain final : public Machine, public ReplicaReporter {
   /// The order of members decides who does what, so members are not
   /// interchangeable under a renaming.
   void encode(StateWriter& out) const override;
+  const Object* committed_state() const override { return &replica_.state(); }
   std::unique_ptr<Machine> clone() const override { return std::make_unique<Chain>(*this); }
   ReplicaStatus replica_status() const override;
 

@@ -20,6 +20,7 @@
 #include "core/api/branches.h"
 #include "core/api/log_replica.h"
 #include "core/api/machine.h"
+#include "core/api/managed_object.h"
 #include "core/api/replica_status.h"
 #include "plugins/backend/multi_paxos/messages.h"
 #include "plugins/backend/multi_paxos/notes.h"
@@ -41,7 +42,7 @@ inline constexpr std::size_t window_messages = 4;
 /// Entries that are not committed, beyond which pushes are refused.
 inline constexpr std::uint64_t uncommitted_bytes_max = std::uint64_t{64} << 20;
 
-class MultiPaxos final : public Machine, public ReplicaReporter {
+class MultiPaxos final : public Machine, public ReplicaReporter, public ObservableBackend {
  public:
   /// `initial` outlives the machine.
   MultiPaxos(const Object& initial, const Options& options);
@@ -50,6 +51,7 @@ class MultiPaxos final : public Machine, public ReplicaReporter {
   /// Ballots carry their proposer, so members that propose are not interchangeable
   /// under a renaming.
   void encode(StateWriter& out) const override;
+  const Object* committed_state() const override { return &replica_.state(); }
   std::unique_ptr<Machine> clone() const override { return std::make_unique<MultiPaxos>(*this); }
   ReplicaStatus replica_status() const override;
 

@@ -21,6 +21,7 @@
 #include "core/api/branches.h"
 #include "core/api/log_replica.h"
 #include "core/api/machine.h"
+#include "core/api/managed_object.h"
 #include "core/api/replica_status.h"
 #include "plugins/backend/vertical_paxos/messages.h"
 #include "plugins/backend/vertical_paxos/mutation.h"
@@ -45,7 +46,7 @@ inline constexpr std::uint32_t beats_per_look = 64;
 /// Timer firings after which an unanswered question to the master is asked again.
 inline constexpr std::uint32_t ask_patience = 4;
 
-class VerticalPaxos final : public Machine, public ReplicaReporter {
+class VerticalPaxos final : public Machine, public ReplicaReporter, public ObservableBackend {
  public:
   /// `initial` outlives the machine.
   VerticalPaxos(const Object& initial, const Options& options);
@@ -54,6 +55,7 @@ class VerticalPaxos final : public Machine, public ReplicaReporter {
   /// The order of members decides who leads, so members are not interchangeable
   /// under a renaming.
   void encode(StateWriter& out) const override;
+  const Object* committed_state() const override { return &replica_.state(); }
   std::unique_ptr<Machine> clone() const override { return std::make_unique<VerticalPaxos>(*this); }
   ReplicaStatus replica_status() const override;
 

@@ -50,6 +50,7 @@ struct CommandSpec {
   CommandReply (*run)(Call& call);
   std::string_view group;
   std::string_view summary;
+  std::uint32_t since = 1;  ///< Under an earlier cluster version the command is unknown.
 };
 
 /// By name.
@@ -64,10 +65,13 @@ bool only_reads(Words words);
 /// about none, more than one, or all.
 std::optional<std::string_view> only_key(Words words);
 
-/// Effect: runs the words as a command at that moment. `nested`: inside another.
+/// What a command is a part of.
+enum class Within : std::uint8_t { Nothing, Batch, Transaction };
+
+/// Effect: runs the words as a command at that moment.
 /// Precondition: there is a word.
 CommandReply run_command(State& state, Moment& moment, Words words, std::size_t& room_left,
-                         bool nested = false);
+                         Within within = Within::Nothing);
 
 /// The words of PARLEY.EXEC, or of PARLEY.BATCH, which watches nothing.
 struct Transaction {
@@ -121,10 +125,12 @@ CommandReply run_pttl(Call& call);
 CommandReply run_expiretime(Call& call);
 CommandReply run_pexpiretime(Call& call);
 CommandReply run_persist(Call& call);
+CommandReply run_parley_rewind(Call& call);
 
 // About commands, and several as one.
 CommandReply run_command_command(Call& call);
 CommandReply run_parley_version(Call& call);
+CommandReply run_parley_watch(Call& call);
 CommandReply run_parley_batch(Call& call);
 CommandReply run_parley_exec(Call& call);
 CommandReply run_parley_tick(Call& call);

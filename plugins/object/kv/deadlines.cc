@@ -120,4 +120,22 @@ CommandReply run_persist(Call& call) {
   return number_reply(1);
 }
 
+// PARLEY.REWIND [key]. The key only selects the state, on a backend that has one per key.
+CommandReply run_parley_rewind(Call& call) {
+  if (call.words.size() > 2) return syntax_error();
+  const std::int64_t present = call.moment.agreed_stamp_ms;
+  if (present == 0) {
+    return error("the present time is not known: no majority of the members' clocks has agreed");
+  }
+  const std::int64_t ahead = call.state.now_ms - present;
+  if (ahead <= 0) return number_reply(0);
+  // Keys that clients have seen expire must not come back.
+  while (call.keys.reclaim_one()) {
+  }
+  call.keys.shift_deadlines(-ahead, 0);
+  call.state.provisional.reset();
+  call.state.now_ms = call.moment.now_ms = present;
+  return {ahead};
+}
+
 }  // namespace parley::kv

@@ -10,35 +10,47 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
-#include "core/base/bytes.h"
+#include "core/api/managed_object.h"
+#include "plugins/object/kv/deletions.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/tree.h"
 
 namespace parley::kv {
 
+/// Where the state stood when it logged the first of a run of provisional stamps.
+struct ProvisionalTime {
+  std::uint64_t after_version = 0;  ///< Keys of later versions were written under such stamps.
+};
+
 struct State {
   Tree tree{};
   std::int64_t now_ms = 0;    ///< The latest stamp of a method that may write.
   std::uint64_t version = 0;  ///< The last one given to a key, never given again.
-};
+  // Empty under cluster version 1.
+  Deletions deletions{};
+  std::optional<ProvisionalTime> provisional{};
+  // Set from outside, and not in snapshots.
+  std::uint32_t cluster_version = 1;
+  std::uint64_t quota = no_memory_quota;
 
-/// version:u8 now:varint version:varint count:varint entry*, in the tree's order;
-/// entry = key value version:varint deadline:varint, 0 for none.
-void write_snapshot(const State& state, Bytes& out);
-/// As Object::snapshot_part; the cursor is a byte, then the last key written.
-bool write_snapshot_part(const State& state, Bytes& cursor, std::size_t size, Bytes& out);
-/// Total. False, and no effect, unless the bytes are the one encoding of a state.
-bool read_snapshot(ByteView bytes, State& state);
+  /// What counts against the quota. Expired keys count until they are removed.
+  std::uint64_t memory_used() const { return tree.bytes() + key_charge * tree.size(); }
+};
 
 /// When one method happens, with all its commands, and what they took so far.
 struct Moment {
   std::int64_t now_ms = 0;  ///< Not before the state's own time.
   /// A key was looked at whose deadline has come by now, and not by the state's time.
   bool ahead_of_state = false;
-  std::size_t looked_at = 0;    ///< Keys.
-  std::size_t looks_again = 0;  ///< At characters of keys, for patterns.
+  std::size_t looked_at = 0;         ///< Keys.
+  std::size_t looks_again = 0;       ///< At characters of keys, for patterns.
+  std::int64_t agreed_stamp_ms = 0;  ///< The method's own stamp; 0 if it is provisional.
+  /// Nothing more is stored once the state takes more than this; the command is then rolled back.
+  std::uint64_t memory_ceiling = no_memory_quota;
+  bool over_ceiling = false;
 };
 
 /// The keys as they are at that moment, which outlives this.
@@ -83,11 +95,17 @@ class Keys {
   void put(std::string_view key, std::string_view value, std::int64_t deadline_ms = no_deadline);
   /// Whether it was there.
   bool erase(std::string_view key);
-  void clear() { state_.tree = Tree{}; }
+  void clear();
   /// Effect: the state's time is that of these keys, and some that expired are gone.
   void begin_write();
+  /// Removes one expired key. False if there is none.
+  bool reclaim_one();
+  /// Moves the deadlines of the keys whose version is above `after_version`, and keeps versions.
+  void shift_deadlines(std::int64_t by_ms, std::uint64_t after_version);
 
  private:
+  void remove(const Entry& entry);
+
   State& state_;
   Moment& moment_;
 };

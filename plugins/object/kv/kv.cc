@@ -19,7 +19,9 @@ std::variant<CommandView, Unusable> read_method(ByteView method) {
   if (method.size() > method_size_max) return Unusable::TooLarge;
   std::optional<CommandView> command = decode_command_view(method);
   if (!command) return Unusable::Malformed;
-  if (command->stamp_ms > std::uint64_t{stamp_ms_max}) return Unusable::BadStamp;
+  if ((command->stamp_ms & ~stamp_provisional_bit) > std::uint64_t{stamp_ms_max}) {
+    return Unusable::BadStamp;
+  }
   return *std::move(command);
 }
 
@@ -34,6 +36,18 @@ CommandReply refusal(Unusable reason) {
       break;
   }
   return error("method is not an encoded command");
+}
+
+/// Ends a run of provisional stamps at the first agreed one. The time jumps over however long
+/// the cluster was idle or down before that run, which keys written during it have not lived.
+void end_provisional_time(State& state, std::int64_t agreed_ms) {
+  Moment last{state.now_ms};
+  Keys keys{state, last};
+  while (keys.reclaim_one()) {
+  }
+  keys.shift_deadlines(agreed_ms - state.now_ms, state.provisional->after_version);
+  state.provisional.reset();
+  state.now_ms = agreed_ms;
 }
 
 /// The first keys of the state with their values, as redis-cli prints a map.
@@ -58,7 +72,19 @@ Bytes KeyValues::apply(ByteView method) {
     return encode_command_reply(refusal(*reason));
   }
   const auto& command = std::get<CommandView>(read);
-  Moment moment{std::max(state_.now_ms, static_cast<std::int64_t>(command.stamp_ms))};
+  const bool provisional = (command.stamp_ms & stamp_provisional_bit) != 0;
+  const auto stamp = static_cast<std::int64_t>(command.stamp_ms & ~stamp_provisional_bit);
+  if (provisional != state_.provisional.has_value() && stamp >= state_.now_ms && stamp > 0) {
+    if (only_reads(command.words)) {
+      if (!provisional) return encode_command_reply(time_not_logged());
+    } else if (provisional) {
+      state_.provisional = ProvisionalTime{state_.version};
+    } else {
+      end_provisional_time(state_, stamp);
+    }
+  }
+  Moment moment{.now_ms = std::max(state_.now_ms, stamp),
+                .agreed_stamp_ms = provisional ? 0 : stamp};
   std::size_t room_left = reply_size_max;
   CommandReply reply = run_command(state_, moment, command.words, room_left);
   if (moment.ahead_of_state && state_.now_ms < moment.now_ms) {
@@ -67,6 +93,10 @@ Bytes KeyValues::apply(ByteView method) {
     state_.now_ms = moment.now_ms;
   }
   return encode_command_reply(reply);
+}
+
+Bytes KeyValues::tick_method(std::uint64_t stamp_ms) const {
+  return encode_command({.stamp_ms = stamp_ms, .words = {"PARLEY.TICK", "PARLEY.BATCH"}});
 }
 
 bool KeyValues::reads_only(ByteView method) const {
@@ -96,7 +126,7 @@ std::optional<Bytes> KeyValues::parse_method(std::string_view words) const {
 std::string KeyValues::describe(ByteView result) const {
   if (const auto reply = decode_command_reply(result)) return print_reply(*reply);
   State state;
-  return read_snapshot(result, state) ? print_state(state) : "(not understood)";
+  return read_snapshot(single_part(result), state) ? print_state(state) : "(not understood)";
 }
 
 }  // namespace parley::kv

@@ -7,22 +7,29 @@
 // Time is the latest stamp of a method that may write, and the log's alone: a method
 // that only reads changes nothing, and where its own stamp would let a key expire
 // first, it is answered with the error TICK. PARLEY.TICK before its words logs the
-// time and answers.
+// time and answers. A provisional stamp (core/api/managed_object.h) may be far behind the present:
+// when the next agreed one comes, keys that were written meanwhile keep the time they have left.
 #pragma once
 
-#include "core/api/object.h"
-#include "plugins/object/kv/keys.h"
+#include "core/api/managed_object.h"
+#include "plugins/object/kv/snapshot.h"
 
 namespace parley::kv {
 
-class KeyValues final : public Object {
+class KeyValues final : public ManagedObject {
  public:
   Bytes apply(ByteView method) override;
   void snapshot(Bytes& out) const override { write_snapshot(state_, out); }
   bool snapshot_part(Bytes& cursor, std::size_t size, Bytes& out) const override {
     return write_snapshot_part(state_, cursor, size, out);
   }
-  bool restore(ByteView snapshot) override { return read_snapshot(snapshot, state_); }
+  bool restore(ByteView snapshot) override { return restore_parts(single_part(snapshot)); }
+  bool restore_parts(const NextPart& next) override { return read_snapshot(next, state_); }
+  void export_snapshot(Bytes& out) const override { write_export(state_, out); }
+  bool import_snapshot(ByteView snapshot) override {
+    return import_parts(single_part(snapshot)) == ImportResult::Done;
+  }
+  ImportResult import_parts(const NextPart& next) override { return read_export(next, state_); }
   /// O(1): shares the tree.
   std::unique_ptr<Object> clone() const override { return std::make_unique<KeyValues>(*this); }
 
@@ -37,6 +44,14 @@ class KeyValues final : public Object {
   /// As redis-cli prints it; a snapshot as a map of its first keys.
   std::string describe(ByteView result) const override;
   std::vector<std::string> examples() const override { return {"set k {n}", "incr k", "get k"}; }
+
+  void set_cluster_version(std::uint32_t version) override { state_.cluster_version = version; }
+  std::uint64_t memory_used() const override { return state_.memory_used(); }
+  void set_memory_quota(std::uint64_t bytes) override { state_.quota = bytes; }
+  std::uint64_t logged_time_ms() const override {
+    return static_cast<std::uint64_t>(state_.now_ms);
+  }
+  Bytes tick_method(std::uint64_t stamp_ms) const override;
 
  private:
   State state_;

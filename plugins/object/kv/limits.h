@@ -30,6 +30,11 @@ inline constexpr std::int64_t stamp_ms_max = std::int64_t{1} << 48;
 /// Expired keys that one writing command really removes. A command adds at most
 /// one key that expires, so that more than one keeps memory bounded.
 inline constexpr std::size_t expired_per_write_max = 16;
+/// What a key is charged on top of the bytes of its name and value, under cluster version 2.
+inline constexpr std::uint64_t key_charge = 96;
+/// A command or transaction may exceed the quota by this much while it runs, so that one which
+/// writes before it deletes, such as RENAME, works in a full store.
+inline constexpr std::uint64_t overshoot_max = std::uint64_t{2} << 20;
 /// Keys that are told of a whole state in words.
 inline constexpr std::size_t described_keys_max = 1'000;
 

@@ -7,6 +7,7 @@
 
 #include "plugins/object/kv/commands.h"
 #include "plugins/object/kv/limits.h"
+#include "plugins/object/kv/quota.h"
 
 namespace parley::kv {
 namespace {
@@ -88,6 +89,41 @@ const CommandSpec* usable(Words words) {
   return spec != nullptr && has_arity(*spec, words.size()) ? spec : nullptr;
 }
 
+/// Null if there is no such command under the state's cluster version.
+const CommandSpec* known_command(const State& state, std::string_view name) {
+  const CommandSpec* const spec = find_command(name);
+  return spec != nullptr && spec->since <= state.cluster_version ? spec : nullptr;
+}
+
+std::size_t known_commands_count(const State& state) {
+  const std::span<const CommandSpec> all = command_table();
+  return static_cast<std::size_t>(std::count_if(all.begin(), all.end(), [&](const auto& spec) {
+    return spec.since <= state.cluster_version;
+  }));
+}
+
+/// PARLEY.WATCH answers for an absent key with a negative number, which holds the last version
+/// that any key was given. This is its own inverse.
+std::int64_t absence_token(std::int64_t number) {
+  return -1 - number;
+}
+
+bool watched_key_changed(const Call& call, const Transaction& transaction) {
+  std::vector<Deletions::Record> absent;
+  for (const auto& [key, version] : transaction.watched) {
+    if (version >= 0 || call.state.cluster_version == 1) {
+      if (call.keys.version_of(key) != static_cast<std::uint64_t>(version)) return true;
+      continue;
+    }
+    const auto since = static_cast<std::uint64_t>(absence_token(version));
+    // An entry that has expired counts too, if it was written after the watch.
+    const Entry* const entry = call.keys.tree().find(key);
+    if (entry != nullptr && (entry->version() > since || call.keys.is_live(*entry))) return true;
+    absent.emplace_back(hash_of(key), since);
+  }
+  return call.state.deletions.any_after(std::move(absent));
+}
+
 /// What keys a command is about: a conjunction over all its parts.
 struct KeysSeen {
   std::optional<std::string_view> key{};
@@ -100,6 +136,7 @@ struct KeysSeen {
   void see_command(Words words) {
     const CommandSpec* const spec = usable(words);
     if (spec == nullptr) return;  // An error, whatever the state.
+    if (spec->run == run_parley_rewind && words.size() == 2) return see(words[1]);
     const bool of_all = spec->first_key == 0 && spec->run != run_command_command;
     several = several || of_all;
     for_each_key(*spec, words, [this](std::string_view one) { see(one); });
@@ -154,10 +191,12 @@ CommandReply docs_reply(const CommandSpec& spec) {
 /// Visits the commands with these names, or all if there are none; null for a name
 /// that is no command's.
 template <class Visit>
-void for_each_named(Words names, Visit&& visit) {
-  for (const std::string_view name : names) visit(find_command(name));
+void for_each_named(const State& state, Words names, Visit&& visit) {
+  for (const std::string_view name : names) visit(known_command(state, name));
   if (!names.empty()) return;
-  for (const CommandSpec& spec : command_table()) visit(&spec);
+  for (const CommandSpec& spec : command_table()) {
+    if (spec.since <= state.cluster_version) visit(&spec);
+  }
 }
 
 }  // namespace
@@ -197,16 +236,20 @@ std::optional<std::string_view> only_key(Words words) {
 }
 
 CommandReply run_command(State& state, Moment& moment, Words words, std::size_t& room_left,
-                         bool nested) {
-  const CommandSpec* const spec = find_command(words[0]);
+                         Within within) {
+  const CommandSpec* const spec = known_command(state, words[0]);
   if (spec == nullptr) return unknown_command(words);
   if (!has_arity(*spec, words.size())) return wrong_arity(spec->name);
   const bool itself_writes = (spec->flags & (writes | nests)) == writes;
-  if (nested && (spec->flags & nests) != 0) return nested_call(spec->name);
+  if (within != Within::Nothing && (spec->flags & nests) != 0) return nested_call(spec->name);
   Call call{state, moment, Keys{state, moment}, words, spec->name, room_left};
   if (itself_writes) {
     call.keys.begin_write();
     if (auto wrong = too_large(*spec, words)) return *std::move(wrong);
+    // A transaction is charged as a whole.
+    if (within != Within::Transaction) {
+      return run_within_quota(call, growth_max_of(*spec, words), [&] { return spec->run(call); });
+    }
   }
   return spec->run(call);
 }
@@ -248,14 +291,20 @@ CommandReply run_parley_exec(Call& call) {
         "syntax error: expected PARLEY.EXEC pairs (key version)* (words word+)* with at most " +
         std::to_string(transaction_commands_max) + " commands");
   }
-  for (const auto& [key, version] : transaction->watched) {
-    if (call.keys.version_of(key) != static_cast<std::uint64_t>(version)) return {};
-  }
-  CommandReply::Array replies;
+  if (watched_key_changed(call, *transaction)) return {};
+  std::uint64_t growth_max = 0;
   for (const Words words : transaction->commands) {
-    replies.push_back(run_command(call.state, call.moment, words, call.room_left, true));
+    if (const CommandSpec* const spec = usable(words)) growth_max += growth_max_of(*spec, words);
   }
-  return {std::move(replies)};
+  return run_within_quota(call, growth_max, [&] {
+    CommandReply::Array replies;
+    for (const Words words : transaction->commands) {
+      if (call.moment.over_ceiling) break;
+      replies.push_back(
+          run_command(call.state, call.moment, words, call.room_left, Within::Transaction));
+    }
+    return CommandReply{std::move(replies)};
+  });
 }
 
 /// A command that finds no room has changed nothing and may have it alone, so it
@@ -269,7 +318,7 @@ CommandReply run_parley_batch(Call& call) {
   CommandReply::Array replies;
   for (const Words words : batch->commands) {
     if (reply_size_max - call.room_left >= batch_reply_size) break;
-    CommandReply reply = run_command(call.state, call.moment, words, call.room_left, true);
+    CommandReply reply = run_command(call.state, call.moment, words, call.room_left, Within::Batch);
     if (!replies.empty() && came_too_late(reply)) break;
     replies.push_back(std::move(reply));
   }
@@ -294,22 +343,33 @@ CommandReply run_parley_version(Call& call) {
   return {std::move(versions)};
 }
 
+CommandReply run_parley_watch(Call& call) {
+  CommandReply reply = run_parley_version(call);
+  auto* const versions = std::get_if<CommandReply::Array>(&reply.value);
+  if (versions == nullptr) return reply;
+  for (CommandReply& each : *versions) {
+    std::int64_t& version = std::get<std::int64_t>(each.value);
+    if (version == 0) version = absence_token(static_cast<std::int64_t>(call.state.version));
+  }
+  return reply;
+}
+
 CommandReply run_command_command(Call& call) {
   const std::string_view what = call.words.size() == 1 ? "info" : call.words[1];
   const Words names = call.words.subspan(std::min<std::size_t>(call.words.size(), 2));
   // As much as the whole table, whatever is told of it: EXEC may ask again and again.
-  const std::size_t told = std::max(names.size(), command_table().size());
+  const std::size_t told = std::max(names.size(), known_commands_count(call.state));
   if (!call.take_room(told * table_line_size)) return reply_too_large();
   if (is_word(what, "info")) {
     CommandReply::Array infos;
-    for_each_named(names, [&](const CommandSpec* spec) {
+    for_each_named(call.state, names, [&](const CommandSpec* spec) {
       infos.push_back(spec == nullptr ? CommandReply{} : info_reply(*spec));
     });
     return {std::move(infos)};
   }
   if (is_word(what, "docs")) {
     CommandReply::Map docs;
-    for_each_named(names, [&](const CommandSpec* spec) {
+    for_each_named(call.state, names, [&](const CommandSpec* spec) {
       if (spec != nullptr) docs.emplace_back(text_reply(spec->name), docs_reply(*spec));
     });
     return {std::move(docs)};
@@ -320,9 +380,10 @@ CommandReply run_command_command(Call& call) {
                  "'. Try COMMAND COUNT, COMMAND DOCS, COMMAND INFO or COMMAND LIST.");
   }
   if (!names.empty()) return wrong_arity(counts ? "command|count" : "command|list");
-  if (counts) return number_reply(command_table().size());
+  if (counts) return number_reply(known_commands_count(call.state));
   CommandReply::Array all;
-  for_each_named({}, [&](const CommandSpec* spec) { all.push_back(text_reply(spec->name)); });
+  for_each_named(call.state, {},
+                 [&](const CommandSpec* spec) { all.push_back(text_reply(spec->name)); });
   return {std::move(all)};
 }
 

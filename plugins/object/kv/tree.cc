@@ -166,7 +166,8 @@ class Path {
 
 }  // namespace
 
-Tree::Tree(const Tree& other) noexcept : root_(Node::share(other.root_)), size_(other.size_) {}
+Tree::Tree(const Tree& other) noexcept
+    : root_(Node::share(other.root_)), size_(other.size_), bytes_(other.bytes_) {}
 
 Tree::~Tree() {
   Node::release(root_);
@@ -184,7 +185,9 @@ const Entry* Tree::find(std::string_view key) const {
 }
 
 void Tree::put(EntryPointer entry) {
-  if (find(entry->key()) != nullptr) {
+  bytes_ += entry->bytes();
+  if (const Entry* const old = find(entry->key())) {
+    bytes_ -= old->bytes();
     replace(std::move(entry));
   } else {
     insert(std::move(entry));
@@ -263,6 +266,7 @@ bool Tree::erase(std::string_view key) {
   *link = left != nullptr ? left : right;
   if (gone->entry->expires()) path.refresh();
   --size_;
+  bytes_ -= gone->entry->bytes();
   Node::release(gone);  // Last: the key may lie in it.
   return true;
 }
@@ -337,6 +341,7 @@ bool TreeBuilder::append(EntryPointer entry) {
   }
   last_hash_ = hash;
   last_ = entry;
+  bytes_ += entry->bytes();
   Tree::Node* const made = Tree::Node::make(std::move(entry), hash);
   std::size_t keep = spine_.size();
   while (keep > 0 && made->outranks(*spine_[keep - 1])) --keep;
@@ -352,6 +357,7 @@ Tree TreeBuilder::finish() {
   Tree tree;
   tree.root_ = spine_.empty() ? nullptr : spine_.front();
   tree.size_ = std::exchange(size_, 0);
+  tree.bytes_ = std::exchange(bytes_, 0);
   close(0);
   last_ = EntryPointer{};
   return tree;

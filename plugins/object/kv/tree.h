@@ -33,6 +33,7 @@ class Entry {
   std::string_view value() const { return {text() + key_size_, value_size_}; }
   std::uint64_t version() const { return version_; }
   std::int64_t deadline_ms() const { return deadline_ms_; }
+  std::uint64_t bytes() const { return std::uint64_t{key_size_} + value_size_; }
   bool expires() const { return deadline_ms_ != no_deadline; }
 
  private:
@@ -76,15 +77,20 @@ class Tree {
   Tree() = default;
   Tree(const Tree& other) noexcept;
   Tree(Tree&& other) noexcept
-      : root_(std::exchange(other.root_, nullptr)), size_(std::exchange(other.size_, 0)) {}
+      : root_(std::exchange(other.root_, nullptr)),
+        size_(std::exchange(other.size_, 0)),
+        bytes_(std::exchange(other.bytes_, 0)) {}
   Tree& operator=(Tree other) noexcept {
     std::swap(root_, other.root_);
     std::swap(size_, other.size_);
+    std::swap(bytes_, other.bytes_);
     return *this;
   }
   ~Tree();
 
   std::size_t size() const { return size_; }
+  /// Of all keys and values.
+  std::uint64_t bytes() const { return bytes_; }
   /// Null if there is none. The entry lives until this tree changes.
   const Entry* find(std::string_view key) const;
   /// Effect: the entry stands for its key, alone.
@@ -106,6 +112,7 @@ class Tree {
 
   Node* root_ = nullptr;
   std::size_t size_ = 0;
+  std::uint64_t bytes_ = 0;
 };
 
 /// Visits entries in order, from the first whose hash is at least `from`. The tree
@@ -138,6 +145,7 @@ class TreeBuilder {
   std::uint64_t last_hash_ = 0;
   EntryPointer last_;
   std::size_t size_ = 0;
+  std::uint64_t bytes_ = 0;
 };
 
 }  // namespace parley::kv

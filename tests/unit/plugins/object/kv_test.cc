@@ -89,6 +89,7 @@ TEST_F(KeyValuesTest, APartitionIsTheOneKey) {
 }
 
 TEST_F(KeyValuesTest, CommandTellsTheTable) {
+  object.set_cluster_version(2);
   const auto all = std::get<CommandReply::Array>(call({"command"}).value);
   EXPECT_EQ(call({"command", "count"}), CommandReply{static_cast<std::int64_t>(all.size())});
   EXPECT_EQ(all.size(), command_table().size());
@@ -200,7 +201,9 @@ TEST_F(KeyValuesTest, RepliesReadAsInRedisCli) {
 
 TEST_F(KeyValuesTest, ASnapshotIsTheWholeState) {
   Prng random{3};
-  for (int i = 0; i < 3'000; ++i) {
+  for (int i = 0; i < 6'000; ++i) {
+    const std::uint32_t version = i < 3'000 ? 1 : 2;
+    object.set_cluster_version(version);
     now_ms += random.below(3);
     const Bytes step = method(some_words(random));
     if (i % 100 != 0) {
@@ -209,6 +212,7 @@ TEST_F(KeyValuesTest, ASnapshotIsTheWholeState) {
     }
     const Bytes before = snapshot_of(object);
     KeyValues restored;
+    restored.set_cluster_version(version);
     ASSERT_TRUE(restored.restore(before));
     ASSERT_EQ(snapshot_of(restored), before);
     EXPECT_EQ(restored.apply(step), object.apply(step));
@@ -236,7 +240,11 @@ TEST_F(KeyValuesTest, WhatIsSaidOfAMethodIsTrue) {
   Prng random{4};
   int read = 0;
   int changed = 0;
-  for (int i = 0; i < 20'000; ++i) {
+  for (int i = 0; i < 30'000; ++i) {
+    if (i == 20'000) {
+      object.set_cluster_version(2);
+      object.set_memory_quota(500);
+    }
     now_ms += random.below(3);
     const Bytes step = method(some_words(random));
     const bool reads_only = object.reads_only(step);

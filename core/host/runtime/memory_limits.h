@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// How much memory this process may use, and the default memory quota that follows from it. No
+// figure here depends on how much data the node holds, so a restart does not change the quota.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+
+namespace parley {
+
+struct MemoryLimits {
+  std::uint64_t physical = 0;
+  std::optional<std::uint64_t> cgroup{};
+  /// What RLIMIT_AS and RLIMIT_DATA leave after code, stacks and the heap of an idle node.
+  std::optional<std::uint64_t> address_space{};
+};
+
+/// How many replicas with a quota share each kind of limit. At least 1 each.
+struct MemorySharing {
+  std::uint64_t in_process = 1;
+  std::uint64_t on_machine = 1;
+};
+
+MemoryLimits read_memory_limits();
+/// The lowest limit of this process's cgroup and its ancestors, under cgroup v1 or v2. `root` is
+/// where /proc and /sys are.
+std::optional<std::uint64_t> read_cgroup_memory_limit(const std::filesystem::path& root);
+
+/// In whole MiB, at least one.
+std::uint64_t default_memory_quota(const MemoryLimits& limits, const MemorySharing& sharing);
+
+/// Under an address-space limit, gives threads that start from now on smaller stacks. The usual
+/// 8 MiB of each would count against the limit although they are never touched.
+void shrink_thread_stacks_if_limited();
+
+}  // namespace parley

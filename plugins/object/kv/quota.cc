@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "plugins/object/kv/quota.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "plugins/object/kv/limits.h"
+
+namespace parley::kv {
+namespace {
+
+CommandReply out_of_memory() {
+  return {CommandReply::Failure{
+      "OOM command not allowed when used memory > 'maxmemory'. Nothing was applied: delete keys "
+      "or raise [resp] memory_quota"}};
+}
+
+}  // namespace
+
+std::uint64_t growth_max_of(const CommandSpec& spec, Words words) {
+  const bool renames = spec.run == run_rename || spec.run == run_renamenx;
+  if ((spec.flags & grows) == 0 && !renames) return 0;
+  // The charge of a word that is no key also covers the digits that INCR makes.
+  std::uint64_t bytes = key_charge * words.size();
+  for (const std::string_view word : words) bytes += word.size();
+  const bool amplifies = spec.run == run_setrange || spec.run == run_copy;
+  return bytes + (amplifies ? value_size_max : 0);
+}
+
+CommandReply run_within_quota(Call& call, std::uint64_t growth_max,
+                              const std::function<CommandReply()>& run) {
+  State& state = call.state;
+  const auto surely_fits = [&] { return state.memory_used() + growth_max <= state.quota; };
+  if (growth_max == 0 || surely_fits()) return run();
+  // Expired keys must not be the reason for a refusal.
+  call.keys.begin_write();
+  while (!surely_fits() && call.keys.reclaim_one()) {
+  }
+  State before = state;
+  const std::uint64_t allowed = std::max(state.quota, state.memory_used());
+  const std::size_t room_before = call.room_left;
+  call.moment.memory_ceiling = allowed + std::min(overshoot_max, no_memory_quota - allowed);
+  CommandReply reply = run();
+  call.moment.memory_ceiling = no_memory_quota;
+  if (!std::exchange(call.moment.over_ceiling, false) && state.memory_used() <= allowed) {
+    return reply;
+  }
+  state = std::move(before);
+  call.room_left = room_before;
+  return out_of_memory();
+}
+
+}  // namespace parley::kv
