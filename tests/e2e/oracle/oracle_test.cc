@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Nine components in a process each, three of them the Oracle, and `parley oracle` beside them.
+#include <unistd.h>
+
 #include <future>
 #include <nlohmann/json.hpp>
 
@@ -28,6 +30,19 @@ class OracleTest : public ProgramTest {
     const std::string other = (directory_ / (node + ".toml")).string();
     std::ofstream{other} << std::regex_replace(text, std::regex{"coordinated_phases\\.pf"},
                                                "../cleanup/cleanup.pf");
+    processes_.insert_or_assign(
+        node, Process{{"run", other, "--node", node}, directory_ / (node + ".log")});
+  }
+
+  /// Starts `node` with a deployment in which `peer` has another address.
+  void start_with_address(const std::string& node, const std::string& peer,
+                          const std::string& address) {
+    std::ifstream in{file()};
+    const std::string text{std::istreambuf_iterator<char>{in}, {}};
+    const std::string other = (directory_ / (node + ".toml")).string();
+    const std::string key = peer + " = { address = \"";
+    const std::size_t at = text.find(key) + key.size();
+    std::ofstream{other} << text.substr(0, at) << address << text.substr(text.find('"', at));
     processes_.insert_or_assign(
         node, Process{{"run", other, "--node", node}, directory_ / (node + ".log")});
   }
@@ -198,6 +213,57 @@ TEST_F(OracleTest, EvictionsThatMeetAllSucceed) {
     const Finished evicted = one.get();
     EXPECT_EQ(evicted.status, 0) << evicted.output;
   }
+}
+
+// Goal: in a ring of three, tokens pass between any two members.
+TEST_F(OracleTest, ABlackHoledLinkInARingIsRoutedAround) {
+  const std::string black_hole = free_address();
+  const int listener = occupy(black_hole);
+  ASSERT_GE(listener, 0);
+  for (const auto& [node, address] : metrics_) {
+    if (node != "c5" && node != "c6") start(node);
+  }
+  start_with_address("c5", "c6", black_hole);
+  start_with_address("c6", "c5", black_hole);
+  EXPECT_TRUE(is_whole()) << status();
+  for (const char* node : {"c1", "c5", "c6"}) EXPECT_TRUE(goes_on(node) && is_ready(node)) << node;
+  EXPECT_TRUE(eventually([&] {
+    const std::string logs = processes_.at("c5").output() + processes_.at("c6").output();
+    return logs.find("directly and sends through") != std::string::npos;
+  }));
+  ::close(listener);
+}
+
+class StateMachineTest : public OracleTest {
+ protected:
+  StateMachineTest() : OracleTest("state_machine") {}
+};
+
+TEST_F(StateMachineTest, TheLossOfTheLastFullMemberIsReported) {
+  start_all();
+  for (const auto& [node, address] : metrics_) EXPECT_EQ(submit("Got(1)", node).status, 0) << node;
+  for (const auto& [node, address] : metrics_) ASSERT_TRUE(hears("Apply", node)) << node;
+  // No application serves a Fetch, so c1 stays a candidate once it has missed a request.
+  kill_hard("c1");
+  start("c1");
+  ASSERT_TRUE(hears("Fetch(1)"));
+  EXPECT_EQ(http(metrics_["c1"], "GET", "/readyz").status, 503);
+  EXPECT_EQ(events().find("state_lost"), std::string::npos);
+  for (const auto& [node, address] : metrics_) {
+    if (node != "c1") kill_hard(node);
+  }
+  for (const auto& [node, address] : metrics_) {
+    if (node != "c1") start(node);
+  }
+  EXPECT_TRUE(hears("{\"state_lost\":\"generation "));
+  EXPECT_GE(counted("c1", "parley_properties_state_lost_total"), 1);
+  EXPECT_TRUE(eventually([&] {
+    return processes_.at("c1").output().find("hierarchy lost its last full") != std::string::npos;
+  }));
+  const Finished told = run_parley("oracle status " + file());
+  EXPECT_NE(told.output.find("the hierarchy lost its last full member"), std::string::npos)
+      << told.output;
+  EXPECT_EQ(status()["lost"][0]["root"], true) << status();
 }
 
 class CleanupTest : public OracleTest {
