@@ -125,8 +125,12 @@ std::optional<Bytes> KeyValues::parse_method(std::string_view words) const {
 
 std::string KeyValues::describe(ByteView result) const {
   if (const auto reply = decode_command_reply(result)) return print_reply(*reply);
+  return describe_snapshot(result);
+}
+
+std::string KeyValues::describe_snapshot(ByteView snapshot) const {
   State state;
-  return read_snapshot(single_part(result), state) ? print_state(state) : "(not understood)";
+  return read_snapshot(single_part(snapshot), state) ? print_state(state) : "(not understood)";
 }
 
 }  // namespace parley::kv

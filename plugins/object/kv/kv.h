@@ -43,6 +43,7 @@ class KeyValues final : public ManagedObject {
   std::optional<Bytes> parse_method(std::string_view words) const override;
   /// As redis-cli prints it; a snapshot as a map of its first keys.
   std::string describe(ByteView result) const override;
+  std::string describe_snapshot(ByteView snapshot) const override;
   std::vector<std::string> examples() const override { return {"set k {n}", "incr k", "get k"}; }
 
   void set_cluster_version(std::uint32_t version) override { state_.cluster_version = version; }

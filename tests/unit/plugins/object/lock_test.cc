@@ -98,5 +98,17 @@ TEST(LockTest, SnapshotIsTheWholeState) {
   }
 }
 
+TEST(LockTest, ASnapshotIsDescribedWithItsHolder) {
+  Lock object;
+  EXPECT_EQ(object.describe_snapshot(snapshot_of(object)), "(free)");
+  for (const char* token : {"1", "2"}) {
+    run(object, "acquire a");
+    EXPECT_EQ(object.describe_snapshot(snapshot_of(object)),
+              std::string{"held by a with token "} + token);
+    run(object, "release a");
+    EXPECT_EQ(object.describe_snapshot(snapshot_of(object)), "(free)");
+  }
+}
+
 }  // namespace
 }  // namespace parley::lock

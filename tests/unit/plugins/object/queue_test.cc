@@ -83,5 +83,16 @@ TEST(QueueTest, SnapshotIsTheWholeState) {
   }
 }
 
+TEST(QueueTest, ASnapshotIsDescribedAsItsValues) {
+  Queue object;
+  EXPECT_EQ(object.describe_snapshot(snapshot_of(object)), "(empty)");
+  run(object, "push a");
+  EXPECT_EQ(object.describe_snapshot(snapshot_of(object)), "1) a");
+  run(object, "push b");
+  EXPECT_EQ(object.describe_snapshot(snapshot_of(object)), "1) a\n2) b");
+  for (std::size_t i = 0; i < described_values_max; ++i) run(object, "push c");
+  EXPECT_TRUE(object.describe_snapshot(snapshot_of(object)).ends_with("100) c\n(and 2 more)"));
+}
+
 }  // namespace
 }  // namespace parley::queue
