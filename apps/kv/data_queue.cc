@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "apps/kv/reply_encoder.h"
+#include "apps/kv/reply_size.h"
 #include "core/kernel/objects/engine.h"
 
 namespace parley::resp {
@@ -83,6 +84,17 @@ CommandReply reply_of(const PortFacts& facts, const std::optional<CallResult>& r
 
 bool DataQueue::has_room() const {
   return entries_.size() < entries_max && bytes_ < queue_bytes_max;
+}
+
+std::size_t DataQueue::replies_bytes_max() const {
+  std::size_t sum = 0;
+  std::size_t largest = 0;
+  for (std::size_t i = 0; i < asked_; ++i) {
+    const std::size_t size = reply_bytes_max(entries_[i].words);
+    sum += size;
+    largest = std::max(largest, size);
+  }
+  return std::min({sum, batch_reply_bytes + largest, call_reply_bytes_max});
 }
 
 void DataQueue::push(Words words, bool silent) {

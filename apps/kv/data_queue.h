@@ -23,6 +23,9 @@ class DataQueue {
   explicit DataQueue(const PortFacts& facts) : facts_(facts), joins_(facts.commands.has_batch()) {}
 
   bool empty() const { return entries_.empty(); }
+  std::size_t bytes() const { return bytes_; }
+  /// An upper bound on the replies to the commands that were last taken.
+  std::size_t replies_bytes_max() const;
   bool has_room() const;
   void push(Words words, bool silent);
 

@@ -233,6 +233,8 @@ void RequestParser::drop_taken() {
     buffer_.erase(0, at_);
     at_ = 0;
   }
+  // An idle connection must not keep the memory of its longest request.
+  if (buffer_.capacity() > 2 * buffer_.size() + taken_max / 4) buffer_.shrink_to_fit();
 }
 
 }  // namespace parley::resp

@@ -41,6 +41,10 @@ class RequestParser {
   const std::string& fault() const { return fault_; }
   /// Bytes received and not taken yet.
   std::size_t buffered() const { return buffer_.size() - at_; }
+  /// The same, with the words of the request that is being read.
+  std::size_t held() const {
+    return buffered() + words_bytes_ + words_.size() * sizeof(std::string);
+  }
 
  private:
   bool read_count();

@@ -18,6 +18,7 @@
 #include "core/host/deployment/secret_file.h"
 #include "core/host/runtime/acceptor.h"
 #include "core/host/runtime/log.h"
+#include "core/host/runtime/memory_limits.h"
 #include "core/host/runtime/node_service.h"
 #include "core/host/runtime/replica_supervisor.h"
 #include "core/host/runtime/socket.h"
@@ -41,6 +42,12 @@ bool is_one_too_many(int fd) {
   ::getrlimit(RLIMIT_NOFILE, &limit);
   const rlim_t kept = std::min(descriptors_kept, limit.rlim_cur / 4);
   return static_cast<rlim_t>(fd) >= limit.rlim_cur - kept;
+}
+
+std::uint64_t lowest_memory_limit() {
+  const MemoryLimits found = read_memory_limits();
+  return std::min({found.physical, found.cgroup.value_or(UINT64_MAX),
+                   found.address_space.value_or(UINT64_MAX)});
 }
 
 std::uint64_t resident_bytes() {
@@ -67,6 +74,9 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
         tls_(std::move(tls)),
         facts_(std::move(facts)),
         metrics_(facts_.commands),
+        buffers_(parts.loop, facts_.node,
+                 buffer_limits(parts.tables.deployment.resp, lowest_memory_limit()),
+                 facts_.request_timeout),
         acceptor_(parts.loop, facts_.node,
                   [this](int fd, const SocketAddress& peer) { on_connection(fd, peer); }) {}
 
@@ -84,7 +94,10 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
                         [](const auto& each) { return each.second->busy(); });
   }
 
-  void add_metrics(MetricsText& out) const override { metrics_.add_to(out, connections_.size()); }
+  void add_metrics(MetricsText& out) const override {
+    metrics_.add_to(out, connections_.size());
+    buffers_.add_metrics(out);
+  }
 
  private:
   void on_connection(int fd, const SocketAddress& peer) {
@@ -152,6 +165,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
 
   void on_gone(const Connection& connection) override { connections_.erase(connection.id()); }
   const TlsIdentity* tls() const override { return tls_ ? &*tls_ : nullptr; }
+  ClientBuffers& buffers() override { return buffers_; }
 
   std::uint64_t wall_clock_ms() override {
     if (supervisor_ != nullptr) return supervisor_->stamp_ms();
@@ -242,6 +256,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
   std::optional<TlsIdentity> tls_;
   PortFacts facts_;
   PortMetrics metrics_;
+  ClientBuffers buffers_;
   Acceptor acceptor_;
   SteadyClock::time_point started_ = SteadyClock::now();
   std::uint64_t last_id_ = 0;

@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "apps/kv/reply_size.h"
+
 namespace parley::resp {
 namespace {
 
@@ -35,6 +37,20 @@ void Session::use_limits() {
 
 void Session::receive(ByteView bytes) {
   if (!closing_) parser_.receive(bytes);
+}
+
+std::size_t Session::requests_bytes() const {
+  std::size_t bytes = parser_.held() + data_.bytes() + transaction_.bytes();
+  if (const auto* executing = std::get_if<Executing>(&asked_))
+    bytes += executing->transaction.bytes();
+  if (!held_) return bytes;
+  for (const std::string& word : held_->words) bytes += word.size() + sizeof(word);
+  return bytes;
+}
+
+std::size_t Session::reply_bytes_max() const {
+  if (std::holds_alternative<Versions>(asked_)) return 64;  // WATCH is answered with a status.
+  return std::holds_alternative<Data>(asked_) ? data_.replies_bytes_max() : call_reply_bytes_max;
 }
 
 bool Session::wants_input() const {

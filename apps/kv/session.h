@@ -53,6 +53,11 @@ class Session {
 
   /// Bytes for the client, in order; whoever sends them takes them away.
   std::string& output() { return output_; }
+  std::size_t output_bytes() const { return output_.size(); }
+  /// The size of the requests that are buffered, queued in a transaction or being answered.
+  std::size_t requests_bytes() const;
+  /// An upper bound on the replies to the call that advance returned.
+  std::size_t reply_bytes_max() const;
   bool wants_input() const;
   /// The client is to be left when the output has been sent.
   bool closing() const { return closing_; }

@@ -55,6 +55,7 @@ class Transaction {
     watched_.clear();
   }
 
+  std::size_t bytes() const { return bytes_; }
   const std::vector<Item>& items() const { return items_; }
   const std::vector<Watched>& watched() const { return watched_; }
   /// Effect: over, however it ended; nothing is watched any more.

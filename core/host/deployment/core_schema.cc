@@ -187,6 +187,10 @@ constexpr parley_field resp_fields[] = {
      "Most data that the object may hold; 0B derives it from the members' memory limits."},
     {"clock_skew_max", PARLEY_FIELD_DURATION, 0, "1s", 10 * millisecond, hour,
      "Largest difference between wall clocks that still counts as agreement."},
+    {"pipeline_max", PARLEY_FIELD_SIZE, 0, "0B", 0, std::int64_t{1} << 40,
+     "Requests that a client may send before it reads; 0B derives it from the memory limit."},
+    {"replies_max", PARLEY_FIELD_SIZE, 0, "0B", 0, std::int64_t{1} << 40,
+     "Unread replies of all clients of a node; 0B derives it from the memory limit."},
 };
 
 constexpr CoreTable all_tables[] = {

@@ -24,6 +24,8 @@ void read_keys(TableReader& table, Deployment::Resp& resp) {
   resp.tls_key_file = table.text("tls_key_file");
   resp.memory_quota = static_cast<std::uint64_t>(table.integer("memory_quota"));
   resp.clock_skew_max = duration_of(table, "clock_skew_max");
+  resp.pipeline_bytes_max = static_cast<std::size_t>(table.integer("pipeline_max"));
+  resp.replies_bytes_max = static_cast<std::size_t>(table.integer("replies_max"));
 }
 
 /// Effect: reports one of certificate and key without the other.

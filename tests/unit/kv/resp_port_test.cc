@@ -4,6 +4,8 @@
 #include "apps/kv/resp_port.h"
 
 #include <gtest/gtest.h>
+#include <openssl/ssl.h>
+#include <poll.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 
@@ -11,7 +13,9 @@
 #include <fstream>
 #include <future>
 
+#include "apps/kv/client_buffers.h"
 #include "core/host/runtime/host.h"
+#include "tests/fixtures/tls_identity.h"
 #include "tests/unit/host/runtime/host_fixture.h"
 #include "tests/unit/kv/fake_store.h"
 
@@ -165,6 +169,7 @@ class Socket {
     EXPECT_EQ(::connect(fd_, peer.pointer(), peer.size), 0);
     const timeval patience{20, 0};
     ::setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
+    ::setsockopt(fd_, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience));
   }
   ~Socket() { ::close(fd_); }
   Socket(const Socket&) = delete;
@@ -176,6 +181,7 @@ class Socket {
       bytes.remove_prefix(static_cast<std::size_t>(done));
     }
   }
+  int fd() const { return fd_; }
   /// Effect: says nothing more.
   void end() { ::shutdown(fd_, SHUT_WR); }
   /// False: the port has hung up.
@@ -228,7 +234,127 @@ TEST(RespPortTest, ALongPipelineIsAnsweredInOrder) {
   EXPECT_EQ(client.ask(pipeline, expected.size()), expected);
 }
 
-// Goal: a client that sends and does not read stops being read, and loses nothing.
+/// Pairs of SET and GET whose requests and replies are both too large for the sockets' buffers.
+struct LargePipeline {
+  LargePipeline() {
+    for (int i = 0; i < 400; ++i) {
+      const std::string value(100'000, static_cast<char>('a' + i % 26));
+      requests += request({"SET", "k", value}) + request({"GET", "k"});
+      replies += "+OK\r\n$100000\r\n" + value + "\r\n";
+    }
+  }
+  std::string requests;
+  std::string replies;
+};
+
+TEST(RespPortTest, APipelineThatIsSentBeforeAnyReplyIsReadIsServed) {
+  RunningPort port{settings()};
+  const LargePipeline pipeline;
+  EXPECT_TRUE(Socket{port.address()}.ask(pipeline.requests, pipeline.replies.size()) ==
+              pipeline.replies);
+}
+
+TEST(RespPortTest, APipelineThatIsSentBeforeAnyReplyIsReadIsServedOverTls) {
+  host_test::TemporaryDirectory directory;
+  const testing::TlsFiles files = testing::make_tls_files(directory.path().string());
+  Deployment::Resp secure = settings();
+  secure.tls_certificate_file = files.certificate;
+  secure.tls_key_file = files.key;
+  RunningPort port{secure};
+  Socket client{port.address()};
+  const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context{SSL_CTX_new(TLS_client_method()),
+                                                                  SSL_CTX_free};
+  const std::unique_ptr<SSL, decltype(&SSL_free)> tls{SSL_new(context.get()), SSL_free};
+  SSL_set_fd(tls.get(), client.fd());
+  ASSERT_EQ(SSL_connect(tls.get()), 1);
+  const LargePipeline pipeline;
+  std::size_t done = 0;
+  ASSERT_EQ(SSL_write_ex(tls.get(), pipeline.requests.data(), pipeline.requests.size(), &done), 1);
+  std::string replies(pipeline.replies.size(), '\0');
+  for (std::size_t at = 0; at < replies.size(); at += done) {
+    ASSERT_EQ(SSL_read_ex(tls.get(), replies.data() + at, replies.size() - at, &done), 1);
+  }
+  EXPECT_TRUE(replies == pipeline.replies);
+}
+
+TEST(RespPortTest, APipelineOverTheLimitEndsWithAnErrorAfterWholeReplies) {
+  Deployment::Resp limited = settings();
+  limited.pipeline_bytes_max = 1 << 20;
+  RunningPort port{limited};
+  const LargePipeline pipeline;
+  const std::string got = Socket{port.address()}.ask(pipeline.requests, pipeline.replies.size());
+  const std::size_t error = got.find("\r\n-ERR pipeline too long: more than 1048576 bytes");
+  ASSERT_NE(error, std::string::npos);
+  EXPECT_TRUE(pipeline.replies.starts_with(got.substr(0, error + 2)));
+  EXPECT_TRUE(got.ends_with("pipeline_max)\r\n"));
+}
+
+TEST(RespPortTest, AClientThatReadsWhileItSendsIsNotBoundByThePipelineLimit) {
+  Deployment::Resp limited = settings();
+  limited.pipeline_bytes_max = 1 << 20;
+  RunningPort port{limited};
+  const LargePipeline pipeline;
+  Socket client{port.address()};
+  const auto sending = std::async(std::launch::async, [&] { client.send(pipeline.requests); });
+  EXPECT_TRUE(client.receive(pipeline.replies.size()) == pipeline.replies);
+}
+
+TEST(RespPortTest, AnUnauthenticatedClientIsNotReadAhead) {
+  host_test::TemporaryDirectory directory;
+  Deployment::Resp guarded = settings();
+  guarded.auth_file = directory.path() / "password";
+  std::ofstream{guarded.auth_file} << "secret\n";
+  ::chmod(guarded.auth_file.c_str(), 0600);
+  RunningPort port{guarded};
+  Socket client{port.address()};
+  std::string pings;
+  while (pings.size() < 60'000) pings += "PING\r\n";
+  constexpr std::size_t more_than_sockets_hold = std::size_t{100} << 20;
+  std::size_t sent = 0;
+  pollfd writable{client.fd(), POLLOUT, 0};
+  while (sent < more_than_sockets_hold && ::poll(&writable, 1, 500) == 1) {
+    const std::size_t at = sent % pings.size();
+    const auto done =
+        ::send(client.fd(), pings.data() + at, pings.size() - at, MSG_NOSIGNAL | MSG_DONTWAIT);
+    ASSERT_GT(done, 0);
+    sent += static_cast<std::size_t>(done);
+  }
+  EXPECT_LT(sent, more_than_sockets_hold);
+}
+
+TEST(RespPortTest, ClientsThatDoNotReadCannotStarveOneThatDoes) {
+  Deployment::Resp limited = settings();
+  limited.replies_bytes_max = 4 << 20;
+  limited.request_timeout = 60s;
+  RunningPort port{limited};
+  Socket reader{port.address()};
+  const std::string value(500'000, 'x');
+  ASSERT_EQ(reader.ask(request({"SET", "k", value}), 5), "+OK\r\n");
+  std::string gets;
+  for (int i = 0; i < 100; ++i) gets += "GET k\r\nPING\r\n";
+  std::deque<Socket> idle;
+  for (int i = 0; i < 20; ++i) idle.emplace_back(port.address()).send(gets);
+  const std::string reply = "$500000\r\n" + value + "\r\n";
+  for (int i = 0; i < 40; ++i) ASSERT_TRUE(reader.ask("GET k\r\n", reply.size()) == reply) << i;
+}
+
+TEST(BufferLimitsTest, DefaultsFollowTheMemoryLimitAndSettingsOverrideThem) {
+  const BufferLimits small = buffer_limits({}, 512 << 20);
+  EXPECT_EQ(small.pipeline, 64u << 20);
+  EXPECT_EQ(small.requests, 72u << 20);
+  EXPECT_EQ(small.replies, 64u << 20);
+  const BufferLimits large = buffer_limits({}, std::uint64_t{64} << 30);
+  EXPECT_EQ(large.pipeline, 256u << 20);
+  EXPECT_EQ(large.requests, 1u << 30);
+  EXPECT_EQ(large.replies, 1u << 30);
+  Deployment::Resp chosen = settings();
+  chosen.pipeline_bytes_max = 5;
+  chosen.replies_bytes_max = 7;
+  EXPECT_EQ(buffer_limits(chosen, 512 << 20).pipeline, 5u);
+  EXPECT_EQ(buffer_limits(chosen, 512 << 20).replies, 7u);
+}
+
+// Goal: a client that sends and does not read loses nothing.
 TEST(RespPortTest, AClientThatDoesNotReadIsWaitedFor) {
   RunningPort port{settings()};
   Socket client{port.address()};

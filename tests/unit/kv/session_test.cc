@@ -11,7 +11,7 @@ using test::Client;
 using test::FakeObject;
 using test::request;
 
-class SessionTest : public testing::Test {
+class SessionTest : public ::testing::Test {
  protected:
   FakeObject object;
   Client client{object};
