@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <fmt/core.h>
+#include <sys/resource.h>
 
 #include <cstdio>
 #include <memory>
@@ -13,7 +14,32 @@
 #include "core/lang/suggestion.h"
 #include "parley_version.h"
 
+/// The options of jemalloc, which it reads at the first allocation.
+extern "C" {
+[[gnu::visibility("default")]] const char* malloc_conf = nullptr;
+}
+
 namespace {
+
+/// By default jemalloc has several arenas and never unmaps what one of them has freed, which can
+/// double the address space in use. A large heap is still not unmapped, because the holes could
+/// exceed the kernel's limit on the number of mappings.
+void fit_allocator_to_address_space(int /*argc*/, char** /*argv*/, char** /*environment*/) {
+  constexpr rlim_t unmapped_heap_max = rlim_t{2} << 30;
+  rlimit space{RLIM_INFINITY, RLIM_INFINITY};
+  rlimit data = space;
+  ::getrlimit(RLIMIT_AS, &space);
+  ::getrlimit(RLIMIT_DATA, &data);
+  const rlim_t limit = space.rlim_cur < data.rlim_cur ? space.rlim_cur : data.rlim_cur;
+  if (limit == RLIM_INFINITY) return;
+  malloc_conf = limit > unmapped_heap_max
+                    ? "narenas:1,oversize_threshold:0"
+                    : "narenas:1,oversize_threshold:0,retain:false,dirty_decay_ms:0";
+}
+
+// Runs before the constructors of shared libraries, which allocate.
+[[gnu::used, gnu::section(".preinit_array")]] auto* before_any_allocation =
+    &fit_allocator_to_address_space;
 
 /// Help that starts with what to type. The footer is that example; what follows
 /// its first empty line comes last.
