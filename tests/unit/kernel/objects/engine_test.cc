@@ -108,6 +108,8 @@ class Engine {
       }
     }
   }
+  /// For an input whose reply is no CallResult.
+  void step_raw(const Input& input) { engine_.step(input, effects); }
   void call(std::uint64_t request, const Call& call) {
     step(Submit{RequestId{request}, port_call, encode_call(call)});
   }
@@ -152,6 +154,43 @@ TEST(EngineTest, ACallIsPulledInvokedAndPushedInOneStep) {
   engine.call(8, "add");
   EXPECT_EQ(engine.text(8), "2");
   EXPECT_EQ(engine.text(7), "1");
+}
+
+TEST(EngineTest, CallsAndInvokesCarryTheSettingsOfTheHost) {
+  const auto set_quota = [](Engine& engine, std::uint64_t bytes) {
+    const Bytes value = encode_engine_settings({QuotaProposal::Kind::Set, bytes});
+    engine.step_raw(Submit{RequestId{1}, port_engine_settings, value});
+  };
+  Cluster cluster;
+  Engine engine{cluster};
+  engine.call(2, "add");
+  EXPECT_EQ(cluster.object.settings().version(), 1u) << "as in a trace of release 0.1.0";
+  set_quota(engine, 500);
+  engine.call(3, "add", CallMode::AtMostOnce);
+  EXPECT_EQ(engine.text(3), "2");
+  EXPECT_EQ(cluster.object.settings().version(), 2u);
+  EXPECT_EQ(cluster.object.settings().quota(), 500u);
+  set_quota(engine, 700);
+  const Bytes invoke = encode_call(InvokeCall{99, plain_method(view_of("add"))});
+  engine.step_raw(Submit{RequestId{4}, port_invoke, invoke});
+  engine.step_raw(Submit{RequestId{5}, port_push, encode_call(PushCall{99})});
+  EXPECT_EQ(cluster.object.settings().quota(), 700u);
+}
+
+TEST(EngineTest, ALaterReleaseAnnouncesItselfOnceWithoutAnyCaller) {
+  Cluster cluster;
+  ObjectEngine engine{{.object = cluster.object, .version_supported = 3},
+                      std::make_unique<ToyBackend>(cluster)};
+  const Membership members{.epoch = Epoch{4}, .members = {me, other}, .order = {me, other}};
+  Effects effects;
+  engine.step(Start{me, std::make_shared<const Membership>(members), nothing}, effects);
+  const Bytes settings = encode_engine_settings({});
+  engine.step(Submit{RequestId{1}, port_engine_settings, settings}, effects);
+  engine.step(Drawn{7}, effects);
+  EXPECT_FALSE(engine.has_to_announce());
+  engine.step(Submit{RequestId{2}, port_engine_settings, settings}, effects);
+  EXPECT_EQ(cluster.pushed, std::vector<Bytes>{announce_method({me, 3, 4, {me, other}})});
+  EXPECT_EQ(engine.cluster_version(), 2u) << "the other member has not announced version 3";
 }
 
 // Rule: a push moves the log, so a branch pulled before it and not yet pushed is over.
