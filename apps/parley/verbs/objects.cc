@@ -3,6 +3,7 @@
 
 #include "apps/parley/objects/object_commands.h"
 #include "apps/parley/objects/tree_command.h"
+#include "apps/parley/stores/salvage_object.h"
 #include "apps/parley/verbs/verb.h"
 
 namespace parley::verbs {
@@ -54,6 +55,30 @@ void add_import(CLI::App& objects, Action& action) {
   verb->callback([&action, options] {
     action = [options] {
       return import_object(request_of(*options), options->file, options->replace);
+    };
+  });
+}
+
+void add_salvage(CLI::App& objects, Action& action) {
+  CLI::App* verb =
+      objects.add_subcommand("salvage", "Write an export from the files of one stopped node");
+  verb->footer(
+      "Example:\n  parley objects salvage configs/kv.toml kv var/kv/r1 kv.state\n\n"
+      "For a cluster that has lost its majority for good. The export may lack acknowledged\n"
+      "writes; the command prints which. It reads a copy of the directory, which may be damaged.\n"
+      "Exit codes: 0 written, 65 no state is left, 74 the node is running or a file cannot be\n"
+      "read, 78 the directory is not of this object.");
+  const auto options = add_object(*verb);
+  auto request = std::make_shared<SalvageRequest>();
+  verb->add_option("dir", request->directory, "DATA_DIR/NODE, or the directory of one store")
+      ->required();
+  verb->add_option("file", request->file, "File to write, for parley objects import")->required();
+  verb->add_flag("--committed-only", request->committed_only,
+                 "Leave out the last entries, which the node did not know to be committed");
+  verb->callback([&action, options, request] {
+    action = [options, request] {
+      request->object = request_of(*options);
+      return salvage_object(*request);
     };
   });
 }
@@ -110,6 +135,7 @@ void add_objects(CLI::App& app, Action& action) {
   add_members(*verb, action);
   add_export(*verb, action);
   add_import(*verb, action);
+  add_salvage(*verb, action);
   add_tree(*verb, action);
 }
 

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Rebuilds the state of an object from what one node's backend stored, without a quorum.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/api/input.h"
+#include "core/api/object.h"
+#include "core/base/result.h"
+
+namespace parley {
+
+struct SalvagedState {
+  Bytes state;                     ///< As in an export.
+  std::vector<std::string> notes;  ///< Sentences on what it holds.
+};
+
+/// For the backends that keep a LogReplica. `initial` is the object as its backend sees it, with
+/// sessions. `committed_only`: leave out the entries after the last recorded commit index.
+Result<SalvagedState> salvage_log(const Recovered& log, const Object& initial, bool committed_only);
+
+/// For a `kv` on `caspaxos`: the value that the node accepted last for each key.
+Result<SalvagedState> salvage_registers(const Recovered& log, const Object& initial);
+
+}  // namespace parley

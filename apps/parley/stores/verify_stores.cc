@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/parley/stores/verify_stores.h"
+
+#include <fmt/core.h>
+
+#include <map>
+#include <nlohmann/json.hpp>
+
+#include "apps/lab/conformance/default_config.h"
+#include "apps/parley/failure.h"
+#include "apps/parley/stores/node_directory.h"
+#include "core/host/plugins/loader.h"
+
+namespace parley {
+namespace {
+
+using Condition = StoreReport::Condition;
+using StoreReports = std::map<std::filesystem::path, StoreReport>;
+
+/// The directory and the plugin of each store that the node has or should have.
+std::map<std::filesystem::path, std::string> stores_in(const NodeDirectory& directory) {
+  if (directory.store()) return {{directory.path(), *directory.store()}};
+  std::map<std::filesystem::path, std::string> stores;
+  std::error_code failure;
+  for (const auto& entry : std::filesystem::directory_iterator{directory.path(), failure}) {
+    if (const auto store = store_of_files(entry.path())) stores[entry.path()] = *store;
+  }
+  if (directory.record()) {
+    for (const auto& [name, number] : directory.record()->stores) {
+      stores[directory.path() / name] = name;
+    }
+  }
+  return stores;
+}
+
+Result<StoreReport> inspect_store(const PluginScan& plugins, const std::filesystem::path& path,
+                                  const std::string& name) {
+  std::error_code failure;
+  if (!std::filesystem::exists(path, failure) || std::filesystem::is_empty(path, failure)) {
+    if (failure) return Error{ErrorCode::Io, path.string() + ": " + failure.message()};
+    return StoreReport{Condition::Damaged, path.string() + ": all files of the store are missing"};
+  }
+  const PluginKey wanted{PARLEY_KIND_STORE, name};
+  const LoadedPlugins loaded = load_plugins(plugins, {&wanted, 1});
+  const Plugin* plugin = loaded.catalogue.find(PARLEY_KIND_STORE, name);
+  if (plugin == nullptr) {
+    return Error{ErrorCode::Configuration,
+                 path.string() + ": " + plugins.why_not(PARLEY_KIND_STORE, name)};
+  }
+  return loaded.catalogue.store(name)->inspect(path, default_config(*plugin->descriptor));
+}
+
+const char* condition_name(Condition condition) {
+  constexpr const char* names[] = {"not checked", "intact", "torn tail", "damaged"};
+  return names[static_cast<std::size_t>(condition)];
+}
+
+void print_reports(const StoreReports& reports) {
+  for (const auto& [path, report] : reports) {
+    fmt::print("{}: {}", path.string(), condition_name(report.condition));
+    if (report.files > 0) fmt::print(" ({} files, {} bytes)", report.files, report.bytes);
+    fmt::print("\n");
+    if (!report.detail.empty()) fmt::print("  {}\n", report.detail);
+    if (report.condition == Condition::Unchecked) {
+      fmt::print("  This store plugin cannot check its files.\n");
+    } else if (report.condition == Condition::TornTail) {
+      fmt::print(
+          "  A crash during a write leaves this, and so does damage to the last append. The node\n"
+          "  drops that append when it starts, and treats it as possibly acknowledged.\n");
+    }
+  }
+}
+
+void print_reports_as_json(const StoreReports& reports) {
+  nlohmann::json list = nlohmann::json::array();
+  for (const auto& [path, report] : reports) {
+    list.push_back({{"path", path.string()},
+                    {"condition", condition_name(report.condition)},
+                    {"detail", report.detail},
+                    {"files", report.files},
+                    {"bytes", report.bytes}});
+  }
+  fmt::print("{}\n", list.dump(2, ' ', false, nlohmann::json::error_handler_t::replace));
+}
+
+}  // namespace
+
+int verify_stores(const VerifyStoresRequest& request) {
+  const Result<NodeDirectory> directory = NodeDirectory::open(request.directory);
+  if (!directory) return fail(directory.error(), request.json);
+  const PluginScan plugins = scan_plugins(plugin_directories(request.plugin_directories));
+  StoreReports reports;
+  for (const auto& [path, name] : stores_in(*directory)) {
+    Result<StoreReport> report = inspect_store(plugins, path, name);
+    if (!report) return fail(report.error(), request.json);
+    reports[path] = std::move(*report);
+  }
+  if (reports.empty()) {
+    return fail(exit_code::configuration,
+                request.directory.string() +
+                    ": expected the directory of a node, DATA_DIR/NODE, or of one of its stores, "
+                    "found no durable store in it",
+                request.json);
+  }
+  if (!directory->store() && !directory->record()) {
+    reports[directory->path() / "cluster.toml"] = {Condition::Damaged,
+                                                   "The file is missing or malformed."};
+  }
+  request.json ? print_reports_as_json(reports) : print_reports(reports);
+  int code = exit_code::ok;
+  for (const auto& [path, report] : reports) {
+    if (report.condition == Condition::Damaged) return exit_code::check_failed;
+    if (report.condition != Condition::Intact) code = exit_code::undecided;
+  }
+  return code;
+}
+
+}  // namespace parley
