@@ -119,6 +119,10 @@ foreach(store journal rocksdb faulty)
     --faults kill,crash_all,pause$<$<STREQUAL:${store},faulty>:,disk>)
   set_tests_properties(torture_${store} PROPERTIES LABELS torture TIMEOUT 300)
 endforeach()
+add_test(NAME torture_links COMMAND parley_torture --rounds 8 --seed 1 --clients 3
+  --faults partition,one_way,black_hole,bandwidth)
+set_tests_properties(torture_links PROPERTIES LABELS torture TIMEOUT 600
+  SKIP_REGULAR_EXPRESSION "SKIPPED partition")
 foreach(backend multi_paxos caspaxos chain primary_backup vertical_paxos)
   add_test(NAME torture_all_killed_${backend} COMMAND parley_torture --rounds 8 --seed 1
     --backend ${backend} --faults crash_all)

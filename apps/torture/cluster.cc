@@ -14,6 +14,7 @@
 #include <sstream>
 #include <thread>
 
+#include "apps/torture/readiness.h"
 #include "apps/torture/resp_client.h"
 
 namespace parley::torture {
@@ -144,7 +145,7 @@ void Cluster::mount_small_disk() {
 Status Cluster::await_serving() {
   const auto end = std::chrono::steady_clock::now() + serving_patience;
   for (std::size_t i = 0; i < size(); ++i) {
-    while (!answers(nodes_[i].resp)) {
+    while (!nodes_[i].retired && !answers(nodes_[i].resp)) {
       if (std::chrono::steady_clock::now() > end) {
         return Error{ErrorCode::Unavailable,
                      fmt::format("{} answers no read within {} s of rest; its log ends with:\n{}",
@@ -163,24 +164,64 @@ void Cluster::stop_all() {
     if (node.process.running()) node.process.signal(SIGTERM);
   }
   for (std::size_t i = 0; i < size(); ++i) {
-    if (!running(i)) continue;
-    const std::optional<int> status = nodes_[i].process.wait(stop_patience_ms);
-    if (status == 0) continue;
-    note(status ? fmt::format("{} exited with {} when it was asked to stop; its log ends with:\n{}",
-                              nodes_[i].name, *status, log_tail(i))
-                : fmt::format("{} did not stop within {} s", nodes_[i].name,
-                              stop_patience_ms / 1'000));
+    if (running(i)) await_clean_exit(i);
   }
+}
+
+void Cluster::stop(std::size_t node) {
+  if (!running(node)) return;
+  nodes_[node].process.signal(SIGTERM);
+  await_clean_exit(node);
+  kill(node);
+}
+
+void Cluster::await_clean_exit(std::size_t node) {
+  const std::optional<int> status = nodes_[node].process.wait(stop_patience_ms);
+  if (status == 0) return;
+  note(status ? fmt::format("{} exited with {} when it was asked to stop; its log ends with:\n{}",
+                            nodes_[node].name, *status, log_tail(node))
+              : fmt::format("{} did not stop within {} s", nodes_[node].name,
+                            stop_patience_ms / 1'000));
+}
+
+void Cluster::retire(std::size_t node) {
+  kill(node);
+  nodes_[node].retired = true;
+}
+
+Cluster::Readiness Cluster::await_ready(std::size_t node, const std::atomic<bool>& stopping) {
+  const auto end = std::chrono::steady_clock::now() + serving_patience;
+  while (!stopping && std::chrono::steady_clock::now() < end) {
+    if (const auto status = nodes_[node].process.wait(failure_interval_ms)) return {false, status};
+    if (is_ready(nodes_[node].metrics)) return {true};
+  }
+  return {};
+}
+
+std::string Cluster::describe(std::size_t node, const Readiness& found) const {
+  const std::string what = found.status
+                               ? fmt::format("exited with {}", *found.status)
+                               : fmt::format("was not ready within {} s", serving_patience.count());
+  return fmt::format("{} {}; its log ends with:\n{}", nodes_[node].name, what, log_tail(node));
+}
+
+std::vector<pid_t> Cluster::processes() const {
+  std::vector<pid_t> list;
+  for (const Node& node : nodes_) list.push_back(node.process.process());
+  return list;
 }
 
 std::vector<std::string> Cluster::addresses() const {
   std::vector<std::string> list;
-  for (const Node& node : nodes_) list.push_back(node.resp);
+  for (const Node& node : nodes_) {
+    if (!node.retired) list.push_back(node.resp);
+  }
   return list;
 }
 
 void Cluster::start(std::size_t node) {
   Node& one = nodes_[node];
+  if (one.retired) return;
   std::error_code none_yet;
   const std::uintmax_t size = fs::file_size(log_of(node), none_yet);
   one.log_begin = none_yet ? 0 : size;
@@ -216,6 +257,7 @@ void Cluster::resume(std::size_t node) {
 }
 
 void Cluster::expect_disk_failure(std::size_t node, const std::function<void()>& again) {
+  if (nodes_[node].retired) return;
   std::optional<int> status;
   for (int waited = 0; !status && waited < failure_patience_ms; waited += failure_interval_ms) {
     again();

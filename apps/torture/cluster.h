@@ -4,8 +4,10 @@
 // did that nobody asked for.
 #pragma once
 
+#include <atomic>
 #include <filesystem>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,11 +34,16 @@ class Cluster {
   void stop_all();
 
   std::size_t size() const { return nodes_.size(); }
+  /// The Redis ports of the nodes that are not retired.
   std::vector<std::string> addresses() const;
 
   void start(std::size_t node);
   bool running(std::size_t node) const { return nodes_[node].process.running(); }
   void kill(std::size_t node);
+  /// Stops the node cleanly, and notes any status but 0.
+  void stop(std::size_t node);
+  /// Leaves the node down for the rest of the campaign.
+  void retire(std::size_t node);
   void pause(std::size_t node);
   void resume(std::size_t node);
   /// Waits for an exit with 74 that says why in one message, and notes anything else.
@@ -44,6 +51,21 @@ class Cluster {
   void expect_disk_failure(std::size_t node, const std::function<void()>& again);
   /// Notes nodes that ended by themselves, and starts them again.
   void look_after();
+
+  struct Readiness {
+    bool ready = false;
+    std::optional<int> status{};  ///< The node has exited with it.
+  };
+  /// Waits until /readyz is 200, the node exits, or a minute has passed.
+  Readiness await_ready(std::size_t node, const std::atomic<bool>& stopping);
+  /// Why the node is not ready, with the end of its log.
+  std::string describe(std::size_t node, const Readiness& found) const;
+  /// The process of each node; -1 for one that is not running.
+  std::vector<pid_t> processes() const;
+  const std::filesystem::path& folder() const { return folder_; }
+  std::filesystem::path disk_of(std::size_t node) const;
+  /// What the node has logged since its latest start.
+  std::string log_of_life(std::size_t node) const;
 
   /// Control files of the faulty store; an empty text takes the file away.
   void set_store_faults(std::size_t node, const std::string& faults) const;
@@ -69,15 +91,15 @@ class Cluster {
     std::string resp;
     Child process{};
     std::uintmax_t log_begin = 0;  ///< Of the log of this life.
+    bool retired = false;
   };
 
   Status write_deployment() const;
   void mount_small_disk();
   std::filesystem::path log_of(std::size_t node) const;
-  std::filesystem::path disk_of(std::size_t node) const;
+  void await_clean_exit(std::size_t node);
   std::filesystem::path clock_of(std::size_t node) const;
   std::string log_tail(std::size_t node) const;
-  std::string log_of_life(std::size_t node) const;
 
   const Options& options_;
   std::filesystem::path folder_;

@@ -88,6 +88,11 @@ void print_faults(const Nemesis& nemesis) {
                spans_text(record.while_held), record.while_held.size(), record.count,
                spans_text(record.after_healed));
   }
+  if (const StorageFaults& storage = nemesis.storage();
+      storage.recovered() + storage.refused() > 0) {
+    fmt::print("damaged nodes: {} became ready by themselves, {} refused with a procedure\n",
+               storage.recovered(), storage.refused());
+  }
   for (const std::string& skipped : nemesis.skipped()) fmt::print("  SKIPPED {}\n", skipped);
 }
 
@@ -188,7 +193,7 @@ int torture(const Options& options) {
     return exit_code::io;
   }
   const std::string history = scratch.path() / "history.jsonl";
-  Network network{options.has(FaultClass::Partition) ? options.nodes : 0, scratch.path()};
+  Network network{options.needs_network() ? options.nodes : 0, scratch.path()};
   fmt::print("seed {}; to repeat: {}\n", options.seed, options.as_command());
   std::fflush(stdout);
   int code = exit_code::check_failed;

@@ -21,41 +21,58 @@ constexpr std::chrono::seconds recovery_patience{30};
 
 Nemesis::Nemesis(const Options& options, Cluster& cluster, Network& network, Ledger& ledger,
                  Prng prng)
-    : options_(options), cluster_(cluster), network_(network), ledger_(ledger), prng_(prng) {
+    : options_(options),
+      cluster_(cluster),
+      network_(network),
+      ledger_(ledger),
+      prng_(prng),
+      storage_(options, cluster, prng.fork()) {
   add_classes();
+}
+
+void Nemesis::add_class(FaultClass one, const std::string& why_not, std::function<Fault()> make) {
+  if (!options_.has(one)) return;
+  if (why_not.empty()) {
+    classes_.push_back(std::move(make));
+  } else {
+    skipped_.push_back(name_of(one) + ": " + why_not);
+  }
 }
 
 void Nemesis::add_classes() {
   const bool faulty = options_.store == "faulty";
-  const auto add = [&](FaultClass one, const std::string& why_not, std::function<Fault()> make) {
-    if (!options_.has(one)) return;
-    if (why_not.empty()) {
-      classes_.push_back(std::move(make));
-    } else {
-      skipped_.push_back(name_of(one) + ": " + why_not);
-    }
-  };
-  add(FaultClass::Kill, "", [this] { return kill(some_nodes(cluster_.size()), "kill"); });
-  add(FaultClass::CrashAll, "", [this] {
+  add_class(FaultClass::Kill, "", [this] { return kill(some_nodes(cluster_.size()), "kill"); });
+  add_class(FaultClass::CrashAll, "", [this] {
     std::vector<std::size_t> all(cluster_.size());
     std::iota(all.begin(), all.end(), std::size_t{0});
     return kill(all, "crash_all");
   });
-  add(FaultClass::Pause, "", [this] { return pause(); });
-  add(FaultClass::Partition, network_.why_not(), [this] { return partition(); });
+  add_class(FaultClass::Pause, "", [this] { return pause(); });
+  add_class(FaultClass::Partition, network_.why_not(), [this] { return partition(); });
   if (faulty) {
-    add(FaultClass::Disk, "", [this] { return disk(); });
+    add_class(FaultClass::Disk, "", [this] { return disk(); });
   } else {
-    add(FaultClass::Disk, cluster_.small_disk_why_not(), [this] { return small_disk(); });
+    add_class(FaultClass::Disk, cluster_.small_disk_why_not(), [this] { return small_disk(); });
   }
-  add(FaultClass::SlowDisk, faulty ? "" : "only with --store faulty",
-      [this] { return slow_disk(); });
-  add(FaultClass::ClockJump,
-      cluster_.has_clocks() ? "" : "no libfaketime; apt-get install faketime",
-      [this] { return clock(); });
+  add_class(FaultClass::SlowDisk, faulty ? "" : "only with --store faulty",
+            [this] { return slow_disk(); });
+  add_class(FaultClass::ClockJump,
+            cluster_.has_clocks() ? "" : "no libfaketime; apt-get install faketime",
+            [this] { return clock(); });
+  for (const FaultClass kind :
+       {FaultClass::BitRot, FaultClass::LostFile, FaultClass::Rollback, FaultClass::Wipe}) {
+    add_class(kind, options_.store == "memory" ? "the memory store has no files" : "",
+              [this, kind] { return damage(kind); });
+  }
+  add_class(FaultClass::OneWay, network_.why_not(), [this] { return one_way(); });
+  add_class(FaultClass::BlackHole, network_.why_not(), [this] { return black_hole(); });
+  add_class(FaultClass::Bandwidth,
+            options_.has(FaultClass::Bandwidth) ? network_.limit_why_not() : "",
+            [this] { return bandwidth(); });
 }
 
 void Nemesis::run(Clock::time_point end, const std::atomic<bool>& stopping) {
+  stopping_ = &stopping;
   std::uint64_t rounds = 0;
   const auto goes_on = [&] {
     return options_.rounds > 0 ? rounds++ < options_.rounds : Clock::now() < end;
@@ -72,22 +89,36 @@ void Nemesis::suffer(const Fault& fault, const std::atomic<bool>& stopping) {
   ++record.count;
   ledger_.watch();
   fault.apply();
+  if (const std::string failure = network_.take_failure(); !failure.empty()) cluster_.note(failure);
   if (fault.lasts) {
     sleep(milliseconds{prng_.below(static_cast<std::uint64_t>(held_max.count()))}, stopping);
   }
-  if (const auto after = ledger_.recovered_after()) record.while_held.push_back(*after);
+  if (fault.survived) {
+    if (const auto after = await_write("while '" + fault.name + "' was held", stopping)) {
+      record.while_held.push_back(*after);
+    }
+  } else if (const auto after = ledger_.recovered_after()) {
+    record.while_held.push_back(*after);
+  }
   fault.heal();
+  if (const auto after = await_write("after '" + fault.name + "' was healed", stopping)) {
+    record.after_healed.push_back(*after);
+  }
+}
+
+std::optional<Clock::duration> Nemesis::await_write(const std::string& when,
+                                                    const std::atomic<bool>& stopping) {
   ledger_.watch();
   const Clock::time_point patience_end = Clock::now() + recovery_patience;
   while (!ledger_.recovered_after() && !stopping && Clock::now() < patience_end) {
     sleep(poll_interval, stopping);
   }
-  if (const auto after = ledger_.recovered_after()) {
-    record.after_healed.push_back(*after);
-  } else if (!stopping) {
-    cluster_.note(fmt::format("no write succeeded within {} s after '{}' was healed",
-                              recovery_patience.count(), fault.name));
+  const std::optional<Clock::duration> after = ledger_.recovered_after();
+  if (!after && !stopping) {
+    cluster_.note(
+        fmt::format("no write succeeded within {} s {}", recovery_patience.count(), when));
   }
+  return after;
 }
 
 void Nemesis::sleep(Clock::duration span, const std::atomic<bool>& stopping) {
@@ -203,9 +234,45 @@ Nemesis::Fault Nemesis::slow_disk() {
 
 Nemesis::Fault Nemesis::clock() {
   const std::size_t node = prng_.below(cluster_.size());
-  const auto seconds = static_cast<long>(prng_.between(-3'600, 3'600));
+  // Back to the right time, by seconds, or by up to two days.
+  constexpr std::int64_t reaches[] = {0, 10, 3'600, 2 * 86'400};
+  const std::int64_t reach = reaches[prng_.below(std::size(reaches))];
+  const auto seconds = static_cast<long>(prng_.between(-reach, reach));
   // The clock stays where it is until it jumps again: only the jump is the fault.
   return {"clock jump", [this, node, seconds] { cluster_.set_clock(node, seconds); }, [] {}};
+}
+
+Nemesis::Fault Nemesis::damage(FaultClass kind) {
+  if (!storage_.possible()) return kill(some_nodes(1), "kill");
+  return {name_of(kind), [this, kind] { storage_.inject(kind, *stopping_); },
+          [this] { storage_.heal(*stopping_); }};
+}
+
+Nemesis::Fault Nemesis::one_way() {
+  const std::size_t node = prng_.below(cluster_.size());
+  const bool sends = prng_.below(2) == 0;
+  std::vector<Network::Pair> pairs;
+  for (std::size_t other = 0; other < cluster_.size(); ++other) {
+    if (other != node) pairs.emplace_back(sends ? other : node, sends ? node : other);
+  }
+  return {sends ? "node only sends" : "node only receives",
+          [this, pairs] { network_.cut_data(pairs); }, [this] { network_.heal(); }, true,
+          storage_.possible()};
+}
+
+Nemesis::Fault Nemesis::black_hole() {
+  return {"black hole", [this] { network_.black_hole(cluster_.processes()); },
+          [this] { network_.heal(); }, false, true};
+}
+
+Nemesis::Fault Nemesis::bandwidth() {
+  const std::size_t node = prng_.below(cluster_.size());
+  const auto rate = static_cast<unsigned>(50 + prng_.below(950));
+  return {"limited bandwidth",
+          [this, node, rate] {
+            if (!network_.limit(node, rate)) cluster_.note("tc did not limit the bandwidth");
+          },
+          [this] { network_.heal(); }, true, true};
 }
 
 }  // namespace parley::torture

@@ -13,6 +13,7 @@
 
 #include "apps/torture/cluster.h"
 #include "apps/torture/ledger.h"
+#include "apps/torture/storage_faults.h"
 #include "core/base/prng.h"
 
 namespace parley::torture {
@@ -35,16 +36,22 @@ class Nemesis {
   const std::map<std::string, FaultRecord>& records() const { return records_; }
   /// Faults that were asked for and cannot be had here, and why.
   const std::vector<std::string>& skipped() const { return skipped_; }
+  const StorageFaults& storage() const { return storage_; }
 
  private:
   struct Fault {
     std::string name;
     std::function<void()> apply;
     std::function<void()> heal;
-    bool lasts = true;  ///< False: time passes while it is held, and nothing happens.
+    bool lasts = true;      ///< False: time passes while it is held, and nothing happens.
+    bool survived = false;  ///< A write must succeed while it is still held.
   };
 
   void add_classes();
+  void add_class(FaultClass one, const std::string& why_not, std::function<Fault()> make);
+  /// Waits for the first write from now on, and notes if none succeeds. `when` completes the note.
+  std::optional<Clock::duration> await_write(const std::string& when,
+                                             const std::atomic<bool>& stopping);
   void suffer(const Fault& fault, const std::atomic<bool>& stopping);
   void sleep(Clock::duration span, const std::atomic<bool>& stopping);
 
@@ -56,12 +63,18 @@ class Nemesis {
   Fault small_disk();
   Fault slow_disk();
   Fault clock();
+  Fault damage(FaultClass kind);
+  Fault one_way();
+  Fault black_hole();
+  Fault bandwidth();
 
   const Options& options_;
   Cluster& cluster_;
   Network& network_;
   Ledger& ledger_;
   Prng prng_;
+  StorageFaults storage_;
+  const std::atomic<bool>* stopping_ = nullptr;  ///< Set while `run` runs.
   std::vector<std::function<Fault()>> classes_;
   std::map<std::string, FaultRecord> records_;
   std::vector<std::string> skipped_;

@@ -4,11 +4,13 @@
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sched.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 #include <fstream>
 #include <sstream>
@@ -17,6 +19,9 @@
 
 namespace parley::torture {
 namespace {
+
+/// The address of this program and its clients.
+const std::string hub_host = "10.77.0.254";
 
 std::string host_of(std::size_t node) {
   return "10.77.0." + std::to_string(node + 1);
@@ -66,7 +71,7 @@ std::string Network::build(std::size_t nodes) {
   if (::unshare(CLONE_NEWNET) != 0) return std::string{"unshare: "} + std::strerror(errno);
   const int own_space = open_own_space();
   bool built = ip("link set lo up") && ip("link add hub type bridge") &&
-               ip("addr add 10.77.0.254/24 dev hub") && ip("link set hub up");
+               ip("addr add " + hub_host + "/24 dev hub") && ip("link set hub up");
   for (std::size_t node = 0; built && node < nodes; ++node) built = add_node(node, own_space);
   ::close(own_space);
   // Loopback outside is as good as before.
@@ -104,18 +109,69 @@ std::string Network::new_address(std::size_t node) {
   return "127.0.0.1:" + std::to_string(ntohs(at.sin_port));
 }
 
-void Network::cut(const std::vector<Pair>& pairs) {
+void Network::drop(std::size_t node, const std::vector<std::string>& matches) {
   const std::filesystem::path file = folder_ / "cuts.nft";
-  for (std::size_t to = 0; to < spaces_.size(); ++to) {
-    std::ofstream out{file};
-    out << "table inet cuts { chain arriving { type filter hook input priority 0;\n";
-    for (const Pair& pair : pairs) {
-      if (pair.second == to) out << "ip saddr " << host_of(pair.first) << " drop\n";
-    }
-    out << "} }\n";
-    out.close();
-    run({.words = {find_program("nft"), "-f", file.string()}, .network = spaces_[to]});
+  std::ofstream out{file};
+  out << "table inet cuts { chain arriving { type filter hook input priority 0;\n";
+  for (const std::string& match : matches) out << match << " drop\n";
+  out << "}\n}\n";
+  out.close();
+  if (!run({.words = {find_program("nft"), "-f", file.string()}, .network = spaces_[node]})) {
+    failure_ = "nft did not install the rules of a network fault";
   }
+}
+
+void Network::cut_matching(const std::vector<Pair>& pairs, const std::string& match) {
+  for (std::size_t to = 0; to < spaces_.size(); ++to) {
+    std::vector<std::string> matches;
+    for (const Pair& pair : pairs) {
+      if (pair.second == to) matches.push_back("ip saddr " + host_of(pair.first) + match);
+    }
+    drop(to, matches);
+  }
+}
+
+void Network::cut(const std::vector<Pair>& pairs) {
+  cut_matching(pairs, "");
+}
+
+void Network::cut_data(const std::vector<Pair>& pairs) {
+  // The last packet of every write has the flag PSH, and TCP delivers nothing after a gap.
+  cut_matching(pairs, " tcp flags & psh == psh");
+}
+
+void Network::black_hole(const std::vector<pid_t>& processes) {
+  for (std::size_t node = 0; node < spaces_.size(); ++node) {
+    std::vector<std::string> matches;
+    std::ifstream sockets{"/proc/" + std::to_string(processes[node]) + "/net/tcp"};
+    for (std::string line; std::getline(sockets, line);) {
+      unsigned own_port = 0, peer_port = 0, state = 0;
+      in_addr peer{};
+      if (std::sscanf(line.c_str(), "%*u: %*x:%x %x:%x %x", &own_port, &peer.s_addr, &peer_port,
+                      &state) != 4) {
+        continue;
+      }
+      const std::string host = ::inet_ntoa(peer);
+      if (state != TCP_ESTABLISHED || host == hub_host) continue;
+      matches.push_back("ip saddr " + host + " tcp sport " + std::to_string(peer_port) +
+                        " tcp dport " + std::to_string(own_port));
+    }
+    drop(node, matches);
+  }
+}
+
+std::string Network::limit_why_not() {
+  if (!can_cut()) return why_not_;
+  const bool works = limit(0, 1'000);
+  heal();
+  return works ? "" : "tc cannot add a token bucket filter";
+}
+
+bool Network::limit(std::size_t node, unsigned kilobytes_per_second) {
+  limited_.push_back(node);
+  return run({.words = {find_program("tc"), "qdisc", "add", "dev", link_of(node), "root", "tbf",
+                        "rate", std::to_string(kilobytes_per_second) + "kbps", "burst", "16kb",
+                        "latency", "300ms"}});
 }
 
 void Network::unplug(std::size_t node) {
@@ -124,6 +180,9 @@ void Network::unplug(std::size_t node) {
 
 void Network::heal() {
   if (!can_cut()) return;
+  for (const std::size_t node : std::exchange(limited_, {})) {
+    run({.words = {find_program("tc"), "qdisc", "del", "dev", link_of(node), "root"}});
+  }
   for (std::size_t node = 0; node < spaces_.size(); ++node) {
     run({.words = {find_program("nft"), "flush", "ruleset"}, .network = spaces_[node]});
     ip("link set " + link_of(node) + " up");

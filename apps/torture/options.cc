@@ -17,10 +17,20 @@ struct Named {
   FaultClass fault;
 };
 constexpr Named fault_names[fault_classes_count] = {
-    {"kill", FaultClass::Kill},       {"crash_all", FaultClass::CrashAll},
-    {"pause", FaultClass::Pause},     {"partition", FaultClass::Partition},
-    {"disk", FaultClass::Disk},       {"slow_disk", FaultClass::SlowDisk},
+    {"kill", FaultClass::Kill},
+    {"crash_all", FaultClass::CrashAll},
+    {"pause", FaultClass::Pause},
+    {"partition", FaultClass::Partition},
+    {"disk", FaultClass::Disk},
+    {"slow_disk", FaultClass::SlowDisk},
     {"clock", FaultClass::ClockJump},
+    {"bit_rot", FaultClass::BitRot},
+    {"lost_file", FaultClass::LostFile},
+    {"rollback", FaultClass::Rollback},
+    {"wipe", FaultClass::Wipe},
+    {"one_way", FaultClass::OneWay},
+    {"black_hole", FaultClass::BlackHole},
+    {"bandwidth", FaultClass::Bandwidth},
 };
 
 std::vector<std::string> names_of_faults() {
@@ -95,6 +105,11 @@ bool Options::has(FaultClass one) const {
   return std::find(faults.begin(), faults.end(), one) != faults.end();
 }
 
+bool Options::needs_network() const {
+  return has(FaultClass::Partition) || has(FaultClass::OneWay) || has(FaultClass::BlackHole) ||
+         has(FaultClass::Bandwidth);
+}
+
 std::string Options::as_command() const {
   std::string list;
   for (const FaultClass one : faults) list += (list.empty() ? "" : ",") + name_of(one);
@@ -141,7 +156,8 @@ std::string usage() {
          "\n"
          "Runs a replicated key-value store as real processes, hurts them while clients\n"
          "write and read, and judges what the clients were told.\n"
-         "Faults: kill crash_all pause partition disk slow_disk clock (all of them).\n"
+         "Faults: kill crash_all pause partition disk slow_disk clock bit_rot lost_file\n"
+         "rollback wipe one_way black_hole bandwidth (default: all of them).\n"
          "Exit status: 0 all was well, 1 something was not, 2 usage, 3 undecided.\n";
 }
 

@@ -20,8 +20,15 @@ enum class FaultClass : std::uint8_t {
   Disk,       ///< A disk that is full or fails: exit 74, and a restart.
   SlowDisk,   ///< Syncs take long.
   ClockJump,  ///< The wall clock of a node jumps.
+  BitRot,     ///< A flipped bit or a zeroed block in a file of one node.
+  LostFile,   ///< A file of one node is removed or truncated.
+  Rollback,   ///< The directory of one node is restored from a backup.
+  Wipe,       ///< The directory of one node is emptied.
+  OneWay,     ///< One node can send data but not receive it, or the reverse.
+  BlackHole,  ///< The open connections between nodes lose every packet; new ones work.
+  Bandwidth,  ///< The link to one node is slow.
 };
-inline constexpr std::size_t fault_classes_count = 7;
+inline constexpr std::size_t fault_classes_count = 14;
 
 std::string name_of(FaultClass one);
 
@@ -39,6 +46,8 @@ struct Options {
   bool help = false;
 
   bool has(FaultClass one) const;
+  /// Whether a fault needs a network namespace for each node.
+  bool needs_network() const;
   /// The command that repeats the campaign.
   std::string as_command() const;
 };

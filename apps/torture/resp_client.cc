@@ -36,7 +36,7 @@ sockaddr_in socket_address(const std::string& address) {
 
 bool RespClient::connect(const std::string& address, std::chrono::milliseconds patience) {
   close();
-  end_ = Clock::now() + patience;
+  end_ = std::chrono::steady_clock::now() + patience;
   const sockaddr_in to = socket_address(address);
   descriptor_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   if (descriptor_ < 0) return false;
@@ -60,7 +60,7 @@ void RespClient::close() {
 
 RespReply RespClient::commands(const std::vector<Words>& commands,
                                std::chrono::milliseconds patience) {
-  end_ = Clock::now() + patience;
+  end_ = std::chrono::steady_clock::now() + patience;
   std::string request;
   for (const Words& words : commands) {
     request += "*" + std::to_string(words.size()) + "\r\n";
@@ -112,8 +112,9 @@ RespReply RespClient::receive_reply() {
 
 bool RespClient::wait_for(short events) const {
   while (true) {
-    const auto left =
-        std::chrono::duration_cast<std::chrono::milliseconds>(end_ - Clock::now()).count();
+    const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(
+                          end_ - std::chrono::steady_clock::now())
+                          .count();
     if (left <= 0) return false;
     pollfd one{.fd = descriptor_, .events = events, .revents = 0};
     const int ready = ::poll(&one, 1, static_cast<int>(left));
