@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/kernel/frame.h"
 
+#include "core/host/health/heartbeat.h"
 #include "tests/fuzz/fuzzer.h"
 
 namespace parley::fuzz {
@@ -23,9 +24,18 @@ Bytes encoded(const Statement& statement, const FrameHeader& header, ByteView ev
   return out;
 }
 
+Bytes encoded(const HealthMessage& heartbeat) {
+  Bytes out;
+  append_frame(out, encode_heartbeat(heartbeat));
+  return out;
+}
+
 }  // namespace
 
 int fuzz_frame(ByteView bytes) {
+  if (const auto heartbeat = decode_heartbeat(bytes, principals_count)) {
+    return equal(encoded(*heartbeat), bytes) ? accepted : 4;
+  }
   const Result<FrameView> frame = decode_frame(bytes, principals_count);
   if (!frame) return frame.error().message.empty() ? 1 : refused;
   if (frame->issuer.value >= principals_count) return 2;
@@ -53,7 +63,9 @@ std::vector<Bytes> frame_seeds() {
       .verifiers = {PrincipalId{0}, PrincipalId{1}, PrincipalId{63}, PrincipalId{64}},
       .auditors = {PrincipalId{98}},
       .record = SharedBytes(Bytes(300, 0xAA))};
+  const InstanceReport report{.available = true, .quorum_age = 40ms, .members = wide.verifiers};
   return {encoded(small, {}, {}),
+          encoded(HealthMessage{.stamp = 7, .is_reply = true, .reports = {report}}),
           encoded(small, {.mechanism = 1, .acknowledge = true, .publication = 7}, Bytes(32, 0x55)),
           encoded(wide, {.mechanism = 254, .acknowledge = true, .publication = ~0ULL},
                   Bytes(64, 0x11))};
