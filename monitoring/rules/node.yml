@@ -74,6 +74,37 @@ groups:
           summary: "{{ $labels.exported_instance }} elected {{ $value | humanize }} leaders in 15 minutes"
           description: "Calls stall during each election. Look for a slow disk, an overloaded node or a bad link."
 
+      - alert: ParleyMemoryQuotaNear
+        expr: parley_kv_memory_used_bytes / (parley_kv_memory_quota_bytes > 0) > 0.9
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "the store on {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory quota"
+          description: "Past the quota, writes that grow the store are refused. Delete keys, or raise the quota."
+
+      - alert: ParleyMemoryQuotaExceeded
+        expr: increase(parley_kv_oom_total[10m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} refuses writes with -OOM"
+          description: "Reads and deletes still work. Delete keys, or raise the quota."
+
+      # Without a quorum there are too few clocks to compare.
+      - alert: ParleyClockSkew
+        expr: parley_clock_agreed == 0 unless on (job, instance) parley_has_quorum == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "the wall clock of {{ $labels.instance }} does not agree with a majority"
+          description: "parley_clock_skew_seconds has the difference. Check time synchronisation on every member."
+
+      - alert: ParleyHierarchyStateLost
+        expr: increase(parley_properties_state_lost_total[1h]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "the hierarchy of {{ $labels.exported_instance }} lost its last full member"
+          description: "It restarted from what its candidates knew, as {{ $labels.instance }} reports. See parley oracle status."
+
       - alert: ParleyConfigurationDiffers
         expr: count by (job) (count by (job, hash) (parley_config_hash_info)) > 1
         for: 10m

@@ -81,10 +81,18 @@ void await_all_members(const WatchedCluster& cluster) {
   }
 }
 
+void await_agreed_clocks(const WatchedCluster& cluster) {
+  for (const std::string& node : replicas) {
+    ASSERT_TRUE(eventually(
+        [&] { return cluster.metric(node, "parley_clock_agreed{object=\"kv\"}") == 1; }));
+  }
+}
+
 TEST_F(AlertsTest, AHealthyClusterFiresNone) {
   WatchedCluster cluster{"kv.toml"};
   cluster.start_all();
   await_all_members(cluster);
+  await_agreed_clocks(cluster);
   for (std::size_t minute = 0; minute < minutes; ++minute) {
     ASSERT_TRUE(cluster.writes("r1"));
     scrape(cluster, replicas, 1);
@@ -95,6 +103,7 @@ TEST_F(AlertsTest, AHealthyClusterFiresNone) {
 TEST_F(AlertsTest, OneFailedMember) {
   WatchedCluster cluster{"kv_chain.toml"};
   cluster.start_all();
+  await_agreed_clocks(cluster);
   cluster.kill_hard("r3");
   ASSERT_TRUE(cluster.members_become({"r1", "r2"}));
   for (const std::string node : {"r1", "r2"}) {
@@ -143,6 +152,41 @@ TEST_F(AlertsTest, FrequentElections) {
     scrape(cluster, replicas, 1);
   }
   expect_firing(cluster, {"ParleyFrequentElections"}, true);
+}
+
+TEST_F(AlertsTest, AFullStore) {
+  WatchedCluster cluster{"kv.toml", {{"\\[resp\\]", "[resp]\nmemory_quota = \"1MiB\""}}};
+  cluster.start_all();
+  await_all_members(cluster);
+  await_agreed_clocks(cluster);
+  scrape(cluster, replicas, 1);
+  int keys = 0;
+  ASSERT_TRUE(eventually([&] {
+    const std::string set = "SET key" + std::to_string(++keys) + " " + std::string(20'000, 'x');
+    return cluster.redis("r1", set).starts_with("-OOM");
+  }));
+  scrape(cluster, replicas, minutes - 1);
+  expect_firing(cluster, {"ParleyMemoryQuotaExceeded", "ParleyMemoryQuotaNear"});
+}
+
+TEST_F(AlertsTest, OneWrongClock) {
+  std::filesystem::path library;
+  for (const auto& entry : std::filesystem::directory_iterator{"/usr/lib"}) {
+    const std::filesystem::path file = entry.path() / "faketime/libfaketimeMT.so.1";
+    if (std::error_code ignored; std::filesystem::exists(file, ignored)) library = file;
+  }
+  if (library.empty()) GTEST_SKIP() << "there is no libfaketime; apt-get install faketime";
+  WatchedCluster cluster{"kv.toml"};
+  for (const std::string node : {"r1", "r2"}) cluster.start(node);
+  // With the C library's allocator, because jemalloc and libfaketime deadlock at the start.
+  cluster.start("r3", {"LD_PRELOAD=" + library.string() + ":libstdc++.so.6:libc.so.6",
+                       "FAKETIME=+1d", "FAKETIME_DONT_FAKE_MONOTONIC=1", "NO_FAKE_STAT=1"});
+  for (const std::string& node : replicas) ASSERT_TRUE(cluster.is_ready(node));
+  await_all_members(cluster);
+  ASSERT_TRUE(eventually(
+      [&] { return cluster.metric("r3", "parley_clock_skew_seconds{object=\"kv\"}") > 3600; }));
+  scrape(cluster);
+  expect_firing(cluster, {"ParleyClockSkew"});
 }
 
 }  // namespace
