@@ -14,14 +14,26 @@
 #include "core/api/message.h"
 #include "core/api/note.h"
 #include "core/base/ids.h"
+#include "core/base/limits.h"
+#include "core/base/principal_set.h"
 
 namespace parley {
 
 inline constexpr PortId port_recovery{0xFE00};
 /// A Submit without a value: a peer has voted with a log that was rolled back, so the other
-/// members may have committed entries that contradict this node's. The backend must not replace
-/// its state by a snapshot. It replies when it has found its log to agree with a later leader's.
+/// members may have committed entries that contradict this node's. The backend must keep its log
+/// and its state. It replies once a quorum has committed an entry on top of them.
 inline constexpr PortId port_suspect_fork{0xFE01};
+/// A Submit that needs no reply: some peers have not confirmed this start, so the store may be an
+/// old copy. The value is a random varint, with which the backend can avoid logical times that it
+/// may have used since. A fork then shows as entries of different times.
+inline constexpr PortId port_partly_confirmed{0xFE02};
+
+struct PrincipalsForm {
+  void write(Writer& out, const PrincipalSet& value) const { out.principals(value); }
+  PrincipalSet read(Reader& in) const { return in.principals(limits::principals_count_max); }
+};
+inline constexpr PrincipalsForm as_principals;
 
 struct RecoveryRequest {
   /// Random, and the same in every repetition of one request.

@@ -56,6 +56,7 @@ bool RefinementCheck::ready(const RefinementEvent& event) const {
     case Kind::Promise:
     case Kind::Append:
     case Kind::Reconfigure:
+    case Kind::Restored:
       break;
   }
   return true;
@@ -96,6 +97,10 @@ std::optional<Violation> RefinementCheck::on_event(const RefinementEvent& event)
       return on_install(event);
     case Kind::CommitClaim:
       return on_commit_claim(event);
+    case Kind::Restored:
+      // Its earlier votes stay in the tree, so whatever contradicts them is still found.
+      replicas_[event.node] = {.time = event.time, .log = event.place};
+      break;
   }
   return std::nullopt;
 }

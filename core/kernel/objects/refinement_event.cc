@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "core/api/recovery.h"
 #include "core/api/refinement.h"
 #include "core/base/codec.h"
 #include "core/kernel/objects/quorum_rule.h"
@@ -19,7 +20,7 @@ constexpr std::uint32_t principals_bound = 1u << 20;
 /// In the order of Kind.
 constexpr const NoteDeclaration* declarations[] = {
     &ado_notes::promise, &ado_notes::elected, &ado_notes::append,       &ado_notes::reconfigure,
-    &ado_notes::accept,  &ado_notes::install, &ado_notes::commit_claim,
+    &ado_notes::accept,  &ado_notes::install, &ado_notes::commit_claim, &ado_notes::restored,
 };
 
 Position place_of(std::uint64_t time, std::uint64_t version) {
@@ -38,6 +39,7 @@ std::uint64_t take_values(RefinementEvent& event, const Note& note) {
       return values[3];
     case Kind::Elected:
     case Kind::Install:
+    case Kind::Restored:
       event.place = place_of(values[1], values[2]);
       event.partition = values[3];
       return values[2];
@@ -83,6 +85,8 @@ std::string RefinementEvent::in_words() const {
       return who + "installs up to " + at + " at time " + std::to_string(time);
     case Kind::CommitClaim:
       return who + "says that all up to " + at + " is committed";
+    case Kind::Restored:
+      return who + "is restored at time " + std::to_string(time) + " with its log at " + at;
   }
   return who;
 }

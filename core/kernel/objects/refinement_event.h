@@ -28,6 +28,7 @@ struct RefinementEvent {
     Accept,
     Install,
     CommitClaim,
+    Restored,  ///< The node lost data; `time` and `place` are what it has now.
   };
   Kind kind{};
   PrincipalId node{};

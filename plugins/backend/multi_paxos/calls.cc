@@ -29,6 +29,9 @@ void MultiPaxos::on_submit(const Submit& submit, Effects& effects) {
   if (submit.port == port_invoke) return branches_.invoke(submit, replica_, effects);
   if (submit.port == port_push) return on_push(submit, effects);
   if (submit.port == port_reconfigure) return on_reconfigure(submit, effects);
+  if (submit.port == port_recovery) return on_recovery_request(submit, effects);
+  if (submit.port == port_partly_confirmed) return skip_ballots(submit);
+  if (submit.port == port_suspect_fork) return on_suspect_fork(submit);
   branches_.refuse(submit, 0, effects);
 }
 
@@ -40,7 +43,7 @@ void MultiPaxos::on_pull(const Submit& submit, Effects& effects) {
   }
   const Pull pull{{submit.request}, call->with_state, call->moves_owner};
   if (std::holds_alternative<Leader>(role_)) return open_branch(pull, effects);
-  if (leader_ && (!pull.moves_owner || !is_member())) {
+  if (leader_ && (!pull.moves_owner || !is_member() || !may_lead())) {
     const PrincipalId owner = owner_of(*leader_);
     effects.push_back(Note{&notes::preempted, {owner.value}});
     return reply(submit.request, {.kind = OutcomeKind::Preempted, .owner = owner}, effects);
@@ -49,6 +52,7 @@ void MultiPaxos::on_pull(const Submit& submit, Effects& effects) {
     effects.push_back(Note{&notes::not_a_member, {submit.port.value}});
     return reply(submit.request, {.kind = OutcomeKind::NoQuorum}, effects);
   }
+  if (!may_lead()) return reply(submit.request, {.kind = OutcomeKind::NoQuorum}, effects);
   pulls_.push_back(pull);
   expect_calls(effects);
   // A campaign that is under way lost some messages, perhaps.

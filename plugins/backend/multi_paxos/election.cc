@@ -39,6 +39,7 @@ void MultiPaxos::on_wait_over(Effects& effects) {
 
 /// Effect: a new campaign begins; callers that wait go on waiting.
 void MultiPaxos::campaign(Effects& effects) {
+  if (!may_lead()) return follow(effects);
   Candidate candidate{.ballot = next_ballot(std::max(promised_, seen_), self_)};
   if (candidate.ballot > ballot_max) {
     effects.push_back(Note{&notes::exhausted, {candidate.ballot}});
@@ -120,6 +121,11 @@ void MultiPaxos::remember_promise(Ballot ballot, Duration owed) {
   Writer out{facts};
   out.varint(ballot);
   out.varint(static_cast<std::uint64_t>(owed.count()));
+  if (restored_.episode != 0) {
+    out.varint(restored_.episode);
+    out.varint(restored_.promised);
+    write_position(out, restored_.floor);
+  }
   replica_.remember(std::move(facts));
 }
 
@@ -155,13 +161,17 @@ void MultiPaxos::campaign_instead(Effects& effects) {
 void MultiPaxos::on_ask_vote(PrincipalId issuer, AskVote message, Effects& effects) {
   if (owner_of(message.ballot) != issuer) return malformed(issuer, AskVote::type, effects);
   inform(issuer);
-  const bool again = !message.trial && message.ballot == promised_;
+  // A promise that a recovery restored was no vote for that ballot's owner.
+  const bool restored =
+      message.ballot <= restored_.promised && !mutated(Mutation::RecoveryPromiseIsVote);
+  const bool again = !message.trial && message.ballot == promised_ && !restored;
   if (!again) {
     const bool old = message.trial ? message.ballot <= promised_ : message.ballot < promised_;
-    const bool later_promise = old && !mutated(Mutation::VotesForOlderBallot);
+    const bool later_promise = restored || (old && !mutated(Mutation::VotesForOlderBallot));
     const Ballot held = later_promise ? 0 : held_against(message);
-    const bool better_log = strangers_.contains(issuer) ||
-                            (message.last < log().tip() && !mutated(Mutation::VotesForShorterLog));
+    const bool better_log =
+        strangers_.contains(issuer) || (message.last < std::max(log().tip(), restored_.floor) &&
+                                        !mutated(Mutation::VotesForShorterLog));
     if (later_promise || held != 0 || better_log) {
       effects.push_back(Note{&notes::vote_refused, {message.ballot, promised_, held}});
       effects.push_back(

@@ -87,7 +87,9 @@ void MultiPaxos::on_accept_entries(PrincipalId issuer, AcceptEntries message, Ef
 /// durable before the leader hears of it. False: they contradict what is
 /// committed. Precondition: the logs agree at `previous`.
 bool MultiPaxos::take_entries(PrincipalId issuer, AcceptEntries& message, Effects& effects) {
-  const std::optional<Index> first = replica_.merge(message.previous + 1, message.entries, effects);
+  const std::optional<Index> first =
+      overwrites_fork(message) ? std::nullopt
+                               : replica_.merge(message.previous + 1, message.entries, effects);
   if (!first) {
     disown(issuer, message.previous, effects);
     return false;

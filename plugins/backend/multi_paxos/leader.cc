@@ -306,6 +306,12 @@ void MultiPaxos::on_accepted(PrincipalId issuer, Accepted message, Effects& effe
   const bool absurd =
       (message.matched && message.index > log().last()) || message.round > role->round;
   if (absurd) return malformed(issuer, Accepted::type, effects);
+  // In a round later than any it answered before, it lacks entries that it had acknowledged.
+  if (!message.matched && message.index < peer.match && message.round > peer.round) {
+    effects.push_back(Note{&notes::log_went_back, {issuer.value, peer.match, message.index}});
+    peer.match = 0;
+    peer.commit_told = 0;
+  }
   acknowledge_round(issuer, peer, message.round, effects);
   if (!message.matched) {
     // An answer that says no more than one before it did, to a message no later than

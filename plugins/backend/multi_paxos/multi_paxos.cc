@@ -44,6 +44,7 @@ void MultiPaxos::step(const Input& input, Effects& effects) {
           },
       },
       input);
+  finish_recovery(effects);
   // A leader says itself when it votes for its own entries.
   if (!std::holds_alternative<Leader>(role_)) replica_.persist(effects);
 }
@@ -57,6 +58,9 @@ void MultiPaxos::on_start(const Start& start, Effects& effects) {
     Reader kept{facts};
     promised_ = kept.varint();
     owed_ = Duration{static_cast<std::int64_t>(kept.varint())};
+    if (kept.remaining() > 0) {
+      restored_ = {kept.varint(), kept.varint(), read_position(kept, ballots)};
+    }
   }
   announce_members(effects);
   // The promised ballot's leader may hold a lease that an earlier life of this
@@ -73,6 +77,11 @@ void MultiPaxos::on_deliver(const Deliver& deliver, Effects& effects) {
         if (!message) return malformed(deliver.issuer, deliver.type, effects);
         (this->*handler)(deliver.issuer, *std::move(message), effects);
       };
+  if (deliver.type == AskRecovery::type) return handle(&MultiPaxos::on_ask_recovery);
+  if (deliver.type == RecoveryAnswer::type) return handle(&MultiPaxos::on_recovery_answer);
+  if (abstains() && deliver.type != AskResign::type) {
+    return deliver_while_abstaining(deliver, effects);
+  }
   switch (deliver.type.value) {
     case AskVote::type.value:
       return handle(&MultiPaxos::on_ask_vote);
@@ -104,6 +113,8 @@ void MultiPaxos::on_timer(TimerId timer, Effects& effects) {
   if (timer == timer_election) return on_election_timer(effects);
   if (timer == timer_hold_even || timer == timer_hold_odd) return on_hold_over(timer, effects);
   if (timer == timer_wait) return on_wait_over(effects);
+  if (timer == timer_recovery) return ask_recovery(effects);
+  if (timer == timer_recovery_wait) return on_recovery_wait_over(effects);
   if (timer == timer_pushes) {
     if (std::holds_alternative<Leader>(role_)) advance_commit(effects);
     return;

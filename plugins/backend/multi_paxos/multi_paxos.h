@@ -5,7 +5,7 @@
 // leader's ballot is committed, with all before it. A pull opens a branch at the
 // leader, on the end of its log; a push makes the branch's methods entries.
 //
-// Assumes crash faults, a log that remembers what it said it did, and clocks that
+// Assumes crash faults, a node that reports when its store lost data, and clocks that
 // drift no further than said (for lease reads alone). Members change one by one,
 // by entries of the log. Learners follow and count in no quorum.
 #pragma once
@@ -25,6 +25,7 @@
 #include "plugins/backend/multi_paxos/messages.h"
 #include "plugins/backend/multi_paxos/notes.h"
 #include "plugins/backend/multi_paxos/options.h"
+#include "plugins/backend/multi_paxos/recovery_messages.h"
 
 namespace parley::multi_paxos {
 
@@ -36,6 +37,8 @@ inline constexpr TimerId timer_wait{5};
 inline constexpr TimerId timer_calls{6};
 inline constexpr TimerId timer_pushes{7};
 inline constexpr TimerId timer_reads{8};
+inline constexpr TimerId timer_recovery{9};
+inline constexpr TimerId timer_recovery_wait{10};
 
 /// Messages with entries that a follower may owe an answer to.
 inline constexpr std::size_t window_messages = 4;
@@ -89,6 +92,8 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
     std::uint64_t round = 0;         ///< The latest heartbeat it acknowledged.
     Index commit_told = 0;
     std::optional<ImageTransfer> transfer{};
+    std::uint64_t recovery_episode = 0;  ///< The latest loss of data that it reported,
+    Index recovery_barrier = 0;          ///< and the entry appended for that.
   };
   struct Leader {
     Ballot ballot = 0;
@@ -116,6 +121,29 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
   };
   struct Follower {};
   using Role = std::variant<Follower, Candidate, Leader>;
+
+  /// From the node's report that data was lost until the log has caught up.
+  struct Recovery {
+    RequestId request{};
+    RecoveryRequest loss{};
+    bool restored = false;    ///< The member has its promise and its floor.
+    bool lease_over = false;  ///< No lease that it acknowledged before the loss still runs.
+    PrincipalSet peers{};     ///< Whom it asks.
+    std::uint64_t round = 1;
+    std::map<PrincipalId, RecoveryAnswer> answers{};  ///< Of this round.
+    /// The members that had lost data in the last complete round, with their episodes.
+    std::map<PrincipalId, std::uint64_t> lost_before{};
+  };
+  /// What the latest recovery found.
+  struct Restored {
+    std::uint64_t episode = 0;  ///< 0: there was none.
+    Ballot promised = 0;        ///< The member may have voted in any ballot up to this one.
+    Position floor{};           ///< Its log may have reached this far.
+  };
+  struct SuspectedFork {
+    RequestId request{};
+    Index last = 0;  ///< The end of the log at that time.
+  };
 
   // Dispatch and start (multi_paxos.cc).
   void on_start(const Start& start, Effects& effects);
@@ -210,6 +238,24 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
   void on_send_part(PrincipalId issuer, SendPart message, Effects& effects);
   void take_part(PrincipalId issuer, const SendPart& message, Effects& effects);
 
+  // Recovery from lost data (recovery.cc).
+  bool abstains() const { return recovery_ && !recovery_->restored; }
+  bool may_lead() const { return !abstains() && log().tip() >= restored_.floor; }
+  void on_recovery_request(const Submit& submit, Effects& effects);
+  void ask_recovery(Effects& effects);
+  void on_recovery_wait_over(Effects& effects);
+  void deliver_while_abstaining(const Deliver& deliver, Effects& effects);
+  RecoveryAnswer describe_for_recovery() const;
+  RecoveryAnswer latest_answer() const;
+  void on_ask_recovery(PrincipalId issuer, AskRecovery message, Effects& effects);
+  void on_recovery_answer(PrincipalId issuer, RecoveryAnswer message, Effects& effects);
+  void restore_from_all(Effects& effects);
+  void restore(Ballot promised, Position floor, Effects& effects);
+  void finish_recovery(Effects& effects);
+  void on_suspect_fork(const Submit& submit);
+  void skip_ballots(const Submit& submit);
+  bool overwrites_fork(const AcceptEntries& message) const;
+
   // Calls (calls.cc).
   void on_submit(const Submit& submit, Effects& effects);
   void on_pull(const Submit& submit, Effects& effects);
@@ -230,6 +276,7 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
   // The state as bytes (state.cc).
   static void encode_role(StateWriter& out, const Candidate& role);
   static void encode_role(StateWriter& out, const Leader& role);
+  void encode_recovery(StateWriter& out) const;
 
   Options options_;
   PrincipalId self_{};
@@ -237,10 +284,13 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
   // Durable.
   Ballot promised_ = 0;  ///< Also covers the ballots this member used as a candidate.
   Duration owed_{};      ///< The longest silence that the leader of `promised_` was owed.
+  Restored restored_{};
   LogReplica replica_;
 
   // Volatile.
   Role role_;
+  std::optional<Recovery> recovery_{};
+  std::optional<SuspectedFork> fork_{};
   Ballot seen_ = 0;                 ///< The latest ballot that anybody told of.
   std::optional<Ballot> leader_{};  ///< The ballot whose leader was heard of, lately.
   /// The ballot whose leader may hold a lease because of this member, which votes

@@ -3,6 +3,7 @@
 // The notes of multi_paxos beside those of core/api/refinement.h, which it emits too.
 #pragma once
 
+#include "core/api/recovery.h"
 #include "core/api/refinement.h"
 
 namespace parley::multi_paxos::notes {
@@ -93,6 +94,19 @@ inline constexpr NoteDeclaration late{"multi_paxos_late",
                                       "An answer came that nothing is waiting for.", "from type"};
 inline constexpr NoteDeclaration malformed{
     "multi_paxos_malformed", "A statement that no correct member makes was dropped.", "from type"};
+inline constexpr NoteDeclaration recovery_begun{
+    "multi_paxos_recovery_begun", "This member may have lost data, and stopped voting.",
+    "last_append_only"};
+inline constexpr NoteDeclaration recovery_finished{
+    "multi_paxos_recovery_finished", "This member has restored its promise and its log.", "index"};
+inline constexpr NoteDeclaration abstained{
+    "multi_paxos_abstained", "A recovering member did not answer a message.", "issuer type"};
+inline constexpr NoteDeclaration quorum_lost{
+    "multi_paxos_quorum_lost", "Recovery cannot end, because a quorum of members lost data.",
+    "others"};
+inline constexpr NoteDeclaration log_went_back{"multi_paxos_log_went_back",
+                                               "A follower lacks entries that it had acknowledged.",
+                                               "follower acknowledged has"};
 
 inline constexpr const NoteDeclaration* all[] = {
     &ado_notes::promise,
@@ -137,6 +151,12 @@ inline constexpr const NoteDeclaration* all[] = {
     &exhausted,
     &late,
     &malformed,
+    &ado_notes::restored,
+    &recovery_begun,
+    &recovery_finished,
+    &abstained,
+    &quorum_lost,
+    &log_went_back,
 };
 
 }  // namespace parley::multi_paxos::notes

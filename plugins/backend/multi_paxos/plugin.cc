@@ -40,8 +40,8 @@ constexpr PluginDescription description = with_notes(
          .version = "0.1.0",
          .maturity = PARLEY_MATURITY_BETA,
          .fault_model = PARLEY_FAULT_MODEL_CRASH,
-         .guarantees =
-             PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG | PARLEY_GUARANTEE_RECONFIGURES,
+         .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |
+                       PARLEY_GUARANTEE_RECONFIGURES | PARLEY_GUARANTEE_RECOVERS,
          .summary = "Multi-Paxos with a stable leader: pipelined log, lease reads, snapshots."},
         fields),
     notes::all);

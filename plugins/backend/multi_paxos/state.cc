@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The whole state as bytes, for comparison.
+#include <array>
+
 #include "core/base/overloaded.h"
 #include "plugins/backend/multi_paxos/multi_paxos.h"
 
@@ -39,11 +41,34 @@ void MultiPaxos::encode(StateWriter& out) const {
   }
   branches_.encode(out);
   out.u8(calls_timer_runs_ ? 1 : 0);
+  encode_recovery(out);
   out.u8(static_cast<std::uint8_t>(role_.index()));
   std::visit(
       overloaded{[](const Follower&) {}, [&](const Candidate& role) { encode_role(out, role); },
                  [&](const Leader& role) { encode_role(out, role); }},
       role_);
+}
+
+void MultiPaxos::encode_recovery(StateWriter& out) const {
+  out.flag(fork_.has_value());
+  if (fork_) write_all(out, std::array{fork_->request.value, fork_->last});
+  out.flag(recovery_.has_value());
+  if (!recovery_) return;
+  write_all(out, std::array{recovery_->request.value, recovery_->round});
+  write_message(out, recovery_->loss);
+  out.flag(recovery_->restored);
+  out.flag(recovery_->lease_over);
+  out.principals(recovery_->peers);
+  out.varint(recovery_->answers.size());
+  for (const auto& [issuer, answer] : recovery_->answers) {
+    out.principal(issuer);
+    write_message(out, answer);
+  }
+  out.varint(recovery_->lost_before.size());
+  for (const auto& [member, episode] : recovery_->lost_before) {
+    out.principal(member);
+    out.varint(episode);
+  }
 }
 
 void MultiPaxos::encode_role(StateWriter& out, const Candidate& role) {
@@ -71,6 +96,8 @@ void MultiPaxos::encode_role(StateWriter& out, const Leader& role) {
     out.u8(static_cast<std::uint8_t>((peer.probing ? 1 : 0) | (peer.heard ? 2 : 0)));
     out.varint(peer.round);
     out.varint(peer.commit_told);
+    out.varint(peer.recovery_episode);
+    out.varint(peer.recovery_barrier);
     out.flag(peer.transfer.has_value());
     if (peer.transfer) peer.transfer->encode(out);
   }

@@ -57,6 +57,8 @@ void MultiPaxos::on_send_part(PrincipalId issuer, SendPart message, Effects& eff
   if (!obey(issuer, SendPart::type, heartbeat, effects)) return;
   if (remember_leader(heartbeat)) note_place(message.ballot, effects);
   const ImagePart& part = message.part;
+  // Nothing in a snapshot shows whether it continues this member's history.
+  if (part.index > commit() && fork_ && fork_->last > 0) return disown(issuer, commit(), effects);
   if (part.index > commit()) take_part(issuer, message, effects);
   if (part.index <= commit()) {
     verified_ = std::max(verified_, part.index);

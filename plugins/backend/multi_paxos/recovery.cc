@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Recovery of a member whose store may have lost data (core/api/recovery.h). The member abstains:
+// it neither votes nor acknowledges. It takes part again once it has a promise and a floor, which
+// is a log position at least as late as anything committed with its help. It then votes as if its
+// log ended at the floor, and does not run for leader until its log does. There are two sources:
+//
+// - A leader appends a barrier and commits it without the member. A quorum then holds an entry
+//   that is newer than the loss, so no vote or acknowledgement that the member forgot can complete
+//   an election or a commit that lacks an earlier entry.
+// - Every other member answers. Each ballot and entry that the member took part in is on the disk
+//   of its proposer, so the maximum of the answers covers them. This needs no leader, and is how a
+//   cluster comes back when a power failure tore the last append of every member.
+#include <algorithm>
+
+#include "plugins/backend/multi_paxos/multi_paxos.h"
+
+namespace parley::multi_paxos {
+
+void MultiPaxos::on_recovery_request(const Submit& submit, Effects& effects) {
+  const std::optional<RecoveryRequest> request = decode<RecoveryRequest>(submit.value);
+  if (!request) return branches_.refuse(submit, 0, effects);
+  if (std::holds_alternative<Leader>(role_)) step_down(effects);
+  if (std::holds_alternative<Candidate>(role_)) lose_campaign(0, effects);
+  recovery_ = Recovery{
+      .request = submit.request,
+      .loss = *request,
+      .restored = restored_.episode == request->episode || mutated(Mutation::RecoveryVotesAtOnce),
+      .peers = describe_for_recovery().members};
+  effects.push_back(Note{&notes::recovery_begun, {request->last_append_only ? 1u : 0u}});
+  // The member may have forgotten that it acknowledged a lease.
+  const Duration silence = std::max(options_.lease_wait, owed_);
+  effects.push_back(SetTimer{timer_recovery_wait, silence, silence});
+  ask_recovery(effects);
+}
+
+void MultiPaxos::ask_recovery(Effects& effects) {
+  if (!recovery_) return;
+  const AskRecovery message{recovery_->loss.episode, recovery_->round, recovery_->restored};
+  recovery_->peers.for_each([&](PrincipalId to) {
+    if (to != self_) effects.push_back(message_to(to, message));
+  });
+  effects.push_back(SetTimer{timer_recovery, options_.heartbeat, options_.heartbeat});
+}
+
+void MultiPaxos::on_recovery_wait_over(Effects& effects) {
+  if (!abstains()) return;
+  recovery_->lease_over = true;
+  restore_from_all(effects);
+}
+
+/// An abstaining member only learns who leads, so that it can ask that node and forward calls.
+void MultiPaxos::deliver_while_abstaining(const Deliver& deliver, Effects& effects) {
+  effects.push_back(Note{&notes::abstained, {deliver.issuer.value, deliver.type.value}});
+  if (deliver.type != AcceptEntries::type) return;
+  const std::optional<AcceptEntries> message = decode<AcceptEntries>(deliver.record);
+  if (!message || owner_of(message->ballot) != deliver.issuer) return;
+  recovery_->peers.insert(deliver.issuer);
+  leader_ = message->ballot;
+  set_election_timer(effects);
+}
+
+RecoveryAnswer MultiPaxos::describe_for_recovery() const {
+  RecoveryAnswer answer{
+      .promised = promised_, .last = log().tip(), .floor = restored_.floor, .quorum = UINT64_MAX};
+  const auto& all = replica_.members();
+  for (auto at = all.rbegin(); at != all.rend(); ++at) {
+    const PrincipalSet& members = at->members->members;
+    answer.members |= members;
+    answer.quorum = std::min<std::uint64_t>(answer.quorum, majority(members.size()));
+    if (at->index <= commit()) break;
+  }
+  if (abstains() && !recovery_->loss.last_append_only) {
+    answer.lost_episode = recovery_->loss.episode;
+  }
+  return answer;
+}
+
+void MultiPaxos::on_ask_recovery(PrincipalId issuer, AskRecovery message, Effects& effects) {
+  inform(issuer);
+  Position committed_since{};
+  if (Leader* role = std::get_if<Leader>(&role_); role != nullptr && !message.restored) {
+    Peer& peer = role->peers.at(issuer);
+    if (peer.recovery_episode != message.episode) {
+      const Index barrier = append_own(EntryKind::Barrier, {SharedBytes{}}, effects);
+      peer =
+          Peer{.next = barrier, .recovery_episode = message.episode, .recovery_barrier = barrier};
+      advance_commit(effects);
+    }
+    if (commit() >= peer.recovery_barrier || mutated(Mutation::RecoveryWithoutBarrier)) {
+      committed_since = log().position_at(commit());
+    }
+  }
+  RecoveryAnswer answer = describe_for_recovery();
+  answer.episode = message.episode;
+  answer.round = message.round;
+  answer.committed_since = committed_since;
+  effects.push_back(message_to(issuer, answer));
+}
+
+void MultiPaxos::on_recovery_answer(PrincipalId issuer, RecoveryAnswer message, Effects& effects) {
+  if (!recovery_ || message.episode != recovery_->loss.episode ||
+      message.round != recovery_->round) {
+    return late(issuer, RecoveryAnswer::type, effects);
+  }
+  recovery_->peers |= message.members;
+  const Ballot promised = message.promised;
+  const Position committed = message.committed_since;
+  recovery_->answers.insert_or_assign(issuer, std::move(message));
+  if (recovery_->restored) return;
+  if (committed.time != 0) return restore(promised, committed, effects);
+  restore_from_all(effects);
+}
+
+/// The answer with the latest log, this member's own included. It knows best who the members are.
+RecoveryAnswer MultiPaxos::latest_answer() const {
+  RecoveryAnswer latest = describe_for_recovery();
+  for (const auto& [issuer, answer] : recovery_->answers) {
+    if (answer.last > latest.last) latest = answer;
+  }
+  return latest;
+}
+
+void MultiPaxos::restore_from_all(Effects& effects) {
+  Recovery& recovery = *recovery_;
+  if (!recovery.lease_over) return;
+  const RecoveryAnswer latest = latest_answer();
+  PrincipalSet missing = latest.members;
+  missing.erase(self_);
+  Ballot promised = 0;
+  Position floor{};
+  std::map<PrincipalId, std::uint64_t> lost;
+  for (const auto& [issuer, answer] : recovery.answers) {
+    missing.erase(issuer);
+    promised = std::max(promised, answer.promised);
+    floor = std::max({floor, answer.last, answer.floor});
+    if (answer.lost_episode != 0 && latest.members.contains(issuer)) {
+      lost.emplace(issuer, answer.lost_episode);
+    }
+  }
+  const bool has_one = !recovery.answers.empty() && mutated(Mutation::RecoveryFromOneAnswer);
+  if (!missing.empty() && !has_one) return;
+  // A committed entry may have been on the lost disks alone.
+  const bool self_lost = !recovery.loss.last_append_only && latest.members.contains(self_);
+  const bool quorum_lost = lost.size() + (self_lost ? 1 : 0) >= latest.quorum &&
+                           !mutated(Mutation::RecoveryAfterQuorumLoss);
+  // A member that lost its disk during this round may have committed an entry after the others
+  // answered. The next round begins after that loss, so its answers include the entry.
+  const bool is_stable =
+      lost.empty() || lost == recovery.lost_before || mutated(Mutation::RecoveryInOneRound);
+  if (quorum_lost || !is_stable) {
+    if (quorum_lost) effects.push_back(Note{&notes::quorum_lost, {lost.size()}});
+    recovery.lost_before = std::move(lost);
+    recovery.answers.clear();
+    ++recovery.round;
+    return;
+  }
+  restore(promised, floor, effects);
+}
+
+void MultiPaxos::restore(Ballot promised, Position floor, Effects& effects) {
+  if (mutated(Mutation::RecoveryWithoutPromise)) promised = 0;
+  if (mutated(Mutation::RecoveryWithoutFloor)) floor = {};
+  promised = std::max(promised, promised_);
+  recovery_->restored = true;
+  restored_ = {recovery_->loss.episode, promised, std::max(floor, restored_.floor)};
+  remember_promise(promised, owed_);
+  const Position last = log().tip();
+  effects.push_back(Note{&ado_notes::restored, {promised, last.time, last.version}});
+  set_election_timer(effects);
+}
+
+/// Replies to the node's requests that this step has fulfilled.
+void MultiPaxos::finish_recovery(Effects& effects) {
+  // An entry was committed on top of the whole log, so a quorum shares this history.
+  if (fork_ && commit() > fork_->last) {
+    effects.push_back(Reply{std::exchange(fork_, std::nullopt)->request, {}});
+  }
+  if (!recovery_ || !recovery_->restored) return;
+  // No leader sends its log to a node that is not a member.
+  if (!may_lead() && latest_answer().members.contains(self_)) return;
+  effects.push_back(Note{&notes::recovery_finished, {log().last()}});
+  effects.push_back(Reply{recovery_->request, {}});
+  effects.push_back(CancelTimer{timer_recovery});
+  effects.push_back(CancelTimer{timer_recovery_wait});
+  recovery_.reset();
+}
+
+void MultiPaxos::on_suspect_fork(const Submit& submit) {
+  if (!mutated(Mutation::RecoveryIgnoresFork)) fork_ = SuspectedFork{submit.request, log().last()};
+}
+
+void MultiPaxos::skip_ballots(const Submit& submit) {
+  constexpr std::uint64_t rounds_skipped_max = 1'024;
+  const std::uint64_t rounds = Reader{submit.value}.varint() % rounds_skipped_max;
+  if (promised_ != 0) seen_ = std::max(seen_, promised_) + rounds * owners_max;
+}
+
+/// Whether the entries would replace one that this member keeps because it suspects a fork. Its
+/// last commits may not be marked as such on its disk.
+bool MultiPaxos::overwrites_fork(const AcceptEntries& message) const {
+  if (!fork_) return false;
+  Index index = message.previous;
+  return std::any_of(message.entries.begin(), message.entries.end(), [&](const LogEntry& entry) {
+    ++index;
+    return index <= fork_->last && index > log().base() && log().reaches(index) &&
+           log().entry(index) != entry;
+  });
+}
+
+}  // namespace parley::multi_paxos
