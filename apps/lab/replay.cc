@@ -22,6 +22,7 @@ std::string instance_name(const Tables& tables, InstanceId id) {
   if (is_mechanism_instance(id) && index < tables.mechanisms.size()) {
     return tables.mechanisms[index].name;
   }
+  if (id == guard_instance) return "the recovery guard";
   return id.value == 0 ? "kernel" : "instance " + std::to_string(id.value);
 }
 
@@ -60,7 +61,8 @@ bool fits(const Tables& tables, const Node& node, const NodeInput& input) {
   const auto* boot = std::get_if<Boot>(&input);
   if (boot == nullptr) return true;
   for (const auto& [instance, recovered] : boot->recovered) {
-    if (tables.instance(instance) == nullptr && !is_mechanism_instance(instance)) return false;
+    const bool is_kernels = is_mechanism_instance(instance) || instance == guard_instance;
+    if (tables.instance(instance) == nullptr && !is_kernels) return false;
   }
   return true;
 }

@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::uint8_t flag_acknowledge = 1;
 constexpr std::uint8_t flag_in_pieces = 2;
+constexpr std::uint8_t flag_records = 4;
 
 Error malformed(std::string what) {
   return {ErrorCode::BadSource, "frame: " + std::move(what)};
@@ -29,12 +30,14 @@ SharedBytes encode_body(const Statement& statement, const FrameHeader& header) {
   writer.u16(statement.instance.value);
   writer.u16(statement.type.value);
   writer.u8(static_cast<std::uint8_t>((header.acknowledge ? flag_acknowledge : 0) |
-                                      (header.in_pieces ? flag_in_pieces : 0)));
+                                      (header.in_pieces ? flag_in_pieces : 0) |
+                                      (header.records > 0 ? flag_records : 0)));
   writer.varint(statement.issuer.value);
   writer.varint(header.publication);
   writer.principals(statement.verifiers);
   writer.principals(statement.auditors);
   writer.bytes(statement.record);
+  if (header.records > 0) writer.varint(header.records);
   return SharedBytes{out};
 }
 
@@ -59,10 +62,14 @@ Result<FrameView> decode_frame(ByteView bytes, std::uint32_t principals_count) {
   frame.verifiers = reader.principals(principals_count);
   frame.auditors = reader.principals(principals_count);
   frame.record = reader.bytes();
+  if ((flags & flag_records) != 0 && flags < 2 * flag_records) {
+    frame.records = reader.varint();
+    if (frame.records == 0) reader.fail();
+  }
   const std::size_t body_size = bytes.size() - reader.remaining();
   frame.evidence = reader.bytes();
   if (!reader.finished()) return malformed("truncated, or longer than its fields");
-  if (flags > (flag_acknowledge | flag_in_pieces))
+  if (flags > (flag_acknowledge | flag_in_pieces | flag_records))
     return malformed("unknown flags " + std::to_string(flags));
   // What is to convince others stands for itself.
   if ((flags & flag_in_pieces) != 0 && !frame.auditors.empty()) {

@@ -42,11 +42,26 @@ inline constexpr NoteDeclaration contradiction{
     "kernel_contradiction", "An issuer said two things where an AUDIT allows one.",
     "instance issuer"};
 
+inline constexpr NoteDeclaration unconfirmed{
+    "kernel_unconfirmed", "A statement was dropped because peers have not confirmed this start.",
+    "instance peer"};
+inline constexpr NoteDeclaration data_lost{
+    "kernel_data_lost", "A peer remembers a later data directory of this node.", "peer finding"};
+inline constexpr NoteDeclaration peer_lost_data{
+    "kernel_peer_lost_data", "This node remembers a later data directory of a peer.",
+    "peer has_voted"};
+inline constexpr NoteDeclaration recovered{
+    "kernel_recovered", "A backend has restored what this node had lost.", "instance"};
+inline constexpr NoteDeclaration refused{
+    "kernel_refused", "This node has lost data that it cannot restore, and takes no part."};
+
+/// Traces refer to these by position, so new ones come last.
 inline constexpr const NoteDeclaration* all[] = {
     &frame_malformed, &frame_refused, &evidence_rejected,   &instance_unknown,
     &not_a_verifier,  &not_a_member,  &publication_refused, &stage_escalated,
     &retransmitted,   &no_route,      &not_sealed,          &demanded,
-    &contradiction,
+    &contradiction,   &unconfirmed,   &data_lost,           &peer_lost_data,
+    &recovered,       &refused,
 };
 
 }  // namespace parley::kernel_notes

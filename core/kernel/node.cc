@@ -8,6 +8,7 @@
 #include "core/kernel/kernel_notes.h"
 #include "core/kernel/log_entry.h"
 #include "core/kernel/node_state.h"
+#include "core/kernel/recovery/guard.h"
 
 namespace parley {
 
@@ -55,10 +56,6 @@ SharedMembership Node::membership(InstanceId instance) const {
   return hosted == nullptr ? nullptr : hosted->membership;
 }
 
-Participation Node::participation(InstanceId /*instance*/) const {
-  return Participation::Voting;
-}
-
 std::variant<CheckJob, Refusal> Node::inspect(PrincipalId from, ByteView bytes) const {
   const Tables& tables = state_->tables;
   Result<FrameView> frame =
@@ -102,6 +99,8 @@ void Node::step(const NodeInput& input, NodeOutput& out) {
           [&](const NodeMembershipChanged& change) { state_->membership_changed(change); },
       },
       input);
+  state_->drain_locals();
+  state_->release_held();
   state_->out = nullptr;
 }
 
@@ -156,6 +155,7 @@ void Node::State::boot(const Boot& boot) {
   // Every machine starts before any of them hears of another: first those of the
   // mechanisms, which all publications of the others may need.
   std::vector<PublicationKey> resumed;
+  add_guard(boot);
   for (Hosted& hosted : instances) {
     if (is_mechanism_instance(hosted.id)) start(hosted, boot, resumed);
   }
@@ -192,6 +192,12 @@ void Node::State::arrived(const Arrived& arrived) {
   if (target->route != nullptr && !target->route->hosts.contains(frame.issuer)) {
     return note(kernel_notes::not_a_member, {frame.issuer.value});
   }
+  if (target->guarded) {
+    if (arrived.from == frame.issuer) {
+      wake_guard_if(guard->on_peer_stamp(frame.instance, frame.issuer, frame.records));
+    }
+    if (!may_exchange(frame.instance, frame.issuer)) return;
+  }
   if (!frame.auditors.empty()) audit(target->route, arrived);
   if (!frame.verifiers.contains(self)) return;
   dissemination.heard(frame.instance, frame.issuer);
@@ -212,6 +218,9 @@ void Node::State::request(const Request& request) {
   Hosted* target = hosted(request.instance);
   if (target == nullptr) return note(kernel_notes::instance_unknown, {request.instance.value});
   PARLEY_ASSERT(!local_request_of(request.request));
+  if (is_held(*target)) {
+    return hold({target->id, request.request, request.port, SharedBytes{request.value}});
+  }
   drive(*target, Submit{request.request, request.port, request.value});
 }
 
@@ -219,6 +228,7 @@ void Node::State::timer_fired(const NodeTimerFired& fired) {
   if (fired.key.owner == TimerKey::Owner::Machine) {
     Hosted* target = hosted(fired.key.instance);
     PARLEY_ASSERT(target != nullptr);
+    if (is_held(*target)) return held_timers.push_back(fired.key);
     drive(*target, TimerFired{TimerId{static_cast<std::uint32_t>(fired.key.timer)}});
     return;
   }
@@ -246,6 +256,7 @@ void Node::State::membership_changed(const NodeMembershipChanged& change) {
   Hosted* target = hosted(change.instance);
   if (target == nullptr) return note(kernel_notes::instance_unknown, {change.instance.value});
   target->membership = change.membership;
+  if (target->guarded) guard->on_members(target->id, change.membership);
   drive(*target, MembershipChanged{change.membership});
 }
 
@@ -266,7 +277,10 @@ void Node::State::drain_locals() {
       note(kernel_notes::instance_unknown, {next.to.value});
       continue;
     }
-    if (next.port) {
+    const std::optional<LocalRequest> asked = local_request_of(next.request);
+    if (is_held(*target) && !(asked && asked->asker == guard_asker)) {
+      hold(next);
+    } else if (next.port) {
       step_machine(*target, Submit{next.request, *next.port, next.value});
     } else {
       step_machine(*target, Answered{next.request, next.value});

@@ -8,6 +8,7 @@
 #include "core/kernel/kernel_notes.h"
 #include "core/kernel/log_entry.h"
 #include "core/kernel/node_state.h"
+#include "core/kernel/recovery/guard.h"
 
 namespace parley {
 namespace {
@@ -40,6 +41,11 @@ void Node::State::perform(Hosted& hosted, std::vector<Effect>& list) {
   // written with the step's last record.
   step_publications.clear();
   std::size_t last_append = list.size();
+  // Before any statement is made: it says how long the log is after this step.
+  for (const Effect& effect : list) {
+    const Persist* change = hosted.guarded ? std::get_if<Persist>(&effect) : nullptr;
+    if (change != nullptr) wake_guard_if(guard->on_persist(hosted.id, *change));
+  }
   for (std::size_t i = 0; i < list.size(); ++i) {
     if (is_append(list[i])) last_append = i;
     if (Publish* effect = std::get_if<Publish>(&list[i])) publish(hosted, *effect);
@@ -56,15 +62,18 @@ void Node::State::perform(Hosted& hosted, std::vector<Effect>& list) {
                    [&](Persist& effect) { persist(hosted, effect, i == last_append); },
                    [&](SetTimer& timer) {
                      PARLEY_ASSERT(timer.min >= Duration::zero() && timer.min <= timer.max);
+                     std::erase(held_timers, machine_timer(hosted.id, timer.timer));
                      out->timers.push_back({machine_timer(hosted.id, timer.timer), true, timer.min,
                                             timer.max, timer.lease});
                    },
                    [&](CancelTimer& timer) {
+                     std::erase(held_timers, machine_timer(hosted.id, timer.timer));
                      out->timers.push_back({.key = machine_timer(hosted.id, timer.timer)});
                    },
                    [&](ChangeMembership& change) {
                      PARLEY_ASSERT(change.membership->epoch > hosted.membership->epoch);
                      hosted.membership = std::move(change.membership);
+                     if (hosted.guarded) guard->on_members(hosted.id, hosted.membership);
                    },
                    [&](Decide& decide) {
                      out->decides.push_back({hosted.id, decide.position, std::move(decide.value),
@@ -75,7 +84,8 @@ void Node::State::perform(Hosted& hosted, std::vector<Effect>& list) {
                    },
                    [&](Reply& effect) { reply(hosted, effect); },
                    [&](Note& effect) {
-                     out->notes.push_back({hosted.id, std::move(effect)});
+                     out->notes.push_back({hosted.id == guard_instance ? InstanceId{} : hosted.id,
+                                           std::move(effect)});
                    },
                },
                list[i]);
@@ -150,6 +160,7 @@ void Node::State::send_publication(Publication& publication, const PrincipalSet&
   publication.demanded -= targets;
   for (const SealedBody& sealed : publication.sealed) {
     (sealed.verifiers & targets).for_each([&](PrincipalId to) {
+      if (!may_exchange(publication.statement.instance, to)) return;
       if (sealed.evidence) {
         out->sends.push_back({to, {sealed.body, *sealed.evidence}});
       } else if (sealer.seals_per_verifier(sealed.mechanism)) {
@@ -178,7 +189,8 @@ bool Node::State::seal_publication(PublicationKey key, Publication& publication)
     if (same != publication.sealed.end()) return static_cast<void>(same->verifiers.insert(to));
     const FrameHeader header{.mechanism = *mechanism,
                              .acknowledge = !publication.until_progress,
-                             .publication = key.id.value};
+                             .publication = key.id.value,
+                             .records = guard == nullptr ? 0 : guard->stamp(key.instance)};
     publication.sealed.push_back(
         {*mechanism, PrincipalSet{to}, body_of(statement, header), std::nullopt});
   });
@@ -237,6 +249,8 @@ void Node::State::send(Hosted& hosted, Send& effect) {
 }
 
 void Node::State::seal_and_send(const Statement& statement, PrincipalId to, FrameHeader header) {
+  if (!may_exchange(statement.instance, to)) return;
+  if (guard != nullptr) header.records = guard->stamp(statement.instance);
   const auto mechanism = sealer.mechanism_for(to, statement.instance, false);
   if (!mechanism) return note(kernel_notes::no_route, {to.value});
   header.mechanism = *mechanism;
@@ -288,13 +302,19 @@ void Node::State::evidence_ready(const Reply& reply) {
 void Node::State::reply(Hosted& hosted, Reply& effect) {
   if (is_mechanism_instance(hosted.id)) return evidence_ready(effect);
   if (const std::optional<LocalRequest> asked = local_request_of(effect.request)) {
-    locals.push_back({asked->asker, asked->request, std::nullopt, std::move(effect.value)});
+    const InstanceId asker = asked->asker == guard_asker ? guard_instance : asked->asker;
+    locals.push_back({asker, asked->request, std::nullopt, std::move(effect.value)});
     return;
   }
   out->replies.push_back({hosted.id, effect.request, std::move(effect.value)});
 }
 
 void Node::State::local(Hosted& hosted, Local& effect) {
+  if (hosted.id == guard_instance) {
+    const InstanceId to{static_cast<std::uint16_t>(effect.request.value)};
+    return locals.push_back(
+        {to, local_request(guard_asker, effect.request), effect.port, effect.value});
+  }
   if (hosted.route == nullptr) return;
   for (const Wire& wire : hosted.route->wires) {
     // Of several that could serve it, those that are here do.

@@ -20,6 +20,10 @@
 
 namespace parley {
 
+/// Stands for the recovery guard in the ids of its requests. Its own number would set the bit by
+/// which the object engine knows its requests.
+inline constexpr InstanceId guard_asker{0x7FFF};
+
 struct Node::State {
   State(const Tables& deployment_tables, PrincipalId principal, const Keys& keys,
         Chooser& draw_chooser);
@@ -31,6 +35,7 @@ struct Node::State {
     std::unique_ptr<Machine> machine;
     SharedMembership membership;
     std::vector<PublicationId> finished{};  ///< Durable ones ended since its last record.
+    bool guarded = false;                   ///< By the recovery guard.
   };
 
   // Inputs.
@@ -74,6 +79,16 @@ struct Node::State {
   void audit(const InstanceRoute* route, const Arrived& arrived);
   void show_next(const InstanceRoute& route, const FrameView& frame);
 
+  // The recovery guard (node_recovery.cc).
+  void add_guard(const Boot& boot);
+  void wake_guard_if(bool wanted);
+  /// Whether a statement of the instance may go to the peer or come from it.
+  bool may_exchange(InstanceId instance, PrincipalId peer);
+  /// Whether the instance takes no input yet.
+  bool is_held(const Hosted& target) const;
+  /// Steps the instances with the inputs that were held back, once the guard allows it.
+  void release_held();
+
   // Sealing.
   void seal_and_send(const Statement& statement, PrincipalId to, FrameHeader header = {});
   void ask_machine_part(std::uint8_t mechanism, SharedBytes body, PrincipalSet verifiers,
@@ -103,6 +118,11 @@ struct Node::State {
     SharedBytes value;
   };
   std::deque<PendingLocal> locals;
+
+  RecoveryGuard* guard = nullptr;  ///< The machine of guard_instance; null: there is none.
+  std::vector<PendingLocal> held_inputs;
+  std::vector<TimerKey> held_timers;
+  void hold(PendingLocal input);
 
   /// A body whose evidence a mechanism's Machine part is still working on.
   struct AwaitedEvidence {

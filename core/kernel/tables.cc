@@ -347,9 +347,12 @@ const AuthenticationRoute* Tables::authentication(PrincipalId issuer, PrincipalI
   const std::string_view name = route == nullptr ? std::string_view{} : route->name;
   const AuthenticationRoute* stronger = nullptr;
   for (const CoveredAuthentication& rule : authentication_rules) {
-    if (!rule.scope.covers(issuer, verifier) || !names(rule.scope.types, name)) continue;
+    // The recovery guard speaks for all instances, so any rule that covers the pair will do.
+    const bool named = id == guard_instance || names(rule.scope.types, name);
+    if (!rule.scope.covers(issuer, verifier) || !named) continue;
     // A mechanism's own statements are sealed by a mechanism that needs none.
-    if (is_mechanism_instance(id) && mechanisms[rule.route.seals].interactive()) continue;
+    const bool is_kernels = is_mechanism_instance(id) || id == guard_instance;
+    if (is_kernels && mechanisms[rule.route.seals].interactive()) continue;
     if (rule.auditable == auditable) return &rule.route;
     // What convinces everyone convinces the verifier too.
     if (rule.auditable && stronger == nullptr) stronger = &rule.route;

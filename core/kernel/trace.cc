@@ -17,7 +17,9 @@ namespace parley {
 namespace {
 
 constexpr std::string_view magic = "PARLEYTR";
-constexpr std::uint8_t trace_version = 5;
+constexpr std::uint8_t trace_version = 6;
+/// Written by 0.1.0. Its Boot has no `loss`, and its frames no count of records.
+constexpr std::uint8_t trace_version_min = 5;
 constexpr std::size_t part_size_max = limits::frame_size_max * 4;
 
 // Tags of inputs in the order of the variant; numbers are for ever.
@@ -116,6 +118,11 @@ std::optional<NodeInput> read_input(Tag tag, Reader& in, std::uint32_t principal
         const InstanceId instance{in.u16()};
         boot.recovered.emplace(instance, read_recovered(in));
       }
+      if (in.ok() && in.remaining() > 0) {
+        const std::uint8_t loss = in.u8();
+        if (loss > static_cast<std::uint8_t>(DataLoss::Unbounded)) return std::nullopt;
+        boot.loss = static_cast<DataLoss>(loss);
+      }
       return boot;
     }
     case Tag::Arrived: {
@@ -211,6 +218,7 @@ Bytes encode_input(const NodeInput& input) {
                      out.u16(instance.value);
                      write_recovered(out, recovered);
                    }
+                   if (boot.loss) out.u8(static_cast<std::uint8_t>(*boot.loss));
                  },
                  [&](const Arrived& arrived) {
                    out.varint(arrived.from.value);
@@ -386,7 +394,7 @@ Result<TraceReader> TraceReader::open(ByteView bytes) {
     return Error{ErrorCode::BadSource, "trace: expected a file that begins with PARLEYTR"};
   }
   const std::uint8_t version = file.u8();
-  if (version != trace_version) {
+  if (version < trace_version_min || version > trace_version) {
     return Error{ErrorCode::BadSource, "trace: expected version " + std::to_string(trace_version) +
                                            ", found " + std::to_string(version)};
   }

@@ -3,7 +3,9 @@
 
 #include <algorithm>
 
+#include "core/api/recovery.h"
 #include "core/api/refinement.h"
+#include "core/kernel/kernel_notes.h"
 #include "core/kernel/log_entry.h"
 #include "core/kernel/objects/refinement.h"
 
@@ -11,6 +13,7 @@ namespace parley {
 namespace {
 
 const NoteDeclaration* declared(std::string_view name) {
+  if (name == ado_notes::restored.name) return &ado_notes::restored;
   const auto* const found =
       std::find_if(std::begin(ado_notes::all), std::end(ado_notes::all),
                    [&](const NoteDeclaration* one) { return name == one->name; });
@@ -39,7 +42,8 @@ std::string obstacle(const TraceHeader::Instance& object, const TraceHeader& hea
   for (const ObjectNotes* node : nodes) {
     if (!node->has_gap()) continue;
     return "a life of " + header.principals[node->header().principal.value] +
-           " begins with more than the traces say that it wrote, as after it was killed";
+           " begins with more than the traces say that it wrote, as after it was killed, or with a "
+           "store that lost data";
   }
   PrincipalSet missing = object.members;
   for (const ObjectNotes* node : nodes) missing.erase(node->header().principal);
@@ -64,6 +68,7 @@ void ObjectNotes::on_event(const TraceEvent& event, const NodeInput& input) {
     written_.on_append(step_, instance, records);
   }
   for (const NamedNote& note : event.notes) {
+    has_gap_ = has_gap_ || note.name == kernel_notes::data_lost.name;
     if (objects_.count(note.instance) == 0 || declared(note.name) == nullptr) continue;
     entries_.push_back({last_, note.instance, note, step_});
   }
@@ -72,6 +77,7 @@ void ObjectNotes::on_event(const TraceEvent& event, const NodeInput& input) {
 /// Effect: what the crash undid is gone.
 void ObjectNotes::on_boot(const Boot& boot) {
   began_ = last_;
+  has_gap_ = has_gap_ || boot.loss == DataLoss::Unbounded;
   const std::uint64_t undone = written_.begin_life(boot);
   while (!entries_.empty() && entries_.back().step >= undone) entries_.pop_back();
   if (std::exchange(has_begun_, true)) {

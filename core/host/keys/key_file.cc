@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/base/digest.h"
+#include "core/host/runtime/replace_file.h"
 
 namespace parley {
 
@@ -86,9 +87,7 @@ class FolderWalk {
   /// Invalid descriptor: a folder does not exist.
   Result<FileDescriptor> walk() {
     if (make_) {
-      std::error_code error;
-      fs::create_directories(path_, error);
-      if (error) return system_error(path_, error.value());
+      if (Status made = make_directory_durably(path_); !made) return made.error();
     }
     FileDescriptor at{::open(path_.c_str(), O_DIRECTORY | O_RDONLY | O_CLOEXEC)};
     if (!at.valid()) return absent_or_error();
@@ -97,6 +96,7 @@ class FolderWalk {
       if (make_ && mkdirat(at.get(), name.c_str(), 0700) != 0 && errno != EEXIST) {
         return system_error(path_, errno);
       }
+      if (make_ && ::fsync(at.get()) != 0) return system_error(path_, errno);
       constexpr int flags = O_DIRECTORY | O_RDONLY | O_CLOEXEC | O_NOFOLLOW;
       FileDescriptor next{::openat(at.get(), name.c_str(), flags)};
       if (!next.valid()) return absent_or_error();

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "core/host/keys/list_keys.h"
+#include "core/host/runtime/log.h"
 #include "core/host/runtime/replace_file.h"
 #include "core/kernel/properties/hierarchy_route.h"
 
@@ -15,6 +16,7 @@ namespace parley {
 namespace {
 
 constexpr const char* file_name = "cluster.toml";
+constexpr const char* spare_file_name = "cluster.toml.spare";
 
 std::string quoted(const std::string& text) {
   return '"' + text + '"';
@@ -179,6 +181,44 @@ Status check_owner(const std::filesystem::path& directory, const ClusterRecord& 
                               found.principals + "; they keep their order, and new ones come last");
 }
 
+std::optional<std::string> read_record_file(const std::filesystem::path& path) {
+  std::ifstream file{path};
+  if (!file) return std::nullopt;
+  std::ostringstream text;
+  text << file.rdbuf();
+  return text.str();
+}
+
+/// The wanted record with what the file's adds to it, or why the two do not go together.
+Result<ClusterRecord> merged_record(const std::filesystem::path& directory,
+                                    const ClusterRecord& wanted, const std::string& text) {
+  const auto found = decode_cluster_record(text);
+  if (!found) return unfit(directory, std::string{file_name} + " is damaged");
+  if (Status ours = check_owner(directory, wanted, *found); !ours) return ours.error();
+  ClusterRecord kept = wanted;
+  kept.stores = found->stores;
+  for (const auto& [name, object] : wanted.objects) {
+    const std::string* before = predecessor_of(name, object, *found);
+    if (before == nullptr) continue;
+    return unfit(directory, "object " + name +
+                                ": expected a number of its own, found the data of " + *before +
+                                " under number " + std::to_string(object.instance) + "; keep " +
+                                *before + " in its place: new ones come last");
+  }
+  for (const auto& [name, written] : found->objects) {
+    const auto object = wanted.objects.find(name);
+    kept.objects.emplace(name, written);
+    if (object == wanted.objects.end() || object->second == written) continue;
+    if (const std::string why = misread_because(object->second, written); !why.empty()) {
+      return unfit(directory, "object " + name + ": " + why);
+    }
+    return unfit_but_portable(directory, name,
+                              "object " + name + ": expected " + in_words(object->second) +
+                                  ", found " + in_words(written));
+  }
+  return kept;
+}
+
 }  // namespace
 
 ClusterRecord cluster_record(const Tables& tables, PrincipalId self) {
@@ -265,45 +305,32 @@ std::optional<ClusterRecord> decode_cluster_record(std::string_view text) {
 }
 
 Status write_cluster_record(const std::filesystem::path& directory, const ClusterRecord& record) {
-  return replace_file(directory / file_name, view_of(encode_cluster_record(record)));
+  const std::string text = encode_cluster_record(record);
+  if (Status written = replace_file(directory / spare_file_name, view_of(text)); !written)
+    return written;
+  return replace_file(directory / file_name, view_of(text));
 }
 
 Result<ClusterRecord> claim_directory(const std::filesystem::path& directory,
                                       const ClusterRecord& wanted) {
-  const std::filesystem::path path = directory / file_name;
-  ClusterRecord kept = wanted;
-  if (std::ifstream file{path}) {
-    std::ostringstream text;
-    text << file.rdbuf();
-    const auto found = decode_cluster_record(text.str());
-    if (!found) return unfit(directory, std::string{file_name} + " is damaged");
-    if (Status ours = check_owner(directory, wanted, *found); !ours) return ours.error();
-    kept.stores = found->stores;
-    for (const auto& [name, object] : wanted.objects) {
-      const std::string* before = predecessor_of(name, object, *found);
-      if (before == nullptr) continue;
-      return unfit(directory, "object " + name +
-                                  ": expected a number of its own, found the data of " + *before +
-                                  " under number " + std::to_string(object.instance) + "; keep " +
-                                  *before + " in its place: new ones come last");
-    }
-    for (const auto& [name, written] : found->objects) {
-      const auto object = wanted.objects.find(name);
-      kept.objects.emplace(name, written);
-      if (object == wanted.objects.end() || object->second == written) continue;
-      if (const std::string why = misread_because(object->second, written); !why.empty()) {
-        return unfit(directory, "object " + name + ": " + why);
-      }
-      return unfit_but_portable(directory, name,
-                                "object " + name + ": expected " + in_words(object->second) +
-                                    ", found " + in_words(written));
-    }
-    if (kept == *found) return kept;
+  const std::optional<std::string> text = read_record_file(directory / file_name);
+  const std::optional<std::string> spare = read_record_file(directory / spare_file_name);
+  Result<ClusterRecord> kept = wanted;
+  if (text) {
+    kept = merged_record(directory, wanted, *text);
   } else if (holds_data(directory)) {
-    return unfit(directory,
+    kept = unfit(directory,
                  std::string{"there is data, but no "} + file_name + " that says whose it is");
   }
-  if (Status written = write_cluster_record(directory, kept); !written) return written.error();
+  if (!kept && spare && spare != text) {
+    if (Result<ClusterRecord> restored = merged_record(directory, wanted, *spare)) {
+      log_warning(wanted.node, (directory / file_name).string() +
+                                   " is damaged or missing, and is restored from its spare copy");
+      kept = std::move(restored);
+    }
+  }
+  if (!kept || (text == spare && text == encode_cluster_record(*kept))) return kept;
+  if (Status written = write_cluster_record(directory, *kept); !written) return written.error();
   return kept;
 }
 

@@ -51,6 +51,7 @@ std::optional<ClusterRecord> decode_cluster_record(std::string_view text);
 
 /// Effect: compares with the directory's record and writes it anew when something
 /// was added. Objects that are no longer deployed stay recorded. Returns the record.
+/// A spare copy of the file takes its place if only the copy fits.
 Result<ClusterRecord> claim_directory(const std::filesystem::path& directory,
                                       const ClusterRecord& wanted);
 

@@ -9,6 +9,7 @@
 #include "core/host/runtime/metrics.h"
 #include "core/host/runtime/node_service.h"
 #include "core/host/runtime/program_guard.h"
+#include "core/host/runtime/recovery_monitor.h"
 #include "core/host/runtime/replica_supervisor.h"
 #include "core/kernel/engine_of_program.h"
 #include "core/kernel/kernel_notes.h"
@@ -226,6 +227,7 @@ std::string NodeService::metrics() const {
   add_links(out, tables_, self_, links_);
   if (client_port_ != nullptr) client_port_->add_metrics(out);
   if (replicas_ != nullptr) replicas_->add_metrics(out);
+  if (recovery_ != nullptr) recovery_->add_metrics(out);
   out.process();
   return out.text();
 }

@@ -45,6 +45,7 @@ Status NodeRuntime::open_parts() {
   Result<std::map<InstanceId, Recovered>> recovered = stores_->recover();
   if (!recovered) return recovered.error();
   recovered_.recovered = std::move(*recovered);
+  recovered_.loss = stores_->loss();
   committer_ = stores_->durable() ? make_threaded_committer(*stores_, loop_)
                                   : make_inline_committer(*stores_);
   if (!deployment.trace.file.empty()) {
@@ -76,6 +77,9 @@ Status NodeRuntime::open_parts() {
       [this](PrincipalId from, ByteView frame) { health_->on_heartbeat(from, frame); });
   service_ = std::make_unique<NodeService>(setup_.tables, setup_.self, *driver_, *links_, *health_,
                                            setup_.process);
+  recovery_ = std::make_unique<RecoveryMonitor>(loop_, setup_.tables, *driver_, *stores_,
+                                                [this](const Error& error) { finish(error); });
+  service_->tell_of(*recovery_);
   programs_ = std::make_unique<ProgramPorts>(setup_.tables, setup_.self, *driver_, loop_);
   replicas_ = std::make_unique<ReplicaSupervisors>(
       ReplicaSupervisor::Parts{loop_, setup_.tables, setup_.self, *driver_});
@@ -147,6 +151,7 @@ void NodeRuntime::start() {
 
 void NodeRuntime::boot(Boot boot) {
   driver_->boot(boot);
+  recovery_->start();
   links_->dial(companions());
   replicas_->start(setup_.nodes_in_process);
   service_->set_running(true);
@@ -198,6 +203,7 @@ void NodeRuntime::continue_stop() {
   // Answers may still need the peers; after them nothing is taken in.
   if (receiving_ && (clients_idle() || waited > answers_time_max)) {
     receiving_ = false;
+    recovery_->flush();
     links_->stop_receiving();
   }
   links_->flush();

@@ -17,6 +17,7 @@
 #include "core/host/runtime/http_listener.h"
 #include "core/host/runtime/node_service.h"
 #include "core/host/runtime/program_guard.h"
+#include "core/host/runtime/recovery_monitor.h"
 #include "core/host/runtime/stores.h"
 #include "core/host/runtime/trace_writer.h"
 
@@ -80,6 +81,7 @@ class NodeRuntime {
   std::unique_ptr<ProgramGuard> guard_;  // Null: no [check] programs.
   Boot recovered_;
   std::unique_ptr<Driver> driver_;
+  std::unique_ptr<RecoveryMonitor> recovery_;
   std::unique_ptr<Links> links_;
   std::unique_ptr<NodeHealth> health_;
   std::unique_ptr<ProgramPorts> programs_;

@@ -8,6 +8,7 @@
 #include "core/host/health/node_health.h"
 #include "core/host/runtime/object_call.h"
 #include "core/host/runtime/object_state.h"
+#include "core/host/runtime/recovery_monitor.h"
 
 namespace parley {
 namespace {
@@ -75,7 +76,8 @@ void NodeService::handle_trusted(const HttpRequest& request, HttpListener::Respo
 }
 
 std::string NodeService::unready_because() const {
-  return health_.unready_because();
+  const std::string conflict = recovery_ == nullptr ? "" : recovery_->unready_because();
+  return conflict.empty() ? health_.unready_because() : conflict;
 }
 
 void NodeService::serve_object(const HttpRequest& request, std::string_view rest,

@@ -30,6 +30,7 @@
 namespace parley {
 
 class NodeHealth;
+class RecoveryMonitor;
 
 /// What does not change while the process runs.
 struct ProcessFacts {
@@ -62,6 +63,7 @@ class NodeService {
   /// Effect: the port's metrics are told with the node's. It outlives this.
   void tell_of(const ClientPort& port) { client_port_ = &port; }
   void tell_of(const ReplicaSupervisors& replicas) { replicas_ = &replicas; }
+  void tell_of(const RecoveryMonitor& recovery) { recovery_ = &recovery; }
 
   /// Effect: they are served, too. They outlive this.
   void serve(ProgramPorts& programs) { programs_ = &programs; }
@@ -94,6 +96,7 @@ class NodeService {
   bool running_ = false;
   const ClientPort* client_port_ = nullptr;
   const ReplicaSupervisors* replicas_ = nullptr;
+  const RecoveryMonitor* recovery_ = nullptr;
   ProgramPorts* programs_ = nullptr;
 };
 

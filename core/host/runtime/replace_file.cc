@@ -26,12 +26,28 @@ Status replace_file(const std::filesystem::path& path, ByteView content) {
   ::close(fd);
   if (!written) return unwritable(aside);
   if (::rename(aside.c_str(), path.c_str()) != 0) return unwritable(path);
-  const int folder = ::open(path.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (folder < 0) return unwritable(path);
+  return sync_directory(path.parent_path());
+}
+
+Status sync_directory(const std::filesystem::path& directory) {
+  const char* name = directory.empty() ? "." : directory.c_str();
+  const int folder = ::open(name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (folder < 0) return unwritable(directory);
   const bool synced = ::fsync(folder) == 0;
   ::close(folder);
-  if (!synced) return unwritable(path);
+  if (!synced) return unwritable(directory);
   return {};
+}
+
+Status make_directory_durably(const std::filesystem::path& directory) {
+  std::error_code error;
+  if (directory.empty() || std::filesystem::is_directory(directory, error)) return {};
+  if (Status made = make_directory_durably(directory.parent_path()); !made) return made;
+  std::filesystem::create_directory(directory, error);
+  if (error) {
+    return Error{ErrorCode::Io, directory.string() + ": cannot create: " + error.message()};
+  }
+  return sync_directory(directory.parent_path());
 }
 
 }  // namespace parley

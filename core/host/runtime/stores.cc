@@ -9,19 +9,15 @@
 #include <cerrno>
 #include <cstring>
 
+#include "core/api/store_damage.h"
+#include "core/host/runtime/data_loss.h"
 #include "core/host/runtime/entropy.h"
+#include "core/host/runtime/log.h"
+#include "core/host/runtime/replace_file.h"
+#include "core/kernel/recovery/policy.h"
 
 namespace parley {
 namespace {
-
-Status make_directory(const std::filesystem::path& directory) {
-  std::error_code error;
-  std::filesystem::create_directories(directory, error);
-  if (error) {
-    return Error{ErrorCode::Io, directory.string() + ": cannot create: " + error.message()};
-  }
-  return {};
-}
 
 /// Held until the process ends, however it ends.
 Result<int> lock_directory(const std::filesystem::path& directory) {
@@ -49,31 +45,23 @@ Status give_number(Store& store, const std::string& number) {
   return store.sync();
 }
 
-Error forgotten(const std::filesystem::path& place, const ClusterRecord& record, bool empty) {
-  const std::string object = record.objects.empty() ? "NAME" : record.objects.begin()->first;
-  return {ErrorCode::Io, place.string() + ": expected the data that " + record.node +
-                             " wrote here, found " + (empty ? "an empty store" : "another store") +
-                             "; a node that forgot what it promised must not come back under its "
-                             "name. Restore the directory, or give the seat to another node:\n"
-                             "  parley objects members FILE " +
-                             object + " remove " + record.node +
-                             "\n  parley objects members FILE " + object + " add ANOTHER"};
-}
-
 }  // namespace
 
 Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId self,
                                              const std::filesystem::path& directory) {
-  if (Status made = make_directory(directory); !made) return made.error();
-  std::unique_ptr<Stores> stores{new Stores};
+  if (Status made = make_directory_durably(directory); !made) return made.error();
+  std::unique_ptr<Stores> stores{new Stores{tables, self, directory}};
   Result<int> lock = lock_directory(directory);
   if (!lock) return lock.error();
   stores->lock_ = *lock;
   const Result<ClusterRecord> record = claim_directory(directory, cluster_record(tables, self));
   if (!record) return record.error();
+  stores->record_ = *record;
+  stores->loss_ = read_loss_marker(directory);
+  stores->has_marker_ = stores->loss_ != DataLoss::None;
   for (const InstanceRoute& instance : tables.instances) {
     if (!instance.hosts.contains(self) || instance.store.name.empty()) continue;
-    const Result<std::size_t> place = stores->open_store(tables, instance, directory);
+    const Result<std::size_t> place = stores->open_store(instance);
     if (!place) return place.error();
     stores->store_of_instance_[instance.id] = *place;
     // A trace holds all that a node starts from.
@@ -81,7 +69,9 @@ Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId s
       stores->streamed_.insert(instance.id);
     }
   }
-  if (Status known = stores->recognise(directory, *record); !known) return known.error();
+  if (const auto guarded = recovery::guarded_objects(tables, self); !guarded.empty()) {
+    stores->store_of_instance_[guard_instance] = *stores->place_of(guarded.front()->id);
+  }
   // Machine parts of mechanisms have no store of their own: they use the first.
   for (std::size_t i = 0; i < tables.mechanisms.size() && !stores->stores_.empty(); ++i) {
     if (!tables.mechanisms[i].interactive()) continue;
@@ -90,8 +80,7 @@ Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId s
   return stores;
 }
 
-Result<std::size_t> Stores::open_store(const Tables& tables, const InstanceRoute& instance,
-                                       const std::filesystem::path& directory) {
+Result<std::size_t> Stores::open_store(const InstanceRoute& instance) {
   for (std::size_t i = 0; i < stores_.size(); ++i) {
     if (stores_[i].use.name != instance.store.name) continue;
     if (stores_[i].use.config == instance.store.config) return i;
@@ -99,37 +88,86 @@ Result<std::size_t> Stores::open_store(const Tables& tables, const InstanceRoute
                                                instance.store.name +
                                                " has other settings in another object"};
   }
-  const StoreFactory* factory = tables.catalogue->store(instance.store.name);
-  const std::filesystem::path place = directory / instance.store.name;
-  if (Status made = make_directory(place); !made) return made.error();
-  Result<std::unique_ptr<Store>> store = factory->open(place, instance.store.config);
+  const StoreFactory* factory = tables_.catalogue->store(instance.store.name);
+  const std::filesystem::path place = directory_ / instance.store.name;
+  if (Status made = make_directory_durably(place); !made) return made.error();
+  Result<std::unique_ptr<Store>> store = factory->durable()
+                                             ? open_checked(*factory, instance.store)
+                                             : factory->open(place, instance.store.config);
   if (!store) return store.error();
-  stores_.push_back({instance.store, std::move(*store), factory->durable()});
+  stores_.push_back({instance.store, std::move(*store)});
   durable_ = durable_ || factory->durable();
   return stores_.size() - 1;
 }
 
+Result<std::unique_ptr<Store>> Stores::open_checked(const StoreFactory& factory,
+                                                    const PluginUse& use) {
+  const Result<StoreReport> report = factory.inspect(directory_ / use.name, use.config);
+  if (!report) return report.error();
+  // The rest of such a store is kept: the same power failure may have hit the other members too.
+  const bool repairs_tail =
+      only_last_append_damaged(*report) && !manual_recovery_steps(tables_, self_);
+  if (report->condition == StoreReport::Condition::Damaged && !repairs_tail) {
+    if (Status moved = give_up_store(use.name, report->detail); !moved) return moved.error();
+  } else if (report->condition == StoreReport::Condition::TornTail || repairs_tail) {
+    if (Status noted = note_loss(DataLoss::LastAppend); !noted) return noted.error();
+    ++faults_.torn_tails;
+    log_warning(record_.node, report->detail +
+                                  "; the incomplete last append is cut off, and "
+                                  "treated as possibly acknowledged");
+  }
+  if (repairs_tail) {
+    const auto repaired = factory.open_damaged(directory_ / use.name, use.config);
+    if (!repaired) return repaired.error();
+  }
+  return open_numbered(factory, use);
+}
+
 /// The store has its number before the record knows it, and the node says nothing
 /// before both do: after a crash in between, a store without one is still new.
-Status Stores::recognise(const std::filesystem::path& directory, ClusterRecord record) {
-  bool added = false;
-  for (const Opened& opened : stores_) {
-    if (!opened.durable) continue;
-    const std::string& name = opened.use.name;
-    Result<std::string> number = number_of(*opened.store);
-    if (!number) return number.error();
-    if (const auto known = record.stores.find(name); known != record.stores.end()) {
-      if (known->second == *number) continue;
-      return forgotten(directory / name, record, number->empty());
-    }
-    if (number->empty()) {
-      number = std::to_string(random_number());
-      if (Status given = give_number(*opened.store, *number); !given) return given;
-    }
-    record.stores[name] = *number;
-    added = true;
+Result<std::unique_ptr<Store>> Stores::open_numbered(const StoreFactory& factory,
+                                                     const PluginUse& use) {
+  const std::filesystem::path place = directory_ / use.name;
+  Result<std::unique_ptr<Store>> store = factory.open(place, use.config);
+  if (!store) return store;
+  Result<std::string> number = number_of(**store);
+  if (!number) return number.error();
+  if (const auto known = record_.stores.find(use.name); known != record_.stores.end()) {
+    if (known->second == *number) return store;
+    store->reset();
+    const std::string why = place.string() + ": expected the data that " + record_.node +
+                            " wrote here, found " +
+                            (number->empty() ? "an empty store" : "another store");
+    if (Status moved = give_up_store(use.name, why); !moved) return moved.error();
+    return open_numbered(factory, use);
   }
-  return added ? write_cluster_record(directory, record) : Status{};
+  if (number->empty()) {
+    number = std::to_string(random_number());
+    if (Status given = give_number(**store, *number); !given) return given.error();
+  }
+  record_.stores[use.name] = *number;
+  if (Status written = write_cluster_record(directory_, record_); !written) return written.error();
+  return store;
+}
+
+Status Stores::note_loss(DataLoss loss) {
+  loss_ = std::max(loss_, loss);
+  has_marker_ = true;
+  return write_loss_marker(directory_, loss_);
+}
+
+/// Replaces the store by an empty one, unless the node could not recover from that.
+Status Stores::give_up_store(const std::string& name, const std::string& why) {
+  if (const std::optional<std::string> steps = manual_recovery_steps(tables_, self_)) {
+    return Error{ErrorCode::Io, why + '\n' + *steps};
+  }
+  if (Status noted = note_loss(DataLoss::Unbounded); !noted) return noted;
+  const Result<std::filesystem::path> aside = set_store_aside(directory_ / name);
+  if (!aside) return aside.error();
+  ++faults_.damaged;
+  log_error(record_.node, why + "; the store's files were moved to " + aside->string());
+  record_.stores.erase(name);
+  return write_cluster_record(directory_, record_);
 }
 
 Stores::~Stores() {
@@ -155,7 +193,20 @@ std::optional<std::size_t> Stores::place_of(InstanceId instance) const {
   return found->second;
 }
 
+/// The recovery guard writes down that a backend's recovery is durable, so its store comes last.
 Status Stores::commit(std::span<const StoreChange> changes) {
+  if (stores_.size() > 1) {
+    if (Status done = write(changes, false); !done) return done;
+  }
+  if (Status done = write(changes, true); !done) return done;
+  // The first batch is that of the boot, in which the guard logs the loss.
+  if (std::exchange(has_marker_, false)) remove_loss_marker(directory_);
+  return {};
+}
+
+/// Appends and syncs the changes that go to the guard's store, or all the others.
+Status Stores::write(std::span<const StoreChange> changes, bool with_guard) {
+  const std::size_t guards = place_of(guard_instance).value_or(0);
   for (Opened& opened : stores_) opened.touched = false;
   while (!changes.empty()) {
     const std::optional<std::size_t> place = place_of(changes.front().instance);
@@ -163,8 +214,10 @@ Status Stores::commit(std::span<const StoreChange> changes) {
     // Runs of one store go to it in one call.
     std::size_t count = 1;
     while (count < changes.size() && place_of(changes[count].instance) == place) ++count;
-    if (Status done = stores_[*place].store->append(changes.first(count)); !done) return done;
-    stores_[*place].touched = true;
+    if ((*place == guards) == with_guard) {
+      if (Status done = stores_[*place].store->append(changes.first(count)); !done) return done;
+      stores_[*place].touched = true;
+    }
     changes = changes.subspan(count);
   }
   for (Opened& opened : stores_) {

@@ -2,8 +2,9 @@
 //
 // A node's opened stores, one per store plugin that its instances name, each in
 // its own directory; and the record in the node's directory of whose data it is.
-// A durable store is given a number when it is made, which the record knows too: one
-// that was emptied or exchanged is refused, for its node has forgotten what it promised.
+// A durable store is given a number when it is made, which the record knows too. A store that
+// is damaged, emptied or exchanged is set aside if the node can recover from its peers, and
+// refused otherwise.
 #pragma once
 
 #include <filesystem>
@@ -16,6 +17,7 @@
 
 #include "core/api/store.h"
 #include "core/host/runtime/cluster_record.h"
+#include "core/kernel/node.h"
 #include "core/kernel/tables.h"
 
 namespace parley {
@@ -30,6 +32,13 @@ class Stores {
 
   /// Everything durable, for Boot.
   Result<std::map<InstanceId, Recovered>> recover();
+  /// What opening the stores found, for Boot.
+  DataLoss loss() const { return loss_; }
+  struct Faults {
+    unsigned torn_tails = 0;
+    unsigned damaged = 0;  ///< Stores that were damaged, emptied or exchanged.
+  };
+  const Faults& faults() const { return faults_; }
   /// Whether a sync means anything; false when all stores are in memory.
   bool durable() const { return durable_; }
 
@@ -37,19 +46,29 @@ class Stores {
   Status commit(std::span<const StoreChange> changes);
 
  private:
-  Stores() = default;
+  Stores(const Tables& tables, PrincipalId self, std::filesystem::path directory)
+      : tables_(tables), self_(self), directory_(std::move(directory)) {}
   /// Which store keeps the instance; nullopt when the node has none.
   std::optional<std::size_t> place_of(InstanceId instance) const;
-  Result<std::size_t> open_store(const Tables& tables, const InstanceRoute& instance,
-                                 const std::filesystem::path& directory);
-  Status recognise(const std::filesystem::path& directory, ClusterRecord record);
+  Result<std::size_t> open_store(const InstanceRoute& instance);
+  Result<std::unique_ptr<Store>> open_checked(const StoreFactory& factory, const PluginUse& use);
+  Result<std::unique_ptr<Store>> open_numbered(const StoreFactory& factory, const PluginUse& use);
+  Status note_loss(DataLoss loss);
+  Status give_up_store(const std::string& name, const std::string& why);
+  Status write(std::span<const StoreChange> changes, bool with_guard);
 
   struct Opened {
     PluginUse use;
     std::unique_ptr<Store> store;
-    bool durable = false;
     bool touched = false;
   };
+  const Tables& tables_;
+  PrincipalId self_;
+  std::filesystem::path directory_;
+  ClusterRecord record_;
+  DataLoss loss_ = DataLoss::None;
+  bool has_marker_ = false;
+  Faults faults_;
   int lock_ = -1;
   bool durable_ = false;
   std::vector<Opened> stores_;

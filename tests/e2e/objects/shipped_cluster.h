@@ -101,6 +101,9 @@ class ShippedCluster {
     return eventually([&] { return http(metrics_.at(node), "GET", "/readyz").status == 200; });
   }
   void signal(const std::string& node, int number) const { processes_.at(node).signal(number); }
+  HttpReply get(const std::string& node, std::string_view path) const {
+    return http(metrics_.at(node), "GET", path);
+  }
   void kill_hard(const std::string& node) {
     processes_.at(node).signal(SIGKILL);
     EXPECT_EQ(processes_.at(node).wait(), 128 + SIGKILL);

@@ -134,7 +134,7 @@ TEST(StorageTest, ATornEndOfTheLogIsCut) {
 
 class StoreTest : public testing::TestWithParam<std::string> {};
 
-TEST_P(StoreTest, DamageInTheMiddleOfTheLogIsRefusedAndNamed) {
+TEST_P(StoreTest, DamageInTheMiddleOfTheLogIsNamedAndRepairedUnderLoad) {
   ShippedCluster cluster{"kv.toml", with_store(GetParam())};
   cluster.start_all();
   Load load{cluster.folder(), cluster.addresses()};
@@ -145,37 +145,31 @@ TEST_P(StoreTest, DamageInTheMiddleOfTheLogIsRefusedAndNamed) {
   std::ifstream in{log, std::ios::binary};
   const std::string content{std::istreambuf_iterator<char>{in}, {}};
   const auto middle = static_cast<std::streamoff>(content.find_last_not_of('\0') / 2);
-  const auto flip = [&] {
-    std::fstream file{log, std::ios::in | std::ios::out | std::ios::binary};
-    const int byte = file.seekg(middle).get();
-    file.seekp(middle).put(static_cast<char>(byte ^ 0xFF));
-  };
-  flip();
-  const Finished run = run_parley("run " + cluster.file() + " --node r2");
-  EXPECT_EQ(run.status, 74) << run.output;
-  EXPECT_NE(run.output.find(log.filename().string()), std::string::npos) << run.output;
-  EXPECT_TRUE(load.goes_on());
-  // Nothing was changed by the refusal.
-  flip();
+  std::fstream{log, std::ios::in | std::ios::out | std::ios::binary}.seekp(middle).put(
+      static_cast<char>(~content[static_cast<std::size_t>(middle)]));
   cluster.start("r2");
   EXPECT_TRUE(cluster.is_ready("r2"));
+  EXPECT_NE(cluster.log_of("r2").find(log.filename().string()), std::string::npos);
+  EXPECT_TRUE(fs::exists(cluster.data_of("r2") / "damaged" / (GetParam() + ".1") / log.filename()));
+  cluster.kill_hard("r1");
+  EXPECT_TRUE(load.goes_on());
+  cluster.start("r1");
   load.finish_and_judge();
   cluster.stop_all();
 }
 
 // Goal: a member that forgot its promises is not a new node.
-TEST_P(StoreTest, AnEmptiedStoreIsRefused) {
+TEST_P(StoreTest, AnEmptiedStoreIsRecovered) {
   ShippedCluster cluster{"kv.toml", with_store(GetParam())};
   cluster.start_all();
   cluster.stop_all();
   for (const auto& entry : fs::directory_iterator{cluster.data_of("r2") / GetParam()}) {
     fs::remove(entry.path());
   }
-  const Finished run = run_parley("run " + cluster.file() + " --node r2");
-  EXPECT_EQ(run.status, 74) << run.output;
-  EXPECT_NE(run.output.find("found an empty store"), std::string::npos) << run.output;
-  EXPECT_NE(run.output.find("parley objects members FILE kv remove r2"), std::string::npos)
-      << run.output;
+  cluster.start_all();
+  EXPECT_NE(cluster.log_of("r2").find("found an empty store"), std::string::npos);
+  EXPECT_TRUE(eventually(
+      [&] { return cluster.log_of("r2").find("recovered after") != std::string::npos; }));
 }
 
 INSTANTIATE_TEST_SUITE_P(Durable, StoreTest, testing::Values("rocksdb", "journal"),

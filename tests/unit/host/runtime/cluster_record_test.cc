@@ -177,6 +177,18 @@ TEST_F(ClaimTest, ARefusalNamesTheCommandThatMovesTheDataAway) {
             std::string::npos);
 }
 
+TEST_F(ClaimTest, ADamagedOrMissingRecordIsRestoredFromItsSpareCopy) {
+  ASSERT_EQ(code_of(record()), -1);
+  std::filesystem::create_directory(directory_.path() / "rocksdb");
+  std::ofstream{directory_.path() / "rocksdb" / "CURRENT"} << "x";
+  std::ofstream{directory_.path() / "cluster.toml"} << "damaged";
+  EXPECT_EQ(code_of(record()), -1);
+  std::filesystem::remove(directory_.path() / "cluster.toml");
+  EXPECT_EQ(code_of(record()), -1);
+  std::filesystem::remove(directory_.path() / "cluster.toml.spare");
+  EXPECT_EQ(code_of(record()), -1);
+}
+
 TEST_F(ClaimTest, ADamagedRecordIsRefused) {
   std::ofstream{directory_.path() / "cluster.toml"} << "damaged";
   EXPECT_EQ(code_of(record()), refused);

@@ -27,8 +27,7 @@ TEST_F(StoresTest, AStoreThatForgotEverythingIsNotTakenForANewOne) {
   EXPECT_EQ(again.error().code, ErrorCode::Io);
   const std::string& message = again.error().message;
   EXPECT_NE(message.find("found an empty store"), std::string::npos) << message;
-  EXPECT_NE(message.find("parley objects members FILE traffic remove a"), std::string::npos)
-      << message;
+  EXPECT_NE(message.find("2. Otherwise keep a stopped"), std::string::npos) << message;
 }
 
 TEST_F(StoresTest, ANodeThatCrashedBeforeItsStoreWasMadeStartsAnew) {

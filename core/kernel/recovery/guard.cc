@@ -1,0 +1,320 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// How a start of this node is confirmed by its peers, or found to have lost data.
+#include "core/kernel/recovery/guard.h"
+
+#include <algorithm>
+
+#include "core/api/configuration.h"
+#include "core/base/overloaded.h"
+#include "core/kernel/kernel_notes.h"
+#include "core/kernel/recovery/policy.h"
+#include "core/kernel/wires.h"
+
+namespace parley {
+namespace {
+
+constexpr TimerId timer_guard_grace{1};
+constexpr TimerId timer_guard_retry{2};
+constexpr TimerId timer_guard_report{3};
+constexpr Duration guard_retry_min = 25ms;
+constexpr Duration guard_retry_max = 800ms;
+constexpr std::uint64_t start_tokens = std::uint64_t{1} << 62;
+/// A member of an object with more hosts than this asks only the other members at its start.
+constexpr std::size_t asked_hosts_max = 16;
+/// A request to a backend is the number of its instance, with this bit for port_suspect_fork.
+constexpr std::uint64_t fork_request_bit = std::uint64_t{1} << 16;
+/// With this bit, a reply means nothing.
+constexpr std::uint64_t silent_request_bit = std::uint64_t{1} << 17;
+
+}  // namespace
+
+RecoveryGuard::RecoveryGuard(const Tables& tables, PrincipalId self,
+                             const std::vector<const InstanceRoute*>& objects, DataLoss found)
+    : tables_(tables), self_(self), found_(found) {
+  for (const InstanceRoute* route : objects) {
+    objects_.push_back({route, recovery::on_data_loss(tables, *route, self), route->membership});
+    if (const Wire* wire = wire_from(port_configuration, route->wires))
+      objects_.back().master = wire->to;
+  }
+}
+
+void RecoveryGuard::step(const Input& input, Effects& effects) {
+  const auto deliver = [&](const Deliver& statement) {
+    if (statement.type == recovery::Announcement::type) {
+      const auto message = decode<recovery::Announcement>(statement.record);
+      if (message) return on_announcement(statement.issuer, *message, effects);
+    } else if (statement.type == recovery::Verdict::type) {
+      auto message = decode<recovery::Verdict>(statement.record);
+      if (message) return on_verdict(statement.issuer, *std::move(message), effects);
+    }
+    effects.push_back(Note{&kernel_notes::frame_malformed, {statement.issuer.value}});
+  };
+  std::visit(overloaded{
+                 [&](const Start& start) {
+                   read_log(start.recovered);
+                   effects.push_back(Draw{start_tokens});
+                 },
+                 [&](const Drawn& drawn) { begin_start(drawn.value + 1, effects); },
+                 [&](const Deliver& statement) {
+                   if (statement.issuer != self_ && !own_.refused) deliver(statement);
+                 },
+                 [&](const Submit& submit) {
+                   if (submit.port != port_flush) return on_wake(effects);
+                   report(effects);
+                   effects.push_back(Reply{submit.request, {}});
+                 },
+                 [&](const Answered& answered) { on_backend_reply(answered.request, effects); },
+                 [&](const TimerFired& fired) { on_timer(fired.timer, effects); },
+                 [](const MembershipChanged&) {},
+             },
+             input);
+  if (std::exchange(report_wanted_, false)) {
+    effects.push_back(SetTimer{timer_guard_report, report_interval, report_interval});
+  }
+  write_changes(effects);
+}
+
+void RecoveryGuard::begin_start(std::uint64_t token, Effects& effects) {
+  own_.lineage.add_start(token);
+  own_changed_ = true;
+  at_start_ = record_counts();
+  if (found_ != DataLoss::None) lose_data(found_ == DataLoss::LastAppend);
+  if (own_.refused) {
+    loss_ = Loss{};
+    return effects.push_back(Note{&kernel_notes::refused});
+  }
+  instruct_backends(effects);
+  asked_ = first_peers();
+  effects.push_back(SetTimer{timer_guard_grace, grace, grace});
+  retry_after_ = guard_retry_min;
+  ask_again(effects);
+  confirm_objects(effects);
+}
+
+/// A member also asks the hosts that it takes for no members: its view may be what it has lost.
+PrincipalSet RecoveryGuard::first_peers() const {
+  PrincipalSet peers;
+  for (const Guarded& each : objects_) {
+    const PrincipalSet& members = each.members->members;
+    const bool asks_all = members.contains(self_) && each.route->hosts.size() <= asked_hosts_max;
+    peers |= asks_all ? each.route->hosts : members & each.route->hosts;
+  }
+  peers.erase(self_);
+  return peers;
+}
+
+void RecoveryGuard::lose_data(bool last_append_only) {
+  own_changed_ = true;
+  for (const Guarded& each : objects_) {
+    if (each.policy == OnDataLoss::Refuse) own_.torn = true;
+    if (each.policy != OnDataLoss::Recover) continue;
+    const auto earlier = own_.recoveries.find(each.route->id);
+    const bool was_worse = earlier != own_.recoveries.end() && !earlier->second.last_append_only;
+    own_.recoveries[each.route->id] = {own_.lineage.current().token + ++episodes_,
+                                       last_append_only && !was_worse};
+  }
+  if (last_append_only) return;
+  loss_ = Loss{};
+  own_.refused = recovery::first_unrecoverable(tables_, self_) != nullptr;
+}
+
+void RecoveryGuard::instruct_backends(Effects& effects) const {
+  for (const auto& [instance, request] : own_.recoveries) {
+    if (find(instance) == nullptr) continue;
+    effects.push_back(Local{port_recovery, RequestId{instance.value}, parley::encode(request)});
+  }
+  for (const auto& [instance, suspected] : own_.forks) {
+    if (find(instance) == nullptr) continue;
+    effects.push_back(Local{port_suspect_fork, RequestId{fork_request_bit | instance.value}, {}});
+  }
+}
+
+void RecoveryGuard::on_backend_reply(RequestId request, Effects& effects) {
+  const InstanceId instance{static_cast<std::uint16_t>(request.value)};
+  if ((request.value & silent_request_bit) != 0) return;
+  own_changed_ = true;
+  if ((request.value & fork_request_bit) != 0) {
+    own_.forks.erase(instance);
+  } else if (own_.recoveries.erase(instance) > 0) {
+    effects.push_back(Note{&kernel_notes::recovered, {instance.value}});
+  }
+}
+
+void RecoveryGuard::announce(const PrincipalSet& peers, Effects& effects) const {
+  recovery::Announcement message{own_.lineage, at_start_, record_counts()};
+  const bool all_confirmed = std::all_of(objects_.begin(), objects_.end(),
+                                         [](const Guarded& each) { return each.confirmed; });
+  peers.for_each([&](PrincipalId peer) {
+    message.wants_answer = !all_confirmed || !confirming_.contains(peer);
+    effects.push_back(Send{peer, recovery::Announcement::type, parley::encode(message)});
+  });
+}
+
+void RecoveryGuard::ask_again(Effects& effects) {
+  // Peers that have answered may know of other members by now.
+  const bool stuck = settled_ && std::any_of(objects_.begin(), objects_.end(),
+                                             [](const Guarded& each) { return !each.confirmed; });
+  for (const auto& [peer, views] : their_members_) {
+    for (const auto& [instance, members] : views) {
+      const Guarded* guarded = find(instance);
+      if (stuck && guarded != nullptr) asked_ |= members & guarded->route->hosts;
+    }
+  }
+  asked_.erase(self_);
+  const PrincipalSet peers = stuck ? asked_ : asked_ - confirming_;
+  if (peers.empty() || own_.refused) {
+    retry_after_ = {};
+    return;
+  }
+  announce(peers, effects);
+  effects.push_back(SetTimer{timer_guard_retry, retry_after_, retry_after_});
+  retry_after_ = std::min(2 * retry_after_, guard_retry_max);
+}
+
+void RecoveryGuard::on_timer(TimerId timer, Effects& effects) {
+  if (timer == timer_guard_retry) return ask_again(effects);
+  if (timer == timer_guard_report) {
+    report_timer_runs_ = false;
+    return report(effects);
+  }
+  settled_ = true;
+  const SharedBytes token = written([&](Writer& out) { out.varint(own_.lineage.current().token); });
+  for (const Guarded& each : objects_) {
+    if (each.policy != OnDataLoss::Recover || own_.refused) continue;
+    effects.push_back(
+        Local{port_partly_confirmed, RequestId{silent_request_bit | each.route->id.value}, token});
+  }
+  confirm_objects(effects);
+}
+
+bool RecoveryGuard::on_peer_wanted(PrincipalId peer) {
+  // A peer that was asked is asked again by the timer.
+  if (own_.refused || asked_.contains(peer) || wanted_.contains(peer)) return false;
+  wanted_.insert(peer);
+  return true;
+}
+
+void RecoveryGuard::on_wake(Effects& effects) {
+  if (wanted_.empty()) return;
+  asked_ |= std::exchange(wanted_, {});
+  retry_after_ = guard_retry_min;
+  ask_again(effects);
+}
+
+void RecoveryGuard::on_verdict(PrincipalId peer, recovery::Verdict verdict, Effects& effects) {
+  if (verdict.token != own_.lineage.current().token) return;
+  if (static_cast<recovery::Finding>(verdict.finding) != recovery::Finding::Current) {
+    return on_objection(peer, verdict, effects);
+  }
+  if (!confirming_.contains(peer) && settled_) opened_.insert(peer);
+  confirming_.insert(peer);
+  their_members_[peer] = std::move(verdict.members);
+  confirm_objects(effects);
+}
+
+void RecoveryGuard::on_objection(PrincipalId peer, const recovery::Verdict& verdict,
+                                 Effects& effects) {
+  if (verdict.remembered_start < own_.lineage.superseded_below) return;  // Answered already.
+  // One recovery makes up for all earlier starts.
+  const bool is_new = !loss_.has_value();
+  if (is_new) {
+    effects.push_back(Note{&kernel_notes::data_lost, {peer.value, verdict.finding}});
+    lose_data(false);
+    loss_ = Loss{peer, static_cast<recovery::Finding>(verdict.finding)};
+  }
+  // Peers keep objecting to a node that refuses, whatever becomes of its directory.
+  if (own_.refused) return effects.push_back(Note{&kernel_notes::refused});
+  if (is_new) instruct_backends(effects);
+  own_.lineage.supersede(verdict.remembered_start);
+  own_changed_ = true;
+  announce(confirming_, effects);
+  wanted_.insert(peer);
+  on_wake(effects);
+}
+
+bool RecoveryGuard::is_confirmed(const Guarded& guarded) const {
+  const bool needs_all = own_.torn && guarded.policy == OnDataLoss::Refuse;
+  const PrincipalSet present = confirming_ | PrincipalSet{self_};
+  // Members that a master chooses go on without a majority of their own, down to a single one.
+  if (guarded.master && !needs_all) {
+    const Guarded* master = find(*guarded.master);
+    const PrincipalSet& members = guarded.members->members;
+    return master == nullptr || is_confirmed(*master) ||
+           (members.size() > 1 && present.includes(members));
+  }
+  const auto is_enough = [&](const PrincipalSet& members) {
+    return (members & present).size() >= (needs_all ? members.size() : majority(members.size()));
+  };
+  // The members that this node knows of may all have been replaced while it was down.
+  return is_enough(guarded.members->members) ||
+         std::any_of(their_members_.begin(), their_members_.end(), [&](const auto& view) {
+           const auto members = view.second.find(guarded.route->id);
+           return members != view.second.end() && is_enough(members->second);
+         });
+}
+
+void RecoveryGuard::confirm_objects(Effects& effects) {
+  if (!settled_ && confirming_.includes(asked_)) {
+    settled_ = true;
+    effects.push_back(CancelTimer{timer_guard_grace});
+  }
+  if (!settled_ || own_.refused) return;
+  bool awaits_all = false;
+  for (Guarded& each : objects_) {
+    if (!each.confirmed && is_confirmed(each)) {
+      each.confirmed = true;
+      opened_ |= confirming_;
+      // A start that has to recover first does not vote with what the directory holds.
+      if (own_.lineage.confirmed.token != own_.lineage.current().token &&
+          !own_.recoveries.contains(each.route->id)) {
+        own_.lineage.confirm();
+        own_changed_ = true;
+      }
+    }
+    awaits_all = awaits_all || (!each.confirmed && each.policy == OnDataLoss::Refuse);
+  }
+  if (own_.torn && !awaits_all) {
+    own_.torn = false;
+    own_changed_ = true;
+  }
+}
+
+const RecoveryGuard::Guarded* RecoveryGuard::find(InstanceId instance) const {
+  const auto found = std::find_if(objects_.begin(), objects_.end(),
+                                  [&](const Guarded& each) { return each.route->id == instance; });
+  return found == objects_.end() ? nullptr : &*found;
+}
+
+RecoveryGuard::Guarded& RecoveryGuard::object(InstanceId instance) {
+  const Guarded* found = find(instance);
+  PARLEY_ASSERT(found != nullptr);
+  return objects_[static_cast<std::size_t>(found - objects_.data())];
+}
+
+void RecoveryGuard::on_members(InstanceId instance, SharedMembership members) {
+  object(instance).members = std::move(members);
+}
+
+/// A single member that a master chose could commit without any statement.
+bool RecoveryGuard::holds_inputs(InstanceId instance) const {
+  if (!settled_ || own_.refused) return true;
+  const Guarded* guarded = find(instance);
+  return guarded != nullptr && guarded->master && !guarded->confirmed;
+}
+
+bool RecoveryGuard::is_open(InstanceId instance, PrincipalId peer) const {
+  const Guarded* guarded = find(instance);
+  return guarded == nullptr || (guarded->confirmed && !own_.refused && confirming_.contains(peer));
+}
+
+Participation RecoveryGuard::participation(InstanceId instance) const {
+  if (own_.refused) return Participation::Refused;
+  const Guarded* guarded = find(instance);
+  if (guarded == nullptr) return Participation::Voting;
+  const bool awaits_all = own_.torn && guarded->policy == OnDataLoss::Refuse && !guarded->confirmed;
+  if (awaits_all || own_.recoveries.contains(instance)) return Participation::Recovering;
+  return guarded->confirmed ? Participation::Voting : Participation::Unconfirmed;
+}
+
+}  // namespace parley

@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What the recovery guard remembers of its peers, what it tells them of its logs, and its own log.
+//
+//   record = format:u8 has_own:flag [Own] count:varint { peer:varint PeerMemory }
+//
+// A record holds what has changed; the one chunk of a snapshot is a record that holds everything.
+#include <algorithm>
+
+#include "core/kernel/kernel_notes.h"
+#include "core/kernel/recovery/guard.h"
+
+namespace parley {
+namespace {
+
+constexpr std::uint8_t guard_log_format = 1;
+constexpr std::uint64_t guard_records_per_snapshot = 64;
+constexpr unsigned stamp_token_bits = 20;
+constexpr std::uint64_t stamp_token_mask = (std::uint64_t{1} << stamp_token_bits) - 1;
+
+}  // namespace
+
+void RecoveryGuard::on_announcement(PrincipalId peer, const recovery::Announcement& message,
+                                    Effects& effects) {
+  const recovery::Lineage& lineage = message.lineage;
+  const auto known = peers_.find(peer);
+  recovery::Verdict verdict{.token = lineage.current().token};
+  if (known != peers_.end()) {
+    const recovery::Finding finding = compare(known->second, lineage, message.at_start);
+    if (finding != recovery::Finding::Current) {
+      verdict.finding = static_cast<std::uint64_t>(finding);
+      verdict.remembered_start = known->second.lineage.current().number;
+      on_stale_peer(peer, {verdict.token, finding, voted_since_loss(known->second, lineage)},
+                    effects);
+      return effects.push_back(Send{peer, recovery::Verdict::type, parley::encode(verdict)});
+    }
+  }
+  const bool is_new_start =
+      known == peers_.end() || known->second.lineage.current().token != verdict.token;
+  recovery::PeerMemory& memory = peers_[peer];
+  if (is_new_start) memory.records.clear();
+  // The verdict must not leave before this start is durable here.
+  if (is_new_start || lineage.current().number > memory.lineage.current().number) {
+    if (memory.lineage.identity != lineage.identity)
+      memory.former_identity = memory.lineage.identity;
+    memory.lineage = lineage;
+    peers_changed_.insert(peer);
+  }
+  for (const auto& [instance, count] : message.now) {
+    if (find(instance) != nullptr) remember_records(instance, peer, count);
+  }
+  // Ahead of the verdict, so that the peer's answer arrives before its first statement. A peer
+  // that has restarted may also have forgotten this node.
+  if (is_new_start || (message.wants_answer && !confirming_.contains(peer))) {
+    announce(PrincipalSet{peer}, effects);
+  }
+  if (!message.wants_answer) return;
+  for (const Guarded& each : objects_) verdict.members[each.route->id] = each.members->members;
+  effects.push_back(Send{peer, recovery::Verdict::type, parley::encode(verdict)});
+}
+
+void RecoveryGuard::on_stale_peer(PrincipalId peer, const StalePeer& stale, Effects& effects) {
+  StalePeer& before = stale_peers_[peer];
+  if (before.token == stale.token && (before.has_voted || !stale.has_voted)) return;
+  before = stale;
+  effects.push_back(Note{&kernel_notes::peer_lost_data, {peer.value, stale.has_voted ? 1U : 0U}});
+  if (!stale.has_voted) return;
+  for (const Guarded& each : objects_) {
+    const InstanceId instance = each.route->id;
+    if (each.policy == OnDataLoss::Recover && each.route->hosts.contains(peer)) {
+      own_.forks[instance] = true;
+      own_changed_ = true;
+    }
+  }
+  instruct_backends(effects);
+}
+
+const recovery::PeerMemory* RecoveryGuard::memory_of(PrincipalId peer) const {
+  const auto found = peers_.find(peer);
+  return found == peers_.end() ? nullptr : &found->second;
+}
+
+/// True if the report timer has to be started.
+bool RecoveryGuard::wants_report() {
+  if (std::exchange(report_timer_runs_, true)) return false;
+  report_wanted_ = true;
+  return true;
+}
+
+std::uint64_t RecoveryGuard::stamp(InstanceId instance) const {
+  const std::uint64_t count = records(instance);
+  if (count == 0 || own_.lineage.starts.empty()) return 0;
+  return count << stamp_token_bits | (own_.lineage.current().token & stamp_token_mask);
+}
+
+bool RecoveryGuard::on_peer_stamp(InstanceId instance, PrincipalId peer, std::uint64_t stamp) {
+  const recovery::PeerMemory* memory = memory_of(peer);
+  const bool is_of_that_start =
+      memory != nullptr && ((memory->lineage.current().token ^ stamp) & stamp_token_mask) == 0;
+  return is_of_that_start && remember_records(instance, peer, stamp >> stamp_token_bits);
+}
+
+bool RecoveryGuard::remember_records(InstanceId instance, PrincipalId peer, std::uint64_t count) {
+  std::uint64_t& remembered = peers_.at(peer).records[instance];
+  if (count <= remembered) return false;
+  remembered = count;
+  peers_grown_.insert(peer);
+  return wants_report();
+}
+
+void RecoveryGuard::on_recovered(InstanceId instance, LogIndex last) {
+  object(instance).last = last.value;
+}
+
+bool RecoveryGuard::on_persist(InstanceId instance, const Persist& persist) {
+  std::uint64_t& last = object(instance).last;
+  if (const auto* truncate = std::get_if<TruncateSuffix>(&persist.change)) {
+    if (truncate->index.value == 0 || truncate->index.value > last) return false;
+    own_.truncated[instance] += last - (truncate->index.value - 1);
+    last = truncate->index.value - 1;
+    own_changed_ = true;
+    return true;
+  }
+  if (const auto* snapshot = std::get_if<Snapshot>(&persist.change)) {
+    last = std::max(last, snapshot->index.value);
+  }
+  if (!std::holds_alternative<Append>(persist.change)) return false;
+  ++last;
+  has_grown_ = true;
+  return wants_report();
+}
+
+std::uint64_t RecoveryGuard::records(InstanceId instance) const {
+  const Guarded* guarded = find(instance);
+  if (guarded == nullptr) return 0;
+  const auto truncated = own_.truncated.find(instance);
+  return guarded->last + (truncated == own_.truncated.end() ? 0 : truncated->second);
+}
+
+recovery::RecordCounts RecoveryGuard::record_counts() const {
+  recovery::RecordCounts counts;
+  for (const Guarded& each : objects_) counts[each.route->id] = records(each.route->id);
+  return counts;
+}
+
+/// Statements tell a leader how long its followers' logs are. This tells the followers, too.
+void RecoveryGuard::report(Effects& effects) {
+  peers_changed_ |= std::exchange(peers_grown_, {});
+  if (!std::exchange(has_grown_, false) || own_.refused) return;
+  PrincipalSet members;
+  for (const Guarded& each : objects_) {
+    if (each.members->members.contains(self_)) members |= each.members->members;
+  }
+  announce(members & confirming_, effects);
+}
+
+void RecoveryGuard::read_log(const Recovered& recovered) {
+  snapshot_index_ = last_record_ = recovered.snapshot_index;
+  for (const Bytes& chunk : recovered.snapshot_chunks) read_record(chunk);
+  for (const Recovered::Record& record : recovered.records) {
+    read_record(record.bytes);
+    last_record_ = record.index;
+  }
+}
+
+void RecoveryGuard::read_record(ByteView record) {
+  Reader in{record};
+  const std::uint8_t format = in.u8();
+  if (in.flag()) own_ = read_message<Own>(in);
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    const PrincipalId peer{static_cast<std::uint32_t>(in.varint())};
+    peers_[peer] = read_message<recovery::PeerMemory>(in);
+  }
+  PARLEY_ASSERT(format == guard_log_format && in.finished() && "the guard's log does not decode");
+}
+
+SharedBytes RecoveryGuard::make_record(bool with_own, const PrincipalSet& peers) const {
+  return written([&](Writer& out) {
+    out.u8(guard_log_format);
+    out.flag(with_own);
+    if (with_own) write_message(out, own_);
+    out.varint(peers.size());
+    peers.for_each([&](PrincipalId peer) {
+      out.varint(peer.value);
+      write_message(out, peers_.at(peer));
+    });
+  });
+}
+
+void RecoveryGuard::write_changes(Effects& effects) {
+  if (!own_changed_ && peers_changed_.empty()) return;
+  effects.push_back(Persist{
+      Append{make_record(std::exchange(own_changed_, false), std::exchange(peers_changed_, {}))}});
+  if (++last_record_.value < snapshot_index_.value + guard_records_per_snapshot) return;
+  snapshot_index_ = last_record_;
+  PrincipalSet all;
+  for (const auto& [peer, memory] : peers_) all.insert(peer);
+  effects.push_back(Persist{Snapshot{last_record_, {make_record(true, all)}}});
+  effects.push_back(Persist{TrimPrefix{last_record_}});
+}
+
+void RecoveryGuard::encode(StateWriter& out) const {
+  write_message(out, own_);
+  out.varint(peers_.size());
+  for (const auto& [peer, memory] : peers_) {
+    out.principal(peer);
+    write_message(out, memory);
+  }
+  for (const Guarded& each : objects_) {
+    out.varint(each.last);
+    out.flag(each.confirmed);
+  }
+  recovery::as_record_counts.write(out, at_start_);
+  for (const PrincipalSet* peers : {&asked_, &wanted_, &confirming_, &peers_grown_}) {
+    out.principals(*peers);
+  }
+  for (const bool flag : {settled_, loss_.has_value(), has_grown_, report_timer_runs_}) {
+    out.flag(flag);
+  }
+  out.varint(last_record_.value);
+  out.varint(static_cast<std::uint64_t>(retry_after_.count()));
+}
+
+}  // namespace parley

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "core/kernel/recovery/policy.h"
+
+#include <algorithm>
+
+#include "core/api/configuration.h"
+#include "core/kernel/wires.h"
+
+namespace parley::recovery {
+namespace {
+
+bool is_durable(const Tables& tables, const InstanceRoute& route) {
+  const StoreFactory* store = tables.catalogue->store(route.store.name);
+  return store != nullptr && store->durable();
+}
+
+/// Whether the node is a learner or standby of an object whose members are fixed.
+bool never_votes(const Tables& tables, const InstanceRoute& route, PrincipalId self) {
+  const ObjectEntry& object = tables.deployment.objects[route.id.value - 1U];
+  const Plugin* backend = tables.catalogue->find(PARLEY_KIND_BACKEND, object.backend.name);
+  const bool reconfigures =
+      (backend->descriptor->guarantees & PARLEY_GUARANTEE_RECONFIGURES) != 0 ||
+      wire_from(port_configuration, route.wires) != nullptr;
+  return !reconfigures && !route.membership->members.contains(self);
+}
+
+}  // namespace
+
+OnDataLoss on_data_loss(const Tables& tables, const InstanceRoute& route, PrincipalId self) {
+  const std::size_t position = route.id.value - 1U;
+  const std::size_t objects = tables.deployment.objects.size();
+  if (position >= objects) {
+    const bool in_hierarchy = !tables.deployment.programs[position - objects].topology.empty();
+    return in_hierarchy || route.store.name.empty() ? OnDataLoss::Rejoin : OnDataLoss::Refuse;
+  }
+  if (route.on_data_loss == OnDataLoss::Refuse && never_votes(tables, route, self)) {
+    return OnDataLoss::Rejoin;
+  }
+  return route.on_data_loss;
+}
+
+const InstanceRoute* first_unrecoverable(const Tables& tables, PrincipalId self) {
+  const auto hosted = [&](const InstanceRoute& route) { return route.hosts.contains(self); };
+  const bool has_durable =
+      std::any_of(tables.instances.begin(), tables.instances.end(),
+                  [&](const auto& route) { return hosted(route) && is_durable(tables, route); });
+  for (const InstanceRoute& route : tables.instances) {
+    if (!hosted(route) || is_durable(tables, route) != has_durable) continue;
+    if (on_data_loss(tables, route, self) == OnDataLoss::Refuse) return &route;
+  }
+  return nullptr;
+}
+
+std::vector<const InstanceRoute*> guarded_objects(const Tables& tables, PrincipalId self) {
+  std::vector<const InstanceRoute*> durable;
+  std::vector<const InstanceRoute*> all;
+  bool has_durable = false;
+  for (const InstanceRoute& route : tables.instances) {
+    if (!route.hosts.contains(self)) continue;
+    has_durable = has_durable || is_durable(tables, route);
+    if (route.id.value > tables.deployment.objects.size()) continue;
+    all.push_back(&route);
+    if (is_durable(tables, route)) durable.push_back(&route);
+  }
+  return has_durable || first_unrecoverable(tables, self) != nullptr ? durable : all;
+}
+
+}  // namespace parley::recovery

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Real nodes whose directories are damaged, emptied or rolled back while they are down.
+#include "apps/torture/resp_client.h"
+#include "tests/e2e/objects/shipped_cluster.h"
+
+namespace parley::e2e::recovery_test {
+namespace {
+
+namespace fs = std::filesystem;
+using Kind = torture::RespReply::Kind;
+
+/// The store of configs/kv.toml with another backend or store.
+class Cluster : public ShippedCluster {
+ public:
+  explicit Cluster(const std::string& store, const std::string& backend = "multi_paxos")
+      : ShippedCluster("kv.toml", {{"store = .*", "store = \"" + store + "\""},
+                                   {"backend = .*", "backend = \"" + backend + "\""}}),
+        store_(store) {}
+
+  /// Repeats the command until it has an answer that is no error.
+  torture::RespReply ask(const std::string& node, const torture::RespClient::Words& words) const {
+    constexpr std::chrono::seconds patience{3};
+    torture::RespReply reply;
+    EXPECT_TRUE(eventually([&] {
+      torture::RespClient client;
+      if (client.connect(resp(node), patience)) reply = client.commands({words}, patience);
+      return reply.kind != Kind::Broken && reply.kind != Kind::Failure;
+    })) << words.front();
+    return reply;
+  }
+  bool logs(const std::string& node, const std::string& text) const {
+    return eventually([&] { return log_of(node).find(text) != std::string::npos; });
+  }
+  bool exports(const std::string& node, const std::string& sample) const {
+    return eventually([&] { return get(node, "/metrics").body.find(sample) != std::string::npos; });
+  }
+
+  void back_up(const std::string& node) const {
+    fs::copy(data_of(node), folder() / "backup", fs::copy_options::recursive);
+  }
+  void roll_back(const std::string& node) const {
+    fs::remove_all(data_of(node));
+    fs::copy(folder() / "backup", data_of(node), fs::copy_options::recursive);
+  }
+  /// The file of the node's store that holds the text, and where.
+  std::pair<fs::path, std::size_t> find(const std::string& node, const std::string& text) const {
+    for (const auto& entry : fs::directory_iterator{data_of(node) / store_}) {
+      std::ifstream in{entry.path(), std::ios::binary};
+      const std::string content{std::istreambuf_iterator<char>{in}, {}};
+      if (const std::size_t at = content.rfind(text); at != std::string::npos) {
+        return {entry.path(), at};
+      }
+    }
+    ADD_FAILURE() << text << " is in no file of " << node;
+    return {};
+  }
+  void flip_bit(const std::string& node, const std::string& text) const {
+    const auto [path, at] = find(node, text);
+    std::fstream file{path, std::ios::in | std::ios::out | std::ios::binary};
+    file.seekp(static_cast<std::streamoff>(at)).put(static_cast<char>(text.front() ^ 1));
+  }
+
+ private:
+  std::string store_;
+};
+
+struct Damage {
+  const char* name;
+  void (*apply)(const Cluster& cluster);
+};
+
+constexpr std::array damages = {
+    Damage{"FlippedLast", [](const Cluster& cluster) { cluster.flip_bit("r2", "acknowledged"); }},
+    Damage{"FlippedEarlier", [](const Cluster& cluster) { cluster.flip_bit("r2", "earlier"); }},
+    Damage{"Truncated",
+           [](const Cluster& cluster) {
+             const auto [path, at] = cluster.find("r2", "earlier");
+             fs::resize_file(path, at);
+           }},
+    Damage{"FileLost",
+           [](const Cluster& cluster) { fs::remove(cluster.find("r2", "earlier").first); }},
+    Damage{"Wiped", [](const Cluster& cluster) { fs::remove_all(cluster.data_of("r2")); }},
+    Damage{"RolledBack", [](const Cluster& cluster) { cluster.roll_back("r2"); }},
+};
+
+/// Leaves all nodes down, with a write that only r1 and r2 have, and a backup of r2 from before.
+void write_without_r3(Cluster& cluster) {
+  cluster.start_all();
+  cluster.stop_all();
+  cluster.back_up("r2");
+  cluster.start_all();
+  EXPECT_TRUE(cluster.exports("r3", "parley_ready 1"));
+  cluster.ask("r3", {"SET", "first", "1"});
+  cluster.kill_hard("r3");
+  cluster.ask("r1", {"SET", "other", "earlier"});
+  cluster.ask("r1", {"SET", "key", "acknowledged"});
+  cluster.stop_all();
+}
+
+class RecoveryTest : public testing::TestWithParam<std::tuple<const char*, Damage>> {};
+
+TEST_P(RecoveryTest, ADamagedNodeDoesNotVoteUntilItHasRecoveredByItself) {
+  Cluster cluster{std::get<0>(GetParam())};
+  write_without_r3(cluster);
+  std::get<1>(GetParam()).apply(cluster);
+  cluster.start("r2");
+  cluster.start("r3");
+  ASSERT_TRUE(cluster.exports("r2", "parley_recovering{instance=\"kv\"} 1"));
+  EXPECT_EQ(cluster.get("r2", "/readyz").status, 503);
+  torture::RespClient client;
+  ASSERT_TRUE(
+      eventually([&] { return client.connect(cluster.resp("r3"), std::chrono::seconds{1}); }));
+  const Kind read = client.commands({{"GET", "key"}}, std::chrono::milliseconds{1'200}).kind;
+  EXPECT_TRUE(read == Kind::Broken || read == Kind::Failure);
+
+  cluster.start("r1");
+  ASSERT_TRUE(cluster.logs("r2", "recovered after"));
+  cluster.kill_hard("r1");
+  EXPECT_EQ(cluster.ask("r2", {"GET", "key"}).text, "acknowledged");
+  EXPECT_EQ(cluster.ask("r3", {"SET", "again", "1"}).text, "OK");
+}
+
+INSTANTIATE_TEST_SUITE_P(Faults, RecoveryTest,
+                         testing::Combine(testing::Values("journal", "rocksdb"),
+                                          testing::ValuesIn(damages)),
+                         [](const auto& row) {
+                           return std::get<0>(row.param) + std::string{std::get<1>(row.param).name};
+                         });
+
+class RefusalTest : public testing::TestWithParam<const char*> {};
+
+TEST_P(RefusalTest, ABackendWithoutRecoveryRefusesAndPrintsTheProcedure) {
+  Cluster cluster{"journal", GetParam()};
+  cluster.start_all();
+  cluster.ask("r1", {"SET", "key", "acknowledged"});
+  cluster.kill_hard("r2");
+  fs::rename(cluster.data_of("r2"), cluster.folder() / "backup");
+  cluster.start("r2");
+  EXPECT_EQ(cluster.status_of("r2"), 74);
+  EXPECT_TRUE(cluster.logs("r2", "it is empty or was replaced"));
+  EXPECT_TRUE(cluster.logs("r2", "2. Otherwise keep r2 stopped"));
+
+  // Damage that the node finds itself changes nothing on its disk.
+  cluster.roll_back("r2");
+  cluster.flip_bit("r2", "parley journal");
+  cluster.start("r2");
+  EXPECT_EQ(cluster.status_of("r2"), 74);
+  EXPECT_FALSE(fs::exists(cluster.data_of("r2") / "damaged"));
+
+  // The first step of the procedure.
+  cluster.roll_back("r2");
+  cluster.start("r2");
+  EXPECT_EQ(cluster.ask("r2", {"GET", "key"}).text, "acknowledged");
+}
+
+INSTANTIATE_TEST_SUITE_P(Backends, RefusalTest,
+                         testing::Values("caspaxos", "chain", "primary_backup", "vertical_paxos"),
+                         [](const auto& row) { return std::string{row.param}; });
+
+// Goal: the documented limit. r3 is down while r2 starts anew, so it cannot know of the rollback.
+TEST(ConflictTest, AReturningNodeKeepsItsEntriesAndRaisesTheAlert) {
+  Cluster cluster{"journal"};
+  cluster.start_all();
+  cluster.ask("r1", {"SET", "first", "1"});
+  cluster.stop_all();
+  cluster.back_up("r2");
+  cluster.start("r1");
+  cluster.start("r2");
+  cluster.ask("r1", {"SET", "key", "acknowledged"});
+  cluster.stop_all();
+  cluster.roll_back("r2");
+  cluster.start("r2");
+  cluster.start("r3");
+  cluster.ask("r3", {"SET", "key", "forked"});
+
+  cluster.start("r1");
+  EXPECT_TRUE(cluster.logs("r1", "It has voted since"));
+  EXPECT_TRUE(cluster.exports("r1", "parley_history_conflict{instance=\"kv\"} 1"));
+  EXPECT_EQ(cluster.get("r1", "/readyz").status, 503);
+  cluster.stop_all();
+  const std::string state = cluster.folder() / "r1.state";
+  const Finished salvage = run_parley("objects salvage " + cluster.file() + " kv " +
+                                      cluster.data_of("r1").string() + " " + state);
+  ASSERT_EQ(salvage.status, 0) << salvage.output;
+  std::ifstream in{state, std::ios::binary};
+  EXPECT_NE(std::string(std::istreambuf_iterator<char>{in}, {}).find("acknowledged"),
+            std::string::npos);
+}
+
+}  // namespace
+}  // namespace parley::e2e::recovery_test
