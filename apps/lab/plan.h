@@ -30,10 +30,18 @@ enum class FaultClass : std::uint8_t {
   ClockDrift,
   DriftBeyondBound,
   ChangeMembers,
+  BitRot,
+  LostFile,
+  TruncatedFile,
+  RolledBack,
+  Wiped,
+  OneWayLink,
+  BlackHole,
+  LimitedBandwidth,
 };
 
 /// In the order of FaultClass.
-inline constexpr std::array<std::string_view, 12> fault_names = {
+inline constexpr std::array<std::string_view, 20> fault_names = {
     "partition",
     "crash_restart",
     "pause",
@@ -46,7 +54,19 @@ inline constexpr std::array<std::string_view, 12> fault_names = {
     "clock_drift",
     "drift_beyond_bound",
     "change_members",
+    "bit_rot",
+    "lost_file",
+    "truncated_file",
+    "rolled_back",
+    "wiped",
+    "one_way_link",
+    "black_hole",
+    "limited_bandwidth",
 };
+
+constexpr bool is_storage_fault(FaultClass fault) {
+  return fault >= FaultClass::BitRot && fault <= FaultClass::Wiped;
+}
 
 constexpr std::string_view name_of(FaultClass fault) {
   return fault_names[static_cast<std::size_t>(fault)];

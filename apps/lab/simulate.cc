@@ -9,6 +9,7 @@
 #include "apps/lab/world/injector.h"
 #include "apps/lab/world/member_changes.h"
 #include "apps/lab/world/processes.h"
+#include "apps/lab/world/storage_faults.h"
 #include "apps/lab/world/trials.h"
 #include "apps/lab/world/upcalls.h"
 #include "apps/lab/world/workload.h"
@@ -25,6 +26,7 @@ namespace {
 constexpr std::uint32_t boot_stagger_ticks = 5;
 constexpr std::uint32_t ticks_between_inputs = 100;
 constexpr std::uint32_t grace_ticks = 100;  ///< What goes on after the last caller's end.
+constexpr std::uint32_t storage_poll_ticks = 25;
 constexpr std::uint64_t durations_count = 8;
 
 /// The same deployment, all of its statements sealed by `ideal`.
@@ -118,6 +120,11 @@ WorldSetting draw_world(std::uint64_t seed, std::size_t nodes_count) {
   return setting;
 }
 
+bool has_fault(const Plan& plan, bool (*is_wanted)(FaultClass)) {
+  return std::any_of(plan.faults.begin(), plan.faults.end(),
+                     [&](const FaultPlan& fault) { return is_wanted(fault.fault); });
+}
+
 /// What callers change, processes could not explain.
 bool asked_both_ways(const Plan& plan, const Deployment& deployment) {
   std::map<std::size_t, Asking> ways;
@@ -141,15 +148,22 @@ class Run final : public WorldObserver {
         listener_(listener),
         refinement_(*simulator.tables_),
         hierarchies_(*simulator.tables_),
-        world_(setting(simulator, seed, listener), node_maker(simulator), *this),
+        world_(setting(simulator, plan_, seed, listener), node_maker(simulator), *this),
         members_(world_, *simulator.tables_),
+        storage_(
+            world_, *simulator.tables_,
+            has_fault(plan_, [](FaultClass fault) { return fault == FaultClass::ChangeMembers; })),
         injector_(world_, {.faults = plan_.faults,
                            .seed = seed,
                            .tick = plan_.tick,
                            .hurt_ticks = plan_.hurt_ticks,
                            .drift_bound_ppm = clock_drift_max_ppm(simulator.tables_->deployment),
                            .crashable = simulator.crashable_,
-                           .change_members = [this](Prng& prng) { members_.ask(prng); }}),
+                           .change_members = [this](Prng& prng) { members_.ask(prng); },
+                           .damage_disk =
+                               [this](FaultClass fault, PrincipalId node, Prng& prng) {
+                                 return storage_.inject(fault, node, prng);
+                               }}),
         callers_(world_, *simulator.tables_, plan_, seed),
         processes_(world_, *simulator.tables_, plan_, seed),
         trials_(world_, *simulator.tables_, seed),
@@ -173,6 +187,7 @@ class Run final : public WorldObserver {
     for (std::uint32_t i = 0; i < inputs_.size(); ++i) {
       set_alarm(Duration{invention_.between(0, ticks(plan_.hurt_ticks).count())}, What::Ask, i);
     }
+    if (simulator_.loses_data_) set_alarm(ticks(storage_poll_ticks), What::PollStorage);
     injector_.begin();
     callers_.begin();
     processes_.begin();
@@ -198,6 +213,7 @@ class Run final : public WorldObserver {
       }
     }
     members_.on_notes(notes);
+    storage_.on_notes(notes);
     trials_.on_notes(node, notes);
     violate_if_judged(hierarchies_.on_notes(node, notes, world_.now()));
   }
@@ -211,7 +227,8 @@ class Run final : public WorldObserver {
       violate(invariants_.on_decide(node, decided));
       callers_.on_decided(decided.instance, decided.value);
     }
-    if (!simulator_.options_.refinement) return;
+    // A backend starts before its node refuses, and describes what it finds on the damaged disk.
+    if (!simulator_.options_.refinement || storage_.must_refuse(node)) return;
     refinement_.on_decides(output.decides);
     violate(refinement_.on_notes(node, output.notes));
   }
@@ -275,14 +292,16 @@ class Run final : public WorldObserver {
   }
 
  private:
-  enum class What : std::uint8_t { Boot, Heal, Deadline, End, Ask, AskOn };
+  enum class What : std::uint8_t { Boot, Heal, Deadline, End, Ask, AskOn, PollStorage };
 
-  static WorldSetting setting(const Simulator& simulator, std::uint64_t seed,
+  static WorldSetting setting(const Simulator& simulator, const Plan& plan, std::uint64_t seed,
                               const StepListener* listener) {
     WorldSetting drawn = draw_world(seed, simulator.tables_->deployment.principals.size());
     drawn.digest = simulator.options_.digest;
     drawn.observe_steps = listener != nullptr;
     drawn.evidence_detects_damage = simulator.evidence_detects_damage_;
+    drawn.reports_loss = !simulator.options_.trusts_stores;
+    drawn.keeps_disk_history = simulator.loses_data_ && has_fault(plan, is_storage_fault);
     return drawn;
   }
 
@@ -296,7 +315,7 @@ class Run final : public WorldObserver {
   bool judged() const { return simulator_.options_.invariants && plan_.expect_agreement; }
   bool all_done() const {
     return callers_.all_done() && processes_.all_done() && trials_.all_done() &&
-           hierarchies_.is_whole();
+           hierarchies_.is_whole() && storage_.not_voting().empty();
   }
   Duration ticks(std::uint32_t count) const { return plan_.tick * std::int64_t{count}; }
 
@@ -324,7 +343,8 @@ class Run final : public WorldObserver {
               "progress_after_heal",
               "expected every caller to end within " + std::to_string(plan_.progress_ticks) +
                   " ticks after the healing, found unfinished: " + callers_.unfinished() +
-                  processes_.unfinished() + trials_.unfinished() + hierarchies_.unfinished()});
+                  processes_.unfinished() + trials_.unfinished() + hierarchies_.unfinished() +
+                  storage_.not_voting()});
         }
         world_.stop();
         return;
@@ -335,6 +355,10 @@ class Run final : public WorldObserver {
         return give_input(detail);
       case What::AskOn:
         return ask_on();
+      case What::PollStorage:
+        storage_.poll();
+        if (healed_ && all_done()) end_soon();
+        return set_alarm(world_.now() + ticks(storage_poll_ticks), What::PollStorage);
     }
   }
 
@@ -405,6 +429,7 @@ class Run final : public WorldObserver {
   HierarchyWatch hierarchies_;
   World world_;
   MemberChanges members_;
+  StorageFaults storage_;
   Injector injector_;
   Callers callers_;
   Processes processes_;
@@ -423,6 +448,7 @@ Simulator::Simulator(std::shared_ptr<const Tables> tables, const SimulateOptions
       declared_notes_(find_declared_notes(*tables_)),
       crashable_(find_crashable(*tables_)),
       changes_members_(MemberChanges::possible(*tables_)),
+      loses_data_(!StorageFaults::candidates(*tables_).empty()),
       evidence_detects_damage_(all_detect_damage(*tables_)),
       inputs_(*tables_) {}
 

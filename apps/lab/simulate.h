@@ -29,6 +29,8 @@ struct SimulateOptions {
   bool invariants = true;
   bool refinement = true;  ///< Of backends that note it; one of the invariants.
   bool digest = true;
+  /// Nodes run without their recovery guard, to show that the checks notice what it prevents.
+  bool trusts_stores = false;
 };
 
 /// Hears every step of a run, for traces. `at` counts from the start of the run.
@@ -77,6 +79,7 @@ class Simulator {
   /// Whether that fault can happen to the deployment at all.
   bool suffers(FaultClass fault) const {
     if (fault == FaultClass::CrashRestart) return !crashable_.empty();
+    if (is_storage_fault(fault)) return loses_data_;
     return fault != FaultClass::ChangeMembers || changes_members_;
   }
   /// Nodes of the deployment that never crash, and why.
@@ -93,6 +96,7 @@ class Simulator {
   std::vector<std::string> declared_notes_;
   PrincipalSet crashable_;
   bool changes_members_ = false;  ///< Some backend changes its own.
+  bool loses_data_ = false;       ///< Storage faults can be injected into some node.
   bool evidence_detects_damage_ = false;
   InventedInputs inputs_;
 };

@@ -16,13 +16,26 @@ void Disk::sync(std::uint64_t batches) {
     for (const StoreChange& change : unsynced_.front()) {
       durable_[change.instance].apply(change.persist);
     }
+    if (keeps_history_) history_.push_back(std::move(unsynced_.front()));
     unsynced_.pop_front();
+    loss_ = DataLoss::None;
   }
 }
 
 void Disk::crash(Prng& prng, bool torn) {
   if (torn && !unsynced_.empty()) sync(synced_ + prng.below(unsynced_.size() + 1));
+  // Part of the first batch that is lost may have reached the disk. The size decides instead of the
+  // generator, so that this changes no other choice of a run.
+  if (torn && unsynced_.size() % 2 == 1) report(DataLoss::LastAppend);
   unsynced_.clear();
+}
+
+Disk Disk::as_of(std::uint64_t batches) const {
+  PARLEY_ASSERT(batches <= history_.size());
+  Disk earlier{true};
+  for (std::size_t batch = 0; batch < batches; ++batch) earlier.append(history_[batch]);
+  earlier.sync(batches);
+  return earlier;
 }
 
 std::map<InstanceId, Recovered> Disk::recover() const {

@@ -5,6 +5,7 @@
 // promises; which batches of the unsynced tail survive is a prefix.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -12,11 +13,15 @@
 
 #include "core/api/store.h"
 #include "core/base/prng.h"
+#include "core/kernel/node.h"
 
 namespace parley {
 
 class Disk {
  public:
+  /// A disk that keeps its history can be taken back to an earlier state.
+  explicit Disk(bool keeps_history = false) : keeps_history_(keeps_history) {}
+
   /// Effect: one batch, not durable yet.
   void append(std::vector<StoreChange> changes);
 
@@ -30,6 +35,13 @@ class Disk {
 
   /// What each instance would find after a crash: durable state only.
   std::map<InstanceId, Recovered> recover() const;
+
+  std::uint64_t synced() const { return synced_; }
+  /// The disk as it was when only its first `batches` were durable. Needs the history.
+  Disk as_of(std::uint64_t batches) const;
+  /// What the host would find when it opens the store, until the next batch is durable.
+  DataLoss loss() const { return loss_; }
+  void report(DataLoss loss) { loss_ = std::max(loss_, loss); }
 
  private:
   /// One instance's log and snapshot slot.
@@ -46,6 +58,9 @@ class Disk {
   std::map<InstanceId, Image> durable_;
   std::deque<std::vector<StoreChange>> unsynced_;
   std::uint64_t synced_ = 0;
+  DataLoss loss_ = DataLoss::None;
+  bool keeps_history_;
+  std::vector<std::vector<StoreChange>> history_;
 };
 
 }  // namespace parley

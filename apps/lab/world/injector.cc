@@ -11,6 +11,8 @@ namespace {
 // What is done to a disk or network at its worst, relative to its normal pace.
 constexpr std::int64_t slowdown_max = 50;
 constexpr std::int32_t drift_beyond_ppm_max = 500'000;
+constexpr std::uint64_t bytes_per_second_min = 4'000;
+constexpr std::uint64_t bandwidth_doublings = 8;
 
 bool is_share(FaultClass fault) {
   return fault == FaultClass::Loss || fault == FaultClass::Duplicate ||
@@ -140,15 +142,27 @@ void Injector::begin_episode(std::size_t index) {
     case FaultClass::ChangeMembers:
       if (setting_.change_members) setting_.change_members(prng);
       return;
+    case FaultClass::OneWayLink:
+    case FaultClass::BlackHole:
+      cut_one_link(entry, node);
+      break;
+    case FaultClass::LimitedBandwidth:
+      world_.network().limit_bandwidth(node,
+                                       bytes_per_second_min << prng.below(bandwidth_doublings));
+      break;
     default:
-      return;
+      if (!setting_.damage_disk || !setting_.damage_disk(fault, node, prng)) return;
   }
   set_alarm(end, What::EndEpisode, index, node.value);
 }
 
 void Injector::end_episode(std::size_t index, PrincipalId node) {
   Entry& entry = entries_[index];
-  switch (entry.plan.fault) {
+  switch (is_storage_fault(entry.plan.fault) ? FaultClass::CrashRestart : entry.plan.fault) {
+    case FaultClass::LimitedBandwidth:
+      return world_.network().limit_bandwidth(node, 0);
+    case FaultClass::OneWayLink:
+    case FaultClass::BlackHole:
     case FaultClass::Partition:
       for (const auto& [from, to] : entry.cut) world_.network().block(from, to, false);
       entry.cut.clear();
@@ -184,6 +198,21 @@ void Injector::cut_links(Entry& entry) {
   }
 }
 
+/// Silently drops what the node sends to one other node, and for a black hole the answers too.
+void Injector::cut_one_link(Entry& entry, PrincipalId node) {
+  const std::uint32_t count = world_.nodes_count();
+  if (!entry.cut.empty() || count < 2 || !Network::tells_links_apart(count)) return;
+  const auto distance = static_cast<std::uint32_t>(1 + entry.prng.below(count - 1));
+  const PrincipalId other{(node.value + distance) % count};
+  const auto cut = [&](PrincipalId from, PrincipalId to) {
+    if (world_.network().blocked(from, to)) return;
+    world_.network().block(from, to, true);
+    entry.cut.emplace_back(from, to);
+  };
+  cut(node, other);
+  if (entry.plan.fault == FaultClass::BlackHole) cut(other, node);
+}
+
 bool Injector::pick_alive(Entry& entry, PrincipalId& node, bool crashable_only) {
   const std::uint32_t count = world_.nodes_count();
   const auto start = static_cast<std::uint32_t>(entry.prng.below(count));
@@ -199,6 +228,7 @@ void Injector::heal() {
   healed_ = true;
   world_.network().unblock_all();
   world_.network().setting = network_;
+  world_.network().limit_bandwidth({}, 0);
   world_.slow_disks(1);
   for (std::uint32_t i = 0; i < world_.nodes_count(); ++i) {
     const PrincipalId node{i};

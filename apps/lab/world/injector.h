@@ -24,6 +24,8 @@ struct InjectorSetting {
   PrincipalSet crashable{};
   /// Asks some object for other members. Empty: none can have others.
   std::function<void(Prng&)> change_members{};
+  /// Crashes the node and damages its disk; false if it did not. Empty: disks are sound.
+  std::function<bool(FaultClass, PrincipalId, Prng&)> damage_disk{};
 };
 
 class Injector {
@@ -58,6 +60,7 @@ class Injector {
   void begin_episode(std::size_t index);
   void end_episode(std::size_t index, PrincipalId node);
   void cut_links(Entry& entry);
+  void cut_one_link(Entry& entry, PrincipalId node);
   bool pick_alive(Entry& entry, PrincipalId& node, bool crashable_only);
 
   World& world_;

@@ -34,6 +34,23 @@ void Network::block(PrincipalId from, PrincipalId to, bool is_blocked) {
   blocked_count_ += is_blocked ? 1 : static_cast<std::size_t>(-1);
 }
 
+void Network::limit_bandwidth(PrincipalId node, std::uint64_t bytes_per_second) {
+  limited_ = node;
+  bytes_per_second_ = bytes_per_second;
+  busy_until_.clear();
+}
+
+std::optional<Duration> Network::transmit(PrincipalId from, PrincipalId to, Duration now,
+                                          std::size_t size) {
+  constexpr Duration backlog_max = 1s;
+  if (bytes_per_second_ == 0 || (from != limited_ && to != limited_)) return now;
+  Duration& busy_until = busy_until_[link(from, to)];
+  if (busy_until > now + backlog_max) return std::nullopt;
+  const Duration takes =
+      Duration{1s} * static_cast<std::int64_t>(size) / static_cast<std::int64_t>(bytes_per_second_);
+  return busy_until = std::max(busy_until, now) + takes;
+}
+
 void Network::unblock_all() {
   std::fill(blocked_.begin(), blocked_.end(), false);
   blocked_count_ = 0;

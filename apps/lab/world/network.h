@@ -5,6 +5,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <vector>
 
 #include "core/base/duration.h"
@@ -54,6 +56,12 @@ class Network {
   void block(PrincipalId from, PrincipalId to, bool is_blocked);
   void unblock_all();
 
+  /// Limits every link to and from the node; 0 ends the limit. One node at a time.
+  void limit_bandwidth(PrincipalId node, std::uint64_t bytes_per_second);
+  /// When a frame of that size has left its link's queue; nullopt if the queue is full.
+  std::optional<Duration> transmit(PrincipalId from, PrincipalId to, Duration now,
+                                   std::size_t size);
+
   /// Whether links have an order, and partitions, of their own; larger worlds do
   /// without.
   static constexpr bool tells_links_apart(std::uint32_t nodes_count) { return nodes_count <= 512; }
@@ -69,6 +77,9 @@ class Network {
   std::vector<Duration> latest_;  ///< Per link: the last arrival in order.
   std::vector<bool> blocked_;
   std::size_t blocked_count_ = 0;
+  PrincipalId limited_{};
+  std::uint64_t bytes_per_second_ = 0;
+  std::map<std::size_t, Duration> busy_until_;  ///< Of the limited links.
 };
 
 }  // namespace parley

@@ -22,6 +22,8 @@ class SimulatedNode {
   virtual Component* component(InstanceId /*instance*/) const { return nullptr; }
   /// The machine of an instance, for checkers; null where there is none.
   virtual const Machine* machine(InstanceId /*instance*/) const { return nullptr; }
+  /// Null for a node without a kernel.
+  virtual const Node* kernel() const { return nullptr; }
 };
 
 /// A parley::Node; frames are really decoded and their evidence checked.
@@ -34,6 +36,7 @@ class KernelNode final : public SimulatedNode {
   void step(const NodeInput& input, NodeOutput& out) override { node_.step(input, out); }
   Component* component(InstanceId instance) const override { return node_.component(instance); }
   const Machine* machine(InstanceId instance) const override { return node_.machine(instance); }
+  const Node* kernel() const override { return &node_; }
   const Node& node() const { return node_; }
 
  private:

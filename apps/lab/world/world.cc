@@ -49,6 +49,7 @@ struct DiskQueue {
     std::uint64_t batches;  ///< Durable once this many are.
     std::unique_ptr<NodeOutput> output;
   };
+  explicit DiskQueue(Disk empty) : disk(std::move(empty)) {}
   Disk disk;
   std::deque<Waiting> waiting;
   std::uint64_t syncing = 0;  ///< What the sync under way covers; 0: none is.
@@ -82,13 +83,28 @@ std::uint32_t* World::heard(PrincipalId receiver, PrincipalId sender) {
 
 World::~World() = default;
 
+Disk& World::disk(PrincipalId node) {
+  std::unique_ptr<DiskQueue>& queue = slots_[node.value].disk;
+  if (queue == nullptr) queue = std::make_unique<DiskQueue>(Disk{setting_.keeps_disk_history});
+  return queue->disk;
+}
+
 void World::boot(PrincipalId node) {
   Slot& slot = slots_[node.value];
   PARLEY_ASSERT(slot.machine == nullptr);
   slot.machine = make_node_(node, choices_);
   ++slot.incarnation;
-  step(node,
-       Boot{slot.disk == nullptr ? std::map<InstanceId, Recovered>{} : slot.disk->disk.recover()});
+  // No connection leads from a process that has ended to one that starts later. It matters when
+  // the earlier process had another disk, which the new one would take for its peer's.
+  for (std::uint32_t other = 0; setting_.keeps_disk_history && other < slots_.size(); ++other) {
+    if (std::uint32_t* latest = heard(node, PrincipalId{other})) {
+      *latest = slots_[other].incarnation + (slots_[other].machine == nullptr ? 1 : 0);
+    }
+  }
+  Boot input;
+  if (slot.disk != nullptr) input.recovered = slot.disk->disk.recover();
+  if (setting_.reports_loss) input.loss = disk(node).loss();
+  step(node, NodeInput{std::move(input)});
   observer_.on_booted(node);
 }
 
@@ -275,9 +291,8 @@ void World::cancel_timer(Slot& slot, const TimerKey& key) {
 }
 
 void World::enqueue_durable(PrincipalId node, Slot& slot) {
-  if (slot.disk == nullptr) slot.disk = std::make_unique<DiskQueue>();
+  if (!output_.persists.empty()) disk(node).append(std::move(output_.persists));
   DiskQueue& queue = *slot.disk;
-  if (!output_.persists.empty()) queue.disk.append(std::move(output_.persists));
   std::unique_ptr<NodeOutput> output = take_spare(spare_outputs_);
   std::swap(*output, output_);
   queue.waiting.push_back({queue.disk.appended(), std::move(output)});
@@ -296,7 +311,10 @@ void World::release(PrincipalId node, const NodeOutput& output) {
   if (!output.notes.empty() || !output.decides.empty()) observer_.on_durable(node, output);
   for (const NodeOutput::Outgoing& outgoing : output.sends) {
     PARLEY_ASSERT(outgoing.to.value < slots_.size());
-    network_.route(node, outgoing.to, now_, [&](const Arrival& arrival) {
+    const std::optional<Duration> sent =
+        network_.transmit(node, outgoing.to, now_, frame_size(outgoing.frame));
+    if (!sent) continue;
+    network_.route(node, outgoing.to, *sent, [&](const Arrival& arrival) {
       queue_.push(arrival.at, EventKind::Delivery,
                   deliveries_.add({outgoing.frame, node, outgoing.to, incarnation, arrival.flips}));
     });

@@ -35,6 +35,8 @@ struct WorldSetting {
   /// Whether every frame's evidence tells flipped bits; otherwise the link's
   /// checksum is taken to drop damaged frames.
   bool evidence_detects_damage = false;
+  bool reports_loss = false;        ///< Nodes boot with Boot::loss, and so with a recovery guard.
+  bool keeps_disk_history = false;  ///< For Disk::as_of.
 };
 
 /// Who watches and drives a world. May call the world's submit and alarm at any
@@ -90,6 +92,12 @@ class World {
   /// From now on a sync takes this many times as long as the setting says.
   void slow_disks(std::int64_t factor) { sync_factor_ = factor; }
   Network& network() { return network_; }
+  /// It may be replaced while its node is down.
+  Disk& disk(PrincipalId node);
+  /// Null where the node has none, or is down.
+  const Node* kernel(PrincipalId node) const {
+    return alive(node) ? slots_[node.value].machine->kernel() : nullptr;
+  }
   /// The application side of a program on that node; null: there is none, or the node is down.
   Component* component(PrincipalId node, InstanceId instance) const {
     return alive(node) ? slots_[node.value].machine->component(instance) : nullptr;

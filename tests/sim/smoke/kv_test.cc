@@ -54,10 +54,14 @@ TEST_P(KvSimulation, HoldsUnderEveryFaultClass) {
 // its only successor from being elected; in the last a crash came between what a node had
 // decided and its telling anybody.
 TEST(KvSimulationTest, SeedsThatFoundSomethingHold) {
-  const SimulatedDeployment lab{"kv_multi_paxos.toml"};
+  // Under the faults, and without the recovery guard, with which they were found.
+  const SimulatedDeployment lab{"kv_multi_paxos.toml", {}, {.trusts_stores = true}};
   ASSERT_NE(lab.simulator, nullptr);
+  Plan plan = default_plan();
+  std::erase_if(plan.faults,
+                [](const FaultPlan& fault) { return fault.fault >= FaultClass::BitRot; });
   for (const std::uint64_t seed : {1636u, 6893u, 328u, 7297u, 8851u, 11159u}) {
-    const RunReport run = lab.simulator->run(default_plan(), seed);
+    const RunReport run = lab.simulator->run(plan, seed);
     EXPECT_FALSE(run.violation) << seed << ": " << run.violation->invariant;
   }
 }

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/lab/world/storage_faults.h"
+
+#include <algorithm>
+
+#include "core/api/refinement.h"
+#include "core/kernel/log_entry.h"
+#include "core/kernel/recovery/guard.h"
+#include "core/kernel/recovery/policy.h"
+
+namespace parley {
+namespace {
+
+/// The recovery guard of a node that would start from these logs, before it adds its start.
+RecoveryGuard guard_from(const Tables& tables, PrincipalId node,
+                         std::map<InstanceId, Recovered> logs) {
+  const auto objects = recovery::guarded_objects(tables, node);
+  RecoveryGuard guard{tables, node, objects, DataLoss::None};
+  for (const InstanceRoute* route : objects)
+    guard.on_recovered(route->id, last_of(logs[route->id]));
+  const auto count = static_cast<std::uint32_t>(tables.deployment.principals.size());
+  const Unwrapped own = unwrap(logs[guard_instance], guard_instance, node, count);
+  Effects unused;
+  guard.step(Start{node, nullptr, own.recovered}, unused);
+  return guard;
+}
+
+}  // namespace
+
+StorageFaults::StorageFaults(World& world, const Tables& tables, bool members_change)
+    : world_(world),
+      tables_(tables),
+      candidates_(candidates(tables)),
+      members_change_(members_change) {}
+
+PrincipalSet StorageFaults::candidates(const Tables& tables) {
+  PrincipalSet nodes;
+  for (std::size_t position = 0; position < tables.deployment.objects.size(); ++position) {
+    nodes |= tables.instances[position].hosts;
+  }
+  for (const InstanceRoute& route : tables.instances) {
+    const StoreFactory* store = tables.catalogue->store(route.store.name);
+    const bool is_object = route.id.value <= tables.deployment.objects.size();
+    if (store != nullptr && (!is_object || !store->durable())) nodes -= route.hosts;
+  }
+  return nodes;
+}
+
+bool StorageFaults::inject(FaultClass fault, PrincipalId node, Prng& prng) {
+  if (!candidates_.contains(node) || damaged_.contains(node) || !is_minority(node)) return false;
+  const std::uint64_t batches = world_.disk(node).synced();
+  if (batches == 0) return false;
+  Disk after = world_.disk(node).as_of(0);
+  bool only_peers_know = false;
+  const bool hits_last_append = fault != FaultClass::LostFile && prng.below(2) == 0;
+  if (fault == FaultClass::Wiped) {
+    only_peers_know = true;
+  } else if (fault == FaultClass::RolledBack) {
+    after = world_.disk(node).as_of(prng.below(batches));
+    only_peers_know = true;
+  } else if (hits_last_append) {
+    // The store cannot tell this from a torn write.
+    after = world_.disk(node).as_of(batches - 1);
+    after.report(DataLoss::LastAppend);
+    only_peers_know = recovery::first_unrecoverable(tables_, node) != nullptr;
+  } else {
+    after.report(DataLoss::Unbounded);  // The host sets the damaged store aside.
+  }
+  if (only_peers_know && !peers_would_notice(node, after)) return false;
+  world_.crash(node, false);
+  damaged_.emplace(node, world_.disk(node));
+  world_.disk(node) = std::move(after);
+  return true;
+}
+
+bool StorageFaults::is_minority(PrincipalId node) const {
+  if (has_shrunk_ || (members_change_ && !damaged_.empty())) return false;
+  const auto objects = recovery::guarded_objects(tables_, node);
+  return std::all_of(objects.begin(), objects.end(), [&](const InstanceRoute* route) {
+    return damaged_.size() + 1 < majority(route->membership->members.size());
+  });
+}
+
+/// Decided here from the disks alone, not by the comparison that is under test.
+bool StorageFaults::peers_would_notice(PrincipalId node, const Disk& older) const {
+  const RecoveryGuard own = guard_from(tables_, node, older.recover());
+  const std::vector<recovery::NodeStart>& starts = own.lineage().starts;
+  PrincipalSet peers;
+  for (const InstanceRoute* route : recovery::guarded_objects(tables_, node)) peers |= route->hosts;
+  peers.erase(node);
+  const std::vector<PrincipalId> all = peers.members();
+  return std::all_of(all.begin(), all.end(), [&](PrincipalId peer) {
+    const RecoveryGuard theirs = guard_from(tables_, peer, world_.disk(peer).recover());
+    const recovery::PeerMemory* memory = theirs.memory_of(node);
+    if (memory == nullptr) return false;
+    const recovery::NodeStart& met = memory->lineage.current();
+    if (starts.empty() || met.number > starts.back().number) return true;
+    return met.token == starts.back().token &&
+           std::any_of(memory->records.begin(), memory->records.end(),
+                       [&](const auto& log) { return log.second > own.records(log.first); });
+  });
+}
+
+void StorageFaults::on_notes(const std::vector<NodeOutput::Noted>& notes) {
+  if (!members_change_) return;
+  for (const NodeOutput::Noted& noted : notes) {
+    if (std::string_view{noted.note.declaration->name} != ado_notes::reconfigure.name) continue;
+    const std::size_t members = Reader{noted.note.detail}.principals(world_.nodes_count()).size();
+    has_shrunk_ = has_shrunk_ || members < 3;
+  }
+}
+
+bool StorageFaults::votes(PrincipalId node) const {
+  const Node* kernel = world_.kernel(node);
+  return kernel != nullptr &&
+         std::all_of(tables_.instances.begin(), tables_.instances.end(), [&](const auto& route) {
+           return kernel->participation(route.id) == Participation::Voting;
+         });
+}
+
+void StorageFaults::poll() {
+  for (auto entry = damaged_.begin(); entry != damaged_.end();) {
+    const PrincipalId node = entry->first;
+    const Node* kernel = world_.kernel(node);
+    if (kernel != nullptr && kernel->participation(guard_instance) == Participation::Refused) {
+      world_.crash(node, false);
+      world_.disk(node) = std::move(entry->second);
+      entry = damaged_.erase(entry);
+      world_.restart(node);
+      continue;
+    }
+    const Disk& disk = world_.disk(node);
+    const bool recovered = votes(node) && !must_refuse(node) && disk.synced() == disk.appended();
+    entry = recovered ? damaged_.erase(entry) : std::next(entry);
+  }
+}
+
+bool StorageFaults::must_refuse(PrincipalId node) const {
+  return damaged_.contains(node) && recovery::first_unrecoverable(tables_, node) != nullptr;
+}
+
+std::string StorageFaults::not_voting() const {
+  std::string text;
+  candidates_.for_each([&](PrincipalId node) {
+    if (votes(node) && !must_refuse(node)) return;
+    text += " node " + tables_.deployment.principals[node.value].name +
+            (votes(node) ? " votes with a damaged disk" : " does not vote");
+  });
+  return text;
+}
+
+}  // namespace parley

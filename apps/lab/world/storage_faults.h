@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Damages the disks of simulated nodes, within what Parley claims to survive: never more than a
+// minority of an object's members at a time, and a loss that the store cannot see only when every
+// peer durably remembers the newer directory.
+//
+// A node that refuses to go on gets its latest directory back, as the first step of its procedure
+// tells an operator to do.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "apps/lab/plan.h"
+#include "apps/lab/world/world.h"
+#include "core/kernel/tables.h"
+
+namespace parley {
+
+class StorageFaults {
+ public:
+  /// `world` and `tables` outlive it.
+  StorageFaults(World& world, const Tables& tables, bool members_change);
+
+  /// The nodes that have a recovery guard and no program with a store.
+  static PrincipalSet candidates(const Tables& tables);
+
+  /// Crashes the node and damages its disk. False, and nothing happens, if the fault would go
+  /// beyond the limits above. The caller restarts the node.
+  bool inject(FaultClass fault, PrincipalId node, Prng& prng);
+  void on_notes(const std::vector<NodeOutput::Noted>& notes);
+  /// Notices nodes that have recovered or refused. To be called from an alarm.
+  void poll();
+
+  /// Whether the node runs on a damaged disk with which it has to refuse.
+  bool must_refuse(PrincipalId node) const;
+  /// The nodes that do not vote, as text for a message; empty if all do.
+  std::string not_voting() const;
+
+ private:
+  bool is_minority(PrincipalId node) const;
+  bool peers_would_notice(PrincipalId node, const Disk& older) const;
+  bool votes(PrincipalId node) const;
+
+  World& world_;
+  const Tables& tables_;
+  PrincipalSet candidates_;
+  bool members_change_;
+  bool has_shrunk_ = false;  ///< To fewer than three members, of which one is no minority.
+  std::map<PrincipalId, Disk> damaged_;  ///< With the disk that each had before.
+};
+
+}  // namespace parley

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// tests/sim/storage_faults.toml against every backend, and against nodes without a recovery guard.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <fstream>
+
+#include "apps/parley/simulation/campaign.h"
+#include "apps/parley/simulation/plan_toml.h"
+#include "tests/sim/smoke/simulated_deployment.h"
+
+namespace parley::storage_test {
+namespace {
+
+CampaignReport run_storage_faults(const std::string& backend, const SimulateOptions& options) {
+  constexpr std::uint64_t seeds = 100;
+  const SimulatedDeployment lab{"kv_" + backend + ".toml", {}, options};
+  const std::string file = PARLEY_SOURCE_DIR "/tests/sim/storage_faults.toml";
+  std::ifstream in{file};
+  const Plan plan = read_plan({file, {std::istreambuf_iterator<char>{in}, {}}}).plan.value();
+  return run_campaign(*lab.simulator, plan, {.first_seed = 1, .seeds = seeds, .jobs = 2},
+                      [](const CampaignReport&) {});
+}
+
+class StorageSimulation : public ::testing::TestWithParam<std::string> {};
+
+TEST_P(StorageSimulation, NoWriteIsLostAndEveryDamagedNodeRecoversOrRefuses) {
+  const CampaignReport report = run_storage_faults(GetParam(), {});
+  for (const RunReport& run : report.violations) {
+    ADD_FAILURE() << "seed " << run.seed << ": " << run.violation->message;
+  }
+  EXPECT_TRUE(report.notes.contains("kernel_data_lost"));
+  EXPECT_TRUE(report.notes.contains(GetParam().starts_with("multi_paxos") ? "kernel_recovered"
+                                                                          : "kernel_refused"));
+}
+
+// Goal: the plan would show it if the guard were missing.
+TEST_P(StorageSimulation, NodesThatTrustTheirStoresBreakSafety) {
+  const CampaignReport report = run_storage_faults(GetParam(), {.trusts_stores = true});
+  EXPECT_TRUE(std::ranges::any_of(report.violations, [](const RunReport& run) {
+    return run.violation->invariant != "progress_after_heal";
+  }));
+}
+
+INSTANTIATE_TEST_SUITE_P(Backends, StorageSimulation,
+                         ::testing::Values("multi_paxos", "multi_paxos_3", "caspaxos", "chain",
+                                           "primary_backup", "vertical_paxos"),
+                         [](const auto& row) { return row.param; });
+
+}  // namespace
+}  // namespace parley::storage_test
