@@ -74,6 +74,28 @@ groups:
           summary: "{{ $labels.exported_instance }} elected {{ $value | humanize }} leaders in 15 minutes"
           description: "Calls stall during each election. Look for a slow disk, an overloaded node or a bad link."
 
+      - alert: ParleyNodeRecovering
+        expr: parley_recovering == 1
+        for: 30s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} lost data of {{ $labels.exported_instance }} and is recovering"
+          description: "It does not vote until it has restored its log from a quorum of the other members. Start any of them that is down."
+
+      - alert: ParleyStoreFault
+        expr: parley_store_faults_total{kind!="torn_tail"} > 0 unless parley_store_faults_total offset 1h > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} found a fault in its store: {{ $labels.kind }}"
+          description: "Its log names the files. Check the disk, and whether the directory was restored from a backup."
+
+      - alert: ParleyHistoryConflict
+        expr: parley_history_conflict == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} holds committed entries of {{ $labels.exported_instance }} that may contradict the cluster's"
+          description: "Acknowledged writes may be missing from the cluster. Keep this node's directory, and follow docs/operations.md."
+
       - alert: ParleyMemoryQuotaNear
         expr: parley_kv_memory_used_bytes / (parley_kv_memory_quota_bytes > 0) > 0.9
         for: 1m

@@ -273,13 +273,15 @@ tests:
               summary: "rounds of phases that c1 leads do not end"
               description: "Two members of its entity cannot reach each other, or a static one is gone: parley oracle map says who they are."
 
-  - name: a hierarchy that lost its state
+  - name: a conflicting history and a hierarchy that lost its state
     interval: 1m
     input_series:
+      - { series: 'parley_history_conflict{job="parley", instance="r1", exported_instance="kv"}', values: "0x5 1x5" }
       - { series: 'parley_properties_state_lost_total{job="parley", instance="c1", exported_instance="p"}', values: "0x5 1x5" }
     promql_expr_test:
       - { expr: ALERTS, eval_time: 4m, exp_samples: [] }
       - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
         eval_time: 8m
         exp_samples:
+          - { labels: '{alertname="ParleyHistoryConflict", severity="critical"}', value: 1 }
           - { labels: '{alertname="ParleyHierarchyStateLost", severity="critical"}', value: 1 }

@@ -154,6 +154,19 @@ TEST_F(AlertsTest, FrequentElections) {
   expect_firing(cluster, {"ParleyFrequentElections"}, true);
 }
 
+TEST_F(AlertsTest, ANodeThatCannotFinishItsRecovery) {
+  WatchedCluster cluster{"kv.toml"};
+  cluster.start_all();
+  for (const std::string& node : replicas) ASSERT_TRUE(cluster.writes(node));
+  cluster.stop_all();
+  std::filesystem::remove_all(cluster.data_of("r3"));
+  for (const std::string node : {"r1", "r3"}) cluster.start(node);
+  ASSERT_TRUE(cluster.is_unready("r3", "recovering"));
+  ASSERT_TRUE(cluster.is_unready("r1", "object kv"));
+  scrape(cluster, {"r1", "r3"});
+  expect_firing(cluster, {"ParleyNodeRecovering", "ParleyStoreFault"}, true);
+}
+
 TEST_F(AlertsTest, AFullStore) {
   WatchedCluster cluster{"kv.toml", {{"\\[resp\\]", "[resp]\nmemory_quota = \"1MiB\""}}};
   cluster.start_all();
