@@ -38,10 +38,11 @@ enum class FaultClass : std::uint8_t {
   OneWayLink,
   BlackHole,
   LimitedBandwidth,
+  WallClockJump,
 };
 
 /// In the order of FaultClass.
-inline constexpr std::array<std::string_view, 20> fault_names = {
+inline constexpr std::array<std::string_view, 21> fault_names = {
     "partition",
     "crash_restart",
     "pause",
@@ -62,6 +63,7 @@ inline constexpr std::array<std::string_view, 20> fault_names = {
     "one_way_link",
     "black_hole",
     "limited_bandwidth",
+    "wall_clock_jump",
 };
 
 constexpr bool is_storage_fault(FaultClass fault) {

@@ -9,6 +9,7 @@
 #include "apps/lab/world/injector.h"
 #include "apps/lab/world/member_changes.h"
 #include "apps/lab/world/processes.h"
+#include "apps/lab/world/simulated_hosts.h"
 #include "apps/lab/world/storage_faults.h"
 #include "apps/lab/world/trials.h"
 #include "apps/lab/world/upcalls.h"
@@ -27,6 +28,7 @@ constexpr std::uint32_t boot_stagger_ticks = 5;
 constexpr std::uint32_t ticks_between_inputs = 100;
 constexpr std::uint32_t grace_ticks = 100;  ///< What goes on after the last caller's end.
 constexpr std::uint32_t storage_poll_ticks = 25;
+constexpr std::uint32_t clock_poll_ticks = 100;
 constexpr std::uint64_t durations_count = 8;
 
 /// The same deployment, all of its statements sealed by `ideal`.
@@ -153,17 +155,21 @@ class Run final : public WorldObserver {
         storage_(
             world_, *simulator.tables_,
             has_fault(plan_, [](FaultClass fault) { return fault == FaultClass::ChangeMembers; })),
-        injector_(world_, {.faults = plan_.faults,
-                           .seed = seed,
-                           .tick = plan_.tick,
-                           .hurt_ticks = plan_.hurt_ticks,
-                           .drift_bound_ppm = clock_drift_max_ppm(simulator.tables_->deployment),
-                           .crashable = simulator.crashable_,
-                           .change_members = [this](Prng& prng) { members_.ask(prng); },
-                           .damage_disk =
-                               [this](FaultClass fault, PrincipalId node, Prng& prng) {
-                                 return storage_.inject(fault, node, prng);
-                               }}),
+        hosts_(
+            world_, *simulator.tables_,
+            has_fault(plan_, [](FaultClass fault) { return fault == FaultClass::WallClockJump; }),
+            simulator.options_.clock_mutation),
+        injector_(world_,
+                  {.faults = plan_.faults,
+                   .seed = seed,
+                   .tick = plan_.tick,
+                   .hurt_ticks = plan_.hurt_ticks,
+                   .drift_bound_ppm = clock_drift_max_ppm(simulator.tables_->deployment),
+                   .crashable = simulator.crashable_,
+                   .change_members = [this](Prng& prng) { members_.ask(prng); },
+                   .damage_disk = [this](FaultClass fault, PrincipalId node,
+                                         Prng& prng) { return storage_.inject(fault, node, prng); },
+                   .hosts = &hosts_}),
         callers_(world_, *simulator.tables_, plan_, seed),
         processes_(world_, *simulator.tables_, plan_, seed),
         trials_(world_, *simulator.tables_, seed),
@@ -188,6 +194,7 @@ class Run final : public WorldObserver {
       set_alarm(Duration{invention_.between(0, ticks(plan_.hurt_ticks).count())}, What::Ask, i);
     }
     if (simulator_.loses_data_) set_alarm(ticks(storage_poll_ticks), What::PollStorage);
+    if (simulator_.has_clocks_) set_alarm(ticks(clock_poll_ticks), What::PollClocks);
     injector_.begin();
     callers_.begin();
     processes_.begin();
@@ -269,6 +276,7 @@ class Run final : public WorldObserver {
     processes_.on_crashed(node);
   }
   void on_booted(PrincipalId node) override {
+    if (!simulator_.options_.trusts_stores) hosts_.on_booted(node);
     callers_.on_booted(node);
     trials_.on_booted(node);
   }
@@ -292,7 +300,7 @@ class Run final : public WorldObserver {
   }
 
  private:
-  enum class What : std::uint8_t { Boot, Heal, Deadline, End, Ask, AskOn, PollStorage };
+  enum class What : std::uint8_t { Boot, Heal, Deadline, End, Ask, AskOn, PollStorage, PollClocks };
 
   static WorldSetting setting(const Simulator& simulator, const Plan& plan, std::uint64_t seed,
                               const StepListener* listener) {
@@ -355,6 +363,9 @@ class Run final : public WorldObserver {
         return give_input(detail);
       case What::AskOn:
         return ask_on();
+      case What::PollClocks:
+        violate_if_judged(hosts_.poll());
+        return set_alarm(world_.now() + ticks(clock_poll_ticks), What::PollClocks);
       case What::PollStorage:
         storage_.poll();
         if (healed_ && all_done()) end_soon();
@@ -430,6 +441,7 @@ class Run final : public WorldObserver {
   World world_;
   MemberChanges members_;
   StorageFaults storage_;
+  SimulatedHosts hosts_;
   Injector injector_;
   Callers callers_;
   Processes processes_;
@@ -449,6 +461,7 @@ Simulator::Simulator(std::shared_ptr<const Tables> tables, const SimulateOptions
       crashable_(find_crashable(*tables_)),
       changes_members_(MemberChanges::possible(*tables_)),
       loses_data_(!StorageFaults::candidates(*tables_).empty()),
+      has_clocks_(SimulatedHosts::timed_object(*tables_) != nullptr),
       evidence_detects_damage_(all_detect_damage(*tables_)),
       inputs_(*tables_) {}
 

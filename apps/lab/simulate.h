@@ -20,6 +20,7 @@
 #include "core/base/result.h"
 #include "core/kernel/invariants.h"
 #include "core/kernel/node.h"
+#include "core/kernel/objects/agreed_clock.h"
 #include "core/kernel/tables.h"
 
 namespace parley {
@@ -31,6 +32,7 @@ struct SimulateOptions {
   bool digest = true;
   /// Nodes run without their recovery guard, to show that the checks notice what it prevents.
   bool trusts_stores = false;
+  ClockMutation clock_mutation = ClockMutation::None;  ///< For the same purpose.
 };
 
 /// Hears every step of a run, for traces. `at` counts from the start of the run.
@@ -79,6 +81,7 @@ class Simulator {
   /// Whether that fault can happen to the deployment at all.
   bool suffers(FaultClass fault) const {
     if (fault == FaultClass::CrashRestart) return !crashable_.empty();
+    if (fault == FaultClass::WallClockJump) return has_clocks_;
     if (is_storage_fault(fault)) return loses_data_;
     return fault != FaultClass::ChangeMembers || changes_members_;
   }
@@ -97,6 +100,7 @@ class Simulator {
   PrincipalSet crashable_;
   bool changes_members_ = false;  ///< Some backend changes its own.
   bool loses_data_ = false;       ///< Storage faults can be injected into some node.
+  bool has_clocks_ = false;       ///< Some object uses the time of day.
   bool evidence_detects_damage_ = false;
   InventedInputs inputs_;
 };

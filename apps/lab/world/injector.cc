@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "apps/lab/world/simulated_hosts.h"
 #include "apps/lab/world/workload.h"
 
 namespace parley {
@@ -150,6 +151,9 @@ void Injector::begin_episode(std::size_t index) {
       world_.network().limit_bandwidth(node,
                                        bytes_per_second_min << prng.below(bandwidth_doublings));
       break;
+    case FaultClass::WallClockJump:
+      if (setting_.hosts == nullptr || !setting_.hosts->jump(node, prng)) return;
+      break;
     default:
       if (!setting_.damage_disk || !setting_.damage_disk(fault, node, prng)) return;
   }
@@ -159,6 +163,8 @@ void Injector::begin_episode(std::size_t index) {
 void Injector::end_episode(std::size_t index, PrincipalId node) {
   Entry& entry = entries_[index];
   switch (is_storage_fault(entry.plan.fault) ? FaultClass::CrashRestart : entry.plan.fault) {
+    case FaultClass::WallClockJump:
+      return setting_.hosts->correct(node);
     case FaultClass::LimitedBandwidth:
       return world_.network().limit_bandwidth(node, 0);
     case FaultClass::OneWayLink:
@@ -230,6 +236,7 @@ void Injector::heal() {
   world_.network().setting = network_;
   world_.network().limit_bandwidth({}, 0);
   world_.slow_disks(1);
+  if (setting_.hosts != nullptr) setting_.hosts->correct_all();
   for (std::uint32_t i = 0; i < world_.nodes_count(); ++i) {
     const PrincipalId node{i};
     world_.drift(node, 0);

@@ -14,6 +14,8 @@
 
 namespace parley {
 
+class SimulatedHosts;
+
 struct InjectorSetting {
   std::vector<FaultPlan> faults;
   std::uint64_t seed = 0;
@@ -26,6 +28,7 @@ struct InjectorSetting {
   std::function<void(Prng&)> change_members{};
   /// Crashes the node and damages its disk; false if it did not. Empty: disks are sound.
   std::function<bool(FaultClass, PrincipalId, Prng&)> damage_disk{};
+  SimulatedHosts* hosts = nullptr;  ///< They have the wall clocks.
 };
 
 class Injector {

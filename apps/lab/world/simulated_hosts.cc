@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/lab/world/simulated_hosts.h"
+
+#include "core/api/managed_object.h"
+#include "core/kernel/objects/engine.h"
+
+namespace parley {
+namespace {
+
+/// The true time of day when a run begins.
+constexpr Duration simulated_epoch = std::chrono::hours{24 * 365 * 50};
+/// Jumps are between 2 s and about two years, forwards or backwards.
+constexpr std::uint64_t jump_doublings = 26;
+/// No caller has this request, so nobody waits for the reply.
+constexpr RequestId host_request{0xFFFF'FFFF};
+
+const SessionObject* session_object_of(const Tables& tables, const InstanceRoute& route) {
+  if (route.id.value > tables.objects.size()) return nullptr;
+  return dynamic_cast<const SessionObject*>(tables.objects[route.id.value - 1U].get());
+}
+
+}  // namespace
+
+SimulatedHosts::SimulatedHosts(World& world, const Tables& tables, bool with_clocks,
+                               ClockMutation mutation)
+    : world_(world),
+      tables_(tables),
+      timed_(with_clocks ? timed_object(tables) : nullptr),
+      mutation_(mutation) {}
+
+const InstanceRoute* SimulatedHosts::timed_object(const Tables& tables) {
+  for (const InstanceRoute& route : tables.instances) {
+    const SessionObject* object = session_object_of(tables, route);
+    if (object != nullptr && object->managed() != nullptr) return &route;
+  }
+  return nullptr;
+}
+
+void SimulatedHosts::on_booted(PrincipalId node) {
+  for (const InstanceRoute& route : tables_.instances) {
+    if (!route.hosts.contains(node) || session_object_of(tables_, route) == nullptr) continue;
+    world_.submit(node, route.id, host_request, port_engine_settings,
+                  SharedBytes{encode_engine_settings({})});
+  }
+  if (timed_ == nullptr || !timed_->hosts.contains(node)) return;
+  const AgreedClock clock{node, ++boots_, tables_.deployment.resp.clock_skew_max, mutation_};
+  hosts_.insert_or_assign(node, Host{clock, world_.now()});
+}
+
+/// A report of a wrong clock counts for a while after the clock is corrected, so the minority is
+/// the same throughout a run.
+bool SimulatedHosts::jump(PrincipalId node, Prng& prng) {
+  if (timed_ == nullptr) return false;
+  const PrincipalSet wrong = ever_wrong_ | PrincipalSet{node};
+  if (2 * wrong.size() >= timed_->membership->members.size()) return false;
+  ever_wrong_ = wrong;
+  const Duration size = 2s * (std::int64_t{1} << prng.below(jump_doublings));
+  errors_[node] = prng.below(2) == 0 ? size : -size;
+  return true;
+}
+
+ClockReading SimulatedHosts::read(PrincipalId node) const {
+  const auto error = errors_.find(node);
+  return {world_.now() - hosts_.at(node).booted + 1s,
+          simulated_epoch + world_.now() + (error == errors_.end() ? Duration{} : error->second)};
+}
+
+void SimulatedHosts::exchange_reports(PrincipalId node, Host& host) {
+  const auto& engine = dynamic_cast<const ObjectEngine&>(*world_.machine(node, timed_->id));
+  const ClockReading now = read(node);
+  for (const auto& [peer, bytes] : engine.host_reports()) {
+    Reader in{bytes};
+    host.clock.receive(peer, read_clock_report(in), now.monotonic);
+  }
+  // The first members, whatever they are by now: the minority is counted among these.
+  host.clock.update(now, timed_->membership->members, {});
+  if (!engine.settings()) return;
+  Bytes reports;
+  (timed_->hosts - PrincipalSet{node}).for_each([&](PrincipalId peer) {
+    append_host_report(reports, peer, written([&](Writer& out) {
+                         write_clock_report(out, host.clock.report_for(peer, now));
+                       }));
+  });
+  world_.submit(node, timed_->id, host_request, port_host_reports, SharedBytes{reports});
+}
+
+std::optional<Violation> SimulatedHosts::poll() {
+  for (auto& [node, host] : hosts_) {
+    if (!world_.alive(node)) continue;
+    exchange_reports(node, host);
+    if (host.clock.source() < TimeSource::Holdover) continue;
+    const Duration time = host.clock.time_at(read(node).monotonic);
+    const Duration error = std::chrono::abs(time - (simulated_epoch + world_.now()));
+    if (error <= 2 * tables_.deployment.resp.clock_skew_max) continue;
+    return Violation{"agreed_time", "node " + tables_.deployment.principals[node.value].name +
+                                        ": expected the time of the majority, found one " +
+                                        std::to_string(error / 1ms) + " ms off"};
+  }
+  return std::nullopt;
+}
+
+}  // namespace parley
