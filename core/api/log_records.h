@@ -6,7 +6,9 @@
 // all records before.
 #pragma once
 
+#include <memory>
 #include <optional>
+#include <span>
 #include <variant>
 #include <vector>
 
@@ -55,6 +57,45 @@ inline SharedBytes encode_record(const ImageRecord& record) {
     out.raw(record.part);
   });
 }
+
+/// An ImageRecord whose part is borrowed from the encoded record.
+struct ImageRecordView {
+  LogIndex after{};
+  ByteView part{};
+};
+
+/// nullopt: the record is of another kind, or malformed.
+inline std::optional<ImageRecordView> view_image_record(ByteView bytes) {
+  Reader in{bytes};
+  if (!in.flag()) return std::nullopt;
+  const LogIndex after{in.varint()};
+  return in.finished(ImageRecordView{after, in.rest()});
+}
+
+/// Reads the records that a store recovered, whether they came as a stream or in memory.
+class RecoveredRecords {
+ public:
+  explicit RecoveredRecords(const Recovered& recovered)
+      : cursor_(recovered.stream == nullptr ? nullptr : recovered.stream->open()),
+        left_(recovered.records) {}
+
+  /// The next record, valid until the next call; nullopt after the last one.
+  std::optional<RecordStream::Record> next() {
+    if (cursor_ != nullptr) {
+      const std::optional<RecordStream::Record> record = cursor_->next();
+      if (!record) cursor_.reset();
+      return record;
+    }
+    if (left_.empty()) return std::nullopt;
+    const Recovered::Record& record = left_.front();
+    left_ = left_.subspan(1);
+    return RecordStream::Record{record.index, record.bytes};
+  }
+
+ private:
+  std::unique_ptr<RecordStream::Cursor> cursor_;
+  std::span<const Recovered::Record> left_;
+};
 
 /// Total, as all decoders.
 inline std::optional<LogRecord> decode_log_record(ByteView bytes, const LogicalTimes& times) {

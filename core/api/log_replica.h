@@ -6,10 +6,13 @@
 //
 // An image of the state replaces the log so far, part by part in records between the
 // others, so that no step writes much more than the one before it did, however large
-// the state.
+// the state. No image is ever in memory as a whole beside the state that it holds.
 #pragma once
 
 #include <algorithm>
+#include <deque>
+#include <functional>
+#include <iterator>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -41,8 +44,8 @@ class LogReplica {
     EntryIndex index = 0;  ///< Of their entry; 0 or the log's base for the first.
     SharedMembership members{};
   };
-  /// How many times what a snapshot takes the log may grow for somebody who is being
-  /// sent an image, so that he finds there what comes after.
+  /// While a node catches up, the log in memory may grow to this many times `snapshot_after`,
+  /// or to twice the last image, so that the node finds the entries that follow its image.
   static constexpr std::uint64_t intervals_kept = 4;
 
   /// `initial` outlives the replica.
@@ -75,6 +78,8 @@ class LogReplica {
     facts_ = std::move(facts);
     facts_changed_ = true;
   }
+  /// Writes the facts again with the next record, so that the host measures the disk.
+  void probe_disk() { facts_changed_ = facts_changed_ || !is_new(); }
   void append(LogEntry entry);
   /// Effect: the log goes on with those entries that it does not have. Returns the
   /// first of them, 0 if there is none; nullopt: they contradict what is committed.
@@ -94,11 +99,19 @@ class LogReplica {
 
   /// How many parts are here of the image after that entry.
   std::uint64_t parts_of(EntryIndex index, LogicalTime time) const {
-    return incoming_ && incoming_->index == index && incoming_->time == time ? incoming_->parts : 0;
+    const bool same = incoming_ && incoming_->index == index && incoming_->time == time;
+    return same ? incoming_->parts.size() : 0;
   }
   /// Effect: the next part is kept; the last one makes the image this node's state. False:
   /// it is none. Precondition: parts_of says that it is the next; the image is beyond commit.
   bool take_part(const ImagePart& part, Effects& effects);
+
+  /// Notes that the log is committed up to commit(). A backend calls it after the note that it
+  /// installed an image, because no entry may follow to show that.
+  void note_commit(Effects& effects) const {
+    const Position committed = log_.position_at(commit_);
+    effects.push_back(Note{&ado_notes::commit_claim, {committed.time, committed.version, 0}});
+  }
 
   /// Canonical.
   void encode(StateWriter& out) const;
@@ -109,8 +122,7 @@ class LogReplica {
     EntryIndex index = 0;
     LogicalTime time = 0;
     LogIndex after{};  ///< The record before its first part.
-    std::uint64_t parts = 0;
-    Bytes bytes{};
+    std::deque<SharedBytes> parts{};
   };
   /// An image on its way to the store.
   struct Compaction {
@@ -121,12 +133,15 @@ class LogReplica {
   };
 
   void truncate(EntryIndex index, Effects& effects);
-  bool take_image(const StateImage& image);
+  bool take_image(const ImagePlace& place, OwnObject state);
+  void recover_image(const Recovered& recovered);
+  void recover_changes(const Recovered& recovered, LogIndex replay_from, Effects& effects);
   void replay(ChangeRecord& record, Effects& effects);
   void write(const SharedBytes& record, Effects& effects);
   void begin_compaction(Effects& effects);
   void write_snapshot(LogIndex after, LogIndex replay_from, Effects& effects) const;
-  void drop_entries(std::optional<EntryIndex> needed);
+  void drop_entries(EntryIndex through, std::optional<EntryIndex> needed);
+  void bound_memory(std::optional<EntryIndex> needed);
 
   const Object& initial_;
   ReplicaSetting setting_;
@@ -157,28 +172,57 @@ inline Bytes LogReplica::recover(const Recovered& recovered, SharedMembership fo
     PARLEY_ASSERT(kept.has_value() && "our own snapshot does not decode");
     head = *std::move(kept);
     facts_ = head.facts;
+    recover_image(recovered);
   }
-  Bytes image;
-  std::vector<ChangeRecord> changes;
-  for (const Recovered::Record& kept : recovered.records) {
-    std::optional<LogRecord> record = decode_log_record(kept.bytes, setting_.times);
-    PARLEY_ASSERT(record.has_value() && "our own record does not decode");
-    last_record_ = kept.index;
-    const auto* part = std::get_if<ImageRecord>(&*record);
-    const bool of_image = part != nullptr && part->after == recovered.snapshot_index;
-    if (of_image) image.insert(image.end(), part->part.view().begin(), part->part.view().end());
-    if (!of_image) record_bytes_ += kept.bytes.size();
-    const bool counts = part == nullptr && kept.index >= head.replay_from;
-    if (counts) changes.push_back(std::get<ChangeRecord>(*std::move(record)));
-  }
-  if (!recovered.snapshot_chunks.empty()) {
-    image_bytes_ = image.size();
-    const std::optional<StateImage> whole = decode_image(image, setting_.times);
-    PARLEY_ASSERT(whole.has_value() && take_image(*whole));
-  }
-  for (ChangeRecord& change : changes) replay(change, effects);
+  recover_changes(recovered, head.replay_from, effects);
   durable_ = log_.last();
   return facts_;
+}
+
+inline void LogReplica::recover_image(const Recovered& recovered) {
+  RecoveredRecords records{recovered};
+  const auto next_part = [&]() -> ByteView {
+    while (const std::optional<RecordStream::Record> record = records.next()) {
+      const std::optional<ImageRecordView> image = view_image_record(record->bytes);
+      if (!image || image->after != recovered.snapshot_index || image->part.empty()) continue;
+      image_bytes_ += image->part.size();
+      return image->part;
+    }
+    return {};
+  };
+  OwnObject state{initial_};
+  const std::optional<ImagePlace> place = restore_image(next_part, setting_.times, *state);
+  PARLEY_ASSERT(place.has_value() && take_image(*place, std::move(state)));
+}
+
+/// A Decide holds its method in memory, so only those of the last few MiB of records are emitted
+/// again. The earlier ones are skipped like those that a snapshot stands for.
+inline void LogReplica::recover_changes(const Recovered& recovered, LogIndex replay_from,
+                                        Effects& effects) {
+  constexpr std::size_t batch_bytes = std::size_t{2} << 20;
+  Effects older;
+  Effects newer;
+  std::size_t newer_bytes = 0;
+  RecoveredRecords records{recovered};
+  while (const std::optional<RecordStream::Record> kept = records.next()) {
+    last_record_ = kept->index;
+    const std::optional<ImageRecordView> image = view_image_record(kept->bytes);
+    if (!image || image->after != recovered.snapshot_index) record_bytes_ += kept->bytes.size();
+    if (image || kept->index < replay_from) continue;
+    std::optional<LogRecord> record = decode_log_record(kept->bytes, setting_.times);
+    PARLEY_ASSERT(record.has_value() && "our own record does not decode");
+    const EntryIndex before = commit_;
+    replay(std::get<ChangeRecord>(*record), newer);
+    newer_bytes += log_.bytes_between(before, commit_) + (commit_ - before) * sizeof(Effect);
+    if (newer_bytes >= batch_bytes) {
+      older = std::exchange(newer, {});
+      newer_bytes = 0;
+    }
+    durable_ = log_.last();
+    bound_memory(std::nullopt);
+  }
+  std::move(older.begin(), older.end(), std::back_inserter(effects));
+  std::move(newer.begin(), newer.end(), std::back_inserter(effects));
 }
 
 inline void LogReplica::replay(ChangeRecord& record, Effects& effects) {
@@ -272,6 +316,7 @@ inline void LogReplica::persist(Effects& effects) {
 }
 
 inline void LogReplica::compact(std::optional<EntryIndex> needed, Effects& effects) {
+  bound_memory(needed);
   if (!compaction_) {
     // As much as the last image took is logged before the next begins: half of what is
     // written is the log itself.
@@ -294,7 +339,8 @@ inline void LogReplica::compact(std::optional<EntryIndex> needed, Effects& effec
   image_bytes_ = done.written;
   write_snapshot(done.after, LogIndex{done.after.value + 1}, effects);
   effects.push_back(Note{setting_.compacted, {done.image.place().index, done.after.value}});
-  drop_entries(needed);
+  // A node that is no further behind than the previous image is sent entries.
+  drop_entries(image_index_, needed);
   image_index_ = done.image.place().index;
 }
 
@@ -316,17 +362,33 @@ inline void LogReplica::write_snapshot(LogIndex after, LogIndex replay_from,
   effects.push_back(Persist{TrimPrefix{after}});
 }
 
-/// Effect: what came before the last image is gone from memory: who is not further
-/// behind than that is sent entries.
-inline void LogReplica::drop_entries(std::optional<EntryIndex> needed) {
-  EntryIndex through = std::max(image_index_, log_.base());
+/// Drops entries up to `through` from memory, except for those after `needed` within the limit.
+inline void LogReplica::drop_entries(EntryIndex through, std::optional<EntryIndex> needed) {
   if (needed && *needed < through && *needed >= log_.base()) {
-    const std::uint64_t interval = std::max(setting_.snapshot_after, image_bytes_);
-    const bool too_far = log_.bytes_between(*needed, log_.last()) > intervals_kept * interval;
-    if (!too_far) through = *needed;
+    const std::uint64_t limit =
+        std::max(intervals_kept * setting_.snapshot_after, 2 * image_bytes_);
+    if (log_.bytes_between(*needed, log_.last()) <= limit) through = *needed;
   }
+  if (through <= log_.base()) return;
   log_.drop_through(through);
   while (members_.size() > 1 && members_[1].index <= through) members_.erase(members_.begin());
+}
+
+/// The log on disk grows as large as the state between two images. In memory the applied entries
+/// are bounded by a fraction of that.
+inline void LogReplica::bound_memory(std::optional<EntryIndex> needed) {
+  constexpr std::uint64_t bound_min = std::uint64_t{4} << 20;
+  const std::uint64_t bound = std::max({3 * setting_.snapshot_after, image_bytes_ / 8, bound_min});
+  const EntryIndex applied = std::max(std::min(commit_, durable_), log_.base());
+  if (log_.bytes_between(log_.base(), applied) <= bound) return;
+  // A binary search, because entries that are needed keep the log over the bound for many steps.
+  EntryIndex over = log_.base();
+  EntryIndex within = applied;
+  while (within - over > 1) {
+    const EntryIndex middle = over + (within - over) / 2;
+    (log_.bytes_between(middle, applied) > bound ? over : within) = middle;
+  }
+  drop_entries(within, needed);
 }
 
 inline bool LogReplica::take_part(const ImagePart& part, Effects& effects) {
@@ -334,19 +396,27 @@ inline bool LogReplica::take_part(const ImagePart& part, Effects& effects) {
     incoming_ = Incoming{part.index, part.time, last_record_};
   }
   write(encode_record(ImageRecord{incoming_->after, part.bytes}), effects);
-  ++incoming_->parts;
-  const ByteView bytes = part.bytes;
-  incoming_->bytes.insert(incoming_->bytes.end(), bytes.begin(), bytes.end());
+  incoming_->parts.push_back(part.bytes);
   if (!part.last) return true;
-  const Incoming whole = *std::move(incoming_);
+  Incoming whole = *std::move(incoming_);
   incoming_.reset();
-  const std::optional<StateImage> image = decode_image(whole.bytes, setting_.times);
-  const bool sound =
-      image && image->place.index == part.index && image->place.position.time == part.time;
-  if (!sound || !take_image(*image)) return false;
+  // Each part is freed as the state grows by it.
+  SharedBytes current;
+  std::uint64_t size = 0;
+  const auto next_part = [&]() -> ByteView {
+    if (whole.parts.empty()) return {};
+    current = std::move(whole.parts.front());
+    whole.parts.pop_front();
+    size += current.size();
+    return current;
+  };
+  OwnObject state{initial_};
+  const std::optional<ImagePlace> place = restore_image(next_part, setting_.times, *state);
+  const bool sound = place && place->index == part.index && place->position.time == part.time;
+  if (!sound || !take_image(*place, std::move(state))) return false;
   compaction_.reset();
   record_bytes_ = 0;
-  image_bytes_ = whole.bytes.size();
+  image_bytes_ = size;
   // What the log has after the image, and nothing else that older records say.
   const LogIndex replay_from{last_record_.value + 1};
   durable_ = commit_;
@@ -356,17 +426,16 @@ inline bool LogReplica::take_part(const ImagePart& part, Effects& effects) {
 }
 
 /// Effect: the state, the log and the members are those of the image, and what the log
-/// has after it. False, and no effect, if the object does not understand it.
-inline bool LogReplica::take_image(const StateImage& image) {
-  std::optional<Membership> members = decode_reconfiguration(image.place.members);
-  OwnObject state{initial_};
-  if (!members || !state->restore(image.object)) return false;
+/// has after it. False, and no effect, if its members are malformed.
+inline bool LogReplica::take_image(const ImagePlace& place, OwnObject state) {
+  std::optional<Membership> members = decode_reconfiguration(place.members);
+  if (!members) return false;
   state_ = std::move(state);
-  const EntryIndex index = image.place.index;
-  methods_ = image.place.methods;
+  const EntryIndex index = place.index;
+  methods_ = place.methods;
   commit_ = index;
   image_index_ = index;
-  log_.begin_after(index, image.place.position);
+  log_.begin_after(index, place.position);
   std::erase_if(members_,
                 [&](const MembersAt& at) { return at.index <= index || at.index > log_.last(); });
   members_.insert(members_.begin(),
@@ -398,8 +467,8 @@ inline void LogReplica::encode(StateWriter& out) const {
     out.varint(incoming_->index);
     out.varint(incoming_->time);
     out.varint(incoming_->after.value);
-    out.varint(incoming_->parts);
-    out.bytes(incoming_->bytes);
+    out.varint(incoming_->parts.size());
+    for (const SharedBytes& part : incoming_->parts) out.bytes(part);
   }
   out.flag(compaction_.has_value());
   if (!compaction_) return;

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -79,6 +80,25 @@ inline std::optional<StateImage> decode_image(ByteView bytes, const LogicalTimes
   return image;
 }
 
+/// Restores `object` from an image whose parts `next` returns, with an empty one after the last.
+/// Returns the image's place; nullopt if the image is malformed.
+inline std::optional<ImagePlace> restore_image(const std::function<ByteView()>& next,
+                                               const LogicalTimes& times, Object& object) {
+  Bytes head;
+  std::optional<StateImage> image;
+  while (!image) {
+    const ByteView part = next();
+    if (part.empty()) return std::nullopt;
+    head.insert(head.end(), part.begin(), part.end());
+    image = decode_image(head, times);
+  }
+  const auto rest = [&] {
+    return image->object.empty() ? next() : std::exchange(image->object, {});
+  };
+  if (!object.restore_parts(rest)) return std::nullopt;
+  return std::move(image->place);
+}
+
 /// The bytes of a store's snapshot, in pieces that it takes.
 inline std::vector<SharedBytes> split(ByteView bytes, std::size_t size_max) {
   std::vector<SharedBytes> pieces;
@@ -107,14 +127,16 @@ class ImageParts {
   /// Whether there is no next part.
   bool finished() const { return !more_ && taken_ == std::ssize(made_); }
   /// The next part_size bytes of the image, or all that is left. Precondition: not finished.
-  SharedBytes next() {
+  SharedBytes next() { return next_bytes(part_size); }
+  /// The same for parts of another size.
+  SharedBytes next_bytes(std::size_t size) {
     PARLEY_ASSERT(!finished());
-    if (more_) made_.erase(made_.begin(), made_.begin() + std::exchange(taken_, 0));
-    while (more_ && made_.size() <= part_size) {
-      more_ = state_->snapshot_part(cursor_, part_size, made_);
+    if (more_ && made_.size() - static_cast<std::size_t>(taken_) <= size) {
+      made_.erase(made_.begin(), made_.begin() + std::exchange(taken_, 0));
+      while (more_ && made_.size() <= size) more_ = state_->snapshot_part(cursor_, size, made_);
     }
     const ByteView left = ByteView{made_}.subspan(static_cast<std::size_t>(taken_));
-    const SharedBytes part{left.first(std::min(left.size(), part_size))};
+    const SharedBytes part{left.first(std::min(left.size(), size))};
     taken_ += static_cast<std::ptrdiff_t>(part.size());
     return part;
   }

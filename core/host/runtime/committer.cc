@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/host/runtime/committer.h"
 
+#include <atomic>
 #include <utility>
 
 #include "core/base/assert.h"
@@ -63,7 +64,7 @@ class ThreadedCommitter final : public Committer {
 
   void commit(std::vector<StoreChange> batch, Done done) override {
     if (took_ < quick && is_small(batch)) {
-      const Written written = write(stores_, batch);
+      const Written written = write_timed(batch);
       took_ = written.took;
       return done(written.status, written.took);
     }
@@ -75,11 +76,23 @@ class ThreadedCommitter final : public Committer {
     wake_.notify_one();
   }
 
+  Duration writing_for() const override {
+    const SteadyClock::time_point since = writing_since_;
+    return since == SteadyClock::time_point{} ? Duration{} : SteadyClock::now() - since;
+  }
+
  private:
   struct Job {
     std::vector<StoreChange> batch;
     Done done;
   };
+
+  Written write_timed(const std::vector<StoreChange>& batch) {
+    writing_since_ = SteadyClock::now();
+    Written written = write(stores_, batch);
+    writing_since_ = SteadyClock::time_point{};
+    return written;
+  }
 
   void work() {
     std::unique_lock lock{mutex_};
@@ -88,7 +101,7 @@ class ThreadedCommitter final : public Committer {
       if (!job_) return;
       Job job = *std::exchange(job_, std::nullopt);
       lock.unlock();
-      loop_.post([this, done = std::move(job.done), written = write(stores_, job.batch)] {
+      loop_.post([this, done = std::move(job.done), written = write_timed(job.batch)] {
         took_ = written.took;
         done(written.status, written.took);
       });
@@ -99,6 +112,7 @@ class ThreadedCommitter final : public Committer {
   Stores& stores_;
   EventLoop& loop_;
   Duration took_{};  ///< By the latest batch. Of the loop's thread.
+  std::atomic<SteadyClock::time_point> writing_since_{};
   std::mutex mutex_;
   std::condition_variable wake_;
   std::optional<Job> job_;

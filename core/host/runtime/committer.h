@@ -29,6 +29,8 @@ class Committer {
   /// Effect: writes and syncs the batch; then `done` is called on the loop's
   /// thread, possibly before this returns. One batch at a time.
   virtual void commit(std::vector<StoreChange> batch, Done done) = 0;
+  /// How long the store has been writing the current batch; 0 if it is idle. Any thread.
+  virtual Duration writing_for() const { return {}; }
 };
 
 /// Where a sync means nothing: on the caller's thread.

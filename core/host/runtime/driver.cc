@@ -6,6 +6,7 @@
 
 #include "core/base/overloaded.h"
 #include "core/host/health/heartbeat.h"
+#include "core/host/runtime/delay_reporter.h"
 #include "core/host/runtime/entropy.h"
 #include "core/host/runtime/program_guard.h"
 #include "core/host/runtime/refinement_guard.h"
@@ -67,7 +68,10 @@ Driver::Driver(Parts parts)
             if (relieved && !stalled()) outlet_->resume(from);
           }),
       next_request_(random_number() & request_id_mask),
-      loop_timer_(parts_.loop, [this] { on_timer(); }) {}
+      loop_timer_(parts_.loop, [this] { on_timer(); }),
+      reporter_(std::make_unique<DelayReporter>(parts_.tables, parts_.self, parts_.keys,
+                                                parts_.committer)),
+      report_timer_(parts_.loop, [this] { on_report_timer(); }) {}
 
 Driver::~Driver() = default;
 
@@ -76,6 +80,10 @@ void Driver::boot(const Boot& boot) {
   if (parts_.guard != nullptr) parts_.guard->on_boot(node_);
   step(boot);
   if (parts_.guard != nullptr) parts_.guard->on_boot(node_);
+  for (const InstanceRoute& instance : parts_.tables.instances) {
+    const SharedMembership membership = node_.membership(instance.id);
+    if (membership && membership->members.contains(parts_.self)) begin_reports(instance.id);
+  }
   settle();
 }
 
@@ -149,11 +157,16 @@ void Driver::step(const NodeInput& input) {
   // whatever came in meanwhile is newer than a timer that was due.
   const bool may_wait =
       std::holds_alternative<NodeTimerFired>(input) || std::holds_alternative<Boot>(input);
-  if (!may_wait) fire_due_timers(SteadyClock::now());
+  if (!may_wait) {
+    const auto now = SteadyClock::now();
+    reporter_->report_if_late(now);
+    fire_due_timers(now);
+  }
   if (failed_) return;
   const std::uint64_t number = ++statistics_.inputs[input.index()];
   Bytes recorded;
   if (parts_.trace != nullptr) recorded = encode_input(input);
+  reporter_->lend();
   if (number % steps_per_sample == 0) {
     const auto start = SteadyClock::now();
     node_.step(input, output_);
@@ -161,6 +174,7 @@ void Driver::step(const NodeInput& input) {
   } else {
     node_.step(input, output_);
   }
+  reporter_->reclaim();
   if (parts_.trace != nullptr) record(recorded);
   if (parts_.programs != nullptr) parts_.programs->on_step(node_, input, output_.notes);
   count_output();
@@ -214,15 +228,17 @@ void Driver::change_timers() {
   const auto now = SteadyClock::now();
   for (const NodeOutput::TimerChange& change : output_.timers) {
     std::erase(settling_timers_, change.key);
-    if (change.set && change.max == Duration{0}) {
-      timers_.cancel(change.key);
+    timers_.cancel(change.key);
+    timeouts_.cancel(change.key);
+    if (!change.set) continue;
+    if (change.max == Duration{0}) {
       settling_timers_.push_back(change.key);
-    } else if (change.set) {
-      timers_.set(change.key,
-                  now + Duration{prng_.between(change.min.count(), change.max.count())});
-    } else {
-      timers_.cancel(change.key);
+      continue;
     }
+    const bool is_timeout = change.min < change.max && change.lease.side == LeaseTag::Side::None &&
+                            reporter_->takes_reports(change.key.instance);
+    (is_timeout ? timeouts_ : timers_)
+        .set(change.key, now + Duration{prng_.between(change.min.count(), change.max.count())});
   }
 }
 
@@ -277,14 +293,19 @@ void Driver::begin_commit() {
   if (committing_ || next_.output.persists.empty()) return;
   committing_ = true;
   std::swap(syncing_, next_);
+  for (const StoreChange& change : syncing_.output.persists) begin_reports(change.instance);
+  reporter_->lend();  // The committer may write on this thread.
   parts_.committer.commit(
       std::exchange(syncing_.output.persists, {}),
       [this](const Status& status, Duration took) { on_committed(status, took); });
+  reporter_->reclaim();
 }
 
 void Driver::on_committed(const Status& status, Duration took) {
+  reporter_->reclaim();
   committing_ = false;
   if (!status) return fail(status.error());
+  reporter_->on_synced(took, SteadyClock::now());
   statistics_.commit_seconds.observe(took);
   const bool was_stalled = stalled();
   perform(syncing_.output);
@@ -318,10 +339,24 @@ void Driver::fire_due_timers(SteadyClock::time_point now) {
   if (fired) outlet_->flush();
 }
 
+/// The loop has read what its links received until `polled`, so timeouts up to then may fire.
+void Driver::fire_timeouts(SteadyClock::time_point polled, SteadyClock::time_point now) {
+  while (const std::optional<TimerKey> due = timeouts_.take_due(polled)) {
+    // What stalled this node may have stalled its peers, too. They get one more period.
+    if (now - polled > DelayReport::period) {
+      timers_.set(*due, now + DelayReport::period);
+    } else {
+      step(NodeTimerFired{*due});
+    }
+  }
+}
+
 void Driver::on_timer() {
-  armed_.reset();
+  // The poll that found this timer due also found the readable links, and they were served first.
+  const auto polled = *std::exchange(armed_, std::nullopt);
   const auto now = SteadyClock::now();
   fire_due_timers(now);
+  fire_timeouts(polled, now);
   while (const std::optional<std::uint64_t> late = deadlines_.take_due(now)) {
     const auto found = requests_.find(*late);
     answer(std::move(found->second.answer), std::nullopt);
@@ -331,10 +366,33 @@ void Driver::on_timer() {
   settle();
 }
 
+/// A node reports for the instances that it is a member of, or writes to.
+void Driver::begin_reports(InstanceId instance) {
+  if (!reporter_->takes_reports(instance) || reporter_->instances().contains(instance)) return;
+  if (reporter_->instances().empty()) report_timer_.start_after(DelayReport::period);
+  reporter_->report_to(instance, node_.membership(instance), *outlet_);
+}
+
+void Driver::on_report_timer() {
+  if (failed_) return;
+  report_timer_.start_after(DelayReport::period);
+  std::vector<InstanceId> instances;
+  for (const auto& entry : reporter_->instances()) instances.push_back(entry.first);
+  for (const InstanceId id : instances) reporter_->report_to(id, node_.membership(id), *outlet_);
+  const std::optional<DelayReport> report = reporter_->on_tick(SteadyClock::now());
+  if (!report) return;
+  const SharedBytes value = encode(*report);
+  for (const InstanceId id : instances) {
+    const RequestId unanswered{std::exchange(next_request_, (next_request_ + 1) & request_id_mask)};
+    step(Request{id, unanswered, port_delay, value});
+  }
+  settle();
+}
+
 void Driver::arm() {
   std::optional<SteadyClock::time_point> next = timers_.next();
-  if (const auto deadline = deadlines_.next(); deadline && (!next || *deadline < *next)) {
-    next = deadline;
+  for (const auto other : {timeouts_.next(), deadlines_.next()}) {
+    if (other && (!next || *other < *next)) next = other;
   }
   // Waking up too early once is cheaper than moving the system's timer each time.
   if (!next || (armed_ && *armed_ <= *next)) return;

@@ -9,6 +9,9 @@
 // Timers and notes take effect at once: nobody outside can see them. A timer of no
 // time fires when all inputs of the wake-up have been taken in, so that a machine can
 // treat as one what came together. Belongs to one loop's thread.
+//
+// Backends that take delay reports (core/api/node_delays.h) have their timeouts fired only
+// after the links were read, so that a node that was stalled itself does not blame a peer.
 #pragma once
 
 #include <functional>
@@ -29,6 +32,7 @@
 
 namespace parley {
 
+class DelayReporter;
 class ProgramGuard;
 class RefinementGuard;
 class TraceWriter;
@@ -122,7 +126,9 @@ class Driver final : public LinkReceiver, private Chooser {
   const Node& node() const { return node_; }
   /// Null: programs are not checked.
   const ProgramGuard* programs() const { return parts_.programs; }
-  std::size_t timers_count() const { return timers_.size() + settling_timers_.size(); }
+  std::size_t timers_count() const {
+    return timers_.size() + timeouts_.size() + settling_timers_.size();
+  }
   std::size_t requests_count() const { return requests_.size(); }
 
  private:
@@ -156,7 +162,10 @@ class Driver final : public LinkReceiver, private Chooser {
   void on_committed(const Status& status, Duration took);
   void fire_due_timers(SteadyClock::time_point now);
   void fire_settling_timers();
+  void fire_timeouts(SteadyClock::time_point polled, SteadyClock::time_point now);
   void on_timer();
+  void begin_reports(InstanceId instance);
+  void on_report_timer();
   void arm();
 
   Parts parts_;
@@ -187,9 +196,13 @@ class Driver final : public LinkReceiver, private Chooser {
   TimerHeap<std::uint64_t> deadlines_;
 
   TimerHeap<TimerKey> timers_;
+  TimerHeap<TimerKey> timeouts_;           ///< They wait for the links to be read.
   std::vector<TimerKey> settling_timers_;  ///< Of no time.
   LoopTimer loop_timer_;
   std::optional<SteadyClock::time_point> armed_;
+
+  std::unique_ptr<DelayReporter> reporter_;
+  LoopTimer report_timer_;
 };
 
 }  // namespace parley

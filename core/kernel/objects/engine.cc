@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/api/node_delays.h"
 #include "core/api/reconfigure.h"
 #include "core/base/assert.h"
 #include "core/base/limits.h"
@@ -118,6 +119,7 @@ void ObjectEngine::step(const Input& input, Effects& effects) {
     }
   }
   if (const Deliver* deliver = std::get_if<Deliver>(&input)) {
+    if (deliver->type == type_delay) on_peer_delay(*deliver);
     if (deliver->type == type_host_report) return on_report(*deliver, effects);
     if (deliver->type == type_forward) {
       on_forward(*deliver, effects);
@@ -153,6 +155,7 @@ void ObjectEngine::on_submit(const Submit& submit, Effects& effects) {
   if (submit.port == port_invoke) return on_invoke(submit, effects);
   if (submit.port == port_engine_settings) return on_settings(submit, effects);
   if (submit.port == port_host_reports) return on_reports(submit, effects);
+  if (submit.port == port_delay) on_own_delay(submit);
   pass(submit, effects);
 }
 
@@ -360,7 +363,7 @@ bool ObjectEngine::understands(const ActiveCall& call, ByteView result) {
 void ObjectEngine::forward(CallId id, ActiveCall& call, PrincipalId owner, Effects& effects) {
   call.stage = Stage::Forwarded;
   call.pushed = true;  // Until the owner says otherwise.
-  call.wait_ticks = std::min(call.ticks_left, std::uint32_t{forward_ticks});
+  call.wait_ticks = std::min(call.ticks_left, forward_ticks + disk_ticks_);
   // The answer names the attempt, so that a late one is not taken for the next.
   call.owner = owner;
   call.forward = ++forwards_;
@@ -484,6 +487,7 @@ std::unique_ptr<Machine> ObjectEngine::clone() const {
   copy->announced_epoch_ = announced_epoch_;
   copy->reports_ = reports_;
   copy->ticking_ = ticking_;
+  copy->disk_ticks_ = disk_ticks_;
   copy->next_call_ = next_call_;
   copy->calls_ = calls_;
   copy->queue_ = queue_;
@@ -520,6 +524,7 @@ void ObjectEngine::encode(StateWriter& out) const {
     out.varint(announced_epoch_ ? announced_epoch_->value + 1 : 0);
   }
   out.varint(next_call_);
+  out.varint(disk_ticks_);
   out.varint(life_);
   out.varint(forwards_);
   out.varint(taken_.size());

@@ -164,6 +164,8 @@ class ObjectEngine final : public Machine {
   void on_forward(const Deliver& deliver, Effects& effects);
   void on_forward_answer(const Deliver& deliver, Effects& effects);
   void on_tick(Effects& effects);
+  void on_own_delay(const Submit& submit);
+  void on_peer_delay(const Deliver& deliver);
   void draw_life(const Submit& submit, Effects& effects);
   void begin_life(const Drawn& drawn, Effects& effects);
   bool take_forward(PrincipalId member, const ForwardId& id);
@@ -230,7 +232,8 @@ class ObjectEngine final : public Machine {
   Epoch opening_epoch_{};                   ///< Of the members when opening_ was set.
   std::optional<Epoch> announced_epoch_{};  ///< The same, of the last announcement in the log.
   bool ticking_ = false;
-  CallId next_call_ = 1;  ///< Also the sequence of the call in its session. 0: none.
+  std::uint32_t disk_ticks_ = 0;  ///< Added to forward_ticks while this node's disk is slow.
+  CallId next_call_ = 1;          ///< Also the sequence of the call in its session. 0: none.
   std::map<CallId, ActiveCall> calls_;
   /// Drawn with the first call: an answer to an earlier life of this node must
   /// not be taken for one to this. 0: not drawn.

@@ -3,6 +3,7 @@
 // One call from its first attempt to its answer.
 #include <algorithm>
 
+#include "core/api/node_delays.h"
 #include "core/base/assert.h"
 #include "core/base/digest.h"
 #include "core/kernel/objects/engine.h"
@@ -175,6 +176,28 @@ void ObjectEngine::on_tick(Effects& effects) {
   // Whoever still waits for a session that nobody opens asks for one.
   if (session_ == 0 && !opening_) resume_waiting(effects);
   keep_ticking(effects);
+}
+
+/// A forwarded call waits for about ten syncs if all disks are as slow as this node's. One slow
+/// sync must not delay a later failover by as much.
+void ObjectEngine::on_own_delay(const Submit& submit) {
+  const std::optional<DelayReport> report = decode<DelayReport>(submit.value);
+  if (!report) return;
+  const auto ticks = static_cast<std::uint32_t>(10 * report->sync / tick);
+  disk_ticks_ = report->sustained ? ticks : std::min(ticks, std::uint32_t{forward_ticks});
+}
+
+/// The leader may be busy with the very call that was forwarded to it, such as a long read.
+void ObjectEngine::on_peer_delay(const Deliver& deliver) {
+  const std::optional<DelayReport> report = decode<DelayReport>(deliver.record);
+  if (!report || report->busy < DelayReport::period || report->sustained ||
+      report->busy > NodeDelays::allowance_max) {
+    return;
+  }
+  for (auto& [id, call] : calls_) {
+    if (call.stage != Stage::Forwarded || call.owner != deliver.issuer) continue;
+    call.wait_ticks = std::max(call.wait_ticks, std::uint32_t{forward_ticks});
+  }
 }
 
 /// Effect: calls that wait for the session make their attempt, in their order.

@@ -3,6 +3,7 @@
 // Pull, invoke and push. The head serves them; others name it.
 #include <algorithm>
 
+#include "core/api/read_budget.h"
 #include "plugins/backend/chain/chain.h"
 
 namespace parley::chain {
@@ -23,6 +24,7 @@ void Chain::on_submit(const Submit& submit, Effects& effects) {
   if (submit.port == port_pull) return on_pull(submit, effects);
   if (submit.port == port_invoke) return branches_.invoke(submit, replica_, effects);
   if (submit.port == port_push) return on_push(submit, effects);
+  if (submit.port == port_delay) return on_delay(self_, submit.value, effects);
   branches_.refuse(submit, 0, effects);
 }
 
@@ -36,6 +38,8 @@ void Chain::on_pull(const Submit& submit, Effects& effects) {
     effects.push_back(Note{&options_.notes->preempted, {head_id().value}});
     return reply(submit.request, {.kind = OutcomeKind::Preempted, .owner = head_id()}, effects);
   }
+  // New entries would tell the members that this head works.
+  if (is_isolated()) return reply(submit.request, {.kind = OutcomeKind::NoQuorum}, effects);
   Outcome outcome{.branch = open_branch(effects), .position = log().tip()};
   if (call->with_state) branches_.ahead(replica_).snapshot(outcome.value);
   reply(submit.request, outcome, effects);
@@ -91,9 +95,11 @@ void Chain::push_read(RequestId request, const Branches::Pushed& pushed, Effects
 }
 
 void Chain::answer_reads(Effects& effects) {
+  ReadBudget budget{head_->reads.size()};
   for (; !head_->reads.empty(); head_->reads.pop_front()) {
     const Read& read = head_->reads.front();
     if (read.index > commit() || read.round > head_->confirmed) return;
+    if (!budget.admits(replica_.state(), read.method, timer_reads, effects)) return;
     effects.push_back(Note{&options_.notes->confirmed_read, {commit(), read.round}});
     reply(read.request,
           {.position = log().position_at(commit()), .value = replica_.read(read.method)}, effects);
@@ -105,8 +111,8 @@ void Chain::answer_reads(Effects& effects) {
 void Chain::expect_calls(Effects& effects) {
   if (calls_timer_runs_) return;
   calls_timer_runs_ = true;
-  effects.push_back(SetTimer{timer_calls, options_.call_timeout,
-                             options_.call_timeout + options_.call_timeout / 4});
+  const Duration timeout = options_.call_timeout + 2 * delays_.allowance();
+  effects.push_back(SetTimer{timer_calls, timeout, timeout + timeout / 4});
 }
 
 void Chain::on_calls_timer(Effects& effects) {

@@ -17,6 +17,7 @@ Chain::Chain(const Object& initial, const Options& options)
                          .forgets_entries = mutated(Mutation::ForgetsEntries),
                          .trims_without_snapshot = mutated(Mutation::TrimsWithoutSnapshot),
                          .snapshots_without_tail = mutated(Mutation::SnapshotWithoutTail)}),
+      delays_(options.suspect_after / 2),
       branches_({.stale_call = &options.notes->stale_call,
                  .stale_base = &options.notes->stale_base,
                  .dropped = &options.notes->branch_dropped,
@@ -27,7 +28,7 @@ void Chain::step(const Input& input, Effects& effects) {
   // What a snapshot stands for was decided in earlier steps, so that a crash after
   // this one seldom finds decisions that nobody has seen.
   if (!std::holds_alternative<Start>(input)) {
-    replica_.compact(needed_for_images(feeds_, log().base()), effects);
+    replica_.compact(needed_to_catch_up(feeds_, log().base()), effects);
   }
   std::visit(overloaded{
                  [&](const Start& start) { on_start(start, effects); },
@@ -96,6 +97,8 @@ void Chain::on_deliver(const Deliver& deliver, Effects& effects) {
       return handle(&Chain::on_send_part);
     case TookPart::type.value:
       return handle(&Chain::on_took_part);
+    case type_delay.value:
+      return on_delay(deliver.issuer, deliver.record, effects);
     default:
       return malformed(deliver.issuer, deliver.type, effects);
   }
@@ -104,6 +107,11 @@ void Chain::on_deliver(const Deliver& deliver, Effects& effects) {
 void Chain::on_timer(TimerId timer, Effects& effects) {
   if (timer == timer_heartbeat) return on_heartbeat_timer(effects);
   if (timer == timer_watch) return on_watch_timer(effects);
+  if (timer == NodeDelays::timer) return delays_.on_timer(effects);
+  if (timer == timer_reads) {
+    if (head_) answer_reads(effects);
+    return;
+  }
   on_calls_timer(effects);
 }
 

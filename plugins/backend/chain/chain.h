@@ -25,6 +25,7 @@
 #include "core/api/log_replica.h"
 #include "core/api/machine.h"
 #include "core/api/managed_object.h"
+#include "core/api/node_delays.h"
 #include "core/api/replica_status.h"
 #include "plugins/backend/chain/facts.h"
 #include "plugins/backend/chain/messages.h"
@@ -36,9 +37,12 @@ namespace parley::chain {
 inline constexpr TimerId timer_heartbeat{1};  ///< The head's.
 inline constexpr TimerId timer_watch{2};      ///< Everybody else's.
 inline constexpr TimerId timer_calls{3};
+inline constexpr TimerId timer_reads{4};
 
 /// Bytes on their way to one node, beyond which it is sent no more entries.
 inline constexpr std::uint64_t window_bytes = std::uint64_t{1} << 20;
+/// A joiner may become a member once it lacks no more than this of what is committed.
+inline constexpr std::uint64_t join_lag_bytes_max = std::uint64_t{256} << 10;
 /// Entries that are not committed, beyond which pushes are refused.
 inline constexpr std::uint64_t uncommitted_bytes_max = std::uint64_t{64} << 20;
 /// An epoch this far in its versions is followed by one of the same members.
@@ -85,6 +89,7 @@ class Chain final : public Machine, public ReplicaReporter, public ObservableBac
     bool answered = true;  ///< Since the last chance to send again.
     Index commit_told = 0;
     std::optional<ImageTransfer> transfer{};
+    bool had_image = false;
   };
   /// A node that the head hears of.
   struct Listener {
@@ -136,9 +141,18 @@ class Chain final : public Machine, public ReplicaReporter, public ObservableBac
   void note_promise(Effects& effects) const;
   void give_up_calls(bool still_head, Effects& effects);
   void announce_members(Effects& effects) const;
-  void watch(Effects& effects) const;
-  void on_watch_timer(Effects& effects);
   void on_hello(PrincipalId issuer, Hello message, Effects& effects);
+
+  // Failure detection (suspicion.cc).
+  void watch(Effects& effects);
+  void on_watch_timer(Effects& effects);
+  void on_delay(PrincipalId node, ByteView record, Effects& effects);
+  void suspect(Effects& effects);
+  void act_on_suspicion(Effects& effects);
+  bool is_silent(PrincipalId node, const Listener& listener) const;
+  PrincipalSet silent_members() const;
+  bool is_isolated() const;
+  void count_silence(Effects& effects);
 
   // The head (head.cc).
   void on_heartbeat_timer(Effects& effects);
@@ -146,8 +160,7 @@ class Chain final : public Machine, public ReplicaReporter, public ObservableBac
   void send_heartbeats(Effects& effects);
   void on_heartbeat_answer(PrincipalId issuer, HeartbeatAnswer message, Effects& effects);
   void confirm_rounds(Effects& effects);
-  PrincipalSet silent_members();
-  void drop_silent_joiners(Effects& effects);
+  bool may_join(PrincipalId joiner, const Listener& listener) const;
   void improve_epoch(Effects& effects);
   Index append_own(EntryKind kind, const std::vector<SharedBytes>& methods, Effects& effects);
 
@@ -155,7 +168,8 @@ class Chain final : public Machine, public ReplicaReporter, public ObservableBac
   void serve(PrincipalId to, Feed& feed, Effects& effects);
   void serve_all(Effects& effects);
   void send_entries(PrincipalId to, Feed& feed, Index last, Effects& effects);
-  void resend(Effects& effects);
+  void probe_feeds(Effects& effects);
+  void on_mismatch(PrincipalId issuer, Feed& feed, Index hint, Effects& effects);
   void on_received(PrincipalId issuer, Received message, Effects& effects);
   void advance(Index stable_before, Effects& effects);
 
@@ -168,7 +182,7 @@ class Chain final : public Machine, public ReplicaReporter, public ObservableBac
   // Images on their way (transfer.cc).
   void begin_transfer(PrincipalId to, Feed& feed, Effects& effects);
   auto parts_to(PrincipalId to, Effects& effects) const;
-  void resend_parts(PrincipalId to, Feed& feed, Effects& effects) const;
+  void tick_transfers(Effects& effects);
   void on_took_part(PrincipalId issuer, TookPart message, Effects& effects);
   void on_send_part(PrincipalId issuer, SendPart message, Effects& effects);
   void take_part(PrincipalId issuer, const SendPart& message, Effects& effects);
@@ -199,7 +213,10 @@ class Chain final : public Machine, public ReplicaReporter, public ObservableBac
   Index verified_ = 0;  ///< The log agrees with the head's up to here.
   std::map<PrincipalId, Feed> feeds_;
   std::optional<Head> head_;
-  bool head_heard_ = false;   ///< Since the watch timer was set.
+  bool head_heard_ = false;  ///< Since the watch timer was set.
+  bool suspecting_ = false;  ///< A removal waits for the master's next answer.
+  NodeDelays delays_;
+  Extension watch_extension_;
   std::uint32_t asking_ = 0;  ///< The master was asked; 0: nothing is under way.
   std::uint64_t questions_ = 0;
   Branches branches_;

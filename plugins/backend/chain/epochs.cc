@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// From one epoch to the next: suspicion, the configuration master, taking over.
+// From one epoch to the next: the configuration master, taking over.
 #include <algorithm>
 
 #include "core/api/call.h"
@@ -28,12 +28,13 @@ void Chain::ask_master(ConfigurationCall call, Effects& effects) {
   call.instance = options_.instance;
   asking_ = ask_patience;
   effects.push_back(Note{&options_.notes->asked_master, {static_cast<std::uint64_t>(call.kind)}});
+  const Duration timeout = std::clamp(options_.call_timeout + 2 * delays_.allowance(),
+                                      call_timeout_min, call_timeout_max);
   // Every call is idempotent, so that it may be tried again by whoever makes it.
-  effects.push_back(Local{
-      port_configuration, RequestId{++questions_},
-      SharedBytes{encode_call(Call{.mode = CallMode::AtLeastOnce,
-                                   .timeout = std::max(options_.call_timeout, call_timeout_min),
-                                   .method = encode_configuration(call)})}});
+  effects.push_back(Local{port_configuration, RequestId{++questions_},
+                          SharedBytes{encode_call(Call{.mode = CallMode::AtLeastOnce,
+                                                       .timeout = timeout,
+                                                       .method = encode_configuration(call)})}});
 }
 
 /// Effect: the master is asked what is decided, unless a question is under way.
@@ -85,11 +86,13 @@ void Chain::on_answered(const Answered& answered, Effects& effects) {
     return;
   }
   std::optional<EpochFacts> facts = facts_of(*answer, *first_);
-  if (!facts || facts->membership.epoch.value < epoch()) return;
-  if (facts->membership.epoch.value > epoch()) return adopt(*std::move(facts), effects);
-  if (facts->completed <= facts_.epoch.completed) return;
-  facts_.epoch.completed = facts->completed;
-  facts_.epoch.eligible = facts->eligible;
+  const Time decided = facts ? facts->membership.epoch.value : 0;
+  if (decided > epoch()) return adopt(*std::move(facts), effects);
+  if (decided == epoch() && facts->completed > facts_.epoch.completed) {
+    facts_.epoch.completed = facts->completed;
+    facts_.epoch.eligible = facts->eligible;
+  }
+  act_on_suspicion(effects);
 }
 
 void Chain::note_promise(Effects& effects) const {
@@ -102,6 +105,7 @@ void Chain::note_promise(Effects& effects) const {
 /// this step; the new epoch's head goes on with its log.
 void Chain::adopt(EpochFacts facts, Effects& effects) {
   facts_.epoch = std::move(facts);
+  suspecting_ = false;
   if (!mutated(Mutation::ForgetsEpoch)) replica_.remember(encode_facts(facts_));
   effects.push_back(
       Note{&options_.notes->epoch_adopted, {epoch(), head_id().value, membership().order.size()}});
@@ -161,24 +165,6 @@ void Chain::give_up_calls(bool still_head, Effects& effects) {
 
 void Chain::announce_members(Effects& effects) const {
   effects.push_back(ChangeMembership{std::make_shared<const Membership>(membership())});
-}
-
-void Chain::watch(Effects& effects) const {
-  effects.push_back(SetTimer{timer_watch, options_.suspect_after,
-                             options_.suspect_after + options_.suspect_after / 2});
-}
-
-void Chain::on_watch_timer(Effects& effects) {
-  if (head_) return;
-  watch(effects);
-  if (asking_ > 0) --asking_;
-  // Who is no member asks the head to be caught up; a member, to be believed alive.
-  effects.push_back(message_to(head_id(), Hello{epoch()}));
-  const bool heard = head_heard_;
-  head_heard_ = false;
-  if (heard) return;
-  if (is_member()) return propose_without(PrincipalSet{head_id()}, effects);
-  look_for_epoch(effects);
 }
 
 void Chain::on_hello(PrincipalId issuer, Hello message, Effects& effects) {

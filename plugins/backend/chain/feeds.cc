@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Sending the log on: several messages on their way at a time, one while it is
-// not known where the logs agree, and again where no answer came.
+// not known where the logs agree, and again when the receiver reports a gap.
 #include <algorithm>
 
 #include "plugins/backend/chain/chain.h"
@@ -44,20 +44,36 @@ void Chain::send_entries(PrincipalId to, Feed& feed, Index last, Effects& effect
   effects.push_back(message_to(to, message));
 }
 
-/// Effect: who lacks something and was not heard of since the last time is sent it again.
-void Chain::resend(Effects& effects) {
+/// Asks each node that lacks something, and has not answered since the last call, whether it has
+/// all that it was sent. Entries that are only slow to arrive are not sent twice.
+void Chain::probe_feeds(Effects& effects) {
   for (auto& [id, feed] : feeds_) {
     const bool lacks = feed.probing || feed.stable < verified_ || feed.next > feed.match + 1;
-    if (feed.transfer) {
-      resend_parts(id, feed, effects);
-    } else if (!feed.answered && lacks) {
-      effects.push_back(Note{&options_.notes->resent, {id.value, feed.match + 1}});
-      feed.next = std::min(feed.next, std::max(feed.match, log().base()) + 1);
-      feed.probing = true;
-      serve(id, feed, effects);
+    if (std::exchange(feed.answered, false) || !lacks) continue;
+    if (!feed.transfer && feed.next > log().base()) {
+      send_entries(id, feed, feed.next - 1, effects);
+      continue;
     }
-    feed.answered = false;
+    const Index base = log().base();
+    effects.push_back(message_to(id, Entries{epoch(), base, log().time_at(base), commit(), {}}));
   }
+}
+
+/// The node's log agrees with this one up to `hint` at most.
+void Chain::on_mismatch(PrincipalId issuer, Feed& feed, Index hint, Effects& effects) {
+  if (feed.transfer) return;
+  // One such answer may be an old one. A second shows that the node's log went backwards.
+  if (hint < feed.match && feed.probing && feed.next == feed.match + 1) {
+    effects.push_back(Note{&options_.notes->log_went_back, {issuer.value, feed.match, hint}});
+    feed.match = feed.stable = 0;
+  }
+  const Index next = std::max(hint, feed.match) + 1;
+  const bool news = next < feed.next || !feed.probing;
+  if (!news && feed.next > log().base()) return;
+  if (!feed.probing) effects.push_back(Note{&options_.notes->resent, {issuer.value, next}});
+  feed.next = std::min(feed.next, next);
+  feed.probing = true;
+  serve(issuer, feed, effects);
 }
 
 void Chain::on_received(PrincipalId issuer, Received message, Effects& effects) {
@@ -71,13 +87,7 @@ void Chain::on_received(PrincipalId issuer, Received message, Effects& effects) 
     message.index = verified_;
   }
   feed.answered = true;
-  if (!message.matched) {
-    const bool news = message.index + 1 < feed.next && message.index >= feed.match;
-    if (!news || feed.transfer) return;
-    feed.next = message.index + 1;
-    feed.probing = true;
-    return serve(issuer, feed, effects);
-  }
+  if (!message.matched) return on_mismatch(issuer, feed, message.index, effects);
   const Index before = stable();
   feed.match = std::max(feed.match, message.index);
   feed.stable = std::max(feed.stable, message.stable);

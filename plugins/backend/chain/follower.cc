@@ -19,8 +19,8 @@ void Chain::on_entries(PrincipalId issuer, Entries message, Effects& effects) {
       (log().reaches(message.previous) && log().time_at(message.previous) == message.previous_time);
   if (!below && !fits) {
     effects.push_back(Note{&options_.notes->log_mismatch, {message.previous, log().last()}});
-    // Every head has what is committed here, so that there at the latest they agree.
-    const Index hint = message.previous > log().last() ? log().last() : commit();
+    // The verified prefix includes what is committed here, which every head has.
+    const Index hint = message.previous > log().last() ? log().last() : verified_;
     effects.push_back(message_to(issuer, Received{message.epoch, false, hint, 0}));
     return;
   }
@@ -64,7 +64,7 @@ void Chain::on_heartbeat(PrincipalId issuer, Heartbeat message, Effects& effects
   head_heard_ = true;
   effects.push_back(message_to(issuer, HeartbeatAnswer{message.epoch, message.round}));
   commit_to(std::min(message.commit, verified_), effects);
-  resend(effects);
+  probe_feeds(effects);
 }
 
 }  // namespace parley::chain

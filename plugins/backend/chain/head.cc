@@ -22,8 +22,14 @@ void Chain::on_heartbeat_timer(Effects& effects) {
   if (!head_) return;
   effects.push_back(SetTimer{timer_heartbeat, options_.heartbeat, options_.heartbeat});
   if (asking_ > 0) --asking_;
-  resend(effects);
-  drop_silent_joiners(effects);
+  count_silence(effects);
+  // Its own reception may be what failed. Without heartbeats the members replace it.
+  if (is_isolated()) {
+    effects.push_back(Note{&options_.notes->isolated, {epoch()}});
+    return suspect(effects);
+  }
+  tick_transfers(effects);
+  probe_feeds(effects);
   const PrincipalSet silent = silent_members();
   if (!silent.empty()) {
     propose_without(silent, effects);
@@ -99,24 +105,16 @@ ReplicaStatus Chain::replica_status() const {
   return status;
 }
 
-PrincipalSet Chain::silent_members() {
-  PrincipalSet silent;
-  for (auto& [id, member] : head_->members) {
-    if (++member.silent > options_.silent_heartbeats_max) silent.insert(id);
-  }
-  return silent;
-}
-
-void Chain::drop_silent_joiners(Effects& effects) {
-  for (auto joiner = head_->joiners.begin(); joiner != head_->joiners.end();) {
-    if (++joiner->second.silent <= options_.silent_heartbeats_max) {
-      ++joiner;
-      continue;
-    }
-    effects.push_back(Note{&options_.notes->joiner_dropped, {joiner->first.value}});
-    feeds_.erase(joiner->first);
-    joiner = head_->joiners.erase(joiner);
-  }
+/// While writes go on, a joiner behind a long link never has all that is committed. It must be
+/// close enough not to stall the chain, and so must its disk.
+bool Chain::may_join(PrincipalId joiner, const Listener& listener) const {
+  const auto found = feeds_.find(joiner);
+  if (found == feeds_.end() || delays_.lags(joiner, self_)) return false;
+  const Feed& feed = found->second;
+  if (listener.silent > options_.silent_heartbeats_max) return false;
+  if (feed.match >= commit()) return true;
+  return !feed.probing && feed.match >= log().base() &&
+         log().bytes_between(feed.match, commit()) <= join_lag_bytes_max;
 }
 
 /// Effect: tells the master that all members have the state; once it knows, asks
@@ -130,8 +128,7 @@ void Chain::improve_epoch(Effects& effects) {
   }
   std::vector<PrincipalId> order = membership().order;
   for (const auto& [id, joiner] : head_->joiners) {
-    const auto feed = feeds_.find(id);
-    if (feed != feeds_.end() && feed->second.match >= commit()) order.push_back(id);
+    if (may_join(id, joiner)) order.push_back(id);
   }
   const bool exhausted = log().tip().version > version_max;
   if (order.size() > membership().order.size() || exhausted) propose(std::move(order), effects);

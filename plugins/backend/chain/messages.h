@@ -16,8 +16,9 @@ using Index = EntryIndex;
 inline constexpr LogicalTimes epochs{};
 inline constexpr NumberForm as_epoch = as_time_of(epochs);
 
-/// Entries of one message, unless a single one is larger.
-inline constexpr std::size_t message_bytes_max = std::size_t{256} << 10;
+/// Entries of one message, unless a single one is larger. A slow link delivers nothing else
+/// while it carries a message, so it must be small compared with `suspect_after`.
+inline constexpr std::size_t message_bytes_max = std::size_t{128} << 10;
 
 /// "Your log, where it agrees with mine at `previous`, goes on with `entries`."
 struct Entries {

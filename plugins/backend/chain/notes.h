@@ -19,6 +19,9 @@ namespace parley::chain {
   note(proposed, "This node proposed the next epoch.", "after_epoch members") \
   note(suspected, "A member was silent for too long.", "epoch member") \
   note(no_successor, "Nobody left in the epoch is known to have everything.", "epoch") \
+  note(isolated, "The head hears no other member, and sends no heartbeat.", "epoch") \
+  note(slow_disk, "The head's disk is much slower than this member's.", "epoch head") \
+  note(log_went_back, "A node lacks entries that it had acknowledged.", "node had has") \
   note(joiner, "A node that is no member is being caught up.", "node") \
   note(joiner_dropped, "A node that was being caught up fell silent.", "node") \
   note(asked_master, "This node asked the configuration master.", "kind") \
@@ -37,7 +40,7 @@ namespace parley::chain {
   note(push_unknown, "A push was pending when its head was removed.", "index") \
   note(confirmed_read, \
        "A read was answered after all members confirmed the epoch.", "index round") \
-  note(resent, "A node did not answer in time and is sent its entries again.", "to from_index") \
+  note(resent, "A node reported a gap and is sent its entries again.", "to from_index") \
   note(log_mismatch, "Entries did not fit this node's log.", "index last") \
   note(suffix_dropped, \
        "Uncommitted entries gave way to those of a new head.", "from_index to_index") \

@@ -20,7 +20,8 @@ constexpr PluginDescription description = with_notes(
                  .maturity = PARLEY_MATURITY_EXPERIMENTAL,
                  .fault_model = PARLEY_FAULT_MODEL_CRASH,
                  .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |
-                               PARLEY_GUARANTEE_NEEDS_CONFIGURATION,
+                               PARLEY_GUARANTEE_NEEDS_CONFIGURATION |
+                               PARLEY_GUARANTEE_STREAMS_RECOVERY | guarantee_takes_delay_reports,
                  .summary = "Chain replication: written at the head, committed at the tail."},
                 fields),
     all_notes<chain_notes>);

@@ -13,6 +13,9 @@ void Chain::encode(StateWriter& out) const {
   encode_feeds(out);
   encode_head(out);
   out.u8(static_cast<std::uint8_t>((head_heard_ ? 1 : 0) | (calls_timer_runs_ ? 2 : 0)));
+  out.flag(suspecting_);
+  delays_.encode(out);
+  watch_extension_.encode(out);
   out.varint(asking_);
   out.varint(questions_);
   out.varint(branches_opened_);
@@ -28,7 +31,7 @@ void Chain::encode_feeds(StateWriter& out) const {
     out.varint(feed.next);
     out.varint(feed.commit_told);
     out.u8(static_cast<std::uint8_t>((feed.probing ? 1 : 0) | (feed.answered ? 2 : 0) |
-                                     (feed.transfer ? 4 : 0)));
+                                     (feed.transfer ? 4 : 0) | (feed.had_image ? 8 : 0)));
     if (feed.transfer) feed.transfer->encode(out);
   }
 }

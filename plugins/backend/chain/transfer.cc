@@ -13,22 +13,25 @@ auto Chain::parts_to(PrincipalId to, Effects& effects) const {
   };
 }
 
-/// Effect: an image is on its way, from after which the log has all entries.
+/// Sends the parts of an image, from after which the log has all entries. A node that does not
+/// answer is offered none, because the copy of the state would cost memory for nothing.
 void Chain::begin_transfer(PrincipalId to, Feed& feed, Effects& effects) {
-  if (!feed.transfer || feed.transfer->place().index < log().base()) {
-    feed.probing = true;
+  if (feed.transfer && feed.transfer->place().index < log().base()) feed.transfer.reset();
+  if (!feed.transfer) {
+    if (!feed.answered) return;
+    feed.probing = feed.had_image = true;
     feed.transfer.emplace(ImageParts{replica_.place(), replica_.state()});
     effects.push_back(Note{&options_.notes->image_offered, {to.value, commit()}});
   }
   feed.transfer->send_next(parts_to(to, effects));
 }
 
-/// Effect: who answered is sent again what was lost; who did not is asked, with no
-/// more than a question.
-void Chain::resend_parts(PrincipalId to, Feed& feed, Effects& effects) const {
-  if (feed.answered) return feed.transfer->send_again(parts_to(to, effects));
-  const Index base = log().base();
-  effects.push_back(message_to(to, Entries{epoch(), base, log().time_at(base), commit(), {}}));
+void Chain::tick_transfers(Effects& effects) {
+  for (auto& [id, feed] : feeds_) {
+    if (!feed.transfer) continue;
+    feed.transfer->send_again(parts_to(id, effects));
+    if (feed.transfer->abandoned()) feed.transfer.reset();
+  }
 }
 
 void Chain::on_took_part(PrincipalId issuer, TookPart message, Effects& effects) {
@@ -70,6 +73,7 @@ void Chain::take_part(PrincipalId issuer, const SendPart& message, Effects& effe
   effects.push_back(Note{&options_.notes->image_installed, {issuer.value, part.index}});
   const Position tip = log().tip();
   effects.push_back(Note{&ado_notes::install, {epoch(), tip.time, tip.version, 0}});
+  replica_.note_commit(effects);
 }
 
 }  // namespace parley::chain

@@ -3,6 +3,7 @@
 // Pull, invoke and push. The leader serves them; others name it.
 #include <algorithm>
 
+#include "core/api/read_budget.h"
 #include "core/base/assert.h"
 #include "plugins/backend/vertical_paxos/notes.h"
 #include "plugins/backend/vertical_paxos/vertical_paxos.h"
@@ -25,6 +26,7 @@ void VerticalPaxos::on_submit(const Submit& submit, Effects& effects) {
   if (submit.port == port_pull) return on_pull(submit, effects);
   if (submit.port == port_invoke) return branches_.invoke(submit, replica_, effects);
   if (submit.port == port_push) return on_push(submit, effects);
+  if (submit.port == port_delay) return on_delay(self_, submit.value, effects);
   branches_.refuse(submit, 0, effects);
 }
 
@@ -43,6 +45,8 @@ void VerticalPaxos::on_pull(const Submit& submit, Effects& effects) {
     effects.push_back(Note{&notes::preempted, {leader_id().value}});
     return reply(submit.request, {.kind = OutcomeKind::Preempted, .owner = leader_id()}, effects);
   }
+  // New entries would tell the members that this leader works.
+  if (is_isolated()) return reply(submit.request, {.kind = OutcomeKind::NoQuorum}, effects);
   Outcome outcome{.branch = open_branch(*leader, effects), .position = log().tip()};
   if (call->with_state) branches_.ahead(replica_).snapshot(outcome.value);
   reply(submit.request, outcome, effects);
@@ -101,9 +105,11 @@ void VerticalPaxos::push_read(Leader& leader, RequestId request, const Branches:
 }
 
 void VerticalPaxos::answer_reads(Leader& leader, Effects& effects) {
+  ReadBudget budget{leader.reads.size()};
   for (; !leader.reads.empty(); leader.reads.pop_front()) {
     const Read& read = leader.reads.front();
     if (read.index > commit() || read.round > leader.confirmed) return;
+    if (!budget.admits(replica_.state(), read.method, timer_reads, effects)) return;
     effects.push_back(Note{&notes::confirmed_read, {commit(), read.round}});
     reply(read.request,
           {.position = log().position_at(commit()), .value = replica_.read(read.method)}, effects);
@@ -115,8 +121,8 @@ void VerticalPaxos::answer_reads(Leader& leader, Effects& effects) {
 void VerticalPaxos::expect_calls(Effects& effects) {
   if (calls_timer_runs_) return;
   calls_timer_runs_ = true;
-  effects.push_back(SetTimer{timer_calls, options_.call_timeout,
-                             options_.call_timeout + options_.call_timeout / 4});
+  const Duration timeout = options_.call_timeout + 2 * delays_.allowance();
+  effects.push_back(SetTimer{timer_calls, timeout, timeout + timeout / 4});
 }
 
 void VerticalPaxos::on_calls_timer(Effects& effects) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// From one epoch to the next: suspicion, the configuration master, obedience.
+// From one epoch to the next: the configuration master, obedience.
 #include <algorithm>
 
 #include "core/api/call.h"
@@ -48,12 +48,13 @@ void VerticalPaxos::ask_master(ConfigurationCall call, Effects& effects) {
   call.instance = options_.instance;
   asking_ = ask_patience;
   effects.push_back(Note{&notes::asked_master, {static_cast<std::uint64_t>(call.kind)}});
+  const Duration timeout = std::clamp(options_.call_timeout + 2 * delays_.allowance(),
+                                      call_timeout_min, call_timeout_max);
   // Every call is idempotent, so that it may be tried again by whoever makes it.
-  effects.push_back(Local{
-      port_configuration, RequestId{++questions_},
-      SharedBytes{encode_call(Call{.mode = CallMode::AtLeastOnce,
-                                   .timeout = std::max(options_.call_timeout, call_timeout_min),
-                                   .method = encode_configuration(call)})}});
+  effects.push_back(Local{port_configuration, RequestId{++questions_},
+                          SharedBytes{encode_call(Call{.mode = CallMode::AtLeastOnce,
+                                                       .timeout = timeout,
+                                                       .method = encode_configuration(call)})}});
 }
 
 /// Effect: the master is asked what is decided, unless a question is under way.
@@ -95,6 +96,7 @@ void VerticalPaxos::on_answered(const Answered& answered, Effects& effects) {
     return;
   }
   learn(*std::move(history), effects);
+  act_on_suspicion(effects);
 }
 
 /// Effect: a later epoch is obeyed; of the same one it may be news that an earlier
@@ -120,8 +122,7 @@ void VerticalPaxos::note_promise(Effects& effects) const {
 void VerticalPaxos::adopt(History history, Effects& effects) {
   history_ = std::move(history);
   if (!mutated(Mutation::ForgetsEpoch)) remember();
-  incoming_.reset();
-  outgoing_.reset();
+  suspecting_ = false;
   effects.push_back(
       Note{&notes::epoch_adopted, {epoch(), leader_id().value, membership().order.size()}});
   announce_members(effects);
@@ -163,25 +164,6 @@ void VerticalPaxos::announce_members(Effects& effects) const {
   effects.push_back(ChangeMembership{std::make_shared<const Membership>(membership())});
 }
 
-void VerticalPaxos::watch(Effects& effects) const {
-  effects.push_back(SetTimer{timer_watch, options_.suspect_after,
-                             options_.suspect_after + options_.suspect_after / 2});
-}
-
-void VerticalPaxos::on_watch_timer(Effects& effects) {
-  if (!follows()) return;
-  watch(effects);
-  // Who is no member asks to be caught up; a member, to be believed alive.
-  effects.push_back(message_to(leader_id(), Hello{epoch()}));
-  if (std::exchange(leader_heard_, false)) return;
-  if (!is_member()) return look_for_epoch(effects);
-  std::vector<PrincipalId> order{self_};
-  for (const PrincipalId member : membership().order) {
-    if (member != self_ && member != leader_id()) order.push_back(member);
-  }
-  propose(PrincipalSet{leader_id()}, std::move(order), effects);
-}
-
 void VerticalPaxos::on_epochs(PrincipalId issuer, Epochs message, Effects& effects) {
   const Time said = message.history.latest().epoch.value;
   if (said < epoch()) {
@@ -198,6 +180,10 @@ void VerticalPaxos::on_epochs(PrincipalId issuer, Epochs message, Effects& effec
 
 void VerticalPaxos::on_hello(PrincipalId issuer, Hello message, Effects& effects) {
   if (message.epoch != epoch()) return static_cast<void>(current(issuer, message.epoch, effects));
+  if (auto* gathering = std::get_if<Gathering>(&role_);
+      gathering != nullptr && !gathering->source) {
+    gathering->stalled = 0;
+  }
   Leader* leader = leading();
   if (leader == nullptr) return;
   const auto peer = leader->peers.find(issuer);

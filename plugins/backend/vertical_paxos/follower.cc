@@ -13,6 +13,7 @@ void VerticalPaxos::on_accept(PrincipalId issuer, Accept message, Effects& effec
   const bool from_leader = issuer == leader_id() || message.epoch < epoch();
   if (!follows() || !from_leader) return late(issuer, Accept::type, effects);
   leader_heard_ = true;
+  std::get<Follower>(role_).transfer.reset();  // The leader has finished fetching.
   const Index end = message.previous + message.entries.size();
   const bool below = end <= log().base();  // All of it is committed, and in the base.
   const bool fits =
@@ -22,12 +23,8 @@ void VerticalPaxos::on_accept(PrincipalId issuer, Accept message, Effects& effec
   if (answer.matched) {
     if (!below && !take_entries(issuer, message.previous, message.entries, effects)) return;
     verified_ = std::max(verified_, std::min(end, log().last()));
-    if (incoming_ && incoming_->name.after <= verified_) incoming_.reset();
   } else {
     effects.push_back(Note{&notes::log_mismatch, {message.previous, log().last()}});
-    // What is lacking is on its way already, unless it was lost.
-    answer.matched = incoming_.has_value();
-    if (incoming_ && !std::exchange(incoming_->moved, false)) ask_portion(issuer, effects);
   }
   answer.index = verified_;
   effects.push_back(message_to(issuer, answer));

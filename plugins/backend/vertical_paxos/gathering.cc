@@ -20,6 +20,8 @@ void VerticalPaxos::begin_gathering(Effects& effects) {
 void VerticalPaxos::ask_promises(const Gathering& gathering, Effects& effects) const {
   PrincipalSet asked = members_since(history_.completed());
   for (const auto& [voter, last] : gathering.votes) asked.erase(voter);
+  // A fetch may take long, and members that hear nothing would replace this leader.
+  if (gathering.source) asked |= membership().members - PrincipalSet{self_};
   asked.for_each([&](PrincipalId to) { effects.push_back(message_to(to, Epochs{history_})); });
 }
 
@@ -36,6 +38,7 @@ void VerticalPaxos::on_promise(PrincipalId issuer, Promise message, Effects& eff
     return late(issuer, Promise::type, effects);
   }
   gathering->votes.insert_or_assign(issuer, message.last);
+  if (!gathering->source) gathering->stalled = 0;
   try_to_lead(effects);
 }
 
@@ -56,7 +59,7 @@ void VerticalPaxos::try_to_lead(Effects& effects) {
     effects.push_back(Note{&notes::fetching, {greatest.value, last.time, last.version}});
     gathering->source = greatest;
     gathering->stalled = 0;
-    return ask_portion(greatest, effects);
+    return ask_suffix(*gathering, 0, effects);
   }
   const Gathering done = std::move(*gathering);
   take_over(done, effects);
@@ -66,18 +69,14 @@ void VerticalPaxos::on_gathering_beat(Effects& effects) {
   auto& gathering = std::get<Gathering>(role_);
   effects.push_back(SetTimer{timer_beat, options_.heartbeat, options_.heartbeat});
   look_for_epoch(effects);
-  ask_promises(gathering, effects);
-  if (!gathering.source) return;
-  if (incoming_ && std::exchange(incoming_->moved, false)) gathering.stalled = 0;
-  if (++gathering.stalled <= options_.silent_heartbeats_max) {
-    return ask_portion(*gathering.source, effects);
+  if (gathering.source) {
+    ask_promises(gathering, effects);
+    return on_fetch_beat(gathering, effects);
   }
-  // What others promised may be enough without it.
-  effects.push_back(Note{&notes::fetch_given_up, {gathering.source->value}});
-  gathering.votes.erase(*gathering.source);
-  gathering.source.reset();
-  incoming_.reset();
-  try_to_lead(effects);
+  // A leader that hears nothing pauses now and then. If it cannot receive, the members replace it.
+  const std::uint32_t spell = 4 * options_.silent_heartbeats_max;
+  gathering.stalled = (gathering.stalled + 1) % (2 * spell);
+  if (gathering.stalled < spell) ask_promises(gathering, effects);
 }
 
 /// Effect: owns its epoch, on the log it has. Precondition: that is no less than

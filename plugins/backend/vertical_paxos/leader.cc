@@ -29,25 +29,19 @@ void VerticalPaxos::on_beat_timer(Effects& effects) {
   Leader* leader = leading();
   if (leader == nullptr) return;
   effects.push_back(SetTimer{timer_beat, options_.heartbeat, options_.heartbeat});
-  rewind_stuck(effects);
-  improve_epoch(count_silence(effects), effects);
+  count_silence(effects);
+  // Its own reception may be what failed. Without heartbeats the members replace it.
+  if (is_isolated()) {
+    effects.push_back(Note{&notes::isolated, {epoch()}});
+    return suspect(effects);
+  }
+  for (auto& [id, peer] : leader->peers) tick_transfer(id, peer.transfer, effects);
+  improve_epoch(silent_members(), effects);
   if (++leader->beats >= beats_per_look) {
     leader->beats = 0;
     look_for_epoch(effects);
   }
   leader->confirmed == leader->round ? begin_round(effects) : heartbeats(effects);
-}
-
-/// Effect: who lacks something and got no further since the last heartbeat is to
-/// say again up to where it agrees.
-void VerticalPaxos::rewind_stuck(Effects& effects) {
-  for (auto& [id, peer] : leading()->peers) {
-    if (!std::exchange(peer.active, false) && peer.match < verified_) {
-      effects.push_back(Note{&notes::resent, {id.value, peer.match + 1}});
-      peer.probing = true;
-      peer.asked = false;
-    }
-  }
 }
 
 void VerticalPaxos::begin_round(Effects& effects) {
@@ -60,8 +54,10 @@ void VerticalPaxos::heartbeats(Effects& effects) {
   for (auto& [id, peer] : leading()->peers) heartbeat(id, peer, effects);
 }
 
+/// The answer tells whether the node has all that it was sent. Entries that are only slow to
+/// arrive are not sent twice.
 void VerticalPaxos::heartbeat(PrincipalId to, Peer& peer, Effects& effects) {
-  const Index previous = std::max(peer.match, log().base());
+  const Index previous = std::max(peer.next - 1, log().base());
   effects.push_back(message_to(
       to, Accept{epoch(), leading()->round, previous, log().time_at(previous), commit(), {}}));
   if (peer.match >= commit()) peer.commit_told = commit();
@@ -80,17 +76,25 @@ void VerticalPaxos::serve_all(Effects& effects) {
   for (auto& [id, peer] : leading()->peers) serve(id, peer, effects);
 }
 
+/// Where a message of the entries after `previous` ends. Precondition: base <= previous < last.
+Index VerticalPaxos::end_of_message(Index previous, Index last) const {
+  Index end = previous + 1;
+  while (end < last && end - previous < entries_per_message_max &&
+         log().bytes_between(previous, end + 1) <= message_bytes_max) {
+    ++end;
+  }
+  return end;
+}
+
 /// Effect: one message of entries from the next one on. Precondition: base < next <= last.
 void VerticalPaxos::send_entries(PrincipalId to, Peer& peer, Effects& effects) {
   const Index previous = peer.next - 1;
-  Accept message{epoch(), leading()->round, previous, log().time_at(previous), commit(), {}};
-  do {
-    message.entries.push_back(log().entry(peer.next++));
-  } while (peer.next <= verified_ && message.entries.size() < entries_per_message_max &&
-           log().bytes_between(previous, peer.next) <= message_bytes_max);
+  const Index end = end_of_message(previous, verified_);
+  peer.next = end + 1;
   if (peer.next > commit()) peer.commit_told = commit();
-  peer.active = true;
-  effects.push_back(message_to(to, message));
+  effects.push_back(
+      message_to(to, Accept{epoch(), leading()->round, previous, log().time_at(previous), commit(),
+                            log().entries_between(previous, end)}));
 }
 
 void VerticalPaxos::on_accepted(PrincipalId issuer, Accepted message, Effects& effects) {
@@ -102,34 +106,39 @@ void VerticalPaxos::on_accepted(PrincipalId issuer, Accepted message, Effects& e
   if (!expected) return late(issuer, Accepted::type, effects);
   Peer& peer = leader->peers.at(issuer);
   peer.silent = 0;
+  // Asked about the last entry that it acknowledged, the node reports that it lacks it.
+  const bool went_back = !message.matched && message.index < peer.match && peer.probing &&
+                         peer.next == peer.match + 1 && message.round >= peer.round;
+  if (went_back) {
+    effects.push_back(Note{&notes::log_went_back, {issuer.value, peer.match, message.index}});
+    peer.match = 0;
+  }
   peer.round = std::max(peer.round, message.round);
-  if (message.index > peer.match) peer.active = true;
   peer.match = std::max(peer.match, message.index);
   if (message.matched) {
-    peer.next = peer.probing ? peer.match + 1 : std::max(peer.next, peer.match + 1);
-    peer.probing = peer.asked = false;
+    peer.next = std::max(peer.next, peer.match + 1);
+    peer.probing = false;
+    if (peer.match >= log().base()) peer.transfer.reset();
     serve(issuer, peer, effects);
-  } else if (message.index == peer.match && !peer.asked) {
-    send_missing(issuer, peer, effects);
+  } else {
+    on_mismatch(issuer, peer, effects);
   }
   advance_commit(effects);
   confirm_rounds(effects);
 }
 
-/// Effect: one message from where the node agrees on; or, where that is gone from
-/// the log, the first part of an image.
-void VerticalPaxos::send_missing(PrincipalId to, Peer& peer, Effects& effects) {
-  peer.asked = peer.probing = peer.active = true;
+/// Goes back to where the logs are known to agree, or sends an image if that is not in the log.
+void VerticalPaxos::on_mismatch(PrincipalId issuer, Peer& peer, Effects& effects) {
+  const bool news = !peer.probing || peer.next != peer.match + 1;
+  if (!peer.probing) effects.push_back(Note{&notes::resent, {issuer.value, peer.match + 1}});
   peer.next = peer.match + 1;
-  if (peer.next > log().base()) {
-    if (peer.next <= verified_) send_entries(to, peer, effects);
-    return;
+  peer.probing = true;
+  if (peer.match < log().base()) {
+    peer.had_image = true;
+    send_parts(issuer, peer.transfer, effects);
+  } else if (news) {
+    heartbeat(issuer, peer, effects);
   }
-  prepare_portion(peer.match);
-  effects.push_back(
-      Note{&notes::portion_offered,
-           {to.value, outgoing_->name.after, outgoing_->name.last, outgoing_->bytes.size()}});
-  send_chunk(to, 0, effects);
 }
 
 /// The greatest value that a write quorum of the members has reached.
@@ -185,23 +194,13 @@ void VerticalPaxos::advance_commit(Effects& effects) {
   serve_all(effects);
 }
 
-/// Members that were silent for too long. Effect: such joiners are forgotten.
-PrincipalSet VerticalPaxos::count_silence(Effects& effects) {
-  PrincipalSet silent;
-  auto& peers = leading()->peers;
-  for (auto peer = peers.begin(); peer != peers.end();) {
-    const auto here = peer++;
-    const PrincipalId id = here->first;
-    const bool is_silent = ++here->second.silent > options_.silent_heartbeats_max;
-    if (!is_silent || membership().learners.contains(id)) continue;
-    if (membership().members.contains(id)) {
-      silent.insert(id);
-      continue;
-    }
-    effects.push_back(Note{&notes::joiner_dropped, {id.value}});
-    peers.erase(here);
-  }
-  return silent;
+/// While writes go on, a joiner behind a long link never has all that is committed. It must be
+/// close enough not to stall a write quorum, and so must its disk.
+bool VerticalPaxos::may_join(PrincipalId joiner, const Peer& peer) const {
+  if (peer.silent > options_.silent_heartbeats_max || delays_.lags(joiner, self_)) return false;
+  if (peer.match >= commit()) return true;
+  return !peer.probing && peer.match >= log().base() &&
+         log().bytes_between(peer.match, commit()) <= join_lag_bytes_max;
 }
 
 /// Effect: tells the master that a write quorum has the state; once it knows, asks
@@ -222,7 +221,7 @@ void VerticalPaxos::improve_epoch(const PrincipalSet& silent, Effects& effects) 
   if (!transferred) return;
   for (const auto& [id, peer] : leading()->peers) {
     const bool joins = !membership().members.contains(id) && !membership().learners.contains(id);
-    if (joins && peer.match >= commit()) order.push_back(id);
+    if (joins && may_join(id, peer)) order.push_back(id);
   }
   const bool exhausted = log().tip().version > version_max;
   if (order.size() > membership().order.size() || exhausted) {

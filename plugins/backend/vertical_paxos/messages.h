@@ -17,11 +17,9 @@ using Index = EntryIndex;
 inline constexpr LogicalTimes epochs{};
 inline constexpr NumberForm as_epoch = as_time_of(epochs);
 
-/// Entries of one message, unless a single one is larger.
-inline constexpr std::size_t message_bytes_max = std::size_t{256} << 10;
-inline constexpr std::size_t chunk_bytes_max = std::size_t{1} << 20;
-/// A larger part of the log and state is not carried to another node.
-inline constexpr std::uint64_t portion_bytes_max = std::uint64_t{1} << 40;
+/// Entries of one message, unless a single one is larger. A slow link delivers nothing else
+/// while it carries a message, so it must be small compared with `suspect_after`.
+inline constexpr std::size_t message_bytes_max = std::size_t{128} << 10;
 
 /// The epochs from the last completed one on, oldest first, as the master decided
 /// them. Never empty, without gaps; epoch 1 is the deployment's.
@@ -116,51 +114,68 @@ struct Hello {
   static void fields(auto& message, auto&& field) { field(message.epoch, as_epoch); }
 };
 
-/// Which part of a log and state: what comes after `after`, up to `last`. 0 and 0:
-/// none yet.
-struct PortionName {
-  Index after = 0;
-  Index last = 0;
-  friend bool operator==(const PortionName&, const PortionName&) = default;
-
-  bool is_sound() const { return after <= last; }
-  static void fields(auto& portion, auto&& field) {
-    field(portion.after, as_entry_index);
-    field(portion.last, as_entry_index);
-  }
-};
-
-/// "Give me what comes after `commit`; of this portion, what comes at `offset`."
+/// From a new leader to the voter with the greatest log: "I have committed up to `commit`. Send
+/// your entries after `have`, or from where I need them if that is 0. If there are no more, send
+/// the image that they follow."
 struct Fetch {
   static constexpr StatementType type{6};
   Time epoch = 0;
   Index commit = 0;
-  PortionName portion{};
-  std::uint64_t offset = 0;
+  Index have = 0;
 
   static void fields(auto& message, auto&& field) {
     field(message.epoch, as_epoch);
     field(message.commit, as_entry_index);
-    field(message.portion, MessageForm<PortionName>{});
-    field(message.offset, as_number);
+    field(message.have, as_entry_index);
   }
 };
 
-struct Chunk {
+/// One of the messages that answer a Fetch. Together they carry the entries up to `until`.
+struct Fetched {
   static constexpr StatementType type{7};
   Time epoch = 0;
-  PortionName portion{};
-  std::uint64_t size = 0;  ///< Of the whole portion.
-  std::uint64_t offset = 0;
-  SharedBytes bytes{};
+  Index after = 0;  ///< The fetched log begins after this entry,
+  Index last = 0;   ///< and ends with this one.
+  Index until = 0;
+  Index previous = 0;  ///< The entry before `entries`.
+  std::vector<LogEntry> entries{};
 
-  bool is_sound() const { return !bytes.empty() && offset < size && bytes.size() <= size - offset; }
+  bool is_sound() const {
+    return after <= previous && previous + entries.size() <= until && until <= last &&
+           (entries.empty() || entries.back().time <= epoch);
+  }
   static void fields(auto& message, auto&& field) {
     field(message.epoch, as_epoch);
-    field(message.portion, MessageForm<PortionName>{});
-    field(message.size, NumberForm{.most = portion_bytes_max});
-    field(message.offset, as_number);
-    field(message.bytes, BytesForm{chunk_bytes_max});
+    field(message.after, as_entry_index);
+    field(message.last, as_entry_index);
+    field(message.until, as_entry_index);
+    field(message.previous, as_entry_index);
+    field(message.entries, EntriesForm{epochs, EntryKind::Method});
+  }
+};
+
+/// To a node that lacks entries which are no longer in the log.
+struct SendPart {
+  static constexpr StatementType type{8};
+  Time epoch = 0;
+  ImagePart part{};
+
+  bool is_sound() const { return part.time <= epoch; }
+  static void fields(auto& message, auto&& field) {
+    field(message.epoch, as_epoch);
+    field(message.part, ImagePartForm{epochs});
+  }
+};
+
+/// Answers SendPart until the image is complete.
+struct TookPart {
+  static constexpr StatementType type{9};
+  Time epoch = 0;
+  PartsTaken taken{};
+
+  static void fields(auto& message, auto&& field) {
+    field(message.epoch, as_epoch);
+    field(message.taken, as_parts_taken);
   }
 };
 

@@ -31,6 +31,15 @@ inline constexpr NoteDeclaration suspected{"vertical_paxos_suspected",
 inline constexpr NoteDeclaration no_read_quorum{
     "vertical_paxos_no_read_quorum",
     "No epoch was proposed: those who are not suspected could not begin one.", "epoch"};
+inline constexpr NoteDeclaration isolated{
+    "vertical_paxos_isolated", "The leader hears too few members, and sends no heartbeat.",
+    "epoch"};
+inline constexpr NoteDeclaration slow_disk{"vertical_paxos_slow_disk",
+                                           "The leader's disk is much slower than this member's.",
+                                           "epoch leader"};
+inline constexpr NoteDeclaration log_went_back{"vertical_paxos_log_went_back",
+                                               "A node lacks entries that it had acknowledged.",
+                                               "node had has"};
 inline constexpr NoteDeclaration joiner{"vertical_paxos_joiner",
                                         "A node that is no member is being caught up.", "node"};
 inline constexpr NoteDeclaration joiner_dropped{
@@ -69,9 +78,9 @@ inline constexpr NoteDeclaration push_unknown{"vertical_paxos_push_unknown",
 inline constexpr NoteDeclaration confirmed_read{
     "vertical_paxos_confirmed_read",
     "A read was answered after a write quorum confirmed the epoch.", "index round"};
-inline constexpr NoteDeclaration resent{
-    "vertical_paxos_resent", "A node did not answer in time and is sent its entries again.",
-    "to from_index"};
+inline constexpr NoteDeclaration resent{"vertical_paxos_resent",
+                                        "A node reported a gap and is sent its entries again.",
+                                        "to from_index"};
 inline constexpr NoteDeclaration log_mismatch{"vertical_paxos_log_mismatch",
                                               "Entries did not fit this node's log.", "index last"};
 inline constexpr NoteDeclaration suffix_dropped{
@@ -80,9 +89,9 @@ inline constexpr NoteDeclaration suffix_dropped{
 inline constexpr NoteDeclaration conflict{"vertical_paxos_conflict",
                                           "Entries contradict committed ones: agreement is broken.",
                                           "from index"};
-inline constexpr NoteDeclaration portion_offered{"vertical_paxos_portion_offered",
-                                                 "A node is sent what it lacks of log and state.",
-                                                 "to after last size"};
+inline constexpr NoteDeclaration portion_offered{
+    "vertical_paxos_portion_offered", "A node behind the log is sent an image of the state.",
+    "to after"};
 inline constexpr NoteDeclaration image_installed{
     "vertical_paxos_image_installed", "An image of the state was taken over.", "from index"};
 inline constexpr NoteDeclaration compacted{"vertical_paxos_compacted",
@@ -113,6 +122,9 @@ inline constexpr const NoteDeclaration* all[] = {&ado_notes::promise,
                                                  &proposed,
                                                  &suspected,
                                                  &no_read_quorum,
+                                                 &isolated,
+                                                 &slow_disk,
+                                                 &log_went_back,
                                                  &joiner,
                                                  &joiner_dropped,
                                                  &asked_master,

@@ -39,7 +39,8 @@ constexpr PluginDescription description = with_notes(
                  .maturity = PARLEY_MATURITY_EXPERIMENTAL,
                  .fault_model = PARLEY_FAULT_MODEL_CRASH,
                  .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |
-                               PARLEY_GUARANTEE_NEEDS_CONFIGURATION,
+                               PARLEY_GUARANTEE_NEEDS_CONFIGURATION |
+                               PARLEY_GUARANTEE_STREAMS_RECOVERY | guarantee_takes_delay_reports,
                  .summary = "Vertical Paxos: epochs from a configuration master, with read and "
                             "write quorums to choose."},
                 fields),

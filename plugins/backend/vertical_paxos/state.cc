@@ -14,6 +14,11 @@ void write_waiting(StateWriter& out, const Waiting& call) {
   out.varint(call.index);
 }
 
+void write_transfer(StateWriter& out, const std::optional<ImageTransfer>& transfer) {
+  out.flag(transfer.has_value());
+  if (transfer) transfer->encode(out);
+}
+
 }  // namespace
 
 void VerticalPaxos::encode(StateWriter& out) const {
@@ -24,32 +29,16 @@ void VerticalPaxos::encode(StateWriter& out) const {
   out.varint(verified_);
   out.varint(asking_);
   out.varint(questions_);
-  encode_portions(out);
+  out.flag(suspecting_);
+  delays_.encode(out);
+  watch_extension_.encode(out);
   encode_calls(out);
   out.u8(static_cast<std::uint8_t>(role_.index()));
   out.u8(leader_heard_ ? 1 : 0);
-  std::visit(
-      overloaded{[](const Follower&) {}, [&](const Gathering& role) { encode_role(out, role); },
-                 [&](const Leader& role) { encode_role(out, role); }},
-      role_);
-}
-
-void VerticalPaxos::encode_portions(StateWriter& out) const {
-  out.u8(static_cast<std::uint8_t>((incoming_ ? 1 : 0) | (outgoing_ ? 2 : 0)));
-  if (incoming_) {
-    out.varint(incoming_->name.after);
-    out.varint(incoming_->name.last);
-    out.varint(incoming_->size);
-    out.bytes(incoming_->bytes);
-    out.u8(incoming_->moved ? 1 : 0);
-  }
-  if (outgoing_) {
-    out.varint(outgoing_->name.after);
-    out.varint(outgoing_->name.last);
-    out.u8(outgoing_->has_image ? 1 : 0);
-    out.bytes(outgoing_->bytes);
-    out.varint(outgoing_->unasked);
-  }
+  std::visit(overloaded{[&](const Follower& role) { write_transfer(out, role.transfer); },
+                        [&](const Gathering& role) { encode_role(out, role); },
+                        [&](const Leader& role) { encode_role(out, role); }},
+             role_);
 }
 
 void VerticalPaxos::encode_calls(StateWriter& out) const {
@@ -68,6 +57,12 @@ void VerticalPaxos::encode_role(StateWriter& out, const Gathering& role) {
   }
   out.varint(role.source ? std::uint64_t{role.source->value} + 1 : 0);
   out.varint(role.stalled);
+  out.flag(role.suffix.has_value());
+  if (!role.suffix) return;
+  for (const Index index : {role.suffix->after, role.suffix->last, role.suffix->asked}) {
+    out.varint(index);
+  }
+  write_entries(out, role.suffix->entries);
 }
 
 void VerticalPaxos::encode_role(StateWriter& out, const Leader& role) {
@@ -77,8 +72,9 @@ void VerticalPaxos::encode_role(StateWriter& out, const Leader& role) {
     out.principal(id);
     out.varint(peer.match);
     out.varint(peer.next);
-    out.u8(static_cast<std::uint8_t>((peer.probing ? 1 : 0) | (peer.asked ? 2 : 0) |
-                                     (peer.active ? 4 : 0)));
+    out.flag(peer.probing);
+    out.flag(peer.had_image);
+    write_transfer(out, peer.transfer);
     out.varint(peer.commit_told);
     out.varint(peer.round);
     out.varint(peer.silent);

@@ -18,6 +18,7 @@ VerticalPaxos::VerticalPaxos(const Object& initial, const Options& options)
                          .forgets_entries = mutated(Mutation::ForgetsEntries),
                          .trims_without_snapshot = mutated(Mutation::TrimsWithoutSnapshot),
                          .snapshots_without_tail = mutated(Mutation::SnapshotWithoutTail)}),
+      delays_(options.suspect_after / 2),
       branches_({.stale_call = &notes::stale_call,
                  .stale_base = &notes::stale_base,
                  .dropped = &notes::branch_dropped,
@@ -27,7 +28,12 @@ VerticalPaxos::VerticalPaxos(const Object& initial, const Options& options)
 void VerticalPaxos::step(const Input& input, Effects& effects) {
   // What a snapshot stands for was decided in earlier steps, so that a crash after
   // this one seldom finds decisions that nobody has seen.
-  if (!std::holds_alternative<Start>(input)) replica_.compact(std::nullopt, effects);
+  if (!std::holds_alternative<Start>(input)) {
+    const Leader* leader = leading();
+    replica_.compact(
+        leader != nullptr ? needed_to_catch_up(leader->peers, log().base()) : std::nullopt,
+        effects);
+  }
   std::visit(
       overloaded{
           [&](const Start& start) { on_start(start, effects); },
@@ -57,7 +63,8 @@ void VerticalPaxos::on_start(const Start& start, Effects& effects) {
     PARLEY_ASSERT(history.has_value() && "our own facts do not decode");
     history_ = *std::move(history);
   }
-  verified_ = commit();
+  // A log that ends in this epoch came from its leader.
+  verified_ = log().tip().time == epoch() ? log().last() : commit();
   if (epoch() != first_->epoch.value) announce_members(effects);
   if (leader_id() != self_) return watch(effects);
   const Position tip = log().tip();
@@ -96,8 +103,14 @@ void VerticalPaxos::on_deliver(const Deliver& deliver, Effects& effects) {
       return handle(&VerticalPaxos::on_hello);
     case Fetch::type.value:
       return handle(&VerticalPaxos::on_fetch);
-    case Chunk::type.value:
-      return handle(&VerticalPaxos::on_chunk);
+    case Fetched::type.value:
+      return handle(&VerticalPaxos::on_fetched);
+    case SendPart::type.value:
+      return handle(&VerticalPaxos::on_send_part);
+    case TookPart::type.value:
+      return handle(&VerticalPaxos::on_took_part);
+    case type_delay.value:
+      return on_delay(deliver.issuer, deliver.record, effects);
     default:
       return malformed(deliver.issuer, deliver.type, effects);
   }
@@ -105,8 +118,12 @@ void VerticalPaxos::on_deliver(const Deliver& deliver, Effects& effects) {
 
 void VerticalPaxos::on_timer(TimerId timer, Effects& effects) {
   if (timer == timer_calls) return on_calls_timer(effects);
+  if (timer == NodeDelays::timer) return delays_.on_timer(effects);
+  if (timer == timer_reads) {
+    if (Leader* leader = leading()) answer_reads(*leader, effects);
+    return;
+  }
   if (asking_ > 0) --asking_;
-  drop_unasked_portion();
   timer == timer_watch ? on_watch_timer(effects) : on_beat_timer(effects);
 }
 

@@ -22,20 +22,23 @@
 #include "core/api/log_replica.h"
 #include "core/api/machine.h"
 #include "core/api/managed_object.h"
+#include "core/api/node_delays.h"
 #include "core/api/replica_status.h"
 #include "plugins/backend/vertical_paxos/messages.h"
 #include "plugins/backend/vertical_paxos/mutation.h"
 #include "plugins/backend/vertical_paxos/options.h"
-#include "plugins/backend/vertical_paxos/portion.h"
 
 namespace parley::vertical_paxos {
 
 inline constexpr TimerId timer_beat{1};   ///< The leader's.
 inline constexpr TimerId timer_watch{2};  ///< Everybody else's.
 inline constexpr TimerId timer_calls{3};
+inline constexpr TimerId timer_reads{4};
 
 /// Bytes on their way to one node, beyond which it is sent no more entries.
 inline constexpr std::uint64_t window_bytes = std::uint64_t{1} << 20;
+/// A joiner may become a member once it lacks no more than this of what is committed.
+inline constexpr std::uint64_t join_lag_bytes_max = std::uint64_t{256} << 10;
 /// Entries that are not committed, beyond which pushes are refused.
 inline constexpr std::uint64_t uncommitted_bytes_max = std::uint64_t{64} << 20;
 /// An epoch this far in its versions is followed by one of the same members.
@@ -79,18 +82,32 @@ class VerticalPaxos final : public Machine, public ReplicaReporter, public Obser
     Index match = 0;      ///< The logs agree up to here.
     Index next = 0;       ///< The first entry not sent to it yet.
     bool probing = true;  ///< A heartbeat must tell first where the logs agree.
-    bool asked = false;   ///< It said that it lacks something, and was sent it once.
-    bool active = false;  ///< Something was sent or acknowledged since the last heartbeat.
     Index commit_told = 0;
     std::uint64_t round = 0;   ///< The latest that it confirmed.
     std::uint32_t silent = 0;  ///< Heartbeats since it was heard of.
+    std::optional<ImageTransfer> transfer{};
+    bool had_image = false;
   };
-  struct Follower {};
+  struct Follower {
+    /// The image that a new leader fetches from this node.
+    std::optional<ImageTransfer> transfer;
+  };
+  /// The end of the greatest log. It is installed as a whole, together with the image that it
+  /// follows, so that this node's log never becomes less than what it promised with.
+  struct Suffix {
+    Index after = 0;
+    Index last = 0;
+    Index asked = 0;  ///< The entries after this one were asked for last.
+    std::vector<LogEntry> entries{};
+
+    Index have() const { return after + entries.size(); }
+  };
   /// Leader of an epoch by the master's word, not yet by its log.
   struct Gathering {
     std::map<PrincipalId, Position> votes{};  ///< Who promised the epoch, and where its log ends.
     std::optional<PrincipalId> source{};      ///< Whose log is being fetched.
-    std::uint32_t stalled = 0;                ///< Heartbeats since something of it came.
+    std::optional<Suffix> suffix{};           ///< What has arrived of it.
+    std::uint32_t stalled = 0;  ///< Heartbeats since any of it came, or any promise before that.
   };
   struct Leader {
     Index first = 0;  ///< Of its own epoch.
@@ -101,21 +118,6 @@ class VerticalPaxos final : public Machine, public ReplicaReporter, public Obser
     std::deque<Read> reads{};  ///< Neither indices nor rounds fall.
   };
   using Role = std::variant<Follower, Gathering, Leader>;
-
-  /// A portion on its way to this node.
-  struct Incoming {
-    PortionName name{};
-    std::uint64_t size = 0;
-    Bytes bytes{};
-    bool moved = true;  ///< Since the last heartbeat.
-  };
-  /// A portion that others are given, while they ask.
-  struct Outgoing {
-    PortionName name{};
-    bool has_image = false;
-    SharedBytes bytes{};
-    std::uint32_t unasked = 0;  ///< Timer firings since it was asked for.
-  };
 
   // Dispatch and start (vertical_paxos.cc).
   void on_start(const Start& start, Effects& effects);
@@ -152,10 +154,19 @@ class VerticalPaxos final : public Machine, public ReplicaReporter, public Obser
   void give_up_reads(Effects& effects);
   void give_up_pushes(Effects& effects);
   void announce_members(Effects& effects) const;
-  void watch(Effects& effects) const;
-  void on_watch_timer(Effects& effects);
   void on_epochs(PrincipalId issuer, Epochs message, Effects& effects);
   void on_hello(PrincipalId issuer, Hello message, Effects& effects);
+
+  // Failure detection (suspicion.cc).
+  void watch(Effects& effects);
+  void on_watch_timer(Effects& effects);
+  void on_delay(PrincipalId node, ByteView record, Effects& effects);
+  void suspect(Effects& effects);
+  void act_on_suspicion(Effects& effects);
+  bool is_silent(PrincipalId node, const Peer& peer) const;
+  PrincipalSet silent_members() const;
+  bool is_isolated() const;
+  void count_silence(Effects& effects);
 
   // Becoming the leader (gathering.cc).
   void begin_gathering(Effects& effects);
@@ -175,12 +186,12 @@ class VerticalPaxos final : public Machine, public ReplicaReporter, public Obser
   void serve(PrincipalId to, Peer& peer, Effects& effects);
   void serve_all(Effects& effects);
   void send_entries(PrincipalId to, Peer& peer, Effects& effects);
-  void send_missing(PrincipalId to, Peer& peer, Effects& effects);
+  Index end_of_message(Index previous, Index last) const;
+  void on_mismatch(PrincipalId issuer, Peer& peer, Effects& effects);
   void on_accepted(PrincipalId issuer, Accepted message, Effects& effects);
   void confirm_rounds(Effects& effects);
   void advance_commit(Effects& effects);
-  void rewind_stuck(Effects& effects);
-  PrincipalSet count_silence(Effects& effects);
+  bool may_join(PrincipalId joiner, const Peer& peer) const;
   void improve_epoch(const PrincipalSet& silent, Effects& effects);
   template <class Value>
   Value held_by_write_quorum(Value own, Value Peer::*field) const;
@@ -191,16 +202,21 @@ class VerticalPaxos final : public Machine, public ReplicaReporter, public Obser
                     Effects& effects);
   void note_place(Time voted, Effects& effects) const;
 
-  // Portions of log and state on their way (transfer.cc).
-  void ask_portion(PrincipalId from, Effects& effects) const;
-  void prepare_portion(Index commit);
-  void send_chunk(PrincipalId to, std::uint64_t offset, Effects& effects);
-  void drop_unasked_portion();
+  // Images on their way (transfer.cc).
+  auto parts_to(PrincipalId to, Effects& effects) const;
+  void send_parts(PrincipalId to, std::optional<ImageTransfer>& transfer, Effects& effects);
+  void tick_transfer(PrincipalId to, std::optional<ImageTransfer>& transfer, Effects& effects);
+  void on_took_part(PrincipalId issuer, TookPart message, Effects& effects);
+  void on_send_part(PrincipalId issuer, SendPart message, Effects& effects);
+  bool take_part(PrincipalId issuer, const ImagePart& part, Effects& effects);
+
+  // A new leader fetches the greatest log (fetch.cc).
+  void ask_suffix(Gathering& gathering, Index have, Effects& effects) const;
+  void on_fetch_beat(Gathering& gathering, Effects& effects);
   void on_fetch(PrincipalId issuer, Fetch message, Effects& effects);
-  void on_chunk(PrincipalId issuer, Chunk message, Effects& effects);
-  bool install(PrincipalId issuer, Effects& effects);
-  bool take_image(const Portion& portion, Effects& effects);
-  Portion portion_after(Index index) const;
+  void on_fetched(PrincipalId issuer, Fetched message, Effects& effects);
+  void on_fetched_part(PrincipalId issuer, const ImagePart& part, Effects& effects);
+  void install_suffix(Gathering& gathering, Effects& effects);
 
   // Calls (calls.cc).
   void on_submit(const Submit& submit, Effects& effects);
@@ -216,7 +232,6 @@ class VerticalPaxos final : public Machine, public ReplicaReporter, public Obser
   static void reply(RequestId request, const Outcome& outcome, Effects& effects);
 
   // The state as bytes (state.cc).
-  void encode_portions(StateWriter& out) const;
   void encode_calls(StateWriter& out) const;
   static void encode_role(StateWriter& out, const Gathering& role);
   static void encode_role(StateWriter& out, const Leader& role);
@@ -237,8 +252,9 @@ class VerticalPaxos final : public Machine, public ReplicaReporter, public Obser
   std::uint32_t asking_ = 0;   ///< The master was asked; 0: nothing is under way.
   std::uint64_t questions_ = 0;
   std::deque<Push> pushes_{};  ///< Ascending indices.
-  std::optional<Outgoing> outgoing_{};
-  std::optional<Incoming> incoming_{};
+  bool suspecting_ = false;    ///< A removal waits for the master's next answer.
+  NodeDelays delays_;
+  Extension watch_extension_;
   Branches branches_;
   std::uint64_t branches_opened_ = 0;  ///< In this life.
   bool calls_timer_runs_ = false;

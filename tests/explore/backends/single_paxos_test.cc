@@ -38,7 +38,7 @@ TEST(SinglePaxosTest, AProposerMayCrashAnywhereAndTryAgain) {
   options.duplicates = true;
   const Exploration found = explore(deployed.system(), options);
   EXPECT_TRUE(found.exhausted());
-  EXPECT_EQ(found.states, 65'403u);
+  EXPECT_EQ(found.states, 65'540u);
 }
 
 // Forgetting does harm only where two proposers meet what one member forgot.
@@ -48,7 +48,7 @@ TEST(SinglePaxosTest, ProposersAgreeWhoeverCrashesOnce) {
   options.crashes = 1;
   const Exploration found = explore(deployed.system(), options);
   EXPECT_TRUE(found.exhausted());
-  EXPECT_EQ(found.states, 3'947'150u);
+  EXPECT_EQ(found.states, 3'972'672u);
   EXPECT_EQ(found.depth, 26u);
 }
 

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "apps/lab/world/disk.h"
+#include "tests/fixtures/streamed_records.h"
 #include "tests/unit/plugins/backend/journal.h"
 
 namespace parley {
@@ -38,14 +39,18 @@ class Node {
   }
 
   /// Effect: only what was durable is left.
-  Bytes restart(const Membership& deployment) {
-    const auto kept = disk_.recover();
-    const auto found = kept.find(InstanceId{1});
-    const Recovered nothing;
+  Bytes restart(const Membership& deployment, bool streamed = false) {
+    Recovered recovered = disk_.recover()[InstanceId{1}];
+    if (streamed) recovered = testing::as_stream(std::move(recovered));
     replica_.emplace(initial_, setting_);
     Effects effects;
-    return replica_->recover(found == kept.end() ? nothing : found->second,
-                             std::make_shared<const Membership>(deployment), effects);
+    const Bytes facts =
+        replica_->recover(recovered, std::make_shared<const Membership>(deployment), effects);
+    decided.clear();
+    for (const Effect& effect : effects) {
+      if (const auto* decide = std::get_if<Decide>(&effect)) decided.push_back(decide->position);
+    }
+    return facts;
   }
   void write(LogicalTime time, const std::string& words) {
     step([&](Effects&) { replica_->append(method(time, words)); });
@@ -83,6 +88,7 @@ class Node {
 
   std::size_t written_most = 0;
   int snapshots = 0;
+  std::vector<std::uint64_t> decided;  ///< By the last restart.
 
  private:
   static ReplicaSetting setting_of(std::uint64_t snapshot_after) {
@@ -200,7 +206,7 @@ int carry(Node& from, Node& to, int lost) {
     way.push_back(part);
   };
   transfer.send_next(send);
-  for (; to.replica().commit() < index && rounds < 100; ++rounds) {
+  for (; to.replica().commit() < index && rounds < 1'000; ++rounds) {
     while (!way.empty() && to.replica().commit() < index) {
       const ImagePart part = way.front();
       way.pop_front();
@@ -210,7 +216,7 @@ int carry(Node& from, Node& to, int lost) {
       });
       const PartsTaken taken{part.index, to.replica().parts_of(part.index, part.time),
                              part.attempt};
-      if (++count % lost == 0) continue;
+      if (++count % lost == 0 || to.replica().commit() == index) continue;
       EXPECT_TRUE(transfer.take(taken));
       transfer.send_next(send);
     }
@@ -228,7 +234,7 @@ TEST(LogReplicaTest, AnImageArrivesWhateverIsLostAndIsKept) {
     Node to{1'000'000, ballast};
     to.write(1, "never committed");
     to.write(2, "nor this");
-    EXPECT_LT(carry(from, to, lost), 100);
+    EXPECT_LT(carry(from, to, lost), 1'000);
     EXPECT_EQ(to.answer(), from.answer());
     EXPECT_EQ(to.replica().log().tip(), from.replica().log().tip());
     to.restart(members_of({0, 1}));
@@ -237,23 +243,82 @@ TEST(LogReplicaTest, AnImageArrivesWhateverIsLostAndIsKept) {
   }
 }
 
-TEST(ImageTransferTest, WhoForgotPartsNeedsAnImageAnewAndAnOldAnswerIsNoSignOfIt) {
-  ImageTransfer transfer{ImageParts{{}, Journal{20 * ImageParts::part_size}}};
-  std::vector<ImagePart> sent;
-  const auto send = [&](const ImagePart& part) { sent.push_back(part); };
-  transfer.send_next(send);
-  EXPECT_EQ(sent.size(), ImageTransfer::window);
-  EXPECT_TRUE(transfer.take({0, 3, 0}));
-  EXPECT_TRUE(transfer.take({0, 1, 0})) << "overtaken by the one before";
-  transfer.send_again(send);  // Something arrived since.
-  EXPECT_EQ(sent.size(), ImageTransfer::window);
-  transfer.send_again(send);
-  EXPECT_EQ(sent.back().attempt, 1u);
-  EXPECT_FALSE(transfer.take({0, 0, 1})) << "it restarted";
-  EXPECT_TRUE(transfer.take({0, 9, 1})) << "it had more from somebody else";
-  sent.clear();
-  transfer.send_next(send);
-  EXPECT_EQ(sent.front().number, 8u) << "no more than a window of parts is skipped at a time";
+TEST(LogReplicaTest, AStreamOfRecordsRecoversTheSameStateWithBoundedMemory) {
+  Node node{1'000, 40 * ImageParts::part_size};
+  for (int i = 0; i < 190; ++i) {
+    node.write(1, std::string(100'000, 'x') + std::to_string(i));
+    node.commit_all();
+  }
+  node.write(1, "tells of the last commit");
+  ASSERT_GT(node.snapshots, 0);
+  const Bytes answer = node.answer();
+  const auto in_memory = [&] {
+    const ReplicatedLog& log = node.replica().log();
+    return log.bytes_between(log.base(), log.last());
+  };
+  EXPECT_LT(in_memory(), 4'400'000u);
+  for (const bool streamed : {false, true}) {
+    node.restart(members_of({0, 1}), streamed);
+    EXPECT_EQ(node.answer(), answer);
+    EXPECT_EQ(node.replica().log().last(), 191u);
+    EXPECT_LT(in_memory(), 4'400'000u);
+    ASSERT_FALSE(node.decided.empty());
+    EXPECT_LT(node.decided.size(), 45u) << "each holds its method";
+    EXPECT_EQ(node.decided.back(), 190u);
+    EXPECT_EQ(node.decided.back() - node.decided.front() + 1, node.decided.size());
+  }
+}
+
+class ImageTransferTest : public ::testing::Test {
+ protected:
+  /// The numbers of the parts that are sent now.
+  std::vector<std::uint64_t> next() {
+    std::vector<std::uint64_t> numbers;
+    transfer_.send_next([&](const ImagePart& part) { numbers.push_back(part.number); });
+    return numbers;
+  }
+  std::vector<std::uint64_t> beats(int count) {
+    std::vector<std::uint64_t> numbers;
+    for (int i = 0; i < count; ++i) {
+      transfer_.send_again([&](const ImagePart& part) { numbers.push_back(part.number); });
+    }
+    return numbers;
+  }
+  using Numbers = std::vector<std::uint64_t>;
+
+  ImageTransfer transfer_{ImageParts{{}, Journal{400 * ImageTransfer::part_size}}};
+};
+
+TEST_F(ImageTransferTest, SilenceCostsOnePartAtGrowingIntervalsAndEndsTheTransfer) {
+  EXPECT_EQ(next(), (Numbers{0, 1, 2, 3}));
+  EXPECT_EQ(beats(2), Numbers{});
+  EXPECT_EQ(beats(19), (Numbers{0, 0, 0}));
+  // The parts were only slow.
+  for (std::uint64_t attempt = 1; attempt <= 7; ++attempt) {
+    EXPECT_TRUE(transfer_.take({0, std::min<std::uint64_t>(attempt, 4), attempt}));
+  }
+  EXPECT_EQ(next(), (Numbers{4, 5, 6, 7}));
+  EXPECT_FALSE(transfer_.abandoned());
+  EXPECT_LT(beats(201).size(), 8u);
+  EXPECT_TRUE(transfer_.abandoned());
+}
+
+TEST_F(ImageTransferTest, AnAnswerToALaterPartShowsALossOnce) {
+  next();
+  EXPECT_TRUE(transfer_.take({0, 0, 2}));
+  EXPECT_EQ(next(), (Numbers{0, 1, 2, 3}));
+  EXPECT_TRUE(transfer_.take({0, 0, 3}));
+  EXPECT_EQ(next(), Numbers{});
+}
+
+TEST_F(ImageTransferTest, WhoForgotPartsNeedsAnImageAnewAndAnOldAnswerIsNoSignOfIt) {
+  next();
+  EXPECT_TRUE(transfer_.take({0, 3, 3}));
+  EXPECT_TRUE(transfer_.take({0, 1, 1})) << "overtaken by the one before";
+  EXPECT_EQ(next(), (Numbers{4, 5, 6}));
+  EXPECT_FALSE(transfer_.take({0, 0, 5})) << "it restarted";
+  EXPECT_TRUE(transfer_.take({0, 300, 5})) << "it had more from somebody else";
+  EXPECT_EQ(next().front(), 7 + ImageTransfer::window_max) << "a window is skipped at a time";
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include "core/api/node_delays.h"
 #include "core/api/reconfigure.h"
 #include "core/kernel/objects/engine_notes.h"
 #include "tests/fixtures/counter_object.h"
@@ -543,6 +544,27 @@ TEST(EngineTest, AnOwnerThatCannotServeAnswersBeforeTheAskerGivesUp) {
   const Send answer = *owner.sent();
   engine.step(Deliver{other, answer.type, answer.record});
   EXPECT_EQ(engine.text(1), "not applied");
+}
+
+TEST(EngineTest, AForwardedCallWaitsForASlowDiskAndForABusyLeader) {
+  for (const bool disk : {true, false}) {
+    Cluster cluster;
+    Engine engine{cluster};
+    cluster.is_silent = true;  // The backend answers no report.
+    const SharedBytes slow = encode(DelayReport{.sync = 250ms, .sustained = true});
+    if (disk) engine.step(Submit{RequestId{9}, port_delay, slow});
+    cluster.is_silent = false;
+    cluster.next[port_pull] = {preempted(other)};
+    engine.call(1, {.mode = CallMode::AtMostOnce, .timeout = 10s, .method = to_bytes("add")});
+    const SharedBytes busy = encode(DelayReport{.busy = 100ms});
+    for (int i = 0; i < 25; ++i) {
+      engine.step(Deliver{disk ? third : other, type_delay, busy});
+      engine.tick(10);
+    }
+    EXPECT_EQ(engine.text(1), "no answer") << disk;
+    engine.tick(ObjectEngine::forward_ticks);
+    EXPECT_EQ(engine.text(1), "unknown") << disk;
+  }
 }
 
 TEST(EngineTest, AMethodThatNoBackendTakesIsRefusedAtOnce) {

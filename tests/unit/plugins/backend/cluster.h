@@ -24,6 +24,7 @@
 #include "core/kernel/objects/refinement.h"
 #include "oracle/oracle.h"
 #include "tests/unit/plugins/backend/journal.h"
+#include "tests/unit/plugins/backend/slow_parts.h"
 
 namespace parley::testing {
 
@@ -43,6 +44,7 @@ struct ClusterOptions {
   bool master = true;           ///< Whether it answers at all.
   std::int64_t drift_ppm = 0;   ///< Of any clock, up or down.
   bool judged = true;           ///< False: logs contradict each other from the beginning.
+  bool moves_owner = true;      ///< Whether callers may ask an idle leader to make way.
   bool refined = true;          ///< Notes are replayed; else only what follows is judged.
 };
 
@@ -109,6 +111,25 @@ class Cluster {
     nodes_[id].disk = other.nodes_[id].disk;
   }
   void cut(Nodes apart) { apart_ = std::move(apart); }
+  /// These nodes send, and receive nothing, not even from the master.
+  void deafen(Nodes deaf) { deaf_ = std::move(deaf); }
+  /// Each link to and from the node delivers in order, at this rate and with this latency.
+  void limit_links(std::uint32_t id, std::int64_t bytes_per_second, Duration latency) {
+    for (std::uint32_t peer = 0; peer < size(); ++peer) {
+      slow_links_[{id, peer}] = slow_links_[{peer, id}] = {bytes_per_second, latency};
+    }
+  }
+  void slow_disk(std::uint32_t id, Duration sync) {
+    nodes_[id].host.sync = sync;
+    nodes_[id].host.slow_since = now_;
+    begin_reports(id);
+  }
+  /// The node takes no input for that long.
+  void long_step(std::uint32_t id, Duration span) {
+    nodes_[id].host.step_began = now_;
+    nodes_[id].host.step_ends = now_ + span;
+    begin_reports(id);
+  }
   void lossy(bool loses) { loses_ = loses; }
   void master_reached_by(Nodes nodes) { reaches_master_ = std::move(nodes); }
   void master_reached_by_all() {
@@ -198,6 +219,8 @@ class Cluster {
     nodes_[id].machine->encode(out);
     return bytes.size();
   }
+  std::uint64_t bytes_to(std::uint32_t id) const { return nodes_[id].bytes_sent_to; }
+  Disk& disk(std::uint32_t id) { return nodes_[id].disk; }
   /// The most bytes that one step made durable.
   std::size_t written_most() const { return written_most_; }
 
@@ -211,9 +234,12 @@ class Cluster {
     std::uint64_t latest = 0;                   ///< Decided in this life.
     bool skips = false;  ///< An image stands for decisions that it did not see.
     SharedMembership told{};
+    SlowHost host{};
+    bool reports = false;  ///< Its host measures its delays.
+    std::uint64_t bytes_sent_to = 0;
   };
   struct Event {
-    enum class Kind { Message, Timer, Question, Answer, Wake } kind{};
+    enum class Kind { Message, Timer, Question, Answer, Wake, Report } kind{};
     std::uint32_t from = 0;
     std::uint32_t to = 0;
     std::uint64_t life = 0;
@@ -261,9 +287,15 @@ class Cluster {
   void happen(const Event& event) {
     Node& node = nodes_[event.to];
     const bool same_life = node.machine && event.life == node.life;
+    if (now_ < node.host.step_ends && event.kind != Event::Kind::Report) {
+      // After a long step the links are read first.
+      const Duration later = event.kind == Event::Kind::Timer ? 1ms : 0ms;
+      return post(node.host.step_ends - now_ + later, event);
+    }
+    const bool hears = node.machine && !deaf_.contains(event.to);
     switch (event.kind) {
       case Event::Kind::Message:
-        if (node.machine && apart_.contains(event.from) == apart_.contains(event.to)) {
+        if (hears && apart_.contains(event.from) == apart_.contains(event.to)) {
           step(event.to, Deliver{PrincipalId{event.from}, event.type, event.record});
         }
         return;
@@ -276,11 +308,30 @@ class Cluster {
       case Event::Kind::Question:
         return ask(event);
       case Event::Kind::Answer:
-        if (same_life) step(event.to, Answered{event.request, event.record});
+        if (same_life && hears) step(event.to, Answered{event.request, event.record});
         return;
       case Event::Kind::Wake:
         return;
+      case Event::Kind::Report:
+        post(DelayReport::period, event);
+        return report_delay(event.to);
     }
+  }
+
+  void begin_reports(std::uint32_t id) {
+    if (std::exchange(nodes_[id].reports, true)) return;
+    post(DelayReport::period, {.kind = Event::Kind::Report, .to = id});
+  }
+  void report_delay(std::uint32_t id) {
+    Node& node = nodes_[id];
+    const std::optional<DelayReport> report = node.host.report(now_);
+    if (!report || !up(id)) return;
+    const SharedBytes record = encode(*report);
+    for (const PrincipalId to : node.told->order) {
+      if (to.value == id) continue;
+      post(200us, {.from = id, .to = to.value, .type = type_delay, .record = record});
+    }
+    if (now_ >= node.host.step_ends) step(id, Submit{RequestId{++requests_}, port_delay, record});
   }
 
   /// The master takes a question when it arrives, and may then lose the answer.
@@ -334,6 +385,7 @@ class Cluster {
     }
     written_most_ = std::max(written_most_, written);
     if (!changes.empty()) {
+      nodes_[id].host.write(now_);
       nodes_[id].disk.append(std::move(changes));
       nodes_[id].disk.sync(nodes_[id].disk.appended());
     }
@@ -392,8 +444,13 @@ class Cluster {
     Event event{.kind = Event::Kind::Message, .from = from, .to = send.to.value};
     event.type = send.type;
     event.record = send.record;
+    nodes_[event.to].bytes_sent_to += send.record.size();
+    const Duration leaves = std::max(now_, nodes_[from].host.synced_at);
+    if (const auto link = slow_links_.find({from, event.to}); link != slow_links_.end()) {
+      return post(link->second.carry(send.record.size(), leaves) - now_, std::move(event));
+    }
     if (loses_ && random_.chance(ppm)) post(delay(), event);
-    post(delay(), std::move(event));
+    post(leaves - now_ + delay(), std::move(event));
   }
 
   void on_decide(std::uint32_t id, const Decide& decide) {
@@ -418,7 +475,7 @@ class Cluster {
   void call_waiting() {
     for (Caller& caller : callers_) {
       if (caller.request != 0 || caller.resumes > now_) continue;
-      if (!up(caller.node)) {
+      if (!up(caller.node) || now_ < nodes_[caller.node].host.step_ends) {
         end(caller, std::nullopt);
         continue;
       }
@@ -432,7 +489,8 @@ class Cluster {
         }
       }
       const bool dice = random_.chance(500'000);
-      const Bytes value = caller.port == port_pull ? encode_call(PullCall{.moves_owner = dice})
+      const Bytes value = caller.port == port_pull
+                              ? encode_call(PullCall{.moves_owner = dice && options_.moves_owner})
                           : caller.port == port_invoke
                               ? encode_call(InvokeCall{caller.branch, caller.method, dice})
                               : encode_call(PushCall{caller.branch});
@@ -515,6 +573,8 @@ class Cluster {
   oracle::Oracle master_;
   ConfigurationAnswer epochs_;
   Nodes apart_;
+  Nodes deaf_;
+  std::map<std::pair<std::uint32_t, std::uint32_t>, SlowLink> slow_links_;
   Nodes reaches_master_;
   bool loses_ = false;
   bool stopped_ = false;

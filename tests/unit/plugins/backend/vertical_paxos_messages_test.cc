@@ -7,9 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "core/base/prng.h"
-#include "plugins/backend/vertical_paxos/portion.h"
 #include "plugins/backend/vertical_paxos/quorums.h"
-#include "tests/fixtures/counter_object.h"
 
 namespace parley::vertical_paxos::vertical_paxos_messages_test {
 namespace {
@@ -73,15 +71,10 @@ TEST(VerticalPaxosMessagesTest, HaveOneEncoding) {
   expect_canonical(Accept{4, 9, 7, 2, 5, entries()});
   expect_canonical(Accepted{4, 9, true, 300});
   expect_canonical(Hello{4});
-  expect_canonical(Fetch{4, 300, {290, 310}, 77});
-  expect_canonical(Chunk{4, {290, 310}, 9, 4, bytes("chunk")});
-}
-
-TEST(VerticalPaxosMessagesTest, PortionsHaveOneEncoding) {
-  const auto again = [](const auto& decoded) { return encode(decoded); };
-  const Bytes image = encode_image({12, {2, 9}, 11, {}}, testing::CounterObject{});
-  expect_one_form(SharedBytes{encode(Portion{image, 12, entries()})}, again, decode_portion);
-  expect_one_form(SharedBytes{encode(Portion{{}, 12, entries()})}, again, decode_portion);
+  expect_canonical(Fetch{4, 300, 310});
+  expect_canonical(Fetched{4, 290, 310, 305, 300, entries()});
+  expect_canonical(SendPart{4, {300, 2, 7, 9, true, bytes("part")}});
+  expect_canonical(TookPart{4, {300, 8, 9}});
 }
 
 TEST(VerticalPaxosMessagesTest, RefuseHistoriesThatNoMasterDecides) {
@@ -111,9 +104,12 @@ TEST(VerticalPaxosMessagesTest, RefuseTimesThatFallAndSizesThatLie) {
   EXPECT_FALSE(decode<Accept>(encode(Accept{4, 9, 7, 3, 5, entries()}))) << "an earlier entry";
   EXPECT_FALSE(decode<Accept>(encode(Accept{4, 9, 7, 0, 5, {}}))) << "an entry of no epoch";
   EXPECT_FALSE(decode<Accepted>(encode(Accepted{4, 9, true, entry_index_max + 1})));
-  EXPECT_FALSE(decode<Fetch>(encode(Fetch{4, 0, {5, 4}, 0})));
-  EXPECT_FALSE(decode<Chunk>(encode(Chunk{4, {0, 5}, 4, 0, bytes("chunk")}))) << "beyond its size";
-  EXPECT_FALSE(decode<Chunk>(encode(Chunk{4, {0, 5}, 4, 0, {}})));
+  const auto fetched = [](const Fetched& message) { return decode<Fetched>(encode(message)); };
+  EXPECT_FALSE(fetched({4, 6, 9, 9, 5, entries()})) << "before its beginning";
+  EXPECT_FALSE(fetched({4, 0, 9, 6, 5, entries()})) << "beyond its batch";
+  EXPECT_FALSE(fetched({4, 0, 8, 9, 5, entries()})) << "beyond its end";
+  EXPECT_FALSE(fetched({3, 0, 9, 9, 5, entries()})) << "a later entry";
+  EXPECT_FALSE(decode<SendPart>(encode(SendPart{4, {300, 5, 7, 9, true, bytes("later")}})));
   const SharedBytes large{Bytes(method_size_max + 1)};
   EXPECT_FALSE(decode<Accept>(encode(Accept{4, 9, 0, 0, 0, {{4, EntryKind::Method, large}}})));
 }

@@ -158,6 +158,8 @@ TEST(VerticalPaxosTest, AMemberWhoseLeaderIsSilentProposesItself) {
   EXPECT_FALSE(trio.asked()) << "the leader was heard of";
   trio.fire(n1, timer_watch);
   ASSERT_TRUE(trio.asked());
+  EXPECT_EQ(trio.asked()->kind, ConfigurationCallKind::Get) << "n1 may be unable to receive";
+  trio.answer(n1, {});
   EXPECT_EQ(trio.asked()->kind, ConfigurationCallKind::Propose);
   EXPECT_EQ(trio.asked()->epoch, Epoch{1});
   EXPECT_EQ(trio.asked()->order, (std::vector{n1, n2}));
@@ -167,6 +169,7 @@ TEST(VerticalPaxosTest, NobodyProposesWhatCouldNotBegin) {
   Trio trio{WriteQuorum::One};
   trio.deliver();
   trio.fire(n1, timer_watch, 2);
+  trio.answer(n1, {});
   ASSERT_TRUE(trio.asked());
   EXPECT_EQ(trio.asked()->kind, ConfigurationCallKind::Get) << "n0 may have committed alone";
   EXPECT_EQ(trio.notes("no_read_quorum"), 1u);
