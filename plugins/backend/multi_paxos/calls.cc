@@ -3,6 +3,7 @@
 // Pull, invoke, push and reconfigure.
 #include <algorithm>
 
+#include "core/api/read_budget.h"
 #include "core/api/reconfigure.h"
 #include "plugins/backend/multi_paxos/multi_paxos.h"
 
@@ -26,6 +27,7 @@ void MultiPaxos::reply(RequestId request, const Outcome& outcome, Effects& effec
 
 void MultiPaxos::on_submit(const Submit& submit, Effects& effects) {
   if (submit.port == port_pull) return on_pull(submit, effects);
+  if (submit.port == port_delay) return on_delay(self_, submit.value, effects);
   if (submit.port == port_invoke) return branches_.invoke(submit, replica_, effects);
   if (submit.port == port_push) return on_push(submit, effects);
   if (submit.port == port_reconfigure) return on_reconfigure(submit, effects);
@@ -47,6 +49,9 @@ void MultiPaxos::on_pull(const Submit& submit, Effects& effects) {
     const PrincipalId owner = owner_of(*leader_);
     effects.push_back(Note{&notes::preempted, {owner.value}});
     return reply(submit.request, {.kind = OutcomeKind::Preempted, .owner = owner}, effects);
+  }
+  if (!leader_ && has_faster_quorum()) {
+    return reply(submit.request, {.kind = OutcomeKind::NoQuorum}, effects);
   }
   if (!is_member()) {
     effects.push_back(Note{&notes::not_a_member, {submit.port.value}});
@@ -119,22 +124,15 @@ void MultiPaxos::push_read(RequestId request, const Branches::Pushed& pushed, Ef
   if (!role.reads.empty() && !role.lease && idle) begin_round(effects);
 }
 
-/// Effect: reads that may be answered are. One that looks at the whole state may take long, and
-/// followers that hear nothing elect another leader: so a step answers one of these.
 void MultiPaxos::answer_reads(Effects& effects) {
   Leader& role = std::get<Leader>(role_);
-  const bool are_many = role.reads.size() > 1;
-  bool took_long = false;
+  ReadBudget budget{role.reads.size()};
   // A lease that holds at the answer is as good as a round begun after the call.
   const bool on_lease = role.lease || mutated(Mutation::ReadsUnconfirmed);
   for (; !role.reads.empty(); role.reads.pop_front()) {
     const Read& read = role.reads.front();
     if (read.index > commit() || (read.round > role.round_confirmed && !on_lease)) return;
-    const bool takes_long = are_many && !replica_.state().partition(read.method);
-    if (takes_long && std::exchange(took_long, true)) {
-      effects.push_back(SetTimer{timer_reads, Duration{0}, Duration{0}});
-      return;
-    }
+    if (!budget.admits(replica_.state(), read.method, timer_reads, effects)) return;
     effects.push_back(on_lease ? Note{&notes::lease_read, {commit()}}
                                : Note{&notes::confirmed_read, {commit(), read.round}});
     reply(read.request,
@@ -226,8 +224,8 @@ void MultiPaxos::on_reconfigure(const Submit& submit, Effects& effects) {
 void MultiPaxos::expect_calls(Effects& effects) {
   if (calls_timer_runs_) return;
   calls_timer_runs_ = true;
-  effects.push_back(SetTimer{timer_calls, options_.call_timeout,
-                             options_.call_timeout + options_.call_timeout / 4});
+  const Duration timeout = options_.call_timeout + 2 * delays_.allowance();
+  effects.push_back(SetTimer{timer_calls, timeout, timeout + timeout / 4});
 }
 
 void MultiPaxos::on_calls_timer(Effects& effects) {

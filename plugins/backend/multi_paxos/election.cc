@@ -8,14 +8,17 @@
 
 namespace parley::multi_paxos {
 
-void MultiPaxos::set_election_timer(Effects& effects) const {
+void MultiPaxos::set_election_timer(Effects& effects) {
+  election_extension_.reset();
   if (!is_member()) return;
-  effects.push_back(
-      SetTimer{timer_election, options_.election_timeout, 2 * options_.election_timeout});
+  // A member with a slow disk runs for leader only if the faster ones have not managed to.
+  const Duration timeout = options_.election_timeout * (has_faster_quorum() ? 8 : 1);
+  effects.push_back(SetTimer{timer_election, timeout, 2 * timeout});
 }
 
 void MultiPaxos::on_election_timer(Effects& effects) {
   if (!is_member() || std::holds_alternative<Leader>(role_)) return;
+  if (extend_election_timer(effects)) return;
   effects.push_back(Note{&notes::leader_silent, {promised_}});
   leader_.reset();
   campaign(effects);
@@ -155,7 +158,7 @@ Ballot MultiPaxos::held_against(const AskVote& message) const {
 void MultiPaxos::campaign_instead(Effects& effects) {
   if (!is_member() || std::holds_alternative<Leader>(role_)) return;
   if (std::holds_alternative<Candidate>(role_)) return ask_votes(effects);
-  if (!held_ && !leader_) campaign(effects);
+  if (!held_ && !leader_ && !has_faster_quorum()) campaign(effects);
 }
 
 void MultiPaxos::on_ask_vote(PrincipalId issuer, AskVote message, Effects& effects) {

@@ -6,6 +6,15 @@
 #include "plugins/backend/multi_paxos/multi_paxos.h"
 
 namespace parley::multi_paxos {
+namespace {
+
+bool is_bulk(const std::vector<LogEntry>& entries) {
+  std::size_t bytes = 0;
+  for (const LogEntry& entry : entries) bytes += entry.bytes.size() + entry_overhead;
+  return bytes >= message_bytes_max / 4;
+}
+
+}  // namespace
 
 /// Effect: acknowledges the leader of the ballot. False: it is refused, and told so.
 bool MultiPaxos::obey(PrincipalId issuer, StatementType type, const Heartbeat& heartbeat,
@@ -63,6 +72,8 @@ void MultiPaxos::on_accept_entries(PrincipalId issuer, AcceptEntries message, Ef
   const Heartbeat heartbeat{message.ballot, message.round, message.silence};
   if (!obey(issuer, AcceptEntries::type, heartbeat, effects)) return;
   if (remember_leader(heartbeat) && message.entries.empty()) note_place(message.ballot, effects);
+  // On a slow link the next round of heartbeats waits behind many such messages.
+  if (is_bulk(message.entries)) set_election_timer(effects);
   const Index end = message.previous + message.entries.size();
   const bool below = end <= log().base();  // All of it is committed, and in the base.
   const bool fits =

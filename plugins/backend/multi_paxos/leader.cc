@@ -204,7 +204,7 @@ void MultiPaxos::on_hold_over(TimerId timer, Effects& effects) {
 void MultiPaxos::on_heartbeat_timer(Effects& effects) {
   Leader* role = std::get_if<Leader>(&role_);
   if (role == nullptr) return;
-  if (++role->silent_heartbeats > options_.silent_heartbeats_max) {
+  if (is_quorum_silent()) {
     effects.push_back(Note{&notes::quorum_silent, {role->ballot}});
     return step_down(effects);
   }
@@ -269,12 +269,20 @@ void MultiPaxos::probe(PrincipalId to, Peer& peer, Effects& effects) {
   send_accept(to, peer, peer.next - 1, peer.next - 1, effects);
 }
 
-/// Effect: entries go out while the window has room. While logs are compared, one
-/// message at a time.
+/// While logs are compared, one message at a time. Otherwise entries wait for an answer, so that
+/// many are one message, unless they fill a message already.
+bool MultiPaxos::may_send_entries(const Peer& peer) const {
+  if (peer.next > log().last()) return false;
+  if (peer.probing) return peer.in_flight.empty();
+  if (peer.in_flight.size() < window_messages) return true;
+  return log().bytes_between(peer.next - 1, log().last()) >= message_bytes_max &&
+         log().bytes_between(std::max(peer.match, log().base()), peer.next - 1) < window_bytes;
+}
+
+/// Effect: entries go out while the window has room.
 void MultiPaxos::send_entries(PrincipalId to, Peer& peer, Effects& effects) {
-  const std::size_t window = peer.probing ? 1 : window_messages;
-  if (peer.in_flight.size() < window && peer.next <= log().last()) accept_own(effects);
-  while (peer.in_flight.size() < window && peer.next <= log().last()) {
+  if (may_send_entries(peer)) accept_own(effects);
+  while (may_send_entries(peer)) {
     const Index last = end_of_message(peer.next);
     send_accept(to, peer, peer.next - 1, last, effects);
     peer.in_flight.push_back(last);

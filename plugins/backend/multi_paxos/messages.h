@@ -10,8 +10,9 @@
 
 namespace parley::multi_paxos {
 
-/// Entries of one message, unless a single one is larger.
-inline constexpr std::size_t message_bytes_max = std::size_t{1} << 20;
+/// Entries of one message, unless a single one is larger. A slow link delivers nothing else
+/// while it carries a message, so it must be small compared with `election_timeout`.
+inline constexpr std::size_t message_bytes_max = std::size_t{128} << 10;
 inline constexpr std::size_t resigned_max = 16;
 /// Of the longest lease, under clocks that drift as far as can be said.
 inline constexpr Duration silence_max = 7'201s;

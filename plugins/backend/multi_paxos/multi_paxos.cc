@@ -17,6 +17,7 @@ MultiPaxos::MultiPaxos(const Object& initial, const Options& options)
                          .forgets_entries = mutated(Mutation::ForgetsEntries),
                          .trims_without_snapshot = mutated(Mutation::TrimsWithoutSnapshot),
                          .snapshots_without_tail = mutated(Mutation::SnapshotWithoutTail)}),
+      delays_(options.election_timeout / 2),
       branches_({.stale_call = &notes::stale_call,
                  .stale_base = &notes::stale_base,
                  .dropped = &notes::branch_dropped,
@@ -28,7 +29,7 @@ void MultiPaxos::step(const Input& input, Effects& effects) {
   // so that a crash after this one seldom finds decisions that nobody has seen.
   if (!std::holds_alternative<Start>(input)) {
     const Leader* role = std::get_if<Leader>(&role_);
-    replica_.compact(role != nullptr ? needed_for_images(role->peers, log().base()) : std::nullopt,
+    replica_.compact(role != nullptr ? needed_to_catch_up(role->peers, log().base()) : std::nullopt,
                      effects);
   }
   std::visit(
@@ -103,6 +104,8 @@ void MultiPaxos::on_deliver(const Deliver& deliver, Effects& effects) {
       return handle(&MultiPaxos::on_send_part);
     case TookPart::type.value:
       return handle(&MultiPaxos::on_took_part);
+    case type_delay.value:
+      return on_delay(deliver.issuer, deliver.record, effects);
     default:
       return malformed(deliver.issuer, deliver.type, effects);
   }
@@ -119,6 +122,7 @@ void MultiPaxos::on_timer(TimerId timer, Effects& effects) {
     if (std::holds_alternative<Leader>(role_)) advance_commit(effects);
     return;
   }
+  if (timer == NodeDelays::timer) return delays_.on_timer(effects);
   if (timer == timer_reads) {
     if (std::holds_alternative<Leader>(role_)) answer_reads(effects);
     return;

@@ -21,6 +21,7 @@
 #include "core/api/log_replica.h"
 #include "core/api/machine.h"
 #include "core/api/managed_object.h"
+#include "core/api/node_delays.h"
 #include "core/api/replica_status.h"
 #include "plugins/backend/multi_paxos/messages.h"
 #include "plugins/backend/multi_paxos/notes.h"
@@ -42,6 +43,8 @@ inline constexpr TimerId timer_recovery_wait{10};
 
 /// Messages with entries that a follower may owe an answer to.
 inline constexpr std::size_t window_messages = 4;
+/// Beyond that number, full messages are sent until this many bytes are unanswered.
+inline constexpr std::uint64_t window_bytes = std::uint64_t{4} << 20;
 /// Entries that are not committed, beyond which pushes are refused.
 inline constexpr std::uint64_t uncommitted_bytes_max = std::uint64_t{64} << 20;
 
@@ -88,6 +91,7 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
     bool probing = true;             ///< Where the logs agree is being searched for:
     Index tried = entry_index_max;   ///< not beyond here, as it said
     std::uint64_t tried_round = 0;   ///< in answer to a message of this round.
+    bool had_image = false;          ///< The log is kept for it while it catches up.
     bool heard = false;              ///< Since the last heartbeat.
     std::uint64_t round = 0;         ///< The latest heartbeat it acknowledged.
     Index commit_told = 0;
@@ -184,10 +188,16 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
   void remember_promise(Ballot ballot, Duration owed);
   Ballot held_against(const AskVote& message) const;
   void follow(Effects& effects);
-  void set_election_timer(Effects& effects) const;
+  void set_election_timer(Effects& effects);
   void on_election_timer(Effects& effects);
   void wait(Ballot ballot, Duration silence, Effects& effects);
   void on_wait_over(Effects& effects);
+
+  // Slow members and slow links (delays.cc).
+  void on_delay(PrincipalId node, ByteView record, Effects& effects);
+  bool has_faster_quorum() const;
+  bool extend_election_timer(Effects& effects);
+  bool is_quorum_silent();
 
   // Following (follower.cc).
   void on_accept_entries(PrincipalId issuer, AcceptEntries message, Effects& effects);
@@ -214,6 +224,7 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
   void on_heartbeat_timer(Effects& effects);
   void probe(PrincipalId to, Peer& peer, Effects& effects);
   void send_heartbeat(PrincipalId to, Peer& peer, Effects& effects);
+  bool may_send_entries(const Peer& peer) const;
   void send_entries(PrincipalId to, Peer& peer, Effects& effects);
   void send_accept(PrincipalId to, Peer& peer, Index previous, Index last, Effects& effects);
   void serve(PrincipalId to, Peer& peer, Effects& effects);
@@ -305,6 +316,8 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
   SharedMembership told_{};  ///< The members that the node was last told,
   Epoch told_epoch_{};       ///< and the epoch they had, which only grows.
   std::vector<Pull> pulls_;  ///< Waiting for an election.
+  NodeDelays delays_;
+  Extension election_extension_;
   Branches branches_;
   bool calls_timer_runs_ = false;
 };

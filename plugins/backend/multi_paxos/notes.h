@@ -21,6 +21,9 @@ inline constexpr NoteDeclaration campaign_lost{"multi_paxos_campaign_lost",
                                                "An election can no longer be won.", "ballot later"};
 inline constexpr NoteDeclaration leader_silent{
     "multi_paxos_leader_silent", "No leader was heard of for an election timeout.", "promised"};
+inline constexpr NoteDeclaration slow_disk{
+    "multi_paxos_slow_disk", "The leader stepped down because a quorum has much faster disks.",
+    "ballot"};
 inline constexpr NoteDeclaration quorum_silent{
     "multi_paxos_quorum_silent", "A leader stepped down because no quorum answered it.", "ballot"};
 inline constexpr NoteDeclaration vote_refused{
@@ -122,6 +125,7 @@ inline constexpr const NoteDeclaration* all[] = {
     &campaign,
     &campaign_lost,
     &leader_silent,
+    &slow_disk,
     &quorum_silent,
     &vote_refused,
     &refused_ballot,

@@ -41,7 +41,8 @@ constexpr PluginDescription description = with_notes(
          .maturity = PARLEY_MATURITY_BETA,
          .fault_model = PARLEY_FAULT_MODEL_CRASH,
          .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |
-                       PARLEY_GUARANTEE_RECONFIGURES | PARLEY_GUARANTEE_RECOVERS,
+                       PARLEY_GUARANTEE_RECONFIGURES | PARLEY_GUARANTEE_RECOVERS |
+                       PARLEY_GUARANTEE_STREAMS_RECOVERY | guarantee_takes_delay_reports,
          .summary = "Multi-Paxos with a stable leader: pipelined log, lease reads, snapshots."},
         fields),
     notes::all);

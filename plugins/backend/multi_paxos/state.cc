@@ -39,6 +39,8 @@ void MultiPaxos::encode(StateWriter& out) const {
     out.u8(static_cast<std::uint8_t>((pull.aged ? 1 : 0) | (pull.with_state ? 2 : 0) |
                                      (pull.moves_owner ? 4 : 0)));
   }
+  delays_.encode(out);
+  election_extension_.encode(out);
   branches_.encode(out);
   out.u8(calls_timer_runs_ ? 1 : 0);
   encode_recovery(out);
@@ -91,6 +93,7 @@ void MultiPaxos::encode_role(StateWriter& out, const Leader& role) {
     out.varint(peer.match);
     out.varint(peer.next);
     write_all(out, peer.in_flight);
+    out.flag(peer.had_image);
     out.varint(peer.tried);
     out.varint(peer.tried_round);
     out.u8(static_cast<std::uint8_t>((peer.probing ? 1 : 0) | (peer.heard ? 2 : 0)));

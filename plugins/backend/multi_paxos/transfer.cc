@@ -10,11 +10,13 @@
 
 namespace parley::multi_paxos {
 
-/// Effect: an image is on its way, from after which the log has all entries.
+/// Begins an image from after which the log has all entries. A follower that does not answer is
+/// offered none, because the copy of the state would cost memory for nothing.
 void MultiPaxos::begin_transfer(PrincipalId to, Peer& peer, Effects& effects) {
-  if (peer.transfer && peer.transfer->place().index >= log().base()) return;
+  if (peer.transfer && peer.transfer->place().index < log().base()) peer.transfer.reset();
+  if (peer.transfer || !peer.heard) return;
   peer.in_flight.clear();
-  peer.probing = true;
+  peer.probing = peer.had_image = true;
   peer.transfer.emplace(ImageParts{replica_.place(), replica_.state()});
   effects.push_back(Note{&notes::image_offered, {to.value, commit()}});
 }
@@ -30,12 +32,15 @@ auto MultiPaxos::parts_to(PrincipalId to, Effects& effects) const {
 
 void MultiPaxos::send_parts(PrincipalId to, Peer& peer, Effects& effects) {
   begin_transfer(to, peer, effects);
-  peer.transfer->send_next(parts_to(to, effects));
+  if (peer.transfer) peer.transfer->send_next(parts_to(to, effects));
 }
 
-/// Effect: what was lost on its way is sent again to whoever is there.
+/// Runs at every heartbeat, while `peer.heard` is still of the last interval.
 void MultiPaxos::resend_parts(PrincipalId to, Peer& peer, Effects& effects) {
-  if (peer.transfer && peer.heard) peer.transfer->send_again(parts_to(to, effects));
+  if (peer.next <= log().base()) begin_transfer(to, peer, effects);
+  if (!peer.transfer) return;
+  peer.transfer->send_again(parts_to(to, effects));
+  if (peer.transfer->abandoned()) peer.transfer.reset();
 }
 
 void MultiPaxos::on_took_part(PrincipalId issuer, TookPart message, Effects& effects) {
@@ -47,6 +52,7 @@ void MultiPaxos::on_took_part(PrincipalId issuer, TookPart message, Effects& eff
   }
   Peer& peer = found->second;
   if (message.round > role->round) return malformed(issuer, TookPart::type, effects);
+  peer.heard = true;
   if (!peer.transfer->take(message.taken)) peer.transfer.reset();
   send_parts(issuer, peer, effects);
   acknowledge_round(issuer, peer, message.round, effects);
@@ -55,6 +61,7 @@ void MultiPaxos::on_took_part(PrincipalId issuer, TookPart message, Effects& eff
 void MultiPaxos::on_send_part(PrincipalId issuer, SendPart message, Effects& effects) {
   const Heartbeat heartbeat{message.ballot, message.round, message.silence};
   if (!obey(issuer, SendPart::type, heartbeat, effects)) return;
+  set_election_timer(effects);  // The next round of heartbeats waits behind the parts.
   if (remember_leader(heartbeat)) note_place(message.ballot, effects);
   const ImagePart& part = message.part;
   // Nothing in a snapshot shows whether it continues this member's history.
@@ -80,6 +87,7 @@ void MultiPaxos::take_part(PrincipalId issuer, const SendPart& message, Effects&
   effects.push_back(Note{&notes::image_installed, {issuer.value, part.index}});
   const Position tip = log().tip();
   effects.push_back(Note{&ado_notes::install, {message.ballot, tip.time, tip.version, 0}});
+  replica_.note_commit(effects);
   announce_members(effects);
 }
 

@@ -461,15 +461,22 @@ TEST(MultiPaxosTest, AMessageOfEntriesIsBounded) {
   member.is_elected();
   member.hears(p1, Accepted{member.own(), 1, true, 1});
   const std::string large(400'000, 'x');
-  for (int i = 0; i < 12; ++i) member.write(large + std::to_string(i));
   std::size_t entries = 0;
-  for (Index done = 2; entries < 8; ++done) {
-    member.hears(p1, Accepted{member.own(), 1, true, done});
+  const auto count_sent = [&] {
     for (const AcceptEntries& message : member.sent<AcceptEntries>(p1)) {
-      EXPECT_LE(message.entries.size(), 2u);
+      EXPECT_LE(message.entries.size(), 1u);
       entries += message.entries.size();
     }
-    ASSERT_LT(done, 13u);
+  };
+  for (int i = 0; i < 20; ++i) {
+    member.write(large + std::to_string(i));
+    count_sent();
+  }
+  EXPECT_EQ(entries, window_bytes / large.size() + 1) << "and so are the bytes in flight";
+  for (Index done = 2; entries < 20; ++done) {
+    ASSERT_LT(done, 12u);
+    member.hears(p1, Accepted{member.own(), 1, true, done});
+    count_sent();
   }
 }
 

@@ -107,7 +107,8 @@ class SlownessTest : public ::testing::TestWithParam<std::string> {
 };
 
 INSTANTIATE_TEST_SUITE_P(Backends, SlownessTest,
-                         ::testing::Values("chain", "primary_backup", "vertical_paxos"),
+                         ::testing::Values("multi_paxos", "chain", "primary_backup",
+                                           "vertical_paxos"),
                          [](const auto& backend) { return backend.param; });
 
 TEST_P(SlownessTest, AnImageTakesAboutSizeOverBandwidthWhileWritesGoOn) {
