@@ -209,7 +209,7 @@ TEST_F(ClusterTest, BadRequestsAreAnsweredWithTheirStatus) {
   EXPECT_EQ(http(r1, "POST", "/objects/register/peek").status, 404);
   EXPECT_EQ(call_on("r1", "invoke", "1", "no such method").status, 400);
   EXPECT_EQ(call_on("r1", "invoke", "1", "put x").status, 409) << "nothing was pulled";
-  EXPECT_EQ(call_on("r1", "push", "1").status, 409);
+  EXPECT_EQ(call_on("r1", "push", "1").status, 504) << "it may have been pushed before a restart";
   EXPECT_EQ(call("r1", "pull?state=yes").status, 400);
   for (const std::string call_without : {"invoke", "push", "invoke?branch=x", "push?branch="}) {
     const HttpReply refused = call("r1", call_without, call_without[0] == 'i' ? "put x" : "");

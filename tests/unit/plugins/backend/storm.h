@@ -113,9 +113,13 @@ inline std::unique_ptr<Cluster> replaced_leader(const ClusterOptions& options, s
   cluster->run_for(100ms);
   cluster->cut({0});
   cluster->master_reached_by({1, 2});
+  // A leader that notices the silence refuses calls. One that was paused has not noticed it yet.
+  if (seed % 2 == 0) cluster->long_step(0, 2s);
   cluster->run_for(1s);  // Until another leads, who does not send the writer away.
   cluster->add_caller(1);
   cluster->run_for(1s);
+  cluster->add_reader(0);
+  cluster->run_for(100ms);
   return cluster;
 }
 
