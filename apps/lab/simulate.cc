@@ -276,7 +276,8 @@ class Run final : public WorldObserver {
     processes_.on_crashed(node);
   }
   void on_booted(PrincipalId node) override {
-    if (!simulator_.options_.trusts_stores) hosts_.on_booted(node);
+    // Callers are checked against the bytes that are decided, to which settings would be added.
+    if (!simulator_.options_.trusts_stores && callers_.size() == 0) hosts_.on_booted(node);
     callers_.on_booted(node);
     trials_.on_booted(node);
   }

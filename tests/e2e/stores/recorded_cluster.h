@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// An archive of tests/fixtures/format_1, unpacked into a temporary folder and given free ports.
+// An archive of tests/fixtures/format_N, unpacked into a temporary folder and given free ports.
 // All nodes of its deployment run in one process.
 #pragma once
 
@@ -26,12 +26,12 @@ inline std::string text_of_file(const std::filesystem::path& path) {
 
 class RecordedCluster {
  public:
-  explicit RecordedCluster(const std::string& name) {
+  explicit RecordedCluster(const std::string& name, int format = 1) {
     std::string made = (std::filesystem::temp_directory_path() / "parley_fixture.XXXXXX").string();
     if (::mkdtemp(made.data()) != nullptr) folder_ = made;
     const Finished unpacked =
-        run_shell("tar --no-same-owner -xJf " PARLEY_SOURCE_DIR "/tests/fixtures/format_1/" + name +
-                  ".tar.xz -C " + folder_.string());
+        run_shell("tar --no-same-owner -xJf " PARLEY_SOURCE_DIR "/tests/fixtures/format_" +
+                  std::to_string(format) + "/" + name + ".tar.xz -C " + folder_.string());
     EXPECT_EQ(unpacked.status, 0) << unpacked.output;
     std::string rest = text_of_file(file());
     std::string text;
