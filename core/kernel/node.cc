@@ -257,6 +257,7 @@ void Node::State::membership_changed(const NodeMembershipChanged& change) {
   if (target == nullptr) return note(kernel_notes::instance_unknown, {change.instance.value});
   target->membership = change.membership;
   if (target->guarded) guard->on_members(target->id, change.membership);
+  wake_guard_if(target->guarded);
   drive(*target, MembershipChanged{change.membership});
 }
 

@@ -74,6 +74,7 @@ void Node::State::perform(Hosted& hosted, std::vector<Effect>& list) {
                      PARLEY_ASSERT(change.membership->epoch > hosted.membership->epoch);
                      hosted.membership = std::move(change.membership);
                      if (hosted.guarded) guard->on_members(hosted.id, hosted.membership);
+                     wake_guard_if(hosted.guarded);
                    },
                    [&](Decide& decide) {
                      out->decides.push_back({hosted.id, decide.position, std::move(decide.value),

@@ -60,6 +60,10 @@ Status write_state_file(const std::filesystem::path& path, const StateFile& file
   const std::filesystem::path aside = path.string() + ".new";
   const Bytes bytes = encode_state_file(file);
   std::ofstream out{aside, std::ios::binary};
+  // An export holds all data, like a store. Some file systems have no permissions.
+  std::error_code unsupported;
+  std::filesystem::permissions(
+      aside, std::filesystem::perms::owner_read | std::filesystem::perms::owner_write, unsupported);
   out.write(reinterpret_cast<const char*>(bytes.data()),
             static_cast<std::streamsize>(bytes.size()));
   out.close();

@@ -19,9 +19,9 @@ constexpr std::string_view last_append_marker = "last_append";
 std::string steps_to_replace_member(const std::string& object, const std::string& node) {
   return fmt::format(
       "  2. Otherwise keep {1} stopped, and never start it under this name again.\n"
-      "  3. Unless {0} has a standby already, add a node NEW at the end of [principals] and to the "
-      "`standby` of {0}, run `parley keys gen FILE`, restart the other nodes one by one with that "
-      "file, and start NEW.\n"
+      "  3. Unless {0} has a standby already, add a node NEW at the end of [principals], to the "
+      "`standby` of {0} and of its Oracle, and to the [[authentication]] rules. Run `parley keys "
+      "gen FILE`, restart the other nodes one by one with that file, and start NEW.\n"
       "  4. parley objects members FILE {0} add NEW\n"
       "     parley objects members FILE {0} remove {1}\n"
       "     Repeat this for every other object of which {1} is a member, the Oracle included.",
@@ -34,7 +34,7 @@ std::string steps_to_rebuild(const std::string& object, const std::string& node)
       "  3. The members of {0} are fixed, so only a new cluster has {1} again: stop the clients, "
       "copy the data out (parley objects export FILE {0} {0}.state, or with a client where the "
       "backend has no export), stop all nodes, move every node's directory away, start all nodes, "
-      "and copy the data in (parley objects import FILE {0} {0}.state).",
+      "and copy the data in (parley objects import FILE {0} {0}.state, or with the client).",
       object, node);
 }
 

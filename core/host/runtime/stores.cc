@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -50,6 +51,11 @@ Status give_number(Store& store, const std::string& number) {
 Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId self,
                                              const std::filesystem::path& directory) {
   if (Status made = make_directory_durably(directory); !made) return made.error();
+  // A store's files may be readable by all, which would bypass the password.
+  if (!tables.deployment.resp.auth_file.empty() && ::chmod(directory.c_str(), S_IRWXU) != 0) {
+    log_warning(tables.deployment.principals[self.value].name,
+                directory.string() + ": cannot restrict it to its owner: " + std::strerror(errno));
+  }
   std::unique_ptr<Stores> stores{new Stores{tables, self, directory}};
   Result<int> lock = lock_directory(directory);
   if (!lock) return lock.error();

@@ -196,6 +196,7 @@ bool RecoveryGuard::on_peer_wanted(PrincipalId peer) {
 }
 
 void RecoveryGuard::on_wake(Effects& effects) {
+  confirm_objects(effects);  // The members may have changed.
   if (wanted_.empty()) return;
   asked_ |= std::exchange(wanted_, {});
   retry_after_ = guard_retry_min;

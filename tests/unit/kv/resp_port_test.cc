@@ -500,7 +500,7 @@ TEST(RespPortTest, StatusAndReadinessFollowTheMembersInForce) {
   Socket client{port.address()};
   client.send("PARLEY.STATUS\r\nQUIT\r\n");
   const std::string before = client.receive_all();
-  EXPECT_NE(before.find("no quorum: 1 of 2 members are available"), std::string::npos) << before;
+  EXPECT_NE(before.find("waiting for peers to confirm"), std::string::npos) << before;
   Socket later{port.address()};
   later.send("SET k alone\r\nPARLEY.STATUS\r\nQUIT\r\n");
   const std::string after = later.receive_all();

@@ -180,8 +180,9 @@ TEST(SimulateTest, NodesWhoseStoreKeepsNothingNeverCrash) {
   plan.swarm = false;
   const RunReport run = simulator->run(plan, 1, &listener);
   EXPECT_EQ(listener.boots, (std::array<int, 3>{1, 1, 1}));
-  // Nor does the report count the run as one with crashes, or with other members.
-  EXPECT_EQ(run.faults.size(), plan.faults.size() - 2);
+  // Nor does the report count the run as one with crashes, with other members, with any of the
+  // five storage faults or with wall clocks.
+  EXPECT_EQ(run.faults.size(), plan.faults.size() - 8);
   EXPECT_EQ(std::count(run.faults.begin(), run.faults.end(), FaultClass::CrashRestart), 0);
 }
 
