@@ -19,7 +19,7 @@ target_link_libraries(parley_lab PUBLIC parley_kernel parley_lang parley_store_s
 file(GLOB resp_sources CONFIGURE_DEPENDS kv/*.cc)
 set(resp_port_sources ${resp_sources})
 list(FILTER resp_port_sources INCLUDE REGEX
-  "/(client_buffers|connection|port_metrics|resp_port|tls_channel)[.]cc$")
+  "/(buffer_budget|client_buffers|connection|port_metrics|resp_port|tls_channel)[.]cc$")
 list(REMOVE_ITEM resp_sources ${resp_port_sources})
 add_library(parley_resp STATIC ${resp_sources})
 target_link_libraries(parley_resp PUBLIC parley_kernel)
