@@ -5,6 +5,7 @@
 #include <set>
 
 #include "apps/lab/conformance/default_config.h"
+#include "core/api/recovery.h"
 #include "core/api/refinement.h"
 #include "core/lang/text.h"
 
@@ -13,7 +14,8 @@ namespace {
 
 /// Backends share the notes in which they are watched.
 bool is_of_refinement(std::string_view note) {
-  return std::any_of(std::begin(ado_notes::all), std::end(ado_notes::all),
+  return note == ado_notes::restored.name ||
+         std::any_of(std::begin(ado_notes::all), std::end(ado_notes::all),
                      [&](const NoteDeclaration* shared) { return note == shared->name; });
 }
 

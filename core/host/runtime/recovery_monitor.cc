@@ -161,9 +161,11 @@ void RecoveryMonitor::add_metrics(MetricsText& out) const {
   for_each_object("parley_history_conflict",
                   "1 if the node holds committed entries that contradict a peer's.",
                   [&](InstanceId instance) { return has_conflict(instance); });
+  const RecoveryGuard* guard = driver_.node().recovery_guard();
+  const bool rolled_back = guard != nullptr && guard->loss() && guard->loss()->reporter;
   const std::pair<const char*, unsigned> faults[] = {{"torn_tail", stores_.faults().torn_tails},
                                                      {"damaged", stores_.faults().damaged},
-                                                     {"rolled_back", rolled_back_ ? 1 : 0}};
+                                                     {"rolled_back", rolled_back ? 1 : 0}};
   for (const auto& [kind, count] : faults) {
     out.counter("parley_store_faults_total", "Faults found in the node's stores in this start.",
                 {{"kind", kind}}, count);

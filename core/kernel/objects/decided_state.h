@@ -13,6 +13,9 @@
 
 namespace parley {
 
+/// A decided method as its caller gave it, without the settings that the engine put in front.
+ByteView without_settings(ByteView method);
+
 class DecidedState {
  public:
   /// `initial`: before any method, as its backend has it.
@@ -49,7 +52,7 @@ void DecidedState::on_decide(const NodeOutput::Decided& decided, Applied&& appli
     const SharedBytes method = next->second;
     early_.erase(next);
     ++count;
-    applied(method.view());
+    applied(without_settings(method.view()));
   }
 }
 

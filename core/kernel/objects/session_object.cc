@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "core/kernel/objects/decided_state.h"
+
 namespace parley {
 namespace {
 
@@ -37,11 +39,6 @@ std::optional<MethodWithSettings> decode_with_settings(ByteView method) {
   if (!has_method_prefix(method, settings_prefix)) return std::nullopt;
   Reader reader{method.subspan(sizeof(settings_prefix))};
   return reader.finished(MethodWithSettings{read_change(reader), reader.rest()});
-}
-
-ByteView without_settings(ByteView method) {
-  const std::optional<MethodWithSettings> outer = decode_with_settings(method);
-  return outer ? outer->method : method;
 }
 
 std::optional<VersionAnnouncement> decode_announce_method(ByteView method) {
@@ -100,6 +97,11 @@ std::optional<ByteView> inner_of(ByteView method) {
 }
 
 }  // namespace
+
+ByteView without_settings(ByteView method) {
+  const std::optional<MethodWithSettings> outer = decode_with_settings(method);
+  return outer ? outer->method : method;
+}
 
 Bytes plain_method(ByteView inner) {
   Bytes method;

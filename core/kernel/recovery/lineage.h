@@ -17,7 +17,7 @@ namespace parley::recovery {
 
 /// Starts that a lineage keeps once the latest is confirmed, and at most.
 inline constexpr std::size_t starts_kept = 16;
-inline constexpr std::size_t starts_max = 256;
+inline constexpr std::size_t starts_max = 2'048;
 
 struct NodeStart {
   std::uint64_t number = 0;  ///< Grows with every start. 0: none.

@@ -130,7 +130,7 @@ TEST_F(AlertsTest, AnOutageWithOpenConnections) {
 TEST_F(AlertsTest, AnOutageOfABackendWithoutALeader) {
   WatchedCluster cluster{"kv.toml", {{"backend = .*", "backend = { use = \"caspaxos\" }"}}};
   cluster.start("r1");
-  ASSERT_TRUE(cluster.is_unready("r1", "1 of 3 members"));
+  ASSERT_TRUE(cluster.is_unready("r1", "waiting for peers to confirm"));
   scrape(cluster, {"r1"});
   expect_firing(cluster,
                 {"ParleyNoQuorum", "ParleyNodeDown", "ParleyNodeNotReady", "ParleyTooFewMembers"});

@@ -53,8 +53,8 @@ TEST(RegisterSimulation, TwoThousandSeedsOfTheSwarmHold) {
   EXPECT_TRUE(report.violations.empty()) << described(report, "register.toml");
   EXPECT_EQ(report.runs, 2'000u);
   EXPECT_EQ(report.callers_done, report.callers);
-  // single_paxos never changes its members.
-  EXPECT_EQ(report.classes.size(), plan.faults.size() - 1);
+  // single_paxos never changes its members, and a register has no time of day.
+  EXPECT_EQ(report.classes.size(), plan.faults.size() - 2);
 }
 
 TEST(RegisterSimulation, AllFaultsAtOnceHold) {

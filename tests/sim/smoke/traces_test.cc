@@ -16,8 +16,15 @@
 namespace parley {
 namespace {
 
+/// The trace checker leaves an object unchecked once a store has lost data.
+Plan plan_with_sound_disks() {
+  Plan plan = default_plan();
+  std::erase_if(plan.faults, [](const FaultPlan& fault) { return is_storage_fault(fault.fault); });
+  return plan;
+}
+
 std::vector<TraceFile> traces_of(const SimulatedDeployment& lab, std::uint64_t seed,
-                                 const Plan& plan = default_plan()) {
+                                 const Plan& plan = plan_with_sound_disks()) {
   TraceFiles recorded{lab.simulator->tables()};
   lab.simulator->run(plan, seed, &recorded);
   std::vector<TraceFile> files;
@@ -108,7 +115,7 @@ TEST(TracesSimulationTest, ComponentsAnswerInReplayAsTheyDid) {
   const auto tables = make_tables(as_run.deployment, recorded, &sha256, true);
   ASSERT_TRUE(tables.ok());
   const SimulatedKeys keys{as_run};
-  Plan plan = default_plan();
+  Plan plan = plan_with_sound_disks();
   plan.inputs = 30;
   std::uint64_t otherwise = 0;
   for (std::uint64_t seed = 1; seed <= 3; ++seed) {
