@@ -144,7 +144,12 @@ TEST_F(CompileTest, SomeComponentsRunTheSourceAndOthersThePlugin) {
   for (std::size_t i = 1; i < addresses.size(); i += 2) {
     EXPECT_TRUE(e2e::eventually([&] {
       const auto events = e2e::http(addresses[i], "GET", "/programs/phases/events?after=0");
-      return events.body.find("Phase(9)") != std::string::npos;
+      // Nine phases, whichever they are: a component may join after the first have passed.
+      std::size_t at = 0;
+      for (int seen = 0; seen < 9 && at != std::string::npos; ++seen) {
+        at = events.body.find("Phase(", at + 1);
+      }
+      return at != std::string::npos;
     })) << nodes[i / 2].output();
   }
 }

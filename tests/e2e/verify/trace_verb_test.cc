@@ -49,7 +49,7 @@ TEST_F(TraceVerbTest, ASimulatedProgramIsAsSpecified) {
 }
 
 TEST_F(TraceVerbTest, ASimulatedObjectIsAsSpecified) {
-  simulate("configs/kv.toml", "3");
+  simulate("configs/kv.toml", "11");  // With crashes, and without lost data.
   const Finished verified = run_parley("verify trace " + traces() + ".r*");
   EXPECT_EQ(verified.status, 0) << verified.output;
   EXPECT_NE(verified.output.find("changes of kv: as specified"), std::string::npos)
