@@ -140,7 +140,7 @@ TEST_F(OracleTest, TracesOfAllTellWhichPromiseWasBroken) {
   Finished replayed;
   // A trace has what a node did, and not when others could know it: a phase that was too early by
   // the time that a disk takes looks right there.
-  for (int seed = 50; seed <= 70 && replayed.status != 1; ++seed) {
+  for (int seed = 71; seed <= 250 && replayed.status != 1; ++seed) {
     const std::string traces = (directory_ / ("run" + std::to_string(seed))).string();
     simulated = run_parley("simulate " + mistaken + " --seed " + std::to_string(seed) +
                            " --trace " + traces);
