@@ -154,6 +154,7 @@ TEST_P(StoreTest, DamageInTheMiddleOfTheLogIsNamedAndRepairedUnderLoad) {
   cluster.kill_hard("r1");
   EXPECT_TRUE(load.goes_on());
   cluster.start("r1");
+  EXPECT_TRUE(cluster.is_ready("r1"));
   load.finish_and_judge();
   cluster.stop_all();
 }
