@@ -122,6 +122,7 @@ endforeach()
 add_test(NAME torture_links COMMAND parley_torture --rounds 8 --seed 1 --clients 3
   --faults partition,one_way,black_hole,bandwidth)
 set_tests_properties(torture_links PROPERTIES LABELS torture TIMEOUT 600
+  SKIP_REGULAR_EXPRESSION "SKIPPED partition")
 foreach(store journal rocksdb)
   add_test(NAME torture_storage_${store} COMMAND parley_torture --rounds 8 --seed 1 --clients 3
     --store ${store} --faults bit_rot,lost_file,rollback,wipe)
@@ -130,7 +131,6 @@ endforeach()
 add_test(NAME torture_storage_caspaxos COMMAND parley_torture --rounds 4 --seed 1 --clients 3
   --backend caspaxos --faults bit_rot,lost_file,rollback,wipe)
 set_tests_properties(torture_storage_caspaxos PROPERTIES LABELS torture TIMEOUT 600)
-  SKIP_REGULAR_EXPRESSION "SKIPPED partition")
 foreach(backend multi_paxos caspaxos chain primary_backup vertical_paxos)
   add_test(NAME torture_all_killed_${backend} COMMAND parley_torture --rounds 8 --seed 1
     --backend ${backend} --faults crash_all)
