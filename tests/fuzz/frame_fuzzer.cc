@@ -44,7 +44,8 @@ int fuzz_frame(ByteView bytes) {
                               {.mechanism = frame->mechanism,
                                .acknowledge = frame->acknowledge,
                                .in_pieces = frame->in_pieces,
-                               .publication = frame->publication},
+                               .publication = frame->publication,
+                               .records = frame->records},
                               frame->evidence);
   return equal(again, bytes) ? accepted : 3;
 }
@@ -68,7 +69,8 @@ std::vector<Bytes> frame_seeds() {
           encoded(HealthMessage{.stamp = 7, .is_reply = true, .reports = {report}}),
           encoded(small, {.mechanism = 1, .acknowledge = true, .publication = 7}, Bytes(32, 0x55)),
           encoded(wide, {.mechanism = 254, .acknowledge = true, .publication = ~0ULL},
-                  Bytes(64, 0x11))};
+                  Bytes(64, 0x11)),
+          encoded(small, {.records = 300}, {})};
 }
 
 }  // namespace parley::fuzz

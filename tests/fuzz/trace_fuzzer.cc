@@ -8,6 +8,7 @@ namespace parley::fuzz {
 namespace {
 
 constexpr std::uint32_t principals_count = 100;
+constexpr std::size_t version_offset = 8;  // After the magic.
 
 std::vector<NodeInput> example_inputs() {
   Boot boot;
@@ -57,6 +58,8 @@ int read_and_write(ByteView bytes) {
   Result<TraceReader> second = TraceReader::open(again);
   if (!second) return 2;
   if (read_all(*second).size() != events.size() || second->torn()) return 3;
+  // A trace of an older version is written in the current one and differs in that byte only.
+  again[version_offset] = bytes[version_offset];
   return equal(bytes.first(std::min(bytes.size(), again.size())), again) ? accepted : 4;
 }
 
