@@ -122,7 +122,7 @@ void Injector::begin_episode(std::size_t index) {
       world_.crash(node, entry.plan.torn_writes);
       break;
     case FaultClass::Pause:
-      world_.pause(node, end);
+      world_.pause(node, std::min(end, ticks(setting_.hurt_ticks)));
       return;
     case FaultClass::Delay:
       world_.network().setting.delay_max = network_.delay_max * prng.between(2, slowdown_max);
@@ -240,7 +240,6 @@ void Injector::heal() {
   for (std::uint32_t i = 0; i < world_.nodes_count(); ++i) {
     const PrincipalId node{i};
     world_.drift(node, 0);
-    world_.pause(node, world_.now());
     if (!world_.alive(node)) world_.restart(node);
   }
 }

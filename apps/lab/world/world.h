@@ -86,7 +86,12 @@ class World {
   void crash(PrincipalId node, bool torn);
   void restart(PrincipalId node);
   bool alive(PrincipalId node) const { return slots_[node.value].machine != nullptr; }
-  void pause(PrincipalId node, Duration until) { slots_[node.value].paused_until = until; }
+  /// A pause is never shortened: the postponed timers are queued for its end, and a node that
+  /// took new input before them would act on an expired lease.
+  void pause(PrincipalId node, Duration until) {
+    Duration& end = slots_[node.value].paused_until;
+    if (until > end) end = until;
+  }
   /// From now on the node's clock gains this many parts per million.
   void drift(PrincipalId node, std::int32_t ppm) { slots_[node.value].drift_ppm = ppm; }
   /// From now on a sync takes this many times as long as the setting says.

@@ -307,6 +307,27 @@ TEST(WorldTest, AFastClockFiresEarlyAndAPausedNodeLate) {
   EXPECT_EQ(lab.decisions[2].at, 150ms);
 }
 
+TEST(WorldTest, AShorterPauseDoesNotLetInputOvertakeOverdueTimers) {
+  BareWorld lab{{.nodes_count = 1}, [](PrincipalId, const Input& input, Effects& effects) {
+                  if (std::holds_alternative<Submit>(input)) {
+                    effects.push_back(SetTimer{TimerId{1}, 100ms, 100ms});
+                  } else if (std::holds_alternative<TimerFired>(input)) {
+                    effects.push_back(Decide{1, shared("fired")});
+                  }
+                }};
+  const PrincipalId node{0};
+  lab.world->submit(node, BareNode::instance, RequestId{1}, PortId{1}, {});
+  lab.world->run(1ms);
+  lab.world->pause(node, 500ms);
+  lab.world->run(200ms);
+  lab.world->pause(node, 200ms);
+  // Handled at once, this request would set the overdue timer again and it would fire at 300 ms.
+  lab.world->submit(node, BareNode::instance, RequestId{2}, PortId{1}, {});
+  lab.world->run(550ms);
+  ASSERT_EQ(lab.decisions.size(), 1U);
+  EXPECT_EQ(lab.decisions[0].at, 500ms);
+}
+
 /// Node 0 sends one numbered frame each millisecond to node 1, which decides them.
 Script numbered_frames() {
   auto sent = std::make_shared<std::uint8_t>(0);
