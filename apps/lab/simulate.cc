@@ -555,6 +555,12 @@ Plan drawn(const Plan& plan, std::uint64_t seed) {
   });
   // Short storms as well as long ones: what matters may be over in a few ticks.
   run.hurt_ticks = std::max(1u, plan.hurt_ticks >> prng.below(durations_count));
+  // A storage fault stops a node of most backends for the rest of the run. Nearly every run would
+  // have one of the five classes, and hardly any would reach the bugs that need many restarts.
+  constexpr std::uint64_t runs_per_storage_run = 4;
+  if (prng.below(runs_per_storage_run) != 0) {
+    std::erase_if(run.faults, [](const FaultPlan& each) { return is_storage_fault(each.fault); });
+  }
   return run;
 }
 

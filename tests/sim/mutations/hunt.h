@@ -120,9 +120,6 @@ inline Run runs_of_deployment(const std::string& deployment, const Module& modul
   const auto lab = std::make_shared<const SimulatedDeployment>(deployment, module.file);
   Plan plan = default_plan();
   plan.workloads.front().clients = 8;
-  // These backends refuse to start on damaged storage, so a storage fault ends the restarts of
-  // a node, and the mutants of compaction and restart need many restarts.
-  std::erase_if(plan.faults, [](const FaultPlan& each) { return is_storage_fault(each.fault); });
   return [lab, plan](std::uint64_t seed) -> std::optional<Caught> {
     const RunReport run = lab->simulator->run(plan, seed);
     if (!run.violation) return std::nullopt;

@@ -194,8 +194,9 @@ TEST(SimulateTest, TheSwarmSwitchesWholeClasses) {
   }
   EXPECT_EQ(on.size(), plan.faults.size());
   for (const auto& [fault, count] : on) {
-    EXPECT_GT(count, 60) << name_of(fault);
-    EXPECT_LT(count, 140) << name_of(fault);
+    // A class is on in half of the runs, and a storage fault in half of one run in four.
+    EXPECT_GT(count, is_storage_fault(fault) ? 10 : 60) << name_of(fault);
+    EXPECT_LT(count, is_storage_fault(fault) ? 40 : 140) << name_of(fault);
   }
 }
 
