@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "core/base/prng.h"
+
 namespace parley {
 
 std::optional<FaultClass> fault_named(std::string_view name) {
@@ -30,6 +32,32 @@ Plan hierarchy_plan() {
     fault.lasts_ticks = {50, 6'000};
   }
   return plan;
+}
+
+Plan drawn(const Plan& plan, std::uint64_t seed) {
+  Plan run = plan;
+  Prng asking{seed ^ 0x61736B};
+  const Asking either = asking.below(2) == 0 ? Asking::Submit : Asking::Call;
+  for (WorkloadPlan& workload : run.workloads) {
+    if (workload.asking == Asking::Either) workload.asking = either;
+  }
+  if (!plan.swarm) return run;
+  run.swarm = false;
+  Prng prng{seed ^ 0x737761726D};
+  const std::uint64_t on = prng.next();
+  std::erase_if(run.faults, [&](const FaultPlan& fault) {
+    return ((on >> static_cast<unsigned>(fault.fault)) & 1) == 0;
+  });
+  constexpr std::uint64_t durations_count = 8;
+  // Short storms as well as long ones: what matters may be over in a few ticks.
+  run.hurt_ticks = std::max(1u, plan.hurt_ticks >> prng.below(durations_count));
+  // A storage fault stops a node of most backends for the rest of the run. Nearly every run would
+  // have one of the five classes, and hardly any would reach the bugs that need many restarts.
+  constexpr std::uint64_t runs_per_storage_run = 4;
+  if (prng.below(runs_per_storage_run) != 0) {
+    std::erase_if(run.faults, [](const FaultPlan& each) { return is_storage_fault(each.fault); });
+  }
+  return run;
 }
 
 }  // namespace parley

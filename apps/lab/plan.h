@@ -136,4 +136,8 @@ Plan default_plan();
 /// and some longer than a lease.
 Plan hierarchy_plan();
 
+/// The plan of one run, without anything left to chance: of a swarm, which faults
+/// are on and how long they last; any other plan as it is.
+Plan drawn(const Plan& plan, std::uint64_t seed);
+
 }  // namespace parley

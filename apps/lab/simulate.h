@@ -105,10 +105,6 @@ class Simulator {
   InventedInputs inputs_;
 };
 
-/// The plan of one run, without anything left to chance: of a swarm, which faults
-/// are on and how long they last; any other plan as it is.
-Plan drawn(const Plan& plan, std::uint64_t seed);
-
 /// A smaller plan under which the seed still breaks the same invariant: fewer
 /// faults, fewer callers, less time. `runs_max` bounds the work.
 Plan shrink(const Simulator& simulator, const Plan& plan, std::uint64_t seed,
