@@ -65,12 +65,12 @@ std::vector<Bytes> frame_seeds() {
       .auditors = {PrincipalId{98}},
       .record = SharedBytes(Bytes(300, 0xAA))};
   const InstanceReport report{.available = true, .quorum_age = 40ms, .members = wide.verifiers};
-  return {encoded(small, {}, {}),
-          encoded(HealthMessage{.stamp = 7, .is_reply = true, .reports = {report}}),
-          encoded(small, {.mechanism = 1, .acknowledge = true, .publication = 7}, Bytes(32, 0x55)),
-          encoded(wide, {.mechanism = 254, .acknowledge = true, .publication = ~0ULL},
-                  Bytes(64, 0x11)),
-          encoded(small, {.records = 300}, {})};
+  return {
+      encoded(small, {}, {}),
+      encoded(HealthMessage{.stamp = 7, .is_reply = true, .reports = {report}}),
+      encoded(small, {.mechanism = 1, .acknowledge = true, .publication = 7}, Bytes(32, 0x55)),
+      encoded(wide, {.mechanism = 254, .acknowledge = true, .publication = ~0ULL}, Bytes(64, 0x11)),
+      encoded(small, {.records = 300}, {})};
 }
 
 }  // namespace parley::fuzz
