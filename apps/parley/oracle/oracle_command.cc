@@ -213,7 +213,7 @@ std::string status_as_text(const Reading& reading, InstanceId program) {
     text += fmt::format("  {} lost its last full member", name_of_lost(reading, map, *entity));
     text += entity->members.empty()
                 ? " and is empty\n"
-                : fmt::format(" and started anew as generation {}\n", entity->renewed.value);
+                : fmt::format(" and restarted as generation {}\n", entity->renewed.value);
   }
   return text;
 }

@@ -158,7 +158,7 @@ void ProgramPorts::warn(Played& played, const Note& note) {
   } else if (note.declaration == &properties_notes::state_lost) {
     what =
         "reports that the hierarchy lost its last full member: its state is lost, and it starts "
-        "anew from what the candidates know, as generation " +
+        "again from what the candidates know, as generation " +
         std::to_string(note.values[0]);
   }
   const bool is_loss = note.declaration == &properties_notes::state_lost ||
