@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/host/runtime/event_loop.h"
 
+#include <algorithm>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
@@ -115,8 +116,16 @@ void Descriptor::close() {
   state_.reset();
 }
 
+/// Asio arms its timerfd with an absolute deadline when a wait is zero. libfaketime shifts that
+/// deadline by its wall-clock offset, which stops all timers. A positive wait is always relative.
+struct PositiveWaits {
+  static SteadyClock::duration to_wait_duration(SteadyClock::duration wait) {
+    return std::max<SteadyClock::duration>(wait, std::chrono::microseconds{1});
+  }
+};
+
 struct LoopTimer::State : std::enable_shared_from_this<LoopTimer::State> {
-  using Timer = asio::basic_waitable_timer<SteadyClock, asio::wait_traits<SteadyClock>, Executor>;
+  using Timer = asio::basic_waitable_timer<SteadyClock, PositiveWaits, Executor>;
 
   State(EventLoop::State& loop, Task run)
       : timer(loop.context.get_executor()), task(std::move(run)) {}

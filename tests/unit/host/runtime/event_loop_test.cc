@@ -6,6 +6,8 @@
 #include <unistd.h>
 
 #include <csignal>
+#include <filesystem>
+#include <fstream>
 #include <optional>
 #include <thread>
 
@@ -62,6 +64,22 @@ TEST_F(EventLoopTest, ATaskOfAnotherThreadWakesASleepingLoop) {
   std::thread other{[&] { loop_.post([&] { loop_.stop(); }); }};
   loop_.run();
   other.join();
+}
+
+// libfaketime shifts an absolute deadline by its wall-clock offset, and no timer fires any more.
+TEST_F(EventLoopTest, AnOverdueTimerIsArmedWithARelativeDeadline) {
+  LoopTimer overdue{loop_, [&] { loop_.stop(); }};
+  overdue.start_at(SteadyClock::now() - std::chrono::seconds{1});
+  std::vector<std::string> flags;
+  for (const auto& descriptor : std::filesystem::directory_iterator{"/proc/self/fdinfo"}) {
+    std::ifstream info{descriptor.path()};
+    for (std::string line; std::getline(info, line);) {
+      if (line.starts_with("settime flags:")) flags.push_back(line);
+    }
+  }
+  loop_.run();
+  if (flags.empty()) GTEST_SKIP() << "this kernel does not show the flags of a timerfd";
+  for (const std::string& line : flags) EXPECT_EQ(line, "settime flags: 00");
 }
 
 TEST_F(EventLoopTest, TimersFireOnceInTheirOrder) {
