@@ -38,7 +38,8 @@ void Lineage::confirm() {
 }
 
 void Lineage::supersede(std::uint64_t number) {
-  const NodeStart start{std::max(current().number, number + 1), current().token};
+  // The number always grows, so that peers notice a rollback to an earlier moment of this start.
+  const NodeStart start{std::max(current().number, number) + 1, current().token};
   starts = {start};
   superseded_below = start.number;
 }
@@ -48,7 +49,11 @@ Finding compare(const PeerMemory& memory, const Lineage& lineage, const RecordCo
   if (remembered.token == lineage.current().token) return Finding::Current;
   if (remembered.number < lineage.superseded_below) return Finding::Current;
   if (memory.lineage.identity != lineage.identity) return Finding::OtherStore;
-  if (!lineage.contains(remembered.token)) return Finding::OlderStart;
+  const bool descends =
+      std::any_of(lineage.starts.begin(), lineage.starts.end(), [&](const NodeStart& start) {
+        return start.token == remembered.token && start.number >= remembered.number;
+      });
+  if (!descends) return Finding::OlderStart;
   const bool shorter = std::any_of(at_start.begin(), at_start.end(), [&](const auto& log) {
     const auto known = memory.records.find(log.first);
     return known != memory.records.end() && log.second < known->second;

@@ -58,6 +58,19 @@ TEST(LineageTest, ARecoveryMakesUpForEarlierStartsButNotForLaterOnes) {
   EXPECT_EQ(compare(after, restarted(wiped, 300), {}), Finding::OlderStart);
 }
 
+TEST(LineageTest, ARollbackToBeforeTheLossWasKnownIsRecognised) {
+  for (const std::uint64_t unconfirmed_starts : {1, 9}) {
+    Lineage unaware;
+    for (std::uint64_t start = 0; start < unconfirmed_starts; ++start)
+      unaware.add_start(90 + start);
+    Lineage recovered = unaware;
+    recovered.supersede(3);
+    const PeerMemory memory{recovered, {}};
+    EXPECT_EQ(compare(memory, restarted(unaware, 200), {{kv, 0}}), Finding::OlderStart);
+    EXPECT_EQ(compare(memory, restarted(recovered, 200), {{kv, 0}}), Finding::Current);
+  }
+}
+
 TEST(LineageTest, ABackupThatOtherPeersConfirmedHasVoted) {
   const Lineage backup = started({}, 10, 2);
   const PeerMemory memory{started(backup, 20), {}};
