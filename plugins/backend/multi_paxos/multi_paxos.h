@@ -134,9 +134,18 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
     bool lease_over = false;  ///< No lease that it acknowledged before the loss still runs.
     PrincipalSet peers{};     ///< Whom it asks.
     std::uint64_t round = 1;
-    std::map<PrincipalId, RecoveryAnswer> answers{};  ///< Of this round.
+    std::map<PrincipalId, RecoveryAnswer> answers{};  ///< The latest of each member.
     /// The members that had lost data in the last complete round, with their episodes.
     std::map<PrincipalId, std::uint64_t> lost_before{};
+  };
+  /// A summary of one answer from every other member.
+  struct RecoveryRound {
+    Ballot promised = 0;
+    Position last{};
+    Position floor{};
+    std::map<PrincipalId, std::uint64_t> lost{};  ///< With their episodes.
+    bool quorum_lost = false;
+    bool is_stable = false;  ///< No member lost data since the round before.
   };
   /// What the latest recovery found.
   struct Restored {
@@ -261,6 +270,8 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
   void on_ask_recovery(PrincipalId issuer, AskRecovery message, Effects& effects);
   void on_recovery_answer(PrincipalId issuer, RecoveryAnswer message, Effects& effects);
   void restore_from_all(Effects& effects);
+  std::optional<RecoveryRound> complete_round() const;
+  void lower_floor(Effects& effects);
   void restore(Ballot promised, Position floor, Effects& effects);
   void finish_recovery(Effects& effects);
   void on_suspect_fork(const Submit& submit);

@@ -37,6 +37,7 @@ enum class Mutation {
   RecoveryWithoutBarrier,  ///< A leader ends a recovery before it has committed anything new.
   RecoveryAfterQuorumLoss,  ///< Recovery ends although a quorum lost its data.
   RecoveryInOneRound,       ///< Recovery does not ask again after another member lost data.
+  RecoveryLowersAnyFloor,   ///< A floor is lowered although a quorum lost its data.
   RecoveryIgnoresFork,      ///< A returning member lets a forked history replace its own.
 };
 

@@ -11,6 +11,10 @@
 // - Every other member answers. Each ballot and entry that the member took part in is on the disk
 //   of its proposer, so the maximum of the answers covers them. This needs no leader, and is how a
 //   cluster comes back when a power failure tore the last append of every member.
+//
+// The only copy of the floor's entry may be lost before the member has fetched it. The member
+// therefore keeps asking, and lowers its floor to the latest log that exists as long as fewer
+// members than a quorum have lost data.
 #include <algorithm>
 
 #include "plugins/backend/multi_paxos/multi_paxos.h"
@@ -61,8 +65,11 @@ void MultiPaxos::deliver_while_abstaining(const Deliver& deliver, Effects& effec
 }
 
 RecoveryAnswer MultiPaxos::describe_for_recovery() const {
+  // A leader has sent no entry that it has not written, and may never write it.
+  const Leader* role = std::get_if<Leader>(&role_);
+  const Position last = role != nullptr ? log().position_at(role->accepted) : log().tip();
   RecoveryAnswer answer{
-      .promised = promised_, .last = log().tip(), .floor = restored_.floor, .quorum = UINT64_MAX};
+      .promised = promised_, .last = last, .floor = restored_.floor, .quorum = UINT64_MAX};
   const auto& all = replica_.members();
   for (auto at = all.rbegin(); at != all.rend(); ++at) {
     const PrincipalSet& members = at->members->members;
@@ -70,8 +77,11 @@ RecoveryAnswer MultiPaxos::describe_for_recovery() const {
     answer.quorum = std::min<std::uint64_t>(answer.quorum, majority(members.size()));
     if (at->index <= commit()) break;
   }
-  if (abstains() && !recovery_->loss.last_append_only) {
+  answer.abstains = abstains();
+  if (recovery_ && !recovery_->loss.last_append_only) {
     answer.lost_episode = recovery_->loss.episode;
+  } else if (!recovery_ && !may_lead()) {
+    answer.lost_episode = restored_.episode;
   }
   return answer;
 }
@@ -107,7 +117,7 @@ void MultiPaxos::on_recovery_answer(PrincipalId issuer, RecoveryAnswer message, 
   const Ballot promised = message.promised;
   const Position committed = message.committed_since;
   recovery_->answers.insert_or_assign(issuer, std::move(message));
-  if (recovery_->restored) return;
+  if (recovery_->restored) return lower_floor(effects);
   if (committed.time != 0) return restore(promised, committed, effects);
   restore_from_all(effects);
 }
@@ -121,41 +131,61 @@ RecoveryAnswer MultiPaxos::latest_answer() const {
   return latest;
 }
 
-void MultiPaxos::restore_from_all(Effects& effects) {
-  Recovery& recovery = *recovery_;
-  if (!recovery.lease_over) return;
+/// What the answers of the current round say, once every other member has given one.
+std::optional<MultiPaxos::RecoveryRound> MultiPaxos::complete_round() const {
   const RecoveryAnswer latest = latest_answer();
   PrincipalSet missing = latest.members;
   missing.erase(self_);
-  Ballot promised = 0;
-  Position floor{};
-  std::map<PrincipalId, std::uint64_t> lost;
-  for (const auto& [issuer, answer] : recovery.answers) {
+  RecoveryRound round;
+  for (const auto& [issuer, answer] : recovery_->answers) {
+    if (answer.round != recovery_->round) continue;
     missing.erase(issuer);
-    promised = std::max(promised, answer.promised);
-    floor = std::max({floor, answer.last, answer.floor});
-    if (answer.lost_episode != 0 && latest.members.contains(issuer)) {
-      lost.emplace(issuer, answer.lost_episode);
-    }
+    round.promised = std::max(round.promised, answer.promised);
+    round.last = std::max(round.last, answer.last);
+    round.floor = std::max(round.floor, answer.floor);
+    // A restored member's floor stands in for its log, unless floors are being lowered.
+    const bool is_lost = answer.lost_episode != 0 && (answer.abstains || recovery_->restored);
+    if (is_lost && latest.members.contains(issuer)) round.lost.emplace(issuer, answer.lost_episode);
   }
-  const bool has_one = !recovery.answers.empty() && mutated(Mutation::RecoveryFromOneAnswer);
-  if (!missing.empty() && !has_one) return;
+  const bool has_one = !recovery_->answers.empty() && mutated(Mutation::RecoveryFromOneAnswer);
+  if (!missing.empty() && !has_one) return std::nullopt;
   // A committed entry may have been on the lost disks alone.
-  const bool self_lost = !recovery.loss.last_append_only && latest.members.contains(self_);
-  const bool quorum_lost = lost.size() + (self_lost ? 1 : 0) >= latest.quorum &&
-                           !mutated(Mutation::RecoveryAfterQuorumLoss);
+  const bool self_lost = !recovery_->loss.last_append_only && latest.members.contains(self_);
+  round.quorum_lost = round.lost.size() + (self_lost ? 1 : 0) >= latest.quorum;
   // A member that lost its disk during this round may have committed an entry after the others
   // answered. The next round begins after that loss, so its answers include the entry.
-  const bool is_stable =
-      lost.empty() || lost == recovery.lost_before || mutated(Mutation::RecoveryInOneRound);
-  if (quorum_lost || !is_stable) {
-    if (quorum_lost) effects.push_back(Note{&notes::quorum_lost, {lost.size()}});
-    recovery.lost_before = std::move(lost);
-    recovery.answers.clear();
-    ++recovery.round;
-    return;
+  round.is_stable = round.lost.empty() || round.lost == recovery_->lost_before ||
+                    mutated(Mutation::RecoveryInOneRound);
+  return round;
+}
+
+void MultiPaxos::restore_from_all(Effects& effects) {
+  if (!recovery_->lease_over) return;
+  std::optional<RecoveryRound> round = complete_round();
+  if (!round) return;
+  const bool quorum_lost = round->quorum_lost && !mutated(Mutation::RecoveryAfterQuorumLoss);
+  if (!quorum_lost && round->is_stable) {
+    return restore(round->promised, std::max(round->last, round->floor), effects);
   }
-  restore(promised, floor, effects);
+  if (quorum_lost) effects.push_back(Note{&notes::quorum_lost, {round->lost.size()}});
+  recovery_->lost_before = std::move(round->lost);
+  recovery_->answers.clear();
+  ++recovery_->round;
+}
+
+void MultiPaxos::lower_floor(Effects& effects) {
+  std::optional<RecoveryRound> round = complete_round();
+  if (!round) return;
+  const bool is_unreachable = std::max(round->last, log().tip()) < restored_.floor;
+  const bool quorum_lost = round->quorum_lost && !mutated(Mutation::RecoveryLowersAnyFloor);
+  if (is_unreachable && quorum_lost) {
+    effects.push_back(Note{&notes::quorum_lost, {round->lost.size()}});
+  } else if (is_unreachable && round->is_stable) {
+    restored_.floor = {};
+    restore(round->promised, round->last, effects);
+  }
+  recovery_->lost_before = std::move(round->lost);
+  ++recovery_->round;
 }
 
 void MultiPaxos::restore(Ballot promised, Position floor, Effects& effects) {

@@ -32,8 +32,9 @@ struct RecoveryAnswer {
   /// The issuer leads in `promised`, and has committed up to here since it was first asked,
   /// without the asker. Time 0: it has not.
   Position committed_since{};
-  /// The issuer's own episode, if it has lost more than its last append and is not restored.
+  /// The issuer's own episode, if it has lost more than its last append and has not caught up.
   std::uint64_t lost_episode = 0;
+  bool abstains = false;     ///< The issuer has no promise and no floor yet.
   PrincipalSet members{};    ///< Of every configuration that the issuer takes to be in force.
   std::uint64_t quorum = 1;  ///< The smallest commit quorum of these configurations.
 
@@ -45,6 +46,7 @@ struct RecoveryAnswer {
     field(message.floor, PositionForm{ballots});
     field(message.committed_since, PositionForm{ballots});
     field(message.lost_episode, as_number);
+    field(message.abstains, as_flag);
     field(message.members, as_principals);
     field(message.quorum, as_count_from_1);
   }

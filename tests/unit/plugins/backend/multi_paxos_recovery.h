@@ -127,7 +127,7 @@ inline bool stops_at_quorum_loss(Member& member) {
   member.lose_data();
   for (std::uint64_t round = 1; round <= 3; ++round) {
     member.answer(1, {.round = round});
-    member.answer(2, {.round = round, .lost_episode = 5});
+    member.answer(2, {.round = round, .lost_episode = 5, .abstains = true});
   }
   return !member.votes_for(Member::ballot(9, 1), {});
 }
@@ -136,10 +136,31 @@ inline bool asks_again_after_another_loss(Member& member) {
   member.lose_data(true);
   for (std::uint64_t round = 1; round <= 2; ++round) {
     member.answer(1, {.round = round});
-    member.answer(2, {.round = round, .lost_episode = 5});
+    member.answer(2, {.round = round, .lost_episode = 5, .abstains = true});
     if (member.votes_for(Member::ballot(8 + round, 1), {}) != (round == 2)) return false;
   }
   return true;
+}
+
+/// Member 1 loses the only copy of the floor's entry before the member has fetched it.
+inline bool votes_below_floor(Member& member, bool last_append_only) {
+  member.lose_data(last_append_only);
+  member.answer(1, {.promised = Member::ballot(3, 1), .last = {Member::ballot(3, 1), 5}});
+  member.answer(2, {.promised = Member::ballot(3, 1), .last = {Member::ballot(3, 1), 4}});
+  for (std::uint64_t round = 1; round <= 4; ++round) {
+    member.answer(1, {.round = round, .lost_episode = 5});
+    member.answer(2, {.round = round, .last = {Member::ballot(3, 1), 4}});
+  }
+  return !member.votes_for(Member::ballot(8, 2), {Member::ballot(3, 1), 3}) &&
+         member.votes_for(Member::ballot(9, 2), {Member::ballot(3, 1), 4});
+}
+
+inline bool lowers_unreachable_floor(Member& member) {
+  return votes_below_floor(member, true);
+}
+
+inline bool keeps_floor_at_quorum_loss(Member& member) {
+  return !votes_below_floor(member, false);
 }
 
 inline bool leader_commits_without_it(Member& member) {
@@ -182,6 +203,8 @@ inline constexpr std::array all = {
     Rule{"recovery_promise_is_no_vote", restored_promise_is_no_vote},
     Rule{"recovery_stops_at_quorum_loss", stops_at_quorum_loss},
     Rule{"recovery_asks_again_after_another_loss", asks_again_after_another_loss},
+    Rule{"recovery_lowers_unreachable_floor", lowers_unreachable_floor},
+    Rule{"recovery_keeps_floor_at_quorum_loss", keeps_floor_at_quorum_loss},
     Rule{"recovery_barrier_commits_without_it", leader_commits_without_it},
     Rule{"fork_keeps_entries", keeps_entries_of_a_fork},
     Rule{"shortened_log_is_caught_up", catches_up_a_shortened_log},
