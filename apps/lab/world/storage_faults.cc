@@ -25,6 +25,13 @@ RecoveryGuard guard_from(const Tables& tables, PrincipalId node,
   return guard;
 }
 
+std::vector<PrincipalId> peers_of(const Tables& tables, PrincipalId node) {
+  PrincipalSet peers;
+  for (const InstanceRoute* route : recovery::guarded_objects(tables, node)) peers |= route->hosts;
+  peers.erase(node);
+  return peers.members();
+}
+
 }  // namespace
 
 StorageFaults::StorageFaults(World& world, const Tables& tables, bool members_change)
@@ -85,10 +92,7 @@ bool StorageFaults::is_minority(PrincipalId node) const {
 bool StorageFaults::peers_would_notice(PrincipalId node, const Disk& older) const {
   const RecoveryGuard own = guard_from(tables_, node, older.recover());
   const std::vector<recovery::NodeStart>& starts = own.lineage().starts;
-  PrincipalSet peers;
-  for (const InstanceRoute* route : recovery::guarded_objects(tables_, node)) peers |= route->hosts;
-  peers.erase(node);
-  const std::vector<PrincipalId> all = peers.members();
+  const std::vector<PrincipalId> all = peers_of(tables_, node);
   return std::all_of(all.begin(), all.end(), [&](PrincipalId peer) {
     const RecoveryGuard theirs = guard_from(tables_, peer, world_.disk(peer).recover());
     const recovery::PeerMemory* memory = theirs.memory_of(node);
@@ -118,6 +122,21 @@ bool StorageFaults::votes(PrincipalId node) const {
          });
 }
 
+/// Peers that lost their own data confirm any directory, so a vote alone shows no repair.
+bool StorageFaults::is_checked(PrincipalId node) const {
+  const RecoveryGuard* checked = world_.kernel(node)->recovery_guard();
+  if (checked == nullptr) return true;
+  const RecoveryGuard& own = *checked;
+  const std::vector<PrincipalId> peers = peers_of(tables_, node);
+  return own.loss() || std::all_of(peers.begin(), peers.end(), [&](PrincipalId peer) {
+           const Node* kernel = world_.kernel(peer);
+           const RecoveryGuard* guard = kernel == nullptr ? nullptr : kernel->recovery_guard();
+           const recovery::PeerMemory* memory = guard == nullptr ? nullptr : guard->memory_of(node);
+           return memory != nullptr &&
+                  memory->lineage.current().token == own.lineage().current().token;
+         });
+}
+
 void StorageFaults::poll() {
   for (auto entry = damaged_.begin(); entry != damaged_.end();) {
     const PrincipalId node = entry->first;
@@ -130,7 +149,8 @@ void StorageFaults::poll() {
       continue;
     }
     const Disk& disk = world_.disk(node);
-    const bool recovered = votes(node) && !must_refuse(node) && disk.synced() == disk.appended();
+    const bool recovered =
+        votes(node) && is_checked(node) && !must_refuse(node) && disk.synced() == disk.appended();
     entry = recovered ? damaged_.erase(entry) : std::next(entry);
   }
 }

@@ -42,6 +42,7 @@ class StorageFaults {
   bool is_minority(PrincipalId node) const;
   bool peers_would_notice(PrincipalId node, const Disk& older) const;
   bool votes(PrincipalId node) const;
+  bool is_checked(PrincipalId node) const;
 
   World& world_;
   const Tables& tables_;

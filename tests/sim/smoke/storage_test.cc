@@ -13,13 +13,13 @@
 namespace parley::storage_test {
 namespace {
 
-CampaignReport run_storage_faults(const std::string& backend, const SimulateOptions& options) {
-  constexpr std::uint64_t seeds = 100;
+CampaignReport run_storage_faults(const std::string& backend, const SimulateOptions& options,
+                                  std::uint64_t first_seed = 1, std::uint64_t seeds = 100) {
   const SimulatedDeployment lab{"kv_" + backend + ".toml", {}, options};
   const std::string file = PARLEY_SOURCE_DIR "/tests/sim/storage_faults.toml";
   std::ifstream in{file};
   const Plan plan = read_plan({file, {std::istreambuf_iterator<char>{in}, {}}}).plan.value();
-  return run_campaign(*lab.simulator, plan, {.first_seed = 1, .seeds = seeds, .jobs = 2},
+  return run_campaign(*lab.simulator, plan, {.first_seed = first_seed, .seeds = seeds, .jobs = 2},
                       [](const CampaignReport&) {});
 }
 
@@ -41,6 +41,19 @@ TEST_P(StorageSimulation, NodesThatTrustTheirStoresBreakSafety) {
   EXPECT_TRUE(std::ranges::any_of(report.violations, [](const RunReport& run) {
     return run.violation->invariant != "progress_after_heal";
   }));
+}
+
+// These seeds roll a node back to the beginning of a recovery, or let a member recover from a
+// leader that crashes before it has written the end of its log.
+TEST(StorageSimulationSeeds, FaultsDuringARecoveryLoseNothingAndEnd) {
+  const std::pair<const char*, std::uint64_t> runs[] = {
+      {"multi_paxos_3", 1289}, {"multi_paxos_3", 1459}, {"multi_paxos_3", 5456},
+      {"multi_paxos", 392},    {"multi_paxos", 7634},   {"multi_paxos", 8579}};
+  for (const auto& [backend, seed] : runs) {
+    for (const RunReport& run : run_storage_faults(backend, {}, seed, 1).violations) {
+      ADD_FAILURE() << backend << ", seed " << seed << ": " << run.violation->message;
+    }
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Backends, StorageSimulation,
