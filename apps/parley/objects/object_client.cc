@@ -34,21 +34,21 @@ std::string text_in(const HttpAnswer& answer, const char* key) {
 
 }  // namespace
 
-ObjectClient::ObjectClient(const Deployment& deployment, const ObjectEntry& object)
+HttpObjectClient::HttpObjectClient(const Deployment& deployment, const ObjectEntry& object)
     : path_("/objects/" + object.name + '/') {
   object.hosts().for_each([&](PrincipalId node) { nodes_.emplace_back(deployment, node); });
   std::stable_partition(nodes_.begin(), nodes_.end(),
                         [](const AdminClient& node) { return node.has_socket(); });
 }
 
-bool ObjectClient::anybody_listens() const {
+bool HttpObjectClient::anybody_listens() const {
   return std::any_of(nodes_.begin(), nodes_.end(), [](const AdminClient& node) {
     return node.ask("GET", "/healthz", {}, answer_patience).ok();
   });
 }
 
-HttpAnswer ObjectClient::ask(std::string_view method, std::string_view what,
-                             std::string_view body) {
+HttpAnswer HttpObjectClient::ask(std::string_view method, std::string_view what,
+                                 std::string_view body) {
   const Clock::time_point end = Clock::now() + patience;
   HttpAnswer last;
   HttpAnswer telling;  // Who leads says more than those who only know that it does.
@@ -76,7 +76,7 @@ HttpAnswer ObjectClient::ask(std::string_view method, std::string_view what,
   }
 }
 
-HttpAnswer ObjectClient::call(std::string_view words) {
+HttpAnswer HttpObjectClient::call(std::string_view words) {
   for (const Clock::time_point end = Clock::now() + patience;;) {
     const HttpAnswer pulled = ask("POST", "pull?state=0", words);
     if (pulled.status != 200) return pulled;
@@ -89,13 +89,13 @@ HttpAnswer ObjectClient::call(std::string_view words) {
   }
 }
 
-Result<HttpAnswer> ObjectClient::ask_once(std::string_view method, std::string_view what,
-                                          std::string_view body) const {
+Result<HttpAnswer> HttpObjectClient::ask_once(std::string_view method, std::string_view what,
+                                              std::string_view body) const {
   return nodes_[next_].ask(method, path_ + std::string{what}, body, answer_patience);
 }
 
 /// The owner that the answer names, else the next in turn.
-std::size_t ObjectClient::after(const HttpAnswer& answer, std::size_t asked) const {
+std::size_t HttpObjectClient::after(const HttpAnswer& answer, std::size_t asked) const {
   const std::string owner = text_in(answer, "owner");
   const auto named = std::find_if(nodes_.begin(), nodes_.end(),
                                   [&](const AdminClient& node) { return node.name() == owner; });

@@ -17,9 +17,9 @@ namespace parley {
 // The simulator has a class of the same name, and both are linked into one program.
 inline namespace cli {
 
-class ObjectClient {
+class HttpObjectClient {
  public:
-  ObjectClient(const Deployment& deployment, const ObjectEntry& object);
+  HttpObjectClient(const Deployment& deployment, const ObjectEntry& object);
 
   /// Whether any node listens.
   bool anybody_listens() const;

@@ -53,7 +53,7 @@ class Served {
 
   const Deployment& deployment() const { return opened_.deployment; }
   const ObjectEntry& object() const { return *object_; }
-  ObjectClient& client() { return *client_; }
+  HttpObjectClient& client() { return *client_; }
 
   /// The state that the object has before anything happens to it.
   Bytes initial_state() const {
@@ -87,12 +87,12 @@ class Served {
   OpenedDeployment opened_;
   bool json_;
   const ObjectEntry* object_ = nullptr;
-  std::optional<ObjectClient> client_;
+  std::optional<HttpObjectClient> client_;
   std::unique_ptr<LocalNodes> nodes_;  // Gone first.
 };
 
 /// Effect: the object has the state, unless the answer says otherwise.
-HttpAnswer upload(ObjectClient& client, ByteView state) {
+HttpAnswer upload(HttpObjectClient& client, ByteView state) {
   StatePiece piece{.upload = random_number() | 1,
                    .fingerprint = fingerprint(state),
                    .size = state.size(),

@@ -23,7 +23,7 @@ namespace {
 struct Reading {
   Deployment deployment;
   oracle::Oracle oracle{};
-  std::optional<ObjectClient> client{};
+  std::optional<HttpObjectClient> client{};
   std::size_t first = 0;       ///< Of the principals: its first component.
   bool is_of_domains = false;  ///< Its components are domains.
   bool is_of_one_domain = false;
@@ -109,7 +109,7 @@ std::variant<Reading, int> read_oracle(const OracleRequest& request) {
   const PrincipalId first = object.hosts().members().front();
   reading.is_of_one_domain = has_domains && !reading.is_of_domains;
   if (reading.is_of_one_domain) reading.first = first.value;
-  ObjectClient& client = reading.client.emplace(reading.deployment, object);
+  HttpObjectClient& client = reading.client.emplace(reading.deployment, object);
   if (!client.anybody_listens()) {
     return fail(exit_code::unavailable, "the Oracle does not answer: no node of it runs here",
                 request.json);
