@@ -148,6 +148,12 @@ add_test(NAME templates_out_of_tree_plugins
                  backend:commit store:log program:parley object:object component:own_component)
 set_tests_properties(templates_out_of_tree_plugins PROPERTIES LABELS templates TIMEOUT 900)
 
+# Plugin sources written against release 0.1.0 still compile against an installed prefix.
+add_test(NAME templates_source_compatibility
+         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/source_compatibility.sh ${CMAKE_BINARY_DIR}
+                 ${CMAKE_CXX_COMPILER} ${CMAKE_CURRENT_SOURCE_DIR}/fixtures/release_0_1_0)
+set_tests_properties(templates_source_compatibility PROPERTIES LABELS templates TIMEOUT 300)
+
 # Modules out of a backend's own sources, each with one known mistake of its mutation.h
 # for the checkers to find: tests/mutations/NAME/BACKEND.so, the list of names in
 # tests/mutations/BACKEND.txt, and the target mutated_BACKEND that stands for all of them.
