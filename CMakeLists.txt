@@ -33,6 +33,7 @@ endif()
 
 include(GNUInstallDirs)
 include(core/cmake/parley_flags.cmake)
+include(core/cmake/parley_add_library.cmake)
 include(core/cmake/parley_add_plugin.cmake)
 include(core/cmake/parley_add_program.cmake)
 include(core/cmake/parley_unity.cmake)
@@ -52,10 +53,14 @@ find_package(fmt CONFIG REQUIRED)
 find_package(spdlog CONFIG REQUIRED)
 find_package(nlohmann_json CONFIG REQUIRED)
 
+set(PARLEY_EXAMPLES ${PROJECT_SOURCE_DIR}/apps/examples)
+
 add_subdirectory(core)
 add_subdirectory(plugins)
 add_subdirectory(oracle)
 add_subdirectory(apps)
+# A tool for operators too, so it is built without PARLEY_TESTS.
+add_subdirectory(tests/torture)
 get_property(plugins GLOBAL PROPERTY PARLEY_PLUGINS)
 add_custom_target(every_plugin)
 add_dependencies(every_plugin ${plugins})

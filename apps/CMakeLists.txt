@@ -1,4 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
+parley_add_library(parley_lang lang PURE LIBRARIES parley_api parley_text)
+parley_add_library(parley_checkers checkers PURE
+  LIBRARIES parley_kernel parley_objects parley_pool)
+parley_add_library(parley_assembly assembly PURE
+  LIBRARIES parley_kernel parley_objects parley_pool parley_hierarchy)
+
+parley_add_library(parley_host host
+  LIBRARIES parley_assembly parley_checkers parley_lang parley_loader)
+target_link_libraries(parley_host
+  PRIVATE Boost::headers PkgConfig::botan tomlplusplus::tomlplusplus prometheus-cpp::core fmt::fmt
+          spdlog::spdlog PkgConfig::xxhash Threads::Threads)
+
 file(GLOB_RECURSE lab_sources CONFIGURE_DEPENDS lab/*.cc)
 file(GLOB_RECURSE parley_sources CONFIGURE_DEPENDS parley/*.cc)
 
@@ -13,18 +25,16 @@ add_library(parley_store_suite STATIC ${store_suite})
 target_link_libraries(parley_store_suite PUBLIC parley_kernel parley_lab)
 
 add_library(parley_lab STATIC ${lab_sources})
-target_link_libraries(parley_lab PUBLIC parley_kernel parley_lang parley_store_suite)
+target_link_libraries(parley_lab
+  PUBLIC parley_assembly parley_checkers parley_lang parley_store_suite)
 
 # The Redis port: what is said on a connection, and the sockets around it.
-file(GLOB resp_sources CONFIGURE_DEPENDS kv/*.cc)
-set(resp_port_sources ${resp_sources})
-list(FILTER resp_port_sources INCLUDE REGEX
-  "/(buffer_budget|client_buffers|connection|port_metrics|resp_port|tls_channel)[.]cc$")
-list(REMOVE_ITEM resp_sources ${resp_port_sources})
+parley_glob(resp_sources kv/*.cc)
 add_library(parley_resp STATIC ${resp_sources})
-target_link_libraries(parley_resp PUBLIC parley_kernel)
-add_library(parley_resp_port STATIC ${resp_port_sources})
-target_link_libraries(parley_resp_port PUBLIC parley_resp parley_host PRIVATE OpenSSL::SSL)
+target_link_libraries(parley_resp PUBLIC parley_objects)
+parley_add_library(parley_resp_port kv/port LIBRARIES parley_resp parley_host)
+target_link_libraries(parley_resp_port PRIVATE OpenSSL::SSL)
+set_property(GLOBAL APPEND PROPERTY PARLEY_PURE_LIBRARIES parley_lab parley_resp)
 
 configure_file(parley/parley_version.h.in ${CMAKE_BINARY_DIR}/generated/parley_version.h @ONLY)
 
@@ -91,11 +101,3 @@ endforeach()
 # Plugins carry their own copies of what they use; nothing is exported to them.
 
 add_subdirectory(demo)
-
-# The fault campaign: real nodes, hurt while clients write and read.
-file(GLOB torture_sources CONFIGURE_DEPENDS torture/*.cc)
-list(FILTER torture_sources EXCLUDE REGEX "/main[.]cc$")
-add_library(parley_torture_campaign STATIC ${torture_sources})
-target_link_libraries(parley_torture_campaign PUBLIC parley_lab parley_lang fmt::fmt)
-add_executable(parley_torture torture/main.cc)
-target_link_libraries(parley_torture PRIVATE parley_torture_campaign)

@@ -1,9 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-file(GLOB base_sources CONFIGURE_DEPENDS base/*.cc)
-file(GLOB api_headers CONFIGURE_DEPENDS base/*.h api/*.h)
-file(GLOB_RECURSE kernel_sources CONFIGURE_DEPENDS kernel/*.cc)
-file(GLOB_RECURSE lang_sources CONFIGURE_DEPENDS lang/*.cc)
-file(GLOB_RECURSE host_sources CONFIGURE_DEPENDS host/*.cc)
+parley_glob(api_headers RECURSE base/*.h api/*.h ${PROJECT_SOURCE_DIR}/plugins/kit/*.h)
+include(cmake/forwarding_headers.cmake)
 
 set(generated ${CMAKE_BINARY_DIR}/generated)
 add_custom_command(
@@ -14,26 +11,21 @@ add_custom_command(
   COMMENT "Digest of the plugin interface")
 add_custom_target(parley_api_digest DEPENDS ${generated}/parley_api_digest.h)
 
-add_library(parley_base STATIC ${base_sources})
-target_link_libraries(parley_base PUBLIC parley_flags)
+parley_add_library(parley_base base PURE LIBRARIES parley_flags)
 target_compile_options(parley_base PRIVATE -ffunction-sections -fdata-sections)
 
-# What a plugin sees: the two header folders and the generated digest.
+# What a plugin sees: core/base, core/api, plugins/kit and the generated headers.
 add_library(parley_api INTERFACE)
 target_link_libraries(parley_api INTERFACE parley_base)
 target_include_directories(parley_api INTERFACE $<BUILD_INTERFACE:${generated}>)
 add_dependencies(parley_api parley_api_digest)
 add_library(parley::api ALIAS parley_api)
 
-add_library(parley_kernel STATIC ${kernel_sources})
-target_link_libraries(parley_kernel PUBLIC parley_api)
+parley_add_library(parley_kernel kernel PURE LIBRARIES parley_api)
+parley_add_library(parley_objects objects PURE LIBRARIES parley_api)
+parley_add_library(parley_pool pool PURE LIBRARIES parley_api)
+parley_add_library(parley_text text PURE LIBRARIES parley_base)
 
-add_library(parley_lang STATIC ${lang_sources})
-target_link_libraries(parley_lang PUBLIC parley_api)
-
-add_library(parley_host STATIC ${host_sources})
-target_compile_definitions(parley_host PUBLIC BOOST_DLL_USE_STD_FS)
-target_link_libraries(parley_host
-  PUBLIC parley_kernel parley_lang
-  PRIVATE Boost::headers PkgConfig::botan tomlplusplus::tomlplusplus prometheus-cpp::core fmt::fmt
-          spdlog::spdlog PkgConfig::xxhash Threads::Threads dl)
+parley_add_library(parley_loader loader LIBRARIES parley_kernel parley_text)
+target_compile_definitions(parley_loader PUBLIC BOOST_DLL_USE_STD_FS)
+target_link_libraries(parley_loader PRIVATE Boost::headers PkgConfig::botan Threads::Threads dl)

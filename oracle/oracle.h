@@ -13,8 +13,8 @@
 
 #include "core/api/object.h"
 #include "core/api/presence.h"
-#include "core/kernel/properties/map.h"
 #include "oracle/configuration.h"
+#include "oracle/hierarchy/map.h"
 
 namespace parley::oracle {
 

@@ -14,11 +14,7 @@ parley_test_flags(parley_precompiled)
 target_precompile_headers(parley_precompiled PRIVATE <gtest/gtest.h>)
 
 function(parley_add_test label area)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS
-    ${CMAKE_CURRENT_SOURCE_DIR}/${label}/${area}/*_test.cc)
-  if(NOT sources)
-    return()
-  endif()
+  parley_glob(sources RECURSE ${label}/${area}/*_test.cc)
   string(REPLACE "/" "_" suffix ${area})
   set(target ${label}_${suffix}_test)
   add_executable(${target} ${sources})
@@ -29,6 +25,10 @@ function(parley_add_test label area)
   set_tests_properties(${target} PROPERTIES LABELS ${label} TIMEOUT 900)
 endfunction()
 
+parley_add_library(parley_models models PURE LIBRARIES parley_lab)
+parley_add_library(parley_experiments experiments PURE LIBRARIES parley_lab)
+parley_add_library(parley_storms storms PURE LIBRARIES parley_lab)
+
 add_subdirectory(fixtures/plugins)
 add_subdirectory(fixtures/authenticator_interactive)
 add_subdirectory(fixtures/component_obliging)
@@ -36,8 +36,14 @@ add_subdirectory(fixtures/by_hand)
 
 parley_add_test(unit base parley_base)
 parley_add_test(unit api parley_lab)
-parley_add_test(unit kernel parley_lab topology_token_ring_objects topology_tree_objects
-  topology_sst_objects topology_gossip_objects)
+parley_add_test(unit kernel parley_lab)
+parley_add_test(unit objects parley_lab)
+parley_add_test(unit pool parley_lab)
+parley_add_test(unit text parley_text nlohmann_json::nlohmann_json)
+parley_add_test(unit loader parley_host parley_lab)
+parley_add_test(unit assembly parley_lab)
+parley_add_test(unit checkers parley_lab)
+parley_add_test(unit plugins/kit parley_lab)
 parley_add_test(unit lang parley_lang nlohmann_json::nlohmann_json)
 parley_add_test(unit host parley_host parley_lab parley_language)
 parley_add_test(unit health parley_host)
@@ -55,9 +61,9 @@ parley_add_test(unit plugins/backend parley_host parley_lab backend_single_paxos
   backend_multi_paxos_objects backend_caspaxos_objects object_register_objects object_kv_objects
   backend_chain_objects backend_vertical_paxos_objects object_oracle_objects)
 parley_add_test(unit plugins/disseminator parley_kernel disseminator_optimistic_quorum_objects)
-parley_add_test(unit plugins/object parley_kernel object_register_objects object_kv_objects
+parley_add_test(unit plugins/object parley_kernel parley_objects object_register_objects object_kv_objects
   object_queue_objects object_lock_objects)
-parley_add_test(unit oracle parley_kernel object_oracle_objects topology_token_ring_objects
+parley_add_test(unit oracle parley_lab object_oracle_objects topology_token_ring_objects
   topology_tree_objects topology_sst_objects topology_gossip_objects)
 parley_add_test(unit plugins/topology parley_lab topology_token_ring_objects
   topology_tree_objects topology_sst_objects topology_gossip_objects)
@@ -66,6 +72,7 @@ parley_add_test(unit plugins/store parley_lab store_memory_objects store_rocksdb
 get_property(plugins GLOBAL PROPERTY PARLEY_PLUGINS)
 if(TARGET unit_host_test)
   add_dependencies(unit_host_test plugin_fixtures ${plugins})
+  add_dependencies(unit_loader_test plugin_fixtures ${plugins})
 endif()
 
 # Every built plugin against the suite of its kind.
@@ -208,11 +215,11 @@ if(TARGET sim_smoke_test)
 endif()
 
 # The evaluation of the Properties Framework in short, and the limits of a token's size.
-parley_add_test(sim experiments parley_lab topology_token_ring_objects topology_sst_objects
+parley_add_test(sim experiments parley_experiments topology_token_ring_objects topology_sst_objects
   topology_tree_objects)
 
 # Protocols over properties in a world of components alone.
-parley_add_test(sim hierarchies parley_lab topology_token_ring_objects topology_tree_objects
+parley_add_test(sim hierarchies parley_storms topology_token_ring_objects topology_tree_objects
   topology_sst_objects topology_gossip_objects component_certifier_objects)
 
 # What the checkers find of every known mistake of every backend.
@@ -233,8 +240,8 @@ endif()
 # What the Oracle makes of everything that can be said to it.
 parley_add_test(explore oracle parley_kernel object_oracle_objects)
 # The ADO model itself, within bounds.
-parley_add_test(explore models parley_lab)
-# The programs of apps/, and known mistakes in them.
+parley_add_test(explore models parley_models)
+# The programs of apps/examples, and known mistakes in them.
 parley_add_test(explore programs parley_lab)
 parley_add_test(explore command)
 if(TARGET explore_command_test)
@@ -250,7 +257,7 @@ parley_add_test(tidy binaries parley_tidy)
 
 # Lists what tidy_binaries_test looks at, as "KIND path" lines.
 function(parley_list_binaries)
-  set(pure parley_base parley_kernel parley_lang parley_lab)
+  get_property(pure GLOBAL PROPERTY PARLEY_PURE_LIBRARIES)
   set(lines "")
   foreach(library ${pure})
     string(APPEND lines "pure $<TARGET_FILE:${library}>\n")
@@ -297,19 +304,19 @@ set_tests_properties(e2e_monitoring PROPERTIES LABELS e2e TIMEOUT 120 RESOURCE_L
 
 # Every sh block of every document, as a stranger would type it. Alone on its
 # ports, which are those of configs/.
-file(GLOB documents RELATIVE ${PROJECT_SOURCE_DIR} CONFIGURE_DEPENDS
-  ${PROJECT_SOURCE_DIR}/*.md ${PROJECT_SOURCE_DIR}/docs/*.md ${PROJECT_SOURCE_DIR}/oracle/*.md
-  ${PROJECT_SOURCE_DIR}/apps/*/README.md)
+parley_glob(documents ${PROJECT_SOURCE_DIR}/*.md ${PROJECT_SOURCE_DIR}/docs/*.md
+  ${PROJECT_SOURCE_DIR}/oracle/*.md ${PARLEY_EXAMPLES}/*/README.md)
+string(REPLACE ${PROJECT_SOURCE_DIR}/ "" documents "${documents}")
+list(SORT documents)
 add_test(NAME e2e_documents COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/run_documents.sh
   ${PROJECT_SOURCE_DIR} ${CMAKE_BINARY_DIR} ${documents})
 set_tests_properties(e2e_documents PROPERTIES LABELS e2e TIMEOUT 600 RESOURCE_LOCK configs_ports)
 
 # Interpreted and compiled programs, step by step: a fixed slice of random ones, and all that
-# are in apps. `./dev campaign programs` has more of them.
+# are in apps/examples. `./dev campaign programs` has more of them.
 set(PARLEY_RANDOM_PROGRAMS 12 CACHE STRING "How many random programs are compiled into a test")
 set(PARLEY_RANDOM_SEED 1 CACHE STRING "The first one's seed")
-file(GLOB programs CONFIGURE_DEPENDS
-  ${PROJECT_SOURCE_DIR}/apps/*/*.mommie fixtures/programs/*.mommie)
+parley_glob(programs ${PARLEY_EXAMPLES}/*/*.mommie fixtures/programs/*.mommie)
 add_executable(write_programs fuzz/programs/write_programs.cc fuzz/programs/random_program.cc
   fuzz/programs/random_protocol.cc)
 target_link_libraries(write_programs PRIVATE parley_lang)
@@ -338,8 +345,7 @@ set(forwarding ${CMAKE_BINARY_DIR}/generated/forwarding.pf)
 file(READ ${figures}1.pf cleanup)
 file(READ ${figures}5.pf heir)
 file(CONFIGURE OUTPUT ${forwarding} CONTENT "${cleanup}\n${heir}" @ONLY)
-file(GLOB protocols CONFIGURE_DEPENDS
-  ${PROJECT_SOURCE_DIR}/apps/*/*.pf fixtures/properties/*.pf)
+parley_glob(protocols ${PARLEY_EXAMPLES}/*/*.pf fixtures/properties/*.pf)
 set(compiled_protocols ${CMAKE_BINARY_DIR}/generated/compiled_protocols.cc)
 parley_write_programs(${compiled_protocols} pf
   ${protocols} ${figures}1.pf ${forwarding} ${figures}6.pf ${figures}7.pf)

@@ -7,7 +7,7 @@
 
 #include "apps/kv/reply_encoder.h"
 #include "apps/kv/reply_size.h"
-#include "core/kernel/objects/engine.h"
+#include "core/objects/engine.h"
 
 namespace parley::resp {
 namespace {

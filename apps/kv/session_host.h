@@ -13,7 +13,7 @@
 #include "apps/kv/request_parser.h"
 #include "core/api/call.h"
 #include "core/api/object.h"
-#include "core/kernel/objects/session_object.h"
+#include "core/objects/session_object.h"
 
 namespace parley::resp {
 

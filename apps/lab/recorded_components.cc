@@ -4,7 +4,7 @@
 #include <deque>
 #include <utility>
 
-#include "core/kernel/properties/notes.h"
+#include "oracle/hierarchy/notes.h"
 
 namespace parley {
 namespace {

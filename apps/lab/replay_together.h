@@ -9,8 +9,8 @@
 
 #include <map>
 
+#include "apps/checkers/invariants.h"
 #include "apps/lab/replay.h"
-#include "core/kernel/invariants.h"
 
 namespace parley {
 

@@ -3,6 +3,9 @@
 
 #include <algorithm>
 
+#include "apps/assembly/engine_of_program.h"
+#include "apps/assembly/make_tables.h"
+#include "apps/checkers/refinement/refinement_watch.h"
 #include "apps/lab/conformance/default_config.h"
 #include "apps/lab/world/callers.h"
 #include "apps/lab/world/hierarchy_watch.h"
@@ -16,10 +19,8 @@
 #include "apps/lab/world/workload.h"
 #include "apps/lab/world/world.h"
 #include "core/kernel/clock_drift.h"
-#include "core/kernel/engine_of_program.h"
 #include "core/kernel/kernel_notes.h"
-#include "core/kernel/objects/engine_notes.h"
-#include "core/kernel/objects/refinement_watch.h"
+#include "core/objects/engine_notes.h"
 
 namespace parley {
 namespace {

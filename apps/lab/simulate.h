@@ -14,14 +14,14 @@
 #include <string>
 #include <vector>
 
+#include "apps/checkers/invariants.h"
 #include "apps/lab/plan.h"
 #include "apps/lab/world/invented_inputs.h"
 #include "apps/lab/world/keys.h"
 #include "core/base/result.h"
-#include "core/kernel/invariants.h"
 #include "core/kernel/node.h"
-#include "core/kernel/objects/agreed_clock.h"
 #include "core/kernel/tables.h"
+#include "core/objects/agreed_clock.h"
 
 namespace parley {
 

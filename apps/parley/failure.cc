@@ -3,7 +3,7 @@
 
 #include <fmt/core.h>
 
-#include "core/lang/diagnostics.h"
+#include "core/text/diagnostics.h"
 
 namespace parley {
 

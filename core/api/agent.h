@@ -2,7 +2,7 @@
 //
 // A protocol over properties as its engine sees it (Properties Framework §3). The protocol
 // computes: it holds the properties of one entity and runs the rules. The engine
-// (core/kernel/properties) does what all protocols need done: it moves contributions up and
+// (oracle/hierarchy) does what all protocols need done: it moves contributions up and
 // announcements down through a topology, follows the Oracle's maps, lets candidates become full
 // members, and rebuilds agents where a leader crashed.
 //

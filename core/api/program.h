@@ -51,7 +51,7 @@ struct ProgramSpec {
   Component* component = nullptr;
   HashFunction hash = nullptr;
   RoleEngine engine = nullptr;
-  /// Whether a body in C++ runs beside its specification (core/api/checked_body.h).
+  /// Whether a body in C++ runs beside its specification (plugins/kit/role/checked_body.h).
   bool checks_bodies = false;
   AgentEngine agents = nullptr;
   const TopologyUse* topology = nullptr;  ///< Null: the deployment names none.

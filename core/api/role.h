@@ -2,7 +2,7 @@
 //
 // A role of a program that was written as transitions over statements (MOMMIE §4), as
 // its engine sees it. The role computes: it decodes records, says which constraints
-// hold, runs bodies. The engine (core/kernel/pool) does what all programs need done: it
+// hold, runs bodies. The engine (core/pool) does what all programs need done: it
 // keeps the statements that are KNOWN, merges their issuers, finds the bindings of
 // triggers, fires each once, makes durable what must be.
 //

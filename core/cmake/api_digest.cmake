@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Run with -D ROOT=… -D OUTPUT=…: SHA-256 over the headers of core/base and
-# core/api, sorted by path, each as its path, a newline, and its bytes' digest.
-file(GLOB headers RELATIVE ${ROOT} ${ROOT}/core/base/*.h ${ROOT}/core/api/*.h)
+# Run with -D ROOT=… -D OUTPUT=…: SHA-256 over the headers of core/base, core/api and
+# plugins/kit, sorted by path, each as its path, a newline, and its bytes' digest.
+file(GLOB_RECURSE headers RELATIVE ${ROOT}
+  ${ROOT}/core/base/*.h ${ROOT}/core/api/*.h ${ROOT}/plugins/kit/*.h)
 list(SORT headers)
 set(sum "")
 foreach(header ${headers})
@@ -11,4 +12,4 @@ foreach(header ${headers})
 endforeach()
 string(SHA256 digest "${sum}")
 file(CONFIGURE OUTPUT ${OUTPUT} CONTENT
-  "// Generated from the headers of core/base and core/api.\n#pragma once\n#define PARLEY_API_DIGEST \"${digest}\"\n")
+  "// Generated from the headers of the plugin interface.\n#pragma once\n#define PARLEY_API_DIGEST \"${digest}\"\n")

@@ -15,7 +15,9 @@ foreach(plugin ${plugins})
   install(TARGETS ${plugin} LIBRARY DESTINATION ${plugin_destination}/${kind} COMPONENT runtime)
 endforeach()
 
-install(DIRECTORY core/base core/api DESTINATION include/parley/core COMPONENT development
+install(DIRECTORY core/base core/api ${CMAKE_BINARY_DIR}/generated/core/api
+        DESTINATION include/parley/core COMPONENT development FILES_MATCHING PATTERN "*.h")
+install(DIRECTORY plugins/kit DESTINATION include/parley/plugins COMPONENT development
         FILES_MATCHING PATTERN "*.h")
 install(FILES ${CMAKE_BINARY_DIR}/generated/parley_api_digest.h DESTINATION include/parley
         COMPONENT development)

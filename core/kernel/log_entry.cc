@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/kernel/log_entry.h"
 
-#include "core/api/log_records.h"
+#include "core/api/recovered_records.h"
 #include "core/base/assert.h"
 
 namespace parley {

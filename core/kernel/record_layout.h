@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// How the canonical bytes of a program's records are divided (core/api/program_codec.h), so that
-// the kernel finds fields without knowing what they mean: those that refer to other records,
+// How the canonical bytes of a program's records are divided (plugins/kit/role/program_codec.h), so
+// that the kernel finds fields without knowing what they mean: those that refer to other records,
 // and those under which an AUDIT allows one statement only.
 #pragma once
 

@@ -147,10 +147,4 @@ struct Tables {
   DisseminationRoute unicast_to_all;
 };
 
-/// Resolves every plugin name. The error names the first one that is missing.
-/// `catalogue` outlives the tables. `checks_bodies`: as ProgramSpec, for laboratories.
-Result<std::shared_ptr<const Tables>> make_tables(const Deployment& deployment,
-                                                  const Catalogue& catalogue, HashFunction hash,
-                                                  bool checks_bodies = false);
-
 }  // namespace parley

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "core/kernel/evidence.h"
-#include "core/kernel/properties/state_loss.h"
+#include "core/kernel/loss_ports.h"
 
 namespace parley {
 namespace {

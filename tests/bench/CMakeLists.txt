@@ -26,12 +26,12 @@ set(CMAKE_LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench_plugins)
 parley_add_plugin(backend echo echo/plugin.cc)
 set_target_properties(backend_echo PROPERTIES EXCLUDE_FROM_ALL ON)
 add_dependencies(bench_link backend_echo)
-parley_add_program(compiled_phases ../../apps/coordinated_phases/coordinated_phases.pf)
+parley_add_program(compiled_phases ${PARLEY_EXAMPLES}/coordinated_phases/coordinated_phases.pf)
 set_target_properties(program_compiled_phases PROPERTIES EXCLUDE_FROM_ALL ON)
 add_dependencies(bench_core program_compiled_phases)
 
 # What programs cost, beside a protocol that is written by hand.
-parley_add_program(compiled_paxos ../../apps/multi_paxos/multi_paxos.mommie)
+parley_add_program(compiled_paxos ${PARLEY_EXAMPLES}/multi_paxos/multi_paxos.mommie)
 set_target_properties(backend_compiled_paxos PROPERTIES EXCLUDE_FROM_ALL ON)
 file(GLOB sources CONFIGURE_DEPENDS mommie_*.cc mommie/*.cc)
 add_executable(bench_mommie EXCLUDE_FROM_ALL ${sources} processes.cc core_setting.cc
@@ -43,12 +43,12 @@ target_compile_definitions(bench_mommie PRIVATE
   PARLEY_BUILD_TYPE="${CMAKE_BUILD_TYPE} ${CMAKE_CXX_FLAGS_RELEASE}")
 add_dependencies(bench_mommie backend_compiled_paxos parley)
 
-# The programs of apps/*/*.pf, compiled.
-file(GLOB protocols CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/apps/*/*.pf)
+# The programs of apps/examples/*/*.pf, compiled.
+parley_glob(protocols ${PARLEY_EXAMPLES}/*/*.pf)
 set(compiled_apps ${CMAKE_BINARY_DIR}/generated/compiled_apps.cc)
 add_custom_command(OUTPUT ${compiled_apps} VERBATIM
   COMMAND write_programs ${compiled_apps} pf 1 0 ${protocols}
-  DEPENDS write_programs ${protocols} COMMENT "Compiling apps/*/*.pf")
+  DEPENDS write_programs ${protocols} COMMENT "Compiling apps/examples/*/*.pf")
 set_source_files_properties(${compiled_apps} PROPERTIES
   COMPILE_OPTIONS "-Wno-tautological-compare")
 add_library(compiled_apps OBJECT EXCLUDE_FROM_ALL ${compiled_apps})
@@ -61,15 +61,15 @@ add_executable(bench_experiments EXCLUDE_FROM_ALL experiments_main.cc experiment
 target_link_libraries(bench_experiments PRIVATE compiled_apps topology_sst_objects
   topology_tree_objects nlohmann_json::nlohmann_json)
 foreach(program bench_hierarchy bench_experiments)
-  target_link_libraries(${program} PRIVATE parley_lab topology_token_ring_objects fmt::fmt
+  target_link_libraries(${program} PRIVATE parley_experiments topology_token_ring_objects fmt::fmt
     PkgConfig::jemalloc Threads::Threads)
   target_compile_definitions(${program} PRIVATE PARLEY_BUILD_DIR="${CMAKE_BINARY_DIR}"
     PARLEY_BUILD_TYPE="${CMAKE_BUILD_TYPE} ${CMAKE_CXX_FLAGS_RELEASE}")
 endforeach()
 
-# In random schedules, the programs of apps/*/*.pf: compiled, several times as many in an hour.
+# In random schedules, the programs of apps/examples/*/*.pf: compiled, several times as many in an hour.
 add_executable(bench_storms EXCLUDE_FROM_ALL storms_main.cc)
-target_link_libraries(bench_storms PRIVATE compiled_apps parley_lab topology_token_ring_objects
+target_link_libraries(bench_storms PRIVATE compiled_apps parley_storms topology_token_ring_objects
   topology_tree_objects topology_sst_objects topology_gossip_objects
   fmt::fmt PkgConfig::jemalloc Threads::Threads)
 target_compile_definitions(bench_storms PRIVATE

@@ -4,8 +4,9 @@
 // of which propose a value each, without and with one crash.
 #include <benchmark/benchmark.h>
 
+#include "apps/assembly/make_tables.h"
 #include "apps/lab/explorer/explorer.h"
-#include "core/host/crypto/sha256.h"
+#include "core/loader/sha256.h"
 #include "tests/bench/core_setting.h"
 
 namespace parley::bench {

@@ -8,7 +8,7 @@
 
 #include <filesystem>
 
-#include "core/host/plugins/loader.h"
+#include "core/loader/loader.h"
 #include "tests/bench/core_setting.h"
 
 namespace parley::bench {

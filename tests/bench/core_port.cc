@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "apps/kv/session.h"
-#include "core/kernel/objects/engine.h"
+#include "core/objects/engine.h"
 #include "tests/bench/core_setting.h"
 
 namespace parley::bench {

@@ -5,10 +5,10 @@
 // takes two tokens.
 #include <benchmark/benchmark.h>
 
+#include "apps/lang/properties/compile.h"
+#include "apps/lang/properties/interpreted_protocols.h"
 #include "core/base/assert.h"
-#include "core/host/plugins/loader.h"
-#include "core/lang/properties/compile.h"
-#include "core/lang/properties/interpreted_protocols.h"
+#include "core/loader/loader.h"
 #include "tests/bench/core_setting.h"
 #include "tests/fixtures/properties/coordinated_phases.h"
 
@@ -26,7 +26,7 @@ class PhaseCounter final : public Application {
   std::int64_t phases_ = 0;
 };
 
-/// As a stack does it (core/kernel/properties), with the memory that it reuses.
+/// As a stack does it (oracle/hierarchy), with the memory that it reuses.
 class PhasesOfTwo {
  public:
   explicit PhasesOfTwo(const Protocol& protocol) : protocol_(protocol) {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/bench/core_setting.h"
 
+#include "apps/host/deployment/read_deployment.h"
 #include "core/base/assert.h"
-#include "core/host/deployment/read_deployment.h"
-#include "core/host/plugins/loader.h"
+#include "core/loader/loader.h"
 
 namespace parley::bench {
 

@@ -7,7 +7,7 @@
 #include <benchmark/benchmark.h>
 
 #include "apps/lab/simulate.h"
-#include "core/host/crypto/sha256.h"
+#include "core/loader/sha256.h"
 #include "tests/bench/core_setting.h"
 
 namespace parley::bench {

@@ -11,7 +11,7 @@
 #include <filesystem>
 #include <nlohmann/json.hpp>
 
-#include "apps/lab/experiments/experiment.h"
+#include "tests/experiments/experiment.h"
 
 namespace parley::bench {
 

@@ -7,9 +7,9 @@
 #include <cstdlib>
 #include <string>
 
-#include "apps/lab/experiments/phases_applications.h"
 #include "tests/bench/crew.h"
 #include "tests/bench/hierarchy_setting.h"
+#include "tests/experiments/phases_applications.h"
 #include "tests/fixtures/properties/coordinated_phases.h"
 
 namespace parley::bench {

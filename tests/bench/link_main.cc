@@ -16,11 +16,12 @@
 #include <future>
 #include <vector>
 
-#include "core/host/crypto/sha256.h"
-#include "core/host/plugins/loader.h"
-#include "core/host/runtime/host.h"
-#include "core/host/runtime/log.h"
+#include "apps/assembly/make_tables.h"
+#include "apps/host/node/host.h"
+#include "apps/host/os/log.h"
 #include "core/kernel/frame.h"
+#include "core/loader/loader.h"
+#include "core/loader/sha256.h"
 #include "tests/bench/echo/echo.h"
 #include "tests/bench/link_asio_echo.h"
 #include "tests/bench/processes.h"

@@ -8,7 +8,7 @@
 
 #include <cstdlib>
 
-#include "core/host/runtime/socket.h"
+#include "apps/host/os/socket.h"
 
 namespace parley::bench {
 

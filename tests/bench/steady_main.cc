@@ -13,7 +13,7 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
-#include "core/host/runtime/http_client.h"
+#include "apps/host/http/http_client.h"
 #include "tests/bench/kv/child.h"
 
 namespace parley::bench {
@@ -121,7 +121,7 @@ class Cluster {
       out << name(i) << " = { address = \"" << address(2 * i) << "\", metrics = \""
           << address(2 * i + 1) << "\" }\n";
     }
-    const std::string apps = PARLEY_SOURCE_DIR "/apps/";
+    const std::string apps = PARLEY_SOURCE_DIR "/apps/examples/";
     // Files go as a whole: of small ones it shows that they do.
     const char* store = "store = { use = \"journal\", segment_size = \"1MiB\" }\n";
     out << "[[link]]\nbetween = \"* <-> *\"\nprivate = true\n"

@@ -8,12 +8,12 @@
 #include <mutex>
 #include <string_view>
 
-#include "apps/lab/hierarchy/storm.h"
 #include "tests/bench/crew.h"
 #include "tests/bench/hierarchy_setting.h"
 #include "tests/fixtures/properties/replicas.h"
 #include "tests/fixtures/properties/shapes.h"
 #include "tests/fuzz/programs/compiled_programs.h"
+#include "tests/storms/storm.h"
 
 namespace parley::bench {
 namespace {

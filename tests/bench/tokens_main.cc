@@ -13,12 +13,13 @@
 #include <sstream>
 #include <thread>
 
+#include "apps/assembly/make_tables.h"
+#include "apps/host/http/http_client.h"
+#include "apps/host/node/host.h"
+#include "apps/host/os/log.h"
 #include "core/api/agents_program.h"
-#include "core/host/crypto/sha256.h"
-#include "core/host/plugins/loader.h"
-#include "core/host/runtime/host.h"
-#include "core/host/runtime/http_client.h"
-#include "core/host/runtime/log.h"
+#include "core/loader/loader.h"
+#include "core/loader/sha256.h"
 #include "tests/bench/hierarchy_setting.h"
 #include "tests/bench/processes.h"
 

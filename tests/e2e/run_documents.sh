@@ -15,7 +15,7 @@ shift 2
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 cp -r "$source_dir/configs" "$scratch/configs"
-(cd "$source_dir" && cp --parents apps/*/*.mommie apps/*/*.pf "$scratch")
+(cd "$source_dir" && cp --parents apps/examples/*/*.mommie apps/examples/*/*.pf "$scratch")
 ln -s "$(realpath "$build_dir")" "$scratch/build"
 export PATH="$build_dir/bin:$PATH"
 unset PARLEY_PLUGIN_PATH

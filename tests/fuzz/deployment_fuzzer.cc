@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/host/deployment/read_deployment.h"
+#include "apps/host/deployment/read_deployment.h"
 #include "tests/fuzz/fuzzer.h"
 
 namespace parley::fuzz {

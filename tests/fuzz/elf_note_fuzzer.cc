@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/host/plugins/elf_note.h"
+#include "core/loader/elf_note.h"
 
 #include <elf.h>
 

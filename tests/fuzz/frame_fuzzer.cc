@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/kernel/frame.h"
 
-#include "core/host/health/heartbeat.h"
+#include "apps/host/health/heartbeat.h"
 #include "tests/fuzz/fuzzer.h"
 
 namespace parley::fuzz {

@@ -3,10 +3,10 @@
 #include <fstream>
 #include <sstream>
 
+#include "apps/lang/mommie/format.h"
+#include "apps/lang/mommie/parser.h"
 #include "apps/parley/language/frame_reader.h"
 #include "apps/parley/language/server.h"
-#include "core/lang/mommie/format.h"
-#include "core/lang/mommie/parser.h"
 #include "tests/fuzz/fuzzer.h"
 
 namespace parley::fuzz {
@@ -52,7 +52,7 @@ int fuzz_mommie(ByteView bytes) {
 std::vector<Bytes> mommie_seeds() {
   std::vector<Bytes> seeds;
   for (const auto& entry :
-       std::filesystem::recursive_directory_iterator{PARLEY_SOURCE_DIR "/apps"}) {
+       std::filesystem::recursive_directory_iterator{PARLEY_SOURCE_DIR "/apps/examples"}) {
     if (entry.path().extension() != ".mommie") continue;
     std::ifstream in{entry.path(), std::ios::binary};
     std::ostringstream text;

@@ -3,8 +3,8 @@
 #include <fstream>
 #include <sstream>
 
-#include "core/lang/properties/compile.h"
-#include "core/lang/properties/format.h"
+#include "apps/lang/properties/compile.h"
+#include "apps/lang/properties/format.h"
 #include "tests/fuzz/fuzzer.h"
 
 namespace parley::fuzz {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/api/set_record.h"
+#include "plugins/kit/agent/set_record.h"
 
 #include "tests/fuzz/fuzzer.h"
 

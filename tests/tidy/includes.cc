@@ -51,34 +51,59 @@ struct Room {
   std::vector<const char*> may_include;
 };
 
-/// First match wins. A room may always include itself.
+/// First match wins. A room may always include itself and core/base.
 const std::vector<Room>& rooms() {
   static const std::vector<Room> table = {
       {"core/base", {}},
-      {"core/api", {"core/base"}},
-      {"core/kernel", {"core/base", "core/api"}},
-      {"core/lang", {"core/base", "core/api"}},
-      {"core/host", {"core/base", "core/api", "core/kernel", "core/lang"}},
-      {"oracle", {"core/base", "core/api", "core/kernel"}},
-      {"plugins", {"core/base", "core/api"}},
-      {"apps/lab", {"core/base", "core/api", "core/kernel", "core/lang"}},
-      // The command and the example programs compose everything but plugins.
-      {"apps", {"core", "apps", "oracle"}},
+      {"core/api", {}},
+      {"core/text", {}},
+      {"core/kernel", {"core/api"}},
+      {"core/objects", {"core/api"}},
+      {"core/pool", {"core/api"}},
+      {"core/loader", {"core/api", "core/kernel", "core/text"}},
+      {"plugins/kit", {"core/api"}},
+      {"plugins", {"core/api", "plugins/kit"}},
+      {"oracle/hierarchy", {"core/api", "core/kernel"}},
+      {"oracle", {"core/api"}},
+      {"apps/lang", {"core/api", "core/text", "plugins/kit"}},
+      {"apps/checkers", {"core/api", "core/kernel", "core/objects", "core/pool"}},
+      {"apps/assembly",
+       {"core/api", "core/kernel", "core/objects", "core/pool", "plugins/kit", "oracle/hierarchy"}},
+      {"apps/lab",
+       {"core/api", "core/kernel", "core/objects", "core/pool", "core/text", "oracle/hierarchy",
+        "apps/lang", "apps/assembly", "apps/checkers"}},
+      {"apps/host/os", {}},
+      {"apps/host/http", {"apps/host/os"}},
+      {"apps/host/links", {"core/api", "core/kernel", "core/text", "apps/host/os"}},
+      {"apps/host/health", {"core/api", "core/kernel", "apps/host/os"}},
+      {"apps/host/keys", {"core", "apps/host/os"}},
+      {"apps/host/storage", {"core", "oracle/hierarchy", "apps/host/os", "apps/host/keys"}},
+      {"apps/host/deployment", {"core", "apps/lang"}},
+      {"apps/host/guards", {"core", "apps/lang", "apps/checkers", "apps/host/os"}},
+      {"apps/host/admin",
+       {"core", "apps/host/os", "apps/host/http", "apps/host/keys", "apps/host/deployment"}},
+      {"apps/host/node", {"core", "oracle/hierarchy", "apps/lang", "apps/assembly", "apps/host"}},
+      {"apps/kv/port", {"core", "apps/kv", "apps/host"}},
+      {"apps/kv", {"core/api", "core/objects"}},
+      {"apps/demo", {}},
+      {"apps/parley", {"core", "plugins/kit", "oracle", "apps"}},
       {"tests", {"core", "apps", "oracle", "plugins"}},
   };
   return table;
 }
 
 bool may_include(const Source& source, const Room& room, std::string_view target) {
+  if (within(target, "core/base") || is_generated(target)) return true;
   // The stores share their code for files, which is no plugin.
   if (within(target, "plugins/store/disk") && source.in("plugins/store")) return true;
-  if (within(target, "plugins")) {
+  if (within(target, "plugins") && !within(target, "plugins/kit")) {
     // Tests link a plugin's object library; a plugin is otherwise alone.
     return room.folder == std::string_view("tests") ||
-           (room.folder == std::string_view("plugins") &&
-            plugin_folder(target) == plugin_folder(source.path));
+           plugin_folder(target) == plugin_folder(source.path);
   }
-  if (within(target, room.folder) || is_generated(target)) return true;
+  // The only impure room that is nested in a pure one.
+  if (within(target, "apps/kv/port") && room.folder == std::string_view("apps/kv")) return false;
+  if (within(target, room.folder)) return true;
   for (const char* folder : room.may_include) {
     if (within(target, folder)) return true;
   }
@@ -93,16 +118,18 @@ struct Library {
 
 const std::vector<Library>& libraries() {
   static const std::vector<Library> table = {
-      {"boost/", "Boost", {"core/host", "tests"}},
-      {"botan/", "Botan", {"core/host/crypto", "plugins/authenticator", "tests"}},
-      {"openssl/", "OpenSSL", {"apps/kv/tls_channel", "tests"}},
+      {"boost/", "Boost", {"core/loader", "apps/host", "tests"}},
+      {"botan/",
+       "Botan",
+       {"core/loader/sha256", "apps/host/keys", "plugins/authenticator", "tests"}},
+      {"openssl/", "OpenSSL", {"apps/kv/port/tls_channel", "tests"}},
       {"rocksdb/", "RocksDB", {"plugins/store/rocksdb", "tests"}},
-      {"xxhash.h", "xxHash", {"core/host/runtime", "plugins/store", "tests"}},
-      {"toml++/", "toml++", {"core/host/deployment", "tests"}},
-      {"prometheus/", "prometheus-cpp", {"core/host/runtime", "tests"}},
-      {"spdlog/", "spdlog", {"core/host", "tests"}},
+      {"xxhash.h", "xxHash", {"apps/host/links", "plugins/store", "tests"}},
+      {"toml++/", "toml++", {"apps/host/deployment", "tests"}},
+      {"prometheus/", "prometheus-cpp", {"apps/host/os", "tests"}},
+      {"spdlog/", "spdlog", {"apps/host", "tests"}},
       {"CLI/", "CLI11", {"apps/parley", "tests/bench"}},
-      {"fmt/", "fmt", {"core/host", "apps", "tests"}},
+      {"fmt/", "fmt", {"apps/host", "apps/kv", "apps/parley", "apps/demo", "tests"}},
       {"nlohmann/", "nlohmann-json", {"apps/parley", "apps/kv", "tests"}},
       {"gtest/", "GoogleTest", {"tests"}},
       {"gmock/", "GoogleTest", {"tests"}},
@@ -122,10 +149,7 @@ bool is_system_header(const std::string& target) {
 }
 
 bool may_meet_the_system(const Source& source, const std::string& target) {
-  for (const char* folder : {"core/host", "plugins/store", "plugins/component", "tests"}) {
-    if (source.in(folder)) return true;
-  }
-  if (source.in("apps") && !source.in("apps/lab")) return true;
+  if (!source.is_pure()) return true;
   // An authenticator's seal and check may be called from any thread.
   return source.in("plugins/authenticator") && target.ends_with("mutex");
 }
@@ -137,7 +161,12 @@ void check_includes(const Source& source, Findings& findings) {
   for (const Room& candidate : rooms()) {
     if (room == nullptr && source.in(candidate.folder)) room = &candidate;
   }
-  if (room == nullptr) return;
+  if (room == nullptr) {
+    if (!source.is_cpp()) return;
+    findings.push_back(
+        {source.path, 0, "its folder has no include rule; add one to tests/tidy/includes.cc"});
+    return;
+  }
   for_each_include(source, [&](const Include& include, std::size_t line) {
     if (!include.quoted || may_include(source, *room, include.target)) return;
     findings.push_back({source.path, line,
@@ -172,7 +201,7 @@ void check_system_headers(const Source& source, Findings& findings) {
     findings.push_back({source.path, line,
                         "<" + include.target +
                             "> has no place in pure code; turn what it gives into an input or "
-                            "an effect, or move the code to core/host"});
+                            "an effect, or move the code to apps/host"});
   });
 }
 

@@ -115,6 +115,15 @@ bool Source::is_script() const {
 bool Source::is_cmake() const {
   return path.ends_with(".cmake") || path.ends_with("CMakeLists.txt");
 }
+bool Source::is_pure() const {
+  const auto in_any = [this](std::initializer_list<const char*> places) {
+    return std::any_of(places.begin(), places.end(),
+                       [this](const char* place) { return in(place); });
+  };
+  if (in("tests")) return in_any({"tests/models", "tests/experiments", "tests/storms"});
+  return !in_any({"core/loader", "plugins/store", "plugins/component", "apps/host", "apps/kv/port",
+                  "apps/parley", "apps/demo"});
+}
 bool Source::in(std::string_view folder) const {
   return path.starts_with(folder) &&
          (path.size() == folder.size() || folder.ends_with('/') || path[folder.size()] == '/');

@@ -21,6 +21,8 @@ struct Source {
   bool is_header() const;
   bool is_script() const;
   bool is_cmake() const;
+  /// Whether it must do without system calls. A new folder of the product is pure by default.
+  bool is_pure() const;
   /// Whether the path lies in `folder` (or is it).
   bool in(std::string_view folder) const;
 };

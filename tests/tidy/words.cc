@@ -14,19 +14,27 @@ struct BannedWord {
 };
 
 const std::vector<const char*> everywhere = {"core", "plugins", "apps", "oracle", "tests"};
-const std::vector<const char*> product = {"core", "plugins", "apps", "oracle"};
-const std::vector<const char*> pure = {"core/base", "core/api", "core/kernel", "core/lang",
-                                       "oracle",    "plugins",  "apps/lab"};
+const std::vector<const char*> product = {
+    "core",         "plugins",           "apps",        "oracle", "tests/torture",
+    "tests/models", "tests/experiments", "tests/storms"};
+/// Stores and components make system calls, but have no clock, thread or console either.
+const std::vector<const char*> pure = {
+    "core/base", "core/api",     "core/kernel",       "core/objects",  "core/pool",     "core/text",
+    "oracle",    "plugins",      "apps/lang",         "apps/checkers", "apps/assembly", "apps/lab",
+    "apps/kv",   "tests/models", "tests/experiments", "tests/storms"};
 const std::vector<const char*> not_pure = {"plugins/store", "plugins/component"};
 
 const std::vector<BannedWord>& banned_words() {
   static const std::vector<BannedWord> table = {
       {R"(\bstd::unordered_)",
-       {"core/base", "core/api", "core/kernel", "core/lang", "oracle", "plugins"},
+       {"core/base", "core/api", "core/kernel", "core/objects", "core/pool", "core/text", "oracle",
+        "plugins", "apps/lang", "apps/checkers", "apps/assembly"},
        not_pure,
        "its order differs between builds; use std::map, std::set or a sorted vector"},
       {R"(\b(float|double)\b)",
-       {"core/base", "core/kernel", "oracle", "plugins/backend", "plugins/topology"},
+       {"core/base", "core/kernel", "core/objects", "core/pool", "oracle", "plugins/backend",
+        "plugins/topology", "plugins/kit/backend", "plugins/kit/topology", "apps/checkers",
+        "apps/assembly"},
        {},
        "rounding differs between builds; use integers, with the unit in the name"},
       {R"(^\s*(static|thread_local)\b(?!.*\b(const|constexpr|consteval|constinit const)\b)[^()]*[=;{])",
@@ -38,7 +46,7 @@ const std::vector<BannedWord>& banned_words() {
        "pure code has no clock; take time as an input (SetTimer, TimerFired)"},
       {R"(\bstd::(random_device|mt19937|rand|default_random_engine)\b)",
        everywhere,
-       {"core/host"},
+       {"apps/host"},
        "use Draw in a machine, core/base/prng.h elsewhere, so that a seed replays it"},
       {R"(\bstd::(this_thread|thread|jthread|async)\b)",
        pure,
@@ -62,6 +70,8 @@ const std::vector<BannedWord>& banned_words() {
 }
 
 bool applies(const BannedWord& word, const Source& source) {
+  // The only impure folder that is nested in a pure one.
+  if (word.in == pure && source.in("apps/kv/port")) return false;
   for (const char* place : word.except) {
     if (source.in(place)) return false;
   }

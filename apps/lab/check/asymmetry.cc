@@ -6,7 +6,7 @@
 #include <map>
 
 #include "apps/lab/check/renaming.h"
-#include "core/lang/mommie/walk.h"
+#include "apps/lang/mommie/walk.h"
 
 namespace parley::mommie::check {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "core/lang/mommie/execute.h"
+#include "apps/lang/mommie/execute.h"
 
 namespace parley::mommie::check {
 

@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-#include "core/lang/mommie/analyze.h"
-#include "core/lang/mommie/walk.h"
-#include "core/lang/suggestion.h"
+#include "apps/lang/mommie/analyze.h"
+#include "apps/lang/mommie/walk.h"
+#include "core/text/suggestion.h"
 
 namespace parley::mommie::check {
 namespace {

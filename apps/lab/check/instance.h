@@ -8,8 +8,8 @@
 #include <optional>
 #include <vector>
 
+#include "apps/lang/mommie/evaluate.h"
 #include "core/base/principal_set.h"
-#include "core/lang/mommie/evaluate.h"
 
 namespace parley::mommie::check {
 

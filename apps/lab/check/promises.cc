@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "core/lang/mommie/walk.h"
+#include "apps/lang/mommie/walk.h"
 
 namespace parley::mommie::check {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <set>
 
-#include "core/lang/mommie/walk.h"
+#include "apps/lang/mommie/walk.h"
 
 namespace parley::mommie::check {
 namespace {

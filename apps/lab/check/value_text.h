@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "core/lang/mommie/evaluate.h"
+#include "apps/lang/mommie/evaluate.h"
 
 namespace parley::mommie::check {
 

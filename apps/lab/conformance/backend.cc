@@ -4,6 +4,7 @@
 // push on a network that works, and agrees on one that does not. The object it
 // serves here is a write-once cell, which every backend can: its first method
 // decides everything.
+#include "apps/assembly/object_role.h"
 #include "apps/lab/conformance/branches.h"
 #include "apps/lab/conformance/cell.h"
 #include "apps/lab/conformance/conformance.h"
@@ -15,7 +16,6 @@
 #include "apps/lab/conformance/stand_in_hash.h"
 #include "apps/lab/object_client.h"
 #include "core/base/prng.h"
-#include "core/kernel/pool/object_role.h"
 
 namespace parley {
 namespace {

@@ -7,7 +7,7 @@
 #include "apps/lab/conformance/default_config.h"
 #include "core/api/recovery.h"
 #include "core/api/refinement.h"
-#include "core/lang/text.h"
+#include "core/text/text.h"
 
 namespace parley {
 namespace {

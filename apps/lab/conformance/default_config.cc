@@ -3,7 +3,7 @@
 
 #include <charconv>
 
-#include "core/lang/units.h"
+#include "core/text/units.h"
 
 namespace parley {
 namespace {

@@ -9,7 +9,7 @@
 #include "apps/lab/example_methods.h"
 #include "core/base/digest.h"
 #include "core/base/prng.h"
-#include "core/lang/suggestion.h"
+#include "core/text/suggestion.h"
 
 namespace parley {
 namespace {

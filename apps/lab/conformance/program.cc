@@ -10,7 +10,7 @@
 #include "apps/lab/conformance/default_config.h"
 #include "apps/lab/conformance/rehearsal.h"
 #include "apps/lab/conformance/stand_in_hash.h"
-#include "core/kernel/pool/role_machine.h"
+#include "core/pool/role_machine.h"
 
 namespace parley {
 namespace {

@@ -12,7 +12,7 @@
 #include "core/api/object.h"
 #include "core/base/overloaded.h"
 #include "core/base/prng.h"
-#include "core/kernel/pool/notes.h"
+#include "core/pool/notes.h"
 
 namespace parley {
 namespace {

@@ -3,12 +3,12 @@
 
 #include <algorithm>
 
-#include "core/lang/mommie/compile.h"
-#include "core/lang/mommie/encode.h"
-#include "core/lang/mommie/interpreted_program.h"
-#include "core/lang/mommie/plan.h"
-#include "core/lang/mommie/walk.h"
-#include "core/lang/mommie/words.h"
+#include "apps/lang/mommie/compile.h"
+#include "apps/lang/mommie/encode.h"
+#include "apps/lang/mommie/interpreted_program.h"
+#include "apps/lang/mommie/plan.h"
+#include "apps/lang/mommie/walk.h"
+#include "apps/lang/mommie/words.h"
 
 namespace parley {
 namespace {

@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
+#include "apps/checkers/invariants.h"
 #include "apps/lab/object_client.h"
+#include "apps/lang/mommie/evaluate.h"
 #include "core/api/machine.h"
-#include "core/kernel/invariants.h"
 #include "core/kernel/tables.h"
-#include "core/lang/mommie/evaluate.h"
 
 namespace parley {
 

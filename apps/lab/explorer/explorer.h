@@ -14,8 +14,8 @@
 #include <string>
 #include <vector>
 
+#include "apps/checkers/invariants.h"
 #include "apps/lab/explorer/system.h"
-#include "core/kernel/invariants.h"
 
 namespace parley {
 

@@ -3,7 +3,7 @@
 
 #include "core/api/call.h"
 #include "core/base/assert.h"
-#include "core/kernel/objects/session_object.h"
+#include "core/objects/session_object.h"
 
 namespace parley {
 namespace {

@@ -8,8 +8,8 @@
 #include "core/base/limits.h"
 #include "core/base/overloaded.h"
 #include "core/kernel/local_request.h"
-#include "core/kernel/pool/role_machine.h"
 #include "core/kernel/upcall.h"
+#include "core/pool/role_machine.h"
 
 namespace parley {
 namespace {

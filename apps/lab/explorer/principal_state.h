@@ -12,11 +12,11 @@
 #include <optional>
 #include <vector>
 
+#include "apps/checkers/invariants.h"
 #include "apps/lab/explorer/durable_log.h"
 #include "apps/lab/explorer/system.h"
 #include "apps/lab/object_client.h"
 #include "core/api/machine.h"
-#include "core/kernel/invariants.h"
 
 namespace parley {
 

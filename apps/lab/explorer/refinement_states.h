@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
+#include "apps/checkers/refinement/refinement.h"
 #include "apps/lab/explorer/byte_interner.h"
 #include "apps/lab/explorer/principal_state.h"
 #include "apps/lab/explorer/system.h"
-#include "core/kernel/objects/refinement.h"
 
 namespace parley {
 

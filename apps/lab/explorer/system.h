@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "apps/checkers/refinement/decided_epochs.h"
 #include "apps/lab/explorer/explored_program.h"
-#include "core/kernel/objects/decided_epochs.h"
 #include "core/kernel/tables.h"
 
 namespace parley {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The application side of the protocols in apps/*/*.pf, as far as simulations need one: what
-// components tell them of their own accord, how they answer, and the assertions of the Properties
-// Framework that must hold of what they are told.
+// The application side of the protocols in apps/examples/*/*.pf, as far as simulations need one:
+// what components tell them of their own accord, how they answer, and the assertions of the
+// Properties Framework that must hold of what they are told.
 #pragma once
 
 #include <map>

@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-#include "core/kernel/properties/agent_machine.h"
-#include "core/kernel/properties/notes.h"
-#include "core/kernel/properties/state_loss.h"
+#include "oracle/hierarchy/agent_machine.h"
+#include "oracle/hierarchy/notes.h"
+#include "oracle/hierarchy/state_loss.h"
 
 namespace parley {
 

@@ -9,7 +9,7 @@
 #include <map>
 #include <optional>
 
-#include "core/kernel/properties/stack.h"
+#include "oracle/hierarchy/stack.h"
 
 namespace parley {
 

@@ -7,11 +7,11 @@
 
 #include <optional>
 
+#include "apps/checkers/invariants.h"
 #include "apps/lab/hierarchy/practice.h"
 #include "core/api/agent_ports.h"
 #include "core/base/duration.h"
 #include "core/base/prng.h"
-#include "core/kernel/invariants.h"
 
 namespace parley {
 

@@ -2,7 +2,7 @@
 #include "apps/lab/history/event.h"
 
 #include "core/base/overloaded.h"
-#include "core/lang/json_writer.h"
+#include "core/text/json_writer.h"
 
 namespace parley::history {
 std::string_view name_of(EventType type) {

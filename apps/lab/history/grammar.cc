@@ -5,7 +5,7 @@
 #include <numeric>
 
 #include "apps/lab/history/model.h"
-#include "core/lang/suggestion.h"
+#include "core/text/suggestion.h"
 
 namespace parley::history {
 namespace {

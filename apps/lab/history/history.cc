@@ -5,7 +5,7 @@
 #include <array>
 #include <utility>
 
-#include "core/lang/suggestion.h"
+#include "core/text/suggestion.h"
 
 namespace parley::history {
 namespace {

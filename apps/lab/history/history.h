@@ -13,7 +13,7 @@
 
 #include "apps/lab/history/event.h"
 #include "apps/lab/history/json_line.h"
-#include "core/lang/diagnostics.h"
+#include "core/text/diagnostics.h"
 
 namespace parley::history {
 

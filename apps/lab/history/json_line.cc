@@ -4,7 +4,7 @@
 #include <charconv>
 #include <utility>
 
-#include "core/lang/text.h"
+#include "core/text/text.h"
 
 namespace parley::history {
 namespace {

@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "core/api/configuration.h"
-#include "core/kernel/objects/session_object.h"
-#include "core/kernel/properties/notes.h"
+#include "core/objects/session_object.h"
+#include "oracle/hierarchy/notes.h"
 
 namespace parley {
 namespace {

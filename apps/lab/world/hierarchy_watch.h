@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
+#include "apps/checkers/invariants.h"
+#include "apps/checkers/refinement/decided_state.h"
 #include "core/api/oracle.h"
-#include "core/kernel/invariants.h"
-#include "core/kernel/objects/decided_state.h"
 #include "core/kernel/tables.h"
 
 namespace parley {

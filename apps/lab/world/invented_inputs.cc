@@ -7,9 +7,9 @@
 
 #include "apps/lab/conformance/invented_argument.h"
 #include "apps/lab/hierarchy/practice.h"
-#include "core/lang/mommie/compile.h"
-#include "core/lang/mommie/encode.h"
-#include "core/lang/mommie/evaluate.h"
+#include "apps/lang/mommie/compile.h"
+#include "apps/lang/mommie/encode.h"
+#include "apps/lang/mommie/evaluate.h"
 
 namespace parley {
 namespace {

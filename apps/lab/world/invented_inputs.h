@@ -7,10 +7,10 @@
 #include <memory>
 #include <vector>
 
+#include "apps/lang/mommie/ir.h"
 #include "core/api/agent_ports.h"
 #include "core/base/prng.h"
 #include "core/kernel/tables.h"
-#include "core/lang/mommie/ir.h"
 
 namespace parley {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "apps/lab/world/workload.h"
-#include "core/kernel/objects/session_object.h"
+#include "core/objects/session_object.h"
 
 namespace parley {
 namespace {

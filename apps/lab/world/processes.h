@@ -12,13 +12,13 @@
 #include <string>
 #include <vector>
 
+#include "apps/checkers/invariants.h"
 #include "apps/lab/history/check.h"
 #include "apps/lab/history/dialect.h"
 #include "apps/lab/plan.h"
 #include "apps/lab/world/alarm.h"
 #include "apps/lab/world/world.h"
 #include "core/api/call.h"
-#include "core/kernel/invariants.h"
 #include "core/kernel/tables.h"
 
 namespace parley {

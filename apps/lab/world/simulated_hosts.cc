@@ -2,7 +2,7 @@
 #include "apps/lab/world/simulated_hosts.h"
 
 #include "core/api/managed_object.h"
-#include "core/kernel/objects/engine.h"
+#include "core/objects/engine.h"
 
 namespace parley {
 namespace {

@@ -8,17 +8,17 @@
 #include <optional>
 #include <sstream>
 
+#include "apps/host/deployment/text_file.h"
+#include "apps/lang/language.h"
+#include "apps/lang/mommie/compile.h"
+#include "apps/lang/mommie/cpp.h"
+#include "apps/lang/properties/compile.h"
+#include "apps/lang/properties/cpp.h"
 #include "apps/parley/building/plugin_build.h"
 #include "apps/parley/deployment/opened_deployment.h"
 #include "apps/parley/failure.h"
 #include "apps/parley/language/source_file.h"
-#include "core/host/deployment/text_file.h"
-#include "core/lang/language.h"
-#include "core/lang/mommie/compile.h"
-#include "core/lang/mommie/cpp.h"
-#include "core/lang/properties/compile.h"
-#include "core/lang/properties/cpp.h"
-#include "core/lang/text.h"
+#include "core/text/text.h"
 
 namespace parley {
 namespace {

@@ -9,7 +9,7 @@
 #include "apps/parley/plugins/child.h"
 #include "core/api/toolchain.h"
 #include "core/base/digest.h"
-#include "core/host/crypto/sha256.h"
+#include "core/loader/sha256.h"
 
 namespace parley {
 namespace {

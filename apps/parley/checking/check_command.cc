@@ -10,14 +10,14 @@
 
 #include "apps/lab/check/bounds_text.h"
 #include "apps/lab/check/replay.h"
+#include "apps/lang/mommie/compile.h"
 #include "apps/parley/checking/check_report.h"
 #include "apps/parley/checking/second_thread.h"
 #include "apps/parley/deployment/opened_deployment.h"
 #include "apps/parley/exploration/search_watch.h"
 #include "apps/parley/failure.h"
 #include "apps/parley/language/source_file.h"
-#include "core/lang/mommie/compile.h"
-#include "core/lang/suggestion.h"
+#include "core/text/suggestion.h"
 
 namespace parley {
 namespace {

@@ -4,7 +4,7 @@
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
-#include "core/lang/json_writer.h"
+#include "core/text/json_writer.h"
 
 namespace parley {
 namespace {

@@ -3,11 +3,11 @@
 
 #include <fmt/core.h>
 
+#include "apps/host/deployment/text_file.h"
+#include "apps/lang/properties/compile.h"
 #include "apps/parley/deployment/opened_deployment.h"
 #include "apps/parley/exit_codes.h"
 #include "apps/parley/language/source_file.h"
-#include "core/host/deployment/text_file.h"
-#include "core/lang/properties/compile.h"
 
 namespace parley {
 

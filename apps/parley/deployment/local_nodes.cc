@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/host/keys/generate_keys.h"
-#include "core/host/keys/load_keys.h"
-#include "core/host/runtime/socket.h"
+#include "apps/host/keys/generate_keys.h"
+#include "apps/host/keys/load_keys.h"
+#include "apps/host/os/socket.h"
 
 namespace parley {
 namespace {

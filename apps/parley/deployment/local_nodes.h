@@ -8,8 +8,8 @@
 #include <thread>
 #include <vector>
 
+#include "apps/host/node/host.h"
 #include "apps/parley/deployment/opened_deployment.h"
-#include "core/host/runtime/host.h"
 
 namespace parley {
 

@@ -5,8 +5,9 @@
 
 #include <utility>
 
+#include "apps/assembly/make_tables.h"
 #include "apps/parley/failure.h"
-#include "core/host/crypto/sha256.h"
+#include "core/loader/sha256.h"
 
 namespace parley {
 namespace {

@@ -11,11 +11,11 @@
 #include <variant>
 #include <vector>
 
-#include "core/host/deployment/read_deployment.h"
-#include "core/host/plugins/loader.h"
+#include "apps/host/deployment/read_deployment.h"
 #include "core/kernel/catalogue.h"
 #include "core/kernel/tables.h"
-#include "core/lang/diagnostics.h"
+#include "core/loader/loader.h"
+#include "core/text/diagnostics.h"
 
 namespace parley {
 

@@ -8,9 +8,9 @@
 #include <sstream>
 #include <utility>
 
+#include "apps/host/keys/load_keys.h"
 #include "apps/lab/recorded_components.h"
 #include "apps/lab/world/keys.h"
-#include "core/host/keys/load_keys.h"
 
 namespace parley {
 namespace {

@@ -12,7 +12,7 @@
 #include "apps/parley/exploration/program_inputs.h"
 #include "apps/parley/exploration/search_watch.h"
 #include "apps/parley/failure.h"
-#include "core/host/crypto/sha256.h"
+#include "core/loader/sha256.h"
 
 namespace parley {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <fmt/core.h>
 
-#include "core/lang/json_writer.h"
+#include "core/text/json_writer.h"
 
 namespace parley {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "apps/parley/history/verify_report.h"
 #include "apps/parley/script_data.h"
-#include "core/lang/json_writer.h"
+#include "core/text/json_writer.h"
 
 namespace parley {
 namespace {

@@ -11,7 +11,7 @@
 #include "apps/lab/history/check.h"
 #include "apps/parley/failure.h"
 #include "apps/parley/history/verify_report.h"
-#include "core/lang/suggestion.h"
+#include "core/text/suggestion.h"
 
 namespace parley {
 namespace {

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <set>
 
-#include "core/lang/json_writer.h"
+#include "core/text/json_writer.h"
 
 namespace parley {
 namespace {

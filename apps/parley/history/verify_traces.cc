@@ -12,8 +12,8 @@
 
 #include "apps/parley/exit_codes.h"
 #include "apps/parley/traces/trace_check.h"
-#include "core/lang/json_writer.h"
-#include "core/lang/text.h"
+#include "core/text/json_writer.h"
+#include "core/text/text.h"
 
 namespace parley {
 namespace {

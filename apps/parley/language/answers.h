@@ -4,7 +4,7 @@
 #pragma once
 
 #include "apps/parley/language/document.h"
-#include "core/lang/json_writer.h"
+#include "core/text/json_writer.h"
 
 namespace parley::language {
 

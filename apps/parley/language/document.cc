@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "apps/parley/language/source_file.h"
-#include "core/lang/text.h"
+#include "core/text/text.h"
 
 namespace parley::language {
 namespace {

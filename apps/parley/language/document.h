@@ -10,9 +10,9 @@
 #include <variant>
 #include <vector>
 
+#include "apps/lang/mommie/compile.h"
+#include "apps/lang/properties/compile.h"
 #include "apps/parley/language/languages.h"
-#include "core/lang/mommie/compile.h"
-#include "core/lang/properties/compile.h"
 
 namespace parley::language {
 

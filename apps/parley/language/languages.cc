@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/language/languages.h"
 
-#include "core/lang/mommie/format.h"
-#include "core/lang/properties/format.h"
+#include "apps/lang/mommie/format.h"
+#include "apps/lang/properties/format.h"
 
 namespace parley::language {
 

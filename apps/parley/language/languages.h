@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "core/lang/language.h"
+#include "apps/lang/language.h"
 
 namespace parley::language {
 

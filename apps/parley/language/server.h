@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "apps/parley/language/document.h"
-#include "core/lang/json_writer.h"
+#include "core/text/json_writer.h"
 
 namespace parley::language {
 

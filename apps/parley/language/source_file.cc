@@ -6,8 +6,8 @@
 #include <fstream>
 #include <iostream>
 
-#include "core/host/deployment/text_file.h"
-#include "core/lang/token.h"
+#include "apps/host/deployment/text_file.h"
+#include "apps/lang/token.h"
 
 namespace parley::language {
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "core/base/result.h"
-#include "core/lang/diagnostics.h"
+#include "core/text/diagnostics.h"
 
 namespace parley::language {
 

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "apps/host/admin/admin_client.h"
 #include "core/base/duration.h"
-#include "core/host/admin/admin_client.h"
 #include "core/kernel/deployment.h"
 
 namespace parley {

@@ -6,14 +6,14 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "apps/host/os/entropy.h"
 #include "apps/parley/deployment/local_nodes.h"
 #include "apps/parley/failure.h"
 #include "apps/parley/objects/object_client.h"
 #include "apps/parley/objects/state_file.h"
 #include "core/base/digest.h"
-#include "core/host/runtime/entropy.h"
-#include "core/kernel/objects/state_upload.h"
-#include "core/lang/suggestion.h"
+#include "core/objects/state_upload.h"
+#include "core/text/suggestion.h"
 
 namespace parley {
 namespace {

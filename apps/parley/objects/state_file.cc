@@ -5,7 +5,7 @@
 #include <sstream>
 
 #include "core/base/codec.h"
-#include "core/host/crypto/sha256.h"
+#include "core/loader/sha256.h"
 
 namespace parley {
 namespace {

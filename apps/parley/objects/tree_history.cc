@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
+#include "apps/host/storage/trace_writer.h"
 #include "apps/parley/deployment/replayed_trace.h"
-#include "core/host/runtime/trace_writer.h"
 
 namespace parley {
 

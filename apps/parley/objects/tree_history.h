@@ -14,9 +14,9 @@
 #include <string>
 #include <vector>
 
+#include "apps/checkers/refinement/decided_epochs.h"
+#include "apps/checkers/refinement/refinement_check.h"
 #include "apps/parley/traces/written_steps.h"
-#include "core/kernel/objects/decided_epochs.h"
-#include "core/kernel/objects/refinement_check.h"
 #include "core/kernel/tables.h"
 
 namespace parley {

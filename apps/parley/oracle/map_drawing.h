@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/kernel/properties/map.h"
+#include "oracle/hierarchy/map.h"
 
 namespace parley {
 

@@ -12,8 +12,8 @@
 #include "apps/parley/objects/object_client.h"
 #include "apps/parley/oracle/map_drawing.h"
 #include "core/api/agents_program.h"
-#include "core/kernel/properties/state_loss.h"
-#include "core/lang/suggestion.h"
+#include "core/text/suggestion.h"
+#include "oracle/hierarchy/state_loss.h"
 #include "oracle/oracle.h"
 
 namespace parley {

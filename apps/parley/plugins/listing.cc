@@ -8,11 +8,11 @@
 
 #include "apps/parley/exit_codes.h"
 #include "core/base/digest.h"
-#include "core/host/crypto/sha256.h"
-#include "core/host/plugins/loader.h"
-#include "core/host/plugins/plugin_file.h"
-#include "core/lang/json_writer.h"
-#include "core/lang/text.h"
+#include "core/loader/loader.h"
+#include "core/loader/plugin_file.h"
+#include "core/loader/sha256.h"
+#include "core/text/json_writer.h"
+#include "core/text/text.h"
 
 namespace parley {
 namespace {

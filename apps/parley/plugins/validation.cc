@@ -11,15 +11,15 @@
 #include <cstdio>
 #include <sstream>
 
+#include "apps/host/keys/system_entropy.h"
 #include "apps/lab/conformance/conformance.h"
 #include "apps/parley/exit_codes.h"
 #include "apps/parley/plugins/child.h"
 #include "core/base/codec.h"
 #include "core/base/digest.h"
-#include "core/host/crypto/system_entropy.h"
-#include "core/host/plugins/loader.h"
-#include "core/lang/json_writer.h"
-#include "core/lang/text.h"
+#include "core/loader/loader.h"
+#include "core/text/json_writer.h"
+#include "core/text/text.h"
 
 namespace parley {
 namespace {

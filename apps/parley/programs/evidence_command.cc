@@ -8,14 +8,14 @@
 #include <optional>
 #include <sstream>
 
+#include "apps/host/keys/key_plan.h"
+#include "apps/lang/mommie/compile.h"
+#include "apps/lang/mommie/encode.h"
+#include "apps/lang/mommie/words.h"
 #include "apps/parley/deployment/opened_deployment.h"
 #include "apps/parley/failure.h"
-#include "core/host/keys/key_plan.h"
 #include "core/kernel/evidence.h"
-#include "core/lang/json_writer.h"
-#include "core/lang/mommie/compile.h"
-#include "core/lang/mommie/encode.h"
-#include "core/lang/mommie/words.h"
+#include "core/text/json_writer.h"
 
 namespace parley {
 namespace {

@@ -8,13 +8,13 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include "apps/host/admin/admin_client.h"
 #include "apps/parley/deployment/opened_deployment.h"
 #include "apps/parley/failure.h"
 #include "apps/parley/objects/object_client.h"
-#include "core/host/admin/admin_client.h"
-#include "core/host/plugins/loader.h"
-#include "core/lang/json_writer.h"
-#include "core/lang/suggestion.h"
+#include "core/loader/loader.h"
+#include "core/text/json_writer.h"
+#include "core/text/suggestion.h"
 
 namespace parley {
 namespace {

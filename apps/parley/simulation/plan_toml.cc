@@ -6,10 +6,10 @@
 #include <cstdlib>
 #include <span>
 
-#include "core/host/deployment/codes.h"
-#include "core/host/deployment/toml_tree.h"
-#include "core/lang/suggestion.h"
-#include "core/lang/units.h"
+#include "apps/host/deployment/codes.h"
+#include "apps/host/deployment/toml_tree.h"
+#include "core/text/suggestion.h"
+#include "core/text/units.h"
 
 namespace parley {
 namespace {

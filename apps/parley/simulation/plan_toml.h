@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "apps/lab/plan.h"
-#include "core/lang/diagnostics.h"
+#include "core/text/diagnostics.h"
 
 namespace parley {
 

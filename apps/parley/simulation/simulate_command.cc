@@ -15,8 +15,8 @@
 #include "apps/parley/simulation/plan_toml.h"
 #include "apps/parley/simulation/simulate_report.h"
 #include "apps/parley/simulation/trace_files.h"
-#include "core/host/crypto/sha256.h"
-#include "core/lang/text.h"
+#include "core/loader/sha256.h"
+#include "core/text/text.h"
 
 namespace parley {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <fmt/core.h>
 
-#include "core/lang/json_writer.h"
-#include "core/lang/text.h"
+#include "core/text/json_writer.h"
+#include "core/text/text.h"
 
 namespace parley {
 namespace {

@@ -8,8 +8,8 @@
 #include <optional>
 #include <string>
 
+#include "apps/host/storage/cluster_record.h"
 #include "core/base/result.h"
-#include "core/host/runtime/cluster_record.h"
 
 namespace parley {
 

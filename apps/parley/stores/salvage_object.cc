@@ -13,7 +13,7 @@
 #include "apps/parley/stores/node_directory.h"
 #include "apps/parley/stores/salvaged_state.h"
 #include "core/kernel/log_entry.h"
-#include "core/lang/suggestion.h"
+#include "core/text/suggestion.h"
 
 namespace parley {
 namespace {

@@ -6,8 +6,8 @@
 #include <map>
 
 #include "core/api/command.h"
-#include "core/api/log_replica.h"
-#include "core/kernel/objects/session_object.h"
+#include "core/objects/session_object.h"
+#include "plugins/kit/backend/log_replica.h"
 
 namespace parley {
 namespace {

@@ -9,7 +9,7 @@
 #include "apps/lab/conformance/default_config.h"
 #include "apps/parley/failure.h"
 #include "apps/parley/stores/node_directory.h"
-#include "core/host/plugins/loader.h"
+#include "core/loader/loader.h"
 
 namespace parley {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "apps/parley/failure.h"
 #include "core/kernel/catalogue.h"
-#include "core/lang/text.h"
+#include "core/text/text.h"
 #include "parley_templates.h"
 #include "parley_version.h"
 

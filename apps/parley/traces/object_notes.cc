@@ -3,11 +3,11 @@
 
 #include <algorithm>
 
+#include "apps/checkers/refinement/refinement.h"
 #include "core/api/recovery.h"
 #include "core/api/refinement.h"
 #include "core/kernel/kernel_notes.h"
 #include "core/kernel/log_entry.h"
-#include "core/kernel/objects/refinement.h"
 
 namespace parley {
 namespace {

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "apps/checkers/invariants.h"
 #include "apps/parley/traces/written_steps.h"
-#include "core/kernel/invariants.h"
 #include "core/kernel/node.h"
 #include "core/kernel/trace.h"
 

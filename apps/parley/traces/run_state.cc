@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/lang/mommie/encode.h"
+#include "apps/lang/mommie/encode.h"
 
 namespace parley {
 

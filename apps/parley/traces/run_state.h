@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "apps/lang/mommie/evaluate.h"
 #include "apps/parley/traces/traced_role.h"
-#include "core/lang/mommie/evaluate.h"
 
 namespace parley {
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "apps/parley/traces/run_state.h"
-#include "core/lang/text.h"
+#include "core/text/text.h"
 
 namespace parley {
 namespace {

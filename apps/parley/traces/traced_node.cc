@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/lang/language.h"
 #include "core/kernel/frame.h"
 #include "core/kernel/log_entry.h"
-#include "core/lang/language.h"
-#include "core/lang/text.h"
+#include "core/text/text.h"
 
 namespace parley {
 

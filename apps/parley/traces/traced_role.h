@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "core/host/runtime/program_watch.h"
+#include "apps/host/guards/program_watch.h"
 
 namespace parley {
 

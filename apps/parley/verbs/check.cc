@@ -12,8 +12,8 @@ void add_check(CLI::App& app, Action& action) {
       "check", "Look at every state of a .mommie program, or for mistakes in a .pf protocol");
   verb->footer(
       "Examples:\n"
-      "  parley check apps/paxos/paxos.mommie\n"
-      "  parley check apps/paxos/paxos.mommie --test two_proposers --counts\n"
+      "  parley check apps/examples/paxos/paxos.mommie\n"
+      "  parley check apps/examples/paxos/paxos.mommie --test two_proposers --counts\n"
       "  parley check phases.pf\n\n"
       "Exit codes: 0 everything holds within the bounds of the TESTs, 1 something does not,\n"
       "2 usage, 3 limits were hit before all was looked at, 65 the program is wrong.\n"

@@ -3,7 +3,7 @@
 
 #include "apps/parley/building/compile_command.h"
 #include "apps/parley/verbs/verb.h"
-#include "core/lang/text.h"
+#include "core/text/text.h"
 
 namespace parley::verbs {
 
@@ -11,10 +11,12 @@ void add_compile(CLI::App& app, Action& action) {
   CLI::App* verb = app.add_subcommand("compile", "Make a plugin out of a .mommie or .pf program");
   verb->footer(
       "Examples:\n"
-      "  parley compile apps/paxos/paxos.mommie -o paxos.so\n"
-      "  parley compile apps/paxos/paxos.mommie -o paxos.cc\n"
-      "  parley compile apps/coordinated_phases/coordinated_phases.pf -o coordinated_phases.so\n"
-      "  parley compile apps/multi_paxos/multi_paxos.mommie --name own_paxos -o own_paxos.so\n\n"
+      "  parley compile apps/examples/paxos/paxos.mommie -o paxos.so\n"
+      "  parley compile apps/examples/paxos/paxos.mommie -o paxos.cc\n"
+      "  parley compile apps/examples/coordinated_phases/coordinated_phases.pf -o "
+      "coordinated_phases.so\n"
+      "  parley compile apps/examples/multi_paxos/multi_paxos.mommie --name own_paxos -o "
+      "own_paxos.so\n\n"
       "A program runs without this, from its source; compiled it is faster. With -o FILE.cc only\n"
       "the C++ is written. The compiler is the one that made this parley, or CXX.\n"
       "Exit codes: 0 ok, 2 usage, 65 the program or one of its BODY CPP is wrong, 74 a file\n"

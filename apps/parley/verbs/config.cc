@@ -6,15 +6,15 @@
 #include <string>
 #include <vector>
 
+#include "apps/host/deployment/explain.h"
+#include "apps/host/deployment/json_schema.h"
+#include "apps/host/deployment/read_deployment.h"
 #include "apps/parley/deployment/opened_deployment.h"
 #include "apps/parley/failure.h"
 #include "apps/parley/verbs/verb.h"
-#include "core/host/deployment/explain.h"
-#include "core/host/deployment/json_schema.h"
-#include "core/host/deployment/read_deployment.h"
-#include "core/host/plugins/loader.h"
-#include "core/lang/json_writer.h"
-#include "core/lang/suggestion.h"
+#include "core/loader/loader.h"
+#include "core/text/json_writer.h"
+#include "core/text/suggestion.h"
 
 namespace parley::verbs {
 namespace {

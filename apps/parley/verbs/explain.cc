@@ -8,8 +8,8 @@
 #include "apps/parley/failure.h"
 #include "apps/parley/language/explanation.h"
 #include "apps/parley/verbs/verb.h"
-#include "core/lang/json_writer.h"
-#include "core/lang/suggestion.h"
+#include "core/text/json_writer.h"
+#include "core/text/suggestion.h"
 #include "parley_codes.h"
 
 namespace parley::verbs {

@@ -55,7 +55,7 @@ int format_files(const FormatRequest& request) {
 void add_fmt(CLI::App& app, Action& action) {
   CLI::App* verb = app.add_subcommand("fmt", "Give .mommie and .pf sources their one layout");
   verb->footer(
-      "Example:\n  parley fmt apps/paxos/paxos.mommie\n\n"
+      "Example:\n  parley fmt apps/examples/paxos/paxos.mommie\n\n"
       "Prints the names of files that it changes, or with --check would change. A file with an\n"
       "error in its grammar is left alone. '-' reads stdin and writes stdout.\n"
       "Exit codes: 0 ok, 1 --check found another layout, 65 an error in a source, 74 a file\n"

@@ -8,15 +8,15 @@
 #include <string>
 #include <vector>
 
+#include "apps/host/deployment/read_deployment.h"
+#include "apps/host/keys/generate_keys.h"
+#include "apps/host/keys/key_plan.h"
+#include "apps/host/keys/list_keys.h"
 #include "apps/parley/deployment/opened_deployment.h"
 #include "apps/parley/failure.h"
 #include "apps/parley/verbs/verb.h"
-#include "core/host/deployment/read_deployment.h"
-#include "core/host/keys/generate_keys.h"
-#include "core/host/keys/key_plan.h"
-#include "core/host/keys/list_keys.h"
-#include "core/host/plugins/loader.h"
-#include "core/lang/json_writer.h"
+#include "core/loader/loader.h"
+#include "core/text/json_writer.h"
 
 namespace parley::verbs {
 namespace {

@@ -5,7 +5,7 @@
 #include "apps/parley/deployment/replayed_trace.h"
 #include "apps/parley/failure.h"
 #include "apps/parley/verbs/verb.h"
-#include "core/lang/json_writer.h"
+#include "core/text/json_writer.h"
 
 namespace parley::verbs {
 namespace {

@@ -5,13 +5,13 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "apps/kv/resp_port.h"
+#include "apps/host/keys/load_keys.h"
+#include "apps/host/os/log.h"
+#include "apps/kv/port/resp_port.h"
 #include "apps/parley/deployment/local_nodes.h"
 #include "apps/parley/failure.h"
 #include "apps/parley/verbs/verb.h"
 #include "core/api/toolchain.h"
-#include "core/host/keys/load_keys.h"
-#include "core/host/runtime/log.h"
 #include "parley_version.h"
 
 namespace parley::verbs {

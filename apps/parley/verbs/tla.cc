@@ -7,17 +7,17 @@
 #include <optional>
 #include <string>
 
+#include "apps/host/deployment/text_file.h"
 #include "apps/lab/check/replay.h"
+#include "apps/lang/language.h"
+#include "apps/lang/mommie/compile.h"
+#include "apps/lang/mommie/tla.h"
+#include "apps/lang/properties/compile.h"
+#include "apps/lang/properties/tla.h"
 #include "apps/parley/deployment/opened_deployment.h"
 #include "apps/parley/failure.h"
 #include "apps/parley/language/source_file.h"
 #include "apps/parley/verbs/verb.h"
-#include "core/host/deployment/text_file.h"
-#include "core/lang/language.h"
-#include "core/lang/mommie/compile.h"
-#include "core/lang/mommie/tla.h"
-#include "core/lang/properties/compile.h"
-#include "core/lang/properties/tla.h"
 
 namespace parley::verbs {
 namespace {
@@ -101,9 +101,9 @@ void add_tla(CLI::App& app, Action& action) {
       app.add_subcommand("tla", "Write a .mommie or .pf program as a specification in TLA+");
   verb->footer(
       "Examples:\n"
-      "  parley tla apps/paxos/paxos.mommie\n"
-      "  parley tla apps/paxos/paxos.mommie -o /tmp/paxos\n"
-      "  parley tla apps/cleanup/cleanup.pf -o /tmp/cleanup\n\n"
+      "  parley tla apps/examples/paxos/paxos.mommie\n"
+      "  parley tla apps/examples/paxos/paxos.mommie -o /tmp/paxos\n"
+      "  parley tla apps/examples/cleanup/cleanup.pf -o /tmp/cleanup\n\n"
       "Prints the specification; with -o writes it and what TLC needs to check each TEST, or for\n"
       "protocols over properties a small hierarchy:\n"
       "  java -cp tla2tools.jar tlc2.TLC Paxos_two_proposers\n"

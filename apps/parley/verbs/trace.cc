@@ -8,8 +8,8 @@
 #include "apps/parley/failure.h"
 #include "apps/parley/verbs/verb.h"
 #include "core/base/limits.h"
-#include "core/lang/json_writer.h"
-#include "core/lang/text.h"
+#include "core/text/json_writer.h"
+#include "core/text/text.h"
 
 namespace parley::verbs {
 namespace {

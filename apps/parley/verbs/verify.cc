@@ -75,7 +75,8 @@ void add_verified_trace(CLI::App& verify, Action& action) {
   verb->footer(
       "Examples:\n"
       "  parley verify trace run.c.1 run.n1.1 run.n2.1 run.n3.1\n"
-      "  parley verify trace run.n1.1 --program apps/two_phase_commit/two_phase_commit.mommie\n\n"
+      "  parley verify trace run.n1.1 --program "
+      "apps/examples/two_phase_commit/two_phase_commit.mommie\n\n"
       "FILE is the trace of one life of one node, of `parley run` with [trace] or of\n"
       "`parley simulate --trace`; give all there are. Exit codes: 0 as specified, 1 not so,\n"
       "2 usage, 3 the traces do not say enough, 65 a trace is malformed, 74 it cannot be\n"

@@ -5,7 +5,7 @@
 #include "apps/parley/verbs/verb.h"
 #include "core/api/plugin.h"
 #include "core/api/toolchain.h"
-#include "core/lang/json_writer.h"
+#include "core/text/json_writer.h"
 #include "parley_api_digest.h"
 #include "parley_version.h"
 

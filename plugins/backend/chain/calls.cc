@@ -3,8 +3,8 @@
 // Pull, invoke and push. The head serves them; others name it.
 #include <algorithm>
 
-#include "core/api/read_budget.h"
 #include "plugins/backend/chain/chain.h"
+#include "plugins/kit/backend/read_budget.h"
 
 namespace parley::chain {
 namespace {

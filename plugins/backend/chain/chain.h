@@ -20,9 +20,7 @@
 #include <optional>
 #include <vector>
 
-#include "core/api/branches.h"
 #include "core/api/configuration.h"
-#include "core/api/log_replica.h"
 #include "core/api/machine.h"
 #include "core/api/managed_object.h"
 #include "core/api/node_delays.h"
@@ -31,6 +29,8 @@
 #include "plugins/backend/chain/messages.h"
 #include "plugins/backend/chain/mutation.h"
 #include "plugins/backend/chain/options.h"
+#include "plugins/kit/backend/branches.h"
+#include "plugins/kit/backend/log_replica.h"
 
 namespace parley::chain {
 

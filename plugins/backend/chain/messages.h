@@ -5,8 +5,8 @@
 
 #include <vector>
 
-#include "core/api/log_message.h"
 #include "core/base/ids.h"
+#include "plugins/kit/backend/log_message.h"
 
 namespace parley::chain {
 

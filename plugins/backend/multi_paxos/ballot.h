@@ -7,9 +7,9 @@
 #include <cstdint>
 
 #include "core/api/membership.h"
-#include "core/api/replicated_log.h"
 #include "core/base/limits.h"
 #include "plugins/backend/multi_paxos/mutation.h"
+#include "plugins/kit/backend/replicated_log.h"
 
 namespace parley::multi_paxos {
 

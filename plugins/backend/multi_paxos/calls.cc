@@ -3,9 +3,9 @@
 // Pull, invoke, push and reconfigure.
 #include <algorithm>
 
-#include "core/api/read_budget.h"
 #include "core/api/reconfigure.h"
 #include "plugins/backend/multi_paxos/multi_paxos.h"
+#include "plugins/kit/backend/read_budget.h"
 
 namespace parley::multi_paxos {
 namespace {

@@ -5,8 +5,8 @@
 
 #include <vector>
 
-#include "core/api/log_message.h"
 #include "plugins/backend/multi_paxos/ballot.h"
+#include "plugins/kit/backend/log_message.h"
 
 namespace parley::multi_paxos {
 

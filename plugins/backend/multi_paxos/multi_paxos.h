@@ -17,8 +17,6 @@
 #include <set>
 #include <variant>
 
-#include "core/api/branches.h"
-#include "core/api/log_replica.h"
 #include "core/api/machine.h"
 #include "core/api/managed_object.h"
 #include "core/api/node_delays.h"
@@ -27,6 +25,8 @@
 #include "plugins/backend/multi_paxos/notes.h"
 #include "plugins/backend/multi_paxos/options.h"
 #include "plugins/backend/multi_paxos/recovery_messages.h"
+#include "plugins/kit/backend/branches.h"
+#include "plugins/kit/backend/log_replica.h"
 
 namespace parley::multi_paxos {
 

@@ -6,8 +6,8 @@
 #include <cstddef>
 
 #include "core/api/membership.h"
-#include "core/api/ranked_ballot.h"
 #include "plugins/backend/single_paxos/mutation.h"
+#include "plugins/kit/backend/ranked_ballot.h"
 
 namespace parley::single_paxos {
 

@@ -3,10 +3,10 @@
 // Pull, invoke and push. The leader serves them; others name it.
 #include <algorithm>
 
-#include "core/api/read_budget.h"
 #include "core/base/assert.h"
 #include "plugins/backend/vertical_paxos/notes.h"
 #include "plugins/backend/vertical_paxos/vertical_paxos.h"
+#include "plugins/kit/backend/read_budget.h"
 
 namespace parley::vertical_paxos {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/api/configuration.h"
-#include "core/api/log_message.h"
+#include "plugins/kit/backend/log_message.h"
 
 namespace parley::vertical_paxos {
 

@@ -18,8 +18,6 @@
 #include <variant>
 #include <vector>
 
-#include "core/api/branches.h"
-#include "core/api/log_replica.h"
 #include "core/api/machine.h"
 #include "core/api/managed_object.h"
 #include "core/api/node_delays.h"
@@ -27,6 +25,8 @@
 #include "plugins/backend/vertical_paxos/messages.h"
 #include "plugins/backend/vertical_paxos/mutation.h"
 #include "plugins/backend/vertical_paxos/options.h"
+#include "plugins/kit/backend/branches.h"
+#include "plugins/kit/backend/log_replica.h"
 
 namespace parley::vertical_paxos {
 

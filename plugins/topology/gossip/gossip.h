@@ -5,7 +5,7 @@
 // them, and no member is needed for it. Contributions are folded more than once.
 #pragma once
 
-#include "core/api/round_token.h"
+#include "plugins/kit/topology/round_token.h"
 
 namespace parley::gossip {
 

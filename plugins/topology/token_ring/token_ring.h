@@ -12,7 +12,7 @@
 // needs such a round on each level below it, and the next crash must not come sooner.
 #pragma once
 
-#include "core/api/round_token.h"
+#include "plugins/kit/topology/round_token.h"
 #include "plugins/topology/token_ring/token_history.h"
 
 namespace parley::token_ring {

@@ -10,7 +10,7 @@
 
 #include "core/api/hierarchy.h"
 #include "core/api/plugin.h"
-#include "core/api/round_token.h"
+#include "plugins/kit/topology/round_token.h"
 
 namespace parley::tree {
 

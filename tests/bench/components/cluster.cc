@@ -9,7 +9,7 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
-#include "core/host/runtime/http_client.h"
+#include "apps/host/http/http_client.h"
 
 namespace parley::bench {
 namespace {
@@ -55,7 +55,7 @@ ComponentCluster::~ComponentCluster() {
 void ComponentCluster::compile_program() const {
   std::filesystem::create_directory(folder_ / "plugins");
   const std::string source =
-      PARLEY_SOURCE_DIR "/apps/" + setting_.program + '/' + setting_.program + ".pf";
+      PARLEY_SOURCE_DIR "/apps/examples/" + setting_.program + '/' + setting_.program + ".pf";
   const std::filesystem::path made = folder_ / "plugins" / (setting_.program + ".so");
   run(command + " compile " + source + " -o " + made.string() + " 2>&1");
 }
@@ -79,8 +79,8 @@ void ComponentCluster::write_deployment() const {
       << "[[program]]\nname = \"program\"\ntopology = \"inside\"\nstore = \"journal\"\n"
       << "component = \"obliging\"\n";
   if (setting_.form == ProgramForm::Source) {
-    out << "source = \"" PARLEY_SOURCE_DIR "/apps/" << setting_.program << '/' << setting_.program
-        << ".pf\"\n";
+    out << "source = \"" PARLEY_SOURCE_DIR "/apps/examples/" << setting_.program << '/'
+        << setting_.program << ".pf\"\n";
   } else {
     const char* suffix = setting_.form == ProgramForm::ByHand ? "_by_hand" : "";
     out << "use = \"" << setting_.program << suffix << "\"\n";

@@ -45,8 +45,9 @@ struct Found {
 fs::path write_program(const Model& model, const fs::path& folder) {
   const std::string name = std::string{model.program} + ".mommie";
   std::ostringstream text;
-  text << std::ifstream{fs::path{PARLEY_SOURCE_DIR} / "apps" / model.program / name}.rdbuf()
-       << "\nTEST measured { " << model.test << " }\n";
+  text
+      << std::ifstream{fs::path{PARLEY_SOURCE_DIR} / "apps/examples" / model.program / name}.rdbuf()
+      << "\nTEST measured { " << model.test << " }\n";
   std::ofstream{folder / name} << text.str();
   return folder / name;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * Paxos as apps/paxos/paxos.mommie has it, for SPIN: two proposers with one ballot each, two
+ * Paxos as apps/examples/paxos/paxos.mommie has it, for SPIN: two proposers with one ballot each, two
  * values. What `parley check --no-symmetry --no-reduction` counts as a state is one here. */
 #define PROPOSERS 2
 #define MAJORITY (ACCEPTORS / 2 + 1)

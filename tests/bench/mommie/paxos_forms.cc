@@ -4,10 +4,10 @@
 #include <fstream>
 #include <iterator>
 
-#include "core/host/plugins/loader.h"
-#include "core/kernel/pool/object_role.h"
-#include "core/lang/mommie/compile.h"
-#include "core/lang/mommie/interpreted_backend.h"
+#include "apps/assembly/object_role.h"
+#include "apps/lang/mommie/compile.h"
+#include "apps/lang/mommie/interpreted_backend.h"
+#include "core/loader/loader.h"
 
 namespace parley::bench {
 namespace {
@@ -36,7 +36,7 @@ class WithoutSnapshots final : public BackendFactory {
 };
 
 const BackendFactory& interpreted() {
-  const std::string path = PARLEY_SOURCE_DIR "/apps/multi_paxos/multi_paxos.mommie";
+  const std::string path = PARLEY_SOURCE_DIR "/apps/examples/multi_paxos/multi_paxos.mommie";
   std::ifstream file{path};
   const SourceText source{path, {std::istreambuf_iterator<char>{file}, {}}};
   Diagnostics diagnostics;

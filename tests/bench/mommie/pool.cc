@@ -5,10 +5,10 @@
 
 #include <nlohmann/json.hpp>
 
-#include "core/kernel/pool/role_machine.h"
+#include "core/pool/role_machine.h"
 #include "tests/bench/median.h"
 #include "tests/bench/mommie/setting.h"
-#include "tests/unit/kernel/pool/toy_role.h"
+#include "tests/unit/pool/toy_role.h"
 
 namespace parley::bench {
 namespace {

@@ -6,10 +6,11 @@
 
 #include <future>
 
+#include "apps/assembly/make_tables.h"
+#include "apps/host/os/log.h"
 #include "apps/lab/conformance/default_config.h"
 #include "core/api/call.h"
-#include "core/host/crypto/sha256.h"
-#include "core/host/runtime/log.h"
+#include "core/loader/sha256.h"
 #include "tests/bench/core_setting.h"
 
 namespace parley::bench {

@@ -11,7 +11,7 @@
 #include <memory>
 #include <thread>
 
-#include "core/host/runtime/host.h"
+#include "apps/host/node/host.h"
 #include "tests/bench/processes.h"
 #include "tests/bench/propose/proposer.h"
 

@@ -6,7 +6,7 @@
 #include <filesystem>
 
 #include "apps/lab/conformance/conformance.h"
-#include "core/host/plugins/loader.h"
+#include "core/loader/loader.h"
 
 namespace parley {
 namespace {

@@ -97,7 +97,7 @@ TEST_F(CompileTest, ShowsErrorsOfABodyAtTheirPlaceInTheProgram) {
 }
 
 const std::string phases =
-    std::string{PARLEY_SOURCE_DIR} + "/apps/coordinated_phases/coordinated_phases.pf";
+    std::string{PARLEY_SOURCE_DIR} + "/apps/examples/coordinated_phases/coordinated_phases.pf";
 
 /// Three components, which run the protocol in that form.
 std::string phases_deployment(const std::vector<std::string>& addresses, const std::string& form) {

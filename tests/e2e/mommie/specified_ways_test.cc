@@ -15,8 +15,8 @@
 #include <string>
 #include <vector>
 
-#include "core/api/agent_values.h"
 #include "core/base/prng.h"
+#include "plugins/kit/agent/agent_values.h"
 #include "tests/e2e/tlc.h"
 #include "tests/fixtures/properties/interpreted.h"
 

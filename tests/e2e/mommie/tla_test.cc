@@ -24,7 +24,7 @@ namespace fs = std::filesystem;
 
 std::vector<fs::path> programs(const char* extension = ".mommie") {
   std::vector<fs::path> list;
-  for (const char* folder : {"apps", "tests/golden/tla", "tests/fixtures/properties"}) {
+  for (const char* folder : {"apps/examples", "tests/golden/tla", "tests/fixtures/properties"}) {
     for (const auto& entry :
          fs::recursive_directory_iterator{fs::path{PARLEY_SOURCE_DIR} / folder}) {
       if (entry.path().extension() == extension) list.push_back(entry.path());
@@ -185,8 +185,8 @@ TEST_F(TlaTest, TlcFindsNoPromiseOfAProtocolBroken) {
                    "    <<\"Decide\", v>> \\in has[a].happened /\\ <<\"Decide\", w>> \\in "
                    "has[b].happened => v = w"},
        }) {
-    const fs::path source =
-        fs::path{PARLEY_SOURCE_DIR} / "apps" / one.program / (std::string{one.program} + ".pf");
+    const fs::path source = fs::path{PARLEY_SOURCE_DIR} / "apps/examples" / one.program /
+                            (std::string{one.program} + ".pf");
     const std::string found = lives(exported(source), one.instance, one.invariant, 300);
     EXPECT_EQ(found.find("Error"), std::string::npos) << found;
     EXPECT_NE(found.find("300 traces generated"), std::string::npos) << found;
@@ -205,8 +205,8 @@ TEST_F(TlaTest, TlcFindsWhatACrashDoesToThePapersCommitment) {
   fs::remove(file);
   const std::string found = decisions_of(printed);
   EXPECT_NE(found.find("Invariant Safe is violated"), std::string::npos) << found;
-  const std::string hardened = decisions_of(
-      exported(PARLEY_SOURCE_DIR "/apps/two_phase_commit_tokens/two_phase_commit_tokens.pf"));
+  const std::string hardened = decisions_of(exported(
+      PARLEY_SOURCE_DIR "/apps/examples/two_phase_commit_tokens/two_phase_commit_tokens.pf"));
   EXPECT_EQ(hardened.find("Error"), std::string::npos) << hardened;
   EXPECT_NE(hardened.find("1500 traces generated"), std::string::npos) << hardened;
 }
@@ -233,11 +233,12 @@ TEST liar { N = {a, b, c}; BYZANTINE <= 1 IN {c}; }
 TEST_F(TlaTest, TlcTakesTheStepsOfACounterexample) {
   if (!has_tlc()) GTEST_SKIP() << no_tlc;
   // A majority that is none.
-  std::ifstream in{PARLEY_SOURCE_DIR "/apps/paxos/paxos.mommie"};
+  std::ifstream in{PARLEY_SOURCE_DIR "/apps/examples/paxos/paxos.mommie"};
   std::string text{std::istreambuf_iterator<char>{in}, {}};
   const std::string majority = "CARD(A) DIV 2 + 1";
   text.replace(text.find(majority), majority.size(), "CARD(A) DIV 2");
-  const std::string folder = exported(PARLEY_SOURCE_DIR "/apps/paxos/paxos.mommie").string();
+  const std::string folder =
+      exported(PARLEY_SOURCE_DIR "/apps/examples/paxos/paxos.mommie").string();
   std::ofstream{folder + "/wrong.mommie"} << text;
   const std::string check = "check " + folder + "/wrong.mommie --test two_proposers --emit-test ";
   EXPECT_EQ(run_parley(check + folder + "/way.steps").status, 1);

@@ -2,8 +2,8 @@
 //
 // The cache tree outside the lab: `[check] refinement` while nodes run, and
 // `parley objects tree` afterwards.
-#include "apps/torture/resp_client.h"
 #include "tests/e2e/objects/shipped_cluster.h"
+#include "tests/torture/resp_client.h"
 
 namespace parley::e2e {
 namespace {

@@ -63,7 +63,7 @@ INSTANTIATE_TEST_SUITE_P(Backends, MembersTest,
 TEST(StandbyTest, AFourthTakesTheSeatOfOneThatIsLost) {
   ShippedCluster cluster{
       "kv_standby.toml",
-      {{"source = .*", "source = \"" PARLEY_SOURCE_DIR "/apps/cleanup/cleanup.pf\""},
+      {{"source = .*", "source = \"" PARLEY_SOURCE_DIR "/apps/examples/cleanup/cleanup.pf\""},
        {"detector = .*", "detector = { replace_after = \"1s\" }"}},
       {"r4"}};
   cluster.start_all();

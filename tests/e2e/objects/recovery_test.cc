@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Real nodes whose directories are damaged, emptied or rolled back while they are down.
-#include "apps/torture/resp_client.h"
 #include "tests/e2e/objects/shipped_cluster.h"
+#include "tests/torture/resp_client.h"
 
 namespace parley::e2e::recovery_test {
 namespace {

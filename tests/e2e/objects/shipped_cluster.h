@@ -17,9 +17,9 @@
 #include <regex>
 #include <sstream>
 
-#include "apps/torture/judge.h"
-#include "apps/torture/workload.h"
 #include "tests/e2e/process.h"
+#include "tests/torture/judge.h"
+#include "tests/torture/workload.h"
 
 namespace parley::e2e {
 

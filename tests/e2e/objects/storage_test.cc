@@ -7,8 +7,8 @@
 #include <cerrno>
 #include <cstring>
 
-#include "apps/torture/resp_client.h"
 #include "tests/e2e/objects/shipped_cluster.h"
+#include "tests/torture/resp_client.h"
 
 namespace parley::e2e {
 namespace {

@@ -2,8 +2,8 @@
 //
 // `parley objects export` and `import`: from a store that runs, and from a data folder
 // that another backend would refuse.
-#include "apps/torture/resp_client.h"
 #include "tests/e2e/objects/shipped_cluster.h"
+#include "tests/torture/resp_client.h"
 
 namespace parley::e2e {
 namespace {

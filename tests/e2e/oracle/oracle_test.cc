@@ -126,7 +126,7 @@ TEST_F(OracleTest, TheGroupGoesOnWhoeverIsKilled) {
 
 // Goal: what the traces of all nodes are judged by can fail.
 TEST_F(OracleTest, TracesOfAllTellWhichPromiseWasBroken) {
-  std::ifstream in{PARLEY_SOURCE_DIR "/apps/coordinated_phases/coordinated_phases.pf"};
+  std::ifstream in{PARLEY_SOURCE_DIR "/apps/examples/coordinated_phases/coordinated_phases.pf"};
   const std::string program{std::istreambuf_iterator<char>{in}, {}};
   // The greatest phase, and not the least one.
   std::ofstream{directory_ / "mistaken.pf"}

@@ -54,7 +54,7 @@ TEST_F(LanguageVerbsTest, FmtChangesWhatHasAnotherLayoutAndNothingElse) {
 }
 
 TEST_F(LanguageVerbsTest, AllProgramsHaveTheLayoutOfFmt) {
-  const std::string apps = PARLEY_SOURCE_DIR "/apps/*/*.";
+  const std::string apps = PARLEY_SOURCE_DIR "/apps/examples/*/*.";
   const Finished checked = run_parley("fmt --check " + apps + "pf " + apps + "mommie");
   EXPECT_EQ(checked.status, 0);
   EXPECT_EQ(checked.output, "");

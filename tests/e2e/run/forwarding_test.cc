@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What an application of apps/forwarding does, by hand: whoever is asked to forward a message gives
-// it to the component that he is told.
+// What an application of apps/examples/forwarding does, by hand: whoever is asked to forward a
+// message gives it to the component that he is told.
 #include <set>
 
 #include "tests/e2e/program_fixture.h"

@@ -14,8 +14,8 @@
 #include <optional>
 #include <regex>
 
-#include "apps/torture/resp_client.h"
 #include "tests/e2e/process.h"
+#include "tests/torture/resp_client.h"
 
 namespace parley::e2e {
 

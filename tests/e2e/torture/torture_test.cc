@@ -11,11 +11,11 @@
 #include <fstream>
 #include <sstream>
 
-#include "apps/torture/child.h"
-#include "apps/torture/history_file.h"
-#include "apps/torture/ledger.h"
-#include "apps/torture/options.h"
 #include "tests/e2e/process.h"
+#include "tests/torture/child.h"
+#include "tests/torture/history_file.h"
+#include "tests/torture/ledger.h"
+#include "tests/torture/options.h"
 
 namespace parley::torture {
 namespace {

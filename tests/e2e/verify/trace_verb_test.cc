@@ -68,7 +68,7 @@ TEST_F(TraceVerbTest, AnObjectWithoutAllItsTracesIsUndecided) {
 TEST_F(TraceVerbTest, AnotherProgramsSourceIsNotWhatHappened) {
   simulate("configs/two_phase_commit.toml", seed_with_a_yes);
   const fs::path source = directory_ / "other.mommie";
-  std::ifstream in{PARLEY_SOURCE_DIR "/apps/two_phase_commit/two_phase_commit.mommie"};
+  std::ifstream in{PARLEY_SOURCE_DIR "/apps/examples/two_phase_commit/two_phase_commit.mommie"};
   std::string text{std::istreambuf_iterator<char>{in}, {}};
   const std::string vote = "Vote(yes)";
   text.replace(text.find(vote), vote.size(), "Vote(FALSE)");

@@ -11,12 +11,13 @@
 #include <string>
 #include <vector>
 
+#include "apps/assembly/make_tables.h"
 #include "apps/lab/conformance/default_config.h"
 #include "apps/lab/explorer/explorer.h"
 #include "core/api/call.h"
 #include "core/api/configuration.h"
-#include "core/host/crypto/sha256.h"
-#include "core/host/plugins/loader.h"
+#include "core/loader/loader.h"
+#include "core/loader/sha256.h"
 
 namespace parley::testing {
 

@@ -8,9 +8,9 @@
 #include <cstdio>
 #include <string>
 
-#include "apps/lab/models/adore.h"
-#include "apps/lab/models/level_a.h"
-#include "apps/lab/models/model_search.h"
+#include "tests/models/adore.h"
+#include "tests/models/level_a.h"
+#include "tests/models/model_search.h"
 
 namespace parley::testing {
 namespace {

@@ -11,7 +11,8 @@ namespace parley::mommie::check {
 namespace {
 
 std::string text_of(const std::string& program) {
-  std::ifstream in{std::string{PARLEY_SOURCE_DIR} + "/apps/" + program + '/' + program + ".mommie"};
+  std::ifstream in{std::string{PARLEY_SOURCE_DIR} + "/apps/examples/" + program + '/' + program +
+                   ".mommie"};
   std::stringstream text;
   text << in.rdbuf();
   return text.str();

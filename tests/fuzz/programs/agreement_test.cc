@@ -8,12 +8,12 @@
 #include <optional>
 
 #include "apps/lab/conformance/effect_text.h"
+#include "apps/lang/mommie/compile.h"
+#include "apps/lang/mommie/encode.h"
+#include "apps/lang/mommie/interpreted_program.h"
 #include "core/base/prng.h"
-#include "core/host/crypto/sha256.h"
-#include "core/kernel/pool/role_machine.h"
-#include "core/lang/mommie/compile.h"
-#include "core/lang/mommie/encode.h"
-#include "core/lang/mommie/interpreted_program.h"
+#include "core/loader/sha256.h"
+#include "core/pool/role_machine.h"
 #include "tests/fuzz/programs/compiled_programs.h"
 
 namespace parley::fuzz {

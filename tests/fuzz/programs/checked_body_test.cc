@@ -3,8 +3,8 @@
 // A BODY CPP beside its specification: the example of docs/mommie-bodies.md, right and wrong.
 #include <gtest/gtest.h>
 
-#include "core/host/crypto/sha256.h"
-#include "core/kernel/pool/role_machine.h"
+#include "core/loader/sha256.h"
+#include "core/pool/role_machine.h"
 #include "tests/fuzz/programs/compiled_programs.h"
 
 namespace parley::fuzz {

@@ -9,11 +9,11 @@
 #include <string>
 #include <vector>
 
-#include "core/lang/mommie/compile.h"
-#include "core/lang/mommie/cpp.h"
-#include "core/lang/properties/compile.h"
-#include "core/lang/properties/cpp.h"
-#include "core/lang/text.h"
+#include "apps/lang/mommie/compile.h"
+#include "apps/lang/mommie/cpp.h"
+#include "apps/lang/properties/compile.h"
+#include "apps/lang/properties/cpp.h"
+#include "core/text/text.h"
 #include "tests/fixtures/properties/source_files.h"
 #include "tests/fuzz/programs/random_program.h"
 #include "tests/fuzz/programs/random_protocol.h"

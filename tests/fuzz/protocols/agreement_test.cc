@@ -7,10 +7,10 @@
 #include <map>
 
 #include "apps/lab/conformance/invented_argument.h"
+#include "apps/lang/properties/compile.h"
+#include "apps/lang/properties/interpreted_protocols.h"
 #include "core/base/digest.h"
 #include "core/base/prng.h"
-#include "core/lang/properties/compile.h"
-#include "core/lang/properties/interpreted_protocols.h"
 #include "tests/fuzz/programs/compiled_programs.h"
 
 namespace parley::fuzz {

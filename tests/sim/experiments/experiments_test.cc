@@ -6,9 +6,9 @@
 
 #include <thread>
 
-#include "apps/lab/experiments/experiment.h"
-#include "apps/lab/experiments/phases_applications.h"
 #include "tests/bench/experiment_topologies.h"
+#include "tests/experiments/experiment.h"
+#include "tests/experiments/phases_applications.h"
 #include "tests/fixtures/properties/coordinated_phases.h"
 #include "tests/fixtures/properties/interpreted.h"
 #include "tests/fixtures/properties/two_phase_commit.h"

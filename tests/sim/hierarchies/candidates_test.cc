@@ -3,10 +3,10 @@
 // What candidates may bring in, and what they have to know: schedules too rare for any storm.
 #include <gtest/gtest.h>
 
-#include "apps/lab/hierarchy/hierarchy_world.h"
 #include "tests/fixtures/properties/interpreted.h"
 #include "tests/fixtures/properties/replicas.h"
 #include "tests/fixtures/properties/shapes.h"
+#include "tests/storms/hierarchy_world.h"
 
 namespace parley::candidates_test {
 namespace {

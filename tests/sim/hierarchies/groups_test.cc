@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Goal: apps/reliable_groups serves many groups with tokens that do not grow with their number
-// (Properties Framework §5.3).
+// Goal: apps/examples/reliable_groups serves many groups with tokens that do not grow with their
+// number (Properties Framework §5.3).
 #include <gtest/gtest.h>
 
-#include "apps/lab/hierarchy/hierarchy_world.h"
 #include "tests/fixtures/properties/interpreted.h"
 #include "tests/fixtures/properties/shapes.h"
+#include "tests/storms/hierarchy_world.h"
 
 namespace parley::groups_test {
 namespace {

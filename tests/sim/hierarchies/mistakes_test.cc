@@ -4,10 +4,10 @@
 // about a program are worth something only if they can fail.
 #include <gtest/gtest.h>
 
-#include "apps/lab/hierarchy/storm.h"
 #include "tests/fixtures/properties/interpreted.h"
 #include "tests/fixtures/properties/replicas.h"
 #include "tests/fixtures/properties/shapes.h"
+#include "tests/storms/storm.h"
 
 namespace parley {
 namespace {

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Goal: apps/overlay has one way from each component to every other one, whoever is there.
+// Goal: apps/examples/overlay has one way from each component to every other one, whoever is there.
 #include <gtest/gtest.h>
 
 #include <deque>
 #include <map>
 
-#include "apps/lab/hierarchy/hierarchy_world.h"
 #include "tests/fixtures/properties/interpreted.h"
 #include "tests/fixtures/properties/shapes.h"
+#include "tests/storms/hierarchy_world.h"
 
 namespace parley::overlay_test {
 namespace {

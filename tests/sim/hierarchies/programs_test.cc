@@ -5,12 +5,12 @@
 // has a million of them.
 #include <gtest/gtest.h>
 
-#include "apps/lab/hierarchy/storm.h"
 #include "apps/lab/world/invented_inputs.h"
 #include "tests/fixtures/properties/interpreted.h"
 #include "tests/fixtures/properties/reliable_multicast.h"
 #include "tests/fixtures/properties/replicas.h"
 #include "tests/fixtures/properties/shapes.h"
+#include "tests/storms/storm.h"
 
 namespace parley {
 namespace {

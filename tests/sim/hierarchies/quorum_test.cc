@@ -6,9 +6,9 @@
 
 #include <bit>
 
-#include "apps/lab/hierarchy/hierarchy_world.h"
 #include "tests/fixtures/properties/interpreted.h"
 #include "tests/fixtures/properties/shapes.h"
+#include "tests/storms/hierarchy_world.h"
 
 namespace parley::quorum_test {
 namespace {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Goal: under apps/rate_control all together send what the slowest takes, whoever is there.
+// Goal: under apps/examples/rate_control all together send what the slowest takes, whoever is
+// there.
 #include <gtest/gtest.h>
 
-#include "apps/lab/hierarchy/hierarchy_world.h"
 #include "tests/fixtures/properties/interpreted.h"
 #include "tests/fixtures/properties/shapes.h"
+#include "tests/storms/hierarchy_world.h"
 
 namespace parley::rate_control_test {
 namespace {

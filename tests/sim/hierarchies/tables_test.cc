@@ -4,9 +4,9 @@
 // it had agreed.
 #include <gtest/gtest.h>
 
-#include "apps/lab/hierarchy/hierarchy_world.h"
 #include "tests/fixtures/properties/interpreted.h"
 #include "tests/fixtures/properties/shapes.h"
+#include "tests/storms/hierarchy_world.h"
 
 namespace parley::tables_test {
 namespace {

@@ -11,7 +11,7 @@
 #include <string>
 
 #include "apps/lab/conformance/conformance.h"
-#include "core/host/plugins/loader.h"
+#include "core/loader/loader.h"
 #include "tests/sim/smoke/simulated_deployment.h"
 #include "tests/unit/plugins/backend/chain_cluster.h"
 #include "tests/unit/plugins/backend/multi_paxos_recovery.h"

@@ -10,11 +10,11 @@
 #include <string>
 #include <vector>
 
+#include "apps/host/deployment/read_deployment.h"
+#include "apps/host/deployment/source_plugin.h"
 #include "apps/lab/simulate.h"
-#include "core/host/crypto/sha256.h"
-#include "core/host/deployment/read_deployment.h"
-#include "core/host/deployment/source_plugin.h"
-#include "core/host/plugins/loader.h"
+#include "core/loader/loader.h"
+#include "core/loader/sha256.h"
 
 namespace parley {
 

@@ -11,7 +11,7 @@
 #include "apps/lab/world/keys.h"
 #include "apps/lab/world/upcalls.h"
 #include "apps/lab/world/world.h"
-#include "core/kernel/pool/role_machine.h"
+#include "core/pool/role_machine.h"
 #include "tests/sim/smoke/simulated_deployment.h"
 
 namespace parley::stable_broadcast_test {

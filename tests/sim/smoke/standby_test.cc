@@ -4,11 +4,11 @@
 // one after the other: should the fourth not be a member by then, nothing would ever be written.
 #include <gtest/gtest.h>
 
+#include "apps/checkers/refinement/refinement_watch.h"
 #include "apps/lab/world/injector.h"
 #include "apps/lab/world/keys.h"
 #include "apps/lab/world/processes.h"
 #include "core/kernel/clock_drift.h"
-#include "core/kernel/objects/refinement_watch.h"
 #include "tests/sim/smoke/simulated_deployment.h"
 
 namespace parley::standby_test {

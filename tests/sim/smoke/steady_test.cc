@@ -10,7 +10,7 @@
 #include "apps/lab/world/upcalls.h"
 #include "apps/lab/world/world.h"
 #include "core/api/call.h"
-#include "core/kernel/objects/session_object.h"
+#include "core/objects/session_object.h"
 #include "tests/sim/smoke/simulated_deployment.h"
 
 namespace parley {

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "apps/assembly/make_tables.h"
 #include "apps/lab/recorded_components.h"
 #include "apps/lab/replay.h"
 #include "apps/lab/world/keys.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/host/health/instance_health.h"
+#include "apps/host/health/instance_health.h"
 
 #include <gtest/gtest.h>
 

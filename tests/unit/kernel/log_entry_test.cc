@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "core/api/log_records.h"
+#include "plugins/kit/backend/log_records.h"
 #include "tests/fixtures/streamed_records.h"
 
 namespace parley::log_entry_test {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/kernel/node.h"
+#include "apps/assembly/make_tables.h"
 
 #include <gtest/gtest.h>
 

@@ -3,6 +3,7 @@
 // Statements whose records the kernel knows: what it leaves out of them, and whom it convicts.
 #include <gtest/gtest.h>
 
+#include "apps/assembly/make_tables.h"
 #include "core/base/limits.h"
 #include "core/base/prng.h"
 #include "core/kernel/evidence.h"

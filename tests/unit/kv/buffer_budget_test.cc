@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/kv/buffer_budget.h"
+#include "apps/kv/port/buffer_budget.h"
 
 #include <gtest/gtest.h>
 
 #include "apps/kv/reply_size.h"
 #include "plugins/object/kv/limits.h"
-#include "tests/unit/host/runtime/host_fixture.h"
+#include "tests/unit/host/node/host_fixture.h"
 
 namespace parley::resp::buffer_budget_test {
 namespace {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The port with real sockets, on a node whose backend commits whatever is pushed.
-#include "apps/kv/resp_port.h"
+#include "apps/kv/port/resp_port.h"
 
 #include <gtest/gtest.h>
 #include <openssl/ssl.h>
@@ -13,10 +13,10 @@
 #include <fstream>
 #include <future>
 
-#include "apps/kv/client_buffers.h"
-#include "core/host/runtime/host.h"
+#include "apps/host/node/host.h"
+#include "apps/kv/port/client_buffers.h"
 #include "tests/fixtures/tls_identity.h"
-#include "tests/unit/host/runtime/host_fixture.h"
+#include "tests/unit/host/node/host_fixture.h"
 #include "tests/unit/kv/fake_store.h"
 
 namespace parley::resp {

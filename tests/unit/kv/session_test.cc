@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <gtest/gtest.h>
 
-#include "core/kernel/objects/engine.h"
+#include "core/objects/engine.h"
 #include "tests/unit/kv/fake_store.h"
 
 namespace parley::resp {

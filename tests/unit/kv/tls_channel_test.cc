@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/kv/tls_channel.h"
+#include "apps/kv/port/tls_channel.h"
 
 #include <gtest/gtest.h>
 #include <openssl/ssl.h>
@@ -8,7 +8,7 @@
 #include <memory>
 
 #include "tests/fixtures/tls_identity.h"
-#include "tests/unit/host/runtime/host_fixture.h"
+#include "tests/unit/host/node/host_fixture.h"
 
 namespace parley::resp {
 namespace {

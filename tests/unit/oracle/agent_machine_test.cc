@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Components with the real Oracle, but one that never fails: nobody tells them who crashed.
-#include "core/kernel/properties/agent_machine.h"
+#include "oracle/hierarchy/agent_machine.h"
 
 #include <gtest/gtest.h>
 
@@ -13,9 +13,9 @@
 #include "core/api/call.h"
 #include "core/base/overloaded.h"
 #include "core/base/prng.h"
-#include "core/kernel/properties/hierarchy_health.h"
-#include "core/kernel/properties/notes.h"
 #include "core/kernel/upcall.h"
+#include "oracle/hierarchy/hierarchy_health.h"
+#include "oracle/hierarchy/notes.h"
 #include "oracle/oracle.h"
 #include "plugins/topology/tree/tree.h"
 #include "tests/fixtures/properties/cleanup.h"

@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "core/api/call.h"
-#include "core/kernel/properties/neighbours.h"
-#include "core/kernel/properties/oracles.h"
+#include "oracle/hierarchy/neighbours.h"
+#include "oracle/hierarchy/oracles.h"
 
 namespace parley {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "core/host/deployment/read_deployment.h"
+#include "apps/host/deployment/read_deployment.h"
 
 namespace parley {
 

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/host/deployment/explain.h"
+#include "apps/host/deployment/explain.h"
 
 #include <gmock/gmock.h>
 
 #include <nlohmann/json.hpp>
 #include <regex>
 
-#include "core/host/deployment/json_schema.h"
+#include "apps/host/deployment/json_schema.h"
 #include "core/kernel/clock_drift.h"
-#include "core/lang/units.h"
+#include "core/text/units.h"
 #include "tests/unit/host/deployment/deployment_fixture.h"
 
 namespace parley {

@@ -11,9 +11,9 @@
 #include <span>
 #include <sstream>
 
+#include "apps/host/deployment/codes.h"
 #include "apps/parley/language/explanation.h"
-#include "core/host/deployment/codes.h"
-#include "core/host/plugins/loader.h"
+#include "core/loader/loader.h"
 #include "tests/unit/host/deployment/deployment_fixture.h"
 
 namespace parley {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/host/keys/key_file.h"
+#include "apps/host/keys/key_file.h"
 
 #include <gmock/gmock.h>
 #include <sys/stat.h>

@@ -6,11 +6,11 @@
 #include <fstream>
 #include <set>
 
-#include "core/host/crypto/sha256.h"
-#include "core/host/keys/generate_keys.h"
-#include "core/host/keys/key_file.h"
-#include "core/host/keys/list_keys.h"
-#include "core/host/keys/load_keys.h"
+#include "apps/host/keys/generate_keys.h"
+#include "apps/host/keys/key_file.h"
+#include "apps/host/keys/list_keys.h"
+#include "apps/host/keys/load_keys.h"
+#include "core/loader/sha256.h"
 
 namespace parley::keys_test {
 namespace {

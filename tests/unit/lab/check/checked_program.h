@@ -11,7 +11,7 @@
 #include <string>
 
 #include "apps/lab/check/search.h"
-#include "core/lang/mommie/compile.h"
+#include "apps/lang/mommie/compile.h"
 
 namespace parley::mommie::check {
 

@@ -10,13 +10,13 @@
 #include <set>
 #include <sstream>
 
+#include "apps/lang/mommie/compile.h"
+#include "apps/lang/mommie/encode.h"
+#include "apps/lang/mommie/interpreted_program.h"
+#include "apps/lang/mommie/words.h"
 #include "core/base/overloaded.h"
 #include "core/base/prng.h"
-#include "core/kernel/pool/role_machine.h"
-#include "core/lang/mommie/compile.h"
-#include "core/lang/mommie/encode.h"
-#include "core/lang/mommie/interpreted_program.h"
-#include "core/lang/mommie/words.h"
+#include "core/pool/role_machine.h"
 
 namespace parley::mommie {
 namespace {
@@ -41,7 +41,7 @@ class Members {
   Members(const std::string& name, std::vector<std::string> principals,
           const std::map<std::string, std::string>& constants, std::uint64_t seed)
       : principals_(std::move(principals)), random_(seed) {
-    const std::string path = PARLEY_SOURCE_DIR "/apps/" + name + '/' + name + ".mommie";
+    const std::string path = PARLEY_SOURCE_DIR "/apps/examples/" + name + '/' + name + ".mommie";
     std::ifstream in{path};
     std::ostringstream text;
     text << in.rdbuf();

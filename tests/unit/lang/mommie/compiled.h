@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "core/lang/mommie/compile.h"
+#include "apps/lang/mommie/compile.h"
 
 namespace parley::mommie {
 

@@ -4,7 +4,7 @@
 // grammar of the parser.
 #include <gtest/gtest.h>
 
-#include "core/lang/mommie/format.h"
+#include "apps/lang/mommie/format.h"
 #include "tests/unit/lang/mommie/ebnf.h"
 #include "tests/unit/lang/mommie/sources.h"
 
@@ -59,7 +59,7 @@ TEST(DocumentTest, TheGrammarKnowsTheWordsOfTheLexer) {
 
 TEST(DocumentTest, TheGrammarDescribesEveryProgram) {
   const Ebnf ebnf = grammar();
-  std::vector<SourceText> sources = sources_below("apps");
+  std::vector<SourceText> sources = sources_below("apps/examples");
   for (const SourceText& source : programs()) sources.push_back(source);
   for (const SourceText& source : sources) {
     Diagnostics diagnostics;

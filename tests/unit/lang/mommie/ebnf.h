@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "apps/lang/mommie/token.h"
 #include "core/base/prng.h"
-#include "core/lang/mommie/token.h"
 
 namespace parley::mommie {
 

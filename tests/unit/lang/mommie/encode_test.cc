@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/lang/mommie/encode.h"
+#include "apps/lang/mommie/encode.h"
 
 #include <limits>
 

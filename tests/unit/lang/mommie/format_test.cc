@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/lang/mommie/format.h"
+#include "apps/lang/mommie/format.h"
 
 #include <gtest/gtest.h>
 
@@ -120,13 +120,13 @@ TEST(FormatTest, LeavesAFaultySourceAlone) {
 }
 
 TEST(FormatTest, IsStableForAllPrograms) {
-  for (const SourceText& source : sources_below("apps")) expect_stable(source.text);
+  for (const SourceText& source : sources_below("apps/examples")) expect_stable(source.text);
 }
 
 // Goal: where the author broke lines has no say.
 TEST(FormatTest, DependsOnTokensAlone) {
   Prng prng{1};
-  for (const SourceText& source : sources_below("apps")) {
+  for (const SourceText& source : sources_below("apps/examples")) {
     Diagnostics diagnostics;
     TokenList list = tokenize(source, diagnostics);
     list.comments.clear();

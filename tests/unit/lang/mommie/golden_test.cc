@@ -25,7 +25,7 @@ TEST(MommieGoldenTest, EveryFileGivesItsText) {
 }
 
 TEST(ProgramsTest, EveryShippedProgramCompiles) {
-  const std::vector<SourceText> sources = sources_below("apps");
+  const std::vector<SourceText> sources = sources_below("apps/examples");
   ASSERT_GE(sources.size(), 5u);
   for (const SourceText& source : sources) {
     Diagnostics diagnostics;

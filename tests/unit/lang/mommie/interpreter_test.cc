@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The role of an interpreted program as its engine calls it, function by function. Whole
-// programs run in tests/unit/kernel/pool and on real nodes.
-#include "core/lang/mommie/interpreter.h"
+// programs run in tests/unit/pool and on real nodes.
+#include "apps/lang/mommie/interpreter.h"
 
 #include <map>
 
-#include "core/lang/mommie/encode.h"
-#include "core/lang/mommie/interpreted_program.h"
+#include "apps/lang/mommie/encode.h"
+#include "apps/lang/mommie/interpreted_program.h"
 #include "tests/unit/lang/mommie/compiled.h"
 
 namespace parley::mommie::interpreter_test {

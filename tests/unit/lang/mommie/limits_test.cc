@@ -6,7 +6,7 @@
 
 #include <set>
 
-#include "core/lang/mommie/format.h"
+#include "apps/lang/mommie/format.h"
 #include "tests/unit/lang/mommie/sources.h"
 
 namespace parley::mommie::limits_test {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/lang/mommie/plan.h"
+#include "apps/lang/mommie/plan.h"
 
-#include "core/lang/mommie/execute.h"
+#include "apps/lang/mommie/execute.h"
 #include "tests/unit/lang/mommie/compiled.h"
 
 namespace parley::mommie {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "core/lang/mommie/compile.h"
+#include "apps/lang/mommie/compile.h"
 
 namespace parley::mommie {
 

@@ -12,8 +12,8 @@
 #include <map>
 #include <sstream>
 
-#include "core/lang/mommie/compile.h"
-#include "core/lang/mommie/tla.h"
+#include "apps/lang/mommie/compile.h"
+#include "apps/lang/mommie/tla.h"
 
 namespace parley::mommie {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/lang/mommie/value.h"
+#include "apps/lang/mommie/value.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/lang/mommie/words.h"
+#include "apps/lang/mommie/words.h"
 
 #include "tests/unit/lang/mommie/compiled.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // A protocol serves in place of another only if an application cannot be harmed by that.
-#include "core/lang/properties/covering.h"
+#include "apps/lang/properties/covering.h"
 
 #include "tests/unit/lang/properties/sources.h"
 

@@ -2,8 +2,8 @@
 //
 // docs/properties.md is true: its protocols are right, and laid out. docs/properties-grammar.md is
 // the grammar of the parser.
+#include "apps/lang/properties/format.h"
 #include "core/base/prng.h"
-#include "core/lang/properties/format.h"
 #include "tests/unit/lang/mommie/ebnf.h"
 #include "tests/unit/lang/properties/sources.h"
 

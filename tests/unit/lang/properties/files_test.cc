@@ -3,7 +3,7 @@
 // A source and the files that it uses are one text, wherever they lie.
 #include <map>
 
-#include "core/lang/properties/fingerprint.h"
+#include "apps/lang/properties/fingerprint.h"
 #include "tests/unit/lang/properties/sources.h"
 
 namespace parley::properties {

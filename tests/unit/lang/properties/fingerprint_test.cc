@@ -2,7 +2,7 @@
 //
 // Components run together only if their protocols have one fingerprint. So whatever makes a
 // difference to anybody must be in it.
-#include "core/lang/properties/fingerprint.h"
+#include "apps/lang/properties/fingerprint.h"
 
 #include "tests/unit/lang/properties/sources.h"
 

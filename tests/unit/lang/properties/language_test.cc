@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // What a source means. What is wrong with one is in docs/codes, whose examples are tested.
-#include "core/lang/properties/words.h"
+#include "apps/lang/properties/words.h"
 #include "tests/unit/lang/properties/sources.h"
 
 namespace parley::properties {

@@ -2,7 +2,7 @@
 //
 // Sources that are made to hurt. Each is compiled in well under a second; one that took the time
 // that its size suggests would run into the test's time limit.
-#include "core/lang/properties/format.h"
+#include "apps/lang/properties/format.h"
 #include "tests/unit/lang/properties/sources.h"
 
 namespace parley::properties {

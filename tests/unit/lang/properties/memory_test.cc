@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // What agents remember over crashes, and what they forget.
-#include "core/api/agent_memory.h"
-#include "core/lang/properties/interpreted_protocols.h"
+#include "apps/lang/properties/interpreted_protocols.h"
+#include "plugins/kit/agent/agent_memory.h"
 #include "tests/unit/lang/properties/sources.h"
 
 namespace parley::properties {

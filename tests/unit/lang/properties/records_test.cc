@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // What agents say takes little room.
-#include "core/lang/properties/interpreted_protocols.h"
+#include "apps/lang/properties/interpreted_protocols.h"
 #include "tests/unit/lang/properties/sources.h"
 
 namespace parley::properties {

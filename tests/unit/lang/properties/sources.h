@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "core/lang/properties/compile.h"
+#include "apps/lang/properties/compile.h"
 #include "tests/fixtures/properties/source_files.h"
 #include "tests/unit/lang/mommie/sources.h"
 
@@ -25,7 +25,7 @@ inline SourceText tree_file(const std::string& name) {
 /// Every .pf file of the tree that must be right, without what it uses.
 inline std::vector<SourceText> good_sources() {
   std::vector<SourceText> sources;
-  for (const char* folder : {"apps", "tests/fixtures/properties"}) {
+  for (const char* folder : {"apps/examples", "tests/fixtures/properties"}) {
     const std::filesystem::path root = std::filesystem::path{PARLEY_SOURCE_DIR} / folder;
     for (const auto& entry : std::filesystem::recursive_directory_iterator{root}) {
       if (entry.path().extension() != ".pf") continue;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/lang/properties/words.h"
+#include "apps/lang/properties/words.h"
 
 #include <gtest/gtest.h>
 

@@ -6,9 +6,9 @@
 #include <regex>
 #include <set>
 
+#include "apps/host/deployment/text_file.h"
+#include "apps/lang/properties/compile.h"
 #include "apps/parley/language/explanation.h"
-#include "core/host/deployment/text_file.h"
-#include "core/lang/properties/compile.h"
 #include "tests/unit/lang/mommie/sources.h"
 
 namespace parley::language {
@@ -118,7 +118,7 @@ std::vector<Diagnostic> found_in_protocol(const std::string& text, const std::st
   // What depends on the deployment.
   const properties::Options options{.joins = code == "P0503", .folds_repeatedly = code == "P0321"};
   Diagnostics diagnostics;
-  const SourceText source{PARLEY_SOURCE_DIR "/apps/example/example.pf", text};
+  const SourceText source{PARLEY_SOURCE_DIR "/apps/examples/example/example.pf", text};
   properties::compile(properties::with_files(source, read_used_file, diagnostics), diagnostics,
                       options);
   return diagnostics.sorted();

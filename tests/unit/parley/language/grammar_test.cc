@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <regex>
 
-#include "core/lang/properties/compile.h"
+#include "apps/lang/properties/compile.h"
 #include "tests/unit/lang/mommie/sources.h"
 
 namespace parley::language {

@@ -49,7 +49,7 @@ void expect_renames(const Document& document, const Symbols& symbols) {
 }
 
 TEST(RenamingTest, ProgramsStayRight) {
-  for (const SourceText& source : mommie::sources_below("apps")) {
+  for (const SourceText& source : mommie::sources_below("apps/examples")) {
     const Document document{source};
     expect_renames(document, document.program()->analysis.symbols.symbols);
   }

@@ -221,7 +221,7 @@ TEST(ServerTest, KnowsProtocolsOverProperties) {
 
 TEST(ServerTest, KnowsWhatIsDeclaredInAnotherFile) {
   Editor editor;
-  const std::string apps = "file://" PARLEY_SOURCE_DIR "/app%73/";
+  const std::string apps = "file://" PARLEY_SOURCE_DIR "/app%73/examples/";
   const std::string name = apps + "example/example.pf";
   const auto open = [&](const std::string& used, const std::string& base) {
     const std::string text = "#pragma pl use \"" + used + "\"\nprotocol Example : " + base +

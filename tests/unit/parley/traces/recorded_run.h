@@ -15,17 +15,18 @@
 #include <string>
 #include <vector>
 
+#include "apps/lang/mommie/compile.h"
+#include "apps/lang/mommie/encode.h"
 #include "apps/parley/traces/trace_check.h"
 #include "core/kernel/frame.h"
 #include "core/kernel/log_entry.h"
-#include "core/lang/mommie/compile.h"
-#include "core/lang/mommie/encode.h"
 
 namespace parley::testing {
 
 inline std::string source_of(const std::string& program) {
   std::ostringstream text;
-  text << std::ifstream{PARLEY_SOURCE_DIR "/apps/" + program + '/' + program + ".mommie"}.rdbuf();
+  text << std::ifstream{PARLEY_SOURCE_DIR "/apps/examples/" + program + '/' + program + ".mommie"}
+              .rdbuf();
   return text.str();
 }
 

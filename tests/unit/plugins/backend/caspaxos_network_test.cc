@@ -5,14 +5,14 @@
 // object engine.
 #include <gtest/gtest.h>
 
+#include "apps/checkers/invariants.h"
+#include "apps/checkers/refinement/refinement.h"
 #include "apps/lab/conformance/hand_caller.h"
 #include "apps/lab/conformance/machine_network.h"
 #include "apps/lab/object_client.h"
 #include "core/api/call.h"
 #include "core/base/prng.h"
-#include "core/kernel/invariants.h"
-#include "core/kernel/objects/engine.h"
-#include "core/kernel/objects/refinement.h"
+#include "core/objects/engine.h"
 #include "plugins/backend/caspaxos/caspaxos.h"
 #include "plugins/backend/caspaxos/notes.h"
 #include "plugins/object/kv/kv.h"

@@ -16,12 +16,12 @@
 #include <string>
 #include <vector>
 
+#include "apps/checkers/refinement/refinement.h"
 #include "apps/lab/world/disk.h"
 #include "core/api/call.h"
 #include "core/api/machine.h"
 #include "core/api/reconfigure.h"
 #include "core/base/prng.h"
-#include "core/kernel/objects/refinement.h"
 #include "oracle/oracle.h"
 #include "tests/unit/plugins/backend/journal.h"
 #include "tests/unit/plugins/backend/slow_parts.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/kernel/objects/session_object.h"
+#include "core/objects/session_object.h"
 #include "tests/unit/plugins/object/kv_fixture.h"
 
 namespace parley::kv {

@@ -1,0 +1,319 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/assembly/make_tables.h"
+
+#include <algorithm>
+
+#include "apps/assembly/object_role.h"
+#include "core/api/configuration.h"
+#include "core/base/digest.h"
+#include "core/kernel/clock_drift.h"
+#include "core/kernel/config_codec.h"
+#include "core/kernel/wires.h"
+#include "core/objects/engine.h"
+#include "core/pool/role_machine.h"
+#include "oracle/hierarchy/agent_machine.h"
+
+namespace parley {
+namespace {
+
+Error missing(std::string_view kind, const std::string& name, const std::string& user) {
+  return {ErrorCode::Configuration, user + ": expected a plugin of kind " + std::string{kind} +
+                                        ", found none named '" + name +
+                                        "'; parley plugins list shows what there is"};
+}
+
+/// Of all that members of a hierarchy need in common to understand each other's tokens.
+std::uint64_t fingerprint_of(const PluginUse& topology) {
+  Bytes bytes;
+  Writer out{bytes};
+  out.text(topology.name);
+  write_config(out, topology.config);
+  return fingerprint(bytes);
+}
+
+/// nullopt: there is no port of that name.
+std::optional<PortId> port_named(const std::vector<const char*>& ports, std::string_view name) {
+  const auto found = std::find(ports.begin(), ports.end(), name);
+  if (found == ports.end()) return std::nullopt;
+  return PortId{static_cast<std::uint16_t>(found - ports.begin())};
+}
+
+/// Fills the tables step by step; stops at the first error.
+class TablesBuilder {
+ public:
+  TablesBuilder(const Deployment& deployment, const Catalogue& catalogue, HashFunction hash,
+                bool checks_bodies)
+      : tables_(std::make_shared<Tables>()), checks_bodies_(checks_bodies) {
+    tables_->deployment = deployment;
+    tables_->catalogue = &catalogue;
+    tables_->hash = hash;
+    tables_->seal_domain = SealDomain{deployment.name, deployment.key_epoch};
+  }
+
+  Result<std::shared_ptr<const Tables>> build() {
+    for (const AuthenticationRule& rule : tables_->deployment.authentication) {
+      if (Status added = add_authentication(rule, false); !added) return added.error();
+    }
+    for (const AuthenticationRule& rule : tables_->deployment.non_repudiation) {
+      if (Status added = add_authentication(rule, true); !added) return added.error();
+    }
+    for (const DisseminationRule& rule : tables_->deployment.dissemination) {
+      if (Status added = add_dissemination(rule); !added) return added.error();
+    }
+    for (const ObjectEntry& object : tables_->deployment.objects) {
+      if (Status added = add_object(object); !added) return added.error();
+    }
+    for (const ProgramEntry& program : tables_->deployment.programs) {
+      if (Status added = add_program(program); !added) return added.error();
+    }
+    for (const ProgramEntry& program : tables_->deployment.programs) {
+      for (const FeedEntry& feed : program.feeds) {
+        if (Status added = add_feed(program.name, feed); !added) return added.error();
+      }
+    }
+    return std::shared_ptr<const Tables>{tables_};
+  }
+
+ private:
+  Result<std::uint8_t> mechanism(const PluginUse& use) {
+    auto& mechanisms = tables_->mechanisms;
+    const auto same = std::find_if(mechanisms.begin(), mechanisms.end(), [&](const Mechanism& m) {
+      return m.name == use.name && m.config == use.config;
+    });
+    if (same != mechanisms.end()) return static_cast<std::uint8_t>(same - mechanisms.begin());
+    const Plugin* plugin = tables_->catalogue->find(PARLEY_KIND_AUTHENTICATOR, use.name);
+    if (plugin == nullptr) return missing("authenticator", use.name, "[[authentication]]");
+    if (mechanisms.size() == mechanisms_count_max) {
+      return Error{ErrorCode::Configuration,
+                   "[[authentication]]: expected at most 255 different mechanisms"};
+    }
+    mechanisms.push_back(
+        {.name = use.name,
+         .factory = static_cast<const AuthenticatorFactory*>(plugin->factory.get()),
+         .config = use.config,
+         .guarantees = plugin->descriptor->guarantees});
+    return static_cast<std::uint8_t>(mechanisms.size() - 1);
+  }
+
+  Status add_authentication(const AuthenticationRule& rule, bool auditable) {
+    Tables::CoveredAuthentication covered{.scope = rule.scope, .auditable = auditable, .route = {}};
+    for (const PluginUse& use : rule.mechanisms) {
+      Result<std::uint8_t> index = mechanism(use);
+      if (!index) return index.error();
+      covered.route.accepts.push_back(*index);
+    }
+    if (covered.route.accepts.empty()) {
+      return Error{ErrorCode::Configuration, "[[authentication]]: expected at least one mechanism"};
+    }
+    covered.route.seals = covered.route.accepts.front();
+    covered.route.line = rule.scope.line;
+    tables_->authentication_rules.push_back(std::move(covered));
+    return {};
+  }
+
+  Status add_dissemination(const DisseminationRule& rule) {
+    Tables::CoveredDissemination covered{.scope = rule.scope, .route = {}};
+    for (const DisseminationStage& stage : rule.stages) {
+      const auto* factory = tables_->catalogue->disseminator(stage.disseminator.name);
+      if (factory == nullptr) {
+        return missing("disseminator", stage.disseminator.name, "[[dissemination]]");
+      }
+      covered.route.stages.push_back({factory, stage.disseminator.config, stage.escalate_after});
+    }
+    covered.route.nested_below = rule.nested_below;
+    covered.route.line = rule.scope.line;
+    tables_->dissemination_rules.push_back(std::move(covered));
+    return {};
+  }
+
+  /// Nothing where nobody says who of the hosts is there.
+  std::optional<CaretakerOptions> caretaker_of(const ObjectEntry& entry) const {
+    const Wire* oracle = wire_from(port_presence, entry.wires);
+    if (oracle == nullptr) return std::nullopt;
+    const Deployment& deployment = tables_->deployment;
+    const auto hierarchy = hierarchy_of(entry, deployment.programs);
+    PARLEY_ASSERT(hierarchy != deployment.programs.end() && "the deployment was not checked");
+    const auto position = static_cast<std::size_t>(hierarchy - deployment.programs.begin());
+    const Config& wanted = deployment.objects[oracle->to.value - 1u].object.config;
+    return CaretakerOptions{.hierarchy = object_instance(deployment.objects.size() + position),
+                            .hosts = entry.membership.members | entry.standby,
+                            .members_count = entry.membership.members.size(),
+                            .replace_after = wanted.duration("replace_after")};
+  }
+
+  Status add_object(const ObjectEntry& entry) {
+    const std::string user = "[[object]] " + entry.name;
+    const ObjectFactory* type = tables_->catalogue->object(entry.object.name);
+    if (type == nullptr) return missing("object", entry.object.name, user);
+    const BackendFactory* backend = tables_->catalogue->backend(entry.backend.name);
+    if (backend == nullptr) return missing("backend", entry.backend.name, user);
+    if (tables_->catalogue->store(entry.store.name) == nullptr) {
+      return missing("store", entry.store.name, user);
+    }
+    const std::uint64_t promises =
+        tables_->catalogue->find(PARLEY_KIND_BACKEND, entry.backend.name)->descriptor->guarantees;
+    const std::uint64_t needs =
+        tables_->catalogue->find(PARLEY_KIND_OBJECT, entry.object.name)->descriptor->guarantees;
+    const bool keeps_log = (promises & PARLEY_GUARANTEE_LOG) != 0;
+    if ((needs & PARLEY_GUARANTEE_NEEDS_LOG) != 0 && !keeps_log) {
+      return Error{ErrorCode::Configuration,
+                   user + ": expected a backend that commits any number of methods for " +
+                       entry.object.name + ", found " + entry.backend.name};
+    }
+    std::unique_ptr<Object> object = type->create(entry.object.config);
+    if (keeps_log) object = std::make_unique<SessionObject>(std::move(object));
+    tables_->objects.push_back(std::move(object));
+    const EngineSpec engine{.object = *tables_->objects.back(),
+                            .memoises = keeps_log,
+                            .partitions = (promises & PARLEY_GUARANTEE_PARTITIONS) != 0,
+                            .hosts = entry.hosts(),
+                            .caretaker = caretaker_of(entry)};
+    InstanceRoute route{
+        .id = object_instance(tables_->instances.size()),
+        .name = entry.name,
+        .membership = std::make_shared<const Membership>(entry.membership),
+        .hosts = entry.hosts(),
+        .create =
+            [backend, engine, id = object_instance(tables_->instances.size()),
+             config = entry.backend.config, drift = clock_drift_max_ppm(tables_->deployment),
+             hash = tables_->hash, members = entry.membership.members,
+             checks = checks_bodies_](PrincipalId self, Component*) {
+              return std::make_unique<ObjectEngine>(engine,
+                                                    backend->create({.initial = engine.object,
+                                                                     .config = config,
+                                                                     .clock_drift_max_ppm = drift,
+                                                                     .hash = hash,
+                                                                     .instance = id,
+                                                                     .self = self,
+                                                                     .members = members,
+                                                                     .role_backend = &serve_object,
+                                                                     .checks_bodies = checks}));
+            },
+        .store = entry.store,
+        .wires = entry.wires};
+    route.layout = entry.layout;
+    if ((promises & PARLEY_GUARANTEE_RECOVERS) != 0) route.on_data_loss = OnDataLoss::Recover;
+    route.streams_recovery = (promises & PARLEY_GUARANTEE_STREAMS_RECOVERY) != 0;
+    tables_->instances.push_back(std::move(route));
+    return {};
+  }
+
+  /// Without a factory where the program names none.
+  Result<TopologyUse> topology_of(const ProgramEntry& entry, const std::string& user) const {
+    const auto& all = tables_->deployment.topologies;
+    const auto found = std::find_if(all.begin(), all.end(), [&](const TopologyEntry& topology) {
+      return topology.name == entry.topology;
+    });
+    if (entry.topology.empty() || found == all.end()) return TopologyUse{};
+    const TopologyFactory* factory = tables_->catalogue->topology(found->topology.name);
+    if (factory == nullptr) return missing("topology", found->topology.name, user);
+    TopologyUse use{.factory = factory,
+                    .config = &found->topology.config,
+                    .fanout = static_cast<std::uint32_t>(found->fanout),
+                    .period = found->period,
+                    .token_bytes_max = found->token_bytes_max,
+                    .oracle = !entry.wires.empty(),
+                    .fingerprint = fingerprint_of(found->topology),
+                    .instance = object_instance(tables_->instances.size())};
+    if (!use.oracle) return use;
+    // What the Oracle wants of its components.
+    const std::size_t oracle = entry.wires.front().to.value - 1u;
+    const Config& wanted = tables_->deployment.objects[oracle].object.config;
+    use.domain = static_cast<std::uint32_t>(wanted.integer("domain"));
+    use.lease = wanted.duration("lease");
+    use.detector = {.heartbeat = wanted.duration("heartbeat"),
+                    .silence_min = wanted.duration("silence_min")};
+    return use;
+  }
+
+  Status add_program(const ProgramEntry& entry) {
+    const std::string user = "[[program]] " + entry.name;
+    const ProgramFactory* program = tables_->catalogue->program(entry.program.name);
+    if (program == nullptr) return missing("program", entry.program.name, user);
+    const ComponentFactory* component = tables_->catalogue->component(entry.component.name);
+    if (component == nullptr && !entry.component.name.empty()) {
+      return missing("component", entry.component.name, user);
+    }
+    if (!entry.store.name.empty() && tables_->catalogue->store(entry.store.name) == nullptr) {
+      return missing("store", entry.store.name, user);
+    }
+    Result<TopologyUse> topology = topology_of(entry, user);
+    if (!topology) return topology.error();
+    InstanceRoute route{
+        .id = object_instance(tables_->instances.size()),
+        .name = entry.name,
+        .create =
+            [program, config = entry.program.config, hash = tables_->hash, checks = checks_bodies_,
+             topology = *topology](PrincipalId self, Component* application) {
+              return program->create(
+                  {.self = self,
+                   .config = config,
+                   .component = application,
+                   .hash = hash,
+                   .engine = &run_role,
+                   .checks_bodies = checks,
+                   .agents = &run_agents,
+                   .topology = topology.factory == nullptr ? nullptr : &topology});
+            },
+        .store = entry.store,
+        .wires = entry.wires,
+        .layout = entry.layout,
+        .roles = program->roles(entry.program.config)};
+    Membership membership{.epoch = Epoch{1}};
+    for (const RoleMembers& role : route.roles) {
+      if (!(membership.members & role.members).empty()) {
+        return Error{ErrorCode::Configuration,
+                     user + ": expected everybody to play one role, found '" + role.name +
+                         "' with somebody who has another one"};
+      }
+      membership.members |= role.members;
+    }
+    membership.order = membership.members.members();
+    route.hosts = membership.members;
+    route.membership = std::make_shared<const Membership>(std::move(membership));
+    if (component != nullptr) {
+      route.create_component = [component, config = entry.component.config](PrincipalId self) {
+        return component->create(self, config);
+      };
+    }
+    tables_->instances.push_back(std::move(route));
+    return {};
+  }
+
+  /// Effect: every node that has both the output and the input passes the one on to the other.
+  Status add_feed(const std::string& program, const FeedEntry& entry) {
+    const InstanceRoute* to = tables_->instance(entry.program);
+    std::vector<Feed> feeds;
+    for (const RoleMembers& giver : tables_->instance(program)->roles) {
+      const std::optional<PortId> output = port_named(giver.outputs, entry.output);
+      for (const RoleMembers& taker : to == nullptr ? std::vector<RoleMembers>{} : to->roles) {
+        const std::optional<PortId> input = port_named(taker.inputs, entry.input);
+        const PrincipalSet nodes = giver.members & taker.members;
+        if (output && input && !nodes.empty()) feeds.push_back({nodes, *output, to->id, *input});
+      }
+    }
+    if (feeds.empty()) {
+      return Error{ErrorCode::Configuration, "[[program]] " + program +
+                                                 ": feeds: expected a node with output '" +
+                                                 entry.output + "' and with input '" + entry.input +
+                                                 "' of '" + entry.program + "', found none"};
+    }
+    for (InstanceRoute& route : tables_->instances) {
+      if (route.name == program) route.feeds.insert(route.feeds.end(), feeds.begin(), feeds.end());
+    }
+    return {};
+  }
+
+  std::shared_ptr<Tables> tables_;
+  bool checks_bodies_;
+};
+
+}  // namespace
+
+Result<std::shared_ptr<const Tables>> make_tables(const Deployment& deployment,
+                                                  const Catalogue& catalogue, HashFunction hash,
+                                                  bool checks_bodies) {
+  return TablesBuilder{deployment, catalogue, hash, checks_bodies}.build();
+}
+
+}  // namespace parley

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/checkers/program/role_watch.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/overloaded.h"
+#include "core/pool/notes.h"
+
+namespace parley {
+namespace {
+
+/// When a log is replaced depends on the size of snapshots, in which a component has a part.
+bool is_compaction(std::string_view name) {
+  return name == program_notes::compacted.name;
+}
+
+bool is_same(const Note& due, const NamedNote& found) {
+  return found.name == due.declaration->name && found.values == due.values &&
+         equal(found.detail, due.detail);
+}
+
+}  // namespace
+
+RoleWatch::RoleWatch(const Spec& spec) : spec_(spec) {
+  for (const RoleMembers& role : spec_.program.roles(spec_.constants)) hosts_ |= role.members;
+}
+
+std::optional<Divergence> RoleWatch::on_boot(const Recovered& recovered,
+                                             std::span<const NamedNote> notes) {
+  machine_ = spec_.program.create(
+      {.self = spec_.self, .config = spec_.constants, .component = &answers_, .engine = &run_role});
+  return step(Start{spec_.self, std::make_shared<const Membership>(), recovered}, notes);
+}
+
+std::optional<Divergence> RoleWatch::on_input(const NodeInput& input,
+                                              std::span<const NamedNote> notes) {
+  const auto is_own = [&](InstanceId instance) { return instance == spec_.instance; };
+  // As Node hands them on.
+  return std::visit(
+      overloaded{
+          [&](const Arrived& arrived) {
+            const FrameView& frame = arrived.frame;
+            const bool heard = is_own(frame.instance) && hosts_.contains(frame.issuer) &&
+                               frame.type != type_acknowledgement;
+            return heard ? step(Deliver{frame.issuer, frame.type, frame.record}, notes)
+                         : rest(notes);
+          },
+          [&](const Request& request) {
+            return is_own(request.instance)
+                       ? step(Submit{request.request, request.port, request.value}, notes)
+                       : rest(notes);
+          },
+          [&](const NodeTimerFired& fired) {
+            const bool of_role =
+                is_own(fired.key.instance) && fired.key.owner == TimerKey::Owner::Machine;
+            return of_role ? step(TimerFired{TimerId{static_cast<std::uint32_t>(fired.key.timer)}},
+                                  notes)
+                           : rest(notes);
+          },
+          [&](const NodeMembershipChanged& change) {
+            return is_own(change.instance) ? step(MembershipChanged{change.membership}, notes)
+                                           : rest(notes);
+          },
+          [&](const auto&) { return rest(notes); },
+      },
+      input);
+}
+
+/// What is none of the role's business must not have moved it.
+std::optional<Divergence> RoleWatch::rest(std::span<const NamedNote> notes) {
+  effects_.clear();
+  take(notes);
+  return compare();
+}
+
+void RoleWatch::take(std::span<const NamedNote> notes) {
+  notes_.clear();
+  for (const NamedNote& note : notes) {
+    if (note.instance == spec_.instance && !is_compaction(note.name)) notes_.push_back(note);
+  }
+  answers_.begin(notes_);
+}
+
+std::optional<Divergence> RoleWatch::step(const Input& input, std::span<const NamedNote> notes) {
+  take(notes);
+  effects_.clear();
+  machine_->step(input, effects_);
+  while (!effects_.empty() && std::holds_alternative<Draw>(effects_.back())) {
+    const std::uint64_t bound = std::get<Draw>(effects_.back()).bound;
+    effects_.pop_back();
+    // A node that does not tell is asked for a firing that is not there.
+    machine_->step(Drawn{answers_.choose(bound).value_or(0)}, effects_);
+  }
+  for (const Effect& effect : effects_) {
+    const Persist* persist = std::get_if<Persist>(&effect);
+    if (persist != nullptr && std::holds_alternative<Snapshot>(persist->change)) {
+      answers_.compacted();
+    }
+  }
+  return compare();
+}
+
+std::optional<Divergence> RoleWatch::compare() const {
+  std::size_t next = 0;
+  for (const Effect& effect : effects_) {
+    const Note* due = std::get_if<Note>(&effect);
+    if (due == nullptr || is_compaction(due->declaration->name)) continue;
+    if (next == notes_.size()) return Divergence{&effect, nullptr};
+    if (!is_same(*due, notes_[next])) return Divergence{&effect, &notes_[next]};
+    ++next;
+  }
+  if (next < notes_.size()) return Divergence{nullptr, &notes_[next]};
+  return std::nullopt;
+}
+
+}  // namespace parley

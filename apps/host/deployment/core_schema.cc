@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/deployment/core_schema.h"
+
+#include <algorithm>
+
+#include "core/base/assert.h"
+#include "core/base/limits.h"
+
+namespace parley::core_schema {
+namespace {
+
+constexpr std::int64_t millisecond = 1'000'000;
+constexpr std::int64_t hour = 3'600'000 * millisecond;
+
+constexpr parley_field deployment_fields[] = {
+    {"name", type_name, 1, nullptr, 0, 0, "Name of the deployment; part of every evidence."},
+    {"data_dir", type_path, 1, nullptr, 0, 0, "Where stores and keys live, one folder per node."},
+};
+
+constexpr parley_field plugins_fields[] = {
+    {"directories", type_paths, 0, "[]", 0, 0,
+     "Where plugin files are; empty: those that came with this parley."},
+};
+
+constexpr parley_field principal_fields[] = {
+    {"address", type_address, 1, nullptr, 0, 0, "host:port of the node's link listener."},
+    {"metrics", type_address, 0, "", 0, 0, "host:port of its HTTP listener; none without it."},
+    {"resp", type_address, 0, "", 0, 0, "host:port of its Redis port; none without it."},
+};
+
+constexpr parley_field link_fields[] = {
+    {"between", type_pair, 0, "", 0, 0, "Both directions: \"a <-> b\"."},
+    {"from", type_groups, 0, "*", 0, 0, "Principals or groups that send."},
+    {"to", type_groups, 0, "*", 0, 0, "Principals or groups that receive."},
+    {"kind", type_choice, 0, "tcp", 0, 0, "What carries the frames."},
+    {"private", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
+     "Nobody else can read or write on this link (same host, cable, tunnel)."},
+    {"clock_drift_max", type_drift, 0, "200000ppm", 0, 1'000'000,
+     "How much faster one end's clock may run than the other's."},
+};
+
+constexpr parley_field authentication_fields[] = {
+    {"between", type_pair, 0, "", 0, 0, "Both directions: \"a <-> b\"."},
+    {"from", type_groups, 0, "*", 0, 0, "Principals or groups that issue."},
+    {"to", type_groups, 0, "*", 0, 0, "Principals or groups that verify."},
+    {"types", type_instances, 0, "[]", 0, 0, "Objects whose statements are meant; empty: all."},
+    {"mechanisms", type_plugins, 1, nullptr, 0, 0, "The first seals, all listed are accepted."},
+};
+
+constexpr parley_field non_repudiation_fields[] = {
+    {"between", type_pair, 0, "", 0, 0, "Both directions: \"a <-> b\"."},
+    {"from", type_groups, 0, "*", 0, 0, "Principals or groups that issue."},
+    {"to", type_groups, 0, "*", 0, 0, "Principals or groups that verify."},
+    {"types", type_instances, 0, "[]", 0, 0, "Objects whose statements are meant; empty: all."},
+    {"mechanism", type_plugin, 0, "", 0, 0, "The one mechanism; or `mechanisms`."},
+    {"mechanisms", type_plugins, 0, "[]", 0, 0, "The first seals, all listed are accepted."},
+};
+
+constexpr parley_field dissemination_fields[] = {
+    {"between", type_pair, 0, "", 0, 0, "Both directions: \"a <-> b\"."},
+    {"from", type_groups, 0, "*", 0, 0, "Principals or groups that publish."},
+    {"to", type_groups, 0, "*", 0, 0, "Principals or groups that verify."},
+    {"types", type_instances, 0, "[]", 0, 0, "Objects whose statements are meant; empty: all."},
+    {"stages", type_stages, 1, nullptr, 0, 0, "Tried in turn; then to all verifiers, always."},
+    {"batch", type_later, 0, "", 0, 0, "Several statements in one."},
+    {"references", type_references, 0, "nested", 0, 0,
+     "How records go that a statement refers to."},
+    {"compress", type_later, 0, "", 0, 0, "Compressed records."},
+    {"collect", type_later, 0, "", 0, 0, "Answers collected on the way."},
+};
+
+constexpr parley_field stage_fields_table[] = {
+    {"use", type_name, 1, nullptr, 0, 0, "Name of a disseminator plugin."},
+    {"escalate_after", PARLEY_FIELD_DURATION, 0, "50ms", millisecond, hour,
+     "Without progress for this long, the next stage begins."},
+    {"target", type_later, 0, "", 0, 0, "Where the stage goes first."},
+};
+
+constexpr parley_field references_fields_table[] = {
+    {"nested_below", PARLEY_FIELD_SIZE, 1, nullptr, 0,
+     static_cast<std::int64_t>(limits::frame_size_max), "Smaller records go along."},
+};
+
+constexpr parley_field use_fields_table[] = {
+    {"use", type_name, 1, nullptr, 0, 0, "Name of a plugin."},
+};
+
+constexpr parley_field object_fields[] = {
+    {"name", type_name, 1, nullptr, 0, 0, "Name of the object, unique in the deployment."},
+    {"type", type_plugin, 1, nullptr, 0, 0, "Object plugin: its methods and state."},
+    {"members", type_groups, 1, nullptr, 0, 0, "Replicas, in protocol order."},
+    {"learners", type_groups, 0, "[]", 0, 0, "Nodes that follow and count in no quorum."},
+    {"standby", type_groups, 0, "[]", 0, 0,
+     "Nodes that host it and may become members in place of others."},
+    {"backend", type_plugin, 1, nullptr, 0, 0, "Consensus backend plugin."},
+    {"configuration", PARLEY_FIELD_STRING, 0, "", 0, 0,
+     "Object of type oracle that decides its members, or knows who of them is gone."},
+    {"store", type_plugin, 1, nullptr, 0, 0, "Store plugin of each replica."},
+};
+
+constexpr parley_field program_fields[] = {
+    {"name", type_name, 1, nullptr, 0, 0, "Name of the program, unique in the deployment."},
+    {"source", type_path, 0, "", 0, 0, "A .mommie or .pf file, run as it is; or `use`."},
+    {"use", type_name, 0, "", 0, 0, "A program plugin; or `source`."},
+    {"constants", type_constants, 0, "{}", 0, 0,
+     "The program's constants; sets of principals by the name of a group."},
+    {"requires", type_path, 0, "", 0, 0,
+     "The .pf file that the application was written for; the program may be a stronger one."},
+    {"component", type_plugin, 0, "", 0, 0, "Component plugin: the application side."},
+    {"store", type_plugin, 0, nullptr, 0, 0,
+     "Store plugin of each node, for what has to outlive a crash."},
+    {"topology", type_name, 0, "", 0, 0, "A [[topology]], for protocols over properties."},
+    {"feeds", type_constants, 0, "{}", 0, 0,
+     "Outputs that are inputs of other programs: OUTPUT = \"PROGRAM.INPUT\"."},
+};
+
+constexpr parley_field topology_fields[] = {
+    {"name", type_name, 1, nullptr, 0, 0, "Name of the topology, unique in the deployment."},
+    {"use", type_name, 1, nullptr, 0, 0, "Topology plugin."},
+    {"fanout", PARLEY_FIELD_INT, 0, "8", 2, 64, "Members that an entity has at most."},
+    {"period", PARLEY_FIELD_DURATION, 0, "100ms", millisecond / 10, hour,
+     "Time between the rounds that a leader begins."},
+    {"token_size_max", PARLEY_FIELD_SIZE, 0, "3KiB", 256, 60 << 10, "Sets are cut to fit."},
+};
+
+constexpr parley_field oracle_fields[] = {
+    {"static", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
+     "There is no Oracle: everybody takes part from the beginning, for ever."},
+    {"members", type_groups, 0, "[]", 0, 0, "Its replicas; without them, the first principal."},
+    {"backend", type_plugin, 0, "multi_paxos", 0, 0, "Consensus backend plugin."},
+    {"store", type_plugin, 0, "journal", 0, 0, "Store plugin of each replica."},
+    {"configuration", PARLEY_FIELD_STRING, 0, "", 0, 0,
+     "As of objects: \"oracle\" has others take the place of its own replicas that are gone."},
+    {"domain", PARLEY_FIELD_INT, 0, "0", 0, 65'536,
+     "So many principals in a row have an Oracle of their own, below this one; 0: one has all."},
+    {"detector", type_constants, 0, "{}", 0, 0,
+     "When a component is gone: lease, heartbeat and silence_min, as of object type oracle."},
+};
+
+constexpr parley_field limits_fields[] = {
+    // Less than a backend's message would keep it from ever going on.
+    {"frame_size_max", PARLEY_FIELD_SIZE, 0, "16MiB", std::int64_t{4} << 20,
+     static_cast<std::int64_t>(limits::frame_size_max), "Largest frame sent or accepted."},
+    {"link_queue_size_max", PARLEY_FIELD_SIZE, 0, "64MiB", 65'536,
+     static_cast<std::int64_t>(limits::link_queue_bytes_max), "Bytes waiting for one peer."},
+    {"publications_count_max", PARLEY_FIELD_INT, 0, "65536", 16,
+     static_cast<std::int64_t>(limits::publications_count_max),
+     "Unfinished publications of a node."},
+};
+
+constexpr parley_field log_fields[] = {
+    {"level", type_choice, 0, "info", 0, 0, "Least severe messages written."},
+};
+
+constexpr parley_field trace_fields[] = {
+    {"file", type_path, 0, "", 0, 0, "Binary trace of every input and effect; none without it."},
+};
+
+constexpr parley_field check_fields[] = {
+    {"refinement", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
+     "Check every step of the objects against the ADO model; a violation ends the process."},
+    {"programs", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
+     "Run each program's source beside it; what differs first is logged and counted."},
+};
+
+constexpr parley_field keys_fields[] = {
+    {"epoch", PARLEY_FIELD_INT, 0, "1", 1, 1'000'000, "Raise it to make all keys anew."},
+};
+
+constexpr parley_field resp_fields[] = {
+    {"object", type_name, 1, nullptr, 0, 0, "Object that the Redis ports serve."},
+    {"request_timeout", PARLEY_FIELD_DURATION, 0, "5s", millisecond, hour,
+     "A command is answered by then, whatever became of it."},
+    {"clients_max", PARLEY_FIELD_INT, 0, "10000", 1, 1'000'000, "Connections of one node."},
+    {"bulk_max", PARLEY_FIELD_SIZE, 0, "1MiB", 1024, std::int64_t{4} << 20,
+     "Largest key, value or other word of a command."},
+    {"idle_timeout", PARLEY_FIELD_DURATION, 0, "0s", 0, 24 * hour,
+     "A client that says nothing for so long is left; 0s: never."},
+    {"auth_file", PARLEY_FIELD_STRING, 0, "", 0, 0,
+     "File with the password that clients must say; without it, none."},
+    {"login_timeout", PARLEY_FIELD_DURATION, 0, "10s", millisecond, hour,
+     "A client that has not said the password by then is left."},
+    {"tls_certificate_file", type_path, 0, "", 0, 0,
+     "Certificate chain (PEM); with it, clients must speak TLS."},
+    {"tls_key_file", PARLEY_FIELD_STRING, 0, "", 0, 0, "Private key of the certificate (PEM)."},
+    {"memory_quota", PARLEY_FIELD_SIZE, 0, "0B", 0, std::int64_t{1} << 50,
+     "Most data that the object may hold; 0B derives it from the members' memory limits."},
+    {"clock_skew_max", PARLEY_FIELD_DURATION, 0, "1s", 10 * millisecond, hour,
+     "Largest difference between wall clocks that still counts as agreement."},
+    {"pipeline_max", PARLEY_FIELD_SIZE, 0, "0B", 0, std::int64_t{1} << 40,
+     "Requests that a client may send before it reads; 0B derives it from the memory limit."},
+    {"replies_max", PARLEY_FIELD_SIZE, 0, "0B", 0, std::int64_t{1} << 40,
+     "Unread replies of all clients of a node; 0B derives it from the memory limit."},
+};
+
+constexpr CoreTable all_tables[] = {
+    {"deployment", TableForm::Table, true, deployment_fields, "Identity."},
+    {"plugins", TableForm::Table, false, plugins_fields, "Plugin files."},
+    {"principals", TableForm::NamedTables, true, principal_fields,
+     "One line a node: its listeners."},
+    {"groups", TableForm::NamedLists, false, {}, "Named sets of principals and groups."},
+    {"link", TableForm::Array, false, link_fields, "Links between nodes; the first match wins."},
+    {"authentication", TableForm::Array, false, authentication_fields,
+     "How statements convince verifiers; the first match wins."},
+    {"non_repudiation", TableForm::Array, false, non_repudiation_fields,
+     "How statements convince auditors; the first match wins."},
+    {"dissemination", TableForm::Array, false, dissemination_fields,
+     "Where publications go first; the first match wins."},
+    {"object", TableForm::Array, false, object_fields, "Replicated objects."},
+    {"program", TableForm::Array, false, program_fields, "Programs."},
+    {"limits", TableForm::Table, false, limits_fields, "Bounds."},
+    {"log", TableForm::Table, false, log_fields, "Messages."},
+    {"trace", TableForm::Table, false, trace_fields, "Trace file."},
+    {"keys", TableForm::Table, false, keys_fields, "Key files."},
+    {"check", TableForm::Table, false, check_fields, "Online checking."},
+    {"resp", TableForm::Table, false, resp_fields, "Redis protocol."},
+    {"topology", TableForm::Array, false, topology_fields, "How values travel in a hierarchy."},
+    {"oracle", TableForm::Table, false, oracle_fields, "Who decides on members."},
+};
+
+constexpr std::string_view references_forms[] = {"digest", "nested"};
+constexpr std::string_view link_kinds[] = {"tcp", "udp", "multicast"};
+constexpr std::string_view log_levels[] = {"trace", "debug", "info", "warn", "error"};
+
+}  // namespace
+
+std::span<const CoreTable> tables() {
+  return all_tables;
+}
+
+const CoreTable& table(std::string_view name) {
+  const auto found = std::find_if(std::begin(all_tables), std::end(all_tables),
+                                  [&](const CoreTable& entry) { return entry.name == name; });
+  PARLEY_ASSERT(found != std::end(all_tables));
+  return *found;
+}
+
+std::span<const parley_field> stage_fields() {
+  return stage_fields_table;
+}
+
+std::span<const parley_field> references_fields() {
+  return references_fields_table;
+}
+
+std::span<const parley_field> use_fields() {
+  return use_fields_table;
+}
+
+std::span<const std::string_view> choices_of(std::string_view key) {
+  if (key == "kind") return link_kinds;
+  if (key == "references") return references_forms;
+  PARLEY_ASSERT(key == "level");
+  return log_levels;
+}
+
+parley_kind plugin_kind_of(std::string_view key) {
+  if (key == "type") return PARLEY_KIND_OBJECT;
+  if (key == "backend") return PARLEY_KIND_BACKEND;
+  if (key == "store") return PARLEY_KIND_STORE;
+  if (key == "component") return PARLEY_KIND_COMPONENT;
+  if (key == "stages") return PARLEY_KIND_DISSEMINATOR;
+  PARLEY_ASSERT(key == "mechanism" || key == "mechanisms");
+  return PARLEY_KIND_AUTHENTICATOR;
+}
+
+}  // namespace parley::core_schema

@@ -1,0 +1,466 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// [[object]]: what is replicated, by whom, on what.
+#include <algorithm>
+#include <map>
+
+#include "apps/host/deployment/reading.h"
+#include "apps/lang/mommie/interpreted_program.h"
+#include "core/api/call.h"
+#include "core/api/configuration.h"
+#include "core/api/presence.h"
+#include "core/base/limits.h"
+#include "core/text/units.h"
+
+namespace parley {
+namespace {
+
+class ObjectsSection {
+ public:
+  explicit ObjectsSection(Reading& reading) : reading_(reading) {}
+
+  void read(TableReader& table) {
+    ObjectEntry object{.line = reading_.line_of(table.place())};
+    object.name = table.text("name");
+    claim_instance_name(table);
+    // All three are read, so that one's errors do not hide another's.
+    const bool has_object = read_plugin_key(table, "type", object.object);
+    const bool has_store = read_plugin_key(table, "store", object.store);
+    read_members(table, object);
+    const bool has_backend = read_backend(table, object);
+    const std::string master = table.text("configuration");
+    if (!has_object || !has_backend || !has_store) return;
+    if (const TomlEntry* entry = table.entry("configuration"); entry != nullptr) {
+      masters_.try_emplace(reading_.deployment.objects.size(), Named{master, entry->value.span});
+    }
+    places_.push_back(table.place());
+    entries_.push_back({*table.entry("backend"), *table.entry("store")});
+    const TomlEntry* members = table.entry("members");
+    reading_.object_places.push_back(members == nullptr ? table.place() : members->value.span);
+    reading_.deployment.objects.push_back(std::move(object));
+  }
+
+  /// Effect: what objects need of each other and of their backends is there, or said.
+  void finish(TableReader& root) {
+    supply_oracle(root);
+    supply_master();
+    for (const auto& [position, named] : masters_) wire_master(position, named);
+    for (std::size_t i = 0; i < reading_.deployment.objects.size(); ++i) check_needs(i);
+  }
+
+ private:
+  struct Named {
+    std::string name;
+    SourceSpan place;
+  };
+  struct Entries {
+    TomlEntry backend;
+    TomlEntry store;
+  };
+
+  void read_members(TableReader& table, ObjectEntry& object) {
+    Membership& membership = object.membership;
+    membership.epoch = Epoch{1};
+    if (const TomlEntry* entry = table.entry("members")) {
+      table.record("members", entry);
+      membership.order = resolve_list(reading_, "members", entry->value);
+      membership.members = set_of(membership.order);
+    }
+    membership.learners = read_others(table, "learners", membership.members, "a learner");
+    object.standby =
+        read_others(table, "standby", membership.members | membership.learners, "standing by");
+  }
+
+  /// One that was compiled from a program has constants, of which it may assume something.
+  bool read_backend(TableReader& table, ObjectEntry& object) {
+    const TomlEntry* entry = table.entry("backend");
+    const PluginSchema* plugin =
+        entry == nullptr ? nullptr : named_plugin(reading_, PARLEY_KIND_BACKEND, entry->value);
+    if (plugin == nullptr || plugin->program.text.empty()) {
+      return read_plugin_key(table, "backend", object.backend);
+    }
+    table.record("backend", entry);
+    TomlValue constants{.kind = TomlValue::Kind::Table, .span = entry->value.span};
+    std::copy_if(entry->value.entries.begin(), entry->value.entries.end(),
+                 std::back_inserter(constants.entries),
+                 [](const TomlEntry& each) { return each.key != "use"; });
+    ReadProgram read{.instance = object.name,
+                     .user = "the backend of object '" + object.name + '\'',
+                     .is_plugin = true,
+                     .place = constants.span};
+    const GivenConstants given{.table = constants,
+                               .path = table.path() + ".backend",
+                               .title = "backend '" + plugin->name + '\'',
+                               .members = &object.membership.members};
+    if (!read_program(reading_, plugin->program, given, read)) return false;
+    object.backend = {plugin->name, read.constants};
+    object.layout = program_layout(read.text->program());
+    reading_.backends.push_back(std::move(read));
+    return true;
+  }
+
+  /// An optional list, none of whom may be among those listed before.
+  PrincipalSet read_others(TableReader& table, std::string_view key, const PrincipalSet& before,
+                           std::string_view what) {
+    const TomlEntry* entry = table.entry(key);
+    table.record(key, entry);
+    if (entry == nullptr) return {};
+    const TomlValue& value = entry->value;
+    // "No learners" may be said.
+    if (value.kind == TomlValue::Kind::Array && value.items.empty()) return {};
+    const PrincipalSet others = set_of(resolve_list(reading_, key, value));
+    const PrincipalSet both = others & before;
+    if (!both.empty()) {
+      reading_.diagnostics.error(
+          codes::listed_twice, value.span,
+          "principal '" + reading_.deployment.principals[both.members().front().value].name +
+              "' is a member and " + std::string{what});
+    }
+    return others;
+  }
+
+  bool has(parley_kind kind, const PluginUse& use, parley_guarantee guarantee) const {
+    const PluginSchema* schema = reading_.plugins.find(kind, use.name);
+    return schema != nullptr && schema->has(guarantee);
+  }
+
+  /// Whether something has the name, right or faulty.
+  bool is_claimed(std::string_view name) const {
+    const auto& names = reading_.instances;
+    return std::find(names.begin(), names.end(), name) != names.end();
+  }
+
+  /// Effect: objects that need a configuration master and name none share one that
+  /// is added as if the file had it, at the line of the first one's backend. So a
+  /// backend is changed in one line.
+  void supply_master() {
+    std::vector<std::size_t> without;
+    for (std::size_t i = 0; i < places_.size(); ++i) {
+      if (needs_master(i) && !masters_.contains(i)) without.push_back(i);
+    }
+    if (without.empty()) return;
+    if (is_claimed(oracle_name) && !has_oracle_) return report_without_master(without);
+    if (!has_oracle_ && !add_object(master_table(without))) return;  // Why not is said.
+    for (const std::size_t each : without) {
+      masters_.emplace(each, Named{std::string{oracle_name}, places_[each]});
+    }
+  }
+
+  /// Effect: reads a table that is not in the file as if it were its last [[object]].
+  bool add_object(const TomlValue& table) {
+    TableReader reader{reading_,     table,      "object[" + std::to_string(places_.size()) + ']',
+                       "[[object]]", table.span, core_schema::table("object").fields};
+    const std::size_t before = places_.size();
+    read(reader);
+    reader.finish();
+    return places_.size() > before;
+  }
+
+  /// Effect: [oracle] becomes an object that everybody hosts. It is there without being named
+  /// where programs run on a hierarchy, for somebody has to say who is in it.
+  void supply_oracle(TableReader& root) {
+    const TomlEntry* given = root.entry("oracle");
+    const TomlEntry* detector = nullptr;
+    TomlValue table{.kind = TomlValue::Kind::Table};
+    if (given != nullptr) table.span = given->key_span;
+    read_table(reading_, root, "oracle", [&](TableReader& keys) {
+      reading_.static_members = keys.boolean("static");
+      if (reading_.static_members) refuse_keys_beside_static(given->value);
+      detector = keys.entry("detector");
+      for (const char* key : {"members", "backend", "store", "configuration"}) {
+        const TomlEntry* entry = keys.entry(key);
+        keys.record(key, entry);
+        if (entry != nullptr) table.entries.push_back(*entry);
+      }
+      reading_.domain = static_cast<std::size_t>(keys.integer("domain"));
+      table.entries.push_back({"type", table.span, oracle_type(keys)});
+    });
+    const SourceSpan program = first_on_topology(root);
+    has_hierarchy_ = program != SourceSpan{};
+    const bool is_wanted = given != nullptr || program != SourceSpan{};
+    if (reading_.static_members || !is_wanted || reading_.deployment.principals.empty()) return;
+    if (given == nullptr && is_claimed(oracle_name)) return report_hidden_oracle(program);
+    if (given == nullptr) table.span = program;
+    complete_oracle(table);
+    has_oracle_ = add_object(table);
+    if (has_oracle_ && detector != nullptr) check_lease(detector->value.span);
+    if (has_oracle_ && reading_.domain > 0) add_domain_oracles(table);
+  }
+
+  void refuse_keys_beside_static(const TomlValue& oracle) {
+    for (const TomlEntry& entry : oracle.entries) {
+      if (entry.key == "static") continue;
+      reading_.diagnostics
+          .error(codes::contradiction, entry.key_span,
+                 "[oracle] has '" + entry.key + "', and 'static' says that there is no Oracle")
+          .suggest("leave out one of them");
+    }
+  }
+
+  void report_hidden_oracle(SourceSpan program) {
+    reading_.diagnostics
+        .error(codes::name_taken, program,
+               "an Oracle would be added for this program, but another object has its name, "
+               "'oracle'")
+        .suggest("leave that one out, if it is of type 'oracle': one serves objects and programs");
+  }
+
+  /// A component asks its Oracle a few times in a lease, and its clock are the heartbeats.
+  /// Precondition: the Oracle was added last.
+  void check_lease(SourceSpan place) {
+    constexpr std::int64_t beats_min = 3;
+    const auto& values = reading_.deployment.objects.back().object.config.values();
+    const auto lease = values.find("lease");
+    const auto heartbeat = values.find("heartbeat");
+    if (lease == values.end() || heartbeat == values.end()) return;  // One is wrong by itself.
+    const Duration least = beats_min * std::get<Duration>(heartbeat->second);
+    if (std::get<Duration>(lease->second) >= least) return;
+    reading_.diagnostics
+        .error(codes::out_of_range, place,
+               "lease: expected three heartbeats or more, which is " + duration_text(least) +
+                   ", found " + duration_text(std::get<Duration>(lease->second)))
+        .label("components would be silent most of the time");
+  }
+
+  /// The plugin and its own keys, as [oracle] has them.
+  TomlValue oracle_type(TableReader& keys) {
+    TomlValue type{.kind = TomlValue::Kind::Table, .span = keys.place()};
+    const TomlValue name{.kind = TomlValue::Kind::String, .span = keys.place(), .text = "oracle"};
+    type.entries.push_back({"use", keys.place(), name});
+    if (const TomlEntry* domain = keys.entry("domain")) type.entries.push_back(*domain);
+    const TomlEntry* detector = keys.entry("detector");
+    if (detector == nullptr) return type;
+    if (detector->value.kind != TomlValue::Kind::Table) {
+      report_type(reading_, "detector", "a table", detector->value)
+          .suggest("detector = { heartbeat = \"200ms\" }");
+      return type;
+    }
+    const std::vector<TomlEntry>& own = detector->value.entries;
+    type.entries.insert(type.entries.end(), own.begin(), own.end());
+    return type;
+  }
+
+  /// Effect: every domain has an Oracle, on its first three principals.
+  void add_domain_oracles(const TomlValue& above) {
+    constexpr std::size_t replicas = 3;
+    const auto& principals = reading_.deployment.principals;
+    const auto text = [&](std::string words) {
+      return TomlValue{
+          .kind = TomlValue::Kind::String, .span = above.span, .text = std::move(words)};
+    };
+    for (std::size_t first = 0; first < principals.size(); first += reading_.domain) {
+      TomlValue table = above;
+      std::erase_if(table.entries, [](const TomlEntry& entry) {
+        return entry.key != "type" && entry.key != "backend" && entry.key != "store";
+      });
+      TomlValue members{.kind = TomlValue::Kind::Array, .span = above.span};
+      TomlValue standby = members;
+      const std::size_t end = std::min(first + reading_.domain, principals.size());
+      for (std::size_t i = first; i < end; ++i) {
+        (i - first < replicas ? members : standby).items.push_back(text(principals[i].name));
+      }
+      const std::string name =
+          std::string{oracle_name} + '_' + std::to_string(first / reading_.domain + 1);
+      table.entries.push_back({"name", above.span, text(name)});
+      table.entries.push_back({"members", above.span, std::move(members)});
+      table.entries.push_back({"standby", above.span, std::move(standby)});
+      if (!add_object(table)) return;
+      reading_.domain_oracles.push_back(reading_.deployment.objects.size() - 1);
+    }
+  }
+
+  /// Where the file's first program with a topology stands.
+  static SourceSpan first_on_topology(TableReader& root) {
+    const TomlEntry* programs = root.entry("program");
+    if (programs == nullptr) return {};
+    for (const TomlValue& program : programs->value.items) {
+      if (program.find("topology") != nullptr) return program.span;
+    }
+    return {};
+  }
+
+  /// What [oracle] leaves out: one replica is enough for trying things.
+  void complete_oracle(TomlValue& table) {
+    const auto text = [&](std::string_view words) {
+      return TomlValue{
+          .kind = TomlValue::Kind::String, .span = table.span, .text = std::string{words}};
+    };
+    const auto add = [&](const char* key, TomlValue value) {
+      if (table.find(key) == nullptr) table.entries.push_back({key, table.span, std::move(value)});
+    };
+    add("name", text(oracle_name));
+    add("members", text(reading_.deployment.principals.front().name));
+    add("backend", text("multi_paxos"));
+    add("store", text("journal"));
+    const PrincipalSet members =
+        set_of(resolve_list(reading_, "members", table.find("members")->value));
+    TomlValue others{.kind = TomlValue::Kind::Array, .span = table.span};
+    for (std::uint32_t i = 0; i < reading_.deployment.principals.size(); ++i) {
+      if (members.contains(PrincipalId{i})) continue;
+      others.items.push_back(text(reading_.deployment.principals[i].name));
+    }
+    add("standby", std::move(others));
+  }
+
+  void report_without_master(const std::vector<std::size_t>& positions) {
+    for (const std::size_t each : positions) {
+      const ObjectEntry& object = reading_.deployment.objects[each];
+      reading_.diagnostics
+          .error(codes::needs_configuration, places_[each],
+                 "object '" + object.name + "': backend '" + object.backend.name +
+                     "' leaves the choice of members to a configuration master, and none is named")
+          .note("one would be added, but another object has its name, 'oracle'")
+          .suggest("add configuration = \"NAME\", an object of type 'oracle'");
+    }
+  }
+
+  /// All members of these objects decide; who only hosts one of them learns.
+  TomlValue master_table(const std::vector<std::size_t>& served) const {
+    const Entries& first = entries_[served.front()];
+    const SourceSpan place = first.backend.key_span;
+    const auto text = [&](std::string words) {
+      return TomlValue{.kind = TomlValue::Kind::String, .span = place, .text = std::move(words)};
+    };
+    TomlValue members{.kind = TomlValue::Kind::Array, .span = place};
+    TomlValue learners = members;
+    PrincipalSet deciding;
+    PrincipalSet hosts;
+    for (const std::size_t each : served) {
+      const ObjectEntry& object = reading_.deployment.objects[each];
+      hosts |= object.hosts();
+      for (const PrincipalId member : object.membership.order) {
+        if (deciding.contains(member)) continue;
+        deciding.insert(member);
+        members.items.push_back(text(reading_.deployment.principals[member.value].name));
+      }
+    }
+    (hosts - deciding).for_each([&](PrincipalId learner) {
+      learners.items.push_back(text(reading_.deployment.principals[learner.value].name));
+    });
+    TomlValue table{.kind = TomlValue::Kind::Table, .span = place};
+    table.entries = {
+        {"name", place, text(std::string{oracle_name})}, {"type", place, text("oracle")},
+        {"members", place, std::move(members)},          {"learners", place, std::move(learners)},
+        {"backend", place, text("multi_paxos")},         first.store};
+    return table;
+  }
+
+  bool needs_master(std::size_t position) const {
+    return has(PARLEY_KIND_BACKEND, reading_.deployment.objects[position].backend,
+               PARLEY_GUARANTEE_NEEDS_CONFIGURATION);
+  }
+
+  /// As many as there are objects: there is none.
+  std::size_t position_of(std::string_view name) const {
+    const auto& objects = reading_.deployment.objects;
+    const auto found = std::find_if(objects.begin(), objects.end(),
+                                    [&](const ObjectEntry& each) { return each.name == name; });
+    return static_cast<std::size_t>(found - objects.begin());
+  }
+
+  /// Whether it is its own configuration master, or that of its master, and so on.
+  bool decides_on_itself(std::size_t position) const {
+    std::size_t at = position;
+    for (std::size_t steps = 0; steps < masters_.size(); ++steps) {
+      const auto named = masters_.find(at);
+      if (named == masters_.end() || !needs_master(at)) return false;
+      at = position_of(named->second.name);
+      if (at == position) return true;
+    }
+    return false;
+  }
+
+  /// Effect: the object's questions about its members go to the object named.
+  void wire_master(std::size_t position, const Named& named) {
+    ObjectEntry& object = reading_.deployment.objects[position];
+    const auto& objects = reading_.deployment.objects;
+    const auto error = [&](const std::string& text) -> Diagnostic& {
+      return reading_.diagnostics.error(codes::bad_configuration, named.place,
+                                        "object '" + object.name + "': " + text);
+    };
+    const auto master = objects.begin() + static_cast<std::ptrdiff_t>(position_of(named.name));
+    if (master == objects.end() && is_claimed(named.name))
+      return;  // What is wrong with it is said.
+    if (master == objects.end() || master->object.name != "oracle") {
+      error("expected an object of type 'oracle', found '" + named.name + '\'')
+          .suggest("add an [[object]] of that type and name it here");
+      return;
+    }
+    if (decides_on_itself(position)) {
+      error("backend '" + object.backend.name +
+            "' leaves the choice of members to a configuration master, which would be itself")
+          .suggest("use a backend that decides on its members, such as \"multi_paxos\"");
+      return;
+    }
+    const PrincipalSet without = object.hosts() - master->hosts();
+    if (!without.empty()) {
+      error("'" + named.name + "' must be hosted by all nodes of it, and '" +
+            reading_.deployment.principals[without.members().front().value].name + "' is not")
+          .suggest("add it to the learners of '" + named.name + '\'');
+      return;
+    }
+    if (!needs_master(position) && !check_caretaker(object, named, error)) return;
+    object.wires.push_back(
+        {.from = needs_master(position) ? port_configuration : port_presence,
+         .to = object_instance(static_cast<std::size_t>(master - objects.begin())),
+         .port = port_call});
+  }
+
+  /// Where the backend decides on its members, who is gone has to be known from a hierarchy.
+  bool check_caretaker(const ObjectEntry& object, const Named& named, const auto& error) const {
+    if (!has(PARLEY_KIND_BACKEND, object.backend, PARLEY_GUARANTEE_RECONFIGURES)) {
+      error("backend '" + object.backend.name + "' keeps the members of the deployment")
+          .suggest("leave out `configuration`, or use backend \"multi_paxos\"");
+      return false;
+    }
+    if (reading_.domain > 0) {
+      error("expected one Oracle for all, found one for each domain")
+          .suggest("leave out `domain` of [oracle], or `configuration` here");
+      return false;
+    }
+    if (!has_hierarchy_ || named.name != oracle_name) {
+      error("nobody joins '" + named.name + "', so it does not know who is gone")
+          .suggest("add a [[program]] with a topology, and name its Oracle, 'oracle'");
+      return false;
+    }
+    return true;
+  }
+
+  void check_needs(std::size_t position) {
+    const ObjectEntry& object = reading_.deployment.objects[position];
+    if (has(PARLEY_KIND_OBJECT, object.object, PARLEY_GUARANTEE_NEEDS_LOG) &&
+        !has(PARLEY_KIND_BACKEND, object.backend, PARLEY_GUARANTEE_LOG)) {
+      reading_.diagnostics
+          .error(codes::needs_log, places_[position],
+                 "object '" + object.name + "': type '" + object.object.name +
+                     "' is of no use with a single method, and backend '" + object.backend.name +
+                     "' commits no more")
+          .suggest("use a backend that keeps a log, such as \"multi_paxos\"");
+    }
+  }
+
+  Reading& reading_;
+  bool has_oracle_ = false;               ///< That [oracle] or a program asked for.
+  bool has_hierarchy_ = false;            ///< Some program runs on one.
+  std::map<std::size_t, Named> masters_;  ///< By position of the object that names one.
+  std::vector<SourceSpan> places_;        ///< Of each object.
+  std::vector<Entries> entries_;          ///< Likewise.
+};
+
+}  // namespace
+
+void read_objects(Reading& reading, TableReader& root) {
+  const TomlEntry* entry = root.entry("object");
+  if (entry != nullptr && entry->value.items.size() > limits::instances_count_max) {
+    reading.diagnostics.error(codes::too_many, entry->key_span,
+                              "expected at most " + std::to_string(limits::instances_count_max) +
+                                  " objects, found " + std::to_string(entry->value.items.size()));
+    reading.rules_doubtful = true;
+    return;
+  }
+  ObjectsSection section{reading};
+  read_array(reading, root, "object", [&](TableReader& table) { section.read(table); });
+  section.finish(root);
+}
+
+}  // namespace parley

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/deployment/read_deployment.h"
+
+#include "apps/host/deployment/reading.h"
+#include "apps/host/deployment/source_plugin.h"
+#include "apps/host/deployment/text_file.h"
+#include "core/base/limits.h"
+
+namespace parley {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// The top level of a file as a table with fields, so that a misspelled table is
+/// found like a misspelled key.
+std::vector<parley_field> root_fields() {
+  std::vector<parley_field> fields{
+      {"schema", PARLEY_FIELD_INT, 1, nullptr, 0, 0, "Version of this format: schema = 1."}};
+  for (const core_schema::CoreTable& table : core_schema::tables()) {
+    fields.push_back({table.name.data(), PARLEY_FIELD_STRING, table.required ? 1U : 0U, "", 0, 0,
+                      table.help.data()});
+  }
+  return fields;
+}
+
+void check_version(Reading& reading, TableReader& root) {
+  const TomlEntry* entry = root.entry("schema");
+  if (entry == nullptr) return;
+  const std::string expected = "schema = " + std::to_string(core_schema::version);
+  if (entry->value.kind != TomlValue::Kind::Integer) {
+    report_type(reading, "schema", "an integer", entry->value).suggest(expected);
+  } else if (entry->value.integer != core_schema::version) {
+    reading.diagnostics
+        .error(codes::schema_version, entry->value.span,
+               "expected " + expected + ", found " + std::to_string(entry->value.integer))
+        .label("this build knows version 1 only");
+  }
+}
+
+void read_plugin_directories(Reading& reading, TableReader& table) {
+  const TomlEntry* entry = table.entry("directories");
+  table.record("directories", entry);
+  if (entry == nullptr) return;
+  if (entry->value.kind != TomlValue::Kind::Array) {
+    report_type(reading, "directories", "an array of paths", entry->value);
+    return;
+  }
+  for (const TomlValue& item : entry->value.items) {
+    if (item.kind != TomlValue::Kind::String) {
+      report_type(reading, "directories", "a path", item);
+      continue;
+    }
+    const std::string path = reading.resolved(item.text);
+    std::error_code error;
+    if (!fs::is_directory(path, error)) {
+      reading.diagnostics.error(codes::plugin_directory, item.span, "no directory at " + path)
+          .suggest("relative paths start from the folder of this file");
+    }
+    reading.deployment.plugin_directories.push_back(path);
+  }
+}
+
+void read_settings(Reading& reading, TableReader& root) {
+  Deployment& deployment = reading.deployment;
+  read_table(reading, root, "limits", [&](TableReader& table) {
+    deployment.limits.frame_bytes = static_cast<std::size_t>(table.integer("frame_size_max"));
+    deployment.limits.link_queue_bytes =
+        static_cast<std::size_t>(table.integer("link_queue_size_max"));
+    deployment.limits.publications =
+        static_cast<std::size_t>(table.integer("publications_count_max"));
+  });
+  read_table(reading, root, "log",
+             [&](TableReader& table) { deployment.log_level = table.text("level"); });
+  read_table(reading, root, "trace",
+             [&](TableReader& table) { deployment.trace.file = table.text("file"); });
+  read_table(reading, root, "check", [&](TableReader& table) {
+    deployment.check.refinement = table.boolean("refinement");
+    deployment.check.programs = table.boolean("programs");
+  });
+  read_table(reading, root, "keys", [&](TableReader& table) {
+    deployment.key_epoch = static_cast<std::uint64_t>(table.integer("epoch"));
+  });
+}
+
+void read_tree(Reading& reading, const TomlValue& tree) {
+  TableReader root{reading, tree, "", "the file", {}, root_fields()};
+  check_version(reading, root);
+  read_table(reading, root, "deployment", [&](TableReader& table) {
+    reading.deployment.name = table.text("name");
+    reading.deployment.data_dir = table.text("data_dir");
+  });
+  read_table(reading, root, "plugins",
+             [&](TableReader& table) { read_plugin_directories(reading, table); });
+  read_principals(reading, root);
+  read_groups(reading, root);
+  read_topologies(reading, root);
+  read_objects(reading, root);
+  read_programs(reading, root);
+  read_rules(reading, root);
+  read_settings(reading, root);
+  read_resp(reading, root);
+  root.finish();
+  report_unknown_names(reading);
+  if (!reading.rules_doubtful) check_rules(reading);
+}
+
+std::optional<Plugin> stand_in(ReadProgram program) {
+  if (program.is_plugin) return std::nullopt;
+  if (program.protocols != nullptr) return source_plugin(std::move(program.protocols));
+  return source_plugin(std::move(program.text));
+}
+
+DeploymentReading failed(std::string name, const Diagnostics& diagnostics) {
+  DeploymentReading result;
+  result.diagnostics = diagnostics.sorted();
+  result.sources.push_back({std::move(name), {}});
+  return result;
+}
+
+}  // namespace
+
+std::optional<std::string> content_of(const fs::path& file, std::size_t size_max, SourceSpan place,
+                                      Diagnostics& diagnostics) {
+  Result<std::string> text = read_text_file(file, size_max);
+  if (text) return std::move(*text);
+  diagnostics.error(codes::unreadable, place,
+                    "cannot read " + file.string() + ": " + text.error().message);
+  return std::nullopt;
+}
+
+DeploymentReading read_deployment(SourceText source, const PluginSchemas& plugins,
+                                  const ReadOptions& options) {
+  Reading reading{.plugins = plugins,
+                  .options = options,
+                  .file = source.name,
+                  .directory = fs::path{source.name}.parent_path()};
+  if (const std::optional<TomlValue> tree = parse_toml(source.text, reading.diagnostics)) {
+    read_tree(reading, *tree);
+  }
+  DeploymentReading result;
+  result.diagnostics = reading.diagnostics.sorted();
+  if (!reading.diagnostics.has_errors()) result.deployment = std::move(reading.deployment);
+  result.sources.push_back(std::move(source));
+  std::move(reading.program_sources.begin(), reading.program_sources.end(),
+            std::back_inserter(result.sources));
+  for (ReadProgram& program : reading.programs) {
+    result.programs.push_back(stand_in(std::move(program)));
+  }
+  result.source_is_bad = reading.source_is_bad;
+  result.values = std::move(reading.values);
+  return result;
+}
+
+DeploymentReading read_deployment(const fs::path& file, const PluginSchemas& plugins,
+                                  const ReadOptions& options) {
+  Diagnostics diagnostics;
+  std::optional<std::string> text = content_of(file, limits::toml_size_max, {}, diagnostics);
+  if (!text) return failed(file.string(), diagnostics);
+  return read_deployment(SourceText{file.string(), std::move(*text)}, plugins, options);
+}
+
+std::vector<fs::path> configured_plugin_directories(const fs::path& file) {
+  Diagnostics ignored;
+  const std::optional<std::string> text = content_of(file, limits::toml_size_max, {}, ignored);
+  const std::optional<TomlValue> tree = text ? parse_toml(*text, ignored) : std::nullopt;
+  const TomlEntry* plugins = tree ? tree->find("plugins") : nullptr;
+  const TomlEntry* entry = plugins == nullptr ? nullptr : plugins->value.find("directories");
+  std::vector<fs::path> directories;
+  if (entry == nullptr) return directories;
+  for (const TomlValue& item : entry->value.items) {
+    if (item.kind == TomlValue::Kind::String) {
+      directories.push_back((file.parent_path() / item.text).lexically_normal());
+    }
+  }
+  return directories;
+}
+
+}  // namespace parley

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/deployment/secret_file.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <fstream>
+
+namespace parley {
+
+std::optional<SecretFileFault> check_secret_file(const std::filesystem::path& file) {
+  struct stat facts {};
+  if (stat(file.c_str(), &facts) != 0) {
+    return SecretFileFault{"cannot read " + file.string() + ": " + std::strerror(errno), {}};
+  }
+  if (!S_ISREG(facts.st_mode)) {
+    return SecretFileFault{"expected a regular file at " + file.string(),
+                           "name a file that holds the secret and nothing else"};
+  }
+  if (facts.st_uid != geteuid() && facts.st_uid != 0) {
+    return SecretFileFault{file.string() + " belongs to somebody else",
+                           "chown " + std::to_string(geteuid()) + ' ' + file.string()};
+  }
+  if ((facts.st_mode & 077) != 0) {
+    return SecretFileFault{file.string() + " holds a secret and others can read or write it",
+                           "chmod 600 " + file.string()};
+  }
+  return std::nullopt;
+}
+
+Result<std::string> read_password_file(const std::string& file) {
+  constexpr std::size_t password_max = 512;
+  if (file.empty()) return std::string{};
+  const std::string place = "[resp] auth_file: ";
+  if (const std::optional<SecretFileFault> fault = check_secret_file(file)) {
+    return Error{ErrorCode::Configuration,
+                 place + fault->message + (fault->help.empty() ? "" : "; " + fault->help)};
+  }
+  std::ifstream in{file, std::ios::binary};
+  std::string password;
+  std::getline(in, password);
+  if (!password.empty() && password.back() == '\r') password.pop_back();
+  if (!password.empty() && password.size() <= password_max) return password;
+  return Error{ErrorCode::Configuration, place + "expected a password of 1 to " +
+                                             std::to_string(password_max) + " bytes on the first " +
+                                             "line of " + file + ", found " +
+                                             std::to_string(password.size()) + " bytes"};
+}
+
+}  // namespace parley

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/deployment/source_plugin.h"
+
+#include <utility>
+#include <vector>
+
+#include "core/api/toolchain.h"
+#include "parley_api_digest.h"
+
+namespace parley {
+namespace {
+
+/// The descriptor that a compiled program has in its file, and what it points to.
+struct SourcePlugin {
+  SourcePlugin(std::shared_ptr<const ProgramFactory> made, const std::string& file,
+               std::vector<const NoteDeclaration*> declared)
+      : program(std::move(made)), notes(std::move(declared)) {
+    descriptor.notes = notes.data();
+    descriptor.notes_count = static_cast<std::uint32_t>(notes.size());
+    descriptor.name = file.c_str();
+  }
+
+  std::shared_ptr<const ProgramFactory> program;
+  std::vector<const NoteDeclaration*> notes;
+  parley_plugin descriptor{.magic = parley_plugin_magic,
+                           .abi_major = parley_abi_major,
+                           .abi_minor = parley_abi_minor,
+                           .struct_size = sizeof(parley_plugin),
+                           .kind = PARLEY_KIND_PROGRAM,
+                           .version = "source",
+                           .maturity = PARLEY_MATURITY_EXPERIMENTAL,
+                           .fault_model = PARLEY_FAULT_MODEL_ANY,
+                           .api_digest = PARLEY_API_DIGEST,
+                           .toolchain = PARLEY_TOOLCHAIN,
+                           .summary = "Interpreted from its source."};
+};
+
+/// `file` lives as long as the program.
+Plugin plugin_of(std::shared_ptr<const ProgramFactory> program, const std::string& file,
+                 std::vector<const NoteDeclaration*> notes) {
+  auto plugin = std::make_shared<SourcePlugin>(std::move(program), file, std::move(notes));
+  const ProgramFactory* factory = plugin->program.get();
+  // The catalogue hands it out as const again.
+  return {&plugin->descriptor, std::shared_ptr<void>{plugin, const_cast<ProgramFactory*>(factory)}};
+}
+
+}  // namespace
+
+Plugin source_plugin(std::shared_ptr<const mommie::InterpretedProgram> program) {
+  std::vector<const NoteDeclaration*> notes;
+  for (const NoteDeclaration& note : program->notes()) notes.push_back(&note);
+  const std::string& file = program->file();
+  return plugin_of(std::move(program), file, std::move(notes));
+}
+
+Plugin source_plugin(std::shared_ptr<const properties::InterpretedProtocols> protocols) {
+  const std::string& file = protocols->file();
+  return plugin_of(std::move(protocols), file, {});
+}
+
+}  // namespace parley

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/guards/program_guard.h"
+
+#include <utility>
+
+#include "apps/host/os/log.h"
+#include "apps/lang/language.h"
+#include "core/kernel/log_entry.h"
+
+namespace parley {
+
+ProgramGuard::ProgramGuard(const Tables& tables, PrincipalId self)
+    : tables_(tables), name_(tables.deployment.principals[self.value].name) {
+  const TraceHeader header = trace_header(tables, self);
+  for (const TraceHeader::Instance& instance : header.instances) {
+    if (instance.is_object) continue;
+    if (language_of({instance.what, instance.source}) == Language::Properties) {
+      log_warning(name_, "program " + instance.name +
+                             " is not checked while it runs: it is made of protocols over "
+                             "properties");
+      continue;
+    }
+    Result<std::unique_ptr<ProgramWatch>> watch = ProgramWatch::open(header, instance);
+    if (!watch) {
+      log_warning(name_, "not checked while it runs: " + watch.error().message);
+      continue;
+    }
+    watched_.emplace(instance.id, std::move(*watch));
+    violations_.emplace(instance.id, 0);
+  }
+}
+
+void ProgramGuard::on_step(const Node& node, const NodeInput& input,
+                           const std::vector<NodeOutput::Noted>& noted) {
+  notes_.clear();
+  for (const NodeOutput::Noted& one : noted) notes_.push_back(named(one));
+  if (const Boot* boot = std::get_if<Boot>(&input)) drop_unknowable(*boot);
+  for (auto watched = watched_.begin(); watched != watched_.end();) {
+    const std::optional<ProgramFinding> found = look(*watched->second, node, input);
+    if (!found) {
+      ++watched;
+      continue;
+    }
+    ++violations_[watched->first];
+    const std::string& trace = tables_.deployment.trace.file;
+    log_error(name_, "program " + tables_.instance(watched->first)->name + ": " + found->what +
+                         (found->place.empty() ? "" : " (" + found->place + ')') + ", on " +
+                         watched->second->words_of(input) + "; expected " + found->expected +
+                         ", found " + found->found + "; it is not checked any more" +
+                         (trace.empty() ? "" : ", parley verify trace tells the same of " + trace));
+    watched = watched_.erase(watched);
+  }
+}
+
+/// Effect: programs are left alone whose log rests on answers that only their component had.
+void ProgramGuard::drop_unknowable(const Boot& boot) {
+  std::erase_if(watched_, [&](const auto& watched) {
+    const auto log = boot.recovered.find(watched.first);
+    const bool has_past = log != boot.recovered.end() && last_of(log->second) > LogIndex{};
+    if (!has_past || watched.second->declared().functions.empty()) return false;
+    log_warning(name_, "program " + tables_.instance(watched.first)->name +
+                           " is not checked in this life: nobody knows what its EXTERNAL "
+                           "functions answered in earlier ones");
+    return true;
+  });
+}
+
+std::optional<ProgramFinding> ProgramGuard::look(ProgramWatch& watch, const Node& node,
+                                                 const NodeInput& input) {
+  std::optional<ProgramFinding> found;
+  if (const Boot* boot = std::get_if<Boot>(&input)) {
+    const auto log = boot->recovered.find(watch.instance());
+    const Recovered nothing;
+    const Unwrapped own =
+        unwrap(log == boot->recovered.end() ? nothing : log->second, watch.instance(), watch.self(),
+               static_cast<std::uint32_t>(tables_.deployment.principals.size()));
+    found = watch.on_boot(own.recovered, notes_);
+  } else {
+    found = watch.on_input(input, notes_);
+  }
+  if (found || watch.watch().notes().empty()) return found;
+  const auto* running = dynamic_cast<const RoleMachine*>(node.machine(watch.instance()));
+  return running == nullptr ? std::nullopt : watch.compare_variables(running->role());
+}
+
+}  // namespace parley

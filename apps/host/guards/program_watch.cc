@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/guards/program_watch.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "apps/lang/mommie/compile.h"
+#include "core/text/text.h"
+
+namespace parley {
+namespace {
+
+Error unfit(const TraceHeader::Instance& instance, const std::string& why) {
+  return {ErrorCode::BadSource, "program " + printable(instance.name) + ": " + why};
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ProgramWatch>> ProgramWatch::open(const TraceHeader& header,
+                                                         const TraceHeader::Instance& instance) {
+  SourceText source{instance.what, instance.source};
+  if (source.text.empty()) return unfit(instance, "expected its source, found none");
+  Diagnostics diagnostics;
+  mommie::CompiledSource compiled = mommie::compile(source, diagnostics);
+  if (!compiled.ok) {
+    const std::vector<Diagnostic> faults = diagnostics.sorted();
+    return unfit(instance, "its source has errors\n" + render_diagnostics(faults, {&source, 1}));
+  }
+  const mommie::Program& program = compiled.analysis.program;
+  if (const auto* missing = mommie::missing_constant(program, instance.constants)) {
+    return unfit(instance, "expected a value for its constant " + missing->name +
+                               ", found none of that type; is it another program's source?");
+  }
+  std::unique_ptr<ProgramWatch> watch{
+      new ProgramWatch{header, instance, std::move(source), std::move(compiled.analysis.program)}};
+  if (watch->role_ == watch->program().roles.size()) {
+    return unfit(instance, "expected a role that " +
+                               printable(header.principals[header.principal.value]) +
+                               " plays, found none");
+  }
+  return watch;
+}
+
+ProgramWatch::ProgramWatch(const TraceHeader& header, const TraceHeader::Instance& instance,
+                           SourceText source, mommie::Program program)
+    : principals_(header.principals),
+      program_(std::move(source), std::move(program)),
+      constants_(instance.constants),
+      instance_(instance.id),
+      self_(header.principal),
+      watch_({.program = program_,
+              .constants = constants_,
+              .self = header.principal,
+              .instance = instance.id}) {
+  const std::vector<RoleMembers> roles = program_.roles(constants_);
+  const auto played = std::find_if(roles.begin(), roles.end(), [&](const RoleMembers& role) {
+    return role.members.contains(header.principal);
+  });
+  role_ = static_cast<std::uint32_t>(played - roles.begin());
+}
+
+std::optional<ProgramFinding> ProgramWatch::on_boot(const Recovered& recovered,
+                                                    std::span<const NamedNote> notes) {
+  const std::optional<Divergence> found = watch_.on_boot(recovered, notes);
+  if (!found) return std::nullopt;
+  return explain(*found);
+}
+
+std::optional<ProgramFinding> ProgramWatch::on_input(const NodeInput& input,
+                                                     std::span<const NamedNote> notes) {
+  const std::optional<Divergence> found = watch_.on_input(input, notes);
+  if (!found) return std::nullopt;
+  return explain(*found);
+}
+
+}  // namespace parley

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// One role that a node plays, held against the program's source, and what differs in the
+// program's words. A trace says in its header all that this needs; a node that runs says the
+// same of itself.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "apps/checkers/program/role_watch.h"
+#include "apps/lang/mommie/interpreted_program.h"
+#include "apps/lang/mommie/words.h"
+#include "core/base/result.h"
+
+namespace parley {
+
+/// The first thing that a node did otherwise than its program.
+struct ProgramFinding {
+  std::string what{};   ///< "Repeat fired twice for the same"
+  std::string place{};  ///< FILE:LINE of the transition; empty: it is about none.
+  std::string expected{};
+  std::string found{};
+  std::string help{};
+};
+
+class ProgramWatch {
+ public:
+  /// The error: there is no source, or it does not fit what else the header says.
+  static Result<std::unique_ptr<ProgramWatch>> open(const TraceHeader& header,
+                                                    const TraceHeader::Instance& instance);
+
+  /// These as RoleWatch has them.
+  std::optional<ProgramFinding> on_boot(const Recovered& recovered,
+                                        std::span<const NamedNote> notes);
+  std::optional<ProgramFinding> on_input(const NodeInput& input, std::span<const NamedNote> notes);
+
+  /// What differs in the variables of the role that runs. O(all of them); after a step in which
+  /// nothing was found.
+  std::optional<ProgramFinding> compare_variables(const Role& running) const;
+
+  /// FILE:LINE
+  std::string place_of(const SourceSpan& span) const {
+    return program_.file() + ':' + std::to_string(span.begin.line);
+  }
+  /// `Initial("x") of n1`, `INPUT begin("w")`, `TIMEOUT patience`
+  std::string words_of(const NodeInput& input) const;
+
+  const RoleWatch& watch() const { return watch_; }
+  const mommie::Program& program() const { return program_.program(); }
+  const Config& constants() const { return constants_; }
+  mommie::Vocabulary vocabulary() const { return {program(), principals_}; }
+  InstanceId instance() const { return instance_; }
+  PrincipalId self() const { return self_; }
+  /// The one that the node plays: its number in the program, and what it says.
+  std::uint32_t role() const { return role_; }
+  const mommie::Role& declared() const { return program().roles[role_]; }
+
+ private:
+  ProgramWatch(const TraceHeader& header, const TraceHeader::Instance& instance, SourceText source,
+               mommie::Program program);
+
+  // In words (program_finding.cc).
+  std::optional<std::uint16_t> transition_of(std::string_view note) const;
+  ProgramFinding explain(const Divergence& divergence) const;
+  ProgramFinding explain_firing(std::uint16_t transition, const Divergence& divergence) const;
+  void explain_obstacle(std::uint16_t transition, const FiredDetail& detail,
+                        ProgramFinding& finding) const;
+  ProgramFinding about(std::uint16_t transition, const std::string& what) const;
+  std::string words_of(std::string_view note, ByteView detail) const;
+  std::string words_of(const FiredDetail::Clause& clause, StatementType type) const;
+  std::string deeds_of(const Effect& firing) const;
+  std::string names_of(const PrincipalSet& principals) const;
+
+  std::vector<std::string> principals_;
+  const mommie::InterpretedProgram program_;
+  const Config constants_;
+  const InstanceId instance_;
+  const PrincipalId self_;
+  std::uint32_t role_ = 0;
+  RoleWatch watch_;
+};
+
+}  // namespace parley

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/guards/refinement_guard.h"
+
+#include <algorithm>
+
+#include "apps/host/os/log.h"
+#include "core/api/configuration.h"
+#include "core/kernel/wires.h"
+
+namespace parley {
+
+RefinementGuard::RefinementGuard(const Tables& tables, const std::vector<PrincipalId>& nodes)
+    : tables_(tables), watch_(tables) {
+  PrincipalSet here;
+  for (const PrincipalId node : nodes) here.insert(node);
+  for (const InstanceRoute& instance : tables.instances) {
+    // What a configuration master decided before the nodes started is not known here.
+    const bool has_master = wire_from(port_configuration, instance.wires) != nullptr;
+    const bool checked = watch_.of(instance.id) != nullptr && !has_master;
+    is_whole_.push_back(here.includes(instance.hosts) && checked);
+    if (is_whole_.back()) continue;
+    log_warning("check",
+                "object " + instance.name +
+                    " is not checked while it runs: it needs all its nodes in one process, "
+                    "and a backend that tells what it does and decides its own members");
+  }
+}
+
+void RefinementGuard::on_boot(const Node& node) {
+  const std::lock_guard lock{mutex_};
+  for (const InstanceRoute& instance : tables_.instances) {
+    const SharedMembership now = node.membership(instance.id);
+    if (now != nullptr) watch_.joins_late(instance.id, *now);
+  }
+}
+
+Status RefinementGuard::on_durable(PrincipalId node, const NodeOutput& output) {
+  if (output.notes.empty()) return {};
+  std::vector<NodeOutput::Noted> notes;
+  for (const NodeOutput::Noted& noted : output.notes) {
+    const std::size_t position = noted.instance.value - 1u;
+    if (noted.instance.value > 0 && position < is_whole_.size() && is_whole_[position]) {
+      notes.push_back(noted);
+    }
+  }
+  if (notes.empty()) return {};
+  const std::lock_guard lock{mutex_};
+  if (found_violation_) return Error{ErrorCode::Io, "stopped by a violation at another node"};
+  const std::optional<Violation> violation = watch_.on_notes(node, notes);
+  if (!violation) return {};
+  found_violation_ = true;
+  const std::string& trace = tables_.deployment.trace.file;
+  return Error{ErrorCode::Io, "refinement: " + violation->invariant + ": " + violation->message +
+                                  "; " +
+                                  (trace.empty() ? "there is no trace: [trace] file would keep one"
+                                                 : "the traces of the nodes are beside " + trace)};
+}
+
+}  // namespace parley

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/health/instance_health.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+#include <vector>
+
+namespace parley {
+
+bool InstanceHealth::is_recent(Time now, std::optional<Time> time) const {
+  const Duration heartbeat = view_.replica ? view_.replica->heartbeat : Duration{};
+  return time && now - *time < std::max(health_window, 3 * heartbeat);
+}
+
+void InstanceHealth::observe(Time now, View view) {
+  const bool still_leads = view.replica && view.replica->leads && view_.replica &&
+                           view_.replica->leads && view.replica->term == view_.replica->term;
+  if (!still_leads) {
+    unconfirmed_.clear();
+    confirmed_at_.reset();
+  }
+  view_ = std::move(view);
+  if (!view_.replica) return;
+  advance_catch_up(now);
+  if (!view_.replica->leads) return;
+  if (has_heartbeats()) confirm_own_rounds(now);
+  const std::optional<Time> confirmed = own_quorum(now);
+  if (!confirmed) return;
+  take_leader(now, {self_, view_.replica->term, view_.membership->members}, *confirmed);
+  if (leader_ && leader_->node == self_) {
+    leader_committed_ = view_.replica->committed;
+    caught_up_at_ = std::max(caught_up_at_, confirmed);
+  }
+}
+
+/// Applies the conditions of a linearizable read, without making one.
+void InstanceHealth::confirm_own_rounds(Time now) {
+  const ReplicaStatus& replica = *view_.replica;
+  for (; !unconfirmed_.empty(); unconfirmed_.pop_front()) {
+    const Mark& mark = unconfirmed_.front();
+    if (replica.round_confirmed > mark.round && replica.committed >= mark.index) {
+      confirmed_at_ = mark.time;
+    } else if (is_recent(now, mark.time)) {
+      break;
+    }
+  }
+  unconfirmed_.push_back({now, replica.last, replica.round});
+}
+
+void InstanceHealth::take_leader(Time now, Leader leader, Time confirmed) {
+  // A deposed leader may not know yet.
+  const bool superseded =
+      leader_ && leader.term < leader_->term && is_recent(now, leader_confirmed_at_);
+  if (superseded || !is_recent(now, confirmed)) return;
+  leader_ = std::move(leader);
+  leader_confirmed_at_ = std::max(leader_confirmed_at_, std::optional{confirmed});
+}
+
+void InstanceHealth::advance_catch_up(Time now) {
+  for (; !unreached_.empty(); unreached_.pop_front()) {
+    const Mark& mark = unreached_.front();
+    if (view_.replica->committed >= mark.index) {
+      caught_up_at_ = std::max(caught_up_at_, std::optional{mark.time});
+    } else if (is_recent(now, mark.time)) {
+      break;
+    }
+  }
+}
+
+void InstanceHealth::on_report(Time now, PrincipalId peer, Time asked, InstanceReport report) {
+  const auto earlier = replies_.find(peer);
+  if (asked > now || (earlier != replies_.end() && asked <= earlier->second.asked)) return;
+  const InstanceReport& latest =
+      replies_.insert_or_assign(peer, Reply{asked, std::move(report)}).first->second.report;
+  if (!view_.replica || !latest.available) return;
+  // A member whose backend does not follow that leader cannot serve through it.
+  const bool usable = !has_heartbeats() || !is_member() || view_.replica->follows == peer;
+  if (latest.leads && latest.quorum_age && usable) {
+    take_leader(now, {peer, latest.term, latest.members}, asked - *latest.quorum_age);
+    if (!leader_ || leader_->node != peer) return;
+    leader_committed_ = latest.committed;
+    unreached_.push_back({asked, latest.committed});
+    advance_catch_up(now);
+  } else if (!has_heartbeats() && !is_recent(now, leader_confirmed_at_) &&
+             latest.committed <= view_.replica->committed) {
+    // Without this, the first leader's first entries would make every follower unready.
+    caught_up_at_ = std::max(caught_up_at_, std::optional{asked});
+  }
+}
+
+std::optional<InstanceHealth::Time> InstanceHealth::own_quorum(Time now) const {
+  if (has_heartbeats()) return confirmed_at_;
+  const PrincipalSet& members = view_.membership->members;
+  std::vector<Time> times;
+  if (is_member() && view_.available) times.push_back(now);
+  for (const auto& [peer, reply] : replies_) {
+    if (members.contains(peer) && reply.report.available) times.push_back(reply.asked);
+  }
+  const std::size_t needed = majority(members.size());
+  if (times.size() < needed) return std::nullopt;
+  std::sort(times.begin(), times.end(), std::greater<>{});
+  return times[needed - 1];
+}
+
+bool InstanceHealth::has_quorum(Time now) const {
+  if (has_heartbeats()) return is_recent(now, leader_confirmed_at_);
+  const bool follows = view_.replica && !view_.replica->leads && view_.replica->follows &&
+                       view_.replica->follows != self_;
+  if (!follows) return is_recent(now, own_quorum(now));
+  // Calls go to that node, and no election replaces it when it fails.
+  const auto found = replies_.find(*view_.replica->follows);
+  if (found == replies_.end()) return false;
+  const auto& [asked, latest] = found->second;
+  return latest.available && latest.quorum_age && is_recent(now, asked - *latest.quorum_age);
+}
+
+InstanceReport InstanceHealth::report(Time now) const {
+  const ReplicaStatus replica = view_.replica.value_or(ReplicaStatus{});
+  InstanceReport made{.instance = instance_,
+                      .available = view_.available,
+                      .leads = replica.leads,
+                      .term = replica.term,
+                      .committed = replica.committed};
+  if (!view_.replica) return made;
+  if (const std::optional<Time> confirmed = own_quorum(now)) made.quorum_age = now - *confirmed;
+  made.members = view_.membership->members;
+  return made;
+}
+
+InstanceHealth::Verdict InstanceHealth::verdict(Time now) const {
+  Verdict result{.has_quorum = has_quorum(now)};
+  if (is_recent(now, leader_confirmed_at_)) result.leader = leader_;
+  if (view_.available) result.available.insert(self_);
+  for (const auto& [peer, reply] : replies_) {
+    if (reply.report.available && is_recent(now, reply.asked)) result.available.insert(peer);
+  }
+  result.available &= view_.membership->members;
+  if (!view_.replica) return result;
+  result.is_leader = result.leader && result.leader->node == self_ && view_.replica->leads;
+  if (!is_member() && !view_.membership->learners.contains(self_)) return result;
+  result.lag = leader_committed_ - std::min(leader_committed_, view_.replica->committed);
+  result.far_behind = result.leader && result.lag > 0 && !is_recent(now, caught_up_at_);
+  return result;
+}
+
+PrincipalSet InstanceHealth::peers(Time now) const {
+  PrincipalSet nodes = view_.membership->members;
+  if (leader_) nodes |= leader_->members;
+  for (const auto& [peer, reply] : replies_) {
+    if (is_recent(now, reply.asked)) nodes |= reply.report.members;
+  }
+  nodes.erase(self_);
+  return nodes;
+}
+
+}  // namespace parley

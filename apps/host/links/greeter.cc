@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/links/greeter.h"
+
+#include <algorithm>
+
+#include "apps/host/links/legacy_link.h"
+#include "core/base/digest.h"
+#include "core/kernel/node.h"
+
+namespace parley {
+namespace {
+
+/// `add(sum, entry)` says what must be alike of an entry.
+template <class Entry, class Add>
+std::vector<std::uint64_t> digests_of(const std::vector<Entry>& entries, Add&& add) {
+  Fingerprint sum;
+  std::vector<std::uint64_t> digests{sum.value()};
+  for (const Entry& entry : entries) {
+    add(sum, entry);
+    digests.push_back(sum.value());
+  }
+  return digests;
+}
+
+std::vector<std::uint64_t> digests_of_principals(const Tables& tables) {
+  return digests_of(
+      tables.deployment.principals,
+      [](Fingerprint& sum, const PrincipalEntry& entry) { sum.add(view_of(entry.name)); });
+}
+
+/// Nodes that disagree on who the first members are, or on what replicates an object, would
+/// each find a majority of their own.
+std::vector<std::uint64_t> digests_of_objects(const Tables& tables) {
+  return digests_of(tables.instances, [&](Fingerprint& sum, const InstanceRoute& route) {
+    sum.add(view_of(route.name));
+    for (const PrincipalId member : route.membership->order) sum.add(member.value);
+    const std::size_t position = route.id.value - 1u;
+    if (position >= tables.deployment.objects.size()) return;
+    sum.add(view_of(tables.deployment.objects[position].object.name));
+    sum.add(view_of(tables.deployment.objects[position].backend.name));
+  });
+}
+
+NamesInOrder all_of(const std::vector<std::uint64_t>& digests) {
+  return {static_cast<std::uint32_t>(digests.size() - 1), digests.back()};
+}
+
+/// Whoever has the longer list judges.
+bool begins_alike(const std::vector<std::uint64_t>& own, const NamesInOrder& its) {
+  return its.count >= own.size() || own[its.count] == its.digest;
+}
+
+/// How one node proves to another who it is: as in the first rule that covers the pair,
+/// whatever it is for, whose mechanism needs no link itself. Null: none.
+const AuthenticationRoute* route_of(const Tables& tables, PrincipalId issuer,
+                                    PrincipalId verifier) {
+  for (const Tables::CoveredAuthentication& rule : tables.authentication_rules) {
+    const bool alone = !tables.mechanisms[rule.route.seals].interactive();
+    if (alone && rule.scope.covers(issuer, verifier)) return &rule.route;
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+Greeter::Greeter(const Tables& tables, const Keys& keys, PrincipalId self,
+                 std::uint64_t incarnation)
+    : tables_(tables),
+      self_(self),
+      incarnation_(incarnation),
+      deployment_(deployment_number(tables.deployment.name)),
+      principals_(digests_of_principals(tables)),
+      objects_(digests_of_objects(tables)),
+      sealer_(tables, self, keys) {}
+
+Bytes Greeter::hello(HelloKind kind, PrincipalId to, std::uint64_t nonce,
+                     std::uint64_t answered) const {
+  Bytes greeting = encode_greeting({.kind = kind,
+                                    .deployment = deployment_,
+                                    .principals = all_of(principals_),
+                                    .objects = all_of(objects_),
+                                    .principal = self_,
+                                    .wanted = to,
+                                    .incarnation = incarnation_,
+                                    .nonce = nonce,
+                                    .answered = answered});
+  SharedBytes evidence;
+  const AuthenticationRoute* route = route_of(tables_, self_, to);
+  if (answered != 0 && route != nullptr) {
+    evidence = sealer_.seal(route->seals, greeting, PrincipalSet{to}).value_or(SharedBytes{});
+  }
+  Writer{greeting}.bytes(evidence);
+  Bytes out;
+  append_link_message(out, greeting);
+  return out;
+}
+
+Bytes Greeter::legacy_probe(HelloKind kind, PrincipalId to) const {
+  Bytes out;
+  append_legacy_probe(out, {.kind = kind,
+                            .deployment = deployment_,
+                            .principals = all_of(principals_),
+                            .principal = self_,
+                            .wanted = to});
+  return out;
+}
+
+bool Greeter::knows(const Hello& hello) const {
+  return hello.deployment == deployment_ && hello.principal.value < all_of(principals_).count;
+}
+
+Result<SealedHello> Greeter::read(ByteView message) const {
+  Result<SealedHello> sealed = decode_hello(message);
+  if (!sealed) return sealed;
+  std::string why = objection(sealed->hello);
+  if (!why.empty()) return Error{ErrorCode::BadSource, "hello: " + std::move(why)};
+  return sealed;
+}
+
+std::string Greeter::objection(const Hello& hello) const {
+  if (hello.deployment != deployment_) return "it belongs to another deployment";
+  const bool alike = begins_alike(principals_, hello.principals);
+  if (!alike || !begins_alike(objects_, hello.objects)) {
+    return std::string{"its file has other "} +
+           (alike ? "objects, with other members or backends" : "[principals]") +
+           ", or in another order; give all nodes the same file, in which new ones come last";
+  }
+  if (hello.principal.value >= all_of(principals_).count) {
+    return "it is number " + std::to_string(hello.principal.value + 1) +
+           " of [principals], and this node's file has " + std::to_string(principals_.size() - 1) +
+           "; restart this node with the new file";
+  }
+  return {};
+}
+
+bool Greeter::proves(const SealedHello& sealed, HelloKind kind, std::uint64_t nonce) const {
+  const Hello& hello = sealed.hello;
+  const AuthenticationRoute* route = route_of(tables_, hello.principal, self_);
+  if (hello.kind != kind || hello.wanted != self_ || hello.answered != nonce || route == nullptr) {
+    return false;
+  }
+  Bytes message;
+  tables_.seal_domain.message(sealed.greeting, message);
+  return std::any_of(route->accepts.begin(), route->accepts.end(), [&](std::uint8_t mechanism) {
+    return sealer_.authenticator(mechanism).check(hello.principal, message, sealed.evidence);
+  });
+}
+
+}  // namespace parley

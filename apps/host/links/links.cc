@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/links/links.h"
+
+#include <utility>
+
+#include "apps/host/os/log.h"
+
+namespace parley {
+
+bool LinkContext::met(PrincipalId peer, std::uint64_t its_incarnation) const {
+  PeerLife& life = lives[peer.value];
+  if (life.current == its_incarnation) return true;
+  if (life.previous == its_incarnation) return false;
+  life.previous = std::exchange(life.current, its_incarnation);
+  if (life.previous == 0) return true;
+  if (worth_saying(++counters(peer).restarts)) {
+    log_info(self_name(), name(peer) + " has restarted");
+  }
+  receiver.on_peer_restarted(peer);
+  return true;
+}
+
+void LinkContext::refuse_evidence(PrincipalId peer, const std::string& address) const {
+  const std::uint64_t count = ++statistics.refusals.evidence;
+  if (!worth_saying(count)) return;
+  log_warning(self_name(), "refused who says to be " + name(peer) + " at " + address +
+                               ": it does not prove it by the keys that this node has. If it is " +
+                               name(peer) +
+                               ", compare what `parley keys show` says on both nodes (" +
+                               std::to_string(count) + " so far)");
+}
+
+void LinkContext::refuse_legacy(PrincipalId peer, const std::string& source) const {
+  ++statistics.refusals.hello;
+  if (!worth_saying(++counters(peer).legacy_hellos)) return;
+  log_error(self_name(), "refused " + name(peer) + " at " + source +
+                             ": it runs Parley 0.1.0 (link version 2), which cannot share a " +
+                             "cluster with this version. Stop all nodes, upgrade all of them, " +
+                             "then start them; see docs/upgrading.md");
+}
+
+Links::Links(EventLoop& loop, const Tables& tables, const Keys& keys, PrincipalId self,
+             std::uint64_t incarnation, LinkReceiver& receiver, const LinkPatience& patience,
+             Resolver resolver)
+    : statistics_{.peers = std::vector<LinkCounters>(tables.deployment.principals.size()),
+                  .refusals = {}},
+      lives_(tables.deployment.principals.size()),
+      greeter_(tables, keys, self, incarnation),
+      context_{.loop = loop,
+               .deployment = tables.deployment,
+               .self = self,
+               .greeter = greeter_,
+               .receiver = receiver,
+               .statistics = statistics_,
+               .lives = lives_,
+               .patience = patience,
+               .resolver = std::move(resolver),
+               .dial_tcp = [this](PrincipalId peer) { transport(LinkKind::Tcp).dial(peer); }} {
+  for (std::uint32_t peer = 0; peer < tables.deployment.principals.size(); ++peer) {
+    kind_of_peer_.push_back(kind(self, PrincipalId{peer}));
+  }
+}
+
+Links::~Links() = default;
+
+LinkKind Links::kind(PrincipalId from, PrincipalId to) const {
+  for (const LinkRule& rule : context_.deployment.links) {
+    if (rule.scope.covers(from, to)) return rule.kind;
+  }
+  return LinkKind::Tcp;
+}
+
+Transport& Links::transport(LinkKind kind) {
+  auto& slot = transports_[static_cast<std::size_t>(kind)];
+  if (slot == nullptr) {
+    slot = kind == LinkKind::Tcp   ? make_tcp_transport(context_)
+           : kind == LinkKind::Udp ? make_udp_transport(context_)
+                                   : make_multicast_transport(context_);
+  }
+  return *slot;
+}
+
+Status Links::listen() {
+  // Always tcp: it answers strangers with a hello, which makes wrong addresses visible.
+  bool used[3] = {true, false, false};
+  for (std::uint32_t peer = 0; peer < context_.deployment.principals.size(); ++peer) {
+    used[static_cast<std::size_t>(kind(PrincipalId{peer}, context_.self))] = true;
+    used[static_cast<std::size_t>(kind_of_peer_[peer])] = true;
+  }
+  for (const LinkKind one : {LinkKind::Tcp, LinkKind::Udp, LinkKind::Multicast}) {
+    if (!used[static_cast<std::size_t>(one)]) continue;
+    if (Status listening = transport(one).listen(); !listening) return listening;
+  }
+  return {};
+}
+
+void Links::dial(const PrincipalSet& peers) {
+  peers.for_each([&](PrincipalId peer) {
+    if (peer != context_.self) transport(kind_of_peer_[peer.value]).dial(peer);
+  });
+}
+
+void Links::send(PrincipalId to, const Frame& frame) {
+  const bool fits = frame_size(frame) <= datagram_frame_size_max;
+  transport(fits ? kind_of_peer_[to.value] : LinkKind::Tcp).send(to, frame);
+}
+
+void Links::flush() {
+  for (auto& transport : transports_) {
+    if (transport != nullptr) transport->flush();
+  }
+}
+
+bool Links::linked(PrincipalId peer) const {
+  const auto& transport = transports_[static_cast<std::size_t>(kind_of_peer_[peer.value])];
+  return transport != nullptr && transport->linked(peer);
+}
+
+bool Links::hears(PrincipalId peer) const {
+  const auto& transport = transports_[static_cast<std::size_t>(kind(peer, context_.self))];
+  return transport != nullptr && transport->hears(peer);
+}
+
+void Links::resume(PrincipalId peer) {
+  for (auto& transport : transports_) {
+    if (transport != nullptr) transport->resume(peer);
+  }
+}
+
+void Links::stop_receiving() {
+  for (auto& transport : transports_) {
+    if (transport != nullptr) transport->stop_receiving();
+  }
+}
+
+bool Links::idle() const {
+  for (const auto& transport : transports_) {
+    if (transport != nullptr && !transport->idle()) return false;
+  }
+  return true;
+}
+
+}  // namespace parley

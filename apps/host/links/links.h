@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// How a node's frames reach its peers: one Transport per link kind, and Links,
+// which gives each frame to the transport that the deployment names for the pair.
+// A link may lose frames, never alter, reorder by intent or invent them.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "apps/host/links/greeter.h"
+#include "apps/host/os/event_loop.h"
+#include "apps/host/os/name_lookup.h"
+#include "core/base/result.h"
+#include "core/kernel/deployment.h"
+
+namespace parley {
+
+/// Who takes what links bring. Calls come on the loop's thread.
+class LinkReceiver {
+ public:
+  virtual ~LinkReceiver() = default;
+  /// `frame` is valid during the call.
+  virtual void on_frame(PrincipalId from, ByteView frame) = 0;
+  virtual void on_peer_restarted(PrincipalId peer) = 0;
+  /// The frames of one wake-up have been given.
+  virtual void settle() = 0;
+  /// Whether the link from `peer` had better not be read for now.
+  virtual bool congested(PrincipalId peer) const = 0;
+};
+
+/// What happened on the links with one peer since the start.
+struct LinkCounters {
+  std::uint64_t sent_frames = 0;
+  std::uint64_t sent_bytes = 0;
+  std::uint64_t received_frames = 0;
+  std::uint64_t received_bytes = 0;
+  std::uint64_t dropped_queue_full = 0;
+  std::uint64_t dropped_too_long = 0;
+  std::uint64_t connects = 0;
+  std::uint64_t connect_failures = 0;
+  std::uint64_t redials = 0;  ///< Connections given up because they delivered nothing.
+  std::uint64_t restarts = 0;
+  std::uint64_t legacy_hellos = 0;  ///< Refused because the peer runs Parley 0.1.0.
+  std::uint64_t queue_bytes = 0;    ///< A gauge.
+};
+
+/// What came over links from nobody in particular and was thrown away.
+struct LinkRefusals {
+  std::uint64_t hello = 0;       ///< Not a hello, another deployment, not for us.
+  std::uint64_t evidence = 0;    ///< A hello that does not prove who sent it.
+  std::uint64_t corrupt = 0;     ///< A checksum that does not fit.
+  std::uint64_t too_long = 0;    ///< A length over the maximum.
+  std::uint64_t crowded = 0;     ///< Closed for a newer one: too many of one peer, or of strangers.
+  std::uint64_t silent = 0;      ///< No hello in time.
+  std::uint64_t outlived = 0;    ///< Of a life of the peer that has ended.
+  std::uint64_t unfinished = 0;  ///< A frame that stopped arriving.
+};
+
+struct LinkStatistics {
+  std::vector<LinkCounters> peers;  ///< By principal.
+  LinkRefusals refusals;
+};
+
+/// Which start of its process a peer is in, as its hellos have proven.
+struct PeerLife {
+  std::uint64_t current = 0;   ///< Incarnations; 0: never heard.
+  std::uint64_t previous = 0;  ///< Whatever still comes of it is outdated.
+};
+
+/// How long the other end of a link may take, and is left alone where it cannot be reached.
+struct LinkPatience {
+  Duration greeting = 5s;  ///< For the handshake of an accepted connection.
+  Duration frame = 10s;    ///< An accepted connection is closed after this long without progress.
+  /// The dialler redials after this long without an answer or an acknowledgement.
+  Duration silence = 2500ms;
+  Duration rest_min = 20ms;  ///< After the first attempt that failed, then twice as long,
+  Duration rest_max = 2s;    ///< up to this.
+
+  /// A keepalive is sent after this long without an acknowledgement.
+  Duration keepalive() const { return silence * 3 / 10; }
+  /// The least time between acknowledgements. Shorter than keepalive(), so each keepalive gets one.
+  Duration acknowledgement() const { return silence / 5; }
+};
+
+/// What every transport of a node works with.
+struct LinkContext {
+  EventLoop& loop;
+  const Deployment& deployment;
+  PrincipalId self;
+  const Greeter& greeter;
+  LinkReceiver& receiver;
+  LinkStatistics& statistics;
+  std::vector<PeerLife>& lives;  ///< By principal.
+  LinkPatience patience;
+  Resolver resolver;
+  std::function<void(PrincipalId)> dial_tcp;  ///< Whatever the kind of the link.
+
+  const std::string& name(PrincipalId principal) const {
+    return deployment.principals[principal.value].name;
+  }
+  const std::string& address(PrincipalId principal) const {
+    return deployment.principals[principal.value].address;
+  }
+  const std::string& self_name() const { return name(self); }
+  LinkCounters& counters(PrincipalId peer) const { return statistics.peers[peer.value]; }
+  /// Effect: the peer is in this life, as a hello has proven; a new one is reported.
+  /// False: that life has ended, and the hello was on its way for long.
+  bool met(PrincipalId peer, std::uint64_t its_incarnation) const;
+  /// Effect: counts and says, not too often, that somebody could not prove to be `peer`.
+  void refuse_evidence(PrincipalId peer, const std::string& address) const;
+  /// Counts a hello of Parley 0.1.0, and logs the upgrade steps at growing intervals.
+  void refuse_legacy(PrincipalId peer, const std::string& source) const;
+};
+
+class Transport {
+ public:
+  virtual ~Transport() = default;
+  /// Effect: listens. The error names the address.
+  virtual Status listen() = 0;
+  /// Effect: begins to reach for the peer, if it has not.
+  virtual void dial(PrincipalId peer) = 0;
+  /// Effect: queues the frame, or drops and counts it when the queue is full.
+  virtual void send(PrincipalId to, const Frame& frame) = 0;
+  /// Effect: what is queued leaves as far as the system takes it.
+  virtual void flush() = 0;
+  virtual bool linked(PrincipalId peer) const = 0;  ///< What is sent has a way.
+  virtual bool hears(PrincipalId peer) const = 0;   ///< The peer's frames have a way.
+  /// The peer is no longer congested.
+  virtual void resume(PrincipalId peer) = 0;
+  /// Effect: takes nothing in any more.
+  virtual void stop_receiving() = 0;
+  virtual bool idle() const = 0;  ///< Nothing is queued for a linked peer.
+};
+
+/// What no datagram takes goes over tcp, whatever the link.
+inline constexpr std::size_t datagram_frame_size_max = 64'000;
+
+std::unique_ptr<Transport> make_tcp_transport(LinkContext& context);
+std::unique_ptr<Transport> make_udp_transport(LinkContext& context);
+std::unique_ptr<Transport> make_multicast_transport(LinkContext& context);
+
+/// Where a driver puts the frames that its node sends.
+class FrameOutlet {
+ public:
+  virtual ~FrameOutlet() = default;
+  virtual void send(PrincipalId to, const Frame& frame) = 0;
+  virtual void flush() = 0;
+  /// Frames of this peer are welcome again.
+  virtual void resume(PrincipalId peer) = 0;
+};
+
+class Links final : public FrameOutlet {
+ public:
+  /// `tables` and `keys` outlive the links. `incarnation`: of this start of the process.
+  Links(EventLoop& loop, const Tables& tables, const Keys& keys, PrincipalId self,
+        std::uint64_t incarnation, LinkReceiver& receiver, const LinkPatience& patience = {},
+        Resolver resolver = system_resolver);
+  ~Links() override;
+
+  /// Effect: listens on every kind of link that leads to this node.
+  Status listen();
+  void dial(const PrincipalSet& peers);
+  void send(PrincipalId to, const Frame& frame) override;
+  void flush() override;
+  void resume(PrincipalId peer) override;
+  /// Whether the peer has recently acknowledged what this node sends.
+  bool linked(PrincipalId peer) const;
+  /// Whether frames or keepalives of the peer have recently arrived.
+  bool hears(PrincipalId peer) const;
+  void stop_receiving();
+  bool idle() const;
+  const LinkStatistics& statistics() const { return statistics_; }
+
+ private:
+  Transport& transport(LinkKind kind);
+  /// The kind of the link that carries frames from `from` to `to`.
+  LinkKind kind(PrincipalId from, PrincipalId to) const;
+
+  LinkStatistics statistics_;
+  std::vector<PeerLife> lives_;
+  Greeter greeter_;
+  LinkContext context_;
+  std::vector<LinkKind> kind_of_peer_;
+  std::unique_ptr<Transport> transports_[3];
+};
+
+}  // namespace parley

@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/links/tcp_incoming.h"
+
+#include <utility>
+
+#include "apps/host/links/legacy_link.h"
+#include "apps/host/os/entropy.h"
+#include "apps/host/os/log.h"
+#include "apps/host/os/socket.h"
+
+namespace parley {
+namespace {
+
+constexpr int reads_per_wakeup_max = 4;
+/// This much of an unfinished message counts as progress. If any byte did, keepalives would sustain
+/// a stream that has lost bytes or has a damaged length, and that therefore delivers nothing.
+constexpr std::size_t progress_bytes_min = std::size_t{8} << 10;
+
+}  // namespace
+
+IncomingLink::IncomingLink(LinkContext& context, int fd, std::string address,
+                           std::function<void(PrincipalId, std::uint64_t)> greeted,
+                           std::function<void()> close)
+    : context_(context),
+      address_(std::move(address)),
+      parser_(hello_size_max),
+      greeted_(std::move(greeted)),
+      close_(std::move(close)),
+      socket_(
+          context.loop, fd, [this] { on_readable(); }, [] {}),
+      timer_(context.loop, [this] { on_timer(); }) {
+  socket_.await_readable();
+  timer_.start_after(context_.patience.greeting);
+}
+
+bool IncomingLink::delivers() const {
+  return paused_ || SteadyClock::now() - progressed_at_ < context_.patience.silence;
+}
+
+void IncomingLink::resume() {
+  if (!paused_) return;
+  paused_ = false;
+  progressed_at_ = SteadyClock::now();
+  // From a task of its own: the caller is in the middle of another link's frames.
+  socket_.await_readable();
+}
+
+void IncomingLink::on_readable() {
+  for (int reads = 0; reads < reads_per_wakeup_max; ++reads) {
+    const std::span<std::uint8_t> room = parser_.room();
+    const std::ptrdiff_t size = read_some(socket_.fd(), room);
+    if (size == -1) break;
+    if (size <= 0) return finish();
+    parser_.received(static_cast<std::size_t>(size));
+    arrived_ += static_cast<std::size_t>(size);
+    if (!take_messages()) {
+      context_.receiver.settle();
+      return finish();
+    }
+    if (static_cast<std::size_t>(size) < room.size()) break;
+  }
+  context_.receiver.settle();
+  if (!from_) return socket_.await_readable();
+  if (completed_ || arrived_ >= progress_bytes_min) {
+    completed_ = false;
+    arrived_ = 0;
+    progressed_at_ = SteadyClock::now();
+    if (!acknowledge(progressed_at_)) return finish();
+  }
+  if (!context_.receiver.congested(*from_)) return socket_.await_readable();
+  paused_ = true;
+  timer_.start_at(acknowledged_at_ + context_.patience.acknowledgement());
+}
+
+bool IncomingLink::take_messages() {
+  ByteView message;
+  for (;;) {
+    switch (parser_.next(message)) {
+      case LinkParser::Next::Incomplete:
+        return true;
+      case LinkParser::Next::TooLong:
+        // The first bytes of a stranger are rarely a length.
+        if (!from_) return refuse("hello: not a Parley link");
+        return refuse(context_.statistics.refusals.too_long, "a frame over the maximum length");
+      case LinkParser::Next::Legacy:
+        if (nonce_ == 0) {
+          if (!take_legacy(message)) return false;
+          break;
+        }
+        [[fallthrough]];
+      case LinkParser::Next::Corrupt:
+        return refuse(context_.statistics.refusals.corrupt, "a checksum that does not fit");
+      case LinkParser::Next::Message:
+        if (!take(message)) return false;
+        completed_ = true;
+    }
+  }
+}
+
+bool IncomingLink::take(ByteView message) {
+  if (!from_) return take_hello(message);
+  if (outlived()) {
+    return refuse(context_.statistics.refusals.outlived, "frames from before its restart");
+  }
+  if (message.empty()) return true;  // A keepalive.
+  LinkCounters& counters = context_.counters(*from_);
+  ++counters.received_frames;
+  counters.received_bytes += link_header_size + message.size();
+  context_.receiver.on_frame(*from_, message);
+  return true;
+}
+
+bool IncomingLink::take_legacy(ByteView message) {
+  const std::optional<Hello> hello = decode_legacy_hello(message);
+  if (!hello) return true;  // Meant for a 0.1.0 node; the real hello follows.
+  if (!context_.greeter.knows(*hello)) return refuse("hello: it belongs to another deployment");
+  context_.refuse_legacy(hello->principal, address_);
+  Bytes notice;
+  append_legacy_notice(notice);
+  write_whole(socket_.fd(), notice);
+  return false;
+}
+
+bool IncomingLink::take_hello(ByteView message) {
+  const Result<SealedHello> sealed = context_.greeter.read(message);
+  if (!sealed) return refuse(sealed.error().message);
+  const Hello& hello = sealed->hello;
+  if (nonce_ == 0) return answer(hello);
+  if (!context_.greeter.proves(*sealed, HelloKind::Confirms, nonce_)) {
+    context_.refuse_evidence(hello.principal, address_);
+    return false;
+  }
+  if (context_.lives[hello.principal.value].previous == hello.incarnation) {
+    return refuse(context_.statistics.refusals.outlived, "a hello from before a restart");
+  }
+  from_ = hello.principal;
+  incarnation_ = hello.incarnation;
+  progressed_at_ = acknowledged_at_ = SteadyClock::now();
+  timer_.start_after(context_.patience.frame);
+  parser_.limit(context_.deployment.limits.frame_bytes);
+  greeted_(*from_, incarnation_);
+  return context_.met(*from_, incarnation_);
+}
+
+/// Until the other end has answered in its turn it is a stranger.
+bool IncomingLink::answer(const Hello& hello) {
+  if (hello.kind != HelloKind::Dials) return refuse("hello: expected one that dials");
+  if (hello.principal == context_.self) return refuse("hello: it claims to be this node");
+  if (hello.wanted != context_.self) return refuse("hello: it looks for another node here");
+  nonce_ = random_number();
+  return write_whole(socket_.fd(), context_.greeter.hello(HelloKind::Answers, hello.principal,
+                                                          nonce_, hello.nonce));
+}
+
+/// Whether the peer has restarted since, so that this link is of an earlier life:
+/// what still comes may acknowledge what the peer has forgotten.
+bool IncomingLink::outlived() const {
+  return context_.lives[from_->value].current != incarnation_;
+}
+
+bool IncomingLink::refuse(const std::string& why) {
+  return refuse(context_.statistics.refusals.hello, why);
+}
+bool IncomingLink::refuse(std::uint64_t& counter, const std::string& why) {
+  if (worth_saying(++counter)) {
+    const std::string who = from_ ? context_.name(*from_) : address_;
+    log_warning(context_.self_name(), "refused what came from " + who + ": " + why + " (" +
+                                          std::to_string(counter) + " so far)");
+  }
+  return false;
+}
+
+bool IncomingLink::acknowledge(SteadyClock::time_point now) {
+  if (now - acknowledged_at_ < context_.patience.acknowledgement()) return true;
+  acknowledged_at_ = now;
+  return write_some(socket_.fd(), ByteView{&link_acknowledgement, 1}) >= -1;
+}
+
+/// The timer is not moved when frames arrive, so that it costs nothing on a busy link.
+void IncomingLink::on_timer() {
+  LinkRefusals& refusals = context_.statistics.refusals;
+  if (!from_) {
+    refuse(refusals.silent, "no hello in time");
+    return finish();
+  }
+  const SteadyClock::time_point now = SteadyClock::now();
+  if (paused_) {
+    // The dialler must not take backpressure for a dead link.
+    if (!acknowledge(now)) return finish();
+    return timer_.start_at(acknowledged_at_ + context_.patience.acknowledgement());
+  }
+  const SteadyClock::time_point deadline = progressed_at_ + context_.patience.frame;
+  if (now < deadline) return timer_.start_at(deadline);
+  if (parser_.partial()) refuse(refusals.unfinished, "a frame that does not end");
+  finish();
+}
+
+void IncomingLink::finish() {
+  const auto close = std::move(close_);
+  close();
+}
+
+}  // namespace parley

@@ -1,0 +1,234 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/node/node_runtime.h"
+
+#include <utility>
+
+#include "apps/host/deployment/secret_file.h"
+#include "apps/host/node/replica_supervisor.h"
+#include "apps/host/os/entropy.h"
+#include "apps/host/os/log.h"
+#include "oracle/hierarchy/hierarchy_route.h"
+
+namespace parley {
+namespace {
+
+constexpr auto tick_interval = std::chrono::seconds{1};
+constexpr auto stop_poll_interval = std::chrono::milliseconds{2};
+/// How long a stopping node waits for answers to requests, and for all the rest.
+constexpr auto answers_time_max = std::chrono::seconds{1};
+constexpr auto stop_time_max = std::chrono::seconds{3};
+
+}  // namespace
+
+NodeRuntime::NodeRuntime(Setup setup)
+    : setup_(std::move(setup)),
+      tick_(loop_, [this] { on_tick(); }),
+      stop_timer_(loop_, [this] { continue_stop(); }) {}
+
+NodeRuntime::~NodeRuntime() {
+  join();
+  committer_.reset();  // Waits for the batch that is being written.
+}
+
+Result<std::unique_ptr<NodeRuntime>> NodeRuntime::open(Setup setup) {
+  std::unique_ptr<NodeRuntime> runtime{new NodeRuntime{std::move(setup)}};
+  if (Status opened = runtime->open_parts(); !opened) return opened.error();
+  return runtime;
+}
+
+Status NodeRuntime::open_parts() {
+  const Deployment& deployment = setup_.tables.deployment;
+  Result<std::unique_ptr<Stores>> stores =
+      Stores::open(setup_.tables, setup_.self, std::filesystem::path{deployment.data_dir} / name());
+  if (!stores) return stores.error();
+  stores_ = std::move(*stores);
+  Result<std::map<InstanceId, Recovered>> recovered = stores_->recover();
+  if (!recovered) return recovered.error();
+  recovered_.recovered = std::move(*recovered);
+  recovered_.loss = stores_->loss();
+  committer_ = stores_->durable() ? make_threaded_committer(*stores_, loop_)
+                                  : make_inline_committer(*stores_);
+  if (!deployment.trace.file.empty()) {
+    Result<std::unique_ptr<TraceWriter>> trace = TraceWriter::create(
+        trace_path(deployment.trace.file, name()), trace_header(setup_.tables, setup_.self));
+    if (!trace) return trace.error();
+    trace_ = std::move(*trace);
+  }
+  if (deployment.check.programs) {
+    guard_ = std::make_unique<ProgramGuard>(setup_.tables, setup_.self);
+  }
+  driver_ = std::make_unique<Driver>(Driver::Parts{
+      .tables = setup_.tables,
+      .self = setup_.self,
+      .keys = *setup_.keys,
+      .loop = loop_,
+      .workers = setup_.workers,
+      .committer = *committer_,
+      .trace = trace_.get(),
+      .guard = setup_.guard,
+      .programs = guard_.get(),
+      // From a task of its own: links are being read further up the stack.
+      .failed = [this](const Error& error) { loop_.post([this, error] { finish(error); }); }});
+  links_ = std::make_unique<Links>(loop_, setup_.tables, *setup_.keys, setup_.self, random_number(),
+                                   *driver_);
+  driver_->attach(*links_);
+  health_ = std::make_unique<NodeHealth>(setup_.tables, setup_.self, loop_, *driver_, *links_);
+  driver_->attach_heartbeats(
+      [this](PrincipalId from, ByteView frame) { health_->on_heartbeat(from, frame); });
+  service_ = std::make_unique<NodeService>(setup_.tables, setup_.self, *driver_, *links_, *health_,
+                                           setup_.process);
+  recovery_ = std::make_unique<RecoveryMonitor>(loop_, setup_.tables, *driver_, *stores_,
+                                                [this](const Error& error) { finish(error); });
+  service_->tell_of(*recovery_);
+  programs_ = std::make_unique<ProgramPorts>(setup_.tables, setup_.self, *driver_, loop_);
+  replicas_ = std::make_unique<ReplicaSupervisors>(
+      ReplicaSupervisor::Parts{loop_, setup_.tables, setup_.self, *driver_});
+  service_->tell_of(*replicas_);
+  driver_->attach(*programs_);
+  service_->serve(*programs_);
+  if (Status listening = links_->listen(); !listening) return listening;
+  // Posted before anybody can ask anything of this node.
+  loop_.post([this] { boot(std::exchange(recovered_, {})); });
+  if (Status opened = open_client_port(); !opened) return opened;
+  return open_http();
+}
+
+/// A node needs neither its socket nor the password to replicate, so it starts without them.
+Status NodeRuntime::open_http() {
+  const Deployment& deployment = setup_.tables.deployment;
+  http_ = std::make_unique<HttpListener>(
+      loop_, name(),
+      [this](const HttpRequest& request, bool loopback, HttpListener::Respond respond) {
+        service_->handle(request, loopback, std::move(respond));
+      });
+  admin_ = std::make_unique<HttpListener>(
+      loop_, name(), [this](const HttpRequest& request, bool, HttpListener::Respond respond) {
+        service_->handle_trusted(request, std::move(respond));
+      });
+  admin_socket_ = std::make_unique<AdminSocket>(admin_socket_path(deployment, setup_.self));
+  if (const Result<int> fd = admin_socket_->listen()) {
+    admin_->listen_on(*fd);
+  } else {
+    log_warning(name(), "no administration socket: " + fd.error().message);
+  }
+  const std::string& address = deployment.principals[setup_.self.value].metrics;
+  if (address.empty()) return {};
+  if (!deployment.resp.auth_file.empty()) {
+    const Result<std::string> password = read_password_file(deployment.resp.auth_file);
+    if (!password) {
+      log_warning(name(), "/objects and /programs at " + address +
+                              " refuse every caller: " + password.error().message);
+    }
+    service_->require_password(password ? *password : std::string{});
+  }
+  return http_->listen(address);
+}
+
+Status NodeRuntime::open_client_port() {
+  if (!setup_.make_client_port) return {};
+  Result<std::unique_ptr<ClientPort>> port = setup_.make_client_port({.loop = loop_,
+                                                                      .tables = setup_.tables,
+                                                                      .self = setup_.self,
+                                                                      .driver = *driver_,
+                                                                      .service = *service_,
+                                                                      .process = setup_.process,
+                                                                      .replicas = *replicas_});
+  if (!port) return port.error();
+  client_port_ = std::move(*port);
+  if (client_port_ == nullptr) return {};
+  service_->tell_of(*client_port_);
+  return client_port_->listen();
+}
+
+bool NodeRuntime::clients_idle() const {
+  return http_->idle() && admin_->idle() && programs_->has_left() &&
+         (client_port_ == nullptr || client_port_->idle());
+}
+
+void NodeRuntime::start() {
+  thread_ = std::thread{[this] { loop_.run(); }};
+}
+
+void NodeRuntime::boot(Boot boot) {
+  driver_->boot(boot);
+  recovery_->start();
+  links_->dial(companions());
+  replicas_->start(setup_.nodes_in_process);
+  service_->set_running(true);
+  health_->start();
+  tick_.start_after(tick_interval);
+  setup_.ready();
+}
+
+/// Whom it will surely have something to say to. Who only hosts an object talks to its members,
+/// components to neighbours of whom their Oracle tells.
+PrincipalSet NodeRuntime::companions() const {
+  PrincipalSet peers;
+  for (const InstanceRoute& instance : setup_.tables.instances) {
+    if (!instance.hosts.contains(setup_.self) || follows_maps(instance)) continue;
+    const PrincipalSet& members = driver_->node().membership(instance.id)->members;
+    peers |= members.contains(setup_.self) ? instance.hosts : members;
+  }
+  peers.erase(setup_.self);
+  return peers;
+}
+
+void NodeRuntime::on_tick() {
+  if (!stopping_) links_->dial(companions());  // Members may be others by now.
+  if (trace_ != nullptr) trace_->flush();
+  tick_.start_after(tick_interval);
+}
+
+void NodeRuntime::stop() {
+  loop_.post([this] { begin_stop(); });
+}
+
+void NodeRuntime::begin_stop() {
+  if (std::exchange(stopping_, true)) return;
+  log_info(name(), "stopping");
+  stop_began_ = SteadyClock::now();
+  service_->set_running(false);
+  health_->stop();
+  http_->stop_listening();
+  admin_->stop_listening();
+  programs_->answer_all();
+  programs_->leave();
+  replicas_->stop();
+  if (client_port_ != nullptr) client_port_->stop();
+  continue_stop();
+}
+
+void NodeRuntime::continue_stop() {
+  const auto waited = SteadyClock::now() - stop_began_;
+  // Answers may still need the peers; after them nothing is taken in.
+  if (receiving_ && (clients_idle() || waited > answers_time_max)) {
+    receiving_ = false;
+    recovery_->flush();
+    links_->stop_receiving();
+  }
+  links_->flush();
+  const bool done = !receiving_ && driver_->idle() && links_->idle() && clients_idle();
+  if (done || waited > stop_time_max) return finish({});
+  stop_timer_.start_after(stop_poll_interval);
+}
+
+void NodeRuntime::finish(const Status& status) {
+  if (std::exchange(finished_, true)) return;
+  if (trace_ != nullptr) trace_->flush();
+  loop_.stop();
+  setup_.stopped(status);
+}
+
+void NodeRuntime::join() {
+  if (thread_.joinable()) thread_.join();
+}
+
+void NodeRuntime::request(InstanceId instance, PortId port, Bytes value, Duration deadline,
+                          Driver::Answer answer) {
+  loop_.post([this, instance, port, value = std::move(value), deadline,
+              answer = std::move(answer)]() mutable {
+    driver_->request(instance, port, value, deadline, std::move(answer));
+  });
+}
+
+}  // namespace parley

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// One running node: its loop and thread, stores, links, driver, HTTP listener and
+// trace, opened in an order in which each can still be refused, stopped in the
+// order that loses nothing.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <thread>
+
+#include "apps/host/admin/admin_socket.h"
+#include "apps/host/guards/program_guard.h"
+#include "apps/host/http/http_listener.h"
+#include "apps/host/node/client_port.h"
+#include "apps/host/node/driver.h"
+#include "apps/host/node/node_health.h"
+#include "apps/host/node/node_service.h"
+#include "apps/host/node/recovery_monitor.h"
+#include "apps/host/storage/stores.h"
+#include "apps/host/storage/trace_writer.h"
+
+namespace parley {
+
+class ReplicaSupervisors;
+
+class NodeRuntime {
+ public:
+  struct Setup {
+    const Tables& tables;
+    PrincipalId self;
+    std::unique_ptr<Keys> keys;
+    Workers& workers;
+    const ProcessFacts& process;
+    RefinementGuard* guard = nullptr;        ///< [check] refinement.
+    const MakeClientPort& make_client_port;  ///< May be empty.
+    /// From the node's thread, once each: it is up; it has stopped, and whether well.
+    std::function<void()> ready;
+    std::function<void(const Status&)> stopped;
+    std::size_t nodes_in_process = 1;
+  };
+
+  /// Opens stores, trace and listeners. The error says which cannot be had.
+  static Result<std::unique_ptr<NodeRuntime>> open(Setup setup);
+  ~NodeRuntime();
+
+  /// Effect: the node boots and runs on a thread of its own.
+  void start();
+  /// Any thread. Effect: the node takes in nothing more, finishes what it has
+  /// begun, within bounded time, and reports that it has stopped.
+  void stop();
+  void join();
+
+  /// Any thread. `answer` is called on the node's thread.
+  void request(InstanceId instance, PortId port, Bytes value, Duration deadline,
+               Driver::Answer answer);
+
+ private:
+  explicit NodeRuntime(Setup setup);
+  Status open_parts();
+  Status open_client_port();
+  Status open_http();
+  void boot(Boot boot);
+  void begin_stop();
+  void continue_stop();
+  void finish(const Status& status);
+  void on_tick();
+  bool clients_idle() const;
+  PrincipalSet companions() const;
+
+  const std::string& name() const {
+    return setup_.tables.deployment.principals[setup_.self.value].name;
+  }
+
+  Setup setup_;
+  EventLoop loop_;  // Outlives all that is registered with it.
+  std::unique_ptr<Stores> stores_;
+  std::unique_ptr<Committer> committer_;
+  std::unique_ptr<TraceWriter> trace_;
+  std::unique_ptr<ProgramGuard> guard_;  // Null: no [check] programs.
+  Boot recovered_;
+  std::unique_ptr<Driver> driver_;
+  std::unique_ptr<RecoveryMonitor> recovery_;
+  std::unique_ptr<Links> links_;
+  std::unique_ptr<NodeHealth> health_;
+  std::unique_ptr<ProgramPorts> programs_;
+  std::unique_ptr<ReplicaSupervisors> replicas_;
+  std::unique_ptr<NodeService> service_;
+  std::unique_ptr<HttpListener> http_;
+  std::unique_ptr<AdminSocket> admin_socket_;  // Removed before the stores release their lock.
+  std::unique_ptr<HttpListener> admin_;
+  std::unique_ptr<ClientPort> client_port_;  // Null: the node has none.
+  LoopTimer tick_;
+  LoopTimer stop_timer_;
+  SteadyClock::time_point stop_began_{};
+  bool stopping_ = false;
+  bool receiving_ = true;
+  bool finished_ = false;
+  std::thread thread_;
+};
+
+}  // namespace parley

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/node/node_service.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "apps/host/admin/http_password.h"
+#include "apps/host/node/node_health.h"
+#include "apps/host/node/object_call.h"
+#include "apps/host/node/object_state.h"
+#include "apps/host/node/recovery_monitor.h"
+
+namespace parley {
+namespace {
+
+constexpr Duration answer_time_max = 10s;
+constexpr std::string_view objects_prefix = "/objects/";
+constexpr std::string_view programs_prefix = "/programs/";
+
+}  // namespace
+
+void NodeService::handle(const HttpRequest& request, bool loopback, HttpListener::Respond respond) {
+  if (std::optional<HttpResponse> refusal = refusal_of(request, loopback)) {
+    return respond(*std::move(refusal));
+  }
+  handle_trusted(request, std::move(respond));
+}
+
+std::optional<HttpResponse> NodeService::refusal_of(const HttpRequest& request,
+                                                    bool loopback) const {
+  const bool is_program = request.path.starts_with(programs_prefix);
+  if (!is_program && !request.path.starts_with(objects_prefix)) return std::nullopt;
+  const std::string what = is_program ? "programs" : "objects";
+  if (!loopback) return json_failure(403, what + " are served to this machine alone");
+  // A page from anywhere, open in a browser here, also calls from this machine.
+  if (request.origin || !names_loopback(request.host)) {
+    return json_failure(403, what +
+                                 " are not served to web pages: expected no Origin header, and "
+                                 "a Host header that is localhost, [::1] or in 127.0.0.0/8");
+  }
+  if (!password_ || carries_password(request.authorization, *password_)) return std::nullopt;
+  if (password_->empty()) {
+    return json_failure(401, what +
+                                 " require the password, and this node found none in [resp] "
+                                 "auth_file; use its administration socket");
+  }
+  return json_failure(401, what + " require the password of [resp] auth_file as 'Authorization: " +
+                               "Bearer PASSWORD' or Basic authentication, found " +
+                               (request.authorization.empty() ? "none" : "a wrong one"));
+}
+
+void NodeService::handle_trusted(const HttpRequest& request, HttpListener::Respond respond) {
+  const std::string_view path = request.path;
+  if (path.starts_with(programs_prefix)) {
+    return serve_program(request, path.substr(programs_prefix.size()), std::move(respond));
+  }
+  if (path.starts_with(objects_prefix)) {
+    return serve_object(request, path.substr(objects_prefix.size()), std::move(respond));
+  }
+  const bool reads = request.method == "GET";
+  const bool known =
+      request.path == "/metrics" || request.path == "/healthz" || request.path == "/readyz";
+  if (!known) return respond(json_failure(404, "there is nothing here"));
+  if (!reads) {
+    HttpResponse response = json_failure(405, "only GET is answered here");
+    response.allow = "GET";
+    return respond(response);
+  }
+  if (request.path == "/healthz") return respond({.body = "ok\n"});
+  if (request.path == "/readyz") {
+    const std::string because = unready_because();
+    return respond(because.empty() ? HttpResponse{.body = "ready\n"}
+                                   : HttpResponse{.status = 503, .body = because + "\n"});
+  }
+  respond({.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics()});
+}
+
+std::string NodeService::unready_because() const {
+  const std::string conflict = recovery_ == nullptr ? "" : recovery_->unready_because();
+  return conflict.empty() ? health_.unready_because() : conflict;
+}
+
+void NodeService::serve_object(const HttpRequest& request, std::string_view rest,
+                               HttpListener::Respond respond) {
+  const std::size_t slash = rest.find('/');
+  const InstanceRoute* instance = tables_.instance(rest.substr(0, slash));
+  const std::string_view what =
+      slash == std::string_view::npos ? std::string_view{} : rest.substr(slash + 1);
+  const std::optional<PortId> port = object_port(what);
+  const bool manages = what == "members" || what == "state";
+  const bool is_object = instance != nullptr && instance->id.value <= tables_.objects.size();
+  if (!is_object || (!port && !manages)) {
+    return respond(json_failure(
+        404, "expected /objects/NAME/pull, invoke, push, members or state of a known object"));
+  }
+  if (request.method != "POST" && !(manages && request.method == "GET")) {
+    HttpResponse response = json_failure(405, "calls to an object are POSTs");
+    response.allow = manages ? "GET, POST" : "POST";
+    return respond(response);
+  }
+  if (!instance->hosts.contains(self_)) {
+    return respond(json_failure(404, "this node does not host the object"));
+  }
+  if (!running_) return respond(json_failure(503, "the node is stopping; nothing was done"));
+  if (port) return call_object(*instance, *port, request, std::move(respond));
+  if (what == "members") return serve_members(*instance, request, std::move(respond));
+  serve_state(*instance, request, std::move(respond));
+}
+
+void NodeService::serve_program(const HttpRequest& request, std::string_view rest,
+                                HttpListener::Respond respond) {
+  const std::size_t slash = std::min(rest.find('/'), rest.size());
+  const InstanceRoute* instance = tables_.instance(rest.substr(0, slash));
+  const std::string_view what = rest.substr(slash);
+  const bool submits = request.method == "POST" && what == "/input";
+  const bool watches = request.method == "GET" && what == "/events";
+  if (instance == nullptr || instance->roles.empty() || (!submits && !watches)) {
+    return respond(json_failure(
+        404, "expected POST /programs/NAME/input or GET /programs/NAME/events of a known program"));
+  }
+  if (instance->role_of(self_) == nullptr) {
+    return respond(json_failure(404, "this node plays no role in the program"));
+  }
+  if (!running_) return respond(json_failure(503, "the node is stopping; nothing was done"));
+  if (submits) return programs_->submit(*instance, request.body, std::move(respond));
+  programs_->tell_events(*instance, request.query, std::move(respond));
+}
+
+void NodeService::call_object(const InstanceRoute& instance, PortId port,
+                              const HttpRequest& request, HttpListener::Respond respond) {
+  const Object& object = *tables_.objects[instance.id.value - 1u];
+  Result<ObjectCall> call = read_object_call(object, port, request.query, request.body);
+  if (!call) return respond(json_failure(400, call.error().message));
+  const auto name_of = [this](PrincipalId who) {
+    const auto& principals = tables_.deployment.principals;
+    return who.value < principals.size() ? principals[who.value].name : std::to_string(who.value);
+  };
+  driver_.request(instance.id, call->port, call->value, answer_time_max,
+                  [&object, name_of, port = call->port, answers_value = call->answers_value,
+                   respond = std::move(respond)](std::optional<SharedBytes> value) {
+                    respond(outcome_response(object, port, answers_value, value, name_of));
+                  });
+}
+
+void NodeService::serve_members(const InstanceRoute& instance, const HttpRequest& request,
+                                HttpListener::Respond respond) {
+  if (request.method == "GET") return members_.tell(instance, std::move(respond));
+  const Result<MemberChange> change = read_member_change(tables_.deployment, request.body);
+  if (!change) return respond(json_failure(400, change.error().message));
+  members_.change(instance, *change, std::move(respond));
+}
+
+void NodeService::serve_state(const InstanceRoute& instance, const HttpRequest& request,
+                              HttpListener::Respond respond) {
+  if (!has_whole_state(tables_, instance)) {
+    return respond(json_failure(
+        501, "the backend of object " + instance.name + " keeps no log of the whole object"));
+  }
+  if (request.method == "GET") {
+    return read_object_state(tables_, driver_, instance, std::move(respond));
+  }
+  write_object_state(tables_, driver_, instance, request.body, std::move(respond));
+}
+
+}  // namespace parley

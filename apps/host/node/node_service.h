@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What a node answers over HTTP:
+//
+//   GET  /metrics                 Prometheus text
+//   GET  /healthz                 the loop turns
+//   GET  /readyz                  apps/host/node/node_health.h
+//   POST /objects/NAME/CALL       object_call.h
+//        /objects/NAME/members    object_members.h
+//        /objects/NAME/state      object_state.h
+//        /programs/NAME/...       program_ports.h
+//
+// What is below /objects and /programs is for callers on this machine alone. Unless they come
+// through the administration socket, they need the password of [resp] auth_file, if there is one.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "apps/host/http/http_listener.h"
+#include "apps/host/links/links.h"
+#include "apps/host/node/client_port.h"
+#include "apps/host/node/driver.h"
+#include "apps/host/node/object_members.h"
+#include "apps/host/node/program_ports.h"
+#include "core/kernel/tables.h"
+
+namespace parley {
+
+class NodeHealth;
+class RecoveryMonitor;
+
+/// What does not change while the process runs.
+struct ProcessFacts {
+  std::string version;
+  std::string build;
+  std::string config_hash;
+};
+
+class NodeService {
+ public:
+  NodeService(const Tables& tables, PrincipalId self, Driver& driver, const Links& links,
+              NodeHealth& health, const ProcessFacts& process)
+      : tables_(tables),
+        self_(self),
+        driver_(driver),
+        links_(links),
+        health_(health),
+        process_(process),
+        members_(tables, driver) {}
+
+  /// Answers a request to the `metrics` address.
+  void handle(const HttpRequest& request, bool loopback, HttpListener::Respond respond);
+  /// Answers a request of a caller that may do anything.
+  void handle_trusted(const HttpRequest& request, HttpListener::Respond respond);
+  /// `handle` asks for this password from now on. An empty one admits no caller.
+  void require_password(std::string password) { password_ = std::move(password); }
+  /// Effect: the node has booted, or is about to stop.
+  void set_running(bool running) { running_ = running; }
+  bool running() const { return running_; }
+  /// Effect: the port's metrics are told with the node's. It outlives this.
+  void tell_of(const ClientPort& port) { client_port_ = &port; }
+  void tell_of(const ReplicaSupervisors& replicas) { replicas_ = &replicas; }
+  void tell_of(const RecoveryMonitor& recovery) { recovery_ = &recovery; }
+
+  /// Effect: they are served, too. They outlive this.
+  void serve(ProgramPorts& programs) { programs_ = &programs; }
+
+  /// Why the node cannot serve; empty when it can.
+  std::string unready_because() const;
+  std::string metrics() const;
+
+ private:
+  std::optional<HttpResponse> refusal_of(const HttpRequest& request, bool loopback) const;
+  void serve_object(const HttpRequest& request, std::string_view rest,
+                    HttpListener::Respond respond);
+  void serve_program(const HttpRequest& request, std::string_view rest,
+                     HttpListener::Respond respond);
+  void call_object(const InstanceRoute& instance, PortId port, const HttpRequest& request,
+                   HttpListener::Respond respond);
+  void serve_members(const InstanceRoute& instance, const HttpRequest& request,
+                     HttpListener::Respond respond);
+  void serve_state(const InstanceRoute& instance, const HttpRequest& request,
+                   HttpListener::Respond respond);
+
+  const Tables& tables_;
+  PrincipalId self_;
+  Driver& driver_;
+  const Links& links_;
+  NodeHealth& health_;
+  const ProcessFacts& process_;
+  std::optional<std::string> password_;
+  ObjectMembers members_;
+  bool running_ = false;
+  const ClientPort* client_port_ = nullptr;
+  const ReplicaSupervisors* replicas_ = nullptr;
+  const RecoveryMonitor* recovery_ = nullptr;
+  ProgramPorts* programs_ = nullptr;
+};
+
+}  // namespace parley

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The whole state of an object, as bytes, out of a running deployment and into one:
+// what `parley objects export` and `import` ask of a node.
+//
+//   GET  /objects/NAME/state     the state, read like any other value
+//   POST /objects/NAME/state     one StatePiece; answered with an UploadAnswer
+#pragma once
+
+#include <functional>
+#include <string_view>
+
+#include "apps/host/http/http_message.h"
+#include "apps/host/node/driver.h"
+#include "core/kernel/tables.h"
+
+namespace parley {
+
+/// Calls `respond` once. Precondition: this node hosts the instance, whose backend
+/// keeps a log of the whole object.
+void read_object_state(const Tables& tables, Driver& driver, const InstanceRoute& instance,
+                       std::function<void(HttpResponse response)> respond);
+/// The same; `piece` is an encoded StatePiece.
+void write_object_state(const Tables& tables, Driver& driver, const InstanceRoute& instance,
+                        std::string_view piece, std::function<void(HttpResponse response)> respond);
+
+/// Whether the backend keeps a log of the whole object, so that it has one state.
+bool has_whole_state(const Tables& tables, const InstanceRoute& instance);
+
+}  // namespace parley

@@ -1,0 +1,325 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/node/program_ports.h"
+
+#include <algorithm>
+#include <charconv>
+#include <filesystem>
+#include <utility>
+
+#include "apps/host/node/object_call.h"
+#include "apps/host/os/log.h"
+#include "apps/host/os/replace_file.h"
+#include "apps/lang/mommie/compile.h"
+#include "apps/lang/mommie/encode.h"
+#include "apps/lang/mommie/interpreter.h"
+#include "core/api/agent_ports.h"
+#include "core/api/oracle.h"
+#include "core/base/digest.h"
+#include "core/kernel/evidence.h"
+#include "core/kernel/upcall.h"
+#include "core/text/json_writer.h"
+#include "oracle/hierarchy/hierarchy_route.h"
+#include "oracle/hierarchy/map.h"
+#include "oracle/hierarchy/notes.h"
+#include "oracle/hierarchy/state_loss.h"
+
+namespace parley {
+namespace {
+
+constexpr Duration input_time_max = 10s;
+/// How long a question for events waits for the next one.
+constexpr Duration events_time_max = 5s;
+constexpr Duration leave_time_max = 1s;
+constexpr std::size_t events_kept_max = 4'096;
+constexpr std::size_t waiting_max = 64;
+
+const char* name_at(const std::vector<const char*>& names, PortId port) {
+  return port.value < names.size() ? names[port.value] : "";
+}
+
+HttpResponse input_response(const std::optional<SharedBytes>& value) {
+  if (!value) return json_failure(504, "no transition takes it yet; it may still be taken");
+  const std::uint8_t answer = value->size() == 1 ? value->view().front() : 0xFF;
+  switch (static_cast<InputAnswer>(answer)) {
+    case InputAnswer::Taken:
+      return {.content_type = "application/json", .body = "{\"taken\":true}\n"};
+    case InputAnswer::Malformed:
+      return json_failure(400, "the program declares no such input, or takes none so large");
+    case InputAnswer::Refused:
+      return json_failure(503, "too many inputs wait, or too much is KNOWN");
+  }
+  return json_failure(500, "the program's answer is none");
+}
+
+}  // namespace
+
+ProgramPorts::ProgramPorts(const Tables& tables, PrincipalId self, Driver& driver, EventLoop& loop)
+    : tables_(tables), self_(self), driver_(driver), loop_(loop), patience_(loop, [this] {
+        answer_all();
+      }) {
+  for (const PrincipalEntry& principal : tables.deployment.principals) {
+    principals_.push_back(principal.name);
+  }
+  for (const InstanceRoute& route : tables.instances) {
+    const RoleMembers* role = route.role_of(self);
+    if (role == nullptr) continue;
+    Played played = play(route);
+    played.role = role;
+    if (played.program != nullptr) {
+      const auto& roles = played.program->roles;
+      const auto declared = std::find_if(roles.begin(), roles.end(), [&](const mommie::Role& one) {
+        return one.name == role->name;
+      });
+      if (declared != roles.end()) played.declared = &*declared;
+    }
+    played_.emplace(route.id, std::move(played));
+  }
+}
+
+const ProgramFactory& ProgramPorts::program_of(const InstanceRoute& route) const {
+  const std::size_t position = route.id.value - 1u - tables_.deployment.objects.size();
+  return *tables_.catalogue->program(tables_.deployment.programs[position].program.name);
+}
+
+ProgramPorts::Played ProgramPorts::play(const InstanceRoute& route) const {
+  Played played{.route = &route};
+  const ProgramFactory& program = program_of(route);
+  if (const Protocols protocols = program.protocols(); !protocols.empty()) {
+    played.protocols.emplace(protocols);
+    return played;
+  }
+  const SourceText source{route.name, std::string{program.source()}};
+  if (source.text.empty()) return played;
+  Diagnostics ignored;  // It was compiled before.
+  mommie::CompiledSource compiled = mommie::compile(source, ignored);
+  if (!compiled.ok) return played;
+  played.program = std::make_unique<const mommie::Program>(std::move(compiled.analysis.program));
+  for (const mommie::Role& role : played.program->roles) {
+    for (const mommie::Transition& transition : role.transitions) {
+      played.transitions.emplace(mommie::fired_note(*played.program, transition), transition.name);
+    }
+  }
+  return played;
+}
+
+ProgramPorts::Played* ProgramPorts::played(InstanceId id) {
+  const auto found = played_.find(id);
+  return found == played_.end() ? nullptr : &found->second;
+}
+
+void ProgramPorts::on_notes(const std::vector<NodeOutput::Noted>& notes) {
+  for (const NodeOutput::Noted& noted : notes) {
+    Played* played = this->played(noted.instance);
+    if (played == nullptr) continue;
+    warn(*played, noted.note);
+    const auto fired = played->transitions.find(std::string_view{noted.note.declaration->name});
+    if (fired != played->transitions.end()) add_event(*played, "fired", fired->second);
+  }
+}
+
+/// Effect: the operator hears of what nobody else would tell.
+void ProgramPorts::warn(Played& played, const Note& note) {
+  std::string what;
+  if (note.declaration == &properties_notes::not_admitted) {
+    what = "is not admitted: " + std::string{reason_of(static_cast<Misfit>(note.values[1]))} +
+           " than those who are there";
+  } else if (note.declaration == &properties_notes::stranger) {
+    what = "takes no tokens of " + principals_[note.values[0]] +
+           ", whose protocols, [[topology]], `component` or principals are others";
+  } else if (note.declaration == &properties_notes::stuck) {
+    what = "leads an entity that has not heard all its members for " +
+           std::to_string(note.values[1]) +
+           " periods: see whether they are up and reach each other";
+  } else if (note.declaration == &properties_notes::lags) {
+    const ProgramFactory& program = program_of(*played.route);
+    what = "has followed for " + std::to_string(note.values[2]) +
+           " heartbeats and is no full member: a condition does not hold of " +
+           properties::conditions_of(program.protocols()[note.values[1]]->name(), program.source());
+  } else if (note.declaration == &properties_notes::forgotten) {
+    what =
+        "knows map " + std::to_string(note.values[0]) +
+        ", and the Oracle only earlier ones: its data was lost. Stop all nodes, remove what this "
+        "program stored, then start them";
+  } else if (note.declaration == &properties_notes::silent) {
+    what = "stands still: the Oracle has not answered for a lease";
+  } else if (note.declaration == &properties_notes::detour) {
+    what = "cannot reach " + principals_[note.values[0]] + " directly and sends through " +
+           principals_[note.values[1]];
+  } else if (note.declaration == &properties_notes::detour_ended) {
+    what = "reaches " + principals_[note.values[0]] + " directly again";
+  } else if (note.declaration == &properties_notes::cut_off) {
+    const std::string& neighbour = principals_[note.values[0]];
+    what = "was excluded and cannot reach " + neighbour + ". It rejoins when " + neighbour +
+           " answers or is no longer a member";
+  } else if (note.declaration == &properties_notes::group_lost) {
+    const EntityId group{static_cast<std::uint32_t>(note.values[0])};
+    what = "reports that " + describe_group(oracle::level_of(group), oracle::position_of(group)) +
+           " lost its last full member; its members must catch up before they count again";
+  } else if (note.declaration == &properties_notes::state_lost) {
+    what =
+        "reports that the hierarchy lost its last full member: its state is lost, and it starts "
+        "again from what the candidates know, as generation " +
+        std::to_string(note.values[0]);
+  }
+  const bool is_loss = note.declaration == &properties_notes::state_lost ||
+                       note.declaration == &properties_notes::group_lost;
+  if (what.empty() || (!is_loss && !worth_saying(++played.warnings[note.declaration]))) return;
+  log_warning(principals_[self_.value], "component of '" + played.route->name + "' " + what);
+}
+
+void ProgramPorts::leave() {
+  for (const auto& [id, played] : played_) {
+    if (!follows_maps(*played.route)) continue;
+    ++leaving_;
+    driver_.request(id, port_leave, {}, leave_time_max, [this](const auto&) { --leaving_; });
+  }
+}
+
+void ProgramPorts::on_outputs(const std::vector<NodeOutput::Told>& outputs) {
+  for (const NodeOutput::Told& told : outputs) {
+    if (told.port == port_evidence) {
+      keep_evidence(told);
+      continue;
+    }
+    Played* played = this->played(told.instance);
+    if (played == nullptr) continue;
+    if (const char* loss = loss_upcall_name(told.port)) {
+      add_event(*played, std::string_view{loss}.substr(1), describe_loss(told.port, told.value));
+    } else {
+      add_event(*played, "output", words_of(*played, told));
+    }
+    give_component(*played, told);
+    feed(*played, told);
+  }
+}
+
+/// Effect: what convicts somebody lies beside the node's data, for `parley verify evidence`.
+/// There is one file at most for an issuer and AUDIT.
+void ProgramPorts::keep_evidence(const NodeOutput::Told& told) {
+  const std::optional<Evidence> evidence = decode_evidence(told.value);
+  PARLEY_ASSERT(evidence.has_value());
+  const Result<FrameView> said =
+      decode_frame(evidence->frames[1], static_cast<std::uint32_t>(principals_.size()));
+  PARLEY_ASSERT(said.ok());
+  const std::string& issuer = principals_[said->issuer.value];
+  const std::string& node = principals_[self_.value];
+  const std::filesystem::path folder =
+      std::filesystem::path{tables_.deployment.data_dir} / node / "evidence";
+  const std::filesystem::path file =
+      folder / (evidence->instance + '.' + evidence->audit + '.' + issuer);
+  std::error_code unmade;  // Then the file cannot be written, which is said.
+  std::filesystem::create_directories(folder, unmade);
+  const Status kept = replace_file(file, told.value);
+  log_warning(node, "'" + issuer + "' said two things where AUDIT " + evidence->audit + " of '" +
+                        evidence->instance + "' allows one; " +
+                        (kept ? "parley verify evidence FILE " + file.string()
+                              : "the evidence is lost: " + kept.error().message));
+  if (Played* played = this->played(told.instance)) add_event(*played, "evidence", file.string());
+}
+
+/// From a task of its own: the component may have an input at once.
+void ProgramPorts::give_component(const Played& played, const NodeOutput::Told& told) {
+  Component* component = driver_.node().component(told.instance);
+  if (component == nullptr) return;
+  loop_.post([this, component, &played, told] {
+    upcall(*component, *played.role, told, [&](PortId port, ByteView arguments) {
+      driver_.request(told.instance, port, arguments, input_time_max, [](const auto&) {});
+    });
+  });
+}
+
+void ProgramPorts::feed(const Played& played, const NodeOutput::Told& told) {
+  played.route->feed(self_, told.port, [&](InstanceId to, PortId port) {
+    loop_.post([this, to, port, value = told.value] {
+      driver_.request(to, port, value, input_time_max, [](const auto&) {});
+    });
+  });
+}
+
+std::string ProgramPorts::words_of(const Played& played, const NodeOutput::Told& told) const {
+  if (played.protocols) {
+    return properties::words_of_output(*played.protocols, told.port, told.value, principals_);
+  }
+  if (played.declared != nullptr) {
+    return mommie::words_of({*played.program, principals_}, played.declared->outputs, told.port,
+                            told.value);
+  }
+  return std::string{name_at(played.role->outputs, told.port)} + "(HEX(\"" + to_hex(told.value) +
+         "\"))";
+}
+
+void ProgramPorts::add_event(Played& played, std::string_view kind, std::string_view text) {
+  played.events.push_back(
+      {++played.last, "{\"" + std::string{kind} + "\":" + json_quoted(text) + '}'});
+  if (played.events.size() > events_kept_max) played.events.pop_front();
+  if (played.waiting.empty() || std::exchange(played.answering, true)) return;
+  loop_.post([this, &played] { answer_waiting(played); });
+}
+
+void ProgramPorts::answer_waiting(Played& played) {
+  played.answering = false;
+  for (const Waiting& waiting : std::exchange(played.waiting, {})) {
+    std::string body = "{\"next\":" + std::to_string(played.last) + ",\"events\":[";
+    bool first = true;
+    for (const Event& event : played.events) {
+      if (event.number <= waiting.after) continue;
+      if (!std::exchange(first, false)) body += ',';
+      body += event.json;
+    }
+    waiting.respond({.content_type = "application/json", .body = body + "]}\n"});
+  }
+}
+
+void ProgramPorts::answer_all() {
+  patient_ = false;
+  for (auto& [id, played] : played_) answer_waiting(played);
+}
+
+void ProgramPorts::submit(const InstanceRoute& instance, const std::string& words,
+                          HttpListener::Respond respond) {
+  const Played& played = *this->played(instance.id);
+  if (played.protocols) return submit_to_protocols(played, words, std::move(respond));
+  if (played.declared == nullptr) {
+    return respond(json_failure(501, "the program has no source, so nobody knows its words"));
+  }
+  Diagnostics faults;
+  const SourceText text{"input", words};
+  const auto call =
+      mommie::read_call({*played.program, principals_}, played.declared->inputs, text, faults);
+  if (!call) return respond(json_failure(400, faults.sorted().front().message));
+  const Bytes arguments = mommie::encode_values(
+      *played.program, played.declared->inputs[call->index].parameters, call->values);
+  driver_.request(instance.id, mommie::event_port(call->index), arguments, input_time_max,
+                  [respond = std::move(respond)](const std::optional<SharedBytes>& value) {
+                    respond(input_response(value));
+                  });
+}
+
+void ProgramPorts::submit_to_protocols(const Played& played, const std::string& words,
+                                       HttpListener::Respond respond) {
+  const auto call = properties::read_input(*played.protocols, words, principals_);
+  if (!call) return respond(json_failure(400, call.error().message));
+  driver_.request(played.route->id, call->port, call->arguments, input_time_max,
+                  [respond = std::move(respond)](const std::optional<SharedBytes>& value) {
+                    respond(input_response(value));
+                  });
+}
+
+void ProgramPorts::tell_events(const InstanceRoute& instance, std::string_view query,
+                               HttpListener::Respond respond) {
+  Played& played = *this->played(instance.id);
+  constexpr std::string_view key = "after=";
+  std::uint64_t after = played.last;
+  if (query.starts_with(key)) {
+    query.remove_prefix(key.size());
+    std::from_chars(query.data(), query.data() + query.size(), after);
+    if (after > played.last) after = 0;  // Counted in an earlier life of the node.
+  }
+  played.waiting.push_back({after, std::move(respond)});
+  // Who does not know where to begin is told at once, and so is who has missed something.
+  const bool at_once = query.empty() || after < played.last || played.waiting.size() > waiting_max;
+  if (at_once) return answer_waiting(played);
+  if (!std::exchange(patient_, true)) patience_.start_after(events_time_max);
+}
+
+}  // namespace parley

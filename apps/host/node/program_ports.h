@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Programs of a running node as seen from outside: their outputs go to their components, to
+// programs that they feed and to whoever watches, inputs come from all of them. Over HTTP, in the
+// words of the program:
+//
+//   POST /programs/NAME/input             the body is the input: call("x")
+//   GET  /programs/NAME/events?after=N    what happened since event N, at once or when it does
+//
+// Belongs to the node's thread.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "apps/host/http/http_listener.h"
+#include "apps/host/node/driver.h"
+#include "apps/lang/mommie/words.h"
+#include "apps/lang/properties/words.h"
+
+namespace parley {
+
+class ProgramPorts final : public ProgramWatcher {
+ public:
+  /// All outlive it.
+  ProgramPorts(const Tables& tables, PrincipalId self, Driver& driver, EventLoop& loop);
+
+  void on_notes(const std::vector<NodeOutput::Noted>& notes) override;
+  void on_outputs(const std::vector<NodeOutput::Told>& outputs) override;
+
+  /// Precondition: the instance is a program that this node hosts.
+  void submit(const InstanceRoute& instance, const std::string& words,
+              HttpListener::Respond respond);
+  void tell_events(const InstanceRoute& instance, std::string_view query,
+                   HttpListener::Respond respond);
+  /// Effect: whoever waits for events is answered, though there are none.
+  void answer_all();
+  /// Effect: hierarchies hear that this node goes, as long as their Oracle answers soon.
+  void leave();
+  bool has_left() const { return leaving_ == 0; }
+
+ private:
+  struct Event {
+    std::uint64_t number;
+    std::string json;
+  };
+  struct Waiting {
+    std::uint64_t after;
+    HttpListener::Respond respond;
+  };
+  /// A program that this node plays a role of.
+  struct Played {
+    const InstanceRoute* route = nullptr;
+    const RoleMembers* role = nullptr;
+    /// Of its source, for words; without one there are bytes only.
+    std::unique_ptr<const mommie::Program> program{};
+    const mommie::Role* declared = nullptr;
+    std::optional<AgentPorts> protocols{};  ///< Instead, of protocols over properties.
+    std::map<std::string, std::string, std::less<>> transitions{};  ///< By the note of each.
+    std::deque<Event> events{};
+    std::uint64_t last = 0;
+    std::vector<Waiting> waiting{};
+    bool answering = false;  ///< Soon, with all that this wake-up brings.
+    std::map<const NoteDeclaration*, std::uint64_t> warnings{};
+  };
+
+  const ProgramFactory& program_of(const InstanceRoute& route) const;
+  Played play(const InstanceRoute& route) const;
+  Played* played(InstanceId id);
+  void warn(Played& played, const Note& note);
+  void keep_evidence(const NodeOutput::Told& told);
+  void submit_to_protocols(const Played& played, const std::string& words,
+                           HttpListener::Respond respond);
+  void give_component(const Played& played, const NodeOutput::Told& told);
+  void feed(const Played& played, const NodeOutput::Told& told);
+  std::string words_of(const Played& played, const NodeOutput::Told& told) const;
+  void add_event(Played& played, std::string_view kind, std::string_view text);
+  void answer_waiting(Played& played);
+
+  const Tables& tables_;
+  PrincipalId self_;
+  Driver& driver_;
+  EventLoop& loop_;
+  std::vector<std::string> principals_;
+  std::map<InstanceId, Played> played_;
+  std::size_t leaving_ = 0;  ///< Hierarchies that have not heard.
+  LoopTimer patience_;
+  bool patient_ = false;  ///< The timer runs.
+};
+
+}  // namespace parley

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The host's side of what the replicas of an object agree on: the cluster version, the memory quota
+// and the time. A supervisor reads this machine's clocks and limits, exchanges them with the other
+// hosts outside the log, and gives the object's engine the settings that writes carry into the log.
+// It writes nothing to the log of an idle cluster. Belongs to the node's thread.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "apps/host/node/driver.h"
+#include "apps/host/os/event_loop.h"
+#include "apps/host/os/metrics.h"
+#include "core/objects/agreed_clock.h"
+#include "core/objects/quota_offers.h"
+
+namespace parley {
+
+class ObjectEngine;
+class SessionObject;
+
+class ReplicaSupervisor {
+ public:
+  /// All of them outlive the supervisor.
+  struct Parts {
+    EventLoop& loop;
+    const Tables& tables;
+    PrincipalId self;
+    Driver& driver;
+  };
+
+  /// `object`: the instance's initial state.
+  ReplicaSupervisor(const Parts& parts, const InstanceRoute& route, const SessionObject& object);
+
+  /// Precondition: the node has booted. `derived_quota` counts unless the deployment sets one.
+  void start(std::uint64_t derived_quota);
+  void stop() { timer_.cancel(); }
+
+  const InstanceRoute& route() const { return route_; }
+  const ObjectEngine& engine() const;
+  bool has_quota() const { return managed_ != nullptr; }
+  /// Null if the object takes no stamps.
+  const AgreedClock* clock() const { return clock_ ? &*clock_ : nullptr; }
+  /// Whether commands can be stamped, and will be applied under the current version and quota.
+  bool takes_commands() const;
+  /// For Command::stamp_ms. Precondition: there is a clock.
+  std::uint64_t stamp_ms();
+  /// The time in this node's replica; 0 if there is none.
+  Duration logged_time() const;
+
+ private:
+  void on_timer();
+  void receive_reports(const ClockReading& now);
+  void send_reports(const ClockReading& now, const PrincipalSet& members);
+  void submit_settings(const Membership& membership);
+  void update_clock(const ClockReading& now, const PrincipalSet& members);
+  void log_time(std::uint64_t stamp);
+  void report_clock_changes(const ClockReading& now);
+  const std::string& node_name() const;
+
+  Parts parts_;
+  const InstanceRoute& route_;
+  const ManagedObject* managed_;
+  Duration poll_interval_;
+  std::optional<AgreedClock> clock_;
+  QuotaOffers offers_;
+  Duration next_reports_at_{};
+  bool submitting_ = false;
+  bool stamped_provisionally_ = false;
+  // As last reported to the operator.
+  std::string clock_complaint_;
+  bool logged_time_ahead_ = false;
+  std::uint64_t quota_ = no_memory_quota;
+  LoopTimer timer_;
+};
+
+/// The supervisors of all objects with a log that one node hosts.
+class ReplicaSupervisors {
+ public:
+  explicit ReplicaSupervisors(const ReplicaSupervisor::Parts& parts);
+
+  /// `nodes_in_process` share the limit of the address space.
+  void start(std::size_t nodes_in_process);
+  void stop();
+  /// Null if the instance has none.
+  ReplicaSupervisor* find(InstanceId instance) const;
+  void add_metrics(MetricsText& out) const;
+
+ private:
+  ReplicaSupervisor::Parts parts_;
+  std::vector<std::unique_ptr<ReplicaSupervisor>> all_;
+};
+
+}  // namespace parley

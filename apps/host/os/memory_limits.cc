@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/os/memory_limits.h"
+
+#include <pthread.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <fstream>
+#include <string>
+
+namespace parley {
+namespace {
+
+constexpr std::uint64_t one_mib = std::uint64_t{1} << 20;
+constexpr std::uint64_t idle_heap_bytes = 32 * one_mib;
+constexpr std::uint64_t idle_resident_bytes = 32 * one_mib;
+/// Threads that start after the limits were read, such as those of name lookups and RocksDB.
+constexpr std::uint64_t later_threads_count = 4;
+constexpr std::size_t limited_stack_bytes = 2 * one_mib;
+/// For what does not grow with the state: the shortest log, requests, replies and link queues.
+constexpr std::uint64_t buffers_bytes_min = 24 * one_mib;
+constexpr std::uint64_t buffers_extra_bytes_max = 512 * one_mib;
+/// The state itself, the copy that a snapshot is written from, two snapshot intervals of log, the
+/// results of sessions or an incoming snapshot, and a quarter more for the allocator's rounding.
+constexpr std::uint64_t memory_per_state_byte = 7;
+
+std::uint64_t minus_or_zero(std::uint64_t from, std::uint64_t amount) {
+  return from - std::min(from, amount);
+}
+
+void lower_limit(std::optional<std::uint64_t>& limit, std::uint64_t to) {
+  limit = std::min(limit.value_or(to), to);
+}
+
+std::optional<std::uint64_t> address_space_limit() {
+  std::optional<std::uint64_t> lowest;
+  for (const auto resource : {RLIMIT_AS, RLIMIT_DATA}) {
+    rlimit limit{};
+    if (::getrlimit(resource, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY) {
+      lower_limit(lowest, limit.rlim_cur);
+    }
+  }
+  return lowest;
+}
+
+std::uint64_t idle_address_space() {
+  std::uint64_t size_kib = 0;
+  std::uint64_t data_kib = 0;
+  std::uint64_t threads = 0;
+  std::ifstream status{"/proc/self/status"};
+  for (std::string word; status >> word;) {
+    if (word == "VmSize:") status >> size_kib;
+    if (word == "VmData:") status >> data_kib;
+    if (word == "Threads:") status >> threads;
+  }
+  std::size_t stack = 8 * one_mib;
+  if (pthread_attr_t attributes; ::pthread_getattr_default_np(&attributes) == 0) {
+    ::pthread_attr_getstacksize(&attributes, &stack);
+    ::pthread_attr_destroy(&attributes);
+  }
+  return minus_or_zero(size_kib, data_kib) * 1024 + (threads + later_threads_count) * stack +
+         idle_heap_bytes;
+}
+
+}  // namespace
+
+std::optional<std::uint64_t> read_cgroup_memory_limit(const std::filesystem::path& root) {
+  std::optional<std::uint64_t> lowest;
+  std::ifstream groups{root / "proc/self/cgroup"};
+  // A line is hierarchy:controllers:path, and names no controller under cgroup v2.
+  for (std::string line; std::getline(groups, line);) {
+    const std::size_t first = line.find(':');
+    const std::size_t second = line.find(':', first + 1);
+    if (first == std::string::npos || second == std::string::npos) continue;
+    const std::string controllers = line.substr(first + 1, second - first - 1);
+    const bool unified = controllers.empty();
+    if (!unified && (',' + controllers + ',').find(",memory,") == std::string::npos) continue;
+    const std::filesystem::path mount = root / "sys/fs/cgroup" / controllers;
+    // A container sees its own group at the mount point, whatever the path says.
+    std::filesystem::path group = std::filesystem::path{line.substr(second + 1)}.relative_path();
+    for (;; group = group.parent_path()) {
+      std::ifstream file{mount / group / (unified ? "memory.max" : "memory.limit_in_bytes")};
+      if (std::uint64_t limit = 0; file >> limit) lower_limit(lowest, limit);
+      if (group.empty()) break;
+    }
+  }
+  return lowest;
+}
+
+MemoryLimits read_memory_limits() {
+  MemoryLimits limits{.physical = static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES)) *
+                                  static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)),
+                      .cgroup = read_cgroup_memory_limit("/")};
+  if (const std::optional<std::uint64_t> limit = address_space_limit()) {
+    limits.address_space = minus_or_zero(*limit, idle_address_space());
+  }
+  return limits;
+}
+
+std::uint64_t default_memory_quota(const MemoryLimits& limits, const MemorySharing& sharing) {
+  const std::uint64_t resident = std::min(limits.physical, limits.cgroup.value_or(UINT64_MAX));
+  std::uint64_t room = minus_or_zero(resident / sharing.on_machine, idle_resident_bytes);
+  if (limits.address_space) room = std::min(room, *limits.address_space / sharing.in_process);
+  const std::uint64_t buffers = buffers_bytes_min + std::min(room / 8, buffers_extra_bytes_max);
+  const std::uint64_t quota = minus_or_zero(room, buffers) / memory_per_state_byte;
+  return std::max<std::uint64_t>(quota / one_mib, 1) * one_mib;
+}
+
+void shrink_thread_stacks_if_limited() {
+  pthread_attr_t attributes;
+  if (!address_space_limit() || ::pthread_getattr_default_np(&attributes) != 0) return;
+  std::size_t stack = 0;
+  ::pthread_attr_getstacksize(&attributes, &stack);
+  ::pthread_attr_setstacksize(&attributes, std::min(stack, limited_stack_bytes));
+  ::pthread_setattr_default_np(&attributes);
+  ::pthread_attr_destroy(&attributes);
+}
+
+}  // namespace parley

@@ -1,0 +1,337 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/storage/cluster_record.h"
+
+#include <algorithm>
+#include <charconv>
+#include <fstream>
+#include <iterator>
+#include <sstream>
+
+#include "apps/host/keys/list_keys.h"
+#include "apps/host/os/log.h"
+#include "apps/host/os/replace_file.h"
+#include "oracle/hierarchy/hierarchy_route.h"
+
+namespace parley {
+namespace {
+
+constexpr const char* file_name = "cluster.toml";
+constexpr const char* spare_file_name = "cluster.toml.spare";
+
+std::string quoted(const std::string& text) {
+  return '"' + text + '"';
+}
+
+/// The text in quotes at the start of `rest`, which is moved behind it.
+std::optional<std::string> take_quoted(std::string_view& rest) {
+  if (rest.empty() || rest.front() != '"') return std::nullopt;
+  const std::size_t end = rest.find('"', 1);
+  if (end == std::string_view::npos) return std::nullopt;
+  std::string text{rest.substr(1, end - 1)};
+  rest.remove_prefix(end + 1);
+  return text;
+}
+
+bool skip(std::string_view& rest, std::string_view expected) {
+  if (!rest.starts_with(expected)) return false;
+  rest.remove_prefix(expected.size());
+  return true;
+}
+
+std::optional<std::string> take_value(std::string_view& rest, std::string_view before) {
+  return skip(rest, before) ? take_quoted(rest) : std::nullopt;
+}
+
+Error unfit(const std::filesystem::path& directory, const std::string& why) {
+  return {ErrorCode::Configuration,
+          directory.string() + ": " + why +
+              "; point data_dir elsewhere, or move the old data away: mv '" + directory.string() +
+              "' '" + directory.string() + ".old'"};
+}
+
+/// What was written under another deployment can be carried over.
+Error unfit_but_portable(const std::filesystem::path& directory, const std::string& object,
+                         const std::string& why) {
+  const std::string words = ' ' + object + ' ' + object + ".state";
+  Error error = unfit(directory, why);
+  error.message +=
+      "\nTo carry the data over, with the deployment file that wrote it and then with "
+      "this one:\n  parley objects export OLD.toml" +
+      words + "\n  parley objects import NEW.toml" + words;
+  return error;
+}
+
+std::string in_words(const ClusterRecord::Written& object) {
+  return object.type + " by " + object.backend + " in " + object.store;
+}
+
+std::optional<std::uint16_t> take_number(std::string_view& rest, std::string_view before) {
+  std::uint16_t number = 0;
+  if (!skip(rest, before)) return std::nullopt;
+  const auto [end, failure] = std::from_chars(rest.data(), rest.data() + rest.size(), number);
+  if (failure != std::errc{}) return std::nullopt;
+  rest.remove_prefix(static_cast<std::size_t>(end - rest.data()));
+  return number;
+}
+
+/// Names have no spaces.
+std::string joined(const Deployment& deployment, const std::vector<PrincipalId>& ids) {
+  std::string names;
+  for (const PrincipalId id : ids) {
+    names += (names.empty() ? "" : " ") + deployment.principals[id.value].name;
+  }
+  return names;
+}
+
+/// Whether the first list is the second, or begins with it.
+bool continues(const std::string& names, const std::string& earlier) {
+  return (names + ' ').starts_with(earlier + ' ');
+}
+
+std::string encode_stores(const std::map<std::string, std::string>& stores) {
+  std::string words;
+  for (const auto& [name, number] : stores) {
+    words += (words.empty() ? "" : " ") + name + ' ' + number;
+  }
+  return words;
+}
+
+std::map<std::string, std::string> decode_stores(const std::string& words) {
+  std::map<std::string, std::string> stores;
+  std::istringstream in{words};
+  for (std::string name, number; in >> name >> number;) stores[name] = number;
+  return stores;
+}
+
+std::string encode_fingerprints(const std::set<std::string>& fingerprints) {
+  std::string words;
+  for (const std::string& one : fingerprints) words += (words.empty() ? "" : " ") + one;
+  return words;
+}
+
+std::set<std::string> decode_fingerprints(const std::string& words) {
+  std::istringstream in{words};
+  return {std::istream_iterator<std::string>{in}, {}};
+}
+
+/// Whether the node has a secret that it had when the record was written. Without
+/// secrets there is nothing that tells clusters of the same deployment apart.
+bool same_secrets(const ClusterRecord& wanted, const ClusterRecord& found) {
+  return found.fingerprints.empty() ||
+         std::any_of(found.fingerprints.begin(), found.fingerprints.end(),
+                     [&](const std::string& one) { return wanted.fingerprints.contains(one); });
+}
+
+/// Why the object's data means something else under the deployment; empty: it does not.
+std::string misread_because(const ClusterRecord::Written& wanted,
+                            const ClusterRecord::Written& written) {
+  if (wanted.instance != written.instance) {
+    return "expected number " + std::to_string(wanted.instance) +
+           " of the deployment, found number " + std::to_string(written.instance) +
+           "; objects keep their order, and new ones come last (behind one that the file "
+           "leaves out, too: write that out where it was, see parley config show)";
+  }
+  if (wanted.members == written.members) return {};
+  return "expected to begin with members " + wanted.members + ", found " + written.members +
+         "; leave `members` as it was: parley objects members changes who they are";
+}
+
+/// The object whose data the wanted one would find, because it has its number; null: none.
+const std::string* predecessor_of(const std::string& name, const ClusterRecord::Written& wanted,
+                                  const ClusterRecord& found) {
+  if (found.objects.contains(name)) return nullptr;
+  const auto same =
+      std::find_if(found.objects.begin(), found.objects.end(),
+                   [&](const auto& object) { return object.second.instance == wanted.instance; });
+  return same == found.objects.end() ? nullptr : &same->first;
+}
+
+/// Whether a store's directory in it has something in it.
+bool holds_data(const std::filesystem::path& directory) {
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator{directory, error}) {
+    if (entry.is_directory(error) && !std::filesystem::is_empty(entry.path(), error)) return true;
+  }
+  return false;
+}
+
+/// Whether the data is this node's, of this cluster, and names principals as the
+/// deployment does.
+Status check_owner(const std::filesystem::path& directory, const ClusterRecord& wanted,
+                   const ClusterRecord& found) {
+  if (found.deployment != wanted.deployment || found.node != wanted.node) {
+    const std::string name = wanted.objects.empty() ? "NAME" : wanted.objects.begin()->first;
+    return unfit_but_portable(directory, name,
+                              "expected data of node " + wanted.node + " of deployment '" +
+                                  wanted.deployment + "', found node " + found.node + " of '" +
+                                  found.deployment + "'");
+  }
+  if (!same_secrets(wanted, found)) {
+    Error error = unfit(directory,
+                        "expected data written with one of this node's keys, found data of "
+                        "another cluster whose deployment has the same name");
+    error.message +=
+        "\nIf it is this cluster's, and all keys were replaced since the last start: take the "
+        "line 'fingerprints' out of " +
+        (directory / file_name).string();
+    return error;
+  }
+  if (continues(wanted.principals, found.principals)) return {};
+  return unfit(directory, "expected principals " + wanted.principals + ", found " +
+                              found.principals + "; they keep their order, and new ones come last");
+}
+
+std::optional<std::string> read_record_file(const std::filesystem::path& path) {
+  std::ifstream file{path};
+  if (!file) return std::nullopt;
+  std::ostringstream text;
+  text << file.rdbuf();
+  return text.str();
+}
+
+/// The wanted record with what the file's adds to it, or why the two do not go together.
+Result<ClusterRecord> merged_record(const std::filesystem::path& directory,
+                                    const ClusterRecord& wanted, const std::string& text) {
+  const auto found = decode_cluster_record(text);
+  if (!found) return unfit(directory, std::string{file_name} + " is damaged");
+  if (Status ours = check_owner(directory, wanted, *found); !ours) return ours.error();
+  ClusterRecord kept = wanted;
+  kept.stores = found->stores;
+  for (const auto& [name, object] : wanted.objects) {
+    const std::string* before = predecessor_of(name, object, *found);
+    if (before == nullptr) continue;
+    return unfit(directory, "object " + name +
+                                ": expected a number of its own, found the data of " + *before +
+                                " under number " + std::to_string(object.instance) + "; keep " +
+                                *before + " in its place: new ones come last");
+  }
+  for (const auto& [name, written] : found->objects) {
+    const auto object = wanted.objects.find(name);
+    kept.objects.emplace(name, written);
+    if (object == wanted.objects.end() || object->second == written) continue;
+    if (const std::string why = misread_because(object->second, written); !why.empty()) {
+      return unfit(directory, "object " + name + ": " + why);
+    }
+    return unfit_but_portable(directory, name,
+                              "object " + name + ": expected " + in_words(object->second) +
+                                  ", found " + in_words(written));
+  }
+  return kept;
+}
+
+}  // namespace
+
+ClusterRecord cluster_record(const Tables& tables, PrincipalId self) {
+  const std::string& node = tables.deployment.principals[self.value].name;
+  ClusterRecord record{.deployment = tables.deployment.name,
+                       .node = node,
+                       .principals = {},
+                       .fingerprints = secret_fingerprints(tables.deployment.data_dir, node),
+                       .stores = {},
+                       .objects = {}};
+  for (const PrincipalEntry& principal : tables.deployment.principals) {
+    record.principals += (record.principals.empty() ? "" : " ") + principal.name;
+  }
+  const auto& objects = tables.deployment.objects;
+  for (std::size_t i = 0; i < objects.size(); ++i) {
+    const ObjectEntry& object = objects[i];
+    if (!object.hosts().contains(self)) continue;
+    record.objects[object.name] = {.instance = object_instance(i).value,
+                                   .members = joined(tables.deployment, object.membership.order),
+                                   .type = object.object.name,
+                                   .backend = object.backend.name,
+                                   .store = object.store.name};
+  }
+  const auto& programs = tables.deployment.programs;
+  for (std::size_t i = 0; i < programs.size(); ++i) {
+    const InstanceRoute& route = *tables.instance(object_instance(objects.size() + i));
+    if (!route.hosts.contains(self) || route.store.name.empty()) continue;
+    record.objects[route.name] = {
+        .instance = route.id.value,
+        // Who is in a hierarchy its Oracle knows.
+        .members = follows_maps(route) ? "" : joined(tables.deployment, route.membership->order),
+        .type = "program",
+        .backend = std::filesystem::path{programs[i].program.name}.stem().string(),
+        .store = route.store.name};
+  }
+  return record;
+}
+
+std::string encode_cluster_record(const ClusterRecord& record) {
+  std::ostringstream out;
+  out << "# Written by parley: whose data this directory holds. Do not edit.\n"
+      << "deployment = " << quoted(record.deployment) << "\nnode = " << quoted(record.node)
+      << "\nprincipals = " << quoted(record.principals)
+      << "\nfingerprints = " << quoted(encode_fingerprints(record.fingerprints))
+      << "\nstores = " << quoted(encode_stores(record.stores)) << "\n[objects]\n";
+  for (const auto& [name, object] : record.objects) {
+    out << quoted(name) << " = { instance = " << object.instance
+        << ", members = " << quoted(object.members) << ", type = " << quoted(object.type)
+        << ", backend = " << quoted(object.backend) << ", store = " << quoted(object.store)
+        << " }\n";
+  }
+  return out.str();
+}
+
+std::optional<ClusterRecord> decode_cluster_record(std::string_view text) {
+  const std::size_t comment_end = text.find('\n');
+  if (!text.starts_with('#') || comment_end == std::string_view::npos) return std::nullopt;
+  text.remove_prefix(comment_end + 1);
+  const auto deployment = take_value(text, "deployment = ");
+  const auto node = take_value(text, "\nnode = ");
+  const auto principals = take_value(text, "\nprincipals = ");
+  // Records of older versions, and those that an operator was told to edit, lack them.
+  const auto fingerprints = take_value(text, "\nfingerprints = ");
+  const auto stores = take_value(text, "\nstores = ");
+  if (!deployment || !node || !principals || !skip(text, "\n[objects]\n")) return std::nullopt;
+  ClusterRecord record{.deployment = *deployment,
+                       .node = *node,
+                       .principals = *principals,
+                       .fingerprints = decode_fingerprints(fingerprints.value_or("")),
+                       .stores = decode_stores(stores.value_or("")),
+                       .objects = {}};
+  while (!text.empty()) {
+    const auto name = take_quoted(text);
+    const auto instance = take_number(text, " = { instance = ");
+    const auto members = take_value(text, ", members = ");
+    const auto type = take_value(text, ", type = ");
+    const auto backend = take_value(text, ", backend = ");
+    const auto store = take_value(text, ", store = ");
+    const bool whole = name && instance && members && type && backend && store;
+    if (!whole || !skip(text, " }\n")) return std::nullopt;
+    record.objects[*name] = {*instance, *members, *type, *backend, *store};
+  }
+  return record;
+}
+
+Status write_cluster_record(const std::filesystem::path& directory, const ClusterRecord& record) {
+  const std::string text = encode_cluster_record(record);
+  if (Status written = replace_file(directory / spare_file_name, view_of(text)); !written)
+    return written;
+  return replace_file(directory / file_name, view_of(text));
+}
+
+Result<ClusterRecord> claim_directory(const std::filesystem::path& directory,
+                                      const ClusterRecord& wanted) {
+  const std::optional<std::string> text = read_record_file(directory / file_name);
+  const std::optional<std::string> spare = read_record_file(directory / spare_file_name);
+  Result<ClusterRecord> kept = wanted;
+  if (text) {
+    kept = merged_record(directory, wanted, *text);
+  } else if (holds_data(directory)) {
+    kept = unfit(directory,
+                 std::string{"there is data, but no "} + file_name + " that says whose it is");
+  }
+  if (!kept && spare && spare != text) {
+    if (Result<ClusterRecord> restored = merged_record(directory, wanted, *spare)) {
+      log_warning(wanted.node, (directory / file_name).string() +
+                                   " is damaged or missing, and is restored from its spare copy");
+      kept = std::move(restored);
+    }
+  }
+  if (!kept || (text == spare && text == encode_cluster_record(*kept))) return kept;
+  if (Status written = write_cluster_record(directory, *kept); !written) return written.error();
+  return kept;
+}
+
+}  // namespace parley

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/storage/committer.h"
+
+#include <atomic>
+#include <utility>
+
+#include "apps/host/storage/stores.h"
+#include "core/base/assert.h"
+
+namespace parley {
+namespace {
+
+constexpr Duration quick = 1ms;
+constexpr std::size_t small = std::size_t{64} << 10;
+
+/// Whether the batch has little to write.
+bool is_small(const std::vector<StoreChange>& batch) {
+  std::size_t size = 0;
+  for (const StoreChange& change : batch) {
+    if (std::holds_alternative<Snapshot>(change.persist.change)) return false;
+    const auto* append = std::get_if<Append>(&change.persist.change);
+    if (append != nullptr) size += append->record.size();
+  }
+  return size < small;
+}
+
+struct Written {
+  Status status;
+  Duration took;
+};
+
+Written write(Stores& stores, const std::vector<StoreChange>& batch) {
+  const auto start = SteadyClock::now();
+  Status status = stores.commit(batch);
+  return {std::move(status), SteadyClock::now() - start};
+}
+
+class InlineCommitter final : public Committer {
+ public:
+  explicit InlineCommitter(Stores& stores) : stores_(stores) {}
+
+  void commit(std::vector<StoreChange> batch, Done done) override {
+    const Written written = write(stores_, batch);
+    done(written.status, written.took);
+  }
+
+ private:
+  Stores& stores_;
+};
+
+class ThreadedCommitter final : public Committer {
+ public:
+  ThreadedCommitter(Stores& stores, EventLoop& loop)
+      : stores_(stores), loop_(loop), thread_([this] { work(); }) {}
+
+  ~ThreadedCommitter() override {
+    {
+      const std::lock_guard lock{mutex_};
+      stopping_ = true;
+    }
+    wake_.notify_one();
+    thread_.join();
+  }
+
+  void commit(std::vector<StoreChange> batch, Done done) override {
+    if (took_ < quick && is_small(batch)) {
+      const Written written = write_timed(batch);
+      took_ = written.took;
+      return done(written.status, written.took);
+    }
+    {
+      const std::lock_guard lock{mutex_};
+      PARLEY_ASSERT(!job_.has_value());
+      job_ = Job{std::move(batch), std::move(done)};
+    }
+    wake_.notify_one();
+  }
+
+  Duration writing_for() const override {
+    const SteadyClock::time_point since = writing_since_;
+    return since == SteadyClock::time_point{} ? Duration{} : SteadyClock::now() - since;
+  }
+
+ private:
+  struct Job {
+    std::vector<StoreChange> batch;
+    Done done;
+  };
+
+  Written write_timed(const std::vector<StoreChange>& batch) {
+    writing_since_ = SteadyClock::now();
+    Written written = write(stores_, batch);
+    writing_since_ = SteadyClock::time_point{};
+    return written;
+  }
+
+  void work() {
+    std::unique_lock lock{mutex_};
+    for (;;) {
+      wake_.wait(lock, [this] { return stopping_ || job_.has_value(); });
+      if (!job_) return;
+      Job job = *std::exchange(job_, std::nullopt);
+      lock.unlock();
+      loop_.post([this, done = std::move(job.done), written = write_timed(job.batch)] {
+        took_ = written.took;
+        done(written.status, written.took);
+      });
+      lock.lock();
+    }
+  }
+
+  Stores& stores_;
+  EventLoop& loop_;
+  Duration took_{};  ///< By the latest batch. Of the loop's thread.
+  std::atomic<SteadyClock::time_point> writing_since_{};
+  std::mutex mutex_;
+  std::condition_variable wake_;
+  std::optional<Job> job_;
+  bool stopping_ = false;
+  std::thread thread_;
+};
+
+}  // namespace
+
+std::unique_ptr<Committer> make_inline_committer(Stores& stores) {
+  return std::make_unique<InlineCommitter>(stores);
+}
+
+std::unique_ptr<Committer> make_threaded_committer(Stores& stores, EventLoop& loop) {
+  return std::make_unique<ThreadedCommitter>(stores, loop);
+}
+
+}  // namespace parley

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/storage/data_loss.h"
+
+#include <fmt/format.h>
+
+#include <fstream>
+
+#include "apps/host/os/replace_file.h"
+#include "core/api/configuration.h"
+#include "core/kernel/recovery/policy.h"
+#include "core/kernel/wires.h"
+
+namespace parley {
+namespace {
+
+constexpr const char* loss_marker_name = "recovery";
+constexpr std::string_view last_append_marker = "last_append";
+
+std::string steps_to_replace_member(const std::string& object, const std::string& node) {
+  return fmt::format(
+      "  2. Otherwise keep {1} stopped, and never start it under this name again.\n"
+      "  3. Unless {0} has a standby already, add a node NEW at the end of [principals], to the "
+      "`standby` of {0} and of its Oracle, and to the [[authentication]] rules. Run `parley keys "
+      "gen FILE`, restart the other nodes one by one with that file, and start NEW.\n"
+      "  4. parley objects members FILE {0} add NEW\n"
+      "     parley objects members FILE {0} remove {1}\n"
+      "     Repeat this for every other object of which {1} is a member, the Oracle included.",
+      object, node);
+}
+
+std::string steps_to_rebuild(const std::string& object, const std::string& node) {
+  return fmt::format(
+      "  2. Otherwise keep {1} stopped. The other members serve as long as a majority runs.\n"
+      "  3. The members of {0} are fixed, so only a new cluster has {1} again: stop the clients, "
+      "copy the data out (parley objects export FILE {0} {0}.state, or with a client where the "
+      "backend has no export), stop all nodes, move every node's directory away, start all nodes, "
+      "and copy the data in (parley objects import FILE {0} {0}.state, or with the client).",
+      object, node);
+}
+
+std::string steps_to_salvage(const std::string& object, const std::string& node) {
+  return fmt::format(
+      "  2. Otherwise restore a backup, or keep what is intact:\n"
+      "     parley objects salvage FILE {0} DATA_DIR/{1} {0}.state\n"
+      "     mv DATA_DIR/{1} DATA_DIR/{1}.old\n"
+      "     parley objects import FILE {0} {0}.state",
+      object, node);
+}
+
+std::string steps_to_restart_program(const std::string& program, const std::string& node) {
+  return fmt::format(
+      "  2. Otherwise keep {1} stopped; {0} treats it as crashed.\n"
+      "  3. To begin again from nothing, stop all nodes of {0}, move their directories away, and "
+      "start them.",
+      program, node);
+}
+
+}  // namespace
+
+DataLoss read_loss_marker(const std::filesystem::path& directory) {
+  std::ifstream file{directory / loss_marker_name};
+  if (!file) return DataLoss::None;
+  std::string word;
+  file >> word;
+  return word == last_append_marker ? DataLoss::LastAppend : DataLoss::Unbounded;
+}
+
+Status write_loss_marker(const std::filesystem::path& directory, DataLoss loss) {
+  const std::string word{loss == DataLoss::LastAppend ? last_append_marker : "unbounded"};
+  return replace_file(directory / loss_marker_name, view_of(word + '\n'));
+}
+
+void remove_loss_marker(const std::filesystem::path& directory) {
+  // A marker that stays costs one needless recovery.
+  std::error_code ignored;
+  std::filesystem::remove(directory / loss_marker_name, ignored);
+}
+
+Result<std::filesystem::path> set_store_aside(const std::filesystem::path& store) {
+  const std::filesystem::path folder = store.parent_path() / "damaged";
+  if (Status made = make_directory_durably(folder); !made) return made.error();
+  std::error_code error;
+  std::filesystem::path target;
+  for (unsigned number = 1; target.empty() || std::filesystem::exists(target, error); ++number) {
+    target = folder / (store.filename().string() + '.' + std::to_string(number));
+  }
+  std::filesystem::rename(store, target, error);
+  if (error) {
+    return Error{ErrorCode::Io, store.string() + ": cannot move it aside: " + error.message()};
+  }
+  if (Status synced = sync_directory(folder); !synced) return synced.error();
+  if (Status made = make_directory_durably(store); !made) return made.error();
+  return target;
+}
+
+std::optional<std::string> manual_recovery_steps(const Tables& tables, PrincipalId self) {
+  const Deployment& deployment = tables.deployment;
+  const std::string& node = deployment.principals[self.value].name;
+  const auto text = [&](const std::string& why, const std::string& steps) {
+    return fmt::format(
+        "{0} has lost data that it may have acknowledged, and must not vote: {1}.\n"
+        "  1. If the directory that {0} last ran with still exists (a volume that is not mounted, "
+        "for example), put it back. A backup is older, and does not do for a member of a "
+        "cluster.\n{2}",
+        node, why, steps);
+  };
+  for (const InstanceRoute* route : recovery::guarded_objects(tables, self)) {
+    if (route->hosts.size() > 1) continue;
+    return text("no other node hosts object " + route->name, steps_to_salvage(route->name, node));
+  }
+  const InstanceRoute* route = recovery::first_unrecoverable(tables, self);
+  if (route == nullptr) return std::nullopt;
+  if (route->id.value > deployment.objects.size()) {
+    return text("program " + route->name + " cannot restore it from its peers",
+                steps_to_restart_program(route->name, node));
+  }
+  const std::string& backend = deployment.objects[route->id.value - 1U].backend.name;
+  const std::uint64_t guarantees =
+      tables.catalogue->find(PARLEY_KIND_BACKEND, backend)->descriptor->guarantees;
+  const bool reconfigures = (guarantees & PARLEY_GUARANTEE_RECONFIGURES) != 0 ||
+                            wire_from(port_configuration, route->wires) != nullptr;
+  return text(
+      "backend " + backend + " of object " + route->name + " cannot restore it from its peers",
+      reconfigures ? steps_to_replace_member(route->name, node)
+                   : steps_to_rebuild(route->name, node));
+}
+
+}  // namespace parley

@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/storage/stores.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+#include "apps/host/os/entropy.h"
+#include "apps/host/os/log.h"
+#include "apps/host/os/replace_file.h"
+#include "apps/host/storage/data_loss.h"
+#include "core/api/store_damage.h"
+#include "core/kernel/recovery/policy.h"
+
+namespace parley {
+namespace {
+
+/// Held until the process ends, however it ends.
+Result<int> lock_directory(const std::filesystem::path& directory) {
+  const std::filesystem::path path = directory / "lock";
+  const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+  if (fd < 0) return Error{ErrorCode::Io, path.string() + ": " + std::strerror(errno)};
+  if (::flock(fd, LOCK_EX | LOCK_NB) == 0) return fd;
+  ::close(fd);
+  return Error{ErrorCode::Io, directory.string() + ": another process runs this node"};
+}
+
+/// No object has this number: here the host keeps the store's own.
+constexpr InstanceId host_instance{0};
+
+/// The number that the store was given; empty: it is new.
+Result<std::string> number_of(Store& store) {
+  const Result<Recovered> kept = store.recover(host_instance);
+  if (!kept) return kept.error();
+  return kept->records.empty() ? std::string{} : std::string{text_of(kept->records.front().bytes)};
+}
+
+Status give_number(Store& store, const std::string& number) {
+  const StoreChange change{host_instance, {Append{SharedBytes{view_of(number)}}}};
+  if (Status written = store.append({&change, 1}); !written) return written;
+  return store.sync();
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId self,
+                                             const std::filesystem::path& directory) {
+  if (Status made = make_directory_durably(directory); !made) return made.error();
+  // A store's files may be readable by all, which would bypass the password.
+  if (!tables.deployment.resp.auth_file.empty() && ::chmod(directory.c_str(), S_IRWXU) != 0) {
+    log_warning(tables.deployment.principals[self.value].name,
+                directory.string() + ": cannot restrict it to its owner: " + std::strerror(errno));
+  }
+  std::unique_ptr<Stores> stores{new Stores{tables, self, directory}};
+  Result<int> lock = lock_directory(directory);
+  if (!lock) return lock.error();
+  stores->lock_ = *lock;
+  const Result<ClusterRecord> record = claim_directory(directory, cluster_record(tables, self));
+  if (!record) return record.error();
+  stores->record_ = *record;
+  stores->loss_ = read_loss_marker(directory);
+  stores->has_marker_ = stores->loss_ != DataLoss::None;
+  for (const InstanceRoute& instance : tables.instances) {
+    if (!instance.hosts.contains(self) || instance.store.name.empty()) continue;
+    const Result<std::size_t> place = stores->open_store(instance);
+    if (!place) return place.error();
+    stores->store_of_instance_[instance.id] = *place;
+    // A trace holds all that a node starts from.
+    if (instance.streams_recovery && tables.deployment.trace.file.empty()) {
+      stores->streamed_.insert(instance.id);
+    }
+  }
+  if (const auto guarded = recovery::guarded_objects(tables, self); !guarded.empty()) {
+    stores->store_of_instance_[guard_instance] = *stores->place_of(guarded.front()->id);
+  }
+  // Machine parts of mechanisms have no store of their own: they use the first.
+  for (std::size_t i = 0; i < tables.mechanisms.size() && !stores->stores_.empty(); ++i) {
+    if (!tables.mechanisms[i].interactive()) continue;
+    stores->store_of_instance_[mechanism_instance(static_cast<std::uint8_t>(i))] = 0;
+  }
+  return stores;
+}
+
+Result<std::size_t> Stores::open_store(const InstanceRoute& instance) {
+  for (std::size_t i = 0; i < stores_.size(); ++i) {
+    if (stores_[i].use.name != instance.store.name) continue;
+    if (stores_[i].use.config == instance.store.config) return i;
+    return Error{ErrorCode::Configuration, "[[object]] " + instance.name + ": store " +
+                                               instance.store.name +
+                                               " has other settings in another object"};
+  }
+  const StoreFactory* factory = tables_.catalogue->store(instance.store.name);
+  const std::filesystem::path place = directory_ / instance.store.name;
+  if (Status made = make_directory_durably(place); !made) return made.error();
+  Result<std::unique_ptr<Store>> store = factory->durable()
+                                             ? open_checked(*factory, instance.store)
+                                             : factory->open(place, instance.store.config);
+  if (!store) return store.error();
+  stores_.push_back({instance.store, std::move(*store)});
+  durable_ = durable_ || factory->durable();
+  return stores_.size() - 1;
+}
+
+Result<std::unique_ptr<Store>> Stores::open_checked(const StoreFactory& factory,
+                                                    const PluginUse& use) {
+  const Result<StoreReport> report = factory.inspect(directory_ / use.name, use.config);
+  if (!report) return report.error();
+  // The rest of such a store is kept: the same power failure may have hit the other members too.
+  const bool repairs_tail =
+      only_last_append_damaged(*report) && !manual_recovery_steps(tables_, self_);
+  if (report->condition == StoreReport::Condition::Damaged && !repairs_tail) {
+    if (Status moved = give_up_store(use.name, report->detail); !moved) return moved.error();
+  } else if (report->condition == StoreReport::Condition::TornTail || repairs_tail) {
+    if (Status noted = note_loss(DataLoss::LastAppend); !noted) return noted.error();
+    ++faults_.torn_tails;
+    log_warning(record_.node, report->detail +
+                                  "; the incomplete last append is cut off, and "
+                                  "treated as possibly acknowledged");
+  }
+  if (repairs_tail) {
+    const auto repaired = factory.open_damaged(directory_ / use.name, use.config);
+    if (!repaired) return repaired.error();
+  }
+  return open_numbered(factory, use);
+}
+
+/// The store has its number before the record knows it, and the node says nothing
+/// before both do: after a crash in between, a store without one is still new.
+Result<std::unique_ptr<Store>> Stores::open_numbered(const StoreFactory& factory,
+                                                     const PluginUse& use) {
+  const std::filesystem::path place = directory_ / use.name;
+  Result<std::unique_ptr<Store>> store = factory.open(place, use.config);
+  if (!store) return store;
+  Result<std::string> number = number_of(**store);
+  if (!number) return number.error();
+  if (const auto known = record_.stores.find(use.name); known != record_.stores.end()) {
+    if (known->second == *number) return store;
+    store->reset();
+    const std::string why = place.string() + ": expected the data that " + record_.node +
+                            " wrote here, found " +
+                            (number->empty() ? "an empty store" : "another store");
+    if (Status moved = give_up_store(use.name, why); !moved) return moved.error();
+    return open_numbered(factory, use);
+  }
+  if (number->empty()) {
+    number = std::to_string(random_number());
+    if (Status given = give_number(**store, *number); !given) return given.error();
+  }
+  record_.stores[use.name] = *number;
+  if (Status written = write_cluster_record(directory_, record_); !written) return written.error();
+  return store;
+}
+
+Status Stores::note_loss(DataLoss loss) {
+  loss_ = std::max(loss_, loss);
+  has_marker_ = true;
+  return write_loss_marker(directory_, loss_);
+}
+
+/// Replaces the store by an empty one, unless the node could not recover from that.
+Status Stores::give_up_store(const std::string& name, const std::string& why) {
+  if (const std::optional<std::string> steps = manual_recovery_steps(tables_, self_)) {
+    return Error{ErrorCode::Io, why + '\n' + *steps};
+  }
+  if (Status noted = note_loss(DataLoss::Unbounded); !noted) return noted;
+  const Result<std::filesystem::path> aside = set_store_aside(directory_ / name);
+  if (!aside) return aside.error();
+  ++faults_.damaged;
+  log_error(record_.node, why + "; the store's files were moved to " + aside->string());
+  record_.stores.erase(name);
+  return write_cluster_record(directory_, record_);
+}
+
+Stores::~Stores() {
+  stores_.clear();
+  if (lock_ >= 0) ::close(lock_);
+}
+
+Result<std::map<InstanceId, Recovered>> Stores::recover() {
+  std::map<InstanceId, Recovered> recovered;
+  for (const auto& [instance, place] : store_of_instance_) {
+    Store& store = *stores_[place].store;
+    Result<Recovered> one =
+        streamed_.contains(instance) ? store.recover_as_stream(instance) : store.recover(instance);
+    if (!one) return one.error();
+    recovered[instance] = std::move(*one);
+  }
+  return recovered;
+}
+
+std::optional<std::size_t> Stores::place_of(InstanceId instance) const {
+  const auto found = store_of_instance_.find(instance);
+  if (found == store_of_instance_.end()) return std::nullopt;
+  return found->second;
+}
+
+/// The recovery guard writes down that a backend's recovery is durable, so its store comes last.
+Status Stores::commit(std::span<const StoreChange> changes) {
+  if (stores_.size() > 1) {
+    if (Status done = write(changes, false); !done) return done;
+  }
+  if (Status done = write(changes, true); !done) return done;
+  // The first batch is that of the boot, in which the guard logs the loss.
+  if (std::exchange(has_marker_, false)) remove_loss_marker(directory_);
+  return {};
+}
+
+/// Appends and syncs the changes that go to the guard's store, or all the others.
+Status Stores::write(std::span<const StoreChange> changes, bool with_guard) {
+  const std::size_t guards = place_of(guard_instance).value_or(0);
+  for (Opened& opened : stores_) opened.touched = false;
+  while (!changes.empty()) {
+    const std::optional<std::size_t> place = place_of(changes.front().instance);
+    if (!place) return Error{ErrorCode::Io, "a machine writes, but its node has no store"};
+    // Runs of one store go to it in one call.
+    std::size_t count = 1;
+    while (count < changes.size() && place_of(changes[count].instance) == place) ++count;
+    if ((*place == guards) == with_guard) {
+      if (Status done = stores_[*place].store->append(changes.first(count)); !done) return done;
+      stores_[*place].touched = true;
+    }
+    changes = changes.subspan(count);
+  }
+  for (Opened& opened : stores_) {
+    if (!opened.touched) continue;
+    if (Status done = opened.store->sync(); !done) return done;
+  }
+  return {};
+}
+
+}  // namespace parley

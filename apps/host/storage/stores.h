@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A node's opened stores, one per store plugin that its instances name, each in
+// its own directory; and the record in the node's directory of whose data it is.
+// A durable store is given a number when it is made, which the record knows too. A store that
+// is damaged, emptied or exchanged is set aside if the node can recover from its peers, and
+// refused otherwise.
+#pragma once
+
+#include <filesystem>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <span>
+#include <vector>
+
+#include "apps/host/storage/cluster_record.h"
+#include "core/api/store.h"
+#include "core/kernel/node.h"
+#include "core/kernel/tables.h"
+
+namespace parley {
+
+class Stores {
+ public:
+  /// Opens what the node's instances need below `directory`, which is locked
+  /// against other processes. Refuses another cluster's, node's or backend's data.
+  static Result<std::unique_ptr<Stores>> open(const Tables& tables, PrincipalId self,
+                                              const std::filesystem::path& directory);
+  ~Stores();
+
+  /// Everything durable, for Boot.
+  Result<std::map<InstanceId, Recovered>> recover();
+  /// What opening the stores found, for Boot.
+  DataLoss loss() const { return loss_; }
+  struct Faults {
+    unsigned torn_tails = 0;
+    unsigned damaged = 0;  ///< Stores that were damaged, emptied or exchanged.
+  };
+  const Faults& faults() const { return faults_; }
+  /// Whether a sync means anything; false when all stores are in memory.
+  bool durable() const { return durable_; }
+
+  /// Effect: applies the changes to their stores, in order, and syncs those.
+  Status commit(std::span<const StoreChange> changes);
+
+ private:
+  Stores(const Tables& tables, PrincipalId self, std::filesystem::path directory)
+      : tables_(tables), self_(self), directory_(std::move(directory)) {}
+  /// Which store keeps the instance; nullopt when the node has none.
+  std::optional<std::size_t> place_of(InstanceId instance) const;
+  Result<std::size_t> open_store(const InstanceRoute& instance);
+  Result<std::unique_ptr<Store>> open_checked(const StoreFactory& factory, const PluginUse& use);
+  Result<std::unique_ptr<Store>> open_numbered(const StoreFactory& factory, const PluginUse& use);
+  Status note_loss(DataLoss loss);
+  Status give_up_store(const std::string& name, const std::string& why);
+  Status write(std::span<const StoreChange> changes, bool with_guard);
+
+  struct Opened {
+    PluginUse use;
+    std::unique_ptr<Store> store;
+    bool touched = false;
+  };
+  const Tables& tables_;
+  PrincipalId self_;
+  std::filesystem::path directory_;
+  ClusterRecord record_;
+  DataLoss loss_ = DataLoss::None;
+  bool has_marker_ = false;
+  Faults faults_;
+  int lock_ = -1;
+  bool durable_ = false;
+  std::vector<Opened> stores_;
+  std::map<InstanceId, std::size_t> store_of_instance_;
+  std::set<InstanceId> streamed_;  ///< Their records are read from disk while they start.
+};
+
+}  // namespace parley

@@ -1,0 +1,324 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/kv/port/resp_port.h"
+
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <deque>
+#include <fstream>
+#include <map>
+#include <utility>
+
+#include "apps/host/deployment/secret_file.h"
+#include "apps/host/node/node_service.h"
+#include "apps/host/node/replica_supervisor.h"
+#include "apps/host/os/acceptor.h"
+#include "apps/host/os/log.h"
+#include "apps/host/os/memory_limits.h"
+#include "apps/host/os/socket.h"
+#include "apps/kv/port/connection.h"
+#include "apps/kv/port/port_metrics.h"
+#include "core/api/replica_status.h"
+#include "core/objects/engine.h"
+
+namespace parley::resp {
+namespace {
+
+/// The engine answers within the call's own timeout; this is for when it cannot.
+constexpr Duration answer_grace = 1s;
+constexpr Duration held_calls_interval = 5ms;
+/// Of the words of one request beside its largest one.
+constexpr std::size_t request_bytes_beside = std::size_t{1} << 20;
+constexpr std::size_t clients_listed_max = 10'000;
+/// Descriptors that clients leave to files and links, or a quarter of all there may be.
+constexpr rlim_t descriptors_kept = 1'024;
+
+/// Whether the process would soon have no descriptor left: the lowest free number is given out.
+bool is_one_too_many(int fd) {
+  rlimit limit{};
+  ::getrlimit(RLIMIT_NOFILE, &limit);
+  const rlim_t kept = std::min(descriptors_kept, limit.rlim_cur / 4);
+  return static_cast<rlim_t>(fd) >= limit.rlim_cur - kept;
+}
+
+std::uint64_t lowest_memory_limit() {
+  const MemoryLimits found = read_memory_limits();
+  return std::min({found.physical, found.cgroup.value_or(UINT64_MAX),
+                   found.address_space.value_or(UINT64_MAX)});
+}
+
+std::uint64_t resident_bytes() {
+  std::ifstream file{"/proc/self/statm"};
+  std::uint64_t total = 0;
+  std::uint64_t resident = 0;
+  file >> total >> resident;
+  constexpr std::uint64_t page_size = 4096;
+  return resident * page_size;
+}
+
+double seconds(const timeval& time) {
+  return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
+}
+
+class RespPort final : public ClientPort, public Connection::Owner, public SessionHost {
+ public:
+  RespPort(const ClientPortParts& parts, InstanceId instance, PortFacts facts,
+           std::optional<TlsIdentity> tls, std::unique_ptr<Object> commands_object)
+      : parts_(parts),
+        supervisor_(parts.replicas.find(instance)),
+        commands_object_(std::move(commands_object)),
+        instance_(instance),
+        tls_(std::move(tls)),
+        facts_(std::move(facts)),
+        metrics_(facts_.commands),
+        buffers_(parts.loop, facts_.node,
+                 buffer_limits(parts.tables.deployment.resp, lowest_memory_limit()),
+                 facts_.request_timeout),
+        acceptor_(parts.loop, facts_.node,
+                  [this](int fd, const SocketAddress& peer) { on_connection(fd, peer); }) {}
+
+  Status listen() override {
+    const std::string& address = parts_.tables.deployment.principals[parts_.self.value].resp;
+    if (Status listening = acceptor_.listen(address); !listening) return listening;
+    facts_.address = acceptor_.address();
+    return {};
+  }
+
+  void stop() override { acceptor_.close(); }
+
+  bool idle() const override {
+    return std::none_of(connections_.begin(), connections_.end(),
+                        [](const auto& each) { return each.second->busy(); });
+  }
+
+  void add_metrics(MetricsText& out) const override {
+    metrics_.add_to(out, connections_.size());
+    buffers_.add_metrics(out);
+  }
+
+ private:
+  void on_connection(int fd, const SocketAddress& peer) {
+    if (connections_.size() >= facts_.clients_max || is_one_too_many(fd)) {
+      // Into the socket's empty buffer, so it is taken whole.
+      if (!tls_) write_some(fd, view_of("-ERR max number of clients reached\r\n"));
+      ::shutdown(fd, SHUT_WR);
+      metrics_.count_error(ErrorKind::ClientsMax);
+      return Descriptor{parts_.loop, fd, [] {}, [] {}}.close();
+    }
+    tune_link(fd);
+    metrics_.count_client();
+    const auto made = std::make_shared<Connection>(parts_.loop, fd, *this, facts_, *this,
+                                                   ++last_id_, peer.text());
+    connections_.emplace(last_id_, made);
+    made->start();
+  }
+
+  void submit(const std::shared_ptr<Connection>& connection, const Ask& ask) override {
+    const std::weak_ptr<Connection> weak = connection;
+    if (!parts_.service.running()) {
+      return parts_.loop.post([weak] {
+        if (const auto self = weak.lock()) self->refuse("the node is stopping");
+      });
+    }
+    if (supervisor_ != nullptr && !supervisor_->takes_commands()) {
+      if (held_.empty()) held_timer_.start_after(held_calls_interval);
+      return held_.push_back({weak, ask, SteadyClock::now()});
+    }
+    parts_.driver.request(
+        instance_, ask.port, ask.value, facts_.request_timeout + answer_grace,
+        [this, weak, began = SteadyClock::now()](std::optional<SharedBytes> value) {
+          metrics_.observe(SteadyClock::now() - began);
+          const auto self = weak.lock();
+          if (self == nullptr) return;
+          self->answer(value ? std::optional{value->view()} : std::nullopt);
+        });
+  }
+
+  /// A node that has just started has no time to stamp commands with until it has heard from a
+  /// majority of the members. Calls wait for that as they would for a quorum.
+  void release_held_calls() {
+    const bool goes_on = supervisor_->takes_commands() || !parts_.service.running();
+    while (!held_.empty()) {
+      const Duration left = facts_.request_timeout - (SteadyClock::now() - held_.front().since);
+      const bool expired = left < call_timeout_min;
+      if (!goes_on && !expired) return held_timer_.start_after(held_calls_interval);
+      HeldCall held = std::move(held_.front());
+      held_.pop_front();
+      const std::shared_ptr<Connection> connection = held.connection.lock();
+      if (connection == nullptr) continue;
+      if (expired) {
+        connection->refuse("no quorum");
+        continue;
+      }
+      if (held.ask.port == port_call) {
+        Call call = decode_call(held.ask.value).value();
+        call.timeout = left;
+        restamp(call.method, wall_clock_ms());
+        held.ask.value = encode_call(call);
+      }
+      submit(connection, held.ask);
+    }
+  }
+
+  void on_gone(const Connection& connection) override { connections_.erase(connection.id()); }
+  const TlsIdentity* tls() const override { return tls_ ? &*tls_ : nullptr; }
+  ClientBuffers& buffers() override { return buffers_; }
+
+  std::uint64_t wall_clock_ms() override {
+    if (supervisor_ != nullptr) return supervisor_->stamp_ms();
+    const auto now = std::chrono::system_clock::now().time_since_epoch();
+    return static_cast<std::uint64_t>(
+        std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
+  }
+
+  PortStatus status() override {
+    const auto up = std::chrono::duration_cast<std::chrono::seconds>(SteadyClock::now() - started_);
+    rusage used{};
+    ::getrusage(RUSAGE_SELF, &used);
+    return {.unready_because = parts_.service.unready_because(),
+            .object = object_status(),
+            .process = static_cast<std::uint64_t>(::getpid()),
+            .cpu_user_seconds = seconds(used.ru_utime),
+            .cpu_system_seconds = seconds(used.ru_stime),
+            .errors_total = metrics_.errors_total(),
+            .uptime_seconds = static_cast<std::uint64_t>(up.count()),
+            .clients = connections_.size(),
+            .clients_total = metrics_.clients_total(),
+            .commands_total = metrics_.commands_total(),
+            .refused_clients_total = metrics_.errors(ErrorKind::ClientsMax),
+            .memory_bytes = resident_bytes()};
+  }
+
+  ObjectStatus object_status() const {
+    const SharedMembership membership = parts_.driver.node().membership(instance_);
+    ObjectStatus status{.members = names_of(membership->members),
+                        .learners = names_of(membership->learners),
+                        .epoch = membership->epoch.value};
+    const Machine* const machine = parts_.driver.node().machine(instance_);
+    const auto* const engine = dynamic_cast<const ObjectEngine*>(machine);
+    if (engine == nullptr) return status;
+    const Standing& standing = engine->standing();
+    if (standing.owner) status.owner = name_of(*standing.owner);
+    // Notes do not show that a leader stepped down, or who leads after a restart.
+    const auto* const reporter = dynamic_cast<const ReplicaReporter*>(&engine->backend());
+    if (reporter != nullptr && membership->members.contains(parts_.self)) {
+      const ReplicaStatus replica = reporter->replica_status();
+      const std::optional<PrincipalId> owner = replica.leads ? parts_.self : replica.follows;
+      status.owner = owner ? name_of(*owner) : std::string{};
+    }
+    status.cluster_version = engine->cluster_version();
+    status.memory_used = engine->memory_used();
+    if (engine->memory_quota() != no_memory_quota) status.memory_quota = engine->memory_quota();
+    status.time = standing.time;
+    status.log = standing.log;
+    status.committed = standing.committed;
+    return status;
+  }
+
+  std::string name_of(PrincipalId who) const {
+    const auto& principals = parts_.tables.deployment.principals;
+    return who.value < principals.size() ? principals[who.value].name : std::to_string(who.value);
+  }
+
+  std::vector<std::string> names_of(const PrincipalSet& principals) const {
+    std::vector<std::string> names;
+    principals.for_each([&](PrincipalId each) { names.push_back(name_of(each)); });
+    return names;
+  }
+
+  std::string clients_text() override {
+    std::string out;
+    std::size_t left = clients_listed_max;
+    for (const auto& [id, connection] : connections_) {
+      if (left-- == 0) break;
+      out += connection->text() + '\n';
+    }
+    return out;
+  }
+
+  void count_command(bool own, std::size_t index) override { metrics_.count_command(own, index); }
+  void count_error(ErrorKind kind) override { metrics_.count_error(kind); }
+  void count_out_of_memory() override { metrics_.count_out_of_memory(); }
+
+  struct HeldCall {
+    std::weak_ptr<Connection> connection;
+    Ask ask;
+    SteadyClock::time_point since;
+  };
+
+  const ClientPortParts parts_;
+  ReplicaSupervisor* supervisor_;            ///< Null: the backend keeps no log.
+  std::unique_ptr<Object> commands_object_;  ///< What facts_.object refers to.
+  InstanceId instance_;
+  std::optional<TlsIdentity> tls_;
+  PortFacts facts_;
+  PortMetrics metrics_;
+  ClientBuffers buffers_;
+  Acceptor acceptor_;
+  SteadyClock::time_point started_ = SteadyClock::now();
+  std::uint64_t last_id_ = 0;
+  std::deque<HeldCall> held_;
+  LoopTimer held_timer_{parts_.loop, [this] { release_held_calls(); }};
+  std::map<std::uint64_t, std::shared_ptr<Connection>> connections_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<ClientPort>> make_resp_port(const ClientPortParts& parts) {
+  const Deployment& deployment = parts.tables.deployment;
+  const PrincipalEntry& self = deployment.principals[parts.self.value];
+  if (self.resp.empty()) return std::unique_ptr<ClientPort>{};
+  const Deployment::Resp& resp = deployment.resp;
+  const InstanceRoute* instance = parts.tables.instance(resp.object);
+  if (instance == nullptr || !instance->hosts.contains(parts.self)) {
+    return Error{ErrorCode::Configuration, "[resp] object: expected an object that " + self.name +
+                                               " hosts, found '" + resp.object + "'"};
+  }
+  Result<std::string> password = read_password_file(resp.auth_file);
+  if (!password) return password.error();
+  std::optional<TlsIdentity> tls;
+  if (!resp.tls_certificate_file.empty()) {
+    Result<TlsIdentity> read = TlsIdentity::read(resp.tls_certificate_file, resp.tls_key_file);
+    if (!read) return read.error();
+    tls.emplace(std::move(read).value());
+  }
+  const std::size_t position = instance->id.value - 1u;
+  const ObjectEntry& entry = deployment.objects[position];
+  const Object& replicated = *parts.tables.objects[position];
+  const auto* remembering = dynamic_cast<const SessionObject*>(&replicated);
+  std::unique_ptr<Object> empty =
+      (remembering == nullptr ? replicated : remembering->inner()).clone();
+  // The port offers the commands that every node knows.
+  if (remembering != nullptr) empty->set_cluster_version(cluster_version_baseline);
+  const Object& object = *empty;
+  PortFacts facts{.node = self.name,
+                  .deployment = deployment.name,
+                  .object_name = entry.name,
+                  .object_type = entry.object.name,
+                  .backend = entry.backend.name,
+                  .version = parts.process.version,
+                  .object = object,
+                  .replicated = replicated,
+                  .wrapped = remembering != nullptr,
+                  .commands = DataCommands{object},
+                  .request_timeout = resp.request_timeout,
+                  .limits = {.bulk_max = resp.bulk_bytes_max,
+                             .request_max = resp.bulk_bytes_max + request_bytes_beside},
+                  .clients_max = resp.clients_max,
+                  .idle_timeout = resp.idle_timeout,
+                  .login_timeout = resp.login_timeout,
+                  .password = *std::move(password)};
+  if (facts.commands.names().empty()) {
+    return Error{ErrorCode::Configuration,
+                 "[resp] object: expected an object that answers "
+                 "COMMAND, found '" +
+                     entry.name + "' of type " + entry.object.name};
+  }
+  return std::unique_ptr<ClientPort>{std::make_unique<RespPort>(
+      parts, instance->id, std::move(facts), std::move(tls), std::move(empty))};
+}
+
+}  // namespace parley::resp

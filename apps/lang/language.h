@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Which language a source is in.
+#pragma once
+
+#include <cstdint>
+
+#include "core/text/diagnostics.h"
+
+namespace parley {
+
+enum class Language : std::uint8_t { Mommie, Properties };
+
+/// By the extension of its name; without a known one, by its first word.
+Language language_of(const SourceText& source);
+
+}  // namespace parley

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The front end as one function: source -> tokens -> tree -> program.
+#pragma once
+
+#include "apps/lang/mommie/analyze.h"
+#include "apps/lang/mommie/parser.h"
+
+namespace parley::mommie {
+
+struct CompiledSource {
+  TokenList tokens{};
+  syntax::Program tree{};
+  Analysis analysis{};
+  bool ok = false;  ///< There may be warnings.
+};
+
+/// Total: any text may come. All faults of a stage are reported; names and types are looked
+/// at even where the tree has holes, so that an editor sees everything at once.
+inline CompiledSource compile(const SourceText& source, Diagnostics& diagnostics) {
+  CompiledSource result;
+  result.tokens = tokenize(source, diagnostics);
+  result.tree = parse(result.tokens, diagnostics);
+  const bool whole = !diagnostics.has_errors();
+  // What a hole in the tree leads to is no news, so those findings are dropped.
+  Diagnostics unsaid;
+  result.analysis = analyze(result.tree, whole ? diagnostics : unsaid);
+  result.ok = whole && !diagnostics.has_errors();
+  return result;
+}
+
+}  // namespace parley::mommie

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What all roles share, and the plugin around them. For the cpp*.cc files only.
+#pragma once
+
+#include "apps/lang/cpp_text.h"
+#include "apps/lang/mommie/cpp_expressions.h"
+
+namespace parley::mommie {
+
+/// Effect: a function with the definition's parameters.
+void write_definition(const Definition& definition, const std::string& name,
+                      const CppExpressions& in, CppText& out);
+
+/// Slots for an expression that belongs to no frame: first values, constants, members.
+Frame frame_of(const Expr& alone);
+
+/// The role that IMPLEMENTS OBJECT, if there is one: the program is a backend then.
+std::optional<std::uint32_t> object_role(const Program& program);
+
+/// Some transition has a BODY CPP.
+bool has_cpp_bodies(const Program& program);
+bool has_cpp_bodies(const Role& role);
+
+/// The class with constants, definitions and the functions over records.
+CppText cpp_shared(const Program& program, const CppNames& names);
+
+/// Factory, description and export.
+CppText cpp_plugin(const Program& program, const CppNames& names, const SourceText& source);
+
+}  // namespace parley::mommie

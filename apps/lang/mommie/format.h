@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The one layout of a source. It follows from the tokens alone; of what the author did with
+// spaces and lines only comments and single empty lines stay. So it is idempotent, and no
+// token changes.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "apps/lang/layout.h"
+#include "apps/lang/mommie/token.h"
+
+namespace parley::mommie {
+
+/// Precondition: the parser found no error in `tokens`, which are those of `source`.
+std::string format(const SourceText& source, const TokenList& tokens);
+
+/// Nothing if the parser reports an error: what is not understood is left alone.
+std::optional<std::string> format(const SourceText& source, Diagnostics& diagnostics);
+
+}  // namespace parley::mommie

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/lang/mommie/format_joints.h"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+
+namespace parley::mommie {
+namespace {
+
+template <std::size_t size>
+bool is_any(const Token& token, const std::array<std::string_view, size>& texts) {
+  return std::any_of(texts.begin(), texts.end(),
+                     [&](std::string_view text) { return token.is(text); });
+}
+
+/// Two signs that would be another one, or a comment, if they touched.
+bool would_fuse(const Token& left, const Token& right) {
+  static constexpr std::array<std::string_view, 9> pairs = {
+      "<-", "<=", ">=", "==", "!=", "->", "..", "=>", "--"};
+  if (left.kind != TokenKind::Symbol || right.kind != TokenKind::Symbol) return false;
+  const char both[2] = {left.text.back(), right.text.front()};
+  return std::find(pairs.begin(), pairs.end(), std::string_view(both, 2)) != pairs.end();
+}
+
+/// Reads the tokens once, knowing what is open and whether an operand has just ended: after
+/// one `{` begins a block and `-` subtracts, elsewhere they begin a set and negate.
+class JointReader {
+ public:
+  explicit JointReader(const std::vector<Token>& tokens)
+      : tokens_(tokens), joints_(tokens.size()), tight_after_(tokens.size()) {}
+
+  std::vector<Joint> run() {
+    while (at_ < tokens_.size()) {
+      joints_[at_].after_operand = operand_;
+      const std::size_t first = at_;
+      take();
+      for (std::size_t i = first; i <= at_; ++i) {
+        if (i > 0 && tight_after_[i - 1]) joints_[i].spaced = false;
+        if (i > 0 && would_fuse(tokens_[i - 1], tokens_[i])) joints_[i].spaced = true;
+      }
+      ++at_;
+    }
+    return std::move(joints_);
+  }
+
+ private:
+  enum class Kind : std::uint8_t { Paren, Index, Set, Block, Constraints, Type, Sequence };
+  struct Open {
+    Kind kind;
+    std::size_t at;
+  };
+
+  const Token& here() const { return tokens_[at_]; }
+  bool was(std::string_view text) const { return at_ > 0 && tokens_[at_ - 1].is(text); }
+  bool touches_next(std::string_view text) const {
+    return at_ + 1 < tokens_.size() && tokens_[at_ + 1].is(text) &&
+           tokens_[at_ + 1].begin == here().end;
+  }
+  bool inside(Kind kind) const { return !open_.empty() && open_.back().kind == kind; }
+
+  void take() {
+    const Token& token = here();
+    if (token.kind != TokenKind::Symbol) {
+      static constexpr std::array<std::string_view, 9> values = {
+          "TRUE", "FALSE", "ME", "NOONE", "NONE", "ANY", "ISSUER", "FAULTY", "OBJECT"};
+      operand_ = token.kind != TokenKind::Keyword || is_any(token, values);
+      return;
+    }
+    const bool after_operand = operand_;
+    operand_ = false;
+    if (token.is("<")) return less();
+    if (token.is(">")) return greater();
+    // A type has none of the others inside: what looked like one was a comparison.
+    while (inside(Kind::Type) && !token.is(",") && !token.is("..") && !token.is("-")) {
+      open_.pop_back();
+    }
+    if (token.is("{") || token.is("@@{")) return brace(after_operand);
+    if (token.is("}") || token.is("@@}")) return closing_brace();
+    if (token.is("(")) return parenthesis();
+    if (token.is("[")) {
+      joints_[at_].spaced = !after_operand;
+      return open(Kind::Index);
+    }
+    if (token.is(")") || token.is("]")) return close(false);
+    separator(after_operand);
+  }
+
+  void separator(bool after_operand) {
+    const Token& token = here();
+    if (token.is(";") || token.is(",")) {
+      joints_[at_].spaced = false;
+    } else if (token.is(".")) {
+      joints_[at_].spaced = false;
+      tight_after_[at_] = true;
+    } else if (token.is("-")) {
+      tight_after_[at_] = !after_operand;
+    } else if (token.is(":")) {
+      // [q: R >= 2, ...]
+      joints_[at_].spaced = at_ < 2 || !tokens_[at_ - 2].is("[");
+    } else if (token.is("..") && at_ > 0 && at_ + 1 < tokens_.size()) {
+      const bool plain = tokens_[at_ - 1].kind == TokenKind::Integer &&
+                         tokens_[at_ + 1].kind == TokenKind::Integer;
+      joints_[at_].spaced = !plain;
+      tight_after_[at_] = plain;
+    }
+  }
+
+  void parenthesis() {
+    const bool call = at_ > 0 && (tokens_[at_ - 1].kind == TokenKind::Name || was("WEIGHT"));
+    joints_[at_].spaced = !call;
+    open(Kind::Paren);
+  }
+
+  void brace(bool after_operand) {
+    const bool after_else = was("ELSE") && at_ > 1 && tokens_[at_ - 2].is("}") && ended_block_;
+    if (here().is("@@{") || after_else) return open(Kind::Block);
+    if (!after_operand) return open(Kind::Set);
+    if (!touches_next("{")) return open(Kind::Block);
+    open(Kind::Constraints);
+    tight_after_[at_++] = true;
+  }
+
+  void closing_brace() {
+    ended_block_ = inside(Kind::Block);
+    const bool pair = inside(Kind::Constraints) && touches_next("}");
+    if (pair) tight_after_[at_++] = true;
+    close(!inside(Kind::Set));
+  }
+
+  void less() {
+    const bool type = at_ > 0 && tokens_[at_ - 1].kind == TokenKind::Name &&
+                      (tokens_[at_ - 1].text == "Set" || tokens_[at_ - 1].text == "Map" ||
+                       tokens_[at_ - 1].text == "Seq" || tokens_[at_ - 1].text == "Option");
+    if (type) {
+      joints_[at_].spaced = false;
+      return open(Kind::Type);
+    }
+    if (joints_[at_].after_operand || !touches_next("<")) return;
+    open(Kind::Sequence);
+    ++at_;
+    tight_after_[at_] = true;
+  }
+
+  void greater() {
+    if (inside(Kind::Type)) return close(false);
+    if (!inside(Kind::Sequence) || !touches_next(">")) return;
+    joints_[at_].spaced = false;
+    tight_after_[at_++] = true;
+    close(false);
+  }
+
+  void open(Kind kind) {
+    const bool spaces_inside = kind == Kind::Block || kind == Kind::Constraints;
+    tight_after_[at_] = !spaces_inside;
+    joints_[at_].opens = kind == Kind::Block         ? Bracket::Block
+                         : kind == Kind::Constraints ? Bracket::Constraints
+                                                     : Bracket::Inline;
+    joints_[at_].partner = at_;
+    open_.push_back({kind, at_});
+  }
+
+  void close(bool spaces_inside) {
+    if (!spaces_inside) joints_[at_].spaced = false;
+    operand_ = true;
+    if (open_.empty()) return;
+    joints_[open_.back().at].partner = at_;
+    open_.pop_back();
+  }
+
+  const std::vector<Token>& tokens_;
+  std::vector<Joint> joints_;
+  std::vector<bool> tight_after_;
+  std::vector<Open> open_;
+  std::size_t at_ = 0;
+  bool operand_ = false;
+  bool ended_block_ = false;
+};
+
+}  // namespace
+
+std::vector<Joint> joints_of(const std::vector<Token>& tokens) {
+  return JointReader{tokens}.run();
+}
+
+}  // namespace parley::mommie

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A program with a role that IMPLEMENTS OBJECT as the factory that a compiled one would have
+// (docs/mommie-objects.md).
+#pragma once
+
+#include <deque>
+#include <memory>
+
+#include "apps/lang/mommie/interpreter.h"
+#include "core/api/backend.h"
+
+namespace parley::mommie {
+
+class InterpretedBackend final : public BackendFactory {
+ public:
+  /// Precondition: the program was analyzed without errors, and has such a role.
+  explicit InterpretedBackend(Program program);
+
+  const std::deque<NoteDeclaration>& notes() const { return planned_->notes(); }
+
+  std::uint32_t invokes_per_pull_max() const override { return 0; }
+  /// The configuration has the program's constants, but for whom the role is played by: these
+  /// are the object's members.
+  std::unique_ptr<Machine> create(const BackendSpec& spec) const override;
+
+ private:
+  std::shared_ptr<const PlannedProgram> planned_;
+  std::uint32_t role_ = 0;
+};
+
+}  // namespace parley::mommie

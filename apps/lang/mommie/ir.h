@@ -1,0 +1,352 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A program that is known to be sound: every name is looked up, every expression has a
+// type. Interpreter, checker and the emitters of TLA+ and C++ read this and nothing before
+// it. It is a value, and is never changed after analyze() made it.
+//
+// Names are numbers here: constants, records, roles, variables and so on are positions in
+// the tables below. What is bound by patterns, quantifiers and bodies lives in the slots
+// of a frame.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "apps/lang/mommie/value.h"
+#include "core/text/diagnostics.h"
+
+namespace parley::mommie {
+
+enum class TypeKind : std::uint8_t {
+  Unknown,  ///< Of what was reported, and of empty literals until something says more.
+  Bool,
+  Int,
+  Bytes,
+  Principal,
+  Enum,
+  Record,  ///< A field of this type is a reference to the record.
+  Set,
+  Map,
+  Seq,
+  Option,
+};
+
+struct Type {
+  TypeKind kind = TypeKind::Unknown;
+  std::uint32_t index = 0;  ///< Enum, Record: position in the program.
+  std::int64_t low = std::numeric_limits<std::int64_t>::min();  ///< Int
+  std::int64_t high = std::numeric_limits<std::int64_t>::max();
+  std::vector<Type> arguments{};
+
+  /// Ranges are no part of it: 0..3 and Nat can be compared and assigned.
+  friend bool operator==(const Type& left, const Type& right) {
+    return left.kind == right.kind && left.index == right.index &&
+           left.arguments == right.arguments;
+  }
+  bool is_natural() const { return kind == TypeKind::Int && low >= 0; }
+  bool is_endless() const {
+    return kind == TypeKind::Int && (low == Type{}.low || high == Type{}.high);
+  }
+};
+
+struct Pattern;
+
+enum class Op : std::uint8_t {
+  Literal,   ///< value
+  Constant,  ///< index
+  Local,     ///< index: the slot
+  Me,
+  Variable,      ///< index, of the role in question, at ME
+  VariableOf,    ///< role, index; operands: the principal
+  Definition,    ///< role or none, index; operands: arguments
+  DefinitionOf,  ///< role, index; operands: the principal, arguments
+  External,      ///< role, index; operands: arguments
+  RecordOf,      ///< operands: the fields
+  Field,         ///< index
+  At,            ///< map or sequence, key
+  Not,
+  And,
+  Or,
+  Implies,
+  Equal,
+  Differs,
+  Less,
+  AtMost,
+  Plus,
+  Minus,
+  Times,
+  Div,
+  Mod,
+  Negate,
+  In,
+  SubsetEq,
+  Union,
+  Intersect,
+  Without,
+  Range,  ///< low .. high, as a set
+  If,
+  Let,     ///< binders, operands[0]
+  ForAll,  ///< binders, operands[0]
+  Exists,
+  SetOf,  ///< binders, operands: member, condition (a literal TRUE if there was none)
+  Set,
+  Seq,
+  MapOf,     ///< one binder, operands[0]
+  Some,      ///< SOME(x)
+  None,      ///< NONE
+  Card,      ///< CARD(set), also LEN(seq)
+  Nth,       ///< NTH(set, i): the i-th member in canonical order, from 0
+  Least,     ///< MIN(set)
+  Greatest,  ///< MAX(set)
+  Keys,      ///< KEYS(map)
+  Append,    ///< APPEND(seq, x)
+  Tail,      ///< TAIL(seq)
+  Choose,    ///< operands: the set. Only the whole value of a local or an assignment.
+  Known,     ///< pattern
+  KnownSet,  ///< pattern: the set of its records
+  Published,
+  PublishedSet,
+  Faulty,    ///< Who does not follow the program; in properties.
+  Happened,  ///< INPUT or OUTPUT `index` of `role`, is_output; operands: principal, arguments
+};
+
+struct Expr;
+
+struct Binding {
+  std::uint32_t slot = 0;
+  std::vector<Expr> value;  ///< One: the set, or LET's value.
+};
+
+inline constexpr std::uint32_t nowhere = 0xFFFFFFFF;
+
+struct Expr {
+  Op op = Op::Literal;
+  Type type{};
+  SourceSpan span{};
+  std::uint32_t index = 0;
+  std::uint32_t role = nowhere;
+  bool is_output = false;
+  Value value{};
+  std::vector<Expr> operands{};
+  std::vector<Binding> binders{};
+  std::vector<Pattern> patterns;  ///< None or one. Without {}: Pattern is not complete yet.
+};
+
+enum class IssuerForm : std::uint8_t {
+  Principal,  ///< `issuers` is the one.
+  AnyOf,      ///< `issuers` is a set; each of its members by itself.
+  Quorum,     ///< At least `count` members of `issuers`, merged.
+  Weight,     ///< Members of `issuers` whose weights exceed `count`, merged.
+};
+
+/// `[issuers, verifier, auditor] Type name {{ constraints }}`
+struct Pattern {
+  SourceSpan span{};
+  std::uint32_t number = 0;  ///< Unlike that of any other pattern of the program.
+  std::uint32_t record = 0;
+  IssuerForm form = IssuerForm::Principal;
+  Expr issuers{};
+  Expr count{};
+  std::uint32_t weights = nowhere;  ///< Constant Map<Principal, Nat>.
+  std::optional<Expr> verifiers{};  ///< A set; none: anybody (PUBLISHED only).
+  std::optional<Expr> auditors{};   ///< A set; none: NOONE.
+  std::uint32_t issuers_slot = 0;   ///< Principal, or Set<Principal> where merged.
+  std::uint32_t record_slot = 0;
+  bool names_issuers = false;  ///< The program uses who they are, not only that there are enough.
+  /// Conjuncts, over the record's slot, the issuers' and those of other clauses.
+  std::vector<Expr> constraints{};
+  std::vector<std::uint32_t> any_fields{};  ///< `field == ANY`, ascending.
+
+  bool merges() const { return form == IssuerForm::Quorum || form == IssuerForm::Weight; }
+};
+
+enum class StatementKind : std::uint8_t {
+  Let,      ///< slot <- value
+  Assign,   ///< variable [key] <- value
+  Publish,  ///< record, verifiers, auditors, until
+  Output,   ///< index, values
+  Start,    ///< index: timer; after_min, after_max
+  Stop,
+  If,   ///< values[0], body, otherwise
+  For,  ///< slot IN values[0], body
+  Forget,
+};
+
+struct Statement {
+  StatementKind kind = StatementKind::Let;
+  SourceSpan span{};
+  std::uint32_t index = 0;  ///< Slot, variable, output or timer.
+  std::vector<Expr> key{};  ///< Assign: none or one.
+  std::vector<Expr> values{};
+  std::optional<Expr> verifiers{};
+  std::optional<Expr> auditors{};
+  std::vector<Pattern> patterns{};  ///< Publish: none or UNTIL; Forget: one.
+  std::vector<Statement> body{};
+  std::vector<Statement> otherwise{};
+  std::int64_t after_min = 0;  ///< Nanoseconds.
+  std::int64_t after_max = 0;
+};
+
+struct Slot {
+  std::string name;  ///< As written; for what has no name a made one, unique in its frame.
+  Type type;
+};
+using Frame = std::vector<Slot>;
+
+enum class TriggerForm : std::uint8_t { Statements, Input, Timeout, Start, Recover };
+
+struct Unless {
+  Pattern pattern{};
+  std::string reason{};
+};
+
+struct Transition {
+  std::string name;
+  SourceSpan span{};
+  SourceSpan name_span{};
+  TriggerForm trigger = TriggerForm::Statements;
+  std::uint32_t event = 0;                  ///< Input or timer.
+  std::vector<std::uint32_t> parameters{};  ///< Slots of the input's values.
+  std::vector<Pattern> clauses{};
+  std::vector<Unless> unless{};
+  std::vector<Expr> guards{};  ///< Conjuncts.
+  std::vector<Statement> body{};
+  std::optional<std::string> cpp{};  ///< BODY CPP
+  SourceSpan cpp_span{};
+  Frame frame{};
+  /// It writes a variable, or publishes a record, that is not VOLATILE.
+  bool durable = false;
+  bool chooses = false;
+};
+
+struct Definition {
+  std::string name;
+  SourceSpan span{};
+  std::uint32_t parameters_count = 0;  ///< The first slots of its frame.
+  Expr value{};
+  Frame frame{};
+  bool reads_state = false;  ///< Or ME: it means another thing on every node.
+  bool has_world = false;    ///< It looks at all nodes: for properties only.
+};
+
+struct Variable {
+  std::string name;
+  SourceSpan span{};
+  Type type{};
+  Expr first{};
+  bool is_volatile = false;
+};
+
+struct Signature {
+  std::string name;
+  SourceSpan span{};
+  Type result{};  ///< FUNCTION only.
+  std::vector<Slot> parameters{};
+};
+
+struct Role {
+  std::string name;
+  SourceSpan span{};
+  Expr members{};  ///< Over constants.
+  bool implements_object = false;
+  std::vector<Definition> definitions{};
+  std::vector<Variable> variables{};
+  std::vector<std::string> timers{};
+  std::vector<Signature> functions{};
+  std::vector<Signature> inputs{};
+  std::vector<Signature> outputs{};
+  std::vector<Transition> transitions{};
+};
+
+struct Record {
+  std::string name;
+  SourceSpan span{};
+  std::vector<Slot> fields{};
+  /// KEY, by position; `nowhere` is ISSUER.
+  std::vector<std::uint32_t> key{};
+  bool is_volatile = false;
+  /// Evidence must convince third parties, because of what stands at `auditable_because`.
+  bool auditable = false;
+  SourceSpan auditable_because{};
+};
+
+struct Enumeration {
+  std::string name;
+  std::vector<std::string> members{};
+};
+
+struct Constant {
+  std::string name;
+  SourceSpan span{};
+  Type type{};
+  std::optional<Expr> value{};  ///< Its default.
+};
+
+enum class PropertyKind : std::uint8_t { Invariant, LeadsTo, Sometimes };
+
+struct Property {
+  PropertyKind kind = PropertyKind::Invariant;
+  std::string name;
+  SourceSpan span{};
+  std::vector<Expr> parts{};
+  /// LEADSTO: what is bound in the cause and used in the consequence; for all of them.
+  std::vector<Binding> binders{};
+  Frame frame{};
+};
+
+struct Audit {
+  std::string name;
+  SourceSpan span{};
+  std::uint32_t record = 0;
+  std::vector<std::uint32_t> key{};
+};
+
+/// An instance to check: values for constants, budgets for faults.
+struct Test {
+  std::string name;
+  SourceSpan span{};
+  std::vector<std::string> principals{};  ///< Named in it; a PrincipalId is a position here.
+  struct Given {
+    std::uint32_t constant;
+    Expr value;
+  };
+  std::vector<Given> constants{};
+  /// The values that inputs and Byzantine principals draw from.
+  struct Domain {
+    Type type;
+    Expr values;
+  };
+  std::vector<Domain> domains{};
+  struct Budget {
+    std::uint32_t role;
+    std::uint32_t event;  ///< Input or timer.
+    Expr count;
+  };
+  std::vector<Budget> inputs{};
+  std::vector<Budget> timeouts{};
+  std::optional<Expr> crashes{};  ///< Of all together.
+  std::optional<Expr> byzantine{};
+  std::optional<Expr> byzantine_among{};
+  std::vector<Expr> symmetric{};  ///< Sets of principals, or of values, that are alike.
+  std::vector<Expr> bounds{};     ///< States beyond are not explored further.
+  Frame frame{};
+};
+
+struct Program {
+  std::string name;
+  std::uint32_t patterns_count = 0;  ///< Pattern::number is below.
+  std::vector<Constant> constants{};
+  std::vector<Expr> assumptions{};
+  std::vector<Enumeration> enumerations{};
+  std::vector<Record> records{};
+  std::vector<Definition> definitions{};
+  std::vector<Role> roles{};
+  std::vector<Property> properties{};
+  std::vector<Audit> audits{};
+  std::vector<Test> tests{};
+};
+
+}  // namespace parley::mommie

@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <array>
+
+#include "apps/lang/mommie/token.h"
+#include "apps/lang/scanner.h"
+#include "core/text/suggestion.h"
+#include "core/text/text.h"
+
+namespace parley::mommie {
+namespace {
+
+/// Longest first.
+constexpr std::array<std::string_view, 26> symbols = {
+    "@@{", "@@}", "<=", ">=", "==", "!=", "<-", "->", "..", "=>", "=", ";", ",",
+    ".",   ":",   "(",  ")",  "[",  "]",  "{",  "}",  "<",  ">",  "+", "-", "*"};
+
+/// What others write, longest first, and the word for it here. Nothing else is understood.
+struct Foreign {
+  std::string_view sign;
+  std::string_view word;
+};
+constexpr std::array<Foreign, 9> foreign_signs = {{{"&&", "AND"},
+                                                   {"||", "OR"},
+                                                   {"/\\", "AND"},
+                                                   {"\\/", "OR"},
+                                                   {"&", "AND"},
+                                                   {"|", "OR"},
+                                                   {"!", "NOT"},
+                                                   {"/", "DIV"},
+                                                   {"%", "MOD"}}};
+
+class Lexer : Scanner {
+ public:
+  Lexer(const SourceText& source, Diagnostics& diagnostics)
+      : Scanner(source.text, diagnostics, "M0001") {}
+
+  TokenList run() {
+    while (at_ < text_.size()) next();
+    begin();
+    push(TokenKind::End, {});
+    return std::move(list_);
+  }
+
+ private:
+  void next() {
+    const char c = text_[at_];
+    if (take_blank()) return;
+    if (rest().starts_with("--")) {
+      take_comment(std::min(text_.find('\n', at_), text_.size()));
+    } else if (is_letter(c)) {
+      word();
+    } else if (is_digit(c)) {
+      take_integer("M0002");
+    } else if (c == '"') {
+      take_quoted("M0003");
+    } else if (after_body_cpp() && text_.substr(at_, 3) == "{{{") {
+      code();
+    } else {
+      symbol();
+    }
+  }
+
+  void word() {
+    std::string word = take_word();
+    const TokenKind kind = is_keyword(word) ? TokenKind::Keyword : TokenKind::Name;
+    push(kind, std::move(word));
+  }
+
+  void code() {
+    begin();
+    advance(3);
+    const std::size_t end = text_.find("}}}", at_);
+    if (end == std::string_view::npos) {
+      advance(text_.size() - at_);
+      diagnostics_.error("M0004", span(), "expected '}}}' after the C++ body");
+      push(TokenKind::Code, {});
+      after_unknown_ = true;
+      return;
+    }
+    std::string inside{text_.substr(at_, end - at_)};
+    advance(end + 3 - at_);
+    push(TokenKind::Code, std::move(inside));
+  }
+
+  void symbol() {
+    begin();
+    for (const std::string_view symbol : symbols) {
+      if (text_.substr(at_, symbol.size()) != symbol) continue;
+      advance(symbol.size());
+      return push(TokenKind::Symbol, std::string{symbol});
+    }
+    unknown();
+  }
+
+  /// Reports what is no token, and goes on as if the word that was meant stood there.
+  void unknown() {
+    const std::string_view rest = this->rest();
+    if (rest.starts_with("//") || rest.starts_with("/*") || rest.front() == '#') {
+      const std::size_t end =
+          std::min(rest.find(rest.starts_with("/*") ? "*/" : "\n"), rest.size());
+      advance(std::min(rest.starts_with("/*") ? end + 2 : end, rest.size()));
+      diagnostics_.error("M0006", {0, began_place_, began_place_},
+                         "expected '--' before a comment");
+      return;
+    }
+    for (const Foreign& foreign : foreign_signs) {
+      if (!rest.starts_with(foreign.sign)) continue;
+      advance(foreign.sign.size());
+      diagnostics_.error(
+          "M0005", span(),
+          "expected " + std::string{foreign.word} + ", found '" + std::string{foreign.sign} + "'");
+      return push(TokenKind::Keyword, std::string{foreign.word});
+    }
+    const std::size_t quote = rest.find_first_of("'\n", 1);
+    if (rest.front() == '\'' && quote != std::string_view::npos && rest[quote] == '\'') {
+      std::string inside{rest.substr(1, quote - 1)};
+      advance(quote + 1);
+      diagnostics_.error("M0005", span(), "expected a text in double quotes");
+      return push(TokenKind::Text, std::move(inside));
+    }
+    const std::string found =
+        take_unknown([&](std::size_t end) { return starts_token(text_[end]); });
+    diagnostics_.error("M0005", span(),
+                       "expected a word or a sign of the language, found '" + found + "'");
+  }
+
+  static bool starts_token(char c) {
+    return is_letter(c) || is_digit(c) ||
+           std::string_view{" \t\r\n\";,.:()[]{}<>+-*=!@"}.find(c) != std::string_view::npos;
+  }
+
+  bool after_body_cpp() const {
+    const std::size_t count = list_.tokens.size();
+    return count >= 2 && list_.tokens[count - 1].is("CPP") && list_.tokens[count - 2].is("BODY");
+  }
+};
+
+}  // namespace
+
+const std::vector<std::string>& keywords() {
+  static const std::vector<std::string> list = {
+      "AFTER",      "AND",     "ANDWHEN",   "ANY",       "ASSUME",     "AT",       "AUDIT",
+      "BECAUSE",    "BODY",    "BOUND",     "BY",        "BYZANTINE",  "CHOOSE",   "CONSTANT",
+      "CPP",        "CRASH",   "DEFINE",    "DIV",       "ELSE",       "EXISTS",   "EXTERNAL",
+      "FALSE",      "FAULTY",  "FORALL",    "FOR",       "FORGET",     "FUNCTION", "IF",
+      "IMPLEMENTS", "IN",      "INPUT",     "INTERSECT", "INVARIANT",  "ISSUER",   "KEY",
+      "KNOWN",      "LEADSTO", "LET",       "LOSS",      "ME",         "MINUS",    "MOD",
+      "NONE",       "NOONE",   "NOT",       "OBJECT",    "OF",         "ON",       "OR",
+      "OUTPUT",     "PROGRAM", "PROPERTY",  "PUBLISH",   "PUBLISHED",  "RECORD",   "RECOVER",
+      "ROLE",       "SET",     "SOMETIMES", "START",     "STOP",       "SUBSETEQ", "SYMMETRIC",
+      "TEST",       "THEN",    "TIMEOUT",   "TIMER",     "TRANSITION", "TRUE",     "TYPE",
+      "UNION",      "UNIQUE",  "UNLESS",    "UNTIL",     "VAR",        "VOLATILE", "WEIGHT",
+      "WHEN",       "WHERE"};
+  return list;
+}
+
+bool is_keyword(std::string_view word) {
+  const std::vector<std::string>& list = keywords();
+  return std::find(list.begin(), list.end(), word) != list.end();
+}
+
+std::string in_capitals(std::string word) {
+  for (char& c : word) {
+    if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
+  }
+  return word;
+}
+
+TokenList tokenize(const SourceText& source, Diagnostics& diagnostics) {
+  return Lexer{source, diagnostics}.run();
+}
+
+}  // namespace parley::mommie

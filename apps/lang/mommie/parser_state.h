@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The parser's hands: looking at tokens, taking them, and reporting the first fault of a
+// statement while the rest of it is skipped. For the parse_*.cc files only.
+#pragma once
+
+#include <initializer_list>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "apps/lang/mommie/parser.h"
+#include "apps/lang/token_reader.h"
+
+namespace parley::mommie::syntax {
+
+class Parser : TokenReader {
+ public:
+  Parser(const TokenList& list, Diagnostics& diagnostics) : TokenReader(list.tokens, diagnostics) {}
+  /// Where a declaration begins, and where one of a role does.
+  static constexpr std::string_view declarations[] = {"CONSTANT", "ASSUME", "TYPE", "RECORD",
+                                                      "VOLATILE", "DEFINE", "ROLE", "INVARIANT",
+                                                      "PROPERTY", "AUDIT",  "TEST"};
+  static constexpr std::string_view members[] = {"DEFINE",   "VAR",   "VOLATILE", "TIMER",
+                                                 "FUNCTION", "INPUT", "OUTPUT",   "TRANSITION",
+                                                 "WHEN",     "ON"};
+
+  syntax::Program program();
+
+ private:
+  // Declarations.
+  void declaration(syntax::Program& program);
+  void constant(syntax::Program& program);
+  void type_declaration(syntax::Program& program);
+  syntax::RecordSource record(bool is_volatile);
+  syntax::Definition definition();
+  syntax::PropertySource property(bool invariant);
+  syntax::AuditSource audit();
+  syntax::TestSource test();
+  syntax::TestLine test_line();
+  syntax::RoleSource role();
+  void role_member(syntax::RoleSource& role);
+  syntax::Variable variable(bool is_volatile);
+  syntax::Signature signature(bool has_result);
+  std::vector<syntax::Parameter> parameters();
+  syntax::TypeName type();
+  std::vector<syntax::Name> key();
+
+  // Transitions.
+  syntax::Transition transition();
+  void event(syntax::Transition& transition);
+  void conditions(syntax::Transition& transition);
+  void body(syntax::Transition& transition);
+  syntax::Pattern pattern(bool may_omit_verifier = false);
+  void pattern_head(syntax::Pattern& pattern, bool may_omit_verifier);
+  void issuers(syntax::Pattern& pattern);
+  std::vector<syntax::Expression> constraints();
+  std::vector<syntax::Statement> block(const SourceSpan& opened, std::string_view end);
+  syntax::Statement statement();
+  syntax::Statement publish();
+  syntax::Statement start_timer();
+  syntax::Statement if_statement();
+  syntax::Statement for_statement();
+  syntax::Statement assignment();
+  bool at_declaration_of_local() const;
+  bool at_assignment() const;
+
+  // Expressions, weakest binding first.
+  syntax::Expression expression() { return binary(0); }
+  syntax::Expression binary(std::size_t level);
+  void capitalize_operator(std::size_t level);
+  syntax::Expression negation();
+  syntax::Expression unary();
+  syntax::Expression postfix();
+  syntax::Expression primary();
+  syntax::Expression quantifier(syntax::Form form);
+  syntax::Expression let();
+  syntax::Expression if_expression();
+  syntax::Expression braces();
+  syntax::Expression brackets();
+  syntax::Expression sequence();
+  syntax::Expression known(bool published);
+  syntax::Expression event_expression(syntax::Form form);
+  syntax::Binder binder();
+  std::vector<syntax::Expression> arguments(std::string_view end);
+
+  // Tokens.
+  /// Two single tokens that touch, such as `{{`.
+  bool at_pair(std::string_view text, std::size_t ahead = 0) const {
+    return peek(ahead).is(text.substr(0, 1)) && peek(ahead + 1).is(text.substr(1, 1)) &&
+           peek(ahead).end == peek(ahead + 1).begin;
+  }
+  bool accept_pair(std::string_view text) {
+    if (!at_pair(text)) return false;
+    take();
+    take();
+    return true;
+  }
+  /// Effect: takes it, or reports what stands there instead. If only a ';' is missing at the end
+  /// of a line, the next is read as if it stood there.
+  bool expect(std::string_view text, std::string_view where);
+  /// The same for what closes a bracket that was opened there.
+  bool expect_end(std::string_view text, std::string_view where, const SourceSpan& opened);
+  bool expect_pair(std::string_view text, std::string_view where);
+  syntax::Name name(std::string_view what);
+
+  // Faults.
+  /// Reports unless the statement already has a fault: what follows one is guesswork. Null
+  /// if it was silent.
+  Diagnostic* fault(std::string_view expected);
+  /// The same, with what to do where no word is a misspelt one.
+  void fault(std::string_view expected, std::string help);
+  /// Effect: skips to behind the next ';' of this level, or to the end of the block.
+  void recover();
+  /// Whether one of these keywords is here; in small letters only where it begins a line.
+  bool at_line_with(std::span<const std::string_view> words) const;
+  /// Effect: if one of these words is here in small letters, where no name can stand, it is
+  /// reported and read as meant.
+  void capitalize(std::span<const std::string_view> keywords);
+  void capitalize(std::initializer_list<std::string_view> keywords) {
+    capitalize(std::span{keywords.begin(), keywords.size()});
+  }
+  /// Effect: reports the sign of another language and takes it.
+  bool replaced(std::string_view wrong, std::string_view right, std::string_view where);
+
+  bool too_deep() { return is_too_deep("M0012", "give its parts names of their own with DEFINE"); }
+};
+
+}  // namespace parley::mommie::syntax

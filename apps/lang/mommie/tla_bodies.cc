@@ -1,0 +1,317 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A body is one step: what its statements do one after the other is written as what they
+// leave behind. A FOR that only publishes is a set; any other one is a fold.
+#include <algorithm>
+
+#include "apps/lang/mommie/tla_writer.h"
+#include "apps/lang/mommie/walk.h"
+
+namespace parley::mommie {
+namespace {
+
+/// What is added under names: `\E` means that it is added for each value of the name.
+Term added_under(std::vector<Head> heads, const Additions& additions) {
+  const bool is_one = additions.members.size() == 1 && additions.sets.empty();
+  Term whole = additions.set();
+  if (is_one && !heads.empty() && heads.back().exists) {
+    whole = image(additions.members.front(), {{heads.back().name, heads.back().value}});
+    heads.pop_back();
+  }
+  for (auto head = heads.rbegin(); head != heads.rend(); ++head) {
+    const NamedTerms one{{head->name, head->value}};
+    whole = head->exists ? prefixed("UNION ", image(whole, one)) : let(one, whole);
+  }
+  return whole;
+}
+
+/// What a loop hands from one round to the next.
+struct Carried {
+  std::set<std::uint32_t> variables{};
+  bool timers = false;
+  bool chooses = false;
+
+  explicit Carried(const std::vector<Statement>& body) {
+    for_each_statement(body, [&](const Statement& statement) {
+      if (statement.kind == StatementKind::Assign) variables.insert(statement.index);
+      timers |= statement.kind == StatementKind::Start || statement.kind == StatementKind::Stop;
+      for (const Expr& value : statement.values) chooses |= value.op == Op::Choose;
+    });
+  }
+  bool nothing() const { return variables.empty() && !timers && !chooses; }
+};
+
+}  // namespace
+
+Term Additions::set() const {
+  Term all = tla::set(members);
+  for (const Term& other : sets) all = all.op == "{}" ? other : infix(all, "\\cup", other);
+  return all;
+}
+
+void TlaWriter::block(const std::vector<Statement>& statements, Place& place) {
+  for (const Statement& one : statements) statement(one, place);
+}
+
+void TlaWriter::statement(const Statement& statement, Place& place) {
+  Changes& changes = *place.changes;
+  switch (statement.kind) {
+    case StatementKind::Let: {
+      const Expr& value = statement.values.front();
+      const std::string name = place.slots[statement.index].layout.text(0);
+      if (value.op == Op::Choose) {
+        chosen(value, name, place);
+      } else {
+        // Its own heads come first.
+        const Term term = expression(value, place);
+        place.heads->push_back({name, term});
+      }
+      break;
+    }
+    case StatementKind::Assign:
+      assign(statement, place);
+      break;
+    case StatementKind::Publish:
+      publish(statement, place);
+      break;
+    case StatementKind::Output: {
+      Terms event = expressions(statement.values, place);
+      event.insert(event.begin(),
+                   {place.self, '"' + names_.roles[place.role].outputs[statement.index] + '"'});
+      changes.happened.members.push_back(tuple(event));
+      break;
+    }
+    case StatementKind::Start:
+    case StatementKind::Stop:
+      set_timer(names_.roles[place.role].timers[statement.index],
+                statement.kind == StatementKind::Start, place);
+      break;
+    case StatementKind::If:
+      branch(statement, place);
+      break;
+    case StatementKind::For:
+      loop(statement, place);
+      break;
+    case StatementKind::Forget:
+      break;  // `fired` keeps what a node may drop.
+  }
+}
+
+ChangedTimers TlaWriter::timers(const Place& place) const {
+  if (place.changes->timers) return *place.changes->timers;
+  return {.now = {applied("timers", place.self), "@"}};
+}
+
+void TlaWriter::set_timer(const std::string& timer, bool runs, Place& place) {
+  const ChangedTimers last = timers(place);
+  const Changed& from = runs && last.stopped == timer ? last.before : last.now;
+  const Term one = set({'"' + timer + '"'});
+  const char* op = runs ? "\\cup" : "\\";
+  place.changes->timers = {.now = {infix(from.value, op, one), infix(from.from_old, op, one)},
+                           .stopped = runs ? "" : timer,
+                           .before = from};
+}
+
+/// CHOOSE: any member will do. Under an IF that is not taken nothing has to be there.
+Term TlaWriter::chosen(const Expr& choice, const std::string& name, Place& place) {
+  Term from = expression(choice.operands.front(), place);
+  if (!place.branch.empty()) from = if_else(conjunction(place.branch), from, set({"\"\""}));
+  place.heads->push_back({name, from, true});
+  return name;
+}
+
+void TlaWriter::assign(const Statement& statement, Place& place) {
+  const Variable& variable = program_.roles[place.role].variables[statement.index];
+  const Expr& value = statement.values.front();
+  const Expr old{
+      .op = Op::Variable, .type = variable.type, .index = statement.index, .role = place.role};
+  Changed after;
+  if (value.op == Op::Choose) {
+    const std::string name = bind(variable.name, place);
+    after = {chosen(value, name, place), name};
+  } else {
+    after.value = expression(value, place);
+    place.changing = statement.index;
+    after.from_old = expression(value, place);
+    place.changing = nowhere;
+  }
+  if (!statement.key.empty()) {
+    const Term key = expression(statement.key.front(), place);
+    after.value = call(uses("With"), {expression(old, place), key, after.value});
+    place.changing = statement.index;
+    const Term key_from_old = expression(statement.key.front(), place);
+    after.from_old = call("With", {expression(old, place), key_from_old, after.from_old});
+    place.changing = nowhere;
+  }
+  place.changes->variables[statement.index] = after;
+  place.changes->definitions.clear();
+}
+
+void TlaWriter::publish(const Statement& statement, Place& place) {
+  const Term record = expression(statement.values.front(), place);
+  const Term verifiers = statement.verifiers ? expression(*statement.verifiers, place) : set({});
+  place.changes->published[statement.index].members.push_back(
+      call(uses("Statement"), {place.self, verifiers, record}));
+}
+
+/// Effect: what the statements inside read of this body has its name outside of them.
+void TlaWriter::name_read(const Statement& statement, Place& place) {
+  const auto look = [&](const Expr& part) {
+    if (part.op == Op::Variable) name_changed(part.index, place);
+  };
+  for_each_statement({statement}, [&](const Statement& one) { for_each_expression(one, look); });
+}
+
+void TlaWriter::branch(const Statement& statement, Place& place) {
+  name_read(statement, place);
+  Term condition = expression(statement.values.front(), place);
+  const std::size_t depth = place.branch.size();
+  const Changes before = *place.changes;
+  const auto run = [&](const std::vector<Statement>& body, const Term& taken) {
+    Changes changes{
+        .variables = before.variables, .definitions = before.definitions, .timers = before.timers};
+    place.changes = &changes;
+    place.branch.push_back(taken);
+    block(body, place);
+    place.branch.resize(depth);
+    return changes;
+  };
+  Changes* const outer = place.changes;
+  const Changes yes = run(statement.body, condition);
+  const Changes no = run(statement.otherwise, negated(condition));
+  place.changes = outer;
+  merge(condition, yes, no, place);
+}
+
+/// Effect: whatever one of the branches changed depends on the condition.
+void TlaWriter::merge(const Term& condition, const Changes& yes, const Changes& no, Place& place) {
+  Changes& changes = *place.changes;
+  const auto either = [&](const Changed& then, const Changed& otherwise) {
+    if (then.value.layout.text(0) == otherwise.value.layout.text(0)) return then;
+    return Changed{if_else(condition, then.value, otherwise.value),
+                   if_else(condition, then.from_old, otherwise.from_old)};
+  };
+  const auto value = [&](const Changes& branch, std::uint32_t variable) {
+    const auto found = branch.variables.find(variable);
+    if (found != branch.variables.end()) return found->second;
+    return Changed{node_variable(place.role, variable, place.self), "@"};
+  };
+  std::set<std::uint32_t> variables;
+  for (const auto& [variable, changed] : yes.variables) variables.insert(variable);
+  for (const auto& [variable, changed] : no.variables) variables.insert(variable);
+  for (const std::uint32_t variable : variables) {
+    changes.definitions.clear();
+    changes.variables[variable] = either(value(yes, variable), value(no, variable));
+  }
+  if (yes.timers || no.timers) {
+    const ChangedTimers before = timers(place);
+    changes.timers = {.now =
+                          either(yes.timers.value_or(before).now, no.timers.value_or(before).now)};
+  }
+  const auto add = [&](const Additions& then, const Additions& otherwise, Additions& into) {
+    if (then.empty() && otherwise.empty()) return;
+    into.sets.push_back(if_else(condition, then.set(), otherwise.set()));
+  };
+  std::set<std::uint32_t> records;
+  for (const auto& [record, added] : yes.published) records.insert(record);
+  for (const auto& [record, added] : no.published) records.insert(record);
+  for (const std::uint32_t record : records) {
+    const auto said = [&](const Changes& branch) {
+      const auto found = branch.published.find(record);
+      return found == branch.published.end() ? Additions{} : found->second;
+    };
+    add(said(yes), said(no), changes.published[record]);
+  }
+  add(yes.happened, no.happened, changes.happened);
+}
+
+void TlaWriter::loop(const Statement& statement, Place& place) {
+  name_read(statement, place);
+  const Expr& from = statement.values.front();
+  const bool is_set = from.type.kind == TypeKind::Set;
+  const std::string name = place.slots[statement.index].layout.text(0);
+  const Carried carried{statement.body};
+  const Term items = carried.nothing() ? expression(from, place)
+                     : is_set          ? ordered(from, place)
+                                       : expression(from, place);
+  Changes inner{.variables = place.changes->variables, .timers = place.changes->timers};
+  std::vector<Head> heads;
+  Place inside = place;
+  inside.changes = &inner;
+  inside.heads = &heads;
+  inside.branch.clear();
+  if (!carried.nothing()) {
+    const std::string after = bind("after", inside);
+    for (const std::uint32_t variable : carried.variables) {
+      const Term value =
+          field(after, tla_field(program_.roles[place.role].variables[variable].name));
+      inner.variables[variable] = {value, value};
+    }
+    if (carried.timers) inner.timers = {.now = {field(after, "timers_"), field(after, "timers_")}};
+    block(statement.body, inside);
+    place.names = inside.names;
+    const Rounds rounds{carried.variables, name, after, items, carried.chooses, carried.timers};
+    return fold(rounds, inner, heads, place);
+  }
+  block(statement.body, inside);
+  place.names = inside.names;
+  const Term members = is_set ? items : call(uses("Members"), {items});
+  heads.insert(heads.begin(), {name, members, true});
+  for (const auto& [record, added] : inner.published) {
+    place.changes->published[record].sets.push_back(added_under(heads, added));
+  }
+  if (!inner.happened.empty()) {
+    place.changes->happened.sets.push_back(added_under(heads, inner.happened));
+  }
+}
+
+/// Each round begins with what the one before it left.
+void TlaWriter::fold(const Rounds& rounds, const Changes& inner, const std::vector<Head>& heads,
+                     Place& place) {
+  const std::string done = bind("done", place);
+  Changes& changes = *place.changes;
+  NamedTerms first;
+  NamedTerms next;
+  const auto carry = [&](const std::string& name, const Term& before, const Term& after) {
+    first.emplace_back(name, before);
+    next.emplace_back(name, after);
+    return field(done, name);
+  };
+  for (const std::uint32_t variable : rounds.variables) {
+    const auto before = changes.variables.find(variable);
+    const Term value = before != changes.variables.end()
+                           ? before->second.value
+                           : node_variable(place.role, variable, place.self);
+    const std::string name = tla_field(program_.roles[place.role].variables[variable].name);
+    const Term after = carry(name, value, inner.variables.at(variable).value);
+    changes.definitions.clear();
+    changes.variables[variable] = {after, after};
+  }
+  if (rounds.timers) {
+    const Term after = carry("timers_", timers(place).now.value, inner.timers->now.value);
+    changes.timers = {.now = {after, after}};
+  }
+  const auto gather = [&](const std::string& name, const Additions& added, Additions& into) {
+    const Term all = infix(field(rounds.after, name), "\\cup", added.set());
+    into.sets.push_back(carry(name, set({}), all));
+  };
+  for (const auto& [record, added] : inner.published) {
+    gather(program_.records[record].name + '_', added, changes.published[record]);
+  }
+  if (!inner.happened.empty()) gather("happened_", inner.happened, changes.happened);
+
+  const std::string round = bind("round", place);
+  const std::string all = bind("all", place);
+  const Term start = record(first);
+  std::vector<Head> from_any = heads;
+  from_any.insert(from_any.begin(), {rounds.after, all, true});
+  const Term body = rounds.choose ? added_under(from_any, {.members = {record(next)}})
+                                  : under(heads, record(next));
+  const std::string parameter = rounds.choose ? all : rounds.after;
+  place.heads->push_back({round + '(' + parameter + ", " + rounds.name + ')', body});
+  place.heads->push_back(
+      {done, call(uses("Fold"), {round, rounds.choose ? set({start}) : start, rounds.items}),
+       rounds.choose});
+}
+
+}  // namespace parley::mommie

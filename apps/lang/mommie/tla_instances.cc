@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A TEST as a module that gives the program's constants their values, and what TLC is asked.
+#include <algorithm>
+
+#include "apps/lang/mommie/tla_writer.h"
+
+namespace parley::mommie {
+namespace {
+
+/// What the TEST gives for the type, or for one that differs in its range only.
+const Test::Domain* named_for(const Test& test, const Type& type) {
+  const auto found =
+      std::find_if(test.domains.begin(), test.domains.end(), [&](const Test::Domain& domain) {
+        const bool same_range = domain.type.low == type.low && domain.type.high == type.high;
+        return domain.type == type &&
+               (type.kind != TypeKind::Int || type.is_endless() || same_range);
+      });
+  return found == test.domains.end() ? nullptr : &*found;
+}
+
+std::string value_set_name(const std::string& type) {
+  std::string name;
+  for (const char c : type) {
+    if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9')) name += c;
+    if (c == '<') name += "Of";
+    if (c == '.' && !name.ends_with("To")) name += "To";
+  }
+  const bool is_new = type == "Bytes" || type == "Principal";
+  return is_new ? name : "Some" + name;
+}
+
+}  // namespace
+
+/// All that inputs and liars can draw from.
+Term TlaWriter::values(const Type& type) {
+  const auto known = std::find_if(value_sets_.begin(), value_sets_.end(), [&](const auto& one) {
+    return one.first == type && one.first.low == type.low && one.first.high == type.high;
+  });
+  if (known != value_sets_.end()) return known->second;
+  const bool given =
+      std::any_of(program_.tests.begin(), program_.tests.end(),
+                  [&](const Test& test) { return named_for(test, type) != nullptr; });
+  const auto member = [&] { return values(type.arguments.front()); };
+  if (!given) {
+    switch (type.kind) {
+      case TypeKind::Bool:
+        return "BOOLEAN";
+      case TypeKind::Principal:
+        return "Nodes";
+      case TypeKind::Enum: {
+        Terms members;
+        for (const std::string& name : program_.enumerations[type.index].members) {
+          members.emplace_back(tla_string(name));
+        }
+        return set(members);
+      }
+      case TypeKind::Int:
+        if (type.is_endless()) break;
+        return infix(std::to_string(type.low), "..", std::to_string(type.high));
+      case TypeKind::Record: {
+        std::vector<Layout> fields;
+        for (const Slot& field : program_.records[type.index].fields) {
+          fields.push_back(tla_field(field.name) + " : " + values(field.type).layout);
+        }
+        if (fields.empty()) return set({"<<>>"});
+        return ("[" + joined(fields, Layout{","} + Layout::line()).aligned() + "]").grouped();
+      }
+      case TypeKind::Set:
+        return prefixed("SUBSET ", member());
+      case TypeKind::Option:
+        return infix(set({"<<>>"}), "\\cup", image("<<value>>", {{"value", member()}}));
+      default:
+        break;
+    }
+  }
+  const std::string name = names_.global(value_set_name(type_text(program_, type)));
+  value_sets_.emplace_back(type, name);
+  return name;
+}
+
+/// The least value of a type: what functions without a model give.
+Term TlaWriter::least(const Type& type) const {
+  switch (type.kind) {
+    case TypeKind::Bool:
+      return "FALSE";
+    case TypeKind::Int:
+      return std::to_string(std::clamp(std::int64_t{0}, type.low, type.high));
+    case TypeKind::Bytes:
+      return "\"\"";
+    case TypeKind::Enum:
+      return tla_string(program_.enumerations[type.index].members.front());
+    case TypeKind::Principal:
+      return "InOrder[1]";
+    case TypeKind::Set:
+      return "{}";
+    case TypeKind::Record: {
+      NamedTerms fields;
+      for (const Slot& slot : program_.records[type.index].fields) {
+        fields.emplace_back(tla_field(slot.name), least(slot.type));
+      }
+      return record(fields);
+    }
+    default:
+      return "<<>>";
+  }
+}
+
+/// The program's constants and functions, by their names in the module.
+NamedTerms TlaWriter::given(const Test& test, Place& place) {
+  NamedTerms all;
+  for (std::uint32_t i = 0; i < program_.constants.size(); ++i) {
+    const auto own = std::find_if(test.constants.begin(), test.constants.end(),
+                                  [&](const Test::Given& one) { return one.constant == i; });
+    const auto& usual = program_.constants[i].value;
+    if (own == test.constants.end() && !usual) continue;
+    all.emplace_back(names_.constants[i],
+                     own == test.constants.end() ? alone(*usual) : expression(own->value, place));
+  }
+  for (std::uint32_t role = 0; role < program_.roles.size(); ++role) {
+    const auto& functions = program_.roles[role].functions;
+    for (std::size_t i = 0; i < functions.size(); ++i) {
+      const std::string& name = names_.roles[role].functions[i];
+      Terms parameters;
+      for (const Slot& parameter : functions[i].parameters) {
+        parameters.emplace_back(bind(parameter.name, place));
+      }
+      Terms result = parameters;
+      result.insert(result.begin(), '"' + name + '"');
+      // Bytes are strings, with which the result must be comparable.
+      const Term value = functions[i].result.kind == TypeKind::Bytes
+                             ? call("ToString", {tuple(result)})
+                             : least(functions[i].result);
+      all.emplace_back(call(name, parameters).layout.text(columns), value);
+    }
+  }
+  return all;
+}
+
+NamedTerms TlaWriter::given_values(const Test& test, Place& place) {
+  NamedTerms all;
+  for (const auto& [type, name] : value_sets_) {
+    const Test::Domain* domain = named_for(test, type);
+    if (domain == nullptr) {
+      all.emplace_back(name, set({}));  // Nothing draws from it.
+      continue;
+    }
+    const Term values = expression(domain->values, place);
+    const bool natural = type.kind == TypeKind::Int && type.low == 0;
+    all.emplace_back(name,
+                     natural && domain->type.low != 0 ? infix(values, "\\cap", "Nat") : values);
+  }
+  return all;
+}
+
+Term TlaWriter::budget(const Test& test, Place& place) {
+  NamedTerms all;
+  const auto of = [&](const std::vector<Test::Budget>& budgets, std::uint32_t role,
+                      std::uint32_t event) -> Term {
+    for (const Test::Budget& one : budgets) {
+      if (one.role == role && one.event == event) return expression(one.count, place);
+    }
+    return "0";
+  };
+  for (std::uint32_t role = 0; role < program_.roles.size(); ++role) {
+    const TlaNames::OfRole& names = names_.roles[role];
+    for (std::uint32_t i = 0; i < names.inputs.size(); ++i) {
+      all.emplace_back(names.inputs[i], of(test.inputs, role, i));
+    }
+    for (std::uint32_t i = 0; i < names.timers.size(); ++i) {
+      all.emplace_back(names.timers[i], of(test.timeouts, role, i));
+    }
+  }
+  if (needs_.crashes) {
+    all.emplace_back("crashes", test.crashes ? expression(*test.crashes, place) : "0");
+  }
+  if (needs_.lies) {
+    all.emplace_back("byzantine", test.byzantine ? expression(*test.byzantine, place) : "0");
+  }
+  return record(all);
+}
+
+/// What TLC is asked, of every TEST the same.
+TlaWriter::Questions TlaWriter::questions() const {
+  Questions all{.invariants = "INVARIANTS\n  InRange\n"};
+  for (std::size_t i = 0; i < program_.properties.size(); ++i) {
+    const std::string& property = names_.properties[i];
+    switch (program_.properties[i].kind) {
+      case PropertyKind::Invariant:
+        all.invariants += "  " + property + "\n";
+        break;
+      case PropertyKind::LeadsTo:
+        all.promises += "  " + property + "\n";
+        break;
+      case PropertyKind::Sometimes:
+        all.definitions += "\n\\* Refuting this, TLC shows how to get there.\n" +
+                           defined("Never" + property, negated(property));
+        all.invariants += "  \\* Never" + property + "\n";
+    }
+  }
+  for (const std::string& audit : names_.audits) all.invariants += "  " + audit + "\n";
+  return all;
+}
+
+std::vector<TlaFile> TlaWriter::instance(const Test& test) {
+  Place place;
+  Terms principals;
+  for (const std::string& name : test.principals) principals.emplace_back(bind(name, place));
+  for (const Slot& slot : test.frame) place.slots.emplace_back(bind(slot.name, place));
+  place.principals = &principals;
+
+  NamedTerms values = given(test, place);
+  for (auto& value : given_values(test, place)) values.push_back(std::move(value));
+  if (has_budget()) values.emplace_back("Budget", budget(test, place));
+  if (needs_.lies) {
+    values.emplace_back("MayLie",
+                        test.byzantine_among ? expression(*test.byzantine_among, place) : "Nodes");
+  }
+  if (operators_.contains("Ordered")) values.emplace_back("InOrder", tuple(principals));
+
+  const std::string module = tla_field(program_.name);
+  const std::string name = module + '_' + test.name;
+  std::string text = "---- MODULE " + name + " ----\n\\* " + place_of(test.span) + "\nEXTENDS " +
+                     module + ", TLC\n\n";
+  std::string constants = "CONSTANTS\n";
+  std::string declared;
+  for (const Term& principal : principals) {
+    const std::string word = principal.layout.text(columns);
+    declared += (declared.empty() ? "CONSTANTS " : ", ") + word;
+    constants += "  " + word + " = " + word + "\n";
+  }
+  if (!declared.empty()) text += declared + "\n\n";
+  for (const auto& [constant, value] : values) {
+    text += defined("MC_" + constant, value);
+    const std::string word = constant.substr(0, constant.find('('));
+    constants += "  " + word + " <- MC_" + word + "\n";
+  }
+  const Term symmetry = this->symmetry(test, place);
+  if (symmetry.op != "{}") text += "\n" + defined("Symmetry", symmetry);
+  if (!test.bounds.empty()) {
+    text += "\n" + defined("Bound", conjunction(expressions(test.bounds, place)));
+    constants += "CONSTRAINT Bound\n";
+  }
+  constants += "CHECK_DEADLOCK FALSE\n";
+  Questions asked = questions();
+  if (symmetry.op != "{}") {
+    asked.invariants +=
+        "\\* Fewer states, if these are not to be counted:\n\\* SYMMETRY Symmetry\n";
+  }
+  std::vector<TlaFile> files{
+      {name + ".tla", text + asked.definitions + "\n====\n"},
+      {name + ".cfg", "SPECIFICATION Spec\n" + constants + asked.invariants}};
+  if (!asked.promises.empty()) {
+    files.push_back({name + "_live.cfg",
+                     "SPECIFICATION FairSpec\n" + constants + "PROPERTIES\n" + asked.promises});
+  }
+  if (way_ != nullptr && way_->test == test.name) {
+    for (TlaFile& file : way(test, name, constants, place)) files.push_back(std::move(file));
+  }
+  return files;
+}
+
+/// Sets of principals that can be exchanged. Strings cannot.
+Term TlaWriter::symmetry(const Test& test, Place& place) {
+  Terms all;
+  for (const Expr& alike : test.symmetric) {
+    if (alike.type != Type{.kind = TypeKind::Set, .arguments = {{.kind = TypeKind::Principal}}})
+      continue;
+    all.push_back(call("Permutations", {expression(alike, place)}));
+  }
+  return united(all);
+}
+
+}  // namespace parley::mommie

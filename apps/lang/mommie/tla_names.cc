@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/lang/mommie/tla_names.h"
+
+#include <algorithm>
+
+namespace parley::mommie {
+namespace {
+
+/// What the exported modules call their own things.
+constexpr std::string_view ours[] = {
+    "self",       "pool",      "known",    "fired",    "timers",  "happened",  "counts",
+    "lives",      "byzantine", "vars",     "Init",     "Next",    "Spec",      "FairSpec",
+    "Fairness",   "Nodes",     "Budget",   "MayLie",   "InOrder", "Statement", "For",
+    "From",       "FromAny",   "Vouching", "Happened", "With",    "Ordered",   "Ascending",
+    "InAnyOrder", "Min",       "Max",      "Fold",     "Members", "Sum",       "Ready",
+    "Deliver",    "Crash",     "Symmetry", "Bound",    "InRange", "Lies",      "Sincere",
+    "arriving"};
+/// What these bind: no name of the module may be the same.
+constexpr std::string_view bound_names[] = {
+    "issuer", "issuers", "verifier", "verifiers", "record",  "records", "statement", "statements",
+    "said",   "event",   "name",     "one",       "members", "numbers", "rest",      "first",
+    "second", "items",   "step",     "place",     "map",     "key",     "value",     "values",
+    "liars",  "total",   "sorted",   "listed",    "after",   "type"};
+
+template <std::size_t size>
+bool is_one_of(const std::string_view (&words)[size], std::string_view name) {
+  return std::find(std::begin(words), std::end(words), name) != std::end(words);
+}
+
+std::string lower_first(std::string name) {
+  if (!name.empty() && name[0] >= 'A' && name[0] <= 'Z')
+    name[0] = static_cast<char>(name[0] | 0x20);
+  return name;
+}
+
+}  // namespace
+
+std::string TlaNames::local(std::string_view wanted, const std::set<std::string>& taken) const {
+  std::string name = tla_field(wanted);
+  while (taken_.contains(name) || taken.contains(name) || is_one_of(ours, name)) name += '_';
+  return name;
+}
+
+std::string TlaNames::global(std::string_view wanted) {
+  std::string name = local(wanted);
+  while (is_one_of(bound_names, name)) name = local(name + '_');
+  taken_.insert(name);
+  return name;
+}
+
+TlaNames::TlaNames(const Program& program) {
+  const auto all = [&](const auto& list, std::vector<std::string>& names) {
+    for (const auto& one : list) names.push_back(global(one.name));
+  };
+  all(program.constants, constants);
+  // An action has its transition's name, wherever that can be.
+  for (const Role& role : program.roles) {
+    roles.emplace_back();
+    for (const Transition& transition : role.transitions) {
+      const bool taken = taken_.contains(tla_field(transition.name));
+      roles.back().transitions.push_back(global((taken ? role.name : "") + transition.name));
+    }
+  }
+  std::set<std::string> events{"crashes", "byzantine"};  // Fields of Budget, too.
+  for (std::size_t i = 0; i < program.roles.size(); ++i) {
+    const Role& role = program.roles[i];
+    OfRole& names = roles[i];
+    names.variable = global(lower_first(role.name));
+    all(role.definitions, names.definitions);
+    all(role.functions, names.functions);
+    const auto event = [&](const std::string& wanted) {
+      std::string name = tla_field(wanted);
+      while (!events.insert(name).second) name = role.name + '_' + name;
+      return name;
+    };
+    for (const Signature& input : role.inputs) names.inputs.push_back(event(input.name));
+    for (const Signature& output : role.outputs) names.outputs.push_back(event(output.name));
+    for (const std::string& timer : role.timers) names.timers.push_back(event(timer));
+  }
+  all(program.definitions, definitions);
+  all(program.properties, properties);
+  all(program.audits, audits);
+}
+
+}  // namespace parley::mommie

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Which parts of the model (docs/mommie-model.md) a program has a use for.
+#pragma once
+
+#include <vector>
+
+#include "apps/lang/mommie/ir.h"
+
+namespace parley::mommie {
+
+struct TlaNeeds {
+  explicit TlaNeeds(const Program& program);
+
+  std::vector<bool> said{};     ///< By record: published, or waited for.
+  std::vector<bool> watched{};  ///< By record: a program can see that one is missing.
+  /// By record: it is VOLATILE, and some TEST has crashes.
+  std::vector<bool> lost{};
+  bool known = false;  ///< Some record is watched.
+  bool timers = false;
+  bool events = false;  ///< Inputs or outputs.
+  bool crashes = false;
+  bool lies = false;    ///< Some TEST has Byzantine members.
+  bool begins = false;  ///< ON START or ON RECOVER.
+
+  /// Whether a statement of this type need not arrive, although it was published.
+  bool may_miss(std::uint32_t record) const { return lies || lost[record]; }
+
+ private:
+  void look_at(const Pattern& pattern, bool absence);
+  void look_at(const Expr& expression);
+  void look_at(const Transition& transition);
+};
+
+}  // namespace parley::mommie

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Where behaviours begin, the steps that no transition describes, and the whole of them.
+#include <algorithm>
+
+#include "apps/lang/mommie/tla_writer.h"
+
+namespace parley::mommie {
+
+std::string TlaWriter::initially() {
+  Terms all;
+  const auto is = [&](const std::string& variable, const Term& value) {
+    all.push_back(infix(variable, "=", value));
+  };
+  const auto for_nodes = [&](const Term& value) { return function("self", "Nodes", value); };
+  for (std::uint32_t role = 0; role < program_.roles.size(); ++role) {
+    if (program_.roles[role].variables.empty()) continue;
+    NamedTerms fields;
+    for (const Variable& variable : program_.roles[role].variables) {
+      fields.emplace_back(tla_field(variable.name), alone(variable.first, role));
+    }
+    is(names_.roles[role].variable, function("self", members(role), record(fields)));
+  }
+  if (needs_.lies) {
+    const Term few = infix(call("Cardinality", {"liars"}), "<=", field("Budget", "byzantine"));
+    all.push_back(infix("byzantine", "\\in", filtered("liars", "SUBSET MayLie", few)));
+  }
+  NamedTerms pool;
+  NamedTerms known;
+  for (std::uint32_t number = 0; number < program_.records.size(); ++number) {
+    const std::string type = tla_field(program_.records[number].name);
+    if (needs_.said[number]) pool.emplace_back(type, needs_.lies ? lies(number) : set({}));
+    if (needs_.watched[number]) known.emplace_back(type, set({}));
+  }
+  is("pool", record(pool));
+  if (needs_.known) is("known", for_nodes(record(known)));
+  is("fired", set({}));
+  if (needs_.timers) is("timers", for_nodes(set({})));
+  if (needs_.events) is("happened", set({}));
+  NamedTerms counts;
+  for (const TlaNames::OfRole& role : names_.roles) {
+    for (const auto* events : {&role.inputs, &role.timers}) {
+      for (const std::string& event : *events) counts.emplace_back(event, for_nodes("0"));
+    }
+  }
+  if (needs_.events || needs_.timers) is("counts", record(counts));
+  if (needs_.crashes) is("lives", for_nodes("0"));
+  const std::string ready = this->ready();
+  return ("Init ==" + (Layout::new_line() + bullets(all)).indented()).text(columns) + "\n\n" +
+         ready;
+}
+
+/// All that the liars can say of one type, to everybody.
+Term TlaWriter::lies(std::uint32_t record_number) {
+  const Term records = values({.kind = TypeKind::Record, .index = record_number});
+  return call(uses("Lies"), {"byzantine", records});
+}
+
+/// Whatever else a node does waits for these.
+std::string TlaWriter::ready() {
+  if (!needs_.lies && !needs_.begins) return {};
+  Terms all;
+  if (needs_.lies) all.push_back(infix("self", "\\notin", "byzantine"));
+  for (std::uint32_t role = 0; role < program_.roles.size(); ++role) {
+    const auto& transitions = program_.roles[role].transitions;
+    for (std::uint32_t i = 0; i < transitions.size(); ++i) {
+      const TriggerForm form = transitions[i].trigger;
+      if (form != TriggerForm::Start && form != TriggerForm::Recover) continue;
+      Place place = this->place(transitions[i].frame, role);
+      const Trigger trigger = this->trigger(transitions[i], i, place);
+      Terms conditions{infix("self", "\\in", members(role))};
+      conditions.insert(conditions.end(), trigger.of_state.begin(), trigger.of_state.end());
+      conditions.push_back(under(trigger.heads, conjunction(trigger.conditions)));
+      all.push_back(negated(conjunction(conditions)));
+    }
+  }
+  const std::string what =
+      needs_.begins ? "\\* ON START and ON RECOVER come before all else.\n" : "";
+  return what + defined("Ready(self)", conjunction(all)) + "\n";
+}
+
+std::string TlaWriter::deliveries() {
+  if (!needs_.known) return {};
+  Terms any;
+  for (std::uint32_t number = 0; number < program_.records.size(); ++number) {
+    if (!needs_.watched[number]) continue;
+    const std::string type = tla_field(program_.records[number].name);
+    const Term known = field(applied("known", "self"), type);
+    const std::string arriving = deliveries_hear() ? "arriving" : "pool";
+    const Term missing = infix(call(uses("For"), {"self", field(arriving, type)}), "\\", known);
+    const Term received =
+        except("known", {{"![self]." + type, infix("@", "\\cup", set({"statement"}))}});
+    any.push_back(quantified("\\E", {{"statement", missing}}, infix("known'", "=", received)));
+  }
+  Terms all;
+  if (needs_.lies || needs_.begins) all.push_back(call("Ready", {"self"}));
+  all.push_back(any.size() == 1 ? any.front() : Term{bullets(any, "\\/ ")});
+  all.push_back(unchanged({"known"}));
+  return "\\* A node receives one of the statements that it can miss.\n" +
+         step("Deliver", all, deliveries_hear());
+}
+
+bool TlaWriter::deliveries_hear() const {
+  for (std::uint32_t number = 0; number < program_.records.size(); ++number) {
+    if (needs_.watched[number] && needs_.may_miss(number)) return true;
+  }
+  return false;
+}
+
+/// What is sure to arrive, for the fairness of those who wait for it.
+std::string TlaWriter::sincere() const {
+  Terms lost;
+  for (std::uint32_t number = 0; number < program_.records.size(); ++number) {
+    if (!needs_.said[number] || !needs_.lost[number]) continue;
+    lost.emplace_back('"' + tla_field(program_.records[number].name) + '"');
+  }
+  std::string why;
+  Terms sure;
+  if (needs_.lies) {
+    why += "\\* What liars say need not arrive.\n";
+    sure.push_back(infix("said.issuer", "\\notin", "byzantine"));
+  }
+  if (!lost.empty()) {
+    why += "\\* A crash may take what was said or heard of these types.\n";
+    sure.push_back(infix(infix(field("Budget", "crashes"), "=", "0"), "\\/",
+                         infix("type", "\\notin", set(lost))));
+  }
+  const Term arriving = filtered("said", "pool[type]", conjunction(sure));
+  return why + defined("Sincere", function("type", "DOMAIN pool", arriving)) + "\n";
+}
+
+std::string TlaWriter::crash() {
+  if (!needs_.crashes) return {};
+  Terms all;
+  std::set<std::string> changed{"lives", "fired"};
+  const auto becomes = [&](const std::string& variable, const NamedTerms& changes) {
+    changed.insert(variable);
+    all.push_back(infix(variable + "'", "=", except(variable, changes)));
+  };
+  if (needs_.lies || needs_.begins) all.push_back(call("Ready", {"self"}));
+  all.push_back(infix(call(uses("Sum"), {"Nodes", "lives"}), "<", field("Budget", "crashes")));
+  all.push_back(infix("lives'", "=", except("lives", {{"![self]", "@ + 1"}})));
+  Terms forgotten;
+  for (std::uint32_t role = 0; role < program_.roles.size(); ++role) {
+    NamedTerms first;
+    for (const Variable& variable : program_.roles[role].variables) {
+      if (!variable.is_volatile) continue;
+      first.emplace_back("![self]." + tla_field(variable.name), alone(variable.first, role));
+    }
+    const std::string& name = names_.roles[role].variable;
+    if (!first.empty()) {
+      changed.insert(name);
+      const Term again = except(name, first);
+      const Term next = program_.roles.size() == 1
+                            ? again
+                            : if_else(infix("self", "\\in", members(role)), again, name);
+      all.push_back(infix(name + "'", "=", next));
+    }
+    const auto& transitions = program_.roles[role].transitions;
+    for (std::size_t i = 0; i < transitions.size(); ++i) {
+      const TriggerForm form = transitions[i].trigger;
+      if (transitions[i].durable || form == TriggerForm::Input || form == TriggerForm::Timeout)
+        continue;
+      forgotten.push_back('"' + names_.roles[role].transitions[i] + '"');
+    }
+  }
+  if (forgotten.empty()) {
+    changed.erase("fired");
+  } else {
+    const Term kept =
+        infix(infix("event[1]", "#", "self"), "\\/", infix("event[2]", "\\notin", set(forgotten)));
+    all.push_back(infix("fired'", "=", filtered("event", "fired", kept)));
+  }
+  NamedTerms lost;
+  for (std::uint32_t number = 0; number < program_.records.size(); ++number) {
+    if (!needs_.watched[number] || !program_.records[number].is_volatile) continue;
+    lost.emplace_back("![self]." + tla_field(program_.records[number].name), set({}));
+  }
+  if (!lost.empty()) becomes("known", lost);
+  if (needs_.timers) becomes("timers", {{"![self]", set({})}});
+  if (changed.size() < state_.size()) all.push_back(unchanged(changed));
+  return "\\* What a node has not made durable is as at its beginning.\n" + step("Crash", all);
+}
+
+std::string TlaWriter::step(const std::string& name, const Terms& conjuncts, bool hears) const {
+  const Layout inside = conjuncts.size() == 1 ? conjuncts.front().layout : bullets(conjuncts);
+  return (name + (hears ? "(self, arriving) ==" : "(self) ==") +
+          (Layout::new_line() + inside).indented())
+             .text(columns) +
+         "\n\n";
+}
+
+namespace {
+
+/// One a line.
+Term for_each(const char* quantifier, const Term& nodes, const Terms& list, const char* bullet) {
+  const Layout inside = list.size() == 1 ? " " + list.front().layout
+                                         : (Layout::new_line() + bullets(list, bullet)).indented();
+  return std::string{quantifier} + " self \\in " + nodes.layout + " :" + inside;
+}
+
+struct NamedAction {
+  std::string name{};
+  bool hears = false;  ///< Which statements may arrive is a parameter.
+  bool is_fair = true;
+};
+
+}  // namespace
+
+std::string TlaWriter::next() {
+  const std::string others = deliveries() + crash();
+  Terms steps;
+  Terms fair;
+  bool some_hear = false;
+  const auto add = [&](const Term& nodes, const std::vector<NamedAction>& actions) {
+    Terms possible;
+    Terms sure;
+    for (const NamedAction& action : actions) {
+      const auto hearing = [&](const std::string& statements) {
+        return action.name + (action.hears ? "(self, " + statements + ')' : "(self)");
+      };
+      possible.emplace_back(hearing("pool"));
+      if (!action.is_fair) continue;
+      some_hear |= action.hears;
+      sure.emplace_back("WF_vars(" + hearing("Sincere") + ')');
+    }
+    if (!possible.empty()) steps.push_back(for_each("\\E", nodes, possible, "\\/ "));
+    if (!sure.empty()) fair.push_back(for_each("\\A", nodes, sure, "/\\ "));
+  };
+  for (std::uint32_t role = 0; role < program_.roles.size(); ++role) {
+    std::vector<NamedAction> actions;
+    const auto& transitions = program_.roles[role].transitions;
+    for (std::size_t i = 0; i < transitions.size(); ++i) {
+      actions.push_back({names_.roles[role].transitions[i], hears(transitions[i]),
+                         transitions[i].trigger != TriggerForm::Input});
+    }
+    add(members(role), actions);
+  }
+  std::vector<NamedAction> of_all;
+  if (needs_.known) of_all.push_back({"Deliver", deliveries_hear()});
+  if (needs_.crashes) of_all.push_back({.name = "Crash", .is_fair = false});
+  add("Nodes", of_all);
+  const auto block = [&](const char* name, const Terms& terms, const char* bullet) {
+    return (std::string{name} + " ==" + (Layout::new_line() + bullets(terms, bullet)).indented())
+               .text(columns) +
+           "\n\n";
+  };
+  std::string text = others + block("Next", steps, "\\/ ") + "Spec == Init /\\ [][Next]_vars\n\n";
+  if (fair.empty()) return text + "FairSpec == Spec\n\n";
+  return text + (some_hear ? sincere() : "") +
+         "\\* What stays possible happens at last; inputs and faults never have to.\n" +
+         block("Fairness", fair, "/\\ ") + "FairSpec == Spec /\\ Fairness\n\n";
+}
+
+}  // namespace parley::mommie

@@ -1,0 +1,230 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The inside of to_tla(): turns each kind of node into a term. For the tla*.cc files only.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+
+#include "apps/lang/mommie/analyze.h"
+#include "apps/lang/mommie/ir.h"
+#include "apps/lang/mommie/tla.h"
+#include "apps/lang/mommie/tla_names.h"
+#include "apps/lang/mommie/tla_needs.h"
+#include "apps/lang/tla_vocabulary.h"
+
+namespace parley::mommie {
+
+inline constexpr std::size_t columns = 100;
+
+/// What a value has become: in full, and with @ for what it was before the step.
+struct Changed {
+  Term value{};
+  Term from_old{};
+};
+
+/// What is put into a set: single members, and all of other sets.
+struct Additions {
+  Terms members{};
+  Terms sets{};
+
+  bool empty() const { return members.empty() && sets.empty(); }
+  Term set() const;
+};
+
+struct ChangedTimers {
+  Changed now{};
+  std::string stopped{};  ///< By the last change, before which they were `before`.
+  Changed before{};
+};
+
+/// What a body has done so far.
+struct Changes {
+  std::map<std::uint32_t, Changed> variables{};
+  std::map<std::uint32_t, std::string> definitions{};  ///< What they are called as it is now.
+  std::optional<ChangedTimers> timers{};
+  std::map<std::uint32_t, Additions> published{};  ///< By record: statements.
+  Additions happened{};
+};
+
+/// A name that the rest of an action or expression may use.
+struct Head {
+  std::string name;
+  Term value{};
+  bool exists = false;  ///< `\E name \in value :`, else `LET name == value IN`.
+};
+
+/// What names mean where an expression stands.
+struct Place {
+  std::uint32_t role = nowhere;
+  Term self{"self"};
+  std::string arriving{"pool"};        ///< The statements that a node's clauses look at.
+  Terms slots{};                       ///< Of the frame.
+  std::set<std::string> names{};       ///< Those that are bound here.
+  const Terms* principals = nullptr;   ///< Of the TEST.
+  Changes* changes = nullptr;          ///< In a body.
+  std::vector<Head>* heads = nullptr;  ///< In a body.
+  Terms branch{};                      ///< In a body: the conditions of the IFs around.
+  std::uint32_t changing = nowhere;    ///< The variable that may be written as @.
+};
+
+/// A FOR whose rounds depend on each other.
+struct Rounds {
+  std::set<std::uint32_t> variables{};
+  std::string name{};   ///< Of the member that a round is about.
+  std::string after{};  ///< What the round before left.
+  Term items{};         ///< A sequence.
+  bool choose = false;  ///< There is a CHOOSE: a round leaves any of a set.
+  bool timers = false;
+};
+
+/// A pattern as bound names and conditions.
+struct PatternTerms {
+  std::vector<Head> heads{};
+  Terms conditions{};
+  Terms identity{};  ///< What tells its matches apart.
+};
+
+/// What a transition waits for.
+struct Trigger {
+  Terms of_state{};  ///< Conditions without the names below.
+  std::vector<Head> heads{};
+  Terms conditions{};
+  Terms identity{};  ///< What `fired` keeps.
+};
+
+class TlaWriter {
+ public:
+  /// `way` may be null; outlives the writer.
+  TlaWriter(const Program& program, std::string_view source, const TlaWay* way);
+
+  std::vector<TlaFile> files();
+
+ private:
+  // The module.
+  TlaFile specification();
+  std::string constants();
+  std::string variables() const;
+  std::string nodes();
+  std::string definitions();
+  std::string definition(const Definition& source, const std::string& name, std::uint32_t role,
+                         bool reads_node);
+  std::string property(std::uint32_t number);
+  std::string audit(std::uint32_t number);
+  std::string in_range();
+  std::string defined(const std::string& head, const Term& value) const;
+  std::string place_of(const SourceSpan& span) const;
+  Term members(std::uint32_t role);
+
+  // Steps.
+  std::string initially();
+  std::string ready();
+  std::string deliveries();
+  std::string crash();
+  std::string step(const std::string& name, const Terms& conjuncts, bool hears = false) const;
+  /// Whether what it waits for need not arrive.
+  bool hears(const Transition& transition) const;
+  bool deliveries_hear() const;
+  std::string sincere() const;
+  std::string next();
+  Term lies(std::uint32_t record_number);
+
+  // TESTs.
+  struct Questions {
+    std::string invariants{};
+    std::string promises{};
+    std::string definitions{};
+  };
+  Questions questions() const;
+  std::vector<TlaFile> instance(const Test& test);
+  std::vector<TlaFile> way(const Test& test, const std::string& module,
+                           const std::string& constants, Place& place);
+  using Named = std::map<std::string, std::string, std::less<>>;
+  std::string step_taken(const std::string& line, const Named& members) const;
+  NamedTerms given(const Test& test, Place& place);
+  NamedTerms given_values(const Test& test, Place& place);
+  Term budget(const Test& test, Place& place);
+  Term symmetry(const Test& test, Place& place);
+  Term least(const Type& type) const;
+  bool has_budget() const {
+    return needs_.events || needs_.timers || needs_.crashes || needs_.lies;
+  }
+
+  // Transitions.
+  std::string action(std::uint32_t role, std::uint32_t number);
+  Trigger trigger(const Transition& transition, std::uint32_t number, Place& place);
+  void event(const Transition& transition, Place& place, Trigger& trigger);
+  Terms effects(const Transition& transition, const Terms& identity, Place& place);
+  Term unchanged(const std::set<std::string>& changed) const;
+
+  // Bodies.
+  void block(const std::vector<Statement>& statements, Place& place);
+  void statement(const Statement& statement, Place& place);
+  void assign(const Statement& statement, Place& place);
+  void publish(const Statement& statement, Place& place);
+  void branch(const Statement& statement, Place& place);
+  void loop(const Statement& statement, Place& place);
+  void name_read(const Statement& statement, Place& place);
+  void merge(const Term& condition, const Changes& yes, const Changes& no, Place& place);
+  void fold(const Rounds& rounds, const Changes& inner, const std::vector<Head>& heads,
+            Place& place);
+  ChangedTimers timers(const Place& place) const;
+  void set_timer(const std::string& timer, bool runs, Place& place);
+  Term chosen(const Expr& choice, const std::string& name, Place& place);
+
+  // Patterns.
+  PatternTerms pattern(const Pattern& pattern, Place& place);
+  void quorum(const Pattern& pattern, const Term& vouching, PatternTerms& result, Place& place);
+  PatternTerms agreeing(const Pattern& pattern, const Term& said, Place& place);
+  Term statements(const Pattern& pattern, Place& place);
+  Term exists(const Pattern& pattern, Place& place);
+  Term records(const Pattern& pattern, Place& place);
+
+  // Expressions.
+  Term expression(const Expr& expression, Place& place);
+  Terms expressions(const std::vector<Expr>& list, Place& place);
+  Term of_record(const Expr& expression, Place& place);
+  Term logical(const Expr& expression, Place& place);
+  Term literal(const Expr& expression, const Place& place) const;
+  Term variable(const Expr& expression, Place& place);
+  void name_changed(std::uint32_t variable, Place& place);
+  Term definition(const Expr& expression, Place& place);
+  bool is_changed(const Definition& definition, const Place& place) const;
+  Term quantifier(const Expr& expression, Place& place);
+  Term comprehension(const Expr& expression, Place& place, std::size_t binder);
+  Term position(const Expr& from_zero, Place& place);
+  Term element(const Expr& expression, Place& place);
+  Term collection(const Expr& expression, Place& place);
+  Term happened(const Expr& expression, Place& place);
+  Term ordered(const Expr& set, Place& place);
+  /// All there are of a type.
+  Term values(const Type& type);
+
+  Place place(const Frame& frame, std::uint32_t role);
+  Term alone(const Expr& expression, std::uint32_t role = nowhere);
+  /// A name like the wanted one that is free here, and no more from now on.
+  std::string bind(std::string_view wanted, Place& place) const;
+  std::string bind_new(std::string name, Place& place) const;
+  /// The operator of that name is defined in the module.
+  std::string uses(const char* name) {
+    operators_.insert(name);
+    return name;
+  }
+  Term node_variable(std::uint32_t role, std::uint32_t variable, const Term& node) const;
+
+  const Program& program_;
+  std::string source_;
+  const TlaWay* way_;
+  TlaNames names_;
+  TlaNeeds needs_;
+  std::set<std::string> operators_;
+  std::vector<std::pair<Type, std::string>> value_sets_;  ///< Constants that the TESTs give.
+  std::vector<std::vector<bool>> reads_node_;             ///< Definitions that depend on who looks.
+  std::vector<std::string> state_;                        ///< The variables.
+};
+
+/// Where terms are made of heads: innermost the value, as a value.
+Term under(const std::vector<Head>& heads, const Term& value);
+
+}  // namespace parley::mommie

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The words of a .mommie source. Braces and angle brackets are single tokens, so that
+// `Set<Set<Nat>>` and `{{a}, {b}}` need no spaces; the parser looks whether two of them
+// touch where a pair has a meaning of its own.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "apps/lang/token.h"
+
+namespace parley::mommie {
+
+using parley::Comment;  // `-- to the end of the line`
+using parley::Token;
+using parley::TokenKind;
+using parley::TokenList;
+
+/// Total: whatever is no token is reported and left out.
+TokenList tokenize(const SourceText& source, Diagnostics& diagnostics);
+
+bool is_keyword(std::string_view word);
+/// Keywords are written so.
+std::string in_capitals(std::string word);
+const std::vector<std::string>& keywords();
+
+}  // namespace parley::mommie

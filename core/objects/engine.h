@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The object engine: a machine around a backend's machine that serves whole
+// calls (core/api/call.h). It pulls, invokes and pushes until the call's mode is
+// satisfied, gives calls the session and sequence under which the replicated
+// state memoises them, and sends calls to the member that owns the object's
+// time, where the backend says who that is. On a node that is no member all calls
+// go to one that is, and from there to the owner. Where an Oracle says who is there,
+// it proposes other members to the backend. Everything else passes through.
+//
+// Once its host has submitted settings, methods carry the cluster version and the memory quota
+// (cluster_settings.h) until the log has them. Before that it writes what release 0.1.0 wrote, so
+// traces of that release replay.
+//
+// The loop is around the whole triple, with one request id: once preempted,
+// repeating the push alone never succeeds (the macro on the ADO slides spins).
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "core/api/call.h"
+#include "core/api/machine.h"
+#include "core/api/object.h"
+#include "core/objects/caretaker.h"
+#include "core/objects/push_history.h"
+#include "core/objects/session_object.h"
+#include "core/objects/standing.h"
+
+namespace parley {
+
+/// Statement types from here on are the kernel's own; a machine uses lower ones.
+inline constexpr StatementType type_forward{0xFF00};
+inline constexpr StatementType type_forward_answer{0xFF01};
+inline constexpr StatementType type_host_report{0xFF02};
+/// The host's ports. Each is answered at once, with no value.
+inline constexpr PortId port_engine_settings{0xFE10};  ///< Takes encode_engine_settings.
+inline constexpr PortId port_host_reports{0xFE11};     ///< Takes any number of append_host_report.
+inline constexpr std::size_t host_report_size_max = 256;
+/// The engine's own timer; a backend uses lower ones.
+inline constexpr TimerId timer_engine_tick{0x8000'0000};
+/// Requests of the engine to its backend carry this bit; nobody else's do.
+inline constexpr std::uint64_t engine_request_bit = std::uint64_t{1} << 62;
+/// What every backend takes as one method, less the room for its session.
+inline constexpr std::size_t call_method_size_max = (std::size_t{1} << 20) - 64;
+
+struct EngineSpec {
+  /// Must be the SessionObject that the backend was made with, or outlive both;
+  /// answers what a method reads and touches.
+  const Object& object;
+  /// Backend commits any number of methods (PARLEY_GUARANTEE_LOG), so sessions exist.
+  bool memoises = true;
+  /// Backend keeps partitions apart (PARLEY_GUARANTEE_PARTITIONS).
+  bool partitions = false;
+  /// Who is a member or may become one.
+  PrincipalSet hosts{};
+  /// Backend changes its members (PARLEY_GUARANTEE_RECONFIGURES), and an Oracle says who is there.
+  std::optional<CaretakerOptions> caretaker{};
+  /// What this node announces; equal to that of the SessionObject.
+  std::uint32_t version_supported = cluster_version_supported;
+};
+
+/// `quota`: what this node proposes from now on.
+Bytes encode_engine_settings(const QuotaProposal& quota);
+/// The report is sent once, unacknowledged, and shows up in host_reports() of that node's engine.
+void append_host_report(Bytes& value, PrincipalId to, ByteView report);
+
+/// Names one forwarded attempt of a member, and its answer.
+struct ForwardId {
+  std::uint64_t life = 0;    ///< The member's.
+  std::uint64_t number = 0;  ///< Grows by one within a life.
+  std::uint64_t call = 0;    ///< The member's call that makes the attempt.
+};
+
+class ObjectEngine final : public Machine {
+ public:
+  static constexpr Duration tick = 10ms;
+  static constexpr std::size_t calls_max = 4'096;
+  static constexpr std::uint32_t forward_ticks = 50;  ///< A forwarded attempt is given up after.
+
+  ObjectEngine(const EngineSpec& spec, std::unique_ptr<Machine> backend)
+      : spec_(spec),
+        backend_(std::move(backend)),
+        observed_(dynamic_cast<const ObservableBackend*>(backend_.get())),
+        caretaker_(spec.caretaker) {}
+
+  void step(const Input& input, Effects& effects) override;
+  void encode(StateWriter& out) const override;
+  std::unique_ptr<Machine> clone() const override;
+  SharedBytes rename(StatementType type, const SharedBytes& record,
+                     const Renaming& renaming) const override;
+
+  const Machine& backend() const { return *backend_; }
+  const Standing& standing() const { return standing_; }
+
+  /// What the host submitted last; nullopt if it has not yet.
+  const std::optional<SettingsChange>& settings() const { return settings_; }
+  /// Whether the host should submit its settings again, so that the supported version is announced.
+  bool has_to_announce() const;
+  /// The latest report of each other host.
+  const std::map<PrincipalId, SharedBytes>& host_reports() const { return reports_; }
+  /// This node's replica, valid until the next step; null if the backend does not show one.
+  const SessionObject* committed_state() const;
+  /// The version and the quota under which this node's next write would be applied.
+  std::uint32_t cluster_version() const;
+  std::uint64_t memory_quota() const;
+  /// Nullopt if the backend or the object does not say.
+  std::optional<std::uint64_t> memory_used() const;
+
+ private:
+  using CallId = std::uint64_t;
+
+  /// Who is to be told: a caller on this node, or another member's engine.
+  struct Asker {
+    std::optional<PrincipalId> member;  ///< None: this node.
+    ForwardId forward{};                ///< The member's.
+    RequestId request{};                ///< The caller's.
+  };
+
+  /// Which forwards of one life of a member were taken, so that a repeated
+  /// statement is no second attempt: all below the window, and some in it.
+  struct Taken {
+    std::uint64_t life = 0;
+    std::uint64_t highest = 0;
+    std::uint64_t before = 0;  ///< Bit i: highest - 1 - i was taken.
+    bool take(std::uint64_t number);
+  };
+  /// Of a member's latest lives, the one heard of last in front: a statement of
+  /// the life before may still be under way.
+  using TakenLives = std::array<Taken, 2>;
+
+  enum class Stage : std::uint8_t { Waiting, Pulling, Invoking, Pushing, Forwarded };
+
+  struct ActiveCall {
+    Asker asker;
+    CallMode mode;
+    std::uint32_t attempts_left;
+    std::uint32_t ticks_left;
+    Bytes method;          ///< As the caller gave it.
+    bool memoised;         ///< Sent under the session, so that every attempt counts once.
+    bool opens = false;    ///< The engine's own: opens the session.
+    bool wrapped = false;  ///< Already as the backend takes it (a forwarded call).
+    Stage stage = Stage::Waiting;
+    std::uint32_t wait_ticks = 0;  ///< Waiting, or Forwarded: until the next attempt.
+    std::uint32_t failures = 0;
+    SessionId session = 0;           ///< Of all its attempts; 0: none was made.
+    Branch branch = 0;               ///< Pulled by it.
+    bool pushed = false;             ///< Some attempt was pushed and not refused.
+    bool pushed_before = false;      ///< The same, without the attempt under way.
+    std::uint32_t stage_number = 0;  ///< Tells the answers of different attempts apart.
+    /// Forwarded: to whom. Refused: who would serve it, if that is known.
+    std::optional<PrincipalId> owner{};
+    std::uint64_t forward = 0;  ///< Forwarded: under which number.
+    bool redirected = false;    ///< In this attempt it was sent on to whoever the first one named.
+  };
+
+  // Inputs.
+  void on_submit(const Submit& submit, Effects& effects);
+  void on_call(const Submit& submit, Effects& effects);
+  void on_forward(const Deliver& deliver, Effects& effects);
+  void on_forward_answer(const Deliver& deliver, Effects& effects);
+  void on_tick(Effects& effects);
+  void on_own_delay(const Submit& submit);
+  void on_peer_delay(const Deliver& deliver);
+  void draw_life(const Submit& submit, Effects& effects);
+  void begin_life(const Drawn& drawn, Effects& effects);
+  bool take_forward(PrincipalId member, const ForwardId& id);
+  void answer_forward(PrincipalId member, const ForwardId& id, const CallResult& result,
+                      std::optional<PrincipalId> owner, Effects& effects) const;
+
+  // For the host, in engine_settings.cc.
+  void on_settings(const Submit& submit, Effects& effects);
+  void on_reports(const Submit& submit, Effects& effects);
+  void on_report(const Deliver& deliver, Effects& effects);
+  void on_invoke(const Submit& submit, Effects& effects);
+  std::optional<SettingsChange> pending_change() const;
+  Bytes with_settings(Bytes method) const;
+
+  // A node that is no member hears nothing of who owns the time, and asks.
+  bool stands_outside() const {
+    return !members_->members.empty() && !members_->members.contains(self_);
+  }
+  PrincipalId whom_to_ask();
+  void ask_from_now_on(PrincipalId server);
+  void ask_another_than(PrincipalId silent);
+
+  // The backend: steps it with what is queued until nothing is.
+  void pass(const Input& input, Effects& effects);
+  void drain(Effects& effects);
+  void sort_out(Effects& from_backend, Effects& effects);
+  void ask(CallId id, ActiveCall& call, PortId port, Bytes value);
+
+  // The members, where they have a caretaker.
+  void propose_members();
+  void on_proposed(const Outcome& outcome, Effects& effects);
+  void on_outcome(RequestId request, ByteView value, Effects& effects);
+
+  // One call.
+  void add(ActiveCall call, Effects& effects);
+  void attempt(CallId id, ActiveCall& call, Effects& effects);
+  void after_pull(CallId id, ActiveCall& call, const Outcome& outcome, Effects& effects);
+  void after_push(CallId id, ActiveCall& call, const Outcome& outcome, Effects& effects);
+  void forward(CallId id, ActiveCall& call, PrincipalId owner, Effects& effects);
+  void succeed(CallId id, ActiveCall& call, ByteView result, Effects& effects);
+  void attempt_failed(CallId id, ActiveCall& call, OutcomeKind why, Effects& effects);
+  void end(CallId id, const CallResult& result, Effects& effects);
+  void session_forgotten(CallId id, ActiveCall& call, Effects& effects);
+  void open_session(Effects& effects);
+  void resume_waiting(Effects& effects);
+  CallResult failure_of(const ActiveCall& call) const;
+  static bool understands(const ActiveCall& call, ByteView result);
+  Bytes wrapped_method(CallId id, const ActiveCall& call) const;
+  std::uint64_t answered_below(SessionId session) const;
+  void keep_ticking(Effects& effects);
+
+  EngineSpec spec_;
+  std::unique_ptr<Machine> backend_;
+  const ObservableBackend* observed_;  ///< The backend, if it is one.
+  std::optional<Caretaker> caretaker_;
+  PushHistory pushes_;
+  PrincipalId self_{};
+  SharedMembership members_ = std::make_shared<const Membership>();  ///< As far as is known here.
+  std::optional<PrincipalId> asked_{};  ///< By a node that is no member.
+
+  SessionId session_ = 0;  ///< 0: none yet.
+  bool opening_ = false;
+  std::optional<SettingsChange> settings_{};
+  Epoch opening_epoch_{};                   ///< Of the members when opening_ was set.
+  std::optional<Epoch> announced_epoch_{};  ///< The same, of the last announcement in the log.
+  bool ticking_ = false;
+  std::uint32_t disk_ticks_ = 0;  ///< Added to forward_ticks while this node's disk is slow.
+  CallId next_call_ = 1;          ///< Also the sequence of the call in its session. 0: none.
+  std::map<CallId, ActiveCall> calls_;
+  /// Drawn with the first call: an answer to an earlier life of this node must
+  /// not be taken for one to this. 0: not drawn.
+  std::uint64_t life_ = 0;
+  std::uint64_t forwards_ = 0;  ///< How many this life made.
+  std::map<PrincipalId, TakenLives> taken_;
+  struct EarlyCall {
+    RequestId request;
+    PortId port;
+    Bytes value;
+  };
+  std::optional<EarlyCall> early_;  ///< Waits for the Drawn that follows at once.
+
+  struct Queued {
+    RequestId request;
+    PortId port;
+    Bytes value;
+  };
+  std::deque<Queued> queue_;  ///< For the backend; empty between inputs, but for a Draw.
+  bool drawing_ = false;      ///< A Draw waits for its Drawn.
+  Effects from_backend_;      ///< Of one pass; kept for its room, empty between them.
+  Standing standing_;         ///< Told, never acted on, and so no part of the encoding.
+  std::map<PrincipalId, SharedBytes> reports_;  ///< Likewise.
+};
+
+}  // namespace parley

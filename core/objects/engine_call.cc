@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// One call from its first attempt to its answer.
+#include <algorithm>
+
+#include "core/api/node_delays.h"
+#include "core/base/assert.h"
+#include "core/base/digest.h"
+#include "core/objects/engine.h"
+#include "core/objects/engine_notes.h"
+
+namespace parley {
+namespace {
+
+constexpr std::uint32_t backoff_doublings_max = 4;
+constexpr std::uint32_t open_session_ticks = 1'000;
+
+/// Longer with every failure, and different on every node and for every call,
+/// or two that preempt each other would go on doing so.
+std::uint32_t backoff_ticks(PrincipalId self, std::uint64_t call, std::uint32_t failures) {
+  Fingerprint sum;
+  sum.add(self.value);
+  sum.add(call);
+  sum.add(failures);
+  const std::uint64_t range = std::uint64_t{1} << std::min(failures, backoff_doublings_max);
+  return static_cast<std::uint32_t>(1 + sum.value() % range);
+}
+
+}  // namespace
+
+void ObjectEngine::add(ActiveCall call, Effects& effects) {
+  const CallId id = next_call_++;
+  ActiveCall& added = calls_.emplace(id, std::move(call)).first->second;
+  keep_ticking(effects);
+  attempt(id, added, effects);
+}
+
+/// Effect: one attempt is under way, or the call waits for the session.
+void ObjectEngine::attempt(CallId id, ActiveCall& call, Effects& effects) {
+  // All attempts of a call are made under one session, which remembers the first.
+  if (call.memoised && call.session == 0) {
+    if (session_ == 0) {
+      call.stage = Stage::Waiting;
+      call.wait_ticks = 0;  // Until the session is there.
+      return open_session(effects);
+    }
+    call.session = session_;
+  }
+  --call.attempts_left;
+  call.pushed_before = call.pushed;
+  call.owner.reset();
+  call.redirected = false;
+  if (stands_outside() && !call.asker.member) return forward(id, call, whom_to_ask(), effects);
+  call.stage = Stage::Pulling;
+  // Callers are at all nodes: the owner is not to run after each of them.
+  PullCall pull{.moves_owner = false};
+  if (spec_.partitions)
+    pull.partition = spec_.object.partition(wrapped_method(id, call)).value_or(Bytes{});
+  ask(id, call, port_pull, encode_call(pull));
+}
+
+void ObjectEngine::open_session(Effects& effects) {
+  if (opening_) return;
+  opening_ = true;
+  opening_epoch_ = members_->epoch;
+  Bytes announcement;
+  if (settings_) {
+    announcement =
+        announce_method({self_, spec_.version_supported, opening_epoch_.value, members_->members});
+  }
+  add({.asker = {},
+       .mode = CallMode::AtLeastOnce,
+       .attempts_left = UINT32_MAX,
+       .ticks_left = open_session_ticks,
+       .method = std::move(announcement),
+       .memoised = false,
+       .opens = true},
+      effects);
+}
+
+void ObjectEngine::after_pull(CallId id, ActiveCall& call, const Outcome& outcome,
+                              Effects& effects) {
+  if (outcome.kind == OutcomeKind::Ok) {
+    call.stage = Stage::Invoking;
+    call.branch = outcome.branch;
+    return ask(id, call, port_invoke,
+               encode_call(InvokeCall{outcome.branch, wrapped_method(id, call), false}));
+  }
+  const bool elsewhere = outcome.owner && *outcome.owner != self_;
+  if (elsewhere) standing_.on_owner(*outcome.owner);
+  if (elsewhere && !call.asker.member) return forward(id, call, *outcome.owner, effects);
+  // Who was asked by another does not ask a third, but says whom.
+  if (elsewhere) call.owner = outcome.owner;
+  attempt_failed(id, call, outcome.kind, effects);
+}
+
+void ObjectEngine::after_push(CallId id, ActiveCall& call, const Outcome& outcome,
+                              Effects& effects) {
+  if (outcome.kind == OutcomeKind::Ok) return succeed(id, call, outcome.value, effects);
+  if (outcome.kind == OutcomeKind::Stale) call.pushed = call.pushed_before;
+  attempt_failed(id, call, outcome.kind, effects);
+}
+
+/// `result` is the backend's, here or at the member that the call was sent to.
+void ObjectEngine::succeed(CallId id, ActiveCall& call, ByteView result, Effects& effects) {
+  if (call.opens) {
+    std::optional<SessionId> opened = decode_session(result);
+    if (const std::optional<AnnouncedSession> announced = decode_announced_session(result)) {
+      opened = announced->session;
+      require_cluster_version(announced->version, spec_.version_supported);
+      settings_->version = std::max(settings_->version, announced->version);
+      announced_epoch_ = opening_epoch_;
+    }
+    PARLEY_ASSERT(opened.has_value() && "our own object opens sessions");
+    end(id, {}, effects);
+    session_ = *opened;
+    effects.push_back(Note{&engine_notes::session_opened, {session_}});
+    return resume_waiting(effects);
+  }
+  if (!call.memoised) return end(id, {CallResultKind::Ok, to_bytes(result)}, effects);
+  const std::optional<MemoResult> memo = decode_memo_result(result);
+  PARLEY_ASSERT(memo.has_value() && "our own object memoises");
+  if (memo->kind == MemoKind::Forgotten) return session_forgotten(id, call, effects);
+  end(id, {CallResultKind::Ok, to_bytes(memo->value)}, effects);
+}
+
+void ObjectEngine::session_forgotten(CallId id, ActiveCall& call, Effects& effects) {
+  if (call.session == session_) {
+    effects.push_back(Note{&engine_notes::session_forgotten, {session_}});
+    session_ = 0;
+  }
+  // This attempt was not applied. One before it may have been, which nothing
+  // remembers any more: another could apply the method again.
+  call.pushed = call.pushed_before;
+  if (call.pushed) return end(id, failure_of(call), effects);
+  call.session = 0;
+  attempt_failed(id, call, OutcomeKind::Stale, effects);
+}
+
+/// Effect: the call waits for its next attempt, or ends.
+void ObjectEngine::attempt_failed(CallId id, ActiveCall& call, OutcomeKind why, Effects& effects) {
+  if (call.attempts_left == 0) return end(id, failure_of(call), effects);
+  effects.push_back(Note{&engine_notes::retried, {id, static_cast<std::uint64_t>(why)}});
+  call.stage = Stage::Waiting;
+  call.wait_ticks = backoff_ticks(self_, id, call.failures);
+  ++call.failures;
+}
+
+CallResult ObjectEngine::failure_of(const ActiveCall& call) const {
+  return {call.pushed ? CallResultKind::Unknown : CallResultKind::NotApplied, {}};
+}
+
+void ObjectEngine::on_tick(Effects& effects) {
+  ticking_ = false;
+  std::vector<CallId> ids;
+  ids.reserve(calls_.size());
+  for (const auto& [id, call] : calls_) ids.push_back(id);
+  for (const CallId id : ids) {
+    const auto found = calls_.find(id);
+    if (found == calls_.end()) continue;
+    ActiveCall& call = found->second;
+    if (--call.ticks_left == 0) {
+      effects.push_back(Note{&engine_notes::timed_out, {id, call.pushed ? 1u : 0u}});
+      end(id, failure_of(call), effects);
+      continue;
+    }
+    const bool waits = call.stage == Stage::Waiting || call.stage == Stage::Forwarded;
+    if (!waits || call.wait_ticks == 0 || --call.wait_ticks > 0) continue;
+    if (call.stage == Stage::Waiting) {
+      attempt(id, call, effects);
+    } else {
+      ask_another_than(*call.owner);
+      attempt_failed(id, call, OutcomeKind::Unknown, effects);
+    }
+  }
+  // Whoever still waits for a session that nobody opens asks for one.
+  if (session_ == 0 && !opening_) resume_waiting(effects);
+  keep_ticking(effects);
+}
+
+/// A forwarded call waits for about ten syncs if all disks are as slow as this node's. One slow
+/// sync must not delay a later failover by as much.
+void ObjectEngine::on_own_delay(const Submit& submit) {
+  const std::optional<DelayReport> report = decode<DelayReport>(submit.value);
+  if (!report) return;
+  const auto ticks = static_cast<std::uint32_t>(10 * report->sync / tick);
+  disk_ticks_ = report->sustained ? ticks : std::min(ticks, std::uint32_t{forward_ticks});
+}
+
+/// The leader may be busy with the very call that was forwarded to it, such as a long read.
+void ObjectEngine::on_peer_delay(const Deliver& deliver) {
+  const std::optional<DelayReport> report = decode<DelayReport>(deliver.record);
+  if (!report || report->busy < DelayReport::period || report->sustained ||
+      report->busy > NodeDelays::allowance_max) {
+    return;
+  }
+  for (auto& [id, call] : calls_) {
+    if (call.stage != Stage::Forwarded || call.owner != deliver.issuer) continue;
+    call.wait_ticks = std::max(call.wait_ticks, std::uint32_t{forward_ticks});
+  }
+}
+
+/// Effect: calls that wait for the session make their attempt, in their order.
+void ObjectEngine::resume_waiting(Effects& effects) {
+  std::vector<CallId> ids;
+  for (const auto& [id, call] : calls_) {
+    if (call.stage == Stage::Waiting && call.wait_ticks == 0) ids.push_back(id);
+  }
+  for (const CallId id : ids) {
+    if (const auto found = calls_.find(id); found != calls_.end()) {
+      attempt(id, found->second, effects);
+    }
+  }
+}
+
+/// The method as the backend takes it.
+Bytes ObjectEngine::wrapped_method(CallId id, const ActiveCall& call) const {
+  if (call.wrapped) return call.method;
+  if (call.opens) return call.method.empty() ? open_session_method() : call.method;
+  if (!spec_.memoises) return call.method;
+  if (!call.memoised) return with_settings(plain_method(call.method));
+  return with_settings(
+      memoised_method(call.session, id, answered_below(call.session), call.method));
+}
+
+/// No attempt of a call below it will follow in that session: it is the oldest
+/// one that is under way there, or has no session yet and may join.
+std::uint64_t ObjectEngine::answered_below(SessionId session) const {
+  const auto oldest = std::find_if(calls_.begin(), calls_.end(), [&](const auto& entry) {
+    const ActiveCall& call = entry.second;
+    return call.memoised && (call.session == session || call.session == 0);
+  });
+  return oldest == calls_.end() ? next_call_ : oldest->first;
+}
+
+void ObjectEngine::keep_ticking(Effects& effects) {
+  if (ticking_ || calls_.empty()) return;
+  ticking_ = true;
+  effects.push_back(SetTimer{timer_engine_tick, tick, tick, {}});
+}
+
+}  // namespace parley

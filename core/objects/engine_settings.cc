@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What the engine does for its host: it brings the cluster version and the memory quota into the
+// log, and carries the reports that hosts exchange outside the log.
+#include "core/base/limits.h"
+#include "core/objects/engine.h"
+#include "core/objects/engine_notes.h"
+
+namespace parley {
+
+Bytes encode_engine_settings(const QuotaProposal& quota) {
+  Bytes value;
+  Writer out{value};
+  write_change(out, {.quota = quota});
+  return value;
+}
+
+void append_host_report(Bytes& value, PrincipalId to, ByteView report) {
+  Writer out{value};
+  out.varint(to.value);
+  out.bytes(report);
+}
+
+void ObjectEngine::on_settings(const Submit& submit, Effects& effects) {
+  Reader in{submit.value};
+  const SettingsChange given = read_change(in);
+  if (in.finished() && spec_.memoises) {
+    settings_ = SettingsChange{settings_.value_or(given).version, given.quota};
+  } else {
+    effects.push_back(Note{&engine_notes::malformed, {self_.value}});
+  }
+  if (has_to_announce()) {
+    if (life_ == 0) return draw_life(submit, effects);
+    open_session(effects);
+  }
+  effects.push_back(Reply{submit.request, {}});
+}
+
+bool ObjectEngine::has_to_announce() const {
+  return settings_ && spec_.version_supported > cluster_version() && !opening_ &&
+         announced_epoch_ != members_->epoch;
+}
+
+void ObjectEngine::on_reports(const Submit& submit, Effects& effects) {
+  for (Reader in{submit.value}; in.remaining() > 0;) {
+    const std::uint64_t to = in.varint();
+    const ByteView report = in.bytes();
+    if (!in.ok() || to >= limits::principals_count_max) break;
+    const PrincipalId peer{static_cast<std::uint32_t>(to)};
+    if (peer == self_ || !spec_.hosts.contains(peer)) continue;
+    effects.push_back(Send{peer, type_host_report, SharedBytes{report}});
+  }
+  effects.push_back(Reply{submit.request, {}});
+}
+
+void ObjectEngine::on_report(const Deliver& deliver, Effects& effects) {
+  if (deliver.record.size() > host_report_size_max) {
+    return effects.push_back(Note{&engine_notes::malformed, {deliver.issuer.value}});
+  }
+  reports_[deliver.issuer] = SharedBytes{deliver.record};
+}
+
+const SessionObject* ObjectEngine::committed_state() const {
+  if (observed_ == nullptr) return nullptr;
+  return dynamic_cast<const SessionObject*>(observed_->committed_state());
+}
+
+std::uint32_t ObjectEngine::cluster_version() const {
+  const SessionObject* const state = committed_state();
+  return std::max(settings_ ? settings_->version : 1,
+                  state == nullptr ? 1 : state->settings().version());
+}
+
+std::optional<std::uint64_t> ObjectEngine::memory_used() const {
+  if (observed_ != nullptr && spec_.partitions) return observed_->partitions_bytes();
+  const SessionObject* const state = committed_state();
+  if (state == nullptr || state->managed() == nullptr) return std::nullopt;
+  return state->managed()->memory_used();
+}
+
+std::uint64_t ObjectEngine::memory_quota() const {
+  const SessionObject* const state = committed_state();
+  const std::uint64_t logged = state == nullptr ? no_memory_quota : state->settings().quota();
+  return settings_ ? settings_->quota.applied_to(logged) : logged;
+}
+
+/// The change that the next method has to carry; nullopt if the log is known to have it.
+std::optional<SettingsChange> ObjectEngine::pending_change() const {
+  if (!settings_) return std::nullopt;
+  SettingsChange change = *settings_;
+  if (spec_.partitions && change.quota.kind != QuotaProposal::Kind::None) {
+    const std::uint64_t quota = change.quota.bytes;
+    change.quota = {QuotaProposal::Kind::Headroom,
+                    quota - std::min(quota, memory_used().value_or(0))};
+  }
+  const SessionObject* const state = committed_state();
+  if (state != nullptr && !state->settings().is_changed_by(change)) return std::nullopt;
+  return change;
+}
+
+Bytes ObjectEngine::with_settings(Bytes method) const {
+  const std::optional<SettingsChange> change = pending_change();
+  if (!change) return method;
+  return method_with_settings(*change, method);
+}
+
+/// A method that a caller invokes on its own branch carries the settings like any other.
+void ObjectEngine::on_invoke(const Submit& submit, Effects& effects) {
+  std::optional<InvokeCall> call = pending_change() ? decode_invoke(submit.value) : std::nullopt;
+  if (!call) return pass(submit, effects);
+  call->method = with_settings(std::move(call->method));
+  pass(Submit{submit.request, submit.port, encode_call(*call)}, effects);
+}
+
+}  // namespace parley

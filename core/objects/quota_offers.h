@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The memory quota that one node proposes, from what each host has said that it can hold. The
+// smallest replica decides. A node that has not heard from every member may only lower the logged
+// quota, because the member that is down may be the smallest.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+
+#include "core/api/membership.h"
+#include "core/objects/cluster_settings.h"
+
+namespace parley {
+
+struct QuotaOffer {
+  std::uint64_t bytes = 0;
+  bool configured = false;  ///< Set in the deployment, not derived from the host's limits.
+};
+
+class QuotaOffers {
+ public:
+  void set(PrincipalId host, const QuotaOffer& offer) { offers_[host] = offer; }
+  /// Precondition: it was set.
+  const QuotaOffer& of(PrincipalId host) const { return offers_.at(host); }
+
+  QuotaProposal proposal(const Membership& membership) const {
+    std::uint64_t lowest = no_memory_quota;
+    std::size_t members_heard = 0;
+    bool all_configured = true;
+    for (const auto& [host, offer] : offers_) {
+      const bool is_member = membership.members.contains(host);
+      if (!is_member && !membership.learners.contains(host)) continue;
+      lowest = std::min(lowest, offer.bytes);
+      members_heard += is_member ? 1 : 0;
+      all_configured = all_configured && offer.configured;
+    }
+    if (lowest == no_memory_quota) return {};
+    // An operator can raise a configured quota while a member is down.
+    const bool complete = members_heard == membership.members.size() || all_configured;
+    return {complete ? QuotaProposal::Kind::Set : QuotaProposal::Kind::Lower, lowest};
+  }
+
+ private:
+  std::map<PrincipalId, QuotaOffer> offers_;
+};
+
+}  // namespace parley

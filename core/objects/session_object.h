@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// An object that remembers what it answered, so that a call that is tried again
+// happens once: results are memoised in the replicated state by (session,
+// sequence). Wraps the deployment's object; backends see only this one.
+//
+//   method = 0 inner                                     no memo
+//          | 1                                           opens a session: its number
+//          | 2 session sequence answered_below inner     at most once, ever
+//          | 3                                           reads the whole state
+//          | 4 piece                                     replaces it (state_upload.h)
+//          | 5 'C' 'V' change method                     changes settings first
+//          (cluster_settings.h) | 6 'C' 'V' announcement                      opens a session: its
+//          number, the version
+//
+// A snapshot of cluster version 1 is `sessions upload inner`. Later versions put
+// `0 'C' 'V' settings:bytes` in front, which no snapshot of version 1 starts with.
+//
+// A session is a number from a counter in the replicated state, never given out
+// twice. It is remembered from its first method on and forgotten, the longest
+// unused first, when there are too many or their results take too many bytes; a
+// method of a forgotten session is not applied. Where a backend keeps partitions
+// apart, each remembers for itself.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+
+#include "core/api/managed_object.h"
+#include "core/objects/cluster_settings.h"
+#include "core/objects/state_upload.h"
+
+namespace parley {
+
+/// How a memoised method was answered; the first byte of its result, the inner
+/// result follows.
+enum class MemoKind : std::uint8_t {
+  Applied = 0,   ///< Now or before; the inner result follows.
+  Forgotten = 1  ///< The session, or this old sequence of it: not applied by this attempt.
+};
+
+using SessionId = std::uint64_t;
+
+Bytes plain_method(ByteView inner);
+Bytes open_session_method();
+/// `answered_below`: no sequence below it will ever be sent again.
+Bytes memoised_method(SessionId session, std::uint64_t sequence, std::uint64_t answered_below,
+                      ByteView inner);
+
+/// Its result is the wrapped object's snapshot: sessions are of this cluster alone.
+Bytes read_state_method();
+/// Its result is an UploadAnswer.
+Bytes replace_state_method(const StatePiece& piece);
+
+/// The method, after a change of settings. A method that only reads is answered under the
+/// change's version and leaves the settings as they are.
+Bytes method_with_settings(const SettingsChange& change, ByteView method);
+/// Opens a session and announces the version that a node supports.
+Bytes announce_method(const VersionAnnouncement& announcement);
+
+struct AnnouncedSession {
+  SessionId session;
+  std::uint32_t version;  ///< The cluster version after the announcement.
+};
+/// The result of announce_method. Total.
+std::optional<AnnouncedSession> decode_announced_session(ByteView result);
+
+/// The session that was opened. Total.
+std::optional<SessionId> decode_session(ByteView result);
+
+struct MemoResult {
+  MemoKind kind;
+  ByteView value;  ///< Borrowed from the result.
+};
+std::optional<MemoResult> decode_memo_result(ByteView result);
+
+class SessionObject final : public Object {
+ public:
+  static constexpr std::size_t sessions_max = 1'024;
+  static constexpr std::size_t results_per_session_max = 8'192;
+  static constexpr std::size_t results_bytes_max = std::size_t{32} << 20;  ///< Of all sessions.
+
+  /// Under a smaller memory quota results may take as much as the quota, but at least this.
+  static constexpr std::size_t results_bytes_min = std::size_t{4} << 20;
+
+  /// `supported`: the highest cluster version that it applies entries under.
+  explicit SessionObject(std::unique_ptr<Object> inner,
+                         std::uint32_t supported = cluster_version_supported)
+      : inner_(std::move(inner)), supported_(supported) {}
+
+  Bytes apply(ByteView method) override;
+  void snapshot(Bytes& out) const override;
+  bool snapshot_part(Bytes& cursor, std::size_t size, Bytes& out) const override;
+  bool restore(ByteView snapshot) override;
+  bool restore_parts(const NextPart& next) override;
+  std::unique_ptr<Object> clone() const override;
+  bool reads_only(ByteView method) const override;
+  std::optional<Bytes> partition(ByteView method) const override;
+  std::optional<Bytes> parse_method(std::string_view words) const override;
+  std::string describe(ByteView result) const override;
+  /// The wrapped object's words for its part of a snapshot of this one.
+  std::string describe_state(ByteView snapshot) const;
+  std::vector<std::string> examples() const override { return inner_->examples(); }
+
+  const Object& inner() const { return *inner_; }
+  /// The wrapped object if it takes a memory quota, otherwise null.
+  const ManagedObject* managed() const { return dynamic_cast<const ManagedObject*>(inner_.get()); }
+  const ClusterSettings& settings() const { return memory_->settings; }
+
+ private:
+  struct Session {
+    std::uint64_t last_use = 0;        ///< In memoised methods applied.
+    std::uint64_t answered_below = 0;  ///< Results below are dropped.
+    std::map<std::uint64_t, Bytes> results{};
+  };
+  using Sessions = std::map<SessionId, Session>;
+  struct Memory {
+    SessionId next_session = 1;
+    SessionId forgotten_up_to = 0;  ///< The greatest session ever forgotten.
+    std::uint64_t uses = 0;
+    std::size_t bytes = 0;  ///< Of all results.
+    Sessions sessions{};
+    ClusterSettings settings{};
+
+    Session* use(SessionId id);
+    void remember(Session& session, std::uint64_t sequence, Bytes result);
+    /// Effect: nothing below is remembered of it, now or later.
+    void drop_below(Session& session, std::uint64_t sequence);
+    void forget(Sessions::iterator session);
+    Sessions::iterator unused_longest();
+  };
+
+  SessionObject(const SessionObject& other);
+  Bytes apply_bare(ByteView method);
+  Bytes apply_with_settings(const SettingsChange& change, ByteView method);
+  Bytes apply_announcement(const VersionAnnouncement& announcement);
+  Bytes apply_memoised(ByteView method);
+  void adopt_settings();
+  void set_inner_quota(std::uint64_t bytes);
+  void write_memory(Bytes& out) const;
+  bool read_memory(PartReader& reader, Memory& memory, StateUpload& upload) const;
+  Memory& memory();
+
+  std::unique_ptr<Object> inner_;
+  std::uint32_t supported_;
+  /// Shared by clones until one of them changes it.
+  std::shared_ptr<Memory> memory_ = std::make_shared<Memory>();
+  StateUpload upload_;
+};
+
+/// A snapshot of the object as its backend has it, in the words of the deployment's.
+std::string state_in_words(const Object& object, ByteView snapshot);
+
+/// A decided method as its caller gave it, without the settings that the engine put in front.
+ByteView without_settings(ByteView method);
+
+}  // namespace parley

@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What comes in, and whom it concerns.
+#include "core/pool/role_machine.h"
+
+#include "core/api/program.h"
+#include "core/base/overloaded.h"
+#include "core/pool/notes.h"
+
+namespace parley {
+std::unique_ptr<Machine> run_role(RoleSpec spec) {
+  return std::make_unique<RoleMachine>(std::move(spec));
+}
+
+RoleMachine::RoleMachine(RoleSpec spec)
+    : tables_(std::make_shared<const RoleTables>(spec.role->shape())),
+      role_(std::move(spec.role)),
+      component_(spec.component),
+      snapshot_after_(spec.snapshot_after),
+      issuer_bytes_max_(spec.issuer_bytes_max),
+      known_(tables_),
+      agenda_(tables_) {}
+
+void RoleMachine::step(const Input& input, Effects& effects) {
+  const bool goes_on = std::holds_alternative<Drawn>(input);
+  PARLEY_ASSERT(goes_on == drawing_);
+  if (!goes_on) {
+    firings_ = 0;
+    spoke_ = false;
+    // Before anything else: outputs of earlier steps have been told when the log that would
+    // tell them again goes.
+    if (!std::holds_alternative<Start>(input)) compact(effects);
+  }
+  std::visit(overloaded{
+                 [&](const Start& start) { on_start(start, effects); },
+                 [&](const Deliver& deliver) { on_deliver(deliver, effects); },
+                 [&](const Submit& submit) { on_submit(submit, effects); },
+                 [](const Answered&) { PARLEY_ASSERT(false && "this machine asks no instance"); },
+                 [&](const TimerFired& fired) { on_timer(fired.timer); },
+                 [&](const Drawn& drawn) {
+                   drawing_ = false;
+                   firing_.answers.choices.push_back(drawn.value);
+                   fire(effects);
+                 },
+                 [&](const MembershipChanged& change) {
+                   effects.push_back(
+                       Note{&program_notes::membership_fixed, {change.membership->epoch.value}});
+                 },
+             },
+             input);
+  settle(effects);
+  if (!drawing_) write_record(effects);
+}
+
+void RoleMachine::on_start(const Start& start, Effects& effects) {
+  self_ = start.self;
+  const bool had_lives =
+      start.recovered.snapshot_index.value > 0 || !start.recovered.records.empty();
+  recover(start.recovered, effects);
+  passing_publications_ = passing_first + (last_record_.value << 24);
+  // Every life begins with a record, so that the next one knows that there was one.
+  log_volatile_state();
+  raise({.kind = had_lives ? TriggerKind::Recover : TriggerKind::Start}, nullptr);
+}
+
+void RoleMachine::on_deliver(const Deliver& deliver, Effects& effects) {
+  const auto note = [&](const NoteDeclaration& declaration, std::uint64_t more = 0) {
+    effects.push_back(Note{&declaration, {deliver.issuer.value, deliver.type.value, more}});
+  };
+  const std::uint64_t held = known_.bytes_of(deliver.issuer);
+  if (held >= issuer_bytes_max_) return note(program_notes::refused, held);
+  const Known::Learned learned =
+      known_.learn(*role_, deliver.issuer, deliver.type, deliver.record, changes_);
+  if (learned.outcome == Known::Outcome::Malformed) return note(program_notes::malformed);
+  if (learned.outcome == Known::Outcome::Forgotten) return note(program_notes::late);
+  if (learned.outcome != Known::Outcome::New) return;
+  if (!tables_->is_volatile(deliver.type)) log_statement(learned.fact);
+  follow(changes_, effects);
+}
+
+/// Whether the input may publish, or write what has to last.
+bool RoleMachine::is_durable(PortId input) const {
+  const std::vector<TransitionShape>& all = tables_->shape.transitions;
+  return std::any_of(all.begin(), all.end(), [&](const TransitionShape& transition) {
+    return transition.trigger == TriggerKind::Submit && transition.port == input &&
+           transition.durable;
+  });
+}
+
+void RoleMachine::on_submit(const Submit& submit, Effects& effects) {
+  SharedRecord arguments = role_->decode_input(submit.port, submit.value);
+  if (arguments == nullptr) {
+    return refuse(submit, InputAnswer::Malformed, program_notes::input_malformed, effects);
+  }
+  // What adds nothing is taken all the same: it may be what FORGETs.
+  const bool is_full = known_.bytes_of(self_) >= issuer_bytes_max_ && is_durable(submit.port);
+  if (events_.size() >= inputs_waiting_max || is_full) {
+    return refuse(submit, InputAnswer::Refused, program_notes::input_refused, effects);
+  }
+  raise({.kind = TriggerKind::Submit,
+         .port = submit.port,
+         .request = submit.request,
+         .arguments = SharedBytes{submit.value}},
+        std::move(arguments));
+}
+
+Reply RoleMachine::answer(RequestId request, InputAnswer what) {
+  const auto byte = static_cast<std::uint8_t>(what);
+  return {request, SharedBytes{ByteView{&byte, 1}}};
+}
+
+void RoleMachine::refuse(const Submit& submit, InputAnswer reason, const NoteDeclaration& note,
+                         Effects& effects) const {
+  effects.push_back(Note{&note, {submit.port.value}});
+  effects.push_back(answer(submit.request, reason));
+}
+
+void RoleMachine::on_timer(TimerId timer) {
+  if (timer == timer_continue) return;  // What was left over fires now.
+  drop_timeout(timer);
+  raise({.kind = TriggerKind::Timeout, .timer = timer}, nullptr);
+}
+
+/// Effect: transitions may take the event; one that nobody can ever take is none.
+void RoleMachine::raise(Event event, SharedRecord arguments) {
+  event.match = known_.add_event(self_, std::move(arguments));
+  bool concerns = false;
+  for (std::uint16_t t = 0; t < tables_->order.size(); ++t) {
+    if (!takes(t, event)) continue;
+    concerns = true;
+    known_.complete_event(*role_, t, event.match, found_);
+  }
+  for (BindingIds& binding : found_) agenda_.add(std::move(binding));
+  found_.clear();
+  if (concerns) {
+    events_.push_back(std::move(event));
+  } else {
+    known_.remove_event(event.match);
+  }
+}
+
+bool RoleMachine::takes(std::uint16_t transition, const Event& event) const {
+  const TransitionShape& shape = tables_->shape.transitions[transition];
+  return shape.trigger == event.kind && shape.port == event.port && shape.timer == event.timer;
+}
+
+/// Effect: a timer that ran out, and whose transition waits, is as if it had not.
+void RoleMachine::drop_timeout(TimerId timer) {
+  const auto at = std::find_if(events_.begin(), events_.end(), [&](const Event& event) {
+    return event.kind == TriggerKind::Timeout && event.timer == timer;
+  });
+  if (at == events_.end()) return;
+  known_.remove_event(at->match);
+  events_.erase(at);
+}
+
+void RoleMachine::withdraw_inputs() {
+  std::erase_if(events_, [&](const Event& event) {
+    if (event.kind != TriggerKind::Submit) return false;
+    known_.remove_event(event.match);
+    return true;
+  });
+}
+
+/// Effect: whatever the changes make possible can fire.
+void RoleMachine::follow(Known::Changes& changes, Effects& effects) {
+  for (const std::uint16_t pattern : changes.patterns) agenda_.pool_changed(pattern);
+  for (const MatchId match : changes.matches) {
+    known_.complete(*role_, match, found_);
+    complete_events(match);
+    end_publications(match, effects);
+  }
+  changes.patterns.clear();
+  changes.matches.clear();
+  for (BindingIds& binding : found_) agenda_.add(std::move(binding));
+  found_.clear();
+}
+
+/// Effect: finds the bindings of waiting events with this new match.
+void RoleMachine::complete_events(MatchId match) {
+  for (const std::uint16_t t : tables_->patterns[known_.match(match).pattern].completes) {
+    for (const Event& event : events_) {
+      if (!takes(t, event)) continue;
+      std::vector<BindingIds> all;
+      known_.complete_event(*role_, t, event.match, all);
+      std::copy_if(all.begin(), all.end(), std::back_inserter(found_), [&](const BindingIds& one) {
+        return std::find(one.parts.begin(), one.parts.end(), match) != one.parts.end();
+      });
+    }
+  }
+}
+
+/// Effect: publications that waited for this match have made their progress.
+void RoleMachine::end_publications(MatchId id, Effects& effects) {
+  if (awaited_.empty()) return;
+  const HeldMatch& match = known_.match(id);
+  const PrincipalId issuer = first_of(match.match.issuers);
+  for (const std::uint16_t index : tables_->patterns[match.pattern].indexes) {
+    Bytes key;
+    role_->index_key(index, issuer, *match.match.record, key);
+    const auto ended = awaited_.find({index, std::move(key)});
+    if (ended == awaited_.end()) continue;
+    for (const PublicationId publication : ended->second) effects.push_back(Progress{publication});
+    awaited_.erase(ended);
+  }
+}
+
+}  // namespace parley

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "oracle/hierarchy/hierarchy_health.h"
+
+#include "oracle/hierarchy/agent_machine.h"
+
+namespace parley {
+
+std::string hierarchy_unready_reason(const Machine& machine) {
+  const auto* component = dynamic_cast<const AgentMachine*>(&machine);
+  if (component == nullptr) return {};
+  switch (component->health()) {
+    case ComponentHealth::Ready:
+      break;
+    case ComponentHealth::Joining:
+      return "the component has not joined its hierarchy yet";
+    case ComponentHealth::NotAdmitted:
+      return "the component is not admitted to its hierarchy; see `parley oracle status`";
+    case ComponentHealth::Excluded:
+      return "the component was excluded from its hierarchy and is joining again";
+    case ComponentHealth::CutOff:
+      return "the component was excluded from its hierarchy and cannot reach its neighbours";
+    case ComponentHealth::StaysOut:
+      return "the component restarted, and a static hierarchy cannot take it back";
+    case ComponentHealth::Leaving:
+      return "the component is leaving its hierarchy";
+    case ComponentHealth::NoOracle:
+      return "the component's Oracle has not answered for a lease";
+    case ComponentHealth::Stalled:
+      return "the rounds of the hierarchy have stalled";
+    case ComponentHealth::Candidate:
+      return "the component is a candidate in its hierarchy and has not caught up";
+    case ComponentHealth::GroupIsCandidate:
+      return "the component's group is a candidate in its hierarchy and has not caught up";
+  }
+  return {};
+}
+
+}  // namespace parley

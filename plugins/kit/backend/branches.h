@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The branches that callers opened on a log, at the node that may append to it: methods
+// that are not pushed yet, and what they would answer. A branch is over once the log moved,
+// but for methods that only read.
+//
+// `replica` is a LogReplica, or whatever else has log().last(), log().entry(index),
+// commit() and state() as one has.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "plugins/kit/backend/log_replica.h"
+
+namespace parley {
+
+/// Of a backend, in its own name. They outlive the branches.
+struct BranchNotes {
+  const NoteDeclaration* stale_call;  ///< "port branch"
+  const NoteDeclaration* stale_base;  ///< "branch"
+  const NoteDeclaration* dropped;     ///< "branch"
+  const NoteDeclaration* too_large;   ///< "size"
+};
+
+inline Reply answer_to(RequestId request, const Outcome& outcome) {
+  return {request, SharedBytes{encode_outcome(outcome)}};
+}
+
+class Branches {
+ public:
+  static constexpr std::size_t count_max = 16'384;
+  static constexpr std::size_t branch_bytes_max = std::size_t{8} << 20;
+  static constexpr std::size_t bytes_max = std::size_t{64} << 20;
+
+  /// What a push commits. Never empty.
+  struct Pushed {
+    EntryIndex base = 0;  ///< The end of the log at the pull.
+    std::vector<SharedBytes> methods{};
+    bool only_reads = false;
+  };
+
+  /// `ignores_base`: a mistake that test modules make.
+  explicit Branches(const BranchNotes& notes, bool ignores_base = false)
+      : notes_(notes), ignores_base_(ignores_base) {}
+
+  /// Effect: a branch on the end of the log. The oldest makes room.
+  void open(Branch id, const auto& replica, Effects& effects) {
+    while (open_.size() >= count_max || bytes_ > bytes_max) {
+      effects.push_back(Note{notes_.dropped, {open_.begin()->first}});
+      remove(open_.begin());
+    }
+    open_.insert_or_assign(id, Methods{.base = replica.log().last()});
+  }
+  /// The state at the end of the log. Nothing is applied twice for callers that want to
+  /// know what is not committed yet.
+  Object& ahead(const auto& replica);
+  /// Answers an invoke.
+  void invoke(const Submit& submit, const auto& replica, Effects& effects);
+  /// Effect: the push's branch is over. nullopt: the push is answered, nothing happens.
+  std::optional<Pushed> push(const Submit& submit, const auto& replica, Effects& effects);
+  /// Answers a call that names no branch of use.
+  void refuse(const Submit& submit, Branch branch, Effects& effects) const {
+    effects.push_back(Note{notes_.stale_call, {submit.port.value, branch}});
+    effects.push_back(answer_to(submit.request, {.kind = OutcomeKind::Stale}));
+  }
+  void clear() { *this = Branches{notes_, ignores_base_}; }
+  void encode(StateWriter& out) const;
+
+ private:
+  struct Methods {
+    EntryIndex base = 0;
+    std::vector<SharedBytes> methods{};
+    std::size_t bytes = 0;
+  };
+  /// A state ahead of the committed one.
+  struct Speculation {
+    Speculation(EntryIndex at, OwnObject object) : index(at), state(std::move(object)) {}
+    EntryIndex index;  ///< All up to here is applied.
+    OwnObject state;
+    Branch branch = 0;        ///< Of which
+    std::size_t methods = 0;  ///< so many methods are, too.
+  };
+  using Found = std::map<Branch, Methods>::iterator;
+
+  Found remove(Found branch) {
+    bytes_ -= branch->second.bytes;
+    return open_.erase(branch);
+  }
+  bool moved(const Methods& branch, const auto& replica) const {
+    return branch.base != replica.log().last() && !ignores_base_;
+  }
+  Bytes rehearse(Branch id, const Methods& branch, ByteView method, const auto& replica);
+
+  BranchNotes notes_;
+  bool ignores_base_;
+  std::map<Branch, Methods> open_;
+  std::size_t bytes_ = 0;
+  std::optional<Speculation> ahead_{};
+  std::optional<Speculation> rehearsal_{};  ///< Of the branch that was last invoked on.
+};
+
+inline Object& Branches::ahead(const auto& replica) {
+  const ReplicatedLog& log = replica.log();
+  if (!ahead_ || ahead_->index < replica.commit()) {
+    ahead_.emplace(replica.commit(), OwnObject{replica.state()});
+  }
+  while (ahead_->index < log.last()) {
+    const LogEntry& entry = log.entry(++ahead_->index);
+    if (entry.kind == EntryKind::Method) ahead_->state->apply(entry.bytes);
+  }
+  return *ahead_->state;
+}
+
+/// What the method would answer after those of its branch, which are applied once as
+/// long as one branch alone is invoked on.
+inline Bytes Branches::rehearse(Branch id, const Methods& branch, ByteView method,
+                                const auto& replica) {
+  const EntryIndex last = replica.log().last();
+  if (!rehearsal_ || rehearsal_->branch != id || rehearsal_->index != last) {
+    rehearsal_.emplace(last, OwnObject{ahead(replica)});
+    rehearsal_->branch = id;
+  }
+  while (rehearsal_->methods < branch.methods.size()) {
+    rehearsal_->state->apply(branch.methods[rehearsal_->methods++]);
+  }
+  ++rehearsal_->methods;
+  return rehearsal_->state->apply(method);
+}
+
+inline void Branches::invoke(const Submit& submit, const auto& replica, Effects& effects) {
+  const std::optional<InvokeCall> call = decode_invoke(submit.value);
+  const Found found = call ? open_.find(call->branch) : open_.end();
+  if (found == open_.end()) return refuse(submit, call ? call->branch : 0, effects);
+  Methods& branch = found->second;
+  const std::size_t size = call->method.size() + entry_overhead;
+  const bool fits = call->method.size() <= method_size_max &&
+                    branch.bytes + size <= branch_bytes_max && bytes_ + size <= bytes_max;
+  // Behind a log that moved only a read can be pushed, and what it would have answered
+  // there is not known any more.
+  const bool stale =
+      moved(branch, replica) && (call->wants_result || !replica.state().reads_only(call->method));
+  if (!fits || stale) {
+    effects.push_back(fits ? Note{notes_.stale_base, {call->branch}}
+                           : Note{notes_.too_large, {call->method.size()}});
+    effects.push_back(answer_to(submit.request, {.kind = OutcomeKind::Stale}));
+    return;
+  }
+  // The place in the tree is taken by the push; until then there is none to tell.
+  Outcome outcome;
+  if (call->wants_result) outcome.value = rehearse(call->branch, branch, call->method, replica);
+  branch.methods.emplace_back(call->method);
+  branch.bytes += size;
+  bytes_ += size;
+  effects.push_back(answer_to(submit.request, outcome));
+}
+
+inline std::optional<Branches::Pushed> Branches::push(const Submit& submit, const auto& replica,
+                                                      Effects& effects) {
+  const std::optional<PushCall> call = decode_push(submit.value);
+  const Found found = call ? open_.find(call->branch) : open_.end();
+  if (found == open_.end() || found->second.methods.empty()) {
+    refuse(submit, call ? call->branch : 0, effects);
+    return std::nullopt;
+  }
+  const bool stale = moved(found->second, replica);
+  Pushed pushed{found->second.base, std::move(found->second.methods)};
+  remove(found);
+  if (rehearsal_ && rehearsal_->branch == call->branch) rehearsal_.reset();
+  if (ahead_ && ahead_->index <= replica.commit()) ahead_.reset();
+  pushed.only_reads =
+      std::all_of(pushed.methods.begin(), pushed.methods.end(),
+                  [&](const SharedBytes& method) { return replica.state().reads_only(method); });
+  if (pushed.only_reads || !stale) return pushed;
+  effects.push_back(Note{notes_.stale_base, {call->branch}});
+  effects.push_back(answer_to(submit.request, {.kind = OutcomeKind::Stale}));
+  return std::nullopt;
+}
+
+inline void Branches::encode(StateWriter& out) const {
+  out.varint(open_.size());
+  for (const auto& [id, branch] : open_) {
+    out.varint(id);
+    out.varint(branch.base);
+    out.varint(branch.methods.size());
+    for (const SharedBytes& method : branch.methods) out.bytes(method);
+  }
+}
+
+}  // namespace parley

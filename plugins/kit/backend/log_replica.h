@@ -1,0 +1,480 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// One node's copy of a replicated log: the entries, the state that the committed ones
+// made, and what of both is on disk. Its backend decides who appends and what is
+// committed; what a step changed becomes one record, written when the backend says.
+//
+// An image of the state replaces the log so far, part by part in records between the
+// others, so that no step writes much more than the one before it did, however large
+// the state. No image is ever in memory as a whole beside the state that it holds.
+#pragma once
+
+#include <algorithm>
+#include <deque>
+#include <functional>
+#include <iterator>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/api/effects.h"
+#include "core/api/refinement.h"
+#include "core/api/state_writer.h"
+#include "plugins/kit/backend/image_transfer.h"
+#include "plugins/kit/backend/log_records.h"
+
+namespace parley {
+
+struct ReplicaSetting {
+  LogicalTimes times{};
+  std::uint64_t snapshot_after = 0;  ///< Bytes of log, or as many as the last image has.
+  /// "from_index to_index" and "index record"; both outlive the replica.
+  const NoteDeclaration* suffix_dropped = nullptr;
+  const NoteDeclaration* compacted = nullptr;
+  // Mistakes that test modules make.
+  bool forgets_entries = false;
+  bool trims_without_snapshot = false;
+  bool snapshots_without_tail = false;
+};
+
+class LogReplica {
+ public:
+  struct MembersAt {
+    EntryIndex index = 0;  ///< Of their entry; 0 or the log's base for the first.
+    SharedMembership members{};
+  };
+  /// While a node catches up, the log in memory may grow to this many times `snapshot_after`,
+  /// or to twice the last image, so that the node finds the entries that follow its image.
+  static constexpr std::uint64_t intervals_kept = 4;
+
+  /// `initial` outlives the replica.
+  LogReplica(const Object& initial, const ReplicaSetting& setting)
+      : initial_(initial), setting_(setting), state_(initial) {}
+
+  const ReplicatedLog& log() const { return log_; }
+  EntryIndex commit() const { return commit_; }  ///< Applied as well.
+  const Object& state() const { return *state_; }
+  EntryIndex durable() const { return durable_; }  ///< The log is on disk up to here.
+  bool is_new() const { return last_record_.value == 0; }
+  /// Who the log says the members are, by where in it; never empty after recover.
+  const std::vector<MembersAt>& members() const { return members_; }
+  ImagePlace place() const {
+    const auto in_force = std::find_if(members_.rbegin(), members_.rend(),
+                                       [&](const MembersAt& at) { return at.index <= commit_; });
+    return {commit_, log_.position_at(commit_), methods_,
+            encode_reconfiguration(*in_force->members)};
+  }
+
+  /// Effect: what an earlier life kept is here. Returns its facts; empty: there was
+  /// none. `founders` are the members until a record names others.
+  Bytes recover(const Recovered& recovered, SharedMembership founders, Effects& effects);
+
+  /// The answer of the committed state. Precondition: the method only reads.
+  Bytes read(ByteView method) { return state_->apply(method); }
+
+  /// Effect: the backend's facts are these, all of them, as of the next record.
+  void remember(Bytes facts) {
+    facts_ = std::move(facts);
+    facts_changed_ = true;
+  }
+  /// Writes the facts again with the next record, so that the host measures the disk.
+  void probe_disk() { facts_changed_ = facts_changed_ || !is_new(); }
+  void append(LogEntry entry);
+  /// Effect: the log goes on with those entries that it does not have. Returns the
+  /// first of them, 0 if there is none; nullopt: they contradict what is committed.
+  /// Precondition: the entry before `first` is the same in both logs, or in the base.
+  std::optional<EntryIndex> merge(EntryIndex first, std::vector<LogEntry>& entries,
+                                  Effects& effects);
+  /// Effect: everything up to `index` is applied, and `answer(index, result)` hears of
+  /// each entry. Precondition: the log has it.
+  template <class Answer>
+  void commit_to(EntryIndex index, Effects& effects, Answer&& answer);
+
+  /// Effect: all changes so far are durable with this step.
+  void persist(Effects& effects);
+  /// Effect: writes on at an image, or begins one if it is time. Entries after `needed`
+  /// stay for a while.
+  void compact(std::optional<EntryIndex> needed, Effects& effects);
+
+  /// How many parts are here of the image after that entry.
+  std::uint64_t parts_of(EntryIndex index, LogicalTime time) const {
+    const bool same = incoming_ && incoming_->index == index && incoming_->time == time;
+    return same ? incoming_->parts.size() : 0;
+  }
+  /// Effect: the next part is kept; the last one makes the image this node's state. False:
+  /// it is none. Precondition: parts_of says that it is the next; the image is beyond commit.
+  bool take_part(const ImagePart& part, Effects& effects);
+
+  /// Notes that the log is committed up to commit(). A backend calls it after the note that it
+  /// installed an image, because no entry may follow to show that.
+  void note_commit(Effects& effects) const {
+    const Position committed = log_.position_at(commit_);
+    effects.push_back(Note{&ado_notes::commit_claim, {committed.time, committed.version, 0}});
+  }
+
+  /// Canonical.
+  void encode(StateWriter& out) const;
+
+ private:
+  /// An image that another node sends.
+  struct Incoming {
+    EntryIndex index = 0;
+    LogicalTime time = 0;
+    LogIndex after{};  ///< The record before its first part.
+    std::deque<SharedBytes> parts{};
+  };
+  /// An image on its way to the store.
+  struct Compaction {
+    Compaction(LogIndex last, ImageParts whole) : after(last), image(std::move(whole)) {}
+    LogIndex after;  ///< The last record that it will stand for.
+    ImageParts image;
+    std::uint64_t written = 0;
+  };
+
+  void truncate(EntryIndex index, Effects& effects);
+  bool take_image(const ImagePlace& place, OwnObject state);
+  void recover_image(const Recovered& recovered);
+  void recover_changes(const Recovered& recovered, LogIndex replay_from, Effects& effects);
+  void replay(ChangeRecord& record, Effects& effects);
+  void write(const SharedBytes& record, Effects& effects);
+  void begin_compaction(Effects& effects);
+  void write_snapshot(LogIndex after, LogIndex replay_from, Effects& effects) const;
+  void drop_entries(EntryIndex through, std::optional<EntryIndex> needed);
+  void bound_memory(std::optional<EntryIndex> needed);
+
+  const Object& initial_;
+  ReplicaSetting setting_;
+  ReplicatedLog log_;
+  std::vector<MembersAt> members_;
+  EntryIndex commit_ = 0;
+  std::uint64_t methods_ = 0;  ///< Applied so far.
+  OwnObject state_;
+  Bytes facts_;
+
+  EntryIndex durable_ = 0;
+  bool facts_changed_ = false;
+  LogIndex last_record_{};
+  std::uint64_t record_bytes_ = 0;  ///< Since the last image was begun, without images.
+  std::uint64_t image_bytes_ = 0;   ///< Of the last whole one,
+  EntryIndex image_index_ = 0;      ///< which is of the state after this entry.
+  std::optional<Incoming> incoming_{};
+  std::optional<Compaction> compaction_{};
+};
+
+inline Bytes LogReplica::recover(const Recovered& recovered, SharedMembership founders,
+                                 Effects& effects) {
+  members_ = {{0, std::move(founders)}};
+  last_record_ = recovered.snapshot_index;
+  SnapshotHead head;
+  if (!recovered.snapshot_chunks.empty()) {
+    std::optional<SnapshotHead> kept = decode_head(join(recovered.snapshot_chunks));
+    PARLEY_ASSERT(kept.has_value() && "our own snapshot does not decode");
+    head = *std::move(kept);
+    facts_ = head.facts;
+    recover_image(recovered);
+  }
+  recover_changes(recovered, head.replay_from, effects);
+  durable_ = log_.last();
+  return facts_;
+}
+
+inline void LogReplica::recover_image(const Recovered& recovered) {
+  RecoveredRecords records{recovered};
+  const auto next_part = [&]() -> ByteView {
+    while (const std::optional<RecordStream::Record> record = records.next()) {
+      const std::optional<ImageRecordView> image = view_image_record(record->bytes);
+      if (!image || image->after != recovered.snapshot_index || image->part.empty()) continue;
+      image_bytes_ += image->part.size();
+      return image->part;
+    }
+    return {};
+  };
+  OwnObject state{initial_};
+  const std::optional<ImagePlace> place = restore_image(next_part, setting_.times, *state);
+  PARLEY_ASSERT(place.has_value() && take_image(*place, std::move(state)));
+}
+
+/// A Decide holds its method in memory, so only those of the last few MiB of records are emitted
+/// again. The earlier ones are skipped like those that a snapshot stands for.
+inline void LogReplica::recover_changes(const Recovered& recovered, LogIndex replay_from,
+                                        Effects& effects) {
+  constexpr std::size_t batch_bytes = std::size_t{2} << 20;
+  Effects older;
+  Effects newer;
+  std::size_t newer_bytes = 0;
+  RecoveredRecords records{recovered};
+  while (const std::optional<RecordStream::Record> kept = records.next()) {
+    last_record_ = kept->index;
+    const std::optional<ImageRecordView> image = view_image_record(kept->bytes);
+    if (!image || image->after != recovered.snapshot_index) record_bytes_ += kept->bytes.size();
+    if (image || kept->index < replay_from) continue;
+    std::optional<LogRecord> record = decode_log_record(kept->bytes, setting_.times);
+    PARLEY_ASSERT(record.has_value() && "our own record does not decode");
+    const EntryIndex before = commit_;
+    replay(std::get<ChangeRecord>(*record), newer);
+    newer_bytes += log_.bytes_between(before, commit_) + (commit_ - before) * sizeof(Effect);
+    if (newer_bytes >= batch_bytes) {
+      older = std::exchange(newer, {});
+      newer_bytes = 0;
+    }
+    durable_ = log_.last();
+    bound_memory(std::nullopt);
+  }
+  std::move(older.begin(), older.end(), std::back_inserter(effects));
+  std::move(newer.begin(), newer.end(), std::back_inserter(effects));
+}
+
+inline void LogReplica::replay(ChangeRecord& record, Effects& effects) {
+  if (!record.facts.empty()) facts_ = std::move(record.facts);
+  if (!record.founders.empty()) {
+    members_ = {{0, std::make_shared<const Membership>(*decode_reconfiguration(record.founders))}};
+  }
+  for (EntryIndex index = record.first; LogEntry & entry : record.entries) {
+    const bool stale = index <= commit_;
+    if (!stale && index <= log_.last()) truncate(index, effects);
+    const bool gap = index > log_.last() + 1;
+    PARLEY_ASSERT(!gap || setting_.forgets_entries || setting_.trims_without_snapshot ||
+                  setting_.snapshots_without_tail);
+    if (!stale && !gap) append(std::move(entry));
+    ++index;
+  }
+  commit_to(std::min(record.commit, log_.last()), effects, [](EntryIndex, Bytes) {});
+}
+
+inline void LogReplica::append(LogEntry entry) {
+  if (entry.kind == EntryKind::Members) {
+    std::optional<Membership> next = decode_reconfiguration(entry.bytes);
+    PARLEY_ASSERT(next.has_value());  // Decoders of entries refuse any other.
+    members_.push_back({log_.last() + 1, std::make_shared<const Membership>(*std::move(next))});
+  }
+  log_.append(std::move(entry));
+}
+
+/// Effect: this entry and all after it are gone, with the members they named.
+inline void LogReplica::truncate(EntryIndex index, Effects& effects) {
+  PARLEY_ASSERT(index > commit_);
+  effects.push_back(Note{setting_.suffix_dropped, {index, log_.last()}});
+  log_.truncate(index);
+  durable_ = std::min(durable_, index - 1);
+  while (members_.back().index >= index) members_.pop_back();
+}
+
+inline std::optional<EntryIndex> LogReplica::merge(EntryIndex first, std::vector<LogEntry>& entries,
+                                                   Effects& effects) {
+  EntryIndex added = 0;
+  for (EntryIndex index = first; LogEntry & entry : entries) {
+    const EntryIndex here = index++;
+    if (here <= log_.base()) continue;
+    if (here <= log_.last()) {
+      if (log_.time_at(here) == entry.time) continue;
+      if (here <= commit_) return std::nullopt;
+      truncate(here, effects);
+    }
+    if (entry.time < log_.tip().time) return std::nullopt;
+    if (added == 0) added = here;
+    append(std::move(entry));
+  }
+  if (added > 0) incoming_.reset();  // Whoever sends entries sends no image.
+  return added;
+}
+
+template <class Answer>
+void LogReplica::commit_to(EntryIndex index, Effects& effects, Answer&& answer) {
+  if (index <= commit_) return;
+  PARLEY_ASSERT(index <= log_.last());
+  const Position place = log_.position_at(index);
+  effects.push_back(Note{&ado_notes::commit_claim, {place.time, place.version, 0}});
+  while (commit_ < index) {
+    const LogEntry& entry = log_.entry(++commit_);
+    Bytes result;
+    if (entry.kind == EntryKind::Method) {
+      result = state_->apply(entry.bytes);
+      effects.push_back(Decide{++methods_, entry.bytes});
+    }
+    answer(commit_, std::move(result));
+  }
+}
+
+inline void LogReplica::write(const SharedBytes& record, Effects& effects) {
+  ++last_record_.value;
+  record_bytes_ += record.size();
+  effects.push_back(Persist{Append{record}});
+}
+
+inline void LogReplica::persist(Effects& effects) {
+  if (!facts_changed_ && durable_ == log_.last()) return;
+  ChangeRecord record{.commit = commit_};
+  if (std::exchange(facts_changed_, false)) record.facts = facts_;
+  if (is_new()) record.founders = encode_reconfiguration(*members_.front().members);
+  const EntryIndex before = std::exchange(durable_, log_.last());
+  if (before < durable_ && !setting_.forgets_entries) {
+    record.first = before + 1;
+    record.entries = log_.entries_between(before, durable_);
+  }
+  write(encode_record(record), effects);
+}
+
+inline void LogReplica::compact(std::optional<EntryIndex> needed, Effects& effects) {
+  bound_memory(needed);
+  if (!compaction_) {
+    // As much as the last image took is logged before the next begins: half of what is
+    // written is the log itself.
+    const bool due = record_bytes_ >= std::max(setting_.snapshot_after, image_bytes_);
+    // Entries that are not durable yet wait for their backend, which says what that means.
+    if (!due || incoming_ || is_new() || durable_ != log_.last()) return;
+    begin_compaction(effects);
+  }
+  // Twice as fast as the log grows, so that it ends before the next is due.
+  const std::uint64_t logged = record_bytes_;
+  while (!compaction_->image.finished() && compaction_->written <= 2 * logged) {
+    const SharedBytes part = compaction_->image.next();
+    compaction_->written += part.size();
+    write(encode_record(ImageRecord{compaction_->after, part}), effects);
+  }
+  record_bytes_ = logged;  // Without the image.
+  if (!compaction_->image.finished()) return;
+  const Compaction done = *std::move(compaction_);
+  compaction_.reset();
+  image_bytes_ = done.written;
+  write_snapshot(done.after, LogIndex{done.after.value + 1}, effects);
+  effects.push_back(Note{setting_.compacted, {done.image.place().index, done.after.value}});
+  // A node that is no further behind than the previous image is sent entries.
+  drop_entries(image_index_, needed);
+  image_index_ = done.image.place().index;
+}
+
+inline void LogReplica::begin_compaction(Effects& effects) {
+  persist(effects);
+  record_bytes_ = 0;
+  compaction_.emplace(last_record_, ImageParts{place(), *state_});
+  // The image does not have them, and the records that do will go.
+  if (!setting_.snapshots_without_tail) durable_ = commit_;
+  persist(effects);
+}
+
+/// Effect: the image in the records after that one stands for it and all before.
+inline void LogReplica::write_snapshot(LogIndex after, LogIndex replay_from,
+                                       Effects& effects) const {
+  if (!setting_.trims_without_snapshot) {
+    effects.push_back(Persist{Snapshot{after, {encode_head({facts_, replay_from})}}});
+  }
+  effects.push_back(Persist{TrimPrefix{after}});
+}
+
+/// Drops entries up to `through` from memory, except for those after `needed` within the limit.
+inline void LogReplica::drop_entries(EntryIndex through, std::optional<EntryIndex> needed) {
+  if (needed && *needed < through && *needed >= log_.base()) {
+    const std::uint64_t limit =
+        std::max(intervals_kept * setting_.snapshot_after, 2 * image_bytes_);
+    if (log_.bytes_between(*needed, log_.last()) <= limit) through = *needed;
+  }
+  if (through <= log_.base()) return;
+  log_.drop_through(through);
+  while (members_.size() > 1 && members_[1].index <= through) members_.erase(members_.begin());
+}
+
+/// The log on disk grows as large as the state between two images. In memory the applied entries
+/// are bounded by a fraction of that.
+inline void LogReplica::bound_memory(std::optional<EntryIndex> needed) {
+  constexpr std::uint64_t bound_min = std::uint64_t{4} << 20;
+  const std::uint64_t bound = std::max({3 * setting_.snapshot_after, image_bytes_ / 8, bound_min});
+  const EntryIndex applied = std::max(std::min(commit_, durable_), log_.base());
+  if (log_.bytes_between(log_.base(), applied) <= bound) return;
+  // A binary search, because entries that are needed keep the log over the bound for many steps.
+  EntryIndex over = log_.base();
+  EntryIndex within = applied;
+  while (within - over > 1) {
+    const EntryIndex middle = over + (within - over) / 2;
+    (log_.bytes_between(middle, applied) > bound ? over : within) = middle;
+  }
+  drop_entries(within, needed);
+}
+
+inline bool LogReplica::take_part(const ImagePart& part, Effects& effects) {
+  if (parts_of(part.index, part.time) == 0) {
+    incoming_ = Incoming{part.index, part.time, last_record_};
+  }
+  write(encode_record(ImageRecord{incoming_->after, part.bytes}), effects);
+  incoming_->parts.push_back(part.bytes);
+  if (!part.last) return true;
+  Incoming whole = *std::move(incoming_);
+  incoming_.reset();
+  // Each part is freed as the state grows by it.
+  SharedBytes current;
+  std::uint64_t size = 0;
+  const auto next_part = [&]() -> ByteView {
+    if (whole.parts.empty()) return {};
+    current = std::move(whole.parts.front());
+    whole.parts.pop_front();
+    size += current.size();
+    return current;
+  };
+  OwnObject state{initial_};
+  const std::optional<ImagePlace> place = restore_image(next_part, setting_.times, *state);
+  const bool sound = place && place->index == part.index && place->position.time == part.time;
+  if (!sound || !take_image(*place, std::move(state))) return false;
+  compaction_.reset();
+  record_bytes_ = 0;
+  image_bytes_ = size;
+  // What the log has after the image, and nothing else that older records say.
+  const LogIndex replay_from{last_record_.value + 1};
+  durable_ = commit_;
+  persist(effects);
+  write_snapshot(whole.after, replay_from, effects);
+  return true;
+}
+
+/// Effect: the state, the log and the members are those of the image, and what the log
+/// has after it. False, and no effect, if its members are malformed.
+inline bool LogReplica::take_image(const ImagePlace& place, OwnObject state) {
+  std::optional<Membership> members = decode_reconfiguration(place.members);
+  if (!members) return false;
+  state_ = std::move(state);
+  const EntryIndex index = place.index;
+  methods_ = place.methods;
+  commit_ = index;
+  image_index_ = index;
+  log_.begin_after(index, place.position);
+  std::erase_if(members_,
+                [&](const MembersAt& at) { return at.index <= index || at.index > log_.last(); });
+  members_.insert(members_.begin(),
+                  {index, std::make_shared<const Membership>(*std::move(members))});
+  return true;
+}
+
+inline void LogReplica::encode(StateWriter& out) const {
+  out.bytes(facts_);
+  out.varint(log_.base());
+  write_position(out, log_.position_at(log_.base()));
+  write_entries(out, log_.entries_between(log_.base(), log_.last()));
+  out.varint(members_.size());
+  for (const MembersAt& at : members_) {
+    out.varint(at.index);
+    out.bytes(encode_reconfiguration(*at.members));
+  }
+  out.varint(commit_);
+  out.varint(methods_);
+  Bytes object;
+  state_->snapshot(object);
+  out.bytes(object);
+  for (const std::uint64_t number :
+       {durable_, last_record_.value, record_bytes_, image_bytes_, image_index_}) {
+    out.varint(number);
+  }
+  out.flag(incoming_.has_value());
+  if (incoming_) {
+    out.varint(incoming_->index);
+    out.varint(incoming_->time);
+    out.varint(incoming_->after.value);
+    out.varint(incoming_->parts.size());
+    for (const SharedBytes& part : incoming_->parts) out.bytes(part);
+  }
+  out.flag(compaction_.has_value());
+  if (!compaction_) return;
+  out.varint(compaction_->after.value);
+  out.varint(compaction_->image.place().index);
+  out.varint(compaction_->written);
+}
+
+}  // namespace parley

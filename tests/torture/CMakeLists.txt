@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# The fault campaign: real nodes, hurt while clients write and read.
+file(GLOB torture_sources CONFIGURE_DEPENDS *.cc)
+list(FILTER torture_sources EXCLUDE REGEX "/main[.]cc$")
+add_library(parley_torture_campaign STATIC ${torture_sources})
+target_link_libraries(parley_torture_campaign PUBLIC parley_lab fmt::fmt)
+add_executable(parley_torture main.cc)
+target_link_libraries(parley_torture PRIVATE parley_torture_campaign)

@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/os/event_loop.h"
+
+#include <gtest/gtest.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <filesystem>
+#include <fstream>
+#include <optional>
+#include <thread>
+
+namespace parley {
+namespace {
+
+class EventLoopTest : public testing::Test {
+ protected:
+  EventLoopTest() { EXPECT_EQ(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends_), 0); }
+  ~EventLoopTest() override {
+    if (ends_[1] >= 0) ::close(ends_[1]);
+  }
+
+  /// The end at `ends_[0]`, owned by the descriptor.
+  Descriptor descriptor(
+      Task on_readable, Task on_writable = [] {}) {
+    return {loop_, ends_[0], std::move(on_readable), std::move(on_writable)};
+  }
+  void send() const { EXPECT_EQ(::write(ends_[1], "x", 1), 1); }
+  /// Runs until all that is ready now has had its turn: with what ends the run, the
+  /// loop hears of all the rest.
+  void run_ready() {
+    int pipe[2];
+    ASSERT_EQ(::pipe(pipe), 0);
+    Descriptor end{loop_, pipe[0], [this] { loop_.stop(); }, [] {}};
+    end.await_readable();
+    ASSERT_EQ(::write(pipe[1], "x", 1), 1);
+    loop_.run();
+    ::close(pipe[1]);
+  }
+
+  EventLoop loop_;
+  int ends_[2] = {-1, -1};
+};
+
+TEST_F(EventLoopTest, TasksRunInOrderAndStopKeepsTheRest) {
+  std::vector<int> ran;
+  loop_.post([&] {
+    ran.push_back(1);
+    loop_.post([&] { ran.push_back(3); });
+  });
+  loop_.post([&] {
+    ran.push_back(2);
+    loop_.stop();
+  });
+  loop_.run();
+  EXPECT_EQ(ran, (std::vector{1, 2}));
+  loop_.post([&] { loop_.stop(); });
+  loop_.run();
+  EXPECT_EQ(ran, (std::vector{1, 2, 3}));
+}
+
+TEST_F(EventLoopTest, ATaskOfAnotherThreadWakesASleepingLoop) {
+  std::thread other{[&] { loop_.post([&] { loop_.stop(); }); }};
+  loop_.run();
+  other.join();
+}
+
+// libfaketime shifts an absolute deadline by its wall-clock offset, and no timer fires any more.
+TEST_F(EventLoopTest, AnOverdueTimerIsArmedWithARelativeDeadline) {
+  LoopTimer overdue{loop_, [&] { loop_.stop(); }};
+  overdue.start_at(SteadyClock::now() - std::chrono::seconds{1});
+  std::vector<std::string> flags;
+  for (const auto& descriptor : std::filesystem::directory_iterator{"/proc/self/fdinfo"}) {
+    std::ifstream info{descriptor.path()};
+    for (std::string line; std::getline(info, line);) {
+      if (line.starts_with("settime flags:")) flags.push_back(line);
+    }
+  }
+  loop_.run();
+  if (flags.empty()) GTEST_SKIP() << "this kernel does not show the flags of a timerfd";
+  for (const std::string& line : flags) EXPECT_EQ(line, "settime flags: 00");
+}
+
+TEST_F(EventLoopTest, TimersFireOnceInTheirOrder) {
+  std::vector<int> fired;
+  LoopTimer late{loop_, [&] {
+                   fired.push_back(3);
+                   loop_.stop();
+                 }};
+  LoopTimer moved{loop_, [&] { fired.push_back(2); }};
+  LoopTimer cancelled{loop_, [&] { fired.push_back(0); }};
+  LoopTimer early{loop_, [&] { fired.push_back(1); }};
+  const auto now = SteadyClock::now();
+  moved.start_at(now);
+  late.start_at(now + std::chrono::milliseconds{3});
+  cancelled.start_at(now);
+  early.start_at(now + std::chrono::milliseconds{1});
+  moved.start_at(now + std::chrono::milliseconds{2});
+  cancelled.cancel();
+  loop_.run();
+  EXPECT_EQ(fired, (std::vector{1, 2, 3}));
+}
+
+TEST_F(EventLoopTest, ReadinessIsToldOnceForEachWait) {
+  int told = 0;
+  Descriptor socket = descriptor([&] { ++told; });
+  send();
+  run_ready();
+  EXPECT_EQ(told, 0) << "nobody waited";
+  socket.await_readable();
+  socket.await_readable();
+  run_ready();
+  EXPECT_EQ(told, 1);
+  socket.await_readable();
+  run_ready();
+  EXPECT_EQ(told, 2) << "it was not read, so it is still readable";
+}
+
+// Goal: what a driver does once for a wake-up comes after all that it brought.
+TEST_F(EventLoopTest, APostedTaskRunsBehindWhatIsReady) {
+  std::vector<int> ran;
+  const Task task = [&] {
+    ran.push_back(1);
+    if (ran.size() == 1) loop_.post([&] { ran.push_back(2); });
+  };
+  Descriptor socket = descriptor(task, task);
+  int pipe[2];
+  ASSERT_EQ(::pipe(pipe), 0);
+  Descriptor writer{loop_, pipe[1], [] {}, task};
+  socket.await_writable();
+  writer.await_writable();
+  run_ready();
+  loop_.post([&] { loop_.stop(); });
+  loop_.run();
+  EXPECT_EQ(ran, (std::vector{1, 1, 2}));
+  ::close(pipe[0]);
+}
+
+TEST_F(EventLoopTest, ReadingAndWritingAreWaitedForApart) {
+  int reads = 0;
+  int writes = 0;
+  Descriptor socket = descriptor([&] { ++reads; }, [&] { ++writes; });
+  socket.await_writable();
+  socket.await_readable();
+  run_ready();
+  EXPECT_EQ(writes, 1);
+  EXPECT_EQ(reads, 0);
+  send();
+  run_ready();
+  EXPECT_EQ(writes, 1);
+  EXPECT_EQ(reads, 1);
+}
+
+TEST_F(EventLoopTest, ATaskMayDestroyTheDescriptorThatCallsIt) {
+  std::optional<Descriptor> socket;
+  int told = 0;
+  const Task end = [&] {
+    ++told;
+    socket.reset();
+  };
+  socket.emplace(descriptor(end, end));
+  socket->await_readable();
+  socket->await_writable();
+  send();
+  run_ready();
+  EXPECT_EQ(told, 1);
+}
+
+TEST_F(EventLoopTest, AClosedDescriptorIsNotTold) {
+  int told = 0;
+  Descriptor socket = descriptor([&] { ++told; });
+  socket.await_readable();
+  send();
+  socket.close();
+  run_ready();
+  EXPECT_EQ(told, 0);
+}
+
+TEST_F(EventLoopTest, TheEndOfAConnectionIsReadable) {
+  bool ended = false;
+  Descriptor socket = descriptor([&] {
+    char byte = 0;
+    ended = ::read(ends_[0], &byte, 1) == 0;
+  });
+  socket.await_readable();
+  ::close(std::exchange(ends_[1], -1));
+  run_ready();
+  EXPECT_TRUE(ended);
+}
+
+TEST_F(EventLoopTest, SignalsComeToTheLoop) {
+  std::vector<int> came;
+  loop_.handle_signals({SIGUSR1, SIGUSR2}, [&](int number) {
+    came.push_back(number);
+    if (came.size() == 2) loop_.stop();
+  });
+  std::raise(SIGUSR1);
+  std::raise(SIGUSR2);
+  loop_.run();
+  EXPECT_EQ(came, (std::vector{SIGUSR1, SIGUSR2}));
+  std::signal(SIGUSR1, SIG_DFL);
+  std::signal(SIGUSR2, SIG_DFL);
+}
+
+}  // namespace
+}  // namespace parley

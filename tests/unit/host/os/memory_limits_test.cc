@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/os/memory_limits.h"
+
+#include <gtest/gtest.h>
+
+#include <fstream>
+
+#include "tests/unit/host/node/host_fixture.h"
+
+namespace parley::memory_limits_test {
+namespace {
+
+constexpr std::uint64_t mib = std::uint64_t{1} << 20;
+
+class CgroupTest : public ::testing::Test {
+ protected:
+  void write(const std::string& path, const std::string& text) {
+    std::filesystem::create_directories((root_.path() / path).parent_path());
+    std::ofstream{root_.path() / path} << text;
+  }
+  std::optional<std::uint64_t> limit() const { return read_cgroup_memory_limit(root_.path()); }
+
+ private:
+  host_test::TemporaryDirectory root_;
+};
+
+TEST_F(CgroupTest, Version2TakesTheLowestLimitOfAllAncestors) {
+  EXPECT_EQ(limit(), std::nullopt);
+  write("proc/self/cgroup", "0::/system.slice/parley.service\n");
+  write("sys/fs/cgroup/system.slice/parley.service/memory.max", "max\n");
+  EXPECT_EQ(limit(), std::nullopt);
+  write("sys/fs/cgroup/system.slice/memory.max", "5000\n");
+  write("sys/fs/cgroup/memory.max", "9000\n");
+  EXPECT_EQ(limit(), 5000u);
+}
+
+TEST_F(CgroupTest, Version1IsFoundInAContainerThatSeesOnlyItsOwnGroup) {
+  write("proc/self/cgroup", "5:cpu,cpuacct:/docker/abc\n4:memory:/docker/abc\n0::/\n");
+  write("sys/fs/cgroup/memory/memory.limit_in_bytes", "7000\n");
+  EXPECT_EQ(limit(), 7000u);
+}
+
+TEST(DefaultQuotaTest, TheTightestLimitDecidesAndIsShared) {
+  EXPECT_EQ(default_memory_quota({.physical = 1024 * mib}, {}), 120 * mib);
+  EXPECT_EQ(default_memory_quota({.physical = 8192 * mib, .cgroup = 1024 * mib}, {}), 120 * mib);
+  EXPECT_EQ(default_memory_quota({.physical = 3072 * mib}, {.on_machine = 3}), 120 * mib);
+  const MemoryLimits capped{.physical = 8192 * mib, .address_space = 300 * mib};
+  EXPECT_EQ(default_memory_quota(capped, {}), 34 * mib);
+  EXPECT_EQ(default_memory_quota(capped, {3, 3}), 9 * mib);
+  EXPECT_EQ(default_memory_quota({.physical = mib}, {}), mib);
+}
+
+}  // namespace
+}  // namespace parley::memory_limits_test

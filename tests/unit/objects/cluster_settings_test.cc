@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "core/objects/cluster_settings.h"
+
+#include <gtest/gtest.h>
+
+#include "core/objects/quota_offers.h"
+#include "core/objects/session_object.h"
+#include "tests/fixtures/counter_object.h"
+
+namespace parley::cluster_settings_test {
+namespace {
+
+constexpr PrincipalId a{0};
+constexpr PrincipalId b{1};
+constexpr PrincipalId c{2};
+
+/// Answers with the version that it applies a method under.
+class VersionEcho final : public testing::CounterObject {
+ public:
+  Bytes apply(ByteView method) override {
+    CounterObject::apply(method);
+    return to_bytes(std::to_string(version_));
+  }
+  std::unique_ptr<Object> clone() const override { return std::make_unique<VersionEcho>(*this); }
+  void set_cluster_version(std::uint32_t version) override { version_ = version; }
+
+ private:
+  std::uint32_t version_ = 1;
+};
+
+struct Replica {
+  explicit Replica(std::uint32_t supported = cluster_version_supported)
+      : object{std::make_unique<VersionEcho>(), supported} {}
+
+  std::string run(std::string_view method, std::uint32_t version = 0) {
+    const Bytes plain = plain_method(view_of(method));
+    return object.describe(
+        object.apply(version == 0 ? plain : method_with_settings({version}, plain)));
+  }
+  std::uint32_t announce(PrincipalId node, std::uint32_t supported, std::uint64_t epoch = 1,
+                         const PrincipalSet& members = {a, b, c}) {
+    const Bytes result = object.apply(announce_method({node, supported, epoch, members}));
+    return decode_announced_session(result).value().version;
+  }
+  Bytes snapshot() const {
+    Bytes out;
+    object.snapshot(out);
+    return out;
+  }
+
+  SessionObject object;
+};
+
+TEST(ClusterVersionTest, EntriesOfVersion1GiveTheSnapshotOfThatVersion) {
+  Replica replica;
+  replica.object.apply(open_session_method());
+  EXPECT_EQ(replica.run("add"), "1");
+  Bytes expected{2, 0, 0, 0};
+  expected.resize(expected.size() + 17);  // No upload.
+  expected.push_back(1);
+  EXPECT_EQ(replica.snapshot(), expected);
+}
+
+TEST(ClusterVersionTest, TheFirstNewWriteRaisesTheVersionAndASnapshotKeepsIt) {
+  Replica replica;
+  const Bytes old = replica.snapshot();
+  EXPECT_EQ(replica.run("add", 2), "2");
+  EXPECT_EQ(replica.run("add"), "2");
+  Replica restored;
+  ASSERT_TRUE(restored.object.restore(replica.snapshot()));
+  EXPECT_EQ(restored.run("add"), "2");
+  ASSERT_TRUE(restored.object.restore(old));
+  EXPECT_EQ(restored.run("add"), "1");
+}
+
+TEST(ClusterVersionTest, AReadIsAnsweredUnderTheNewVersionAndChangesNothing) {
+  Replica replica;
+  const Bytes before = replica.snapshot();
+  EXPECT_TRUE(replica.object.reads_only(method_with_settings({}, plain_method(view_of("get")))));
+  EXPECT_EQ(replica.run("get", 2), "2");
+  EXPECT_EQ(replica.snapshot(), before);
+  EXPECT_EQ(replica.run("add"), "1");
+}
+
+TEST(ClusterVersionTest, ALaterVersionNeedsEveryMember) {
+  Replica replica{4};
+  EXPECT_EQ(replica.announce(a, 4), 2u);
+  EXPECT_EQ(replica.announce(b, 3), 2u);
+  EXPECT_EQ(replica.announce(PrincipalId{7}, 4), 2u) << "a node that is no member does not count";
+  EXPECT_EQ(replica.announce(b, 2), 2u);
+  EXPECT_EQ(replica.announce(c, 4), 2u) << "b was downgraded";
+  ASSERT_TRUE(replica.object.restore(replica.snapshot()));
+  EXPECT_EQ(replica.announce(b, 3), 3u);
+  EXPECT_EQ(replica.run("add", 2), "3");
+  EXPECT_EQ(replica.announce(b, 2), 3u) << "the version never goes down";
+}
+
+TEST(ClusterVersionTest, OnlyTheMembersOfTheLatestEpochCount) {
+  Replica replica{3};
+  EXPECT_EQ(replica.announce(a, 3, 5, {a, b, c}), 2u);
+  EXPECT_EQ(replica.announce(b, 3, 4, {a, b}), 2u);
+  EXPECT_EQ(replica.announce(b, 3, 6, {a, b}), 3u);
+}
+
+TEST(ClusterVersionDeathTest, ANodeStopsAtAVersionThatItDoesNotKnow) {
+  const auto stops = ::testing::ExitedWithCode(78);
+  const char* const message = "cluster version 3, and this release .* up to 2";
+  Replica newer{3};
+  newer.announce(a, 3, 1, {a});
+  EXPECT_EXIT(Replica{}.announce(a, 3, 1, {a}), stops, message);
+  EXPECT_EXIT(Replica{}.run("add", 3), stops, message);
+  EXPECT_EXIT(Replica{}.object.restore(newer.snapshot()), stops, message);
+}
+
+TEST(ClusterVersionTest, TruncatedSettingsAreRefused) {
+  Replica replica{3};
+  replica.announce(a, 3);
+  const Bytes whole = replica.snapshot();
+  for (std::size_t size = 0; size < whole.size(); ++size) {
+    EXPECT_FALSE(replica.object.restore(ByteView{whole}.first(size))) << size;
+  }
+  const Bytes method = announce_method({b, 3, 1, {b}});
+  for (std::size_t size = 0; size < method.size(); ++size) {
+    replica.object.apply(ByteView{method}.first(size));
+  }
+  EXPECT_EQ(replica.snapshot(), whole);
+}
+
+TEST(QuotaOffersTest, TheSmallestReplicaDecidesAndAMissingOneBlocksARaise) {
+  using Kind = QuotaProposal::Kind;
+  const Membership membership{.members = {a, b, c}};
+  QuotaOffers offers;
+  offers.set(PrincipalId{7}, {1});
+  EXPECT_EQ(offers.proposal(membership), QuotaProposal{}) << "a standby holds no data";
+  offers.set(a, {500});
+  offers.set(b, {400});
+  EXPECT_EQ(offers.proposal(membership), (QuotaProposal{Kind::Lower, 400}));
+  offers.set(c, {300});
+  EXPECT_EQ(offers.proposal(membership), (QuotaProposal{Kind::Set, 300}));
+  QuotaOffers configured;
+  configured.set(a, {900, true});
+  EXPECT_EQ(configured.proposal(membership), (QuotaProposal{Kind::Set, 900}));
+}
+
+}  // namespace
+}  // namespace parley::cluster_settings_test
