@@ -177,7 +177,8 @@ Result<std::unique_ptr<ReplayedLife>> ReplayedLife::open(const Tables& tables, c
     if (is_here) continue;
     return Error{ErrorCode::Configuration,
                  "trace: it was recorded with " + instance.name + ", " + instance.what +
-                     ", which this deployment does not have; replay it with the file it ran with"};
+                     ", which this deployment does not have; replay it with the deployment file "
+                     "that it was recorded with"};
   }
   return std::unique_ptr<ReplayedLife>{new ReplayedLife{tables, keys, std::move(reader)}};
 }
@@ -190,9 +191,9 @@ Result<bool> ReplayedLife::look() {
   const auto principals_count = static_cast<std::uint32_t>(tables_.deployment.principals.size());
   input_ = decode_input(event_.input, principals_count);
   const std::uint64_t step = steps_ + 1;
-  if (!input_) return unfit_trace(step, "its input does not decode");
+  if (!input_) return unfit_trace(step, "its input cannot be decoded");
   if ((step == 1) != std::holds_alternative<Boot>(*input_)) {
-    return unfit_trace(step, "expected a boot at the beginning and only there");
+    return unfit_trace(step, "expected a boot event at the beginning and nowhere else");
   }
   if (!fits(tables_, node_, *input_)) {
     return unfit_trace(step, "it names an instance that this deployment does not have");
@@ -212,8 +213,8 @@ bool ReplayedLife::step() {
   difference_ = {.step = steps_ + 1,
                  .at = event_.at,
                  .input = describe_input(tables_, *input_),
-                 .what = chooser_.followed() ? "the output has another digest"
-                                             : "it drew otherwise than recorded",
+                 .what = chooser_.followed() ? "the output has a different digest"
+                                             : "its random choices differ from the recorded ones",
                  .replayed = describe_output(tables_, output_)};
   for (const NamedNote& note : event_.notes) {
     difference_->recorded.push_back("note " + describe_note(note));

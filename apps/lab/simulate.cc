@@ -350,10 +350,10 @@ class Run final : public WorldObserver {
         if (plan_.expect_progress && !all_done()) {
           violate(Violation{
               "progress_after_heal",
-              "expected every caller to end within " + std::to_string(plan_.progress_ticks) +
-                  " ticks after the healing, found unfinished: " + callers_.unfinished() +
-                  processes_.unfinished() + trials_.unfinished() + hierarchies_.unfinished() +
-                  storage_.not_voting()});
+              "expected every caller to finish within " + std::to_string(plan_.progress_ticks) +
+                  " ticks after the faults were healed, found unfinished: " +
+                  callers_.unfinished() + processes_.unfinished() + trials_.unfinished() +
+                  hierarchies_.unfinished() + storage_.not_voting()});
         }
         world_.stop();
         return;
@@ -492,11 +492,13 @@ Status Simulator::check(const WorkloadPlan& workload) const {
     if (workload.asking == Asking::Submit) continue;
     if (dialect == nullptr) {
       if (workload.asking == Asking::Either) continue;
-      return wrong("name", "an object of a type that histories know, for calls",
+      return wrong("name",
+                   "an object of a type that the history checker supports, as 'call' requires",
                    object.object.name);
     }
     for (const std::string& method : workload.methods) {
-      if (!dialect->asked(method)) return wrong("methods", "calls that histories know", method);
+      if (!dialect->asked(method))
+        return wrong("methods", "calls that the history checker supports", method);
     }
   }
   return {};
@@ -534,7 +536,7 @@ std::vector<std::string> Simulator::left_out(const Plan& plan) const {
   for (const InstanceRoute& instance : tables_->instances) {
     if (!forgets(*tables_, instance)) continue;
     reasons.push_back("crash_restart: nodes of '" + instance.name + "' never crash: its store '" +
-                      instance.store.name + "' keeps nothing over a restart");
+                      instance.store.name + "' loses its data on a restart");
   }
   return reasons;
 }

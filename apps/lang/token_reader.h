@@ -45,7 +45,7 @@ class TokenReader {
   std::string found() const {
     const Token& token = peek();
     if (token.kind == TokenKind::End) return "the end of the source";
-    if (token.kind == TokenKind::Text) return "a text";
+    if (token.kind == TokenKind::Text) return "a string";
     if (token.kind == TokenKind::Code) return "a C++ body";
     return "'" + token.text + "'";
   }

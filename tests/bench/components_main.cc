@@ -151,7 +151,7 @@ std::string measure(ComponentCluster& cluster, const Exchange& exchange, const L
   for (std::uint32_t i = 0; i < cluster.processes(); ++i) cluster.start(i);
   const std::optional<double> started = wait_for_all(cluster);
   const auto missing = [&] {
-    return fmt::format("after {} s {} components of {} are there", start_patience,
+    return fmt::format("after {} s only {} of {} components are full members", start_patience,
                        cluster.full_members().value_or(0), cluster.components());
   };
   if (!started) return missing();
@@ -166,7 +166,7 @@ std::string measure(ComponentCluster& cluster, const Exchange& exchange, const L
   if (!load.judges) return {};
   const ComponentCluster::Verdict verdict = cluster.judge();
   if (!verdict.holds) return verdict.words;
-  fmt::print("  all there after {:.0f} s; {}", *started, verdict.words);
+  fmt::print("  all are full members after {:.0f} s; {}", *started, verdict.words);
   return {};
 }
 
@@ -174,7 +174,7 @@ int measure_all(const ClusterSetting& setting, const Load& load) {
   const std::filesystem::path folder =
       setting.folder / ("parley_components." + std::to_string(::getpid()));
   clean_up_on_signals(folder);
-  fmt::print("{} components in {} processes, {} every {}; {} messages in a round; {}\n",
+  fmt::print("{} components in {} processes, {} every {}; {} messages per round; {}\n",
              setting.components, setting.processes, setting.topology, setting.period, load.batch,
              PARLEY_BUILD_TYPE);
   fmt::print("{:<34} {:<8} {:>9} {:>8} {:>8} {:>8} {:>8} {:>6}\n", "protocol", "besides", "per s",
@@ -198,21 +198,22 @@ int run(int argc, char** argv) {
   // One disk would stand for those of all machines.
   ClusterSetting setting{.program = "", .folder = "/dev/shm"};
   Load load;
-  CLI::App app{"Protocols over properties on real processes"};
+  CLI::App app{"Benchmark .pf protocols on real processes"};
   app.add_option("--components", setting.components)->check(CLI::Range(4, 2'000));
   app.add_option("--processes", setting.processes)->check(CLI::Range(4, 200));
-  app.add_option("--port", setting.port, "The first of two for each component");
-  app.add_option("--program", setting.program, "One of them only");
-  app.add_option("--data", setting.folder, "Where the processes keep theirs")
+  app.add_option("--port", setting.port, "First port; each component uses two");
+  app.add_option("--program", setting.program, "Run only this program");
+  app.add_option("--data", setting.folder, "Directory for the processes' data")
       ->check(CLI::ExistingDirectory);
   app.add_option("--topology", setting.topology, "Plugin");
-  app.add_option("--period", setting.period, "Between rounds");
-  app.add_option("--seconds", load.seconds, "Of each row");
+  app.add_option("--period", setting.period, "Time between rounds");
+  app.add_option("--seconds", load.seconds, "Duration of each row, in seconds");
   app.add_option("--every", load.every,
-                 "Seconds between two kills in the second row, and two joins in the third; 0: "
-                 "there is only the first");
-  app.add_option("--batch", load.batch, "Messages in a round");
-  app.add_flag("--judge,!--no-judge", load.judges, "Hold it against what the program promises");
+                 "Seconds between kills in the second row and between joins in the third; 0 runs "
+                 "only the first row");
+  app.add_option("--batch", load.batch, "Messages per round");
+  app.add_flag("--judge,!--no-judge", load.judges,
+               "Check the run against the program's guarantees");
   CLI11_PARSE(app, argc, argv);
   return measure_all(setting, load);
 }

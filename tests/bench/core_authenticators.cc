@@ -62,7 +62,7 @@ void check(benchmark::State& state, const Plugin* plugin) {
   const Bytes message(static_cast<std::size_t>(state.range(0)), 0x5A);
   const auto evidence = pair.sealing->seal(message, {verifier});
   if (!evidence || !pair.checking->check(issuer, message, *evidence)) {
-    state.SkipWithError("its own evidence does not convince");
+    state.SkipWithError("the authenticator rejects its own evidence");
     return;
   }
   for (auto _ : state) {

@@ -12,6 +12,7 @@
 
 #include "core/api/toolchain.h"
 #include "tests/bench/core_setting.h"
+#include "tests/support/directories.h"
 
 namespace parley::bench {
 namespace {
@@ -63,8 +64,8 @@ void print_configuration() {
   fmt::print("parley core benchmarks\n");
   fmt::print("  build       {}, {}\n", PARLEY_BUILD_TYPE, PARLEY_TOOLCHAIN);
   fmt::print("  machine     {}, {} threads\n", processor(), std::thread::hardware_concurrency());
-  fmt::print("  data        {}\n", PARLEY_BUILD_DIR "/bench-data");
-  fmt::print("  plugins     every one at its default configuration:\n");
+  fmt::print("  data        {}\n", build_root() + "/bench-data");
+  fmt::print("  plugins     each with its default configuration:\n");
   for (std::uint32_t kind = 1; kind <= PARLEY_KIND_COMPONENT; ++kind) {
     for (const Plugin* plugin : catalogue().of_kind(static_cast<parley_kind>(kind))) {
       fmt::print("              {} {} {}\n", kind_name(plugin->descriptor->kind),
@@ -72,7 +73,8 @@ void print_configuration() {
     }
   }
   fmt::print(
-      "  deployment  of explorer and simulator; with hmac_sha256 where that is said:\n\n{}\n",
+      "  deployment  for the explorer and simulator, with hmac_sha256 where noted:\n\n"
+      "{}\n",
       register_of_three_toml("ideal"));
 }
 

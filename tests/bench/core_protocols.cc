@@ -11,6 +11,7 @@
 #include "core/loader/loader.h"
 #include "tests/bench/core_setting.h"
 #include "tests/fixtures/properties/coordinated_phases.h"
+#include "tests/support/directories.h"
 
 namespace parley::bench {
 namespace {
@@ -83,7 +84,7 @@ void measure_phases(benchmark::State& state, const Protocol& protocol) {
   for (auto _ : state) both.go_round();
   // Each round is a phase of both.
   if (both.phases() < 2 * static_cast<std::int64_t>(state.iterations()) - 2) {
-    state.SkipWithError("components do not go through phases");
+    state.SkipWithError("the components do not advance through the phases");
   }
   state.SetItemsProcessed(2 * static_cast<std::int64_t>(state.iterations()));
 }
@@ -91,7 +92,7 @@ void measure_phases(benchmark::State& state, const Protocol& protocol) {
 /// Never unloaded.
 const ProgramFactory& compiled_phases() {
   static const LoadedPlugins* const loaded = new LoadedPlugins(load_plugins(
-      scan_plugins(std::vector<std::filesystem::path>{PARLEY_BUILD_DIR "/bench_plugins"})));
+      scan_plugins(std::vector<std::filesystem::path>{build_root() + "/bench_plugins"})));
   const ProgramFactory* factory = loaded->catalogue.program("compiled_phases");
   PARLEY_ASSERT(factory != nullptr);
   return *factory;
@@ -117,7 +118,7 @@ void register_protocols(std::vector<Ratio>& ratios) {
         names[i], [i](benchmark::State& state) { measure_phases(state, *forms[i].front()); });
   }
   ratios.push_back({"CoordinatedPhases: compiled / interpreted", names[0], names[2]});
-  ratios.push_back({"CoordinatedPhases: compiled / written by hand", names[0], names[1]});
+  ratios.push_back({"CoordinatedPhases: compiled / hand-written", names[0], names[1]});
 }
 
 }  // namespace parley::bench

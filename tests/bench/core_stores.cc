@@ -10,6 +10,7 @@
 
 #include "apps/lab/conformance/default_config.h"
 #include "tests/bench/core_setting.h"
+#include "tests/support/directories.h"
 
 namespace parley::bench {
 namespace {
@@ -21,7 +22,7 @@ constexpr std::size_t record_size = 128;
 /// An empty folder on the build's file system, gone when done.
 class Folder {
  public:
-  explicit Folder(const std::string& name) : path_(fs::path(PARLEY_BUILD_DIR) / "bench-data") {
+  explicit Folder(const std::string& name) : path_(fs::path(build_root()) / "bench-data") {
     path_ /= name + "-" + std::to_string(getpid());
     fs::remove_all(path_);
     fs::create_directories(path_);
@@ -42,7 +43,7 @@ void bare(benchmark::State& state) {
     const bool written =
         write(file, batch.data(), batch.size()) == static_cast<ssize_t>(batch.size());
     if (!written || fdatasync(file) != 0) {
-      state.SkipWithError("the disk refuses");
+      state.SkipWithError("the disk write failed");
       break;
     }
   }
@@ -65,7 +66,7 @@ void append_and_sync(benchmark::State& state, const Plugin* plugin) {
                                        {InstanceId{1}, Persist{Append{record}}});
   for (auto _ : state) {
     if (!store->append(batch) || !store->sync()) {
-      state.SkipWithError("the store refuses");
+      state.SkipWithError("the store returned an error");
       break;
     }
   }

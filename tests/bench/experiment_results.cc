@@ -81,7 +81,7 @@ ExperimentResults::ExperimentResults(std::filesystem::path folder, const json& a
   const std::string program = program_digest();
   if (in && all_["program"] != program) {
     std::filesystem::rename(folder_ / "experiments.json", folder_ / "experiments.before.json");
-    fmt::print("what other code has measured is in experiments.before.json now\n");
+    fmt::print("results from a different build were moved to experiments.before.json\n");
     all_ = json::object();
   }
   all_.update(about);
@@ -124,9 +124,10 @@ void ExperimentResults::draw(const Experiment& experiment) {
       panels.push_back(panel_of(experiment, entry(experiment)["points"], figure));
     }
   }
-  std::ofstream{folder_ / fmt::format("{}.svg", experiment.name)} << draw_chart(
-      experiment.title, std::move(panels),
-      "Dots are medians over seeds, whiskers reach to the least and the most; dashes: the paper");
+  std::ofstream{folder_ / fmt::format("{}.svg", experiment.name)}
+      << draw_chart(experiment.title, std::move(panels),
+                    "Dots are medians over seeds, whiskers show the minimum and maximum, dashed "
+                    "lines are the paper's results");
 }
 
 std::uint64_t ExperimentResults::runs_with(const char* figure) const {

@@ -15,6 +15,7 @@
 #include "tests/fixtures/properties/coordinated_phases.h"
 #include "tests/fixtures/properties/two_phase_commit.h"
 #include "tests/fuzz/programs/compiled_programs.h"
+#include "tests/support/directories.h"
 
 namespace parley::bench {
 namespace {
@@ -34,7 +35,7 @@ struct Request {
   std::uint32_t seconds = 0;  ///< Of virtual time; 0: as each experiment has it.
   std::uint32_t threads = std::max(1U, std::thread::hardware_concurrency());
   std::string revision{};  ///< Of the sources.
-  std::filesystem::path out = PARLEY_BUILD_DIR "/bench/experiments";
+  std::filesystem::path out = build_root() + "/bench/experiments";
 };
 
 /// False: the option is unknown or its value makes no sense.
@@ -113,9 +114,10 @@ void print_row(const json& point) {
       most("violations"), point["runs"].size());
   if (point.contains("parts_us")) {
     const json& parts = point["parts_us"];
-    fmt::print("{:>31} {:.2f} us of a token aggregate, {:.2f} disseminate; inputs take {:.2f}\n",
-               "", parts["aggregation"].get<double>(), parts["dissemination"].get<double>(),
-               parts["inputs"].get<double>());
+    fmt::print(
+        "{:>31} per token: {:.2f} us to aggregate, {:.2f} to disseminate, {:.2f} for inputs\n", "",
+        parts["aggregation"].get<double>(), parts["dissemination"].get<double>(),
+        parts["inputs"].get<double>());
   }
   std::fflush(stdout);
 }
@@ -168,8 +170,8 @@ int run(const Request& request) {
   const std::uint64_t violated = results.runs_with("violations");
   const std::uint64_t behind = results.runs_with("undecided");
   fmt::print(
-      "\n{} runs with violations, {} that did not keep up, {} MB of memory; figures and pictures "
-      "are in {}\n",
+      "\n{} runs with violations, {} that did not keep up, {} MB of memory; results and charts are "
+      "in {}\n",
       violated, behind, resident_megabytes(), request.out.string());
   return violated + behind == 0 ? 0 : 1;
 }
@@ -181,7 +183,7 @@ int main(int argc, char** argv) {
   parley::bench::Request request;
   for (int i = 1; i < argc; i += 2) {
     if (i + 1 < argc && parley::bench::take_option(argv[i], argv[i + 1], request)) continue;
-    fmt::print(stderr, "bench_experiments: did not understand '{}'\n{}", argv[i],
+    fmt::print(stderr, "bench_experiments: invalid argument '{}'\n{}", argv[i],
                parley::bench::usage);
     return parley::bench::exit_usage;
   }

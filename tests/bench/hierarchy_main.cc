@@ -58,8 +58,9 @@ bool measure(const LargeHierarchySetting& setting, std::uint64_t seconds, std::s
 /// `components`: only a hierarchy of so many, for so many seconds; 0: several.
 int run(std::uint32_t components, std::uint64_t seconds) {
   fmt::print(
-      "CoordinatedPhases on rings of 8, 10 tokens a second, 10 ms to a neighbour, repair in 5 s\n"
-      "{}\n{:>9} {:>6} {:>7} {:>8} {:>8} {:>8} {:>8} {:>8} {:>7} {:>8} {:>10} {:>7}\n",
+      "CoordinatedPhases on rings of 8, 10 tokens per second, 10 ms to a neighbour, repair in 5 s\n"
+      "{}\n"
+      "{:>9} {:>6} {:>7} {:>8} {:>8} {:>8} {:>8} {:>8} {:>7} {:>8} {:>10} {:>7}\n",
       PARLEY_BUILD_TYPE, "members", "fail", "threads", "s/phase", "longest", "wall s/s", "cpu s/s",
       "ns/token", "B/token", "crashes", "violations", "MB");
   const std::size_t processors = std::max(1U, std::thread::hardware_concurrency());

@@ -12,6 +12,7 @@
 
 #include "tests/bench/kv/machine.h"
 #include "tests/bench/kv/setting.h"
+#include "tests/support/directories.h"
 
 namespace parley::bench {
 namespace {
@@ -123,9 +124,9 @@ bool write_file(const std::filesystem::path& path, const std::string& text) {
 }
 
 int run(Setting setting) {
-  if (setting.build.empty()) setting.build = PARLEY_BUILD_DIR;
-  if (setting.out.empty()) setting.out = PARLEY_BUILD_DIR "/bench";
-  if (setting.data.empty()) setting.data = PARLEY_BUILD_DIR;
+  if (setting.build.empty()) setting.build = build_root();
+  if (setting.out.empty()) setting.out = build_root() + "/bench";
+  if (setting.data.empty()) setting.data = build_root();
   setting.data /= "bench_kv." + std::to_string(::getpid());
   std::filesystem::create_directories(setting.out);
   std::filesystem::create_directories(setting.data);
@@ -148,7 +149,7 @@ int run(Setting setting) {
     written = write_file(setting.out / "kv.svg", picture) && written;
   }
   const bool whole = text.find("\"not_measured\"") == std::string::npos;
-  if (!whole) fmt::print(stderr, "bench_kv: not everything was measured, see above\n");
+  if (!whole) fmt::print(stderr, "bench_kv: some measurements failed; see above\n");
   return written && whole ? 0 : 1;
 }
 
@@ -161,7 +162,7 @@ int main(int argc, char** argv) {
   std::setvbuf(stdout, nullptr, _IOLBF, 0);
   bench::Setting setting;
   if (const auto wrong = bench::read_arguments({argv + 1, argv + argc}, setting)) {
-    fmt::print(stderr, "bench_kv: cannot make sense of '{}'\n{}", *wrong, bench::usage);
+    fmt::print(stderr, "bench_kv: invalid argument '{}'\n{}", *wrong, bench::usage);
     return bench::exit_usage;
   }
   return bench::run(std::move(setting));

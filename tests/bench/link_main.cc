@@ -25,6 +25,7 @@
 #include "tests/bench/echo/echo.h"
 #include "tests/bench/link_asio_echo.h"
 #include "tests/bench/processes.h"
+#include "tests/support/directories.h"
 
 namespace {
 
@@ -148,7 +149,7 @@ int main(int argc, char** argv) {
   const bench::ChildProcess asio_server{[&] { bench::run_asio_echo_server(ends[1]); }};
   const std::uint16_t port = read_port(ends[0]);
 
-  const std::filesystem::path build{PARLEY_BUILD_DIR};
+  const std::filesystem::path build{parley::build_root()};
   const std::vector<std::filesystem::path> directories{build / "plugins", build / "bench_plugins"};
   const LoadedPlugins plugins = load_plugins(scan_plugins(directories));
   const std::string directory =
@@ -166,7 +167,7 @@ int main(int argc, char** argv) {
     const auto host = open_host(*tables, asker);
     std::thread running{[&] { static_cast<void>(host->run()); }};
     print_deployment(deployment, mechanism);
-    fmt::print("{}, {} processors, {} B records, {} B a statement on the link\n", PARLEY_BUILD_TYPE,
+    fmt::print("{}, {} CPUs, {} B records, {} B per statement on the link\n", PARLEY_BUILD_TYPE,
                std::thread::hardware_concurrency(), record_size, statement_size());
     // Until the link is up statements are lost, and so is the answer.
     while (time_parley(*host, 1, 1) < 0) {

@@ -11,6 +11,7 @@
 
 #include "tests/bench/kv/machine.h"
 #include "tests/bench/mommie/setting.h"
+#include "tests/support/directories.h"
 
 namespace parley::bench {
 namespace {
@@ -34,7 +35,7 @@ constexpr PartOfRun parts[] = {{"price", measure_price},    {"costs", measure_co
 
 struct Request {
   MommieSetting setting{};
-  std::filesystem::path out = PARLEY_BUILD_DIR "/bench/mommie.json";
+  std::filesystem::path out = build_root() + "/bench/mommie.json";
 };
 
 bool take_parts(const std::string& list, std::set<std::string>& only) {
@@ -76,7 +77,7 @@ std::string read_arguments(const std::vector<std::string>& words, Request& reque
 
 int run(Request request) {
   MommieSetting& setting = request.setting;
-  setting.data = PARLEY_BUILD_DIR "/bench_mommie." + std::to_string(::getpid());
+  setting.data = build_root() + "/bench_mommie." + std::to_string(::getpid());
   std::filesystem::create_directories(request.out.parent_path());
   std::filesystem::create_directories(setting.data);
   json result{{"schema", 1},
@@ -119,7 +120,7 @@ int main(int argc, char** argv) {
   bench::Request request;
   const std::string wrong = bench::read_arguments({argv + 1, argv + argc}, request);
   if (!wrong.empty()) {
-    fmt::print(stderr, "bench_mommie: cannot make sense of '{}'\n{}", wrong, bench::usage);
+    fmt::print(stderr, "bench_mommie: invalid argument '{}'\n{}", wrong, bench::usage);
     return bench::exit_usage;
   }
   return bench::run(std::move(request));

@@ -13,6 +13,7 @@
 
 #include "tests/bench/median.h"
 #include "tests/bench/propose/proposer.h"
+#include "tests/support/directories.h"
 
 namespace {
 
@@ -50,7 +51,7 @@ int main(int argc, char** argv) {
     loads.push_back({.in_flight = count, .duration = Seconds{seconds}});
   }
   const std::filesystem::path data =
-      std::filesystem::path{PARLEY_BUILD_DIR} / ("bench_propose." + std::to_string(::getpid()));
+      std::filesystem::path{parley::build_root()} / ("bench_propose." + std::to_string(::getpid()));
   std::map<std::string, std::map<std::size_t, Row>> rows;
   const auto add = [&](const std::string& system, const std::vector<Proposed>& results) {
     for (std::size_t i = 0; i < results.size(); ++i) {

@@ -15,6 +15,7 @@
 
 #include "apps/host/http/http_client.h"
 #include "tests/bench/kv/child.h"
+#include "tests/support/directories.h"
 
 namespace parley::bench {
 namespace {
@@ -53,7 +54,7 @@ class Cluster {
     std::filesystem::create_directories(folder_);
     write_deployment();
     for (std::uint32_t i = 0; i < nodes_count; ++i) {
-      const std::vector<std::string> words{PARLEY_BUILD_DIR "/bin/parley", "run",
+      const std::vector<std::string> words{build_root() + "/bin/parley", "run",
                                            folder_ / "deployment.toml", "--node", name(i)};
       nodes_.emplace_back(words, folder_ / ("log" + std::to_string(i)));
     }
@@ -121,7 +122,7 @@ class Cluster {
       out << name(i) << " = { address = \"" << address(2 * i) << "\", metrics = \""
           << address(2 * i + 1) << "\" }\n";
     }
-    const std::string apps = PARLEY_SOURCE_DIR "/apps/examples/";
+    const std::string apps = source_root() + "/apps/examples/";
     // Files go as a whole: of small ones it shows that they do.
     const char* store = "store = { use = \"journal\", segment_size = \"1MiB\" }\n";
     out << "[[link]]\nbetween = \"* <-> *\"\nprivate = true\n"
@@ -179,8 +180,8 @@ std::vector<double> run(Cluster& cluster, const Load& load) {
     std::fflush(stdout);
   }
   if (std::min(told, written) >= due / 2) return memory;
-  fmt::print(stderr, "expected most of {} messages and writes to be taken, found {} and {}\n", due,
-             told, written);
+  fmt::print(stderr, "expected most of {} messages and writes to be accepted, found {} and {}\n",
+             due, told, written);
   return {};
 }
 
@@ -200,21 +201,24 @@ int measure(const Load& load) {
   if (memory.empty()) return 1;
   const double before = mean(memory, 1);
   const double after = mean(memory, 2);
-  fmt::print("memory in the last third: {:+.1f} percent of the one before\n",
-             (after / before - 1) * 100);
+  fmt::print(
+      "memory in the last third of the run: {:+.1f} percent compared with the middle third\n",
+      (after / before - 1) * 100);
   if (after <= before * (1 + load.growth_max / 100)) return 0;
-  fmt::print(stderr, "expected at most {} percent more\n", load.growth_max);
+  fmt::print(stderr, "expected growth of at most {} percent\n", load.growth_max);
   return 1;
 }
 
 int run(int argc, char** argv) {
   Load load;
-  CLI::App app{"What nodes hold under steady load"};
-  app.add_option("--port", load.port, "The first of two for each node");
+  CLI::App app{"Measure the memory of nodes under steady load"};
+  app.add_option("--port", load.port, "First port; each node uses two");
   app.add_option("--seconds", load.seconds)->check(CLI::Range(30, 86'400));
-  app.add_option("--per-second", load.per_second, "Messages, and writes to the store");
-  app.add_option("--growth-max", load.growth_max, "Fail if memory grows by more percent");
-  app.add_flag("!--untrimmed", load.trims, "Nobody finds out what the program may forget");
+  app.add_option("--per-second", load.per_second, "Messages and store writes per second");
+  app.add_option("--growth-max", load.growth_max,
+                 "Fail if memory grows by more than this percentage");
+  app.add_flag("!--untrimmed", load.trims,
+               "Do not feed the cleanup protocol, so that the program forgets nothing");
   CLI11_PARSE(app, argc, argv);
   return measure(load);
 }

@@ -125,15 +125,16 @@ void endure(const StormProgram& program, std::uint64_t schedules, const StormReq
 int run(const StormRequest& request) {
   const std::vector<StormProgram> programs = programs_of(request);
   if (programs.empty()) {
-    fmt::print(stderr, "--only: expected a program of apps that has claims, found '{}'\n",
+    fmt::print(stderr, "--only: expected a program in apps that has invariants, found '{}'\n",
                request.only);
     return exit_usage;
   }
   const std::size_t threads = std::max(1U, std::thread::hardware_concurrency());
   fmt::print(
-      "a schedule: 3 to {} components, mostly few, are hurt for {} s, come back and have to "
-      "settle\n"
-      "{} threads, {}\n{:>24} {:>10} {:>10} {:>12} {:>9} {:>8} {:>8} {:>10}\n",
+      "each schedule injects faults into 3 to {} components (usually few) for {} s; they must then "
+      "recover and converge\n"
+      "{} threads, {}\n"
+      "{:>24} {:>10} {:>10} {:>12} {:>9} {:>8} {:>8} {:>10}\n",
       request.nodes, request.seconds, threads, PARLEY_BUILD_TYPE, "program", "schedules", "crashes",
       "steps", "numbers", "commits", "seconds", "violations");
   ThreadCrew crew{threads};

@@ -22,6 +22,7 @@
 #include "core/loader/sha256.h"
 #include "tests/bench/hierarchy_setting.h"
 #include "tests/bench/processes.h"
+#include "tests/support/directories.h"
 
 namespace parley::bench {
 namespace {
@@ -145,7 +146,7 @@ void measure_datagrams() {
 
 int run(double seconds) {
   set_log_level("warn");
-  const std::filesystem::path build{PARLEY_BUILD_DIR};
+  const std::filesystem::path build{build_root()};
   const LoadedPlugins plugins = load_plugins(
       scan_plugins(std::vector<std::filesystem::path>{build / "plugins", build / "bench_plugins"}));
   fmt::print(

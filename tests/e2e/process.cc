@@ -17,10 +17,12 @@
 #include <sstream>
 #include <utility>
 
+#include "tests/support/directories.h"
+
 namespace parley::e2e {
 namespace {
 
-const std::string program = std::string{PARLEY_BUILD_DIR} + "/bin/parley";
+const std::string program = std::string{build_root()} + "/bin/parley";
 
 constexpr auto patience = std::chrono::seconds{120};
 constexpr auto run_time_max = std::chrono::seconds{120};

@@ -15,13 +15,14 @@
 #include <regex>
 
 #include "tests/e2e/process.h"
+#include "tests/support/directories.h"
 
 namespace parley::e2e {
 
 class ProgramTest : public testing::Test {
  protected:
   explicit ProgramTest(std::string program = "primary_backup",
-                       const std::string& folder = PARLEY_SOURCE_DIR "/configs/")
+                       const std::string& folder = source_root() + "/configs/")
       : program_(std::move(program)) {
     std::string made = (std::filesystem::temp_directory_path() / "parley_e2e.XXXXXX").string();
     if (::mkdtemp(made.data()) != nullptr) directory_ = made;
@@ -34,12 +35,12 @@ class ProgramTest : public testing::Test {
     }
     text = own + text;
     text = std::regex_replace(text, std::regex{"\\.\\./var"}, "var");
-    text = std::regex_replace(text, std::regex{"\\.\\./apps"}, PARLEY_SOURCE_DIR "/apps");
-    text = std::regex_replace(text, std::regex{"\\.\\./fixtures"},
-                              PARLEY_SOURCE_DIR "/tests/fixtures");
+    text = std::regex_replace(text, std::regex{"\\.\\./apps"}, source_root() + "/apps");
+    text =
+        std::regex_replace(text, std::regex{"\\.\\./fixtures"}, source_root() + "/tests/fixtures");
     std::ofstream{file()} << text
-                          << "[plugins]\ndirectories = [\"" PARLEY_BUILD_DIR
-                             "/plugins\", \"" PARLEY_BUILD_DIR "/fixtures/component_obliging\"]\n";
+                          << "[plugins]\ndirectories = [\"" + build_root() + "/plugins\", \"" +
+                                 build_root() + "/fixtures/component_obliging\"]\n";
     const std::regex line{"(\\w+) += .*metrics = \"([0-9.:]+)\""};
     for (std::sregex_iterator found{text.begin(), text.end(), line}, end; found != end; ++found) {
       metrics_[(*found)[1].str()] = (*found)[2].str();

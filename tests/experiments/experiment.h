@@ -77,12 +77,12 @@ inline constexpr ExperimentFigure experiment_figures[] = {
     {"undecided", "undecided", "share of all", &ExperimentFigures::undecided},
     {"token_bytes", "a token", "bytes", &ExperimentFigures::token_bytes},
     {"longest_token_bytes", "longest token", "bytes", &ExperimentFigures::longest_token},
-    {"token_us", "processor time of a token", "µs", &ExperimentFigures::token_us},
-    {"tokens", "tokens of a component", "a second", &ExperimentFigures::tokens},
+    {"token_us", "CPU time per token", "µs", &ExperimentFigures::token_us},
+    {"tokens", "tokens per component", "per second", &ExperimentFigures::tokens},
     {"crashes", "crashes", "", &ExperimentFigures::crashes},
     {"recoveries", "recoveries", "", &ExperimentFigures::recoveries},
-    {"lost_rounds", "lost by a new configuration", "rounds", &ExperimentFigures::lost_rounds},
-    {"full", "full members", "share of who is up", &ExperimentFigures::full},
+    {"lost_rounds", "lost per reconfiguration", "rounds", &ExperimentFigures::lost_rounds},
+    {"full", "full members", "share of live components", &ExperimentFigures::full},
     {"violations", "violations", "", &ExperimentFigures::violations},
 };
 

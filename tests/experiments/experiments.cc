@@ -12,8 +12,8 @@ constexpr std::size_t paper_token = 3'000;
 Experiment figure_8() {
   Experiment experiment{.name = "E8",
                         .title = "Figure 8: 10,000 components, tokens of 3 KB at most",
-                        .varies = "transactions a second",
-                        .says = "flat, and no more than 1,024 transactions a second",
+                        .varies = "transactions per second",
+                        .says = "flat, and no more than 1,024 transactions per second",
                         .shows = {"seconds", "longest_seconds", "token_bytes"}};
   for (const auto& [rate, bytes] :
        {std::pair{128, 586}, {256, 1'094}, {512, 1'865}, {768, 2'425}, {1'024, 2'982}}) {
@@ -53,8 +53,8 @@ Experiment figure_8() {
 Experiment figure_9() {
   Experiment experiment{
       .name = "E9",
-      .title = "Figure 9: 4,096 components in rings of 8, 1,000 transactions a second",
-      .varies = "share that commits",
+      .title = "Figure 9: 4,096 components in rings of 8, 1,000 transactions per second",
+      .varies = "share of transactions that commit",
       .says = "largest near one half, where there is nothing to compress; commits take longer",
       .is_linear = true,
       .shows = {"token_bytes", "seconds"},
@@ -84,9 +84,9 @@ Experiment figure_9() {
 Experiment figure_10() {
   Experiment experiment{
       .name = "E10",
-      .title = "Figure 10: 4,096 components in rings of 8, 1,000 transactions a second, 3 KB",
-      .varies = "tokens a second",
-      .says = "falls until tokens overlap, at 12.5, and then little",
+      .title = "Figure 10: 4,096 components in rings of 8, 1,000 transactions per second, 3 KB",
+      .varies = "tokens per second",
+      .says = "falls until tokens overlap, at 12.5, and then changes little",
       .is_linear = true,
       .shows = {"seconds", "token_bytes"}};
   for (const auto& [rounds, seconds] :
@@ -109,9 +109,9 @@ Experiment figure_10() {
 Experiment figures_11_and_12() {
   Experiment experiment{
       .name = "E11",
-      .title = "Figures 11 and 12: 1,000 transactions a second, tokens of 3 KB at most",
+      .title = "Figures 11 and 12: 1,000 transactions per second, tokens of 3 KB at most",
       .varies = "components",
-      .says = "latency and tokens grow as the logarithm, to 20,000 components at most",
+      .says = "latency and token size grow logarithmically, up to 20,000 components",
       .shows = {"seconds", "token_bytes"}};
   for (const auto& [components, seconds, bytes] : {std::tuple{64, .51, 1'530},
                                                    {256, .71, 1'740},
@@ -147,8 +147,8 @@ Experiment figures_11_and_12() {
 Experiment figure_13() {
   Experiment experiment{
       .name = "E13",
-      .title = "Figure 13: 1,000 components, 1,000 transactions a second, tokens of 3 KB at most",
-      .varies = "members of a ring",
+      .title = "Figure 13: 1,000 components, 1,000 transactions per second, tokens of 3 KB at most",
+      .varies = "members per ring",
       .says = "best with 3 to 5, where the rate of tokens is tuned",
       .shows = {"seconds", "token_bytes"}};
   for (const auto& [fanout, seconds] : {std::pair{4, 1.11},
@@ -179,8 +179,8 @@ Experiment section_6_1() {
   Experiment experiment{
       .name = "EDC",
       .title = "Section 6.1: a data centre of 10,000 components, 1 ms to a neighbour",
-      .varies = "tokens a second",
-      .says = "about 50 ms, in rings of 3 with 320 to 330 tokens a second",
+      .varies = "tokens per second",
+      .says = "about 50 ms, in rings of 3 with 320 to 330 tokens per second",
       .is_linear = true,
       .shows = {"seconds", "p99_seconds"},
       .paper = {{"rings of 3", 325, {{"seconds", .05}, {"p99_seconds", .073}}}}};
@@ -205,9 +205,9 @@ Experiment section_6_1() {
 Experiment figure_14() {
   Experiment experiment{
       .name = "E14",
-      .title = "Figure 14: phases in rings of 8, while components crash and come back after 5 s",
-      .varies = "seconds to a component's failure; 1,000: none fails",
-      .says = "20 percent slower where a component lasts for 10 s, useless below a few seconds",
+      .title = "Figure 14: phases in rings of 8, while components crash and restart after 5 s",
+      .varies = "seconds until a component fails (1,000 means no failures)",
+      .says = "20 percent slower when a component fails after 10 s, unusable below a few seconds",
       .shows = {"seconds", "longest_seconds", "lost_rounds", "tokens"}};
   for (const auto& [line, fail, seconds] : {std::tuple{"512 components", 10, .82},
                                             {"512 components", 100, .70},
@@ -243,13 +243,13 @@ Experiment figure_14() {
 }
 
 Experiment commits_with_crashes() {
-  Experiment experiment{
-      .name = "E14C",
-      .title =
-          "As Figure 14, with 20 transactions a second of three_phase_commit, half of which commit",
-      .varies = "seconds to a component's failure",
-      .says = "nothing: its commit does not outlive a crash",
-      .shows = {"seconds", "longest_seconds"}};
+  Experiment experiment{.name = "E14C",
+                        .title =
+                            "As Figure 14, with 20 transactions per second of three_phase_commit, "
+                            "half of which commit",
+                        .varies = "seconds until a component fails",
+                        .says = "no result: its commit protocol does not survive a crash",
+                        .shows = {"seconds", "longest_seconds"}};
   for (const auto& [line, components] : {std::pair{"4,096", 4'096U}, {"32,768", 32'768U}}) {
     for (const std::uint32_t fail : {1, 10, 100}) {
       experiment.points.push_back({line,
@@ -270,10 +270,10 @@ Experiment tables_1_and_2() {
   Experiment experiment{
       .name = "ET",
       .title =
-          "Tables 1 and 2: 3,125 components in rings of 5, 18 tokens a second, 1,000 "
-          "transactions a second of each instance",
+          "Tables 1 and 2: 3,125 components in rings of 5, 18 tokens per second, 1,000 "
+          "transactions per second for each instance",
       .varies = "instances that share a token",
-      .says = "linear in the instances; 100 of the commit ran out of memory",
+      .says = "linear in the number of instances; 100 instances of the commit ran out of memory",
       .takes_apart = true,
       .shows = {"token_us", "token_bytes"}};
   for (const auto& [line, instances, bytes, us] : {std::tuple{"phases", 1, 100, 94},

@@ -8,6 +8,7 @@
 #include "apps/parley/language/frame_reader.h"
 #include "apps/parley/language/server.h"
 #include "tests/fuzz/fuzzer.h"
+#include "tests/support/directories.h"
 
 namespace parley::fuzz {
 namespace {
@@ -52,7 +53,7 @@ int fuzz_mommie(ByteView bytes) {
 std::vector<Bytes> mommie_seeds() {
   std::vector<Bytes> seeds;
   for (const auto& entry :
-       std::filesystem::recursive_directory_iterator{PARLEY_SOURCE_DIR "/apps/examples"}) {
+       std::filesystem::recursive_directory_iterator{source_root() + "/apps/examples"}) {
     if (entry.path().extension() != ".mommie") continue;
     std::ifstream in{entry.path(), std::ios::binary};
     std::ostringstream text;

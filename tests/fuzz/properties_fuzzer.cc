@@ -6,6 +6,7 @@
 #include "apps/lang/properties/compile.h"
 #include "apps/lang/properties/format.h"
 #include "tests/fuzz/fuzzer.h"
+#include "tests/support/directories.h"
 
 namespace parley::fuzz {
 namespace {
@@ -50,7 +51,7 @@ int fuzz_properties(ByteView bytes) {
 /// One a file, so that a mutant changes a protocol and not a whole collection.
 std::vector<Bytes> properties_seeds() {
   std::vector<Bytes> seeds;
-  const std::filesystem::path root = PARLEY_SOURCE_DIR "/tests";
+  const std::filesystem::path root = source_root() + "/tests";
   for (const char* file : {"fixtures/properties/multicast.pf", "fixtures/properties/agreement.pf",
                            "golden/properties/figure_1.pf", "golden/properties/figure_6.pf"}) {
     std::ifstream in{root / file, std::ios::binary};

@@ -168,7 +168,8 @@ const char* AdoreModel::fault(const State& before, const State& after, const Ste
   if (step.kind == Step::Kind::Reconfigure) {
     if (const char* broken = fault_of_forks(after)) return broken;
   }
-  if (simulates && !simulated(before, after, step)) return "a step of Level P is none of Level A";
+  if (simulates && !simulated(before, after, step))
+    return "a step of Level P corresponds to no step of Level A";
   return nullptr;
 }
 

@@ -87,10 +87,10 @@ StormReport run_storm(const Protocols& protocols, const TopologyFactory& topolog
                      .numbers = world.trial().numbers(),
                      .commits = world.trial().chronicle().ever("Commit").size()};
   if (!report.violation && !is_settled) {
-    report.violation =
-        Violation{"settles", "expected everybody to be full and to hear of everything, found:" +
-                                 world.trial().unsettled() +
-                                 "; before that:" + world.trial().chronicle().tail()};
+    report.violation = Violation{
+        "settles",
+        "expected every component to become a full member and learn every outcome, found:" +
+            world.trial().unsettled() + "; preceding events:" + world.trial().chronicle().tail()};
   }
   return report;
 }

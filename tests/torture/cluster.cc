@@ -105,7 +105,7 @@ Status Cluster::start_all() {
     std::ifstream in{log};
     std::ostringstream text;
     text << in.rdbuf();
-    return Error{ErrorCode::Configuration, "no keys could be made:\n" + text.str()};
+    return Error{ErrorCode::Configuration, "cannot generate keys:\n" + text.str()};
   }
   for (std::size_t i = 0; i < size(); ++i) start(i);
   return {};
@@ -147,9 +147,10 @@ Status Cluster::await_serving() {
   for (std::size_t i = 0; i < size(); ++i) {
     while (!nodes_[i].retired && !answers(nodes_[i].resp)) {
       if (std::chrono::steady_clock::now() > end) {
-        return Error{ErrorCode::Unavailable,
-                     fmt::format("{} answers no read within {} s of rest; its log ends with:\n{}",
-                                 nodes_[i].name, serving_patience.count(), log_tail(i))};
+        return Error{
+            ErrorCode::Unavailable,
+            fmt::format("{} answered no read within {} s without faults; its log ends with:\n{}",
+                        nodes_[i].name, serving_patience.count(), log_tail(i))};
       }
       look_after();
       std::this_thread::sleep_for(std::chrono::milliseconds{20});
@@ -264,14 +265,14 @@ void Cluster::expect_disk_failure(std::size_t node, const std::function<void()>&
     status = nodes_[node].process.wait(failure_interval_ms);
   }
   const std::string& name = nodes_[node].name;
-  if (!status) return note(name + ": a failed disk did not end the node");
+  if (!status) return note(name + ": the node did not exit after a disk failure");
   if (*status != disk_failed) {
-    return note(fmt::format("{}: a failed disk ended the node with {} instead of {}:\n{}", name,
-                            *status, disk_failed, log_tail(node)));
+    return note(fmt::format("{}: after a disk failure the node exited with {} instead of {}:\n{}",
+                            name, *status, disk_failed, log_tail(node)));
   }
   const std::size_t messages = own_messages(log_of_life(node)).size();
   if (messages != 1) {
-    note(fmt::format("{}: a failed disk gave {} messages instead of one:\n{}", name, messages,
+    note(fmt::format("{}: a disk failure was logged {} times instead of once:\n{}", name, messages,
                      log_tail(node)));
   }
 }
@@ -280,8 +281,8 @@ void Cluster::look_after() {
   for (std::size_t i = 0; i < size(); ++i) {
     const std::optional<int> status = nodes_[i].process.poll();
     if (!status) continue;
-    note(fmt::format("{} exited with {} by itself; its log ends with:\n{}", nodes_[i].name, *status,
-                     log_tail(i)));
+    note(fmt::format("{} exited unexpectedly with {}; its log ends with:\n{}", nodes_[i].name,
+                     *status, log_tail(i)));
     start(i);
   }
 }

@@ -106,7 +106,7 @@ class Cluster {
   Network& network_;
   std::vector<Node> nodes_;
   std::vector<std::string> unexpected_;
-  std::string small_disk_why_not_ = "not asked for";
+  std::string small_disk_why_not_ = "not requested";
   std::string clock_library_;
 };
 

@@ -51,7 +51,7 @@ std::vector<std::string> Ledger::faults_of(const std::string& key,
   if (tokens == acknowledged_.end()) return faults;
   for (const std::string& token : tokens->second) {
     if (found.find(token) == found.end()) {
-      faults.push_back(fmt::format("{}: {} was acknowledged and is lost", key, token));
+      faults.push_back(fmt::format("{}: {} was acknowledged but is lost", key, token));
     }
   }
   return faults;

@@ -13,6 +13,7 @@
 #include <filesystem>
 
 #include "apps/parley/exit_codes.h"
+#include "core/text/text.h"
 #include "tests/torture/cluster.h"
 #include "tests/torture/judge.h"
 #include "tests/torture/nemesis.h"
@@ -82,7 +83,9 @@ void print_operations(const HistoryFile& file) {
 }
 
 void print_faults(const Nemesis& nemesis) {
-  fmt::print("faults; time to the first write after it began, and after it was healed\n");
+  fmt::print(
+      "faults, with the time to the first successful write after injection (held) and after "
+      "healing\n");
   for (const auto& [name, record] : nemesis.records()) {
     fmt::print("  {:>4} {:<24} held: {} ({} of {}); healed: {}\n", record.count, name,
                spans_text(record.while_held), record.while_held.size(), record.count,
@@ -90,8 +93,10 @@ void print_faults(const Nemesis& nemesis) {
   }
   if (const StorageFaults& storage = nemesis.storage();
       storage.recovered() + storage.refused() > 0) {
-    fmt::print("damaged nodes: {} became ready by themselves, {} refused with a procedure\n",
-               storage.recovered(), storage.refused());
+    fmt::print(
+        "damaged nodes: {} recovered automatically, {} refused to start and printed a recovery "
+        "procedure\n",
+        storage.recovered(), storage.refused());
   }
   for (const std::string& skipped : nemesis.skipped()) fmt::print("  SKIPPED {}\n", skipped);
 }
@@ -182,14 +187,14 @@ int report(const Campaign& campaign, const Cluster& cluster, const Ledger& ledge
   const int judged = judge_and_print(history);
   if (!well) return exit_code::check_failed;
   if (judged != exit_code::ok || campaign.hurt) return judged;
-  fmt::print("no fault happened, so this shows nothing\n");
+  fmt::print("no fault was injected, so this run is inconclusive\n");
   return exit_code::undecided;
 }
 
 int torture(const Options& options) {
   Scratch scratch;
   if (scratch.path().empty()) {
-    fmt::print(stderr, "parley_torture: no temporary folder can be made\n");
+    fmt::print(stderr, "parley_torture: cannot create a temporary directory\n");
     return exit_code::io;
   }
   const std::string history = scratch.path() / "history.jsonl";
@@ -208,7 +213,7 @@ int torture(const Options& options) {
       scratch.keep();
     } else if (const Campaign campaign = hurt(options, cluster, network, file, ledger);
                !campaign.whole) {
-      fmt::print("interrupted: nothing was judged\n");
+      fmt::print("interrupted: the history was not checked\n");
       code = exit_code::undecided;
     } else if (!file.flush()) {
       fmt::print("parley_torture: {}: cannot be written\n", history);
@@ -217,10 +222,12 @@ int torture(const Options& options) {
       if (options.keep || code != exit_code::ok) scratch.keep();
     }
   }
-  fmt::print("{}\n", code == exit_code::ok ? "all was well" : "NOT ALL WAS WELL");
+  fmt::print("{}\n", code == exit_code::ok ? "all checks passed" : "NOT ALL CHECKS PASSED");
   if (scratch.kept() && fs::exists(history)) {
-    fmt::print("kept in {}; see parley verify history {} --model kv --html timeline.html\n",
-               scratch.path().string(), history);
+    fmt::print(
+        "files kept in {}; for a timeline, run: parley verify history {} --model kv --html "
+        "timeline.html\n",
+        scratch.path().string(), shell_word(history));
   }
   return code;
 }

@@ -94,7 +94,7 @@ void Nemesis::suffer(const Fault& fault, const std::atomic<bool>& stopping) {
     sleep(milliseconds{prng_.below(static_cast<std::uint64_t>(held_max.count()))}, stopping);
   }
   if (fault.survived) {
-    if (const auto after = await_write("while '" + fault.name + "' was held", stopping)) {
+    if (const auto after = await_write("while '" + fault.name + "' was active", stopping)) {
       record.while_held.push_back(*after);
     }
   } else if (const auto after = ledger_.recovered_after()) {
@@ -270,7 +270,7 @@ Nemesis::Fault Nemesis::bandwidth() {
   const auto rate = static_cast<unsigned>(50 + prng_.below(950));
   return {"limited bandwidth",
           [this, node, rate] {
-            if (!network_.limit(node, rate)) cluster_.note("tc did not limit the bandwidth");
+            if (!network_.limit(node, rate)) cluster_.note("tc failed to limit the bandwidth");
           },
           [this] { network_.heal(); }, true, true};
 }

@@ -63,8 +63,8 @@ Network::~Network() {
 
 /// What is missing, or empty.
 std::string Network::build(std::size_t nodes) {
-  if (nodes == 0) return "not asked for";
-  if (::geteuid() != 0) return "not root";
+  if (nodes == 0) return "not requested";
+  if (::geteuid() != 0) return "not running as root";
   if (find_program("ip").empty()) return "no ip; apt-get install iproute2";
   if (find_program("nft").empty()) return "no nft; apt-get install nftables";
   const int outside = open_own_space();
@@ -77,7 +77,7 @@ std::string Network::build(std::size_t nodes) {
   // Loopback outside is as good as before.
   if (!built && ::setns(outside, CLONE_NEWNET) != 0) return "the network cannot be restored";
   ::close(outside);
-  return built ? "" : "a bridge or a link cannot be made";
+  return built ? "" : "cannot create a bridge or a link";
 }
 
 bool Network::add_node(std::size_t node, int own_space) {

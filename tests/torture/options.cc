@@ -8,6 +8,7 @@
 #include <filesystem>
 
 #include "core/text/suggestion.h"
+#include "core/text/text.h"
 
 namespace parley::torture {
 namespace {
@@ -63,8 +64,8 @@ Status read_faults(const std::string& text, Options& options) {
     const auto* found = std::find_if(std::begin(fault_names), std::end(fault_names),
                                      [&](const Named& one) { return one.name == name; });
     if (found == std::end(fault_names)) {
-      return wrong("--faults", "some of " + listed(names_of_faults()) + " with commas between",
-                   name);
+      return wrong("--faults",
+                   "one or more of " + listed(names_of_faults()) + ", separated by commas", name);
     }
     if (!options.has(found->fault)) options.faults.push_back(found->fault);
   }
@@ -114,10 +115,10 @@ std::string Options::as_command() const {
   std::string list;
   for (const FaultClass one : faults) list += (list.empty() ? "" : ",") + name_of(one);
   return fmt::format(
-      "{}/parley_torture --seed {} {} {} --nodes {} --clients {} --backend {} --store {} "
+      "{} --seed {} {} {} --nodes {} --clients {} --backend {} --store {} "
       "--faults {}",
-      programs, seed, rounds > 0 ? "--rounds" : "--seconds", rounds > 0 ? rounds : seconds, nodes,
-      clients, backend, store, list);
+      shell_word(programs + "/parley_torture"), seed, rounds > 0 ? "--rounds" : "--seconds",
+      rounds > 0 ? rounds : seconds, nodes, clients, shell_word(backend), shell_word(store), list);
 }
 
 Result<Options> parse_options(const std::vector<std::string>& arguments,
@@ -140,7 +141,7 @@ Result<Options> parse_options(const std::vector<std::string>& arguments,
     }
     if (std::find(known.begin(), known.end(), option) == known.end()) {
       const std::string meant = did_you_mean(option, known);
-      return wrong("parley_torture", "an option of --help",
+      return wrong("parley_torture", "an option listed by --help",
                    option + (meant.empty() ? "" : "'; " + meant + " '"));
     }
     if (i + 1 == arguments.size()) return wrong(option, "a value", "none");
@@ -152,13 +153,12 @@ Result<Options> parse_options(const std::vector<std::string>& arguments,
 std::string usage() {
   return "Usage: parley_torture [--seconds N | --rounds N] [--seed N] [--nodes N] [--clients N]\n"
          "                      [--backend NAME] [--store journal|rocksdb|faulty] [--faults LIST]\n"
-         "                      [--programs FOLDER] [--keep]\n"
-         "\n"
-         "Runs a replicated key-value store as real processes, hurts them while clients\n"
-         "write and read, and judges what the clients were told.\n"
+         "                      [--programs FOLDER] [--keep]\n\n"
+         "Runs a replicated key-value store as real processes, injects faults while clients\n"
+         "write and read, and then checks the client history.\n"
          "Faults: kill crash_all pause partition disk slow_disk clock bit_rot lost_file\n"
          "rollback wipe one_way black_hole bandwidth (default: all of them).\n"
-         "Exit status: 0 all was well, 1 something was not, 2 usage, 3 undecided.\n";
+         "Exit status: 0 all checks passed, 1 a check failed, 2 usage error, 3 undecided.\n";
 }
 
 }  // namespace parley::torture

@@ -54,16 +54,17 @@ class Suspicion {
     for (std::uint32_t i = 0; i < program_.constants.size(); ++i) {
       const Constant& constant = program_.constants[i];
       if (!changes(constant.type, instance_.constants[i])) continue;
-      object(constant.span, "'" + constant.name + "' has only some of them");
+      object(constant.span,
+             "'" + constant.name + "' contains only some of the symmetric principals");
     }
     for (const Test::Domain& domain : instance_.test->domains) {
       const Type set{.kind = TypeKind::Set, .arguments = {domain.type}};
       if (!changes(set, evaluator.evaluate_alone(domain.values))) continue;
-      object(domain.values.span, "this has only some of them");
+      object(domain.values.span, "this contains only some of the symmetric principals");
     }
     const auto& among = instance_.test->byzantine_among;
     if (among && changes(among->type, evaluator.evaluate_alone(*among))) {
-      object(among->span, "only some of them can be Byzantine");
+      object(among->span, "only some of the symmetric principals can be Byzantine");
     }
   }
 
@@ -94,10 +95,10 @@ class Suspicion {
 
   void look_at_one(const Expr& part) {
     if (part.op == Op::Literal && changes(part.type, part.value)) {
-      object(part.span, "this names one of them");
+      object(part.span, "this names one of the symmetric principals");
     }
     if (part.op == Op::Nth && may_mix(part.operands.front())) {
-      object(part.span, "NTH takes them in order");
+      object(part.span, "NTH depends on the order of the symmetric principals");
     }
   }
 
@@ -109,7 +110,9 @@ class Suspicion {
     }
     for_each_statement(loop.body, [&](const Statement& inner) {
       const bool depends = inner.kind == StatementKind::Assign && inner.key.empty();
-      if (depends) object(inner.span, "FOR takes them in order, and this may depend on it");
+      if (depends)
+        object(inner.span,
+               "this may depend on the order in which FOR visits the symmetric principals");
     });
   }
 

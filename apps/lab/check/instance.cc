@@ -46,7 +46,7 @@ class Preparation {
   Value evaluate(const Expr& expression) {
     Value value = evaluator_.evaluate_alone(expression);
     if (evaluator_.take_undefined()) {
-      refuse("M0201", expression.span, "this has no value in test '" + test_.name + "'");
+      refuse("M0201", expression.span, "this expression is undefined in test '" + test_.name + "'");
     }
     return value;
   }
@@ -62,7 +62,7 @@ class Preparation {
     }
     for (const Expr& assumption : program_.assumptions) {
       if (evaluate(assumption).truth()) continue;
-      refuse("M0200", test_.span, "test '" + test_.name + "' breaks an assumption")
+      refuse("M0200", test_.span, "test '" + test_.name + "' violates an assumption")
           .relate(assumption.span, "this does not hold");
     }
   }
@@ -88,7 +88,7 @@ class Preparation {
     for (const std::string& name : strangers) {
       diagnostics_
           .warning("M0203", test_.span,
-                   "'" + name + "' plays no role in test '" + test_.name + "', and does nothing")
+                   "'" + name + "' has no role in test '" + test_.name + "', so it does nothing")
           .suggest(did_you_mean(name, others));
     }
   }
@@ -177,10 +177,10 @@ class Preparation {
     const auto need = [&](const Type& type, const SourceSpan& place, const std::string& what) {
       if (values_of(instance_, type)) return;
       refuse("M0202", test_.span,
-             "test '" + test_.name + "' does not say which values " + what + " may have, of type " +
-                 type_text(program_, type))
+             "test '" + test_.name + "' does not specify which values " + what +
+                 " may have, of type " + type_text(program_, type))
           .relate(place, "needed here")
-          .suggest("name some, such as Nat = 0..2; or Bytes = {\"a\", \"b\"};");
+          .suggest("list the values to try, such as Nat = 0..2; or Bytes = {\"a\", \"b\"};");
     };
     for (std::uint32_t role = 0; role < program_.roles.size(); ++role) {
       const auto& inputs = program_.roles[role].inputs;

@@ -139,7 +139,9 @@ Recording recording_of(const Instance& instance, const Violation& violation, std
 }
 
 std::string as_text(const Recording& recording) {
-  std::string text = "# `parley check --replay` says whether the program can still do this.\n";
+  std::string text =
+      "# Run `parley check --replay` on this file to see whether the counterexample still "
+      "applies.\n";
   text += "program " + recording.program + "\ntest " + recording.test + '\n';
   if (!recording.violates.empty()) text += "violates " + recording.violates + '\n';
   for (const std::string& name : recording.faulty) text += "faulty " + name + '\n';

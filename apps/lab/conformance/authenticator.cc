@@ -23,9 +23,9 @@ constexpr PrincipalId verifier{1};
 constexpr PrincipalId other_verifier{2};
 constexpr PrincipalId third_party{3};
 
-constexpr const char* rule_unfit_check = "without fit keys nothing verifies and nothing crashes";
-constexpr const char* rule_unfit_seal = "what is sealed without fit keys convinces nobody";
-constexpr const char* rule_unfit_both = "one unfit key on both sides proves nothing";
+constexpr const char* rule_unfit_check = "without valid keys nothing verifies and nothing crashes";
+constexpr const char* rule_unfit_seal = "evidence made without valid keys does not verify";
+constexpr const char* rule_unfit_both = "the same invalid key on both sides does not verify";
 
 Bytes random_bytes(Prng& prng, std::size_t size) {
   Bytes bytes(size);
@@ -240,7 +240,7 @@ class AuthenticatorSuite {
   /// A rule for mechanisms that declare AUTHENTICATES; others have nothing to keep.
   void expect_authentic(const char* rule, bool held, std::string detail = {}) {
     if (!declares(PARLEY_GUARANTEE_AUTHENTICATES)) {
-      expect(findings_, rule, true, "not applicable: it does not declare to authenticate");
+      expect(findings_, rule, true, "not applicable: it does not declare that it authenticates");
     } else {
       expect(findings_, rule, held, std::move(detail));
     }
@@ -249,12 +249,15 @@ class AuthenticatorSuite {
   void check_declarations() {
     const bool restricted = declares(PARLEY_GUARANTEE_NEEDS_PRIVATE_LINK) ||
                             declares(PARLEY_GUARANTEE_EXPLORATION_ONLY);
-    expect(findings_, "what does not authenticate needs a private link or is for exploration",
-           declares(PARLEY_GUARANTEE_AUTHENTICATES) || restricted);
     expect(
-        findings_, "what convinces auditors authenticates",
+        findings_,
+        "a mechanism that does not authenticate requires a private link or is for exploration only",
+        declares(PARLEY_GUARANTEE_AUTHENTICATES) || restricted);
+    expect(
+        findings_, "a mechanism that auditors can verify also authenticates",
         !declares(PARLEY_GUARANTEE_CONVINCES_AUDITORS) || declares(PARLEY_GUARANTEE_AUTHENTICATES));
-    expect(findings_, "what authenticates has keys, another party, or is for exploration",
+    expect(findings_,
+           "a mechanism that authenticates uses keys or another party, or is for exploration only",
            !declares(PARLEY_GUARANTEE_AUTHENTICATES) || restricted ||
                declares(PARLEY_GUARANTEE_INTERACTIVE) ||
                factory_.key_material() != KeyMaterial::None);
@@ -266,14 +269,14 @@ class AuthenticatorSuite {
     const KeyPair second = factory_.make_key_pair(entropy);
     const KeyPair other = factory_.make_key_pair(Bytes(32, 8));
     const bool has_pairs = factory_.key_material() == KeyMaterial::KeyPair;
-    expect(findings_, "equal entropy makes equal key pairs",
+    expect(findings_, "the same entropy produces the same key pair",
            first.private_key == second.private_key && first.public_key == second.public_key);
-    expect(findings_, "key pairs are made exactly by mechanisms that use them",
+    expect(findings_, "a mechanism generates key pairs if and only if it uses them",
            has_pairs == !first.private_key.empty() && has_pairs == !first.public_key.empty());
-    expect(findings_, "different entropy makes different key pairs",
+    expect(findings_, "different entropy produces different key pairs",
            !has_pairs ||
                (first.public_key != other.public_key && first.private_key != other.private_key));
-    expect(findings_, "entropy of another size does not crash it",
+    expect(findings_, "entropy of an unexpected size does not crash it",
            (static_cast<void>(factory_.make_key_pair({})),
             static_cast<void>(factory_.make_key_pair(Bytes(31, 1))), true));
   }
@@ -285,14 +288,15 @@ class AuthenticatorSuite {
       const Bytes text = random_bytes(prng, size);
       const std::optional<Bytes> evidence = honest_.seal(issuer, text, verifier);
       const std::string detail = "message of " + std::to_string(size) + " bytes";
-      if (!expect(findings_, "every message can be sealed", evidence.has_value(), detail)) {
+      if (!expect(findings_, "evidence can be produced for every message", evidence.has_value(),
+                  detail)) {
         return false;
       }
-      expect(findings_, "what was issued verifies", convinces(verifier, issuer, text, *evidence),
-             detail);
-      expect(findings_, "sealing is deterministic",
+      expect(findings_, "evidence from the issuer verifies",
+             convinces(verifier, issuer, text, *evidence), detail);
+      expect(findings_, "producing evidence is deterministic",
              honest_.seal(issuer, text, verifier) == evidence, detail);
-      expect(findings_, "evidence keeps to the size that a frame allows",
+      expect(findings_, "evidence fits within the size limit of a frame",
              evidence->size() <= limits::evidence_size_max, detail);
     }
     evidence_ = *honest_.seal(issuer, message_, verifier);
@@ -302,9 +306,9 @@ class AuthenticatorSuite {
   void check_parts() {
     const bool pending = !honest_[issuer].seal(message_, {verifier}).has_value();
     const bool has_machine = honest_[issuer].machine() != nullptr;
-    expect(findings_, "it has a Machine part exactly when declared interactive",
+    expect(findings_, "it has a Machine part if and only if it is declared interactive",
            has_machine == declares(PARLEY_GUARANTEE_INTERACTIVE));
-    expect(findings_, "evidence is pending only where there is a Machine part",
+    expect(findings_, "evidence is pending only if there is a Machine part",
            !pending || has_machine);
     if (!pending || !has_machine) return;
     std::string missed;
@@ -315,23 +319,23 @@ class AuthenticatorSuite {
         missed = std::to_string(lost) + " lost, issuer " + std::to_string(from);
       }
     }
-    expect(findings_, "evidence comes though messages of the exchange are lost", missed.empty(),
-           missed);
+    expect(findings_, "evidence is produced even if messages of the exchange are lost",
+           missed.empty(), missed);
   }
 
   void check_third_party() {
     const bool elsewhere = convinces(other_verifier, issuer, message_, evidence_);
     if (declares(PARLEY_GUARANTEE_NEEDS_PRIVATE_LINK)) {
-      expect(findings_, "a third party is convinced exactly when that is declared", true,
-             "not applicable: the link is the proof");
+      expect(findings_, "a third party can verify evidence if and only if that is declared", true,
+             "not applicable: the link authenticates the sender");
       return;
     }
-    expect(findings_, "evidence that is sealed once verifies at every verifier",
+    expect(findings_, "evidence that is produced once for all verifiers verifies at each of them",
            factory_.seals_per_verifier() || elsewhere);
-    expect(findings_, "evidence that is sealed for one verifier convinces no other",
+    expect(findings_, "evidence for one verifier does not verify at another",
            !factory_.seals_per_verifier() || declares(PARLEY_GUARANTEE_CONVINCES_AUDITORS) ||
                !elsewhere);
-    expect(findings_, "a third party is convinced exactly when that is declared",
+    expect(findings_, "a third party can verify evidence if and only if that is declared",
            convinces(third_party, issuer, message_, evidence_) ==
                declares(PARLEY_GUARANTEE_CONVINCES_AUDITORS));
   }
@@ -354,7 +358,7 @@ class AuthenticatorSuite {
       const Bytes guess = random_bytes(prng, size);
       if (convinces(verifier, issuer, message_, guess)) accepted = std::to_string(size) + " bytes";
     }
-    expect_authentic("random bytes are no evidence", accepted.empty(), accepted);
+    expect_authentic("random bytes do not verify as evidence", accepted.empty(), accepted);
   }
 
   void check_damaged_evidence() {
@@ -375,7 +379,7 @@ class AuthenticatorSuite {
       damaged.resize(evidence_.size() - 1);
       if (convinces(verifier, issuer, message_, damaged)) accepted = "one byte less";
     }
-    expect_authentic("evidence with any bit flipped, more or less does not verify",
+    expect_authentic("evidence with any bit flipped, or a byte more or less, does not verify",
                      accepted.empty(), accepted);
   }
 
@@ -383,7 +387,7 @@ class AuthenticatorSuite {
     expect_authentic("evidence does not verify under another issuer's name",
                      !convinces(verifier, other_verifier, message_, evidence_) &&
                          !convinces(verifier, third_party, message_, evidence_));
-    expect_authentic("evidence does not verify when sent back to its issuer as the verifier's",
+    expect_authentic("evidence does not verify when it is reflected back to its issuer",
                      !convinces(issuer, verifier, message_, evidence_));
     static_cast<void>(convinces(verifier, PrincipalId{UINT32_MAX}, message_, evidence_));
     const std::optional<Bytes> others = honest_.seal(other_verifier, message_, verifier);
@@ -413,8 +417,8 @@ class AuthenticatorSuite {
     Prng prng{4};
     for (const std::size_t size : {0u, 1u, 31u, 32u, 33u, 64u, 1'000u}) {
       const std::string words = std::to_string(size) + " bytes each";
-      check_unfit_key(Bytes(size, 0), size, "keys of zeros, " + words);
-      check_unfit_key(random_bytes(prng, size), size, "keys of noise, " + words);
+      check_unfit_key(Bytes(size, 0), size, "all-zero keys, " + words);
+      check_unfit_key(random_bytes(prng, size), size, "random keys, " + words);
     }
   }
 

@@ -53,10 +53,10 @@ void check_calls(const Subject& subject, Findings& findings) {
   expect(findings, "push without a pull is answered Stale", is_stale(first.push()));
 
   const auto pulled = first.pull();
-  expect(findings, "a pull at a healthy quorum is Ok with the state in its value",
+  expect(findings, "a pull with a healthy quorum is Ok and returns the state",
          is_ok(pulled) && pulled->value.empty());
   const auto invoked = first.invoke("x");
-  expect(findings, "invoke answers the speculative result",
+  expect(findings, "invoke returns the speculative result",
          is_ok(invoked) && invoked->value == to_bytes("x"));
   const auto pushed = first.push();
   expect(findings, "push commits at a position after the base that was pulled",
@@ -67,7 +67,7 @@ void check_calls(const Subject& subject, Findings& findings) {
   expect(findings, "a pull that began at another member sees what was committed",
          is_ok(later) && later->value == to_bytes("x"));
   const auto without = other.call(port_pull, encode_call(PullCall{}));
-  expect(findings, "a pull that asks for no state gets none",
+  expect(findings, "a pull that does not request the state returns none",
          is_ok(without) && without->value.empty());
   for (std::uint32_t i = 0; i < members_count; ++i) {
     network.repeat_publications(PrincipalId{i});
@@ -213,7 +213,7 @@ class Schedule {
   void judge(PortId port, const std::optional<Outcome>& outcome) {
     if (!bad_outcome_.empty()) return;
     if (!outcome) {
-      bad_outcome_ = "a reply on port " + std::to_string(port.value) + " is no Outcome";
+      bad_outcome_ = "a reply on port " + std::to_string(port.value) + " is not an Outcome";
       return;
     }
     const auto is = [&](OutcomeKind kind) { return outcome->kind == kind; };
@@ -263,15 +263,15 @@ void check_schedules(const Subject& subject, Findings& findings) {
     const bool committed = schedule.heal();
     const std::string& disagreement = schedule.network().disagreement();
     agreement.check(disagreement.empty(), seed, disagreement);
-    results.check(schedule.results_agree(), seed, "a push returned something else");
+    results.check(schedule.results_agree(), seed, "a push returned a different value");
     outcomes.check(schedule.bad_outcome().empty(), seed, schedule.bad_outcome());
     liveness.check(committed, seed, "a caller is still waiting");
   }
   agreement.report(findings,
-                   "no two members ever decide differently, whatever is lost, repeated, "
-                   "reordered or crashes");
+                   "members never decide differently, despite message loss, duplication, "
+                   "reordering and crashes");
   results.report(findings, "a push that is Ok returns what was decided");
-  outcomes.report(findings, "every call is answered with an outcome that its port may give");
+  outcomes.report(findings, "every call is answered with an outcome that is valid for its port");
   liveness.report(findings, "once the network heals, calls succeed");
 }
 
@@ -282,7 +282,7 @@ void check_recovery(const Subject& subject, Findings& findings) {
   for (std::uint32_t i = 0; i < members_count; ++i) network.restart(PrincipalId{i});
   network.deliver_all();
   const auto pulled = HandCaller{network, PrincipalId{2}}.pull();
-  expect(findings, "what was committed is there after all members crashed",
+  expect(findings, "committed values survive a crash of all members",
          committed && is_ok(pulled) && pulled->value == to_bytes("kept"));
   expect(findings, "a restarted member decides again what it had decided",
          network.decided(PrincipalId{0}).size() == 1 && network.disagreement().empty(),
@@ -327,8 +327,8 @@ void check_mangled_records(const Subject& subject, Findings& findings) {
   for (std::uint32_t i = 0; i < members_count; ++i) {
     HandCaller{network, PrincipalId{i}, drain}.run("v");
   }
-  expect(findings, "mangled statements of members are dropped or obeyed, never fatal",
-         network.disagreement().empty(), std::to_string(mangled) + " mangled statements");
+  expect(findings, "corrupted statements from members are dropped or accepted, and never fatal",
+         network.disagreement().empty(), std::to_string(mangled) + " corrupted statements");
 }
 
 }  // namespace
@@ -338,7 +338,8 @@ Findings check_backend(const Plugin& plugin) {
   const Subject subject{factory, default_config(*plugin.descriptor)};
   Findings findings;
   const auto make = [&](PrincipalId self) { return subject.make(self); };
-  if (!expect(findings, "a machine is made", make(PrincipalId{0}) != nullptr)) return findings;
+  if (!expect(findings, "the factory creates a machine", make(PrincipalId{0}) != nullptr))
+    return findings;
   check_calls(subject, findings);
   check_recovery(subject, findings);
   check_mangled_records(subject, findings);

@@ -20,14 +20,15 @@ constexpr std::uint32_t steps_count = 120;
 constexpr std::uint32_t callers_count = 3;
 constexpr std::uint32_t invokes_tried_max = 64;
 
-constexpr const char* rule_own = "callers on one node never answer for each other";
-constexpr const char* rule_base = "invoke extends the caller's own branch alone";
+constexpr const char* rule_own = "callers on one node never receive each other's results";
+constexpr const char* rule_base = "invoke extends only the caller's own branch";
 constexpr const char* rule_refused = "a push that is Stale is never committed";
-constexpr const char* rule_new = "every pull opens a branch of its own, also after a crash";
-constexpr const char* rule_life = "a branch of an earlier life is Stale";
+constexpr const char* rule_new = "every pull opens a new branch, even after a crash";
+constexpr const char* rule_life = "a branch from before a restart is Stale";
 constexpr const char* rule_unopened = "a branch that no pull opened is Stale";
-constexpr const char* rule_limit = "a branch takes as many methods as the factory says, no more";
-constexpr const char* rule_malformed = "a call that does not decode is answered, and refused";
+constexpr const char* rule_limit =
+    "a branch accepts exactly as many methods as the factory declares";
+constexpr const char* rule_malformed = "a call that cannot be decoded is answered with a refusal";
 
 /// Those that broke, each with its first occasion.
 using Rules = std::map<std::string, std::string>;
@@ -78,7 +79,7 @@ class Ledger {
     }
     for (const Attempt& attempt : ok_) {
       check(rule_own, attempt.invoked && decided.contains(attempt.method),
-            where + ": the push of " + text(attempt.method) + " was Ok, and nobody decided it");
+            where + ": the push of " + text(attempt.method) + " was Ok, but no member decided it");
     }
     for (const Bytes& method : refused_) {
       check(rule_refused, !decided.contains(method), where + ": " + text(method) + " was");
@@ -253,7 +254,8 @@ void check_unopened(const MakeMember& make, Rules& broken) {
   for (const Branch other : {Branch{0}, open - 1, open + 1, ~open}) is_refused(other, "pulled");
   caller.invoke("x");
   for (const Branch other : {Branch{0}, open - 1, open + 1, ~open}) is_refused(other, "invoked");
-  ledger.check(rule_unopened, is_ok(caller.push()), "the open branch could not be pushed after it");
+  ledger.check(rule_unopened, is_ok(caller.push()),
+               "the open branch could not be pushed afterwards");
   is_refused(open + 1, "pushed");
 }
 
@@ -271,11 +273,12 @@ void check_limit(const MakeMember& make, std::uint32_t invokes_max, Rules& broke
         "method " + std::to_string(i) + " of " + std::to_string(invokes_max) + " was refused");
   }
   if (tried == invokes_max) {
-    ledger.check(rule_limit, is_stale(caller.invoke("one-more")), "one more was not Stale");
+    ledger.check(rule_limit, is_stale(caller.invoke("one-more")),
+                 "a method beyond the limit was not Stale");
   }
   ledger.check(rule_limit, is_ok(caller.push()), "the branch could not be pushed");
   for (const auto& [position, method] : network.decided()) {
-    ledger.check(rule_limit, !equal(method, view_of("one-more")), "the refused one was decided");
+    ledger.check(rule_limit, !equal(method, view_of("one-more")), "the refused method was decided");
   }
 }
 

@@ -55,7 +55,7 @@ Bytes one_event(Component& component, Prng& random) {
 }
 
 void check_totality(const ComponentFactory& factory, const Config& config, Findings& findings) {
-  constexpr const char* rule = "an unknown function answers empty bytes";
+  constexpr const char* rule = "an unknown function returns empty bytes";
   const auto component = factory.create(PrincipalId{0}, config);
   Prng random{1};
   for (std::uint32_t i = 0; i < calls_count; ++i) {
@@ -67,7 +67,8 @@ void check_totality(const ComponentFactory& factory, const Config& config, Findi
 }
 
 void check_determinism(const ComponentFactory& factory, const Config& config, Findings& findings) {
-  constexpr const char* rule = "equal calls give equal answers, whatever other instances did";
+  constexpr const char* rule =
+      "the same calls return the same results, regardless of other instances";
   const auto first = factory.create(PrincipalId{0}, config);
   const auto second = factory.create(PrincipalId{0}, config);
   const auto other = factory.create(PrincipalId{1}, config);
@@ -87,7 +88,7 @@ void check_determinism(const ComponentFactory& factory, const Config& config, Fi
 }
 
 void check_snapshots(const ComponentFactory& factory, const Config& config, Findings& findings) {
-  constexpr const char* rule = "a component goes on from its snapshot";
+  constexpr const char* rule = "a component resumes from its snapshot";
   const auto first = factory.create(PrincipalId{0}, config);
   Prng random{9};
   for (std::uint32_t i = 0; i < calls_count; ++i) one_call(*first, random);
@@ -110,7 +111,7 @@ Findings check_component(const Plugin& plugin) {
   const Config config = default_config(*plugin.descriptor);
   Findings findings;
   for (std::uint32_t self = 0; self < 3; ++self) {
-    if (!expect(findings, "a component is made for every principal",
+    if (!expect(findings, "the factory creates a component for every principal",
                 factory.create(PrincipalId{self}, config) != nullptr)) {
       return findings;
     }

@@ -34,7 +34,7 @@ void check_descriptor(const parley_plugin& plugin, Findings& findings) {
            field.required != 0 || (field.default_value != nullptr &&
                                    field_value(field, field.default_value).has_value()),
            field.name);
-    expect(findings, "every field is explained", *field.help != '\0', field.name);
+    expect(findings, "every field has help text", *field.help != '\0', field.name);
   }
   std::set<std::string> notes;
   for (std::uint32_t i = 0; i < plugin.notes_count; ++i) {

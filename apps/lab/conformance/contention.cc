@@ -23,13 +23,12 @@ constexpr std::uint32_t calls_of_a_long_life = 300;
 
 constexpr const char* rule_agreement =
     "proposers agree whichever member crashes, after whichever step";
-constexpr const char* rule_kept = "what was answered Ok is there for the next proposer";
-constexpr const char* rule_result = "a push that is Ok answers what was decided";
-constexpr const char* rule_order = "a push answers no less than pushes that ended before it began";
+constexpr const char* rule_kept = "a write that was answered Ok is visible to the next proposer";
+constexpr const char* rule_result = "a push that is Ok returns the decided value";
+constexpr const char* rule_order = "a push reflects every push that ended before it began";
 constexpr const char* rule_refused = "a call that ended with a definite refusal is never decided";
-constexpr const char* rule_position = "no two invocations are at one position";
-constexpr const char* rule_long =
-    "what was committed outlives any crash of all, however long after";
+constexpr const char* rule_position = "no two invocations share a position";
+constexpr const char* rule_long = "committed values survive repeated crashes of all members";
 
 using Rules = std::map<std::string, std::string>;
 
@@ -144,7 +143,7 @@ class Contention {
     if (caller.port != port_push) return;
     if (!ok) return;
     check(rule_order, !caller.others_pushed || outcome.value == results_.front(),
-          "an older state was answered");
+          "an older state was returned");
     if (!outcome.value.empty()) results_.push_back(outcome.value);
   }
 
@@ -155,7 +154,7 @@ class Contention {
     const auto pulled = caller.pull();
     if (!is_ok(pulled)) return;
     if (committed) {
-      check(rule_kept, pulled->value == results_.front(), "a pull found another state");
+      check(rule_kept, pulled->value == results_.front(), "a pull returned a different state");
     }
     if (!is_ok(caller.invoke("late"))) return;
     const auto pushed = caller.push();
@@ -169,7 +168,7 @@ class Contention {
     Bytes value;
     cell.snapshot(value);
     for (const Bytes& result : results_) {
-      check(rule_result, result == value, "a push answered something else");
+      check(rule_result, result == value, "a push returned a different value");
     }
     for (const Caller& caller : callers_) {
       const bool mine_decided = std::any_of(
@@ -200,7 +199,7 @@ void check_long_life(const MakeMember& make, Rules& broken) {
     const auto pulled = HandCaller{network, PrincipalId{i % members_count}}.pull();
     const bool kept =
         pulled && (pulled->kind != OutcomeKind::Ok || pulled->value == to_bytes("kept"));
-    if (!kept) broken.try_emplace(rule_long, "gone after " + std::to_string(i) + " calls");
+    if (!kept) broken.try_emplace(rule_long, "lost after " + std::to_string(i) + " calls");
     for (std::uint32_t member = 0; member < members_count; ++member) {
       network.crash(PrincipalId{member});
     }

@@ -53,7 +53,8 @@ Findings check_disseminator(const Plugin& plugin) {
   Findings findings;
   const auto first = factory.create(self, config);
   const auto twin = factory.create(self, config);
-  if (!expect(findings, "a disseminator is made", first != nullptr && twin != nullptr)) {
+  if (!expect(findings, "the factory creates a disseminator",
+              first != nullptr && twin != nullptr)) {
     return findings;
   }
 
@@ -87,7 +88,7 @@ Findings check_disseminator(const Plugin& plugin) {
     deep = deep && clones_deeply(*first, set, peer);
   }
   expect(findings, "targets are a subset of the verifiers", subset);
-  expect(findings, "the sender is no target", without_self);
+  expect(findings, "the sender is not a target", without_self);
   expect(findings, "there is a target whenever there is a verifier", somebody);
   expect(findings, "equal calls give equal targets", same);
   expect(findings, "equal states encode to equal bytes", canonical);

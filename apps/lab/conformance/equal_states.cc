@@ -39,7 +39,8 @@ std::optional<std::string> compare(const Machine& earlier, const Machine& later,
     const OwnedInput put_to_both = next();
     const std::string of_one = put(*one, put_to_both.input);
     const std::string of_other = put(*other, put_to_both.input);
-    if (of_one != of_other) return "one did\n" + of_one + "the other\n" + of_other;
+    if (of_one != of_other)
+      return "effects of one machine:\n" + of_one + "effects of the other:\n" + of_other;
   }
   return std::nullopt;
 }

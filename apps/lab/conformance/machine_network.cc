@@ -176,7 +176,8 @@ void MachineNetwork::decide(PrincipalId id, const Decide& decision) {
   };
   auto& own = member_at(id).decided;
   if (decision.position == 0) object("positions count from 1");
-  if (!own.emplace(decision.position, decision.value).second) object("decided twice in one life");
+  if (!own.emplace(decision.position, decision.value).second)
+    object("decided twice in one incarnation");
   const auto [first, news] = decided_.emplace(decision.position, decision.value);
   if (!news && first->second != decision.value) object("another value was decided before");
 }

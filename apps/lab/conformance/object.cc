@@ -78,9 +78,9 @@ class Methods {
 
 void check_examples(const Object& object, Findings& findings) {
   const ExampleMethods examples = examples_of(object);
-  expect(findings, "the object understands its own examples", examples.not_understood.empty(),
+  expect(findings, "the object can parse its own examples", examples.not_understood.empty(),
          listed(examples.not_understood));
-  expect(findings, "of the object's examples one writes and one reads only",
+  expect(findings, "the object's examples include a write and a read-only method",
          !examples.writes.empty() && !examples.reads.empty(),
          "writing: " + listed(examples.writes) + "; reading: " + listed(examples.reads) +
              "; see examples and reads_only in core/api/object.h");
@@ -111,9 +111,9 @@ void check_methods(const ObjectFactory& factory, const Config& config, Findings&
   }
   expect(findings, "equal methods give equal results", same_results);
   expect(findings, "equal methods lead to equal snapshots", same_states);
-  expect(findings, "the parts of a snapshot are the snapshot", in_parts);
+  expect(findings, "the parts of a snapshot add up to the whole snapshot", in_parts);
   expect(findings, "a restored snapshot gives the same snapshot again", restores);
-  expect(findings, "a restored object goes on like the original", goes_on);
+  expect(findings, "a restored object behaves like the original", goes_on);
 }
 
 /// What a method says of itself before it is applied: that it only reads, and which
@@ -137,9 +137,10 @@ void check_promises(const ObjectFactory& factory, const Config& config, Findings
     if (alone == nullptr) alone = factory.create(config);
     if (alone->apply(method) != result) mixed = to_hex(method);
   }
-  expect(findings, "a method that only reads changes nothing", written.empty(), written);
-  expect(findings, "a method of one part answers the same whatever other parts hold", mixed.empty(),
-         mixed);
+  expect(findings, "a read-only method changes nothing", written.empty(), written);
+  expect(findings,
+         "a method on one partition returns the same result regardless of other partitions",
+         mixed.empty(), mixed);
 }
 
 void check_clone(const ObjectFactory& factory, const Config& config, Findings& findings) {
@@ -185,7 +186,7 @@ void check_snapshots(const ObjectFactory& factory, const Config& config, Finding
     object->describe(bytes);
   }
   expect(findings, "a snapshot that is refused changes nothing", unharmed);
-  expect(findings, "a snapshot that is accepted is the one encoding of its state", canonical,
+  expect(findings, "an accepted snapshot is the canonical encoding of its state", canonical,
          detail);
 }
 
@@ -197,7 +198,7 @@ void check_words(const ObjectFactory& factory, const Config& config, Findings& f
     if (const auto method = object->parse_method(text_of(bytes))) object->apply(*method);
     object->describe(bytes);
   }
-  expect(findings, "words and results of any kind are read without harm", true);
+  expect(findings, "arbitrary method text and results are handled without a crash", true);
 }
 
 }  // namespace
@@ -206,7 +207,8 @@ Findings check_object(const Plugin& plugin) {
   const auto& factory = *static_cast<const ObjectFactory*>(plugin.factory.get());
   const Config config = default_config(*plugin.descriptor);
   Findings findings;
-  if (!expect(findings, "an object is made", factory.create(config) != nullptr)) return findings;
+  if (!expect(findings, "the factory creates an object", factory.create(config) != nullptr))
+    return findings;
   check_examples(*factory.create(config), findings);
   check_methods(factory, config, findings);
   check_promises(factory, config, findings);

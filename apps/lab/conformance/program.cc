@@ -21,8 +21,9 @@ void check_needs(const ProgramFactory& factory, Findings& findings) {
   std::set<StatementType> types;
   for (const StatementNeed& need : factory.needs()) {
     const bool explained = *need.name != '\0' && *need.reason != '\0';
-    expect(findings, "every statement type has a name and a reason for its need", explained,
-           need.name);
+    expect(findings,
+           "every statement type has a name and a reason for its authentication requirement",
+           explained, need.name);
     expect(findings, "statement types are listed once", types.insert(need.type).second, need.name);
   }
 }
@@ -82,13 +83,13 @@ bool check_roles(const ProgramFactory& factory, const Config& config, Findings& 
   PrincipalSet players;
   bool distinct = true;
   for (const RoleMembers& role : factory.roles(config)) {
-    expect(findings, "role names are distinct words",
+    expect(findings, "role names are non-empty and distinct",
            *role.name != '\0' && names.insert(role.name).second, role.name);
     distinct = distinct && (players & role.members).empty();
     players |= role.members;
   }
   expect(findings, "a program has a role", !names.empty());
-  return expect(findings, "its groups say who plays which one role",
+  return expect(findings, "its groups assign exactly one role to each member",
                 distinct && players.size() >= members_count);
 }
 
@@ -108,7 +109,8 @@ Findings check_program(const Plugin& plugin) {
       return factory.create(
           {.self = self, .config = config, .hash = stand_in_hash, .engine = &run_role});
     };
-    if (!expect(findings, "a machine is made for every member", make(PrincipalId{0}) != nullptr)) {
+    if (!expect(findings, "the factory creates a machine for every member",
+                make(PrincipalId{0}) != nullptr)) {
       return findings;
     }
     rehearse(make, *plugin.descriptor, declared_types(factory), findings);

@@ -15,12 +15,13 @@ namespace {
 constexpr std::uint32_t components_count = 3;
 constexpr std::uint64_t rounds_count = 200;
 
-constexpr const char* rule_order = "contributions fold to the same in any order";
-constexpr const char* rule_repeats = "what may be folded twice changes nothing when it is";
+constexpr const char* rule_order = "contributions fold to the same result in any order";
+constexpr const char* rule_repeats =
+    "a fold that is declared idempotent ignores a repeated contribution";
 constexpr const char* rule_whole = "a contribution or an announcement is read to its end";
-constexpr const char* rule_copies = "a clone has the same state, and does the same";
-constexpr const char* rule_cut = "what was cut off changes nothing";
-constexpr const char* rule_restores = "an entity that is restored announces what it did before";
+constexpr const char* rule_copies = "a clone has the same state and behaviour";
+constexpr const char* rule_cut = "truncated input changes nothing";
+constexpr const char* rule_restores = "a restored entity announces the same values as before";
 
 class IndifferentApplication final : public Application {
  public:

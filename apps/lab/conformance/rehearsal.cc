@@ -26,15 +26,15 @@ constexpr const char* rule_twin = "equal inputs give equal effects";
 constexpr const char* rule_encode = "equal states encode to equal bytes";
 constexpr const char* rule_clone = "a clone is a deep copy";
 constexpr const char* rule_timer = "a timer's range is not negative and not inverted";
-constexpr const char* rule_draw = "a step draws at most once, from a positive bound";
+constexpr const char* rule_draw = "a step makes at most one random choice, with a positive bound";
 constexpr const char* rule_durable = "a durable publication is persisted with its step";
 constexpr const char* rule_note = "every note is declared in the descriptor";
 constexpr const char* rule_type = "every published statement type is declared";
-constexpr const char* rule_log = "the log is cut only where it is";
-constexpr const char* rule_recover = "a machine starts again from what it persisted";
-constexpr const char* rule_equal = "machines of equal bytes do the same from there";
+constexpr const char* rule_log = "every log truncation is within the bounds of the log";
+constexpr const char* rule_recover = "a machine restarts from the state that it persisted";
+constexpr const char* rule_equal = "machines with equal encodings behave identically";
 constexpr const char* rule_local = "the request of a Local is below 2^47";
-constexpr const char* rule_epoch = "a change of members is to a later epoch";
+constexpr const char* rule_epoch = "a membership change moves to a later epoch";
 
 SharedMembership three_members() {
   auto membership = std::make_shared<Membership>();
@@ -276,13 +276,13 @@ class Rehearsal {
     const Bytes before = encoded(*member.machine);
     const auto copy = member.machine->clone();
     breaches_.check(rule_clone, copy != nullptr && encoded(*copy) == before,
-                    "the clone encodes to other bytes");
+                    "the clone encodes to different bytes");
     if (copy == nullptr) return;
     Effects ignored;
     const Bytes value = some_bytes(random_);
     copy->step(Submit{RequestId{++requests_count_}, PortId{1}, value}, ignored);
     breaches_.check(rule_clone, encoded(*member.machine) == before,
-                    "a step of the clone moved the original");
+                    "a step of the clone changed the original");
   }
 
   void restart(Member& member) {
@@ -296,7 +296,7 @@ class Rehearsal {
     // A Draw or a record written at the start leads away from a bare restart.
     if (draws || persists(effects)) return;
     breaches_.check(rule_recover, encoded(*again) == encoded(*member.machine),
-                    "two starts from one log gave two states");
+                    "two restarts from the same log gave different states");
   }
 
   static bool persists(const Effects& effects) {
@@ -326,7 +326,7 @@ class Rehearsal {
     breaches_.check(rule_twin, describe(effects) == describe(of_twin),
                     describe(effects) + "and\n" + describe(of_twin));
     breaches_.check(rule_encode, encoded(*member.machine) == encoded(*member.twin),
-                    "two machines with one history differ");
+                    "two machines with the same history differ");
 
     std::optional<std::uint64_t> bound;
     for (const Effect& effect : effects) {

@@ -168,7 +168,7 @@ class StoreSuite {
   Findings run() {
     expect(findings_, "the guarantee `durable` and the factory agree",
            factory_.durable() == declared_durable_);
-    if (!expect(findings_, "a temporary directory can be made", !scratch_.path().empty()) ||
+    if (!expect(findings_, "a temporary directory can be created", !scratch_.path().empty()) ||
         !open(scratch_.path() / "store", "an empty directory can be opened")) {
       return std::move(findings_);
     }
@@ -244,8 +244,8 @@ class StoreSuite {
   void check_empty() {
     expect_model("an instance never written is empty");
     const Status appended = store_->append({});
-    expect(findings_, "appending nothing is fine", appended.ok());
-    expect(findings_, "syncing nothing is fine", store_->sync().ok());
+    expect(findings_, "an empty append succeeds", appended.ok());
+    expect(findings_, "a sync with nothing to write succeeds", store_->sync().ok());
   }
 
   void check_sizes() {
@@ -256,7 +256,7 @@ class StoreSuite {
                                   {instance(1), {Snapshot{LogIndex{7}, {SharedBytes{large}}}}},
                                   {instance(2), {Snapshot{LogIndex{3}, {}}}}});
     if (appended && sync()) {
-      expect_model("empty records and records of 1 MiB come back as they were");
+      expect_model("empty records and records of 1 MiB are recovered unchanged");
     }
   }
 
@@ -291,7 +291,7 @@ class StoreSuite {
   void check_durability() {
     constexpr const char* rule_reopen = "reopening after a sync loses nothing";
     constexpr const char* rule_crash =
-        "a crash keeps what was synced, and of the rest whole batches in order";
+        "a crash keeps all synced batches and a prefix of whole unsynced batches";
     if (!factory_.durable()) {
       expect(findings_, rule_reopen, true, "not applicable: the store is not durable");
       expect(findings_, rule_crash, true, "not applicable: the store is not durable");
@@ -316,7 +316,7 @@ class StoreSuite {
     }
     const std::filesystem::path image = scratch_.path() / ("image" + std::to_string(round));
     if (!copy_at_one_moment(scratch_.path() / "store", image)) {
-      return expect(findings_, rule, false, "the directory changes all the time");
+      return expect(findings_, rule, false, "the directory kept changing while it was copied");
     }
     if (!open(image, "the directory of a crashed store can be opened")) return false;
     std::string why;

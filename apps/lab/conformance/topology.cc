@@ -28,14 +28,15 @@ struct Breaches {
   }
 };
 
-constexpr const char* rule_fold = "a fold has one contribution of each contributor";
-constexpr const char* rule_members = "contributors are members, the leader among them";
-constexpr const char* rule_learnt = "who is in a fold has learnt its round before";
-constexpr const char* rule_fresh = "no contribution is older than that in the fold before";
-constexpr const char* rule_rounds = "rounds are announced in turn, learnt once, and never go back";
+constexpr const char* rule_fold = "a fold has one contribution from each contributor";
+constexpr const char* rule_members = "contributors are members and include the leader";
+constexpr const char* rule_learnt = "every contributor to a fold has already learnt its round";
+constexpr const char* rule_fresh = "no contribution is older than the one in the previous fold";
+constexpr const char* rule_rounds =
+    "rounds are announced in order, learnt once, and never decrease";
 constexpr const char* rule_announced = "members learn what the leader announced";
 constexpr const char* rule_tokens = "tokens go to other members only";
-constexpr const char* rule_complete = "once the network heals, everybody learns and is heard";
+constexpr const char* rule_complete = "once the network heals, every member learns and contributes";
 constexpr const char* rule_encode = "equal histories encode to equal bytes";
 constexpr const char* rule_epochs = "tokens of an older epoch change nothing";
 constexpr const char* rule_clone = "a clone is a deep copy";
@@ -385,11 +386,11 @@ Findings check_topology(const Plugin& plugin) {
   const auto& factory = *static_cast<const TopologyFactory*>(plugin.factory.get());
   const Config config = default_config(*plugin.descriptor);
   Findings findings;
-  if (!expect(findings, "an aggregation is made", factory.create(config) != nullptr)) {
+  if (!expect(findings, "the factory creates an aggregation", factory.create(config) != nullptr)) {
     return findings;
   }
   const bool once = (plugin.descriptor->guarantees & PARLEY_GUARANTEE_FOLDS_ONCE) != 0;
-  expect(findings, "the descriptor and the factory agree on folding once",
+  expect(findings, "the descriptor and the factory agree on whether contributions are folded once",
          once == !factory.folds_repeatedly());
 
   Breaches breaches;

@@ -135,7 +135,7 @@ std::string ExploredProgram::statement_in_words(StatementType type, ByteView rec
     return in.finished() ? mommie::words_of({program_, principals_}, of, value)
                          : program_.records[i].name;
   }
-  return "a statement of no type";
+  return "a statement of an unknown type";
 }
 
 /// A role's machine writes its variables first.
@@ -164,7 +164,7 @@ std::optional<Violation> ExploredProgram::judge(
     if (holds && !undefined) continue;
     return Violation{invariant->name, "line " + std::to_string(invariant->span.begin.line) +
                                           " of " + program_.name +
-                                          (undefined ? " has no value" : " does not hold")};
+                                          (undefined ? " is undefined" : " does not hold")};
   }
   return std::nullopt;
 }

@@ -322,7 +322,7 @@ Step Explorer::step_between(Place from, Place to) {
 
 std::optional<std::string> options_fault(const System& system, const ExploreOptions& options) {
   const InstanceRoute* object = system.instance(options.object);
-  if (object == nullptr) return "expected an instance of the deployment, found none of this name";
+  if (object == nullptr) return "the deployment has no instance of this name";
   if (options.attempts == 0) return "attempts: expected at least 1, found 0";
   PrincipalSet callers;
   for (const ExploreOptions::Client& client : options.clients) {
@@ -341,17 +341,19 @@ std::optional<std::string> options_fault(const System& system, const ExploreOpti
     }
   }
   if (system.program != nullptr && !options.symmetric.empty()) {
-    return "symmetric: expected an object, for statements of programs cannot be renamed";
+    return "symmetric: supported only for objects, because principals in a program's statements "
+           "cannot be renamed";
   }
   if (options.symmetric.size() > Symmetry::group_size_max) {
     return "symmetric: expected at most " + std::to_string(Symmetry::group_size_max) +
            " principals, found " + std::to_string(options.symmetric.size());
   }
   if (!options.symmetric.empty() && options.crashes > 0) {
-    return "symmetric: expected no crashes, for the records of a log cannot be renamed";
+    return "symmetric: cannot be combined with crashes, because principals in log records cannot "
+           "be renamed";
   }
   if (!options.symmetric.empty() && options.refinement) {
-    return "symmetric: expected refinement not to be checked, for it names principals";
+    return "symmetric: cannot be combined with the refinement check, which names principals";
   }
   const PrincipalSet both = options.symmetric & callers;
   if (!both.empty()) {

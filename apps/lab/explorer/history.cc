@@ -152,8 +152,8 @@ std::optional<Violation> History::add(Known& known, const Claim& claim) {
       known.decisions.insert(at, made);
     } else if (at->value != made.value) {
       return Violation{"agreement", place(made.instance, made.position) + ": " +
-                                        in_words(at->value) + " was decided before, now " +
-                                        in_words(made.value) + " is"};
+                                        in_words(at->value) + " was decided earlier, but now " +
+                                        in_words(made.value) + " is decided"};
     }
   }
   return std::nullopt;
@@ -168,8 +168,9 @@ std::optional<Violation> History::check_skipped(const Known& known, const Claim&
       };
       if (std::any_of(known.decisions.begin(), known.decisions.end(), is_there)) continue;
       return Violation{"decide_order",
-                       place(range.instance, position) + ": expected it to be decided before " +
-                           "anyone goes on after it, found it passed over and decided by nobody"};
+                       place(range.instance, position) +
+                           ": expected a decision at this position before " +
+                           "any later one, but it was skipped and no member decided it"};
     }
   }
   return std::nullopt;
@@ -179,10 +180,10 @@ std::optional<Violation> History::check_refused(const Known& known, const Claim&
   if (known.refused.empty()) return std::nullopt;
   for (const Decision& made : known.decisions) {
     if (made.instance != claim.object || !known.refused.contains(made.value)) continue;
-    return Violation{"refusal_final",
-                     place(made.instance, made.position) + ": expected " + in_words(made.value) +
-                         " never to be decided, for every attempt of its client was refused, "
-                         "found it decided"};
+    return Violation{"refusal_final", place(made.instance, made.position) + ": expected " +
+                                          in_words(made.value) +
+                                          " never to be decided, because every attempt of its "
+                                          "client was refused, but it was decided"};
   }
   return std::nullopt;
 }

@@ -18,7 +18,7 @@ std::string call_name(const ObjectClient::Call& call) {
   if (call.port == port_pull) return "pull";
   if (call.port == port_push) return "push";
   const std::optional<InvokeCall> invoked = decode_invoke(call.value);
-  return "invoke " + (invoked ? in_words(invoked->method) : "of something malformed");
+  return "invoke " + (invoked ? in_words(invoked->method) : "with a malformed method");
 }
 
 const char* outcome_name(OutcomeKind kind) {
@@ -34,7 +34,7 @@ const char* outcome_name(OutcomeKind kind) {
     case OutcomeKind::Unknown:
       return "Unknown";
   }
-  return "something unknown";
+  return "an unknown call";
 }
 
 std::string shown(const Note& note) {
@@ -61,13 +61,13 @@ std::string event_name(const System& system, const Transitions& transitions, con
     }
     case LocalEvent::Kind::Call:
       if (system.program) {
-        return "is given " + system.program->input_in_words(step.principal, *done.called);
+        return "receives input " + system.program->input_in_words(step.principal, *done.called);
       }
       return "its client calls " + call_name(*done.called);
     case LocalEvent::Kind::Crash:
       break;
   }
-  return "crashes and starts again from its log";
+  return "crashes and restarts from its log";
 }
 
 }  // namespace

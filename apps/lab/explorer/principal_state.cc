@@ -261,8 +261,8 @@ void PrincipalState::output(const Hosted& from, const Output& told, Run& run) co
 void PrincipalState::change_membership(Hosted& from, const ChangeMembership& change, Run& run) {
   if (change.membership->epoch <= from.membership->epoch && !run.done.violation) {
     run.done.violation =
-        Violation{"epoch_order", from.route->name + ": expected the members that " +
-                                     system_->name_of(self_) + " changes to of an epoch after " +
+        Violation{"epoch_order", from.route->name + ": expected the new membership at " +
+                                     system_->name_of(self_) + " to have an epoch after " +
                                      std::to_string(from.membership->epoch.value) + ", found " +
                                      std::to_string(change.membership->epoch.value)};
   }

@@ -41,7 +41,7 @@ IntegerSet missing_at(const Moment& now, std::uint32_t other, Names methods) {
 std::string all_had(const Moment& now, Names methods) {
   return any_full(now, [&](std::uint32_t other) -> std::string {
     const IntegerSet missing = missing_at(now, other, methods);
-    return missing.empty() ? std::string{} : "is full and lacks " + to_text(missing);
+    return missing.empty() ? std::string{} : "is a full member and lacks " + to_text(missing);
   });
 }
 
@@ -62,13 +62,13 @@ std::string nobody_had(const Moment& now, std::string_view method) {
 
 std::string again(const Moment& now) {
   const IntegerSet both = now.said.numbers & now.past.had(now.said.component, now.said.method);
-  return both.empty() ? std::string{} : "it had " + to_text(both) + " before";
+  return both.empty() ? std::string{} : "it already received " + to_text(both) + " earlier";
 }
 
 /// Whatever is told was given by somebody.
 std::string made_up(const Moment& now, std::string_view callback) {
   const IntegerSet unheard = now.said.numbers - now.past.ever(callback);
-  return unheard.empty() ? std::string{} : "nobody said " + to_text(unheard);
+  return unheard.empty() ? std::string{} : "no component submitted " + to_text(unheard);
 }
 
 // S-CLEAN: what is cleaned up all full members have received, or taken over when they joined.
@@ -88,7 +88,8 @@ std::string cleaned_for_fewer(const Moment& now) {
     const IntegerSet& had = now.past.ever_had(other, "Have");
     if (!had.empty() && had.ranges().back().last >= now.said.numbers.ranges().back().last) ++have;
   }
-  return have >= now.said.second ? std::string{} : "only " + std::to_string(have) + " have them";
+  return have >= now.said.second ? std::string{}
+                                 : "only " + std::to_string(have) + " components have them";
 }
 
 // S-FWD: who is to pass a message on has it.
@@ -96,7 +97,7 @@ std::string forwards_nothing(const Moment& now) {
   const IntegerSet& received = now.past.had(now.said.component, "Receive");
   const IntegerSet& cleaned = now.past.had(now.said.component, "Cleanup");
   const bool has = now.said.numbers.subset_of(received) && (now.said.numbers & cleaned).empty();
-  return has ? std::string{} : "it has no " + to_text(now.said.numbers);
+  return has ? std::string{} : "it does not have " + to_text(now.said.numbers);
 }
 
 std::string delivers_nothing(const Moment& now) {
@@ -107,7 +108,7 @@ std::string delivers_nothing(const Moment& now) {
 std::string earlier_view(const Moment& now) {
   const std::uint64_t last = now.past.last(now.said.component, "Install");
   const bool grows = now.said.numbers.ranges().front().first > last;
-  return grows ? std::string{} : "it is in view " + std::to_string(last);
+  return grows ? std::string{} : "it is already in view " + std::to_string(last);
 }
 
 /// Who goes from one view to the same next one was delivered the same messages in between.
@@ -126,8 +127,8 @@ std::string other_messages(const Moment& now) {
   const IntegerSet own = all - now.memory[{of_component | before, self}];
   const IntegerSet& others = now.memory.try_emplace({before | root, view}, own).first->second;
   if (own == others) return {};
-  return "between the views " + std::to_string(before) + " and " + std::to_string(view) +
-         " it was delivered " + to_text(own) + ", and somebody else " + to_text(others);
+  return "between views " + std::to_string(before) + " and " + std::to_string(view) +
+         " it delivered " + to_text(own) + ", but another component delivered " + to_text(others);
 }
 
 /// What one skips nobody applies, and the other way round.
@@ -136,20 +137,24 @@ std::string other_sequence(const Moment& now) {
   const IntegerSet& numbers = now.said.numbers;
   const std::uint64_t last = std::max(now.past.last(now.said.component, "Apply"),
                                       now.past.last(now.said.component, "Restored"));
-  if (numbers.ranges().front().first <= last) return "it had applied " + std::to_string(last);
+  if (numbers.ranges().front().first <= last)
+    return "it had already applied " + std::to_string(last);
   IntegerSet& skipped = now.memory[{now.standing.incarnation(now.said.component), 0}];
   skipped.insert(IntegerSet::of(last + 1, numbers.ranges().back().last) - numbers);
   const IntegerSet both = skipped & (now.past.under_root("Apply") | numbers);
-  return both.empty() ? std::string{} : "some apply " + to_text(both) + ", and some skip it";
+  return both.empty() ? std::string{}
+                      : "some components apply " + to_text(both) + ", and others skip it";
 }
 
 // S-PHASE
 std::string ahead_of_others(const Moment& now) {
   const std::uint64_t phase = now.said.numbers.ranges().back().last;
-  if (phase <= now.past.last(now.said.component, "Phase")) return "it was there before";
+  if (phase <= now.past.last(now.said.component, "Phase"))
+    return "it has already entered this phase";
   return any_full(now, [&](std::uint32_t other) -> std::string {
     const std::uint64_t last = now.past.last(other, "Phase");
-    return last + 1 >= phase ? std::string{} : "is full, and in phase " + std::to_string(last);
+    return last + 1 >= phase ? std::string{}
+                             : "is a full member and still in phase " + std::to_string(last);
   });
 }
 
@@ -165,19 +170,20 @@ std::string committed_elsewhere(const Moment& now) {
 std::string ever_aborted(const Moment& now) {
   if (!now.standing.follows_root(now.said.component)) return {};
   const IntegerSet both = now.said.numbers & now.past.under_root("Abort");
-  return both.empty() ? std::string{} : "somebody aborted " + to_text(both);
+  return both.empty() ? std::string{} : "a component aborted " + to_text(both);
 }
 std::string ever_committed(const Moment& now) {
   if (!now.standing.follows_root(now.said.component)) return {};
   const IntegerSet both = now.said.numbers & now.past.under_root("Commit");
-  return both.empty() ? std::string{} : "somebody committed " + to_text(both);
+  return both.empty() ? std::string{} : "a component committed " + to_text(both);
 }
 
 // S-AC2: whoever counted when the transaction came up, and still does, said yes.
 std::string against_a_no(const Moment& now) {
   return any_full(now, [&](std::uint32_t other) -> std::string {
     const IntegerSet refused = missing_at(now, other, {"Ok"});
-    return refused.empty() ? std::string{} : "is full, and did not say yes to " + to_text(refused);
+    return refused.empty() ? std::string{}
+                           : "is a full member and did not vote yes on " + to_text(refused);
   });
 }
 
@@ -185,7 +191,8 @@ std::string against_a_no(const Moment& now) {
 std::string decided_again(const Moment& now) {
   const IntegerSet both =
       now.said.numbers & had_any(now.past, now.said.component, {"Commit", "Abort"});
-  return both.empty() ? std::string{} : "it had an outcome of " + to_text(both) + " before";
+  return both.empty() ? std::string{}
+                      : "it already received an outcome for " + to_text(both) + " earlier";
 }
 
 // S-AC3
@@ -227,14 +234,15 @@ std::string applied_too_early(const Moment& now) {
   return any_full(now, [&](std::uint32_t other) -> std::string {
     IntegerSet missing = now.said.numbers - now.past.had(other, "Got");
     missing.erase(IntegerSet::of(1, now.past.last(other, "Restored")));
-    return missing.empty() ? std::string{} : "is full and lacks request " + to_text(missing);
+    return missing.empty() ? std::string{}
+                           : "is a full member and lacks request " + to_text(missing);
   });
 }
 
 std::string two_values(const Moment& now) {
   if (!now.standing.follows_root(now.said.component)) return {};
   const IntegerSet others = now.past.under_root("Decide") - now.said.numbers;
-  return others.empty() ? std::string{} : "somebody decided " + to_text(others);
+  return others.empty() ? std::string{} : "a component decided " + to_text(others);
 }
 std::string value_of_nobody(const Moment& now) {
   return made_up(now, "Propose");

@@ -172,7 +172,7 @@ void Trial::say(std::size_t protocol, const PortCall& said, bool is_upcall) {
       violation_ =
           Violation{claim.name, "component " + std::to_string(said.component) + ", " +
                                     std::string{said.method} + '(' + to_text(said.numbers) +
-                                    "): " + fault + "; before that:" + play.past.tail()};
+                                    "): " + fault + "; preceding events:" + play.past.tail()};
       break;
     }
   }
@@ -294,12 +294,12 @@ std::string Trial::unsettled() const {
     const std::uint32_t component = member.value;
     if (!now.is_up(component)) continue;
     if (!now.is_full(component)) {
-      missing += " component " + std::to_string(component) + " is not full";
+      missing += " component " + std::to_string(component) + " is not a full member";
       continue;
     }
     for (std::size_t protocol = 0; protocol < plays_.size(); ++protocol) {
       if (!lacks_outcome(plays_[protocol], component)) continue;
-      missing += " component " + std::to_string(component) + " has heard no outcome of " +
+      missing += " component " + std::to_string(component) + " has received no outcome for " +
                  to_text(plays_[protocol].expected);
     }
   }

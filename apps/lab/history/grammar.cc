@@ -141,14 +141,14 @@ class Translation {
     } else if (f == "expire") {
       // Whether the value was still there is never told.
       action.kind = ActionKind::CompareAndSet;
-      action.first = this->argument(argument, "the value that goes");
+      action.first = this->argument(argument, "the value that expires");
     } else if (f == "incr") {
       action.kind = ActionKind::Increment;
       fill_incr(action, argument, answer);
     } else if (f == "append") {
       action.kind = ActionKind::Append;
       action.first = text(argument, false);
-      action.result = result(answer, "the text that came out, or null");
+      action.result = result(answer, "the resulting string, or null");
     } else if (f == "enqueue") {
       action.kind = ActionKind::Enqueue;
       action.first = this->argument(argument, "a value to enqueue");
@@ -193,7 +193,7 @@ class Translation {
       return refuse(false, "an integer to add", argument);
     }
     action.first = values_.number(*by);
-    action.result = result(answer, "the number that came out, or null");
+    action.result = result(answer, "the resulting number, or null");
   }
 
   std::optional<ValueId> truth(const Value* answer) {
@@ -209,7 +209,7 @@ class Translation {
   ValueId text(const Value* value, bool about_answer) {
     const Scalar* scalar = scalar_in(value);
     if (scalar == nullptr || !std::holds_alternative<std::string>(*scalar)) {
-      refuse(about_answer, "a text", value);
+      refuse(about_answer, "a string", value);
       return null_value;
     }
     return values_.number(*scalar);

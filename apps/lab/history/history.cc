@@ -54,7 +54,7 @@ class EventMaker {
     if (const auto* process = required<std::int64_t>("process", "an integer")) {
       event.process = *process;
     }
-    if (const auto* type = required<std::string>("type", "a text")) take_type(event, *type);
+    if (const auto* type = required<std::string>("type", "a string")) take_type(event, *type);
     if (const auto* f = required<std::string>("f", "the name of an operation")) {
       event.f = *f;
       event.f_at = member(members_, "f")->value_at;
@@ -181,7 +181,7 @@ void Reader::end_line() {
 bool Reader::over_limit() {
   const auto refuse = [&](const std::string& limit) {
     faults_.error(code::limit, place({1, 2}), "expected a history of at most " + limit)
-        .suggest("split the history by key: each key is judged alone");
+        .suggest("split the history by key: each key is checked independently");
     stopped_ = true;
   };
   if (history_.events >= events_count_max) {
@@ -202,8 +202,8 @@ bool Reader::check_time(const Event& event) {
   if (last_time_ && *event.time < *last_time_) {
     faults_
         .error(code::order, place({1, 2}),
-               "time: expected not before " + std::to_string(*last_time_) +
-                   ", which an earlier line has, found " + std::to_string(*event.time))
+               "time: expected at least " + std::to_string(*last_time_) +
+                   ", the time of an earlier line, found " + std::to_string(*event.time))
         .suggest("write events in the order in which they happened; sort merged files by time");
     return false;
   }
@@ -219,10 +219,12 @@ void Reader::take(Event event) {
     const Event& earlier = history_.operations[open->second.operation].invoke;
     faults_
         .error(code::pairing, place(event.f_at),
-               "expected an answer to " + shown(earlier) + " of process " +
+               "expected a response to " + shown(earlier) + " of process " +
                    std::to_string(event.process) + ", found another invoke")
         .relate(span_of(earlier.line, earlier.f_at), "invoked here")
-        .suggest("a process that waits no longer writes an 'info' first");
+        .suggest(
+            "if a process stops waiting for a response, write an 'info' event before its next "
+            "invoke");
     return;
   }
   open_[event.process] = {history_.operations.size()};
@@ -235,9 +237,8 @@ void Reader::take_answer(Event event) {
   const auto open = open_.find(event.process);
   if (open == open_.end() || open->second.given_up) {
     faults_.error(code::pairing, place(event.f_at),
-                  "expected an invoke of process " + std::to_string(event.process) +
-                      " that waits for an answer, found none before this '" +
-                      std::string{name_of(event.type)} + "'");
+                  "expected a pending invoke of process " + std::to_string(event.process) +
+                      ", found none before this '" + std::string{name_of(event.type)} + "'");
     return;
   }
   Operation& operation = history_.operations[open->second.operation];
@@ -245,7 +246,7 @@ void Reader::take_answer(Event event) {
   if (event.f != invoke.f || (event.key && event.key != invoke.key)) {
     faults_
         .error(code::pairing, place(event.f != invoke.f ? event.f_at : event.key_at),
-               "expected an answer to " + shown(invoke) + ", found one to " + shown(event))
+               "expected a response to " + shown(invoke) + ", found one to " + shown(event))
         .relate(span_of(invoke.line, invoke.f_at), "invoked here");
   }
   if (event.type == EventType::Info) {

@@ -62,7 +62,7 @@ class LineParser {
   Value parse_list(std::size_t depth) {
     std::vector<Value> list;
     if (depth == nesting_max) {
-      refuse("lists at most " + std::to_string(nesting_max) + " deep");
+      refuse("lists nested at most " + std::to_string(nesting_max) + " deep");
       return {};
     }
     take('[');
@@ -83,11 +83,11 @@ class LineParser {
     const auto [end, error] = std::from_chars(rest_.data(), rest_.data() + rest_.size(), number);
     const auto size = static_cast<std::size_t>(end - rest_.data());
     if (error == std::errc::result_out_of_range) {
-      refuse("an integer of 64 bits", size);
+      refuse("a 64-bit integer", size);
     } else if (error != std::errc{}) {
-      refuse("null, true, false, an integer, a text or a list");
+      refuse("null, true, false, an integer, a string or a list");
     } else if (size < rest_.size() && (rest_[size] == '.' || (rest_[size] | 0x20) == 'e')) {
-      refuse("an integer; fractions are compared by nobody alike");
+      refuse("an integer (floating-point numbers cannot be compared reliably)");
     } else if (rest_[rest_.front() == '-' ? 1 : 0] == '0' && size > 1) {
       refuse("an integer without a leading zero");  // Also -0, which is no other number.
     } else {
@@ -101,7 +101,7 @@ class LineParser {
     take('"');
     while (!fault_) {
       if (rest_.empty()) {
-        refuse("'\"' at the end of the text");
+        refuse("'\"' at the end of the string");
       } else if (take('"')) {
         break;
       } else if (rest_.front() == '\\') {

@@ -248,7 +248,7 @@ std::string StateSpace::need(const Action& action) const {
     case ActionKind::Increment:
       return cell_name(action.cell) + " + " + text(action.first) + " to be " + result;
     case ActionKind::Append:
-      return cell_name(action.cell) + " with " + text(action.first) + " behind it to be " + result;
+      return cell_name(action.cell) + " with " + text(action.first) + " appended to be " + result;
     case ActionKind::Dequeue:
       return *action.result == null_value ? "an empty queue" : result + " at the front";
     case ActionKind::Set:

@@ -164,8 +164,8 @@ std::optional<std::string> Callers::refused_yet_decided() const {
   for (std::size_t i = 0; i < callers_.size(); ++i) {
     const Caller& caller = callers_[i];
     if (caller.shared || !caller.decided || caller.client.perhaps_pushed()) continue;
-    return name_of(i) + ": expected the method never to be decided, for every push of it was " +
-           "refused, found it decided";
+    return name_of(i) + ": expected the method never to be decided, because every push of it was " +
+           "refused, but it was decided";
   }
   return std::nullopt;
 }

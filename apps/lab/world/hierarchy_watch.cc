@@ -149,11 +149,11 @@ std::optional<Violation> HierarchyWatch::check_part(const Hierarchy& hierarchy, 
   const bool has_them = hierarchy.is_domain ? part.size() <= entities : part.size() == entities;
   if (map <= hierarchy.map && has_them && smallest == epoch) return std::nullopt;
   return Violation{"map_content", hierarchy.program->name + ": node " + std::to_string(node.value) +
-                                      " takes part in " + std::to_string(entities) +
+                                      " is a member of " + std::to_string(entities) +
                                       " entities from epoch " + std::to_string(epoch) +
-                                      " on by map " + std::to_string(map) + ", which has it in " +
-                                      std::to_string(part.size()) + " from epoch " +
-                                      std::to_string(smallest) + " on"};
+                                      " according to map " + std::to_string(map) +
+                                      ", but that map puts it in " + std::to_string(part.size()) +
+                                      " from epoch " + std::to_string(smallest) + " onwards"};
 }
 
 /// Whether its map is not too old for what it does.
@@ -166,10 +166,10 @@ std::optional<Violation> HierarchyWatch::check_round(const Hierarchy& hierarchy,
   if (newer == one.history.end() || now <= newer->since + lease) return std::nullopt;
   if (!one.outdated) one.outdated = now;
   if (now <= *one.outdated + waking_max) return std::nullopt;
-  return Violation{"map_outdated", hierarchy.program->name + ": node " +
-                                       std::to_string(node.value) + " ends a round by map " +
-                                       std::to_string(one.map) + ", and map " +
-                                       std::to_string(newer->map) + " is older than a lease"};
+  return Violation{"map_outdated",
+                   hierarchy.program->name + ": node " + std::to_string(node.value) +
+                       " ends a round using map " + std::to_string(one.map) + ", although map " +
+                       std::to_string(newer->map) + " has existed for longer than a lease"};
 }
 
 void HierarchyWatch::on_restart(PrincipalId node) {
@@ -192,7 +192,8 @@ std::string HierarchyWatch::unfinished() const {
       const HierarchyPart& part = component.history.back().part;
       if (is_full(part)) continue;
       text += (text.empty() ? "" : ", ") + hierarchy.program->name + " of node " +
-              std::to_string(node.value) + (part.empty() ? " (absent)" : " (not all are full)");
+              std::to_string(node.value) +
+              (part.empty() ? " (absent)" : " (not all are full members)");
     }
     if (text.empty() && hierarchy.rounds < rounds_wanted) {
       text = "rounds of " + hierarchy.program->name;

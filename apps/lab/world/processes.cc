@@ -45,7 +45,7 @@ std::string in_words(const history::Operation& operation) {
   if (asked.key) text += " " + history::as_json(*asked.key);
   if (asked.value) text += " " + history::as_json(*asked.value);
   text += " from " + std::to_string(operation.begin);
-  if (!operation.answer) return text + " on, without an answer";
+  if (!operation.answer) return text + " onwards, without a response";
   text += " to " + std::to_string(operation.end);
   if (operation.answer->value) text += ": " + history::as_json(*operation.answer->value);
   return text;
@@ -194,13 +194,13 @@ Processes::Judged Processes::judge() const {
     const history::History told = reader.finish();
     history::Problem problem =
         history::understand(told, history::dialect_of(entry.object.name)->model, faults);
-    PARLEY_ASSERT(!faults.has_errors() && "our own history");
+    PARLEY_ASSERT(!faults.has_errors() && "the simulator's history");
     const history::Judgement judgement = history::check(
         problem, {.configurations_max = configurations_max, .memory_max = judge_memory_max});
     judged.undecided += judgement.partitions_undecided;
     if (!judgement.counterexample || judged.violation) continue;
     std::string message =
-        entry.name + ": expected an order of calls that explains all answers, found none for";
+        entry.name + ": the history is not linearizable; no order explains these calls";
     for (const std::size_t operation : judgement.counterexample->minimal) {
       message += "; " + in_words(told.operations[operation]);
     }

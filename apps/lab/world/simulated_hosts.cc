@@ -92,9 +92,10 @@ std::optional<Violation> SimulatedHosts::poll() {
     const Duration time = host.clock.time_at(read(node).monotonic);
     const Duration error = std::chrono::abs(time - (simulated_epoch + world_.now()));
     if (error <= 2 * tables_.deployment.resp.clock_skew_max) continue;
-    return Violation{"agreed_time", "node " + tables_.deployment.principals[node.value].name +
-                                        ": expected the time of the majority, found one " +
-                                        std::to_string(error / 1ms) + " ms off"};
+    return Violation{"agreed_time",
+                     "node " + tables_.deployment.principals[node.value].name +
+                         ": expected its clock to agree with the majority, found it " +
+                         std::to_string(error / 1ms) + " ms off"};
   }
   return std::nullopt;
 }

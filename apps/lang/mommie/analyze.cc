@@ -44,7 +44,7 @@ Analysis Analyzer::run() {
   }
   if (program_.roles.empty() && !diagnostics_.has_errors()) {
     diagnostics_.error("M0100", source_.name.span, "expected at least one ROLE")
-        .suggest("a role says what a node that plays it waits for and does");
+        .suggest("declare a ROLE to specify what its nodes wait for and what they do");
   }
   properties();
   audits();
@@ -79,14 +79,14 @@ bool Analyzer::claim(std::map<std::string, SourceSpan>& taken, const syntax::Nam
     return std::find(names.begin(), names.end(), name.text) != names.end();
   };
   if (is_builtin(builtin_types()) || is_builtin(builtin_functions())) {
-    diagnostics_.error("M0114", name.span, "'" + name.text + "' has a meaning in the language")
-        .suggest("give it another name");
+    diagnostics_.error("M0114", name.span, "'" + name.text + "' is a built-in name")
+        .suggest("choose another name");
     return false;
   }
   const auto [before, fresh] = taken.emplace(name.text, name.span);
   if (!fresh) {
     diagnostics_.error("M0101", name.span, "'" + name.text + "' is declared twice")
-        .relate(before->second, "here first");
+        .relate(before->second, "first declared here");
   }
   return fresh;
 }
@@ -196,7 +196,7 @@ Type Analyzer::type(const syntax::TypeName& source) {
     diagnostics_
         .error("M0106", source.span,
                "expected a type of at most " + std::to_string(type_parts_max) + " parts")
-        .suggest("a RECORD gives such parts names");
+        .suggest("split the type up by declaring some of its parts as RECORDs");
     return {};
   }
   if (name == "Bool") return boolean();
@@ -264,8 +264,9 @@ void Analyzer::find_untyped() {
       const bool literal = part.op == Op::Set || part.op == Op::Seq || part.op == Op::None;
       if (reported || !literal || is_known(part.type)) return;
       reported = true;
-      diagnostics_.error("M0107", part.span, "nothing says of what type its members would be")
-          .suggest("use it where a type is expected: as a variable's value, a field, a parameter");
+      diagnostics_.error("M0107", part.span, "cannot infer the element type of this value")
+          .suggest(
+              "use it where the type is known: as the value of a variable, a field or a parameter");
     });
   };
   for (const Definition& definition : program_.definitions) look(definition.value);
@@ -319,15 +320,15 @@ std::string Analyzer::conversion(const Expr& found, const Type& expected) {
   const Type& type = found.type;
   if (found.op == Op::None) return "only an Option can be NONE";
   if (expected.kind == TypeKind::Set && is_member(type, expected)) {
-    return "{x} is the set that has x alone";
+    return "write {x} for the set that contains only x";
   }
   if (expected == set_of(principal()) && type.kind == TypeKind::Int) {
-    return "a set has the names of its members, such as {a, b, c}";
+    return "write a set as a list of its members, such as {a, b, c}";
   }
   if (expected.kind == TypeKind::Option && is_member(type, expected))
-    return "SOME(x) is an Option that has x";
+    return "write SOME(x) for an Option that contains x";
   if (type.kind == TypeKind::Option && is_member(expected, type))
-    return "GET(x) is what an Option has";
+    return "write GET(x) for the value inside an Option";
   return {};
 }
 

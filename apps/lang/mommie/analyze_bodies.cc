@@ -83,10 +83,10 @@ void Analyzer::let(const syntax::Statement& source, Statement& result, Scope& sc
   if (const auto hidden = variables.find(source.name.text); hidden != variables.end()) {
     diagnostics_
         .error("M0169", source.name.span,
-               "'" + source.name.text + "' is a variable of the role already")
+               "'" + source.name.text + "' is already a variable of the role")
         .relate(program_.roles[scope.role].variables[hidden->second.index].span, "declared here")
-        .suggest("without a type before it, '" + source.name.text +
-                 " <- ...' gives it a new value");
+        .suggest("to assign to the variable, leave out the type: '" + source.name.text +
+                 " <- ...'");
   }
   result.index = add_slot(scope, source.name, declared);
 }
@@ -103,9 +103,9 @@ void Analyzer::assign(const syntax::Statement& source, Statement& result, Scope&
     diagnostics_
         .error("M0160", source.name.span,
                "expected a VAR of the role before '<-', found '" + source.name.text + "'")
-        .suggest(is_local ? "a value that a body names does not change; give the new one a name "
-                            "of its own: Type other <- ...;"
-                          : nearest(source.name.text, names.variables));
+        .suggest(is_local
+                     ? "a local value cannot be reassigned; declare a new one: Type other <- ...;"
+                     : nearest(source.name.text, names.variables));
     return;
   }
   use(source.name.span, found->second.symbol);
@@ -131,7 +131,7 @@ void Analyzer::publish(const syntax::Statement& source, Statement& result, Scope
                     head.issuers.form == Form::Word && head.issuers.text == "ME";
   if (!mine) {
     diagnostics_.error("M0162", head.issuers.span, "expected ME as the issuer")
-        .suggest("a node vouches for what it says itself, and for nothing else");
+        .suggest("a node can publish statements only in its own name");
   }
   if (head.verifier) result.verifiers = set_of_principals(*head.verifier, scope, "the verifiers");
   const bool noone =
@@ -174,12 +174,12 @@ void Analyzer::progress(std::uint32_t role) {
     for (const Expr& constraint : until.constraints) {
       if (is_own(uses_of(constraint), until) || own_operand(constraint, until, uses_of)) continue;
       diagnostics_.error("M0163", constraint.span, "expected 'field == value' in UNTIL")
-          .suggest("progress is looked up by the values of fields, not searched for");
+          .suggest("UNTIL looks up statements by exact field values, so it supports only '=='");
     }
     const bool fixed = is_constant(until.issuers) && (!until.merges() || is_constant(until.count));
     if (until.form == IssuerForm::Principal || fixed) return;
     diagnostics_.error("M0168", until.issuers.span, "expected constants for a quorum in UNTIL")
-        .suggest("who is to answer is decided when the statement is published");
+        .suggest("the quorum is fixed when the statement is published");
   };
   for (const Transition& transition : program_.roles[role].transitions) {
     for_each_statement(transition.body, [&](const Statement& statement) {
@@ -289,7 +289,8 @@ void Analyzer::forget(const syntax::Statement& source, Statement& result, Scope&
     which.constraints.erase(found);
   }
   if (!which.constraints.empty()) {
-    return refuse(which.constraints.front().span, "expected nothing beside the fields of the KEY");
+    return refuse(which.constraints.front().span,
+                  "expected constraints only on the fields of the KEY");
   }
   result.patterns.push_back(std::move(which));
 }

@@ -141,8 +141,8 @@ std::size_t Analyzer::measure(std::uint32_t record, std::uint32_t depth) {
     }
     diagnostics_
         .error("M0111", source_.records[record].fields[i].type.span,
-               "'" + program_.records[record].name + "' would contain itself, or too much")
-        .suggest("a record refers to others that exist already; refer to it by its key");
+               "'" + program_.records[record].name + "' contains itself or is too large")
+        .suggest("a record cannot be recursive; refer to the other record by its key");
     type = {};
   }
   return record_parts_[record] = parts;
@@ -295,7 +295,8 @@ void Analyzer::check_object_ports(const syntax::RoleSource& source, const Role& 
       diagnostics_
           .error("M0115", is_there ? found[i].span : source.name.span,
                  "expected '" + wanted[i].declaration + "' of a role that IMPLEMENTS OBJECT")
-          .suggest("it has the inputs and outputs of docs/mommie-objects.md before all others");
+          .suggest(
+              "declare the inputs and outputs listed in docs/mommie-objects.md before all others");
       return;  // What comes behind it is out of its place, too.
     }
   };
@@ -307,7 +308,7 @@ void Analyzer::define_role(const syntax::RoleSource& source, std::uint32_t numbe
   Frame members;
   Scope outside{.frame = &members};
   program_.roles[number].members =
-      typed(source.members, outside, set_of(principal()), "those who play the role");
+      typed(source.members, outside, set_of(principal()), "the role's members");
   if (source.implements_object) check_object_ports(source, program_.roles[number]);
   for (std::size_t i = 0; i < source.definitions.size(); ++i) {
     Definition result = definition(source.definitions[i], number, static_cast<std::uint32_t>(i));
@@ -318,14 +319,15 @@ void Analyzer::define_role(const syntax::RoleSource& source, std::uint32_t numbe
     if (source.variables[i].first.empty()) {
       diagnostics_
           .error("M0112", source.variables[i].name.span,
-                 "expected a first value for '" + variable.name + "'")
-          .suggest("every variable has one: VAR " + text(variable.type) + ' ' + variable.name +
+                 "expected an initial value for '" + variable.name + "'")
+          .suggest("every variable needs one: VAR " + text(variable.type) + ' ' + variable.name +
                    " = ...;");
       continue;
     }
     Frame frame;
     Scope scope{.frame = &frame, .has_me = true};
-    Expr first = typed(source.variables[i].first.front(), scope, variable.type, "the first value");
+    Expr first =
+        typed(source.variables[i].first.front(), scope, variable.type, "the initial value");
     program_.roles[number].variables[i].first = std::move(first);
   }
   std::map<std::string, SourceSpan> taken;

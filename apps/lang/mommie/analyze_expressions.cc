@@ -81,8 +81,10 @@ Expr Analyzer::expression(const Tree& tree, Scope& scope, const Type& expected) 
     case Form::Seq:
       return collection(tree, scope, expected);
     case Form::Choose:
-      diagnostics_.error("M0140", tree.span, "expected CHOOSE as the whole new value, in a body")
-          .suggest("write 'Type x <- CHOOSE y IN set;' and go on with x");
+      diagnostics_
+          .error("M0140", tree.span,
+                 "CHOOSE is allowed only as the whole right-hand side of '<-' in a body")
+          .suggest("write 'Type x <- CHOOSE y IN set;' and then use x");
       return {.span = tree.span};
     case Form::Known:
     case Form::KnownSet:
@@ -149,7 +151,7 @@ Expr Analyzer::operation(const Tree& tree, Scope& scope, const Type& expected) {
         Diagnostic* wrong = mismatch(whole.operands.back(), boolean(), "'" + tree.text + "'");
         if (wrong == nullptr) continue;
         // The other side of `CARD(N) => 3` is no news.
-        if (tree.text == "=>") wrong->suggest("'>=' compares; a => b: where a holds, b does too");
+        if (tree.text == "=>") wrong->suggest("'=>' is implication; write '>=' to compare");
         return {.type = boolean(), .span = tree.span};
       }
       return whole;
@@ -222,8 +224,10 @@ Expr Analyzer::arithmetic(const Tree& tree, Op op, Scope& scope) {
     Diagnostic* wrong = is_wrong ? nullptr : mismatch(value, integer(), what);
     if (wrong != nullptr) {
       is_wrong = true;
-      if (value.type.kind == TypeKind::Set) wrong->suggest("sets have UNION, INTERSECT and MINUS");
-      if (value.type.kind == TypeKind::Seq) wrong->suggest("APPEND(sequence, x) puts x at its end");
+      if (value.type.kind == TypeKind::Set)
+        wrong->suggest("for sets, use UNION, INTERSECT or MINUS");
+      if (value.type.kind == TypeKind::Seq)
+        wrong->suggest("use APPEND(sequence, x) to add x to a sequence");
     }
     natural_operands &= value.type.is_natural();
     whole.operands.push_back(std::move(value));
@@ -252,7 +256,7 @@ Binding Analyzer::binder(const syntax::Binder& source, Scope& scope, bool is_set
   Expr value = expression(source.value.front(), scope);
   Type type = value.type;
   if (is_set) {
-    mismatch(value, set_of({}), "what '" + source.name.text + "' is taken from");
+    mismatch(value, set_of({}), "the range of '" + source.name.text + "'");
     type = type.kind == TypeKind::Set ? type.arguments.front() : Type{};
   }
   binding.slot = add_slot(scope, source.name, std::move(type));
@@ -269,7 +273,7 @@ Expr Analyzer::binding(const Tree& tree, Op op, Scope& scope, const Type& expect
   const Type member = expected.arguments.empty() ? Type{} : expected.arguments.back();
   const bool quantifies = op == Op::ForAll || op == Op::Exists;
   if (quantifies) {
-    whole.operands.push_back(typed(tree.operands[0], scope, boolean(), "what holds for them"));
+    whole.operands.push_back(typed(tree.operands[0], scope, boolean(), "the quantified condition"));
     whole.type = boolean();
   } else {
     whole.operands.push_back(
@@ -316,8 +320,9 @@ Expr Analyzer::known(const Tree& tree, Scope& scope) {
   const bool published = op == Op::Published || op == Op::PublishedSet;
   if (published ? !scope.has_world : scope.role == nowhere) {
     diagnostics_.error("M0143", tree.span,
-                       published ? "a node sees what it KNOWS, not all that is PUBLISHED"
-                                 : "no node runs this: expected PUBLISHED, found KNOWN");
+                       published ? "PUBLISHED is not allowed in a role; use KNOWN for the "
+                                   "statements that a node has received"
+                                 : "KNOWN is allowed only in a role; use PUBLISHED here");
     return {.span = tree.span};
   }
   const std::size_t visible = scope.locals.size();
@@ -336,7 +341,8 @@ Expr Analyzer::known(const Tree& tree, Scope& scope) {
 Expr Analyzer::event(const Tree& tree, Scope& scope) {
   const bool output = tree.form == Form::OutputEvent;
   if (!scope.has_world) {
-    diagnostics_.error("M0144", tree.span, "expected an event in a property only");
+    diagnostics_.error("M0144", tree.span,
+                       "an INPUT or OUTPUT event is allowed only in a property");
     return {.span = tree.span};
   }
   for (std::uint32_t role = 0; role < program_.roles.size(); ++role) {
@@ -366,7 +372,8 @@ Expr Analyzer::event(const Tree& tree, Scope& scope) {
       return typed(part, scope, type, what);
     };
     if (tree.binders.empty()) {
-      diagnostics_.error("M0145", tree.span, "expected 'AT' and who it happened to")
+      diagnostics_
+          .error("M0145", tree.span, "expected 'AT' and the node at which the event happens")
           .suggest("such as " + std::string{output ? "OUTPUT " : "INPUT "} + tree.text + " AT c");
       return {.span = tree.span};
     }

@@ -28,10 +28,12 @@ Expr Analyzer::word(const Tree& tree, Scope& scope) {
   }
   if (word == "ME") {
     if (scope.has_me) return {.op = Op::Me, .type = principal(), .span = tree.span};
-    diagnostics_.error("M0120", tree.span, "there is no ME here: no node runs this");
+    diagnostics_.error("M0120", tree.span, "ME is allowed only in a role");
   } else if (word == "FAULTY") {
     if (scope.has_world) return {.op = Op::Faulty, .type = set_of(principal()), .span = tree.span};
-    diagnostics_.error("M0133", tree.span, "no node can know who is FAULTY; properties do");
+    diagnostics_.error(
+        "M0133", tree.span,
+        "FAULTY is not allowed here: only invariants and properties can refer to the faulty nodes");
   } else if (word == "ISSUER") {
     if (scope.pattern != nullptr && !scope.pattern->merges()) {
       const std::uint32_t slot = scope.pattern->issuers_slot;
@@ -40,10 +42,11 @@ Expr Analyzer::word(const Tree& tree, Scope& scope) {
     if (scope.pattern != nullptr) {
       report_quorum_issuer(tree.span);
     } else {
-      diagnostics_.error("M0121", tree.span, "expected ISSUER inside '{{ }}' of a pattern only");
+      diagnostics_.error("M0121", tree.span,
+                         "ISSUER is allowed only inside the '{{ }}' of a pattern");
     }
   } else {
-    diagnostics_.error("M0122", tree.span, "expected ANY as 'field == ANY' in a pattern only");
+    diagnostics_.error("M0122", tree.span, "ANY is allowed only as 'field == ANY' in a pattern");
   }
   return {.span = tree.span};
 }
@@ -90,7 +93,7 @@ std::optional<Expr> Analyzer::role_name(const Tree& tree, std::uint32_t role, co
   if (found == names.definitions.end()) return std::nullopt;
   use(tree.name_span, found->second.symbol);
   if (scope.role == role && scope.defines != nowhere && found->second.index >= scope.defines) {
-    diagnostics_.error("M0113", tree.span, "a definition may use those above it only")
+    diagnostics_.error("M0113", tree.span, "a definition can use only the definitions above it")
         .relate(program_.roles[role].definitions[found->second.index].span, "declared here");
     return Expr{.span = tree.span};
   }
@@ -123,25 +126,26 @@ Expr Analyzer::name(const Tree& tree, Scope& scope, const Type& expected) {
   if (!found) return unknown_name(tree, scope, expected);
   if (found->op != Op::Definition && tree.form == Form::Call) {
     const bool is_indexed = found->type.kind == TypeKind::Map || found->type.kind == TypeKind::Seq;
-    diagnostics_.error("M0135", tree.span, "'" + tree.text + "' is a value, and nothing to call")
-        .suggest(is_indexed ? "its members are " + tree.text + "[...]" : "");
+    diagnostics_.error("M0135", tree.span, "'" + tree.text + "' is a value, not a function")
+        .suggest(is_indexed ? "to index it, write " + tree.text + "[...]" : "");
     return {.span = tree.span};
   }
   if (found->op != Op::Definition) return *std::move(found);
   const std::uint32_t role = found->role;
   if (role == nowhere && scope.role == nowhere && scope.defines != nowhere &&
       found->index >= scope.defines) {
-    diagnostics_.error("M0113", tree.span, "a definition may use those above it only");
+    diagnostics_.error("M0113", tree.span, "a definition can use only the definitions above it");
     return {.span = tree.span};
   }
   const Definition& definition = role == nowhere ? program_.definitions[found->index]
                                                  : program_.roles[role].definitions[found->index];
   if (definition.has_world && !scope.has_world) {
     diagnostics_
-        .error("M0134", tree.span,
-               "'" + tree.text + "' looks at all nodes; properties do, no node can")
+        .error(
+            "M0134", tree.span,
+            "'" + tree.text + "' reads global state, so only invariants and properties can use it")
         .relate(definition.span, "declared here")
-        .suggest("a node has its own variables, and what it KNOWS");
+        .suggest("a node can read only its own variables and the statements that are KNOWN to it");
     return {.span = tree.span};
   }
   return applied(tree, definition, *std::move(found), scope);
@@ -189,7 +193,8 @@ std::string Analyzer::variable_of_node(const std::string& name, const std::strin
     const std::string& role_name = program_.roles[role].name;
     const bool has_it = names.variables.contains(name) || names.definitions.contains(name);
     if (!has_it && role_name != name) continue;
-    return "each node has its own: " + role_name + '[' + node + "]." + (has_it ? name : "variable");
+    return "each node has its own copy; write " + role_name + '[' + node + "]." +
+           (has_it ? name : "variable");
   }
   return {};
 }
@@ -231,14 +236,15 @@ Expr Analyzer::field(const Tree& tree, Scope& scope) {
   diagnostics_
       .error("M0125", tree.name_span, "'" + record.name + "' has no field '" + tree.text + "'")
       .suggest(did_you_mean(tree.text, names))
-      .note("it has " + listed(names, "and"));
+      .note("its fields are " + listed(names, "and"));
   return {.span = tree.span};
 }
 
 Expr Analyzer::role_field(const Tree& tree, std::uint32_t role, Scope& scope) {
   if (!scope.has_world) {
-    diagnostics_.error("M0126", tree.span, "a node sees its own variables only")
-        .suggest("publish a statement about it, and wait for that");
+    diagnostics_.error("M0126", tree.span, "a node can read only its own variables")
+        .suggest(
+            "have the other node publish the value in a statement, and wait for that statement");
     return {.span = tree.span};
   }
   Expr who = typed(tree.operands[0].operands[1], scope, principal(), "the node");
@@ -316,8 +322,10 @@ Expr Analyzer::call(const Tree& tree, Scope& scope, const Type& expected) {
       use(tree.name_span, found->second.symbol);
       const Signature& function = program_.roles[scope.role].functions[found->second.index];
       if (!scope.in_body) {
-        diagnostics_.error("M0131", tree.span, "an EXTERNAL function is called in bodies only")
-            .suggest("conditions are looked at many times; keep its answer in a variable");
+        diagnostics_.error("M0131", tree.span, "an EXTERNAL function can be called only in a body")
+            .suggest(
+                "conditions are evaluated repeatedly; call it in a body and store the result in a "
+                "variable");
         return {.span = tree.span};
       }
       Definition head{.name = function.name,
@@ -406,7 +414,7 @@ std::optional<Expr> Analyzer::builtin(const Tree& tree, Scope& scope, const Type
     whole.type = set_of(member);
   } else if (tree.text == "APPEND") {
     fit = wants(TypeKind::Seq, "a sequence");
-    whole.operands.push_back(typed(tree.operands[1], scope, member, "the new last one"));
+    whole.operands.push_back(typed(tree.operands[1], scope, member, "the element to append"));
     whole.type =
         member.kind == TypeKind::Unknown ? of(TypeKind::Seq, whole.operands.back().type) : first;
     settle(whole.operands.front(), whole.type);

@@ -106,8 +106,8 @@ void Analyzer::tests() {
       if (line.values.empty() || line.word == "SYMMETRIC" || line.word == "BOUND") continue;
       const auto [before, is_first] = said.emplace(line.word + line.name.text, line.span);
       if (is_first) continue;
-      diagnostics_.error("M0174", line.span, "the test has said this before, maybe otherwise")
-          .relate(before->second, "here first");
+      diagnostics_.error("M0174", line.span, "the test already has this setting")
+          .relate(before->second, "first set here");
     }
     for (std::uint32_t constant = 0; constant < program_.constants.size(); ++constant) {
       const bool given =
@@ -138,20 +138,21 @@ void Analyzer::test_line(const syntax::TestLine& line, Test& test, Scope& scope)
     test.bounds.push_back(typed(line.values.front(), scope, boolean(), "BOUND"));
     return;
   }
-  Expr count = typed(line.values.front(), scope, natural(), "how many at most");
+  Expr count = typed(line.values.front(), scope, natural(), "the limit");
   if (line.word == "CRASH") {
     test.crashes = std::move(count);
     return;
   }
   test.byzantine = std::move(count);
   if (line.values.size() > 1) {
-    test.byzantine_among = typed(line.values[1], scope, set_of(principal()), "who may be faulty");
+    test.byzantine_among =
+        typed(line.values[1], scope, set_of(principal()), "the nodes that may be faulty");
   }
 }
 
 void Analyzer::test_event(const syntax::TestLine& line, Test& test, Scope& scope) {
   const bool input = line.word == "INPUT";
-  Expr count = typed(line.values.front(), scope, natural(), "how often at most");
+  Expr count = typed(line.values.front(), scope, natural(), "the limit");
   bool found = false;
   for (std::uint32_t role = 0; role < role_names_.size(); ++role) {
     const auto& table = input ? role_names_[role].inputs : role_names_[role].timers;
@@ -233,9 +234,11 @@ void Analyzer::needs() {
       if (!record.auditable) return;
       diagnostics_
           .error("M0180", statement.span,
-                 "'" + record.name + "' is published for NOONE to audit, but must convince others")
-          .relate(record.auditable_because, "because of this")
-          .suggest("name its auditors in place of NOONE");
+                 "'" + record.name +
+                     "' is published with NOONE as its auditors, but third parties must be able to "
+                     "verify it")
+          .relate(record.auditable_because, "required by this")
+          .suggest("replace NOONE with the set of auditors");
     });
   });
   std::vector<std::string> growing;
@@ -248,7 +251,7 @@ void Analyzer::needs() {
         .warning(
             "M0181", source_.name.span,
             "statements are never forgotten, so a node's memory grows: " + listed(growing, "and"))
-        .suggest("FORGET drops those whose KEY is below a number");
+        .suggest("use FORGET to drop statements whose KEY is below a number");
   }
 }
 

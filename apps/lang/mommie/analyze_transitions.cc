@@ -161,7 +161,7 @@ void Analyzer::finish_clause(const syntax::Pattern& source, Pattern& pattern, Sc
     const bool me = source.verifier->form == Form::Word && source.verifier->text == "ME";
     if (scope.has_me && !me) {
       diagnostics_.error("M0153", source.verifier->span, "expected ME as the verifier")
-          .suggest("a node KNOWS what is meant for it, and nothing else");
+          .suggest("a node can match only statements that are addressed to it");
     }
   }
   if (source.auditor) {
@@ -189,15 +189,16 @@ void Analyzer::report_hidden_variable(const Expr& constraint, const Pattern& pat
   if (field == nowhere || field != plain_field(constraint.operands[1], pattern)) return;
   const Record& record = program_.records[pattern.record];
   diagnostics_
-      .error(
-          "M0136", constraint.span,
-          "'" + record.fields[field].name + "' is the field of '" + record.name + "' on both sides")
-      .suggest("inside {{ }} a field hides a variable of its name; a WHERE can compare them");
+      .error("M0136", constraint.span,
+             "'" + record.fields[field].name + "' refers to the field of '" + record.name +
+                 "' on both sides")
+      .suggest("inside {{ }} a field hides a variable of the same name; compare them in a WHERE");
 }
 
 void Analyzer::report_quorum_issuer(const SourceSpan& span) {
-  diagnostics_.error("M0158", span, "what a quorum has to say cannot depend on who is in it")
-      .suggest("name its issuers, 'q: R >= 2', and look at them in a WHERE");
+  diagnostics_
+      .error("M0158", span, "the constraints of a quorum pattern cannot depend on its issuers")
+      .suggest("name the issuers, as in 'q: R >= 2', and test them in a WHERE");
 }
 
 /// The issuers of a quorum may differ in its ANY fields, so that its one record says nothing
@@ -234,9 +235,9 @@ void Analyzer::report_any_field(const SourceSpan& span, const Pattern& quorum) {
   for (const std::uint32_t field : quorum.any_fields) fields.push_back(record.fields[field].name);
   diagnostics_
       .error("M0157", span, "the quorum's issuers need not agree on " + listed(fields, "and"))
-      .relate(quorum.span, "ANY is said here")
-      .suggest("KNOWN SET OF [r: R == 1, ME, NOONE] " + record.name +
-               " has what each of them said");
+      .relate(quorum.span, "ANY is used here")
+      .suggest("use KNOWN SET OF [r: R == 1, ME, NOONE] " + record.name +
+               " to read each issuer's statement");
 }
 
 void Analyzer::issuers(const syntax::Pattern& source, Pattern& pattern, Scope& scope) {
@@ -248,7 +249,7 @@ void Analyzer::issuers(const syntax::Pattern& source, Pattern& pattern, Scope& s
       diagnostics_.error("M0123", source.issuers.span, "'" + name + "' is not declared")
           .suggest(!meant.empty()
                        ? meant
-                       : "one of a set gets its name like this: [" + name + ": N == 1, ME, NOONE]");
+                       : "to name one member of a set, write [" + name + ": N == 1, ME, NOONE]");
       add_slot(scope, {name, source.issuers.span}, principal());  // As it was meant.
       pattern.issuers = {.span = source.issuers.span};
       return;
@@ -256,11 +257,11 @@ void Analyzer::issuers(const syntax::Pattern& source, Pattern& pattern, Scope& s
     Expr who = expression(source.issuers, scope, source.any_of_set ? set_of(principal()) : Type{});
     if (source.any_of_set || who.type.kind == TypeKind::Set) {
       pattern.form = IssuerForm::AnyOf;
-      mismatch(who, set_of(principal()), "those of whom one issued it");
+      mismatch(who, set_of(principal()), "the set of possible issuers");
       if (!source.any_of_set) {
         diagnostics_.error("M0154", who.span, "expected one issuer or a quorum, found a set")
             .suggest("write 'c: " + std::string{"C == 1'"} +
-                     " for any one of it, 'R >= 2' for two");
+                     " for any one member, or 'R >= 2' for a quorum of two");
       }
     } else {
       mismatch(who, principal(), "the issuer");
@@ -269,7 +270,7 @@ void Analyzer::issuers(const syntax::Pattern& source, Pattern& pattern, Scope& s
     return;
   }
   pattern.form = source.issuer_form == Source::Weight ? IssuerForm::Weight : IssuerForm::Quorum;
-  pattern.count = typed(source.count, scope, integer(), "how many issuers");
+  pattern.count = typed(source.count, scope, integer(), "the number of issuers");
   if (pattern.form == IssuerForm::Weight) {
     const Type weights{.kind = TypeKind::Map, .arguments = {principal(), natural()}};
     Expr map = typed(source.issuers, scope, weights, "the weights");

@@ -116,13 +116,13 @@ class Lexer : Scanner {
     if (rest.front() == '\'' && quote != std::string_view::npos && rest[quote] == '\'') {
       std::string inside{rest.substr(1, quote - 1)};
       advance(quote + 1);
-      diagnostics_.error("M0005", span(), "expected a text in double quotes");
+      diagnostics_.error("M0005", span(), "expected a string in double quotes");
       return push(TokenKind::Text, std::move(inside));
     }
     const std::string found =
         take_unknown([&](std::size_t end) { return starts_token(text_[end]); });
     diagnostics_.error("M0005", span(),
-                       "expected a word or a sign of the language, found '" + found + "'");
+                       "expected a name, keyword or operator, found '" + found + "'");
   }
 
   static bool starts_token(char c) {

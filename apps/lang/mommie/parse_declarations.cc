@@ -130,7 +130,8 @@ std::vector<Parameter> Parser::parameters() {
 Definition Parser::definition() {
   Definition definition{.name = name("the definition's name")};
   if (at("(")) definition.parameters = parameters();
-  if (!replaced("=", "==", "before what it stands for")) expect("==", "before what it stands for");
+  if (!replaced("=", "==", "before the definition's body"))
+    expect("==", "before the definition's body");
   definition.value = expression();
   expect(";", "after the definition");
   return definition;
@@ -154,9 +155,9 @@ PropertySource Parser::property(bool invariant) {
 AuditSource Parser::audit() {
   AuditSource audit{.name = name("the audit's name")};
   expect("==", "after the audit's name");
-  expect("UNIQUE", "before the record that an issuer may say once");
+  expect("UNIQUE", "before the record that must be unique");
   audit.record = name("a record");
-  expect("BY", "before what tells its statements apart");
+  expect("BY", "before the fields that identify a statement");
   audit.key = key();
   expect(";", "after the audit");
   return audit;
@@ -185,11 +186,11 @@ TestLine Parser::test_line() {
   if (at_any({"INPUT", "TIMEOUT"})) {
     line.word = take().text;
     line.name = name("the name of an input or a timer");
-    expect("<=", "before how often each principal sees it");
+    expect("<=", "before the limit per principal");
     line.values.push_back(expression());
   } else if (at_any({"CRASH", "BYZANTINE"})) {
     line.word = take().text;
-    expect("<=", "before how many at most");
+    expect("<=", "before the limit");
     line.values.push_back(binary(4));
     if (line.word == "BYZANTINE" && accept("IN")) line.values.push_back(expression());
   } else if (at_any({"SYMMETRIC", "BOUND"})) {
@@ -202,7 +203,7 @@ TestLine Parser::test_line() {
     line.name = name("a constant, a type, INPUT, TIMEOUT, CRASH, BYZANTINE, SYMMETRIC or BOUND");
     if (at("<=")) {
       fault("'=' before the value",
-            "how often an input comes is said by INPUT, as in INPUT " + line.name.text + " <= 1");
+            "to limit how often an input occurs, write INPUT " + line.name.text + " <= 1");
     }
     expect("=", "before the value");
     line.values.push_back(expression());
@@ -215,14 +216,14 @@ TestLine Parser::test_line() {
 RoleSource Parser::role() {
   const SourceSpan begin = take().span;
   RoleSource role{.name = name("the role's name")};
-  expect(":", "before the set of those who play it");
+  expect(":", "before the set of the role's members");
   role.members = expression();
   if (accept("IMPLEMENTS")) {
     expect("OBJECT", "after IMPLEMENTS");
     role.implements_object = true;
   }
   const SourceSpan opened = peek().span;
-  expect("{", "before what the role has");
+  expect("{", "before the role's body");
   recover();
   while (!at("}") && peek().kind != TokenKind::End) {
     if (at_any({"ROLE", "INVARIANT", "PROPERTY", "TEST", "PROGRAM", "RECORD"})) break;
@@ -252,7 +253,7 @@ void Parser::role_member(RoleSource& role) {
   }
   if (accept("FUNCTION")) {
     role.functions.push_back(signature(true));
-    expect("EXTERNAL", "after the function; what needs no C++ is a DEFINE");
+    expect("EXTERNAL", "after the function (use DEFINE for a function without C++)");
     return static_cast<void>(expect(";", "after EXTERNAL"));
   }
   if (at_any({"INPUT", "OUTPUT"})) {
@@ -270,9 +271,9 @@ Variable Parser::variable(bool is_volatile) {
   Variable variable{.type = type()};
   variable.is_volatile = is_volatile;
   variable.name = name("the variable's name");
-  const bool has_first = accept("=") || replaced(":=", "=", "before the first value") ||
-                         replaced("<-", "=", "before the first value") ||
-                         replaced("==", "=", "before the first value");
+  const bool has_first = accept("=") || replaced(":=", "=", "before the initial value") ||
+                         replaced("<-", "=", "before the initial value") ||
+                         replaced("==", "=", "before the initial value");
   if (has_first) variable.first.push_back(expression());
   expect(";", "after the variable");
   return variable;

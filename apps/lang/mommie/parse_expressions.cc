@@ -189,7 +189,7 @@ Expression Parser::primary() {
 
 Binder Parser::binder() {
   Binder binder{.name = name("a name")};
-  if (at(",")) fault("'IN' after the name", "each name has its own set: a IN N, b IN N");
+  if (at(",")) fault("'IN' after the name", "each name needs its own set: a IN N, b IN N");
   expect("IN", "after the name");
   binder.value.push_back(binary(4));
   return binder;
@@ -201,7 +201,7 @@ Expression Parser::quantifier(Form form) {
   do {
     whole.binders.push_back(binder());
   } while (accept(","));
-  expect(":", "before what holds for them");
+  expect(":", "before the quantified condition");
   whole.operands.push_back(expression());
   whole.span = since(begin);
   return whole;
@@ -216,7 +216,7 @@ Expression Parser::let() {
     binder.value.push_back(binary(comparison_level + 1));  // IN ends it.
     whole.binders.push_back(std::move(binder));
   } while (accept(","));
-  expect("IN", "before what the names are used in");
+  expect("IN", "before the expression that uses the names");
   whole.operands.push_back(expression());
   whole.span = since(begin);
   return whole;
@@ -246,7 +246,7 @@ Expression Parser::braces() {
                               .span = only.name.span,
                               .text = only.name.text,
                               .name_span = only.name.span});
-    expect(":", "before what holds for the members");
+    expect(":", "before the condition on the members");
     whole.operands.push_back(expression());
   } else {
     Expression first = expression();

@@ -27,10 +27,11 @@ void Parser::event(Transition& transition) {
     return;
   }
   if (at("WHERE")) {
-    fault("'WHEN' or 'ON' before what the transition waits for",
-          "a condition alone wakes nobody: wait for a statement, an INPUT or a TIMEOUT");
+    fault("'WHEN' or 'ON' before the transition's trigger",
+          "a condition alone cannot trigger a transition; wait for a statement, an INPUT or a "
+          "TIMEOUT");
   }
-  if (!expect("WHEN", "or 'ON' before what the transition waits for")) return;
+  if (!expect("WHEN", "or 'ON' before the transition's trigger")) return;
   if (accept("TIMEOUT")) {
     transition.event = EventForm::Timeout;
     transition.event_name = name("the timer's name");
@@ -44,8 +45,8 @@ void Parser::event(Transition& transition) {
     }
     expect(")", "after the names of the input's values");
   } else if (!at("[")) {
-    fault("'[' before who issued the statement, INPUT or TIMEOUT",
-          "such as WHEN [n: N == 1, ME, NOONE] Vote, for one from anybody in N");
+    fault("'[' before the statement's issuer, or INPUT or TIMEOUT",
+          "such as WHEN [n: N == 1, ME, NOONE] Vote, for a vote from any member of N");
   } else {
     transition.event = EventForm::Statement;
     transition.clauses.push_back(pattern());
@@ -64,7 +65,7 @@ void Parser::conditions(Transition& transition) {
     } else if (accept("UNLESS")) {
       expect("KNOWN", "after UNLESS");
       Unless unless{.pattern = pattern()};
-      expect("BECAUSE", "and a reason: what is not KNOWN yet may come later");
+      expect("BECAUSE", "and a reason, since a statement that is not KNOWN yet may still arrive");
       if (peek().kind == TokenKind::Text) {
         unless.reason = take().text;
       } else {
@@ -115,7 +116,7 @@ void Parser::body(Transition& transition) {
     take();
     transition.body = block(opened, {});
   } else if (transition.cpp) {
-    fault("'@@{' before the body that BODY CPP stands for");
+    fault("'@@{' before the body that specifies the BODY CPP");
   }
 }
 
@@ -160,7 +161,7 @@ Pattern Parser::pattern(bool may_omit_verifier) {
 }
 
 void Parser::pattern_head(Pattern& pattern, bool may_omit_verifier) {
-  expect("[", "before who issued the statement");
+  expect("[", "before the statement's issuer");
   issuers(pattern);
   if (may_omit_verifier && accept("]")) return;
   expect(",", "between issuers and verifier");
@@ -201,13 +202,14 @@ void Parser::issuers(Pattern& pattern) {
   if (at_any({">=", ">"})) {
     pattern.issuer_form = take().text == ">=" ? IssuerForm::AtLeast : IssuerForm::MoreThan;
     pattern.count = binary(4);
-  } else if (accept("==") || replaced("=", "==", "before how many")) {
+  } else if (accept("==") || replaced("=", "==", "before the number of issuers")) {
     const SourceSpan place = peek().span;
     const Expression count = binary(4);
     pattern.any_of_set = true;
     if (count.form != Form::Integer || count.text != "1") {
-      diagnostics_.error("M0022", place, "expected 1 after '==': exactly so many issuers")
-          .suggest("a quorum is written 'R >= 2': more issuers never hurt");
+      diagnostics_
+          .error("M0022", place, "expected 1 after '==': a quorum cannot have an exact size")
+          .suggest("give a quorum a lower bound instead, such as 'R >= 2'");
     }
   }
 }
@@ -268,7 +270,7 @@ Statement Parser::statement() {
     statement = {.form = StatementForm::Forget};
     statement.patterns.push_back(pattern());
   } else if (peek(1).is("(") || peek(1).is(";") || (peek(1).is("[") && peek(3).is(","))) {
-    fault("a statement (PUBLISH, OUTPUT, START, STOP, IF, FOR, FORGET or a new value)");
+    fault("a statement (PUBLISH, OUTPUT, START, STOP, IF, FOR, FORGET or an assignment)");
   } else {
     statement = assignment();
   }
@@ -284,7 +286,8 @@ Statement Parser::publish() {
   Pattern head;
   const SourceSpan begin = peek().span;
   if (!at("[")) {
-    fault("'[' before who issues the statement", "such as PUBLISH [ME, N, NOONE], for all of N");
+    fault("'[' before the statement's issuer",
+          "such as PUBLISH [ME, N, NOONE], which addresses all of N");
   }
   pattern_head(head, false);
   head.type = name("the record's name");
@@ -299,11 +302,11 @@ Statement Parser::publish() {
 Statement Parser::start_timer() {
   take();
   Statement statement{.form = StatementForm::Start, .name = name("the timer's name")};
-  expect("AFTER", "before the time");
+  expect("AFTER", "before the duration");
   const auto duration = [&]() -> std::int64_t {
     const SourceSpan begin = peek().span;
     if (peek().kind != TokenKind::Integer || peek(1).kind != TokenKind::Name) {
-      fault("a time such as 200 ms");
+      fault("a duration such as 200 ms");
       return 0;
     }
     const std::string text = peek().text + peek(1).text;
@@ -312,7 +315,7 @@ Statement Parser::start_timer() {
     const std::optional<Duration> parsed = parse_duration(text);
     if (!parsed) {
       diagnostics_.error("M0023", since(begin),
-                         "expected a time in ns, us, ms, s, m or h, found '" + text + "'");
+                         "expected a duration in ns, us, ms, s, m or h, found '" + text + "'");
     }
     return parsed.value_or(Duration{}).count();
   };
@@ -368,7 +371,8 @@ Statement Parser::assignment() {
   const char* where = "before the new value";
   if (at_any({"+", "-"})) {
     const std::string name = statement.name.text;
-    fault("'<-' before the new value", "write it out: " + name + " <- " + name + " + 1");
+    fault("'<-' before the new value",
+          "write the assignment in full: " + name + " <- " + name + " + 1");
   }
   if (!replaced("=", "<-", where) && !replaced(":=", "<-", where)) expect("<-", where);
   statement.values.push_back(expression());

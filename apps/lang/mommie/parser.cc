@@ -69,7 +69,7 @@ void Parser::capitalize(std::span<const std::string_view> keywords) {
   const std::string word = in_capitals(peek().text);
   if (std::find(keywords.begin(), keywords.end(), word) == keywords.end()) return;
   diagnostics_.error("M0013", peek().span, "expected '" + word + "', found '" + peek().text + "'")
-      .suggest("the words of the language are written in capitals");
+      .suggest("keywords are written in upper case");
   tokens_[at_].kind = TokenKind::Keyword;
   tokens_[at_].text = word;
 }
@@ -82,7 +82,7 @@ bool Parser::replaced(std::string_view wrong, std::string_view right, std::strin
         .error("M0024", peek().span,
                "expected '" + std::string{right} + "' " + std::string{where} + ", found '" +
                    std::string{wrong} + "'")
-        .suggest("'=' gives a first value, '<-' a new one, '==' compares");
+        .suggest("'=' initializes, '<-' assigns and '==' compares");
   }
   if (pair) take();
   take();
@@ -99,14 +99,15 @@ Name Parser::name(std::string_view what) {
     diagnostics_
         .error("M0011", peek().span,
                "expected " + std::string{what} + ", found the keyword '" + peek().text + "'")
-        .suggest("words in capitals that the language uses cannot be names");
+        .suggest("a keyword cannot be used as a name");
     // On a line of its own it begins something, and the name is missing.
     const SourceSpan span = peek().span;
     if (at_ > 0 && tokens_[at_ - 1].span.end.line == span.begin.line) take();
     return {{}, span};
   }
   Diagnostic* diagnostic = fault(what);
-  if (diagnostic != nullptr && at(":")) diagnostic->suggest("a type comes before its name: Nat x");
+  if (diagnostic != nullptr && at(":"))
+    diagnostic->suggest("the type comes before the name: Nat x");
   return {{}, peek().span};
 }
 

@@ -124,7 +124,9 @@ class Parser : TokenReader {
   /// Effect: reports the sign of another language and takes it.
   bool replaced(std::string_view wrong, std::string_view right, std::string_view where);
 
-  bool too_deep() { return is_too_deep("M0012", "give its parts names of their own with DEFINE"); }
+  bool too_deep() {
+    return is_too_deep("M0012", "split the expression into named parts with DEFINE");
+  }
 };
 
 }  // namespace parley::mommie::syntax

@@ -113,9 +113,9 @@ std::string TlaWriter::constants() {
   }
   if (operators_.contains("Ordered")) list.emplace_back("InOrder", "all nodes, as a sequence");
   if (has_budget()) {
-    list.emplace_back("Budget", "how often each input and timeout comes to a node, and faults");
+    list.emplace_back("Budget", "limits on inputs and timeouts per node, and on faults");
   }
-  if (needs_.lies) list.emplace_back("MayLie", "nodes that need not follow the program");
+  if (needs_.lies) list.emplace_back("MayLie", "nodes that may be Byzantine");
   if (list.empty()) return {};
   std::string text = "CONSTANTS\n";
   for (std::size_t i = 0; i < list.size(); ++i) {
@@ -132,13 +132,14 @@ std::string TlaWriter::constants() {
 std::string TlaWriter::variables() const {
   const auto meaning = [&](const std::string& name) -> std::string {
     if (name == "pool") return "every statement that was ever published, by type";
-    if (name == "known") return "those of them that a node has received, where it can miss them";
+    if (name == "known")
+      return "the statements that each node has received, where that is modelled";
     if (name == "fired") return "the bindings of transitions that have fired: each fires once";
-    if (name == "timers") return "those that run at a node";
+    if (name == "timers") return "the timers that are running at each node";
     if (name == "happened") return "inputs taken and outputs made";
-    if (name == "counts") return "how often an input or timeout came to a node";
+    if (name == "counts") return "how often each input or timeout has occurred at a node";
     if (name == "lives") return "how often a node has crashed";
-    if (name == "byzantine") return "nodes that do not follow the program";
+    if (name == "byzantine") return "the Byzantine nodes";
     for (std::size_t i = 0; i < program_.roles.size(); ++i) {
       if (names_.roles[i].variable == name)
         return "the variables of each " + program_.roles[i].name;

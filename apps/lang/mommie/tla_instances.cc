@@ -193,8 +193,9 @@ TlaWriter::Questions TlaWriter::questions() const {
         all.promises += "  " + property + "\n";
         break;
       case PropertyKind::Sometimes:
-        all.definitions += "\n\\* Refuting this, TLC shows how to get there.\n" +
-                           defined("Never" + property, negated(property));
+        all.definitions +=
+            "\n\\* A counterexample to this is a behaviour that reaches the property.\n" +
+            defined("Never" + property, negated(property));
         all.invariants += "  \\* Never" + property + "\n";
     }
   }
@@ -245,7 +246,8 @@ std::vector<TlaFile> TlaWriter::instance(const Test& test) {
   Questions asked = questions();
   if (symmetry.op != "{}") {
     asked.invariants +=
-        "\\* Fewer states, if these are not to be counted:\n\\* SYMMETRY Symmetry\n";
+        "\\* Enable this to explore fewer states, if exact state counts do not matter:\n"
+        "\\* SYMMETRY Symmetry\n";
   }
   std::vector<TlaFile> files{
       {name + ".tla", text + asked.definitions + "\n====\n"},

@@ -15,16 +15,16 @@ struct Operator {
 /// Each stands below what it needs.
 constexpr Operator operators[] = {
     {"Statement", "", R"(
-\* `issuer` says `record` to `verifiers`.
+\* `issuer` publishes `record` to `verifiers`.
 Statement(issuer, verifiers, record) ==
   [issuer |-> issuer, verifiers |-> verifiers, record |-> record]
 )"},
     {"Lies", "", R"(
-\* All that `liars` can say, to everybody: who has not heard it has not heard it yet.
+\* Every statement that the Byzantine nodes `liars` can send, addressed to all nodes.
 Lies(liars, records) == [issuer : liars, verifiers : {Nodes}, record : records]
 )"},
     {"For", "", R"(
-\* What `verifier` may have heard of them.
+\* The statements that are addressed to `verifier`.
 For(verifier, statements) == {said \in statements : verifier \in said.verifiers}
 )"},
     {"From", "", R"(
@@ -38,7 +38,7 @@ FromAny(issuers, statements) ==
   {said.record : said \in {statement \in statements : statement.issuer \in issuers}}
 )"},
     {"Vouching", "", R"(
-\* Merge: who knows [I1] X and [I2] X knows [I1 \cup I2] X. These are all of `issuers` that
+\* Merge: knowing [I1] X and [I2] X implies [I1 \cup I2] X. These are the `issuers` that
 \* vouch for the record.
 Vouching(record, issuers, statements) ==
   issuers \cap {said.issuer : said \in {statement \in statements : statement.record = record}}
@@ -48,7 +48,7 @@ Vouching(record, issuers, statements) ==
 Happened(self, name) == \E event \in happened : event[1] = self /\ event[2] = name
 )"},
     {"Sum", "", R"(
-\* The values of `members` together.
+\* The sum of the values of `members`.
 Sum(members, values) ==
   LET total[rest \in SUBSET members] ==
         IF rest = {} THEN 0
@@ -63,18 +63,18 @@ Min(numbers) == CHOOSE first \in numbers : \A one \in numbers : first <= one
 Max(numbers) == CHOOSE first \in numbers : \A one \in numbers : first >= one
 )"},
     {"Ordered", "", R"(
-\* The nodes of a set one after the other.
+\* The nodes of a set as a sequence.
 Ordered(members) == SelectSeq(InOrder, LAMBDA one : one \in members)
 )"},
     {"Ascending", "Min", R"(
-\* The numbers of a set one after the other.
+\* The numbers of a set as an ascending sequence.
 Ascending(numbers) ==
   LET sorted[rest \in SUBSET numbers] ==
         IF rest = {} THEN <<>> ELSE <<Min(rest)>> \o sorted[rest \ {Min(rest)}]
   IN  sorted[numbers]
 )"},
     {"InAnyOrder", "", R"(
-\* The members of a set one after the other; the program may not depend on the order.
+\* The members of a set as a sequence; the program must not depend on the order.
 InAnyOrder(members) ==
   LET listed[rest \in SUBSET members] ==
         IF rest = {} THEN <<>>
@@ -86,7 +86,7 @@ InAnyOrder(members) ==
 Members(items) == {items[place] : place \in DOMAIN items}
 )"},
     {"Fold", "", R"(
-\* What `step` makes of `first`, going through the items.
+\* Folds `step` over the items, starting from `first`.
 Fold(step(_, _), first, items) ==
   LET after[place \in 0..Len(items)] ==
         IF place = 0 THEN first ELSE step(after[place - 1], items[place])

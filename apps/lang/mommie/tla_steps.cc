@@ -75,7 +75,7 @@ std::string TlaWriter::ready() {
     }
   }
   const std::string what =
-      needs_.begins ? "\\* ON START and ON RECOVER come before all else.\n" : "";
+      needs_.begins ? "\\* ON START and ON RECOVER run before any other step.\n" : "";
   return what + defined("Ready(self)", conjunction(all)) + "\n";
 }
 
@@ -96,7 +96,7 @@ std::string TlaWriter::deliveries() {
   if (needs_.lies || needs_.begins) all.push_back(call("Ready", {"self"}));
   all.push_back(any.size() == 1 ? any.front() : Term{bullets(any, "\\/ ")});
   all.push_back(unchanged({"known"}));
-  return "\\* A node receives one of the statements that it can miss.\n" +
+  return "\\* A node receives a statement whose delivery is modelled explicitly.\n" +
          step("Deliver", all, deliveries_hear());
 }
 
@@ -117,11 +117,11 @@ std::string TlaWriter::sincere() const {
   std::string why;
   Terms sure;
   if (needs_.lies) {
-    why += "\\* What liars say need not arrive.\n";
+    why += "\\* Statements of Byzantine nodes need not be delivered.\n";
     sure.push_back(infix("said.issuer", "\\notin", "byzantine"));
   }
   if (!lost.empty()) {
-    why += "\\* A crash may take what was said or heard of these types.\n";
+    why += "\\* A crash may lose published or received statements of these types.\n";
     sure.push_back(infix(infix(field("Budget", "crashes"), "=", "0"), "\\/",
                          infix("type", "\\notin", set(lost))));
   }
@@ -179,7 +179,8 @@ std::string TlaWriter::crash() {
   if (!lost.empty()) becomes("known", lost);
   if (needs_.timers) becomes("timers", {{"![self]", set({})}});
   if (changed.size() < state_.size()) all.push_back(unchanged(changed));
-  return "\\* What a node has not made durable is as at its beginning.\n" + step("Crash", all);
+  return "\\* A crash resets whatever the node has not made durable to its initial value.\n" +
+         step("Crash", all);
 }
 
 std::string TlaWriter::step(const std::string& name, const Terms& conjuncts, bool hears) const {
@@ -248,7 +249,7 @@ std::string TlaWriter::next() {
   std::string text = others + block("Next", steps, "\\/ ") + "Spec == Init /\\ [][Next]_vars\n\n";
   if (fair.empty()) return text + "FairSpec == Spec\n\n";
   return text + (some_hear ? sincere() : "") +
-         "\\* What stays possible happens at last; inputs and faults never have to.\n" +
+         "\\* A step that stays enabled eventually happens; inputs and faults never have to.\n" +
          block("Fairness", fair, "/\\ ") + "FairSpec == Spec /\\ Fairness\n\n";
 }
 

@@ -51,8 +51,8 @@ std::vector<TlaFile> TlaWriter::way(const Test& test, const std::string& module,
   Terms faulty;
   for (const std::string& name : way_->faulty) faulty.emplace_back(members[name]);
   std::string text = "---- MODULE " + module + "_way ----\n" +
-                     "\\* The steps of a counterexample, for TLC to take again.\nEXTENDS " +
-                     module + "\n\nVARIABLE " + taken + "  \\* so many of them\n\n" + follow +
+                     "\\* The steps of a counterexample, for TLC to replay.\nEXTENDS " + module +
+                     "\n\nVARIABLE " + taken + "  \\* the number of steps taken\n\n" + follow +
                      " ==\n";
   for (std::size_t i = 0; i < way_->steps.size(); ++i) {
     text += "  \\* " + way_->steps[i] + "\n  \\/ " + taken + " = " + std::to_string(i) + " /\\ " +
@@ -61,7 +61,9 @@ std::vector<TlaFile> TlaWriter::way(const Test& test, const std::string& module,
   }
   text += "\n" + way + " == Init /\\ " + taken + " = 0" +
           (needs_.lies ? " /\\ byzantine = " + set(faulty).layout.text(columns) : "") + " /\\ [][" +
-          follow + "]_<<vars, " + taken + ">>\n\n\\* Refuting this, TLC has taken them all.\n" +
+          follow + "]_<<vars, " + taken +
+          ">>\n\n"
+          "\\* TLC reports a violation of this once it has taken all the steps.\n" +
           unfinished + " == " + taken + " < " + std::to_string(way_->steps.size()) + "\n\n====\n";
   // What must hold in the last state TLC is asked itself; whether something is still owed
   // there it cannot tell from these steps.

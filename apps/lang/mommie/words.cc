@@ -106,7 +106,7 @@ class ValueReader {
       if (!failed_) {
         Diagnostic& error = diagnostics_.error(
             "M0190", name.span,
-            names.empty() ? "expected nothing: there is no such port"
+            names.empty() ? "the program has no such input or output"
                           : "expected " + listed(names) + ", found '" + printable(name.text) + "'");
         error.suggest(did_you_mean(name.text, names));
       }
@@ -150,7 +150,7 @@ class ValueReader {
     diagnostics_.error("M0191", found.span,
                        "expected " + expected + ", found " +
                            (found.kind == TokenKind::End    ? std::string{"the end"}
-                            : found.kind == TokenKind::Text ? "a text"
+                            : found.kind == TokenKind::Text ? "a string"
                                                             : "'" + printable(found.text) + "'"));
   }
   Value fail(const Type& type) {
@@ -190,7 +190,7 @@ class ValueReader {
     const std::optional<Bytes> bytes =
         peek().kind == TokenKind::Text ? bytes_of_hex(peek().text) : std::nullopt;
     if (!bytes) {
-      if (!failed_) report("pairs of the digits 0 to 9 and a to f, in quotes");
+      if (!failed_) report("an even number of hexadecimal digits (0-9, a-f) in quotes");
       return {};
     }
     take();

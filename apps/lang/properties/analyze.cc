@@ -114,9 +114,9 @@ Type Analyzer::type(const syntax::TypeName& source) {
     Diagnostic& diagnostic =
         findings_.error("P0117", source.name.span, "expected a type, found '" + name + "'");
     if (name == "map") {
-      diagnostic.suggest("map<key, value> is the type of a property");
+      diagnostic.suggest("map<key, value> is allowed only as the type of a property");
     } else if (name == "View") {
-      diagnostic.suggest("View is the type of an index");
+      diagnostic.suggest("View is allowed only as the type of an index");
     } else {
       diagnostic.suggest(did_you_mean(name, builtin_types()));
     }
@@ -153,7 +153,7 @@ bool Analyzer::is_known_method(const syntax::Method& source, const Method& metho
                         std::equal(one.parameters.begin(), one.parameters.end(),
                                    method.parameters.begin(), method.parameters.end(),
                                    [](const Slot& a, const Slot& b) { return a.type == b.type; });
-      const std::string found = "'" + source.name.text + "' is declared already";
+      const std::string found = "'" + source.name.text + "' is already declared";
       Diagnostic& diagnostic = same ? findings_.warning("P0131", source.name.span, found)
                                     : findings_.error("P0116", source.name.span, found);
       diagnostic.relate(one.span, "here");
@@ -171,8 +171,9 @@ void Analyzer::declare_method(const syntax::Method& source) {
     method.returns_bool = result.kind == TypeKind::Bool;
     if (source.is_callback || (!method.returns_bool && result.kind != TypeKind::Unknown)) {
       findings_.error("P0205", source.result->name.span,
-                      source.is_callback ? "a callback gives nothing back"
-                                         : "expected bool or nothing, found " + type_text(result));
+                      source.is_callback
+                          ? "a callback cannot return a value"
+                          : "expected bool or no return type, found " + type_text(result));
     }
     description += type_text(result) + ' ';
   }
@@ -184,9 +185,9 @@ void Analyzer::declare_method(const syntax::Method& source) {
   }
   if (method.name.empty() || is_known_method(source, method)) return;
   if (method.name.ends_with("_each")) {
-    findings_.error("P0116", method.span, "'" + method.name + "' is a name that is taken")
-        .note("NAME_each stands for the method NAME with each number of a set")
-        .suggest("give it another ending");
+    findings_.error("P0116", method.span, "'" + method.name + "' is a reserved name")
+        .note("NAME_each is generated for the method NAME, and calls it for each number of a set")
+        .suggest("choose a name that does not end in _each");
   }
   const std::uint32_t symbol =
       symbols_.declare({.kind = source.is_callback ? Symbol::Kind::Callback : Symbol::Kind::Upcall,
@@ -220,13 +221,13 @@ void Analyzer::declare_property(const syntax::Declaration& source,
     property.first = typed(*declarator.first, scope, property.type, "the initial value");
     if (!property.indexes.empty()) {
       findings_.error("P0201", declarator.first->span,
-                      "an indexed property begins without entries");
+                      "an indexed property cannot have an initial value");
     }
   }
   if (const auto known = properties_.find(property.name); known != properties_.end()) {
     const Property& first = protocol_.properties[known->second.index];
     const bool same = first.type == property.type && first.indexes == property.indexes;
-    const std::string found = "'" + property.name + "' is declared already";
+    const std::string found = "'" + property.name + "' is already declared";
     Diagnostic& diagnostic = same ? findings_.warning("P0131", property.span, found)
                                   : findings_.error("P0116", property.span, found);
     diagnostic.relate(first.span, "here");

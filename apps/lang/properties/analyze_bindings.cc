@@ -108,7 +108,7 @@ void Analyzer::on_update(const syntax::Binding& source, Binding& binding, Scope&
   const bool of_set = binding.trigger != TriggerKind::Assigned;
   if (of_set && updated != nullptr && !is_set(type)) {
     findings_.error("P0202", source.change.span,
-                    "only sets have members to " + change + ", found " + type_text(type));
+                    "only a set has members to " + change + ", found " + type_text(type));
   }
   const std::size_t names_max = of_set ? 1 : 2;
   if (source.parameters.size() > names_max) {
@@ -221,7 +221,8 @@ void Analyzer::call_action(const syntax::Action& source, Scope& scope, std::vect
 Expr Analyzer::ask(const Tree& tree, Scope& scope) {
   if (scope.place != Scope::Place::Binding) {
     // Properties Framework §3.3: rules build on properties alone.
-    return fault(tree, "P0206", "only bindings talk to the component; rules read properties");
+    return fault(tree, "P0206",
+                 "only a binding can call the component; a rule can only read properties");
   }
   Expr expr{.op = Op::Ask, .type = boolean(), .span = tree.span};
   expr.index = upcall({tree.text, tree.name_span}, " that returns bool");
@@ -243,15 +244,15 @@ void Analyzer::update_action(const syntax::Action& source, Scope& scope, std::ve
   if (!source.target.place.text.empty() && source.target.place.text != "local") {
     findings_
         .error("P0302", source.target.place.span,
-               "a binding writes properties of its component, found '" + source.target.place.text +
-                   "'")
-        .suggest("write it here, and compute the other with a rule");
+               "a binding can write only properties of its own component, found '" +
+                   source.target.place.text + "'")
+        .suggest("write a local property here, and propagate its value with a rule");
   }
   std::vector<syntax::Bracket> brackets;
   result.index = target(source.target, scope, result.indexes, brackets);
   for (const Attribute& attribute :
        read_attributes(brackets, AttributePlace::Operator, findings_)) {
-    findings_.error("P0121", attribute.span, "attributes are about rules, not about bindings");
+    findings_.error("P0121", attribute.span, "attributes apply to rules, not to bindings");
   }
   result.values.push_back(expression(source.values[0], scope));
   if (result.index == nowhere) return;

@@ -90,7 +90,7 @@ Expr Analyzer::expression(const Tree& tree, Scope& scope) {
       return expr;
     }
     case Form::Duration:
-      return fault(tree, "P0201", "a time stands only in delay(...)");
+      return fault(tree, "P0201", "a duration is allowed only in delay(...)");
     case Form::Text: {
       Expr expr = made(Op::Text, {.kind = TypeKind::String}, tree.span);
       expr.text = tree.text;
@@ -116,7 +116,7 @@ Expr Analyzer::expression(const Tree& tree, Scope& scope) {
     case Form::Set:
       return set(tree, scope);
     case Form::Range:
-      return fault(tree, "P0201", "a range stands only in a set");
+      return fault(tree, "P0201", "a range is allowed only in a set");
     case Form::Attributed:
       break;
   }
@@ -158,7 +158,7 @@ Expr Analyzer::name(const Tree& tree, Scope& scope) {
   if (const Scope::Local* found = local(scope, tree.text)) {
     symbols_.use(tree.name_span, found->symbol);
     if (!tree.brackets.empty()) {
-      return fault(tree, "P0203", "'" + tree.text + "' is no property and has no indexes");
+      return fault(tree, "P0203", "'" + tree.text + "' is not a property, so it cannot be indexed");
     }
     Expr expr = made(Op::Slot, (*scope.frame)[found->slot].type, tree.span);
     expr.index = found->slot;
@@ -188,7 +188,7 @@ Expr Analyzer::builtin_value(const Tree& tree, Scope& scope) {
       return fault(tree, "P0201", "expected a constant, found '" + tree.text + "'");
     }
     if (tree.text == "Now" && !scope.delayed) {
-      return fault(tree, "P0122", "'Now' has a meaning only below [delay]");
+      return fault(tree, "P0122", "'Now' is allowed only inside a [delay] expression");
     }
     Expr expr = made(Op::Surrounding, {.kind = surroundings[i].second}, tree.span);
     expr.index = i;
@@ -220,7 +220,7 @@ std::vector<Expr> Analyzer::indexes_of(const std::vector<syntax::Bracket>& brack
         .error("P0203", brackets.empty() ? span : brackets[0].span,
                "expected " + std::to_string(count) + " indexes of '" + property.name + "', found " +
                    std::to_string(found))
-        .suggest(count == 0 ? "attributes stand before what they are about" : "");
+        .suggest(count == 0 ? "put an attribute before the expression that it applies to" : "");
     return indexes;
   }
   for (std::size_t i = 0; i < count; ++i) {
@@ -228,7 +228,8 @@ std::vector<Expr> Analyzer::indexes_of(const std::vector<syntax::Bracket>& brack
     if (indexes.back().op == Op::Slot) scope.keys.push_back(indexes.back().index);
   }
   if (brackets.size() > 1) {
-    findings_.error("P0121", brackets[1].span, "attributes stand before what they are about");
+    findings_.error("P0121", brackets[1].span,
+                    "put an attribute before the expression that it applies to");
   }
   return indexes;
 }
@@ -278,7 +279,7 @@ Expr Analyzer::conditional(const Tree& tree, Scope& scope) {
   Expr condition = typed(tree.operands[0], scope, boolean(), "the condition");
   Expr then = expression(tree.operands[1], scope);
   Expr otherwise = expression(tree.operands[2], scope);
-  unify(then, otherwise, tree.operands[1].span, "both values");
+  unify(then, otherwise, tree.operands[1].span, "both branches");
   Type type = then.type;
   return made(Op::If, std::move(type), tree.span, std::move(condition), std::move(then),
               std::move(otherwise));
@@ -308,7 +309,7 @@ Expr Analyzer::set(const Tree& tree, Scope& scope) {
 Expr Analyzer::operation(const Tree& tree, Scope& scope) {
   const std::string& op = tree.text;
   if (tree.operands.size() == 1) {
-    if (op == "-") return fault(tree, "P0201", "numbers of protocols have no sign");
+    if (op == "-") return fault(tree, "P0201", "numbers in a protocol cannot be negative");
     return made(Op::Not, boolean(), tree.span, typed(tree.operands[0], scope, boolean(), "'¬'"));
   }
   if (op == "∧" || op == "∨") {

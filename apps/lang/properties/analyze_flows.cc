@@ -96,8 +96,8 @@ Fold Analyzer::fold_of(const syntax::Name& name, const Type& type) {
     findings_
         .error("P0321", name.span,
                "this topology may count a member more than once, and '" + name.text +
-                   "' would show it")
-        .suggest("∪, ∩, min, max, ∧, ∨ and first do not mind");
+                   "' would then give a wrong result")
+        .suggest("use an idempotent operator: ∪, ∩, min, max, ∧, ∨ or first");
   }
   return found->fold;
 }
@@ -139,7 +139,7 @@ Expr Analyzer::flow_value(const Tree& tree, Scope& scope) {
   }
   if (!tree.fold.text.empty()) flow.fold = fold_of(tree.fold, type);
   if (flow.erase && !is_set(type)) {
-    findings_.error("P0121", tree.span, "only sets can be taken away element by element");
+    findings_.error("P0121", tree.span, "[erase] applies only to sets");
   } else if (flow.erase && flow.fold == Fold::None) {
     flow.fold = Fold::Union;
   } else if (flow.kind == FlowKind::Parent && !flow.erase && flow.fold != Fold::None) {
@@ -181,10 +181,11 @@ void Analyzer::sink(const Attribute& attribute, const Tree& operand, Scope& scop
   findings_
       .error("P0221", attribute.span,
              "expected one " + std::string{erases ? "value of the parent" : "aggregate"} +
-                 " that this is about, found " + std::to_string(found.size()))
-      .suggest(found.size() > 1                        ? "put it before the one that is meant"
-               : attribute.kind == AttributeKind::Mono ? "an update is monotonic with '[mono] :='"
-                                                       : "");
+                 " for this attribute to apply to, found " + std::to_string(found.size()))
+      .suggest(found.size() > 1 ? "put the attribute directly before the one that it applies to"
+               : attribute.kind == AttributeKind::Mono
+                   ? "to make an update monotonic, write '[mono] :='"
+                   : "");
 }
 
 Expr Analyzer::attributed(const std::vector<Attribute>& attributes, const Tree& operand,
@@ -199,12 +200,13 @@ Expr Analyzer::attributed(const std::vector<Attribute>& attributes, const Tree& 
     if ((is_delay || is_erase) && !in_rounds) {
       findings_
           .error("P0121", attribute.span,
-                 std::string{is_delay ? "'delay'" : "'erase'"} + " has no meaning here")
-          .suggest("give a property this value with a rule, and read that");
+                 std::string{is_delay ? "'delay'" : "'erase'"} + " is not allowed here")
+          .suggest("assign this value to a property with a rule, and read that property");
     } else if (is_delay) {
       delay = &attribute;
     } else if (attribute.kind == AttributeKind::Once) {
-      findings_.error("P0121", attribute.span, "'once' is about a rule, not about a part of it");
+      findings_.error("P0121", attribute.span,
+                      "'once' applies to a whole rule, not to a part of it");
     } else {
       sink(attribute, operand, scope);
     }

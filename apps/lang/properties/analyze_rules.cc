@@ -97,7 +97,7 @@ UpdateOp Analyzer::update_op(const syntax::Name& op, const Type& type, Expr& val
   if (type.kind == TypeKind::Bool && word == "∧") return with(UpdateOp::And);
   if (type.kind == TypeKind::Bool && word == "∨") return with(UpdateOp::Or);
   if (type.kind != TypeKind::Unknown) {
-    findings_.error("P0202", op.span, type_text(type) + " has no update " + what);
+    findings_.error("P0202", op.span, type_text(type) + " does not support the update " + what);
   }
   return UpdateOp::Assign;
 }
@@ -137,8 +137,9 @@ void Analyzer::rule_binders(const syntax::Rule& source, Rule& rule, const Scope&
     if (binder.domain == Domain::Keys && !is_known) {
       findings_
           .error("P0224", source.target.brackets.front().span,
-                 "nothing says which values '" + rule.frame[binder.slot].name + "' has")
-          .suggest("read peer(" + rule.frame[binder.slot].name + ").X or another property with it");
+                 "cannot infer the range of the index '" + rule.frame[binder.slot].name + "'")
+          .suggest("read peer(" + rule.frame[binder.slot].name +
+                   ").X or another property with this index");
     }
   }
 }
@@ -183,7 +184,7 @@ void Analyzer::rule(const syntax::Rule& source) {
   rule.op = update_op(source.target.op, protocol_.properties[rule.property].type, rule.value);
   rule.kinds = scope.kinds & placed(source.target.place) & declared_places_[rule.property];
   if (rule.kinds.bits == 0) {
-    findings_.error("P0301", source.span, "this rule can run nowhere")
+    findings_.error("P0301", source.span, "this rule cannot run at any entity")
         .note("components have no children, and the root has no parent and no peers");
     return;
   }
@@ -202,8 +203,8 @@ void Analyzer::check_global_read(const Scope& scope, Kinds kinds, Expr& value) {
   if (!scope.global_read.somewhere() || kinds == root_only) return;
   findings_
       .error("P0303", scope.global_read,
-             "only the root sees its own values, and this runs at " + kinds_text(kinds))
-      .suggest("hand it down with 'X := parent.X'");
+             "only the root can read global values, but this rule runs at " + kinds_text(kinds))
+      .suggest("propagate the value down with 'X := parent.X'");
   value = {.op = Op::Undefined, .type = value.type, .span = value.span};
 }
 
@@ -216,8 +217,8 @@ void Analyzer::condition(const syntax::Condition& source) {
   // Nobody is above the root who could make it a full member.
   condition.kinds = scope.kinds & placed(source.place) & with_parent;
   if (condition.kinds.bits == 0) {
-    findings_.error("P0301", source.span, "this condition can hold nowhere")
-        .note("it is about candidates, which are components and inner entities");
+    findings_.error("P0301", source.span, "this condition cannot hold at any entity")
+        .note("conditions apply to candidates, which are components and inner entities");
     return;
   }
   check_global_read(scope, condition.kinds, condition.value);

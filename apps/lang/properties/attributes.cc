@@ -65,8 +65,8 @@ class AttributeReader {
       return std::nullopt;
     }
     if ((found->places & at(place_)) == 0) {
-      findings_.error("P0121", item.name_span, "'" + item.text + "' has no meaning here")
-          .suggest("it stands " + std::string{found->home});
+      findings_.error("P0121", item.name_span, "'" + item.text + "' is not allowed here")
+          .suggest("it belongs " + std::string{found->home});
       return std::nullopt;
     }
     Attribute attribute{.kind = found->kind, .span = item.span};
@@ -88,7 +88,7 @@ class AttributeReader {
         return word == "majority" || refuse(item, "quorum(majority)");
       case AttributeKind::Delay:
         return delay(argument, attribute.delay) ||
-               refuse(item, "a time such as delay(200ms) or delay(4rounds)");
+               refuse(item, "a duration such as delay(200ms) or delay(4rounds)");
       default:
         return argument == nullptr || refuse(item, "no argument");
     }

@@ -58,7 +58,7 @@ class Covering {
         others.push_back(&part);
       }
     }
-    if (next != end) lacks(next->span, kind + " behind those above it");
+    if (next != end) lacks(next->span, kind + " after the preceding ones");
     return others;
   }
 
@@ -94,8 +94,8 @@ class Covering {
   void check_use(const std::string& name, const std::vector<Part>& reserved,
                  const std::string& verb, SourceSpan place) {
     if (shortfall_ || std::ranges::find(reserved, name, &Part::name) == reserved.end()) return;
-    shortfall_ = {.label = {place, "this " + verb + ' ' + name + ", which is for " +
-                                       required_.name + " alone to do"}};
+    shortfall_ = {.label = {place, "this " + verb + ' ' + name + ", which only " + required_.name +
+                                       " may do"}};
   }
 
   void lacks(SourceSpan place, const std::string& kind) {

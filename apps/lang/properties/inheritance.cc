@@ -59,7 +59,7 @@ class Merger {
     findings_
         .error("P0116", protocol.name.span,
                "expected a new name, found a second protocol '" + protocol.name.text + "'")
-        .relate(first->second.protocol->name.span, "the first");
+        .relate(first->second.protocol->name.span, "first declared here");
   }
 
   void labels(const syntax::Protocol& protocol) {
@@ -72,7 +72,7 @@ class Merger {
         findings_
             .error("P0105", item.label.span,
                    "expected a new label, found (" + item.label.text + ") again")
-            .relate(first->second, "the first");
+            .relate(first->second, "first used here");
       }
     };
     look(protocol.methods);
@@ -96,8 +96,7 @@ class Merger {
       symbols_.use(base.span, found->second.symbol);
       const syntax::Protocol* next = found->second.protocol;
       if (std::find(path.begin(), path.end(), next) != path.end()) {
-        findings_.error("P0115", base.span,
-                        "expected another protocol, found one that inherits from itself");
+        findings_.error("P0115", base.span, "a protocol cannot inherit from itself");
       } else if (order.size() + path.size() > bases_max) {
         findings_.error(
             "P0108", base.span,

@@ -229,9 +229,9 @@ class Lexer : Scanner {
   void unknown() {
     const std::string found = take_unknown([&](std::size_t end) { return starts_token(end); });
     diagnostics_
-        .error("P0102", span(), "expected a word or a sign of the language, found '" + found + "'")
+        .error("P0102", span(), "expected a name, keyword or operator, found '" + found + "'")
         .suggest(found.starts_with('#')
-                     ? "lines of this kind are '#pragma pl ext' and '#pragma pl use \"FILE\"'"
+                     ? "the supported directives are '#pragma pl ext' and '#pragma pl use \"FILE\"'"
                      : "");
   }
 

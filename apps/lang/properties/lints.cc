@@ -72,7 +72,8 @@ class Lints {
     if ((!adds && !counts) || !calls(binding.body) || !at_components(binding.index).falls) return;
     findings_
         .warning("P0501", binding.span,
-                 "'" + name(binding.index) + "' may go back, but what is called here is done")
+                 "'" + name(binding.index) +
+                     "' may revert to an older value, but the calls made here cannot be undone")
         .relate(protocol_.properties[binding.index].span, "declared here")
         .suggest("update it with '[mono] :=', or with an operator that accumulates");
   }
@@ -91,7 +92,7 @@ class Lints {
       if (!reader) return;
       findings_
           .warning("P0502", rule.span, "'" + name(rule.property) + "' shrinks when a member leaves")
-          .relate(*reader, "and this expects that it does not")
+          .relate(*reader, "this relies on it never shrinking")
           .suggest("accumulate it: '∪=', 'max=' or '∨=' instead of ':='");
     });
   }
@@ -118,8 +119,8 @@ class Lints {
           flow.kind == FlowKind::Children &&
           (flow.fold == Fold::Intersect || flow.fold == Fold::Min || flow.fold == Fold::And);
       if (!falls || flow.strict || flow.quorum) continue;
-      findings_.warning("P0503", flow.span, "a component that joins takes this aggregate back")
-          .suggest("say [strict], and add a condition for who may take part");
+      findings_.warning("P0503", flow.span, "this aggregate can decrease when a component joins")
+          .suggest("add [strict], and a condition for becoming a full member");
     }
   }
 
@@ -149,8 +150,8 @@ class Lints {
     findings_
         .warning(
             "P0505", set.span,
-            "'" + set.name + "' only grows, and its gaps never close: tokens get larger for ever")
-        .suggest("retire what is settled: '" + set.name + " ∖= below(...)'");
+            "'" + set.name + "' only grows and its gaps never close, so tokens grow without bound")
+        .suggest("remove the numbers that are settled: '" + set.name + " ∖= below(...)'");
   }
 
   /// Nothing takes an entry out of a table, but for those by View.
@@ -160,10 +161,11 @@ class Lints {
                                        [](const Type& type) { return type.kind == TypeKind::Int; });
     if (!by_number || table.by_view || !travels(property)) return;
     findings_
-        .warning("P0505", table.span,
-                 "'" + table.name +
-                     "' keeps an entry for every number: tokens get larger, and then do not pass")
-        .suggest("have sets of the numbers instead, which can shrink");
+        .warning(
+            "P0505", table.span,
+            "'" + table.name +
+                "' keeps an entry for every number, so tokens grow until they exceed the limit")
+        .suggest("use sets of numbers instead, which can shrink");
   }
 
   bool travels(std::uint32_t property) const {
@@ -189,9 +191,11 @@ class Lints {
     findings_
         .warning("P0504", protocol_.properties[no->first].span,
                  "'" + name(yes->first) + "' and '" + name(no->first) +
-                     "' follow from opposite answers, and neither excludes the other")
-        .note("after a crash the same number may come into both")
-        .suggest("decide on 'A ∖ B' and 'B ∖ A', and let whoever learns of one repeat it");
+                     "' are derived from opposite answers, but are not mutually exclusive")
+        .note("after a crash the same number may be added to both")
+        .suggest(
+            "decide on 'A ∖ B' and 'B ∖ A', and have each component that learns a decision repeat "
+            "it");
   }
 
   /// Effect: `decisions_` has what components act upon, and all that it is computed from.
@@ -241,8 +245,8 @@ class Lints {
       if (!property.durable || property.kinds.has(EntityKind::Component)) continue;
       findings_
           .warning("P0506", property.span,
-                   "'" + property.name + "' is [durable], but no component has it")
-          .note("only components store something: a group has what its members have");
+                   "'" + property.name + "' is [durable], but no component holds it")
+          .note("only components have storage; a group recovers its values from its members");
     }
   }
 
@@ -256,8 +260,9 @@ class Lints {
     const std::optional<Value> value = constant_value(condition.value);
     if (!value || (value->defined() && value->truth())) return constants(condition.value);
     findings_
-        .warning("P0507", condition.value.span, "this condition never holds, so nobody can join")
-        .note("who comes back after a crash joins as well");
+        .warning("P0507", condition.value.span,
+                 "this condition never holds, so no component can join")
+        .note("a component that restarts after a crash also has to join");
   }
 
   void constants(const std::vector<Action>& actions) {
@@ -276,14 +281,14 @@ class Lints {
       return;
     }
     if (expr.op == Op::Divide && constant_value(expr.operands[1]) == Value::number(0)) {
-      findings_.warning("P0509", expr.span, "what is divided by 0 never has a value");
+      findings_.warning("P0509", expr.span, "division by 0: the result is always undefined");
     }
     for (const Expr& operand : expr.operands) constants(operand);
   }
 
   void restless(const Rule& rule) {
     if (!counts_its_runs(rule)) return;
-    findings_.warning("P0511", rule.span, "this is done again whenever the rules run")
+    findings_.warning("P0511", rule.span, "this update is repeated every time the rules run")
         .suggest("compute the value with ':=', or count in a binding");
   }
 

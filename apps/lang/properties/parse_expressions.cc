@@ -181,7 +181,9 @@ Expression Parser::placed_reference() {
     diagnostics_
         .error("P0401", since(begin),
                "expected an aggregate such as children(min), found one child")
-        .suggest("a parent sees no child by itself, so that groups of any size work");
+        .suggest(
+            "a parent cannot read an individual child, so that protocols work for groups of any "
+            "size");
     return value;
   }
   if (accept("(")) {
@@ -190,7 +192,7 @@ Expression Parser::placed_reference() {
     } else {
       value.fold = fold();
     }
-    expect(")", "after it");
+    expect(")", "after the index");
   } else if (value.place.text == "peer") {
     fault("the name of an index in parentheses");
   } else if (!is_value) {

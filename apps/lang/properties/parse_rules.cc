@@ -47,7 +47,7 @@ void Parser::update_operator(syntax::Target& target) {
     take();
     if (!faulty_) {
       diagnostics_.error("P0104", begin, "expected ':=', found '='")
-          .suggest("'=' stands only before the initial value of a property");
+          .suggest("'=' is used only for the initial value of a property");
     }
     return;
   }
@@ -87,9 +87,9 @@ syntax::Condition Parser::condition() {
 
 syntax::Binding Parser::binding() {
   syntax::Binding binding{};
-  expect("on", "before what happens");
+  expect("on", "before the binding's event");
   trigger(binding);
-  expect(":", "before what is to be done");
+  expect(":", "before the binding's action");
   binding.action.push_back(action());
   return binding;
 }
@@ -100,7 +100,7 @@ void Parser::trigger(syntax::Binding& binding) {
   binding.trigger = is_update ? syntax::TriggerForm::Update : syntax::TriggerForm::Callback;
   binding.name = name(is_update ? "a property" : "initialization, update or a callback");
   if (is_update) binding.brackets = brackets();
-  if (!expect("(", is_update ? "before how it changed" : "before the parameters")) return;
+  if (!expect("(", is_update ? "before the kind of change" : "before the parameters")) return;
   if (is_update) {
     if (!at_place({"add", "remove", "assign"})) {
       fault("add, remove or assign");

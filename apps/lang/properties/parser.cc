@@ -37,7 +37,7 @@ syntax::Name Parser::name(std::string_view what) {
   if (at_name()) return take_name();
   Diagnostic* diagnostic = fault(what);
   if (diagnostic != nullptr && peek().kind == TokenKind::Keyword) {
-    diagnostic->suggest("words that the language uses cannot be names");
+    diagnostic->suggest("a keyword cannot be used as a name");
   }
   return {{}, peek().span};
 }

@@ -82,7 +82,10 @@ class Parser : TokenReader {
   /// behind a ';' in no braces of its own, to the next binding, or to the end of the section.
   void recover(std::size_t first);
 
-  bool too_deep() { return is_too_deep("P0108", "give its parts to properties of their own"); }
+  bool too_deep() {
+    return is_too_deep("P0108",
+                       "split the expression up by assigning its parts to separate properties");
+  }
 
   const Tokens& list_;
 };

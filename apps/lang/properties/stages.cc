@@ -124,9 +124,11 @@ class StageOrder {
     std::string text;
     for (const std::uint32_t property : path) text += protocol_.properties[property].name + " → ";
     text += protocol_.properties[path.front()].name;
-    findings_.error("P0240", place, "a value depends on itself at once: " + text)
-        .note("such a cycle must only accumulate (∪=, max=, ∨=) what grows")
-        .suggest("what comes through parent or children(...) comes a round later");
+    findings_.error("P0240", place, "a value depends on itself within one round: " + text)
+        .note("such a cycle may only accumulate growing values (∪=, max=, ∨=)")
+        .suggest(
+            "a value read through parent or children(...) arrives a round later and breaks the "
+            "cycle");
   }
 
   /// Some way through the stage that comes back to where it began.

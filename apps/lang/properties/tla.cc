@@ -20,7 +20,7 @@ Siblings(member) == IF member = Root THEN {} ELSE Seats(Parent(member))
 Fulls(entity) == Seats(entity) \cap full
 Present(entity) == Seats(entity) \cap (up \cup DOMAIN Members)
 
-\* The component on which an entity's state is.
+\* The component that holds an entity's state.
 RECURSIVE Leader(_)
 Leader(entity) ==
   LET seats == Members[entity]
@@ -32,7 +32,7 @@ Leader(entity) ==
 )";
 
 constexpr std::string_view tla_travels =
-    R"(\* A member says what it has. Its entity may hear of it much later.
+    R"(\* A member contributes its values. Its entity may receive them much later.
 Contribute(self) ==
   /\ self \in up \cup DOMAIN Members
   /\ said' = [said EXCEPT ![self] = has[self]]
@@ -57,7 +57,7 @@ Learn(self) ==
   /\ has' = [has EXCEPT ![self] = Settled(self, Learnt(self), @, @)]
   /\ UNCHANGED <<said, announced, full, up, epoch, yes>>
 
-\* Some full member stays. Who leads an entity next goes on from what it announced last.
+\* Some full member survives. An entity's next leader resumes from its last announcement.
 Crash(self) ==
   /\ self \in up
   /\ Fulls(Parent(self)) \ {self} # {}
@@ -72,7 +72,7 @@ Crash(self) ==
                       IF entity \in led THEN announced[entity].heard ELSE heard[entity]]
   /\ UNCHANGED <<said, announced, yes>>
 
-\* It comes back without a memory, as a candidate.
+\* A component restarts without its state, as a candidate.
 Join(self) ==
   /\ self \notin up
   /\ up' = up \cup {self}
@@ -82,7 +82,7 @@ Join(self) ==
   /\ said' = [said EXCEPT ![self] = Begun(self)]
   /\ UNCHANGED <<announced, full, yes>>
 
-\* A candidate counts once it knows and has said all, and what is folded with it does not go back.
+\* A candidate becomes a full member once it is up to date and no aggregate would regress.
 Promote(self) ==
   LET entity == Parent(self)
       counted == Fulls(entity) \cup {self}
@@ -127,18 +127,18 @@ TlaModule::TlaModule(const Protocol& protocol, const std::vector<SourceText>& fi
 
 std::string TlaModule::variables() const {
   return R"(CONSTANTS
-  Undefined,  \* the value of what has none
-  Members,    \* of each entity, by their seats
-  Numbers     \* that inputs may bring
+  Undefined,  \* the undefined value
+  Members,    \* of each entity, by member index
+  Numbers     \* the numbers that inputs may carry
 
 VARIABLES
   has,        \* the properties of each entity, and what happened at a component
-  heard,      \* what the flows of an entity brought
+  heard,      \* the flow values that each entity has received
   said,       \* what each member contributed last
   announced,  \* what each entity announced last
   full,       \* members that count; the others are candidates
-  up,         \* components that are there
-  epoch,      \* how often that has changed
+  up,         \* components that are running
+  epoch,      \* how often that set has changed
   yes         \* the questions that components answer with yes
 
 vars == <<has, heard, said, announced, full, up, epoch, yes>>

@@ -128,7 +128,7 @@ std::string TlaModule::nothing() {
                                                                 : Term{"Undefined"});
   }
   if (!fields_.ticks.empty()) fields.emplace_back(fields_.ticks, "0");
-  return "\\* What the flows of an entity brought that has heard of nobody.\n" +
+  return "\\* The flow values of an entity that has received nothing.\n" +
          defined("Nothing", record(fields)) + '\n';
 }
 
@@ -169,9 +169,10 @@ std::string TlaModule::taken() {
     }
   }
   const Term fold = changes.empty() ? Term{"heard[self]"} : except("heard[self]", changes);
-  return "\\* What an entity has heard once `who` contributed to a round; `counted` are full.\n" +
+  return "\\* An entity's flow values after `who` contributed to a round; `counted` are full "
+         "members.\n" +
          defined("Taken(self, who, counted)", fold) +
-         "\n\\* Whether nothing goes back that is [mono].\n" +
+         "\n\\* Whether no [mono] value would regress.\n" +
          defined("MayTake(self, new)", conjunction(kept)) + '\n';
 }
 
@@ -188,7 +189,7 @@ std::string TlaModule::learnt() {
     changes.emplace_back("!." + fields_.flows[i], next);
   }
   const Term fold = changes.empty() ? Term{"heard[self]"} : except("heard[self]", changes);
-  return "\\* What a member has heard once it learnt what its entity announced last.\n" +
+  return "\\* A member's flow values after it learns its entity's latest announcement.\n" +
          defined("Learnt(self)", let({{"above", "announced[Parent(self)]"}}, fold)) + '\n';
 }
 

@@ -286,7 +286,7 @@ std::string TlaModule::settled() {
   const Term by_kind =
       if_else("self \\in Components", "AtComponent(self, from, before, own)",
               if_else("self = Root", "AtRoot(self, from, own)", "Inside(self, from, own)"));
-  return "\\* What follows at an entity: `before` is what its bindings saw last.\n\n" +
+  return "\\* Rule evaluation at an entity: `before` is the state that its bindings saw last.\n\n" +
          defined("AtComponent(self, from, before, own)", stages(EntityKind::Component)) + '\n' +
          defined("Inside(self, from, own)", stages(EntityKind::Inner)) + '\n' +
          defined("AtRoot(self, from, own)", stages(EntityKind::Root)) + '\n' +

@@ -75,9 +75,10 @@ class WriterCheck {
     findings_
         .error("P0310", span, "'" + read.name + "' never has a value at " + kinds_text(missing))
         .relate(read.span, "declared here")
-        .suggest(missing.has(EntityKind::Component) ? "a binding or a rule must give it one"
-                 : missing == root_only ? "'global." + read.name + " := ...' would give it one"
-                                        : "a rule with children(...) or parent hands values on");
+        .suggest(missing.has(EntityKind::Component) ? "assign it in a binding or a rule"
+                 : missing == root_only
+                     ? "'global." + read.name + " := ...' would give it one"
+                     : "propagate it with a rule that reads children(...) or parent");
   }
 
   /// Candidates do not run [strict] rules, and could wait for ever.
@@ -130,10 +131,10 @@ class WriterCheck {
                                   kinds_text(rule->kinds & first->kinds) + ", found two";
       if (merges || takes(*first)) {
         findings_.warning("P0230", rule->span, message)
-            .relate(first->span, "the other")
-            .note("what [erase] takes is merged into the value of the other");
+            .relate(first->span, "the other assignment")
+            .note("the elements that [erase] takes are merged into the other assignment's value");
       } else {
-        findings_.error("P0230", rule->span, message).relate(first->span, "the other");
+        findings_.error("P0230", rule->span, message).relate(first->span, "the other assignment");
       }
     }
   }
@@ -152,7 +153,7 @@ class WriterCheck {
         continue;
       if (assigns != nullptr) mixed(property, rule->span, assigns->span, "an assignment undoes");
       if (increases != nullptr && increases->op != rule->op) {
-        mixed(property, rule->span, increases->span, "another operator works against");
+        mixed(property, rule->span, increases->span, "another operator conflicts with");
       }
       increases = rule;
     }
@@ -167,9 +168,9 @@ class WriterCheck {
              const std::string& how) {
     findings_
         .error("P0231", place,
-               how + " what accumulates in '" + protocol_.properties[property].name + "'")
+               how + " the accumulation in '" + protocol_.properties[property].name + "'")
         .relate(other, "the other update")
-        .suggest("give one of them a property of its own");
+        .suggest("use a separate property for one of the updates");
   }
 
   const Protocol& protocol_;

@@ -59,7 +59,8 @@ int build(const CompileRequest& request, const std::string& cpp) {
       return exit_code::bad_source;
     }
     fmt::print(stderr,
-               "parley: the program is right, and the C++ made of it is not: a fault of Parley.\n"
+               "parley: the program is valid, but the generated C++ does not compile. This is a "
+               "bug in Parley.\n"
                "Please report it with {} and {}\n",
                request.source, file.string());
     return exit_code::check_failed;

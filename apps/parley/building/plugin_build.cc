@@ -60,9 +60,9 @@ Status check_compiler(const Recipe& recipe) {
                        {recipe.compiler.begin() + 1, recipe.compiler.end()}};
   request.arguments.emplace_back("-dumpversion");
   const ChildReport found = run_child(request);
-  const std::string wanted = "a C++ compiler (" + made_by + ", which made this parley)";
+  const std::string wanted = "a C++ compiler (" + made_by + ", which built this parley)";
   const std::string help =
-      "; set CXX, or run the source itself: [[program]] source = \"FILE.mommie\"";
+      "; set CXX, or run the source without compiling it: [[program]] source = \"FILE.mommie\"";
   if (!found.failure.empty() || found.exit_status != 0) {
     return Error{ErrorCode::Configuration, "expected " + wanted + ", found none as '" +
                                                recipe.compiler.front() + '\'' + help};

@@ -65,8 +65,8 @@ struct Opened {
 /// Why there is nothing to check.
 std::string what_tests_there_are(const mommie::Program& program, const std::string& wanted) {
   if (program.tests.empty()) {
-    return "expected a TEST, which says what to check the program on, such as TEST small { N = "
-           "{a, b, c}; }";
+    return "expected a TEST that defines the configuration to check, such as TEST small { N = {a, "
+           "b, c}; }";
   }
   std::vector<std::string> names;
   for (const mommie::Test& test : program.tests) names.push_back(test.name);
@@ -155,7 +155,7 @@ int replay_counterexample(const std::string& file) {
   if (replayed.steps == recording->steps.size()) {
     fmt::print("holds: all steps are possible, and {} is not violated\n", what);
   } else {
-    fmt::print("holds: step {} is not possible any more: {}\n", replayed.steps + 1,
+    fmt::print("holds: step {} is no longer possible: {}\n", replayed.steps + 1,
                recording->steps[replayed.steps]);
   }
   return exit_code::ok;

@@ -22,10 +22,10 @@ std::string per_second(std::uint64_t states, double seconds) {
 
 std::string symmetry_text(const Report& found) {
   if (found.ways_to_exchange > 1) {
-    return fmt::format("{} ways to exchange members, standing for {} states",
-                       found.ways_to_exchange, found.states_unreduced);
+    return fmt::format("{} permutations of members, representing {} states", found.ways_to_exchange,
+                       found.states_unreduced);
   }
-  return found.asymmetry.empty() ? "none" : "none, for " + found.asymmetry;
+  return found.asymmetry.empty() ? "none" : "none, because of " + found.asymmetry;
 }
 
 std::string violation_text(const Violation& violation) {
@@ -34,11 +34,11 @@ std::string violation_text(const Violation& violation) {
     case Fault::Property:
       return name + " does not hold in the last state";
     case Fault::Undefined:
-      return fmt::format("line {}, column {} has no value of its type, in {}",
+      return fmt::format("the expression at line {}, column {} is undefined or out of range, in {}",
                          violation.undefined_at.begin.line, violation.undefined_at.begin.column,
                          name);
     case Fault::Promise:
-      return name + " is owed, and nothing more has to happen";
+      return name + " is still pending in a state where no further step has to happen";
   }
   return name;
 }
@@ -51,15 +51,16 @@ std::string step_text(std::size_t number, const StoryStep& step) {
     text += fmt::format("        {:<8} {}\n", word, what);
   };
   for (const StoryStatement& one : step.heard) {
-    detail("because", fmt::format("{} said {}", fmt::join(one.issuers, ", "), one.text));
+    detail("because", fmt::format("{} published {}", fmt::join(one.issuers, ", "), one.text));
   }
   for (const std::string& change : step.changes) detail("changes", change);
   for (const StoryStatement& one : step.said) {
-    detail("says", fmt::format("{} to {}", one.text, fmt::join(one.others, ", ")));
+    detail("sends", fmt::format("{} to {}", one.text, fmt::join(one.others, ", ")));
   }
   for (const std::string& output : step.outputs) detail("outputs", output);
   if (step.undefined) {
-    detail("fault", fmt::format("line {} has no value of its type", step.undefined_at.begin.line));
+    detail("fault", fmt::format("an expression on line {} is undefined or out of range",
+                                step.undefined_at.begin.line));
   }
   return text;
 }
@@ -67,10 +68,11 @@ std::string step_text(std::size_t number, const StoryStep& step) {
 std::string story_text(const Violation& violation) {
   std::string text = fmt::format("violated: {}\n", violation_text(violation));
   if (!violation.faulty.empty()) {
-    text += fmt::format("  {} may say anything\n", fmt::join(violation.faulty, ", "));
+    text +=
+        fmt::format("  Byzantine (may publish anything): {}\n", fmt::join(violation.faulty, ", "));
   }
   const std::size_t steps = violation.story.size();
-  text += fmt::format("a shortest way there, of {} step{}:\n", steps, steps == 1 ? "" : "s");
+  text += fmt::format("shortest counterexample, {} step{}:\n", steps, steps == 1 ? "" : "s");
   for (std::size_t i = 0; i < violation.story.size(); ++i) {
     text += step_text(i + 1, violation.story[i]);
   }
@@ -164,10 +166,10 @@ std::string as_text(const CheckReport& report, bool counts) {
   text += fmt::format("  bounds: {}\n", fmt::join(report.bounds, ", "));
   text +=
       fmt::format("  symmetry: {}; reduction: {}\n", symmetry_text(found),
-                  found.reduces ? fmt::format("on, of use in {} states", found.reduced) : "off");
-  text += fmt::format("  {} distinct states, {} steps, diameter {}, {} ends\n", found.states,
-                      found.steps, found.depth, found.ends);
-  text += fmt::format("  {:.2f} s, {} states per second, {} MiB; {} states of members, {} runs\n",
+                  found.reduces ? fmt::format("on, applied in {} states", found.reduced) : "off");
+  text += fmt::format("  {} distinct states, {} steps, diameter {}, {} terminal states\n",
+                      found.states, found.steps, found.depth, found.ends);
+  text += fmt::format("  {:.2f} s, {} states per second, {} MiB; {} member states, {} runs\n",
                       report.seconds, per_second(found.states, report.seconds),
                       found.memory_bytes >> 20, found.member_states, found.performed);
   if (counts) {
@@ -182,7 +184,7 @@ std::string as_text(const CheckReport& report, bool counts) {
                         found.chance_of_omission);
   }
   if (!found.never_fired.empty()) {
-    text += fmt::format("  never possible: {}\n", fmt::join(found.never_fired, ", "));
+    text += fmt::format("  never enabled: {}\n", fmt::join(found.never_fired, ", "));
   }
   if (found.violation) return text + story_text(*found.violation);
   for (const mommie::Property* property : found.never_happened) {
@@ -190,10 +192,10 @@ std::string as_text(const CheckReport& report, bool counts) {
                         property->name);
   }
   if (!found.complete()) {
-    return text + fmt::format(
-                      "undecided: {} ran out with {} states to look at; nothing wrong "
-                      "so far\n",
-                      fmt::join(found.limits_hit, ", "), found.frontier);
+    return text +
+           fmt::format(
+               "undecided: limit reached ({}) with {} states unexplored; no violation so far\n",
+               fmt::join(found.limits_hit, ", "), found.frontier);
   }
   if (!found.never_happened.empty()) return text;
   return text + "holds within these bounds\n";

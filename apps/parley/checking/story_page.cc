@@ -58,7 +58,7 @@ const [story, names, list, svg] =
 document.getElementById("title").textContent = `${data.test}: ${data.violation.message}`;
 document.getElementById("bounds").textContent = "Within " + data.bounds.join(", ");
 document.getElementById("liars").textContent = liars.length === 0 ? ""
-  : `${liars.join(", ")} may say anything, to some or to all: dashed arrows`;
+  : `${liars.join(", ")} may publish anything to any node (Byzantine; dashed arrows)`;
 const add = (parent, name, text, kind) => {
   const node = document.createElement(name);
   if (text !== undefined) node.textContent = text;
@@ -82,9 +82,11 @@ steps.forEach((step, index) => {
     add(detail, "span", word);
     add(detail, "div", text);
   };
-  for (const one of step.heard) tell("because", `${one.issuers.join(", ")} said ${one.statement}`);
+  for (const one of step.heard) {
+    tell("because", `${one.issuers.join(", ")} published ${one.statement}`);
+  }
   for (const change of step.changes) tell("changes", change);
-  for (const one of step.said) tell("says", `${one.statement} to ${one.verifiers.join(", ")}`);
+  for (const one of step.said) tell("sends", `${one.statement} to ${one.verifiers.join(", ")}`);
   for (const output of step.outputs) tell("outputs", output);
 });
 )html";

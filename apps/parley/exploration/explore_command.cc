@@ -71,7 +71,8 @@ Result<std::vector<std::string>> methods(const ExploreRequest& request, const st
   }
   const std::vector<std::string> examples = examples_of(initial).writes;
   if (examples.empty()) {
-    return usage("expected --methods, for object type '" + type + "' gives no examples of its own");
+    return usage("expected --methods, because object type '" + type +
+                 "' provides no example methods");
   }
   std::vector<std::string> chosen;
   for (std::size_t i = 0; i < clients_count; ++i) {

@@ -21,7 +21,7 @@ std::string story_as_text(const Counterexample& story) {
     text += fmt::format("{:>4}  {} {}\n", number, step.principal, step.event);
     for (const std::string& effect : step.effects) text += fmt::format("        {}\n", effect);
   };
-  text += fmt::format("a shortest way there, of {} steps:\n", story.steps.size());
+  text += fmt::format("shortest counterexample, {} steps:\n", story.steps.size());
   for (const Counterexample::Step& start : story.starts) tell("0", start);
   for (std::size_t i = 0; i < story.steps.size(); ++i) tell(std::to_string(i + 1), story.steps[i]);
   return text;
@@ -70,21 +70,22 @@ std::string as_text(const ExploreReport& report) {
   text += fmt::format("  {} distinct states, {} transitions, depth {}\n", found.states,
                       found.transitions, found.depth);
   if (report.symmetric) {
-    text += fmt::format("  standing for {} states without symmetry\n", found.states_unreduced);
+    text += fmt::format("  representing {} states without symmetry\n", found.states_unreduced);
   }
   if (program) {
-    text += fmt::format("  {} different values of all variables\n", found.program_states);
+    text += fmt::format("  {} distinct valuations of the variables\n", found.program_states);
   }
   if (!report.left_out.empty()) {
-    text += fmt::format("  left to `parley check`, for they look at more than variables: {}\n",
-                        joined(report.left_out));
+    text += fmt::format(
+        "  not checked, because they read more than variables (use `parley check`): {}\n",
+        joined(report.left_out));
   }
-  text += fmt::format("  {} local states, {} different messages, {} states not looked at\n",
+  text += fmt::format("  {} local states, {} distinct messages, {} states unexplored\n",
                       found.local_states, found.messages, found.frontier);
   text += fmt::format("  {:.2f} s, {:.0f} states per second, {} MiB\n", report.seconds,
                       report.states_per_second(), found.memory_bytes >> 20);
   if (found.counterexample) return text + story_as_text(*found.counterexample);
-  if (found.exhausted()) return text + "no violation: every behaviour was looked at\n";
+  if (found.exhausted()) return text + "no violation: every behaviour was explored\n";
   return text + fmt::format("undecided: bounds were hit ({}); no violation so far\n",
                             joined(found.bounds_hit));
 }

@@ -23,7 +23,7 @@ class SearchWatch {
   template <class Progress>
   bool operator()(const Progress& so_far) {
     if (shown_) {
-      fmt::print(stderr, "\r\033[K{} states, depth {}, {} to look at, {} MiB", so_far.states,
+      fmt::print(stderr, "\r\033[K{} states, depth {}, {} queued, {} MiB", so_far.states,
                  so_far.depth, so_far.frontier, so_far.memory_bytes >> 20);
     }
     printed_ = shown_;

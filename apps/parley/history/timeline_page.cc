@@ -61,7 +61,7 @@ function describe(bar) {
   const time = at => at === null ? "?" : (at / 1e9).toFixed(9) + " s";
   return `line ${bar.line}, process ${bar.process}: ${bar.words} \u2192 ${bar.answer}, ` +
     `from ${time(bar.from)} to ${bar.answered ? time(bar.to) : "the end, perhaps"}` +
-    (bar.blocked ? ": nothing explains this answer" : "");
+    (bar.blocked ? ": this response cannot be linearized" : "");
 }
 function draw() {
   svg.replaceChildren();
@@ -206,7 +206,7 @@ std::string as_html(const VerifyReport& report) {
   page += fmt::format(
       "<div class=\"controls\"><span class=\"key\" style=\"--colour:var(--ok)\">answered</span>\n"
       "<span class=\"key\" style=\"--colour:var(--unknown)\">outcome unknown</span>\n"
-      "<span class=\"key\" style=\"--colour:var(--blocked)\">nothing explains it</span>\n"
+      "<span class=\"key\" style=\"--colour:var(--blocked)\">cannot be linearized</span>\n"
       "<label><input type=\"checkbox\" id=\"all\"{}> all {} operations{}</label>\n"
       "<label><input type=\"checkbox\" id=\"even\" checked> evenly spaced events</label>\n"
       "<label>zoom <input type=\"range\" id=\"zoom\" min=\"1\" max=\"8\" step=\"0.5\" "

@@ -64,12 +64,12 @@ std::string rows_of(const VerifyReport& report, const std::vector<std::size_t>& 
   std::size_t first = 0;
   if (operations.size() > operations_shown_max) {
     first = operations.size() - operations_shown_max;
-    text += fmt::format("{:>8}  the first {} are left out; --json and --html have them\n", "...",
+    text += fmt::format("{:>8}  the first {} are omitted; --json and --html include them\n", "...",
                         first);
   }
   for (std::size_t i = first; i < operations.size(); ++i) {
     std::string row = as_row(report, operations[i]);
-    if (operations[i] == blocked) row.insert(row.size() - 1, "   <-- nothing explains this");
+    if (operations[i] == blocked) row.insert(row.size() - 1, "   <-- cannot be linearized");
     text += row;
   }
   return text;
@@ -88,7 +88,7 @@ std::string as_text(const VerifyReport& report, const DeadEnd& end) {
     text += fmt::format("    {} -> {}  (line {})\n", words_of(operation), answer_of(operation),
                         operation.invoke.line);
   }
-  text += fmt::format("  then {}, and nothing fits next:\n", end.state);
+  text += fmt::format("  after which {}, and no operation can come next:\n", end.state);
   for (const DeadEnd::Next& next : end.next) {
     const Operation& operation = report.history.operations[next.step];
     text += fmt::format("    {} -> {}  (line {}) needs {}\n", words_of(operation),
@@ -100,11 +100,11 @@ std::string as_text(const VerifyReport& report, const DeadEnd& end) {
 std::string as_text(const VerifyReport& report, const Counterexample& found) {
   const Operation& blocked = report.history.operations[found.blocked];
   std::string text = fmt::format(
-      "violated: no order of the operations{} explains what was answered\n"
-      "  by line {}: {} -> {}, of process {}\n",
+      "violated: the operations{} are not linearizable\n"
+      "  first at line {}: {} -> {}, by process {}\n",
       place_of(found), blocked.answer->line, words_of(blocked), answer_of(blocked),
       blocked.invoke.process);
-  text += fmt::format("{} not linearizable, {} of the {} until then:\n",
+  text += fmt::format("{} not linearizable, with {} of the {} operations up to that line:\n",
                       found.minimal_is_final ? "a minimal history that is"
                                              : "a smaller history (the search for a minimal one "
                                                "ended early) that is",
@@ -233,7 +233,7 @@ std::string as_text(const VerifyReport& report) {
       counted(report.history.operations.size(), "operation"),
       counts.processes == 1 ? "1 process" : fmt::format("{} processes", counts.processes),
       counts.unknown, report.history.failed);
-  text += fmt::format("  model {}, {} judged one by one, {}, {:.2f} s\n",
+  text += fmt::format("  model {}, {} checked independently, {}, {:.2f} s\n",
                       name_of(report.problem.model), counted(judgement.partitions, "partition"),
                       counted(judgement.configurations, "configuration"), report.seconds);
   if (judgement.partitions_violated > 1) {
@@ -242,9 +242,9 @@ std::string as_text(const VerifyReport& report) {
   }
   if (judgement.counterexample) return text + as_text(report, *judgement.counterexample);
   if (judgement.verdict == Verdict::Undecided) {
-    return text + fmt::format("undecided: {} ran out in {} of {} partitions; no violation so far\n",
-                              judgement.stopped_by, judgement.partitions_undecided,
-                              judgement.partitions);
+    return text + fmt::format(
+                      "undecided: limit reached ({}) in {} of {} partitions; no violation so far\n",
+                      judgement.stopped_by, judgement.partitions_undecided, judgement.partitions);
   }
   return text + "linearizable: an order was found for every partition\n";
 }

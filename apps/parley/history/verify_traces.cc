@@ -58,11 +58,10 @@ std::optional<int> read_sources(const VerifyTracesRequest& request,
     const std::string path = program.substr(equals == std::string::npos ? 0 : equals + 1);
     if (name.empty() && names.size() == 1) name = names.front();
     if (std::find(names.begin(), names.end(), name) == names.end()) {
-      return fail(
-          exit_code::usage,
-          fmt::format("--program: expected NAME=FILE with a program of the traces{}{}, "
-                      "found '{}'",
-                      names.empty() ? ", which have none" : ": ", fmt::join(names, ", "), program));
+      return fail(exit_code::usage, fmt::format("--program: expected NAME=FILE, where NAME is a "
+                                                "program in the traces{}{}, found '{}'",
+                                                names.empty() ? ", which have none" : ": ",
+                                                fmt::join(names, ", "), program));
     }
     std::optional<std::string> text = content_of(path);
     if (!text) return fail(exit_code::io, path + ": cannot be read");
@@ -95,7 +94,7 @@ void print_finding(const TraceFinding& found) {
 void print_words(const TraceReport& report, std::size_t files_count, double seconds) {
   for (const TraceFinding& found : report.findings) print_finding(found);
   for (const std::string& why : report.unchecked) fmt::print("not checked: {}\n", printable(why));
-  for (const std::string& file : report.torn) fmt::print("{}: the last event is torn\n", file);
+  for (const std::string& file : report.torn) fmt::print("{}: the last event is truncated\n", file);
   fmt::print("{} events of {} traces in {:.2f} s", report.events, files_count, seconds);
   if (!report.programs.empty()) {
     fmt::print("; {} firings of {}", report.firings, fmt::join(report.programs, ", "));

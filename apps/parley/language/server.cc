@@ -127,13 +127,13 @@ void Server::request(const Json& id, const std::string& method, const Json& para
   write_id(json, id);
   json.key("result");
   if (method == "initialize") {
-    if (state_ != State::New) return refuse(id, not_a_request, "initialized already");
+    if (state_ != State::New) return refuse(id, not_a_request, "the server is already initialized");
     state_ = State::Serving;
     write_capabilities(json);
   } else if (state_ == State::New) {
-    return refuse(id, not_initialized, "expected initialize first");
+    return refuse(id, not_initialized, "expected an initialize request first");
   } else if (state_ != State::Serving) {
-    return refuse(id, not_a_request, "shut down already");
+    return refuse(id, not_a_request, "the server has already shut down");
   } else if (method == "shutdown") {
     state_ = State::Ending;
     json.null();
@@ -154,13 +154,13 @@ void Server::request(const Json& id, const std::string& method, const Json& para
     if (renames) {
       const std::string* name = text_of(find(parameters, {"newName"}));
       if (name == nullptr || !document->second.is_name(*name)) {
-        return refuse(id, bad_parameters, "expected a name that the language does not use");
+        return refuse(id, bad_parameters, "expected a name that is not reserved by the language");
       }
       const SourcePlace there = document->second.from_editor(place);
       const std::optional<Declaration> named = document->second.declaration_at(there);
       if (named && named->span.source != 0) {
         return refuse(id, bad_parameters,
-                      "expected a name of this file, found one of " +
+                      "expected a name declared in this file, found one declared in " +
                           document->second.files()[named->span.source].name);
       }
       write_renaming(json, document->second, there, *name);

@@ -139,8 +139,8 @@ void print(const EvidenceRequest& request, const Evidence& evidence, const Judge
     fmt::print("{}: {}\n", word_of(judgement.verdict), judgement.reason);
     return;
   }
-  fmt::print("AUDIT {} of '{}' allows one of these, and both were said:\n", evidence.audit,
-             evidence.instance);
+  fmt::print("AUDIT {} of '{}' allows only one of these statements, but both were issued:\n",
+             evidence.audit, evidence.instance);
   for (const Judgement::Said& said : judgement.said) {
     fmt::print("  {}: {}\n", issuer(said), words_of(tables, evidence.instance, said));
   }
@@ -153,9 +153,8 @@ int verify_evidence(const EvidenceRequest& request) {
   if (!content) return fail(exit_code::io, request.file.string() + ": cannot be read");
   const std::optional<Evidence> evidence = decode_evidence(*content);
   if (!evidence) {
-    return fail(
-        exit_code::bad_source,
-        request.file.string() + ": expected evidence as a node writes it, found something else");
+    return fail(exit_code::bad_source,
+                request.file.string() + ": not an evidence file written by a node");
   }
   const std::variant<OpenedDeployment, int> opened = open_deployment(
       request.deployment, {.directories = request.directories, .json = request.json});

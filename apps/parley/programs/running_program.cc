@@ -114,7 +114,7 @@ int watch_program(const ProgramRequest& request, const WatchRequest& watch) {
     if (answer->status != 200)
       return fail(exit_of(*answer), request.node + ": " + reason_of(*answer), request.json);
     const Json body = Json::parse(answer->body, nullptr, false);
-    if (!body.is_object()) return fail(exit_code::unavailable, "the answer is no JSON");
+    if (!body.is_object()) return fail(exit_code::unavailable, "the response is not valid JSON");
     if (after.empty()) fmt::print(stderr, "watching {}\n", request.node);
     after = "?after=" + body["next"].dump();
     for (const Json& event : body["events"]) {

@@ -102,7 +102,7 @@ class Section {
                              : static_cast<double>(value.integer);
     if (!(share >= 0 && share <= 1)) {
       diagnostics_.error(codes::out_of_range, value.span,
-                         std::string{key} + ": expected a share from 0.0 to 1.0");
+                         std::string{key} + ": expected a fraction from 0.0 to 1.0");
       return;
     }
     out = static_cast<std::uint32_t>(std::lround(share * 1e6));

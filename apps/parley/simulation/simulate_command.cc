@@ -51,7 +51,7 @@ Status choose_faults(Plan& plan, std::string_view list) {
     if (!fault) {
       std::string names;
       for (const std::string_view known : fault_names) names += ' ' + std::string{known};
-      return Error{ErrorCode::Configuration, "--faults: expected names out of" + names +
+      return Error{ErrorCode::Configuration, "--faults: expected one or more of" + names +
                                                  ", found '" + std::string{name} + "'"};
     }
     const std::size_t before = chosen.size();
@@ -73,7 +73,8 @@ Status apply(const SimulateRequest& request, Plan& plan) {
     workload.clients = request.clients.value_or(workload.clients);
   }
   if (!request.trace.empty() && !request.seed) {
-    return Error{ErrorCode::Configuration, "--trace: expected --seed with it: one run, one trace"};
+    return Error{ErrorCode::Configuration,
+                 "--trace: requires --seed, because it records a single run"};
   }
   return request.faults ? choose_faults(plan, *request.faults) : Status{};
 }
@@ -129,7 +130,7 @@ Result<CampaignReport> run_all(const SimulateRequest& request, const Simulator& 
 /// Options that make a plan out of the file's: what the replaying command needs.
 std::string options_of(const SimulateRequest& request) {
   std::string options;
-  if (request.faults) options += " --faults " + *request.faults;
+  if (request.faults) options += " --faults " + shell_word(*request.faults);
   if (request.clients) options += " --clients " + std::to_string(*request.clients);
   if (request.ticks) options += " --ticks " + std::to_string(*request.ticks);
   if (request.ideal) options += " --ideal";

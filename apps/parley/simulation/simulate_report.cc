@@ -61,7 +61,7 @@ std::string text(const SimulateOutcome& outcome) {
     out += fmt::format("  {:<20} {:>8} runs  {:>4} violations\n", name_of(fault), verdict.runs,
                        verdict.violations);
   }
-  out += fmt::format("{} violations; {} of {} callers ended\n", report.violations.size(),
+  out += fmt::format("{} violations; {} of {} callers finished\n", report.violations.size(),
                      report.callers_done, report.callers);
   out +=
       fmt::format("{} machine steps in {:.2f} s: {} per second; {:.0f} s of virtual time\n",

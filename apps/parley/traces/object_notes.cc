@@ -38,12 +38,12 @@ std::vector<std::pair<PrincipalId, const ObjectNotes::Entry*>> in_order(
 /// Why nothing can be said of the object; empty: something can.
 std::string obstacle(const TraceHeader::Instance& object, const TraceHeader& header,
                      const std::vector<const ObjectNotes*>& nodes) {
-  if (object.has_master) return "what its configuration master decides is in no trace";
+  if (object.has_master) return "the decisions of its configuration master are not in any trace";
   for (const ObjectNotes* node : nodes) {
     if (!node->has_gap()) continue;
-    return "a life of " + header.principals[node->header().principal.value] +
-           " begins with more than the traces say that it wrote, as after it was killed, or with a "
-           "store that lost data";
+    return "an incarnation of " + header.principals[node->header().principal.value] +
+           " starts with more records than the traces show it writing, which happens after a kill "
+           "or when a store has lost data";
   }
   PrincipalSet missing = object.members;
   for (const ObjectNotes* node : nodes) missing.erase(node->header().principal);
@@ -102,7 +102,7 @@ ObjectReport check_objects(const std::vector<const ObjectNotes*>& nodes) {
     const auto& object = *std::find_if(instances.begin(), instances.end(),
                                        [&](const auto& one) { return one.id == id; });
     const auto entries = in_order(nodes, id);
-    const std::string why = entries.empty() ? "its backend tells nothing of what it does"
+    const std::string why = entries.empty() ? "its backend emits no notes about its steps"
                                             : obstacle(object, any->header(), nodes);
     if (!why.empty()) {
       report.unchecked.push_back("object " + object.name + ": " + why);

@@ -38,8 +38,9 @@ Result<Nodes> open_nodes(const std::vector<TraceFile>& files, const TraceOptions
     });
     for (std::size_t i = 1; i < its.size(); ++i) {
       if (its[i - 1].reader.header().life != its[i].reader.header().life) continue;
-      return Error{ErrorCode::Configuration,
-                   its[i].file + ": it is of the same life of the same node as " + its[i - 1].file};
+      return Error{
+          ErrorCode::Configuration,
+          its[i].file + ": it records the same incarnation of the same node as " + its[i - 1].file};
     }
     Result<std::unique_ptr<TracedNode>> opened = TracedNode::open(std::move(its), options);
     if (!opened) return opened.error();
@@ -142,11 +143,12 @@ class InOrder {
       RunState& state = states_.at(node.program(i));
       if (!state.on_step(role.program(), node.input())) continue;
       if (const mommie::Property* broken = state.violated()) {
-        found_ = node.after(i, {.what = "INVARIANT " + broken->name + " does not hold",
-                                .place = role.program().place_of(broken->span),
-                                .expected = "it holds after every step",
-                                .found = "it does not after this one",
-                                .help = "parley check looks for a shortest way there"});
+        found_ =
+            node.after(i, {.what = "INVARIANT " + broken->name + " does not hold",
+                           .place = role.program().place_of(broken->span),
+                           .expected = "it holds after every step",
+                           .found = "it does not hold after this step",
+                           .help = "run parley check to search for a shortest counterexample"});
       }
     }
   }
@@ -176,9 +178,10 @@ void compare_statements(const Nodes& nodes, TraceReport& report) {
     }
   }
   if (unknown > 0) {
-    report.unchecked.push_back(std::to_string(unknown) +
-                               " statements that were heard are in no trace of their issuers: "
-                               "those begin later or end earlier, as when a node is killed");
+    report.unchecked.push_back(
+        std::to_string(unknown) +
+        " received statements are not in their issuers' traces; those traces start later or end "
+        "earlier, for example because a node was killed");
   }
 }
 
@@ -208,7 +211,8 @@ void report_protocols(const Nodes& nodes, TraceReport& report) {
     programs.insert(node->protocols().begin(), node->protocols().end());
   }
   for (const std::string& program : programs) {
-    report.unchecked.push_back("program " + program + ": it is made of protocols over properties");
+    report.unchecked.push_back("program " + program +
+                               ": .pf protocols are not supported by this check");
   }
 }
 
@@ -223,9 +227,10 @@ void report_objects(const Nodes& nodes, TraceReport& report) {
   for (const ObjectReport::Found& found : objects.found) {
     report.findings.push_back(
         {.program = found.object,
-         .finding = {.what = "it is no behaviour of the ADO model: " + found.violation.invariant,
-                     .expected = found.violation.message,
-                     .help = "parley objects tree draws what the members did"}});
+         .finding = {
+             .what = "the ADO model does not allow this behaviour: " + found.violation.invariant,
+             .expected = found.violation.message,
+             .help = "run parley objects tree to see what the members did"}});
   }
 }
 

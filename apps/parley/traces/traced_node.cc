@@ -65,10 +65,10 @@ Result<bool> TracedNode::look() {
   read_ = **std::move(next);
   const auto principals_count = static_cast<std::uint32_t>(header().principals.size());
   input_ = decode_input(read_.input, principals_count);
-  if (!input_) return Error{ErrorCode::BadSource, place() + ": its input does not decode"};
+  if (!input_) return Error{ErrorCode::BadSource, place() + ": its input cannot be decoded"};
   if ((event_ == 1) != std::holds_alternative<Boot>(*input_)) {
     return Error{ErrorCode::BadSource,
-                 place() + ": expected a boot at the beginning, and only there"};
+                 place() + ": expected a boot event at the beginning and nowhere else"};
   }
   is_taken_ = false;
   return true;
@@ -78,7 +78,8 @@ void TracedNode::begin_life() {
   event_ = 0;
   kept_.reset();
   if (header().instances == lives_[life_ - 1].reader.header().instances) return;
-  for (const auto& role : roles_) role->lose("what the node runs was changed between its lives");
+  for (const auto& role : roles_)
+    role->lose("the node's programs or objects changed between its incarnations");
 }
 
 void TracedNode::step() {
@@ -150,20 +151,20 @@ TraceFinding TracedNode::unsaid(const Heard& heard, TracedRole::Said said) const
   const std::string issuer = printable(then.principals[heard.issuer.value]);
   const std::string number = "statement " + std::to_string(heard.publication.value);
   const bool undone = said == TracedRole::Said::Undone;
-  return {
-      .file = lives_[heard.life].file,
-      .event = heard.event,
-      .node = name(),
-      .program = programs_[heard.role],
-      .input = number + " of " + issuer,
-      .finding = {
-          .what = undone ? "it heard what a crash of " + issuer + " undid"
-                         : "it heard what " + issuer + " did not say",
-          .expected = undone ? "a statement that was durable before it left"
-                             : number + " as " + issuer + "'s own trace has it",
-          .found = undone ? "one that " + issuer + " does not know of any more" : "something else",
-          .help = undone ? "a store that keeps nothing does this, and so does one that lies"
-                         : "somebody else has its keys, or a trace was changed"}};
+  return {.file = lives_[heard.life].file,
+          .event = heard.event,
+          .node = name(),
+          .program = programs_[heard.role],
+          .input = number + " of " + issuer,
+          .finding = {
+              .what = undone ? "it received a statement that a crash of " + issuer + " erased"
+                             : "it received a statement that " + issuer + " did not publish",
+              .expected = undone ? "a statement that was durable before it was sent"
+                                 : number + " as " + issuer + "'s own trace records it",
+              .found = undone ? "one that " + issuer + " no longer has" : "a different statement",
+              .help = undone ? "the issuer's store is not durable, or it acknowledged a write that "
+                               "it had not synced"
+                             : "another party has the issuer's keys, or a trace was modified"}};
 }
 
 }  // namespace parley

@@ -57,11 +57,12 @@ std::optional<ProgramFinding> TracedRole::on_input(const NodeInput& input,
 bool TracedRole::adopt(const Recovered& found) {
   if (!trusts_logs_) {
     lost_ = "it begins with " + std::to_string(last_of(found).value) +
-            " records in its log, and the traces tell of " + std::to_string(last_record().value);
+            " records in its log, but the traces account for " +
+            std::to_string(last_record().value);
     return false;
   }
   if (!watch_->declared().functions.empty()) {
-    lost_ = "nobody knows what its EXTERNAL functions answered before the traces begin";
+    lost_ = "the results of its EXTERNAL functions from before the start of the traces are unknown";
     return false;
   }
   const Unwrapped own = unwrap(found, watch_->instance(), watch_->self(),
@@ -92,10 +93,10 @@ std::optional<ProgramFinding> TracedRole::compare(const Recovered& found) const 
     if (own == written_.end() || own->index != record.index) continue;  // Long replaced.
     if (ends_with(record.bytes, own->record)) continue;
     return ProgramFinding{
-        .what = "its log is not the one that it wrote",
+        .what = "its recovered log differs from the log that it wrote",
         .expected = "record " + std::to_string(record.index.value) + " as the program writes it",
-        .found = std::to_string(record.bytes.size()) + " other bytes",
-        .help = "the store gave back something else, or the trace was changed"};
+        .found = std::to_string(record.bytes.size()) + " bytes that differ",
+        .help = "the store returned different data, or the trace was modified"};
   }
   return std::nullopt;
 }
@@ -106,7 +107,7 @@ bool TracedRole::undo_after(LogIndex last) {
                        written_.front().index.value > 1 && last.value > 0;
   if (is_gone) {
     lost_ = "its log ends with record " + std::to_string(last.value) +
-            ", which a snapshot had replaced long before";
+            ", which an earlier snapshot had already replaced";
     return false;
   }
   while (!written_.empty() && written_.back().index > last) written_.pop_back();

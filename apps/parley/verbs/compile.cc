@@ -8,7 +8,7 @@
 namespace parley::verbs {
 
 void add_compile(CLI::App& app, Action& action) {
-  CLI::App* verb = app.add_subcommand("compile", "Make a plugin out of a .mommie or .pf program");
+  CLI::App* verb = app.add_subcommand("compile", "Compile a .mommie or .pf program into a plugin");
   verb->footer(
       "Examples:\n"
       "  parley compile apps/examples/paxos/paxos.mommie -o paxos.so\n"
@@ -17,10 +17,12 @@ void add_compile(CLI::App& app, Action& action) {
       "coordinated_phases.so\n"
       "  parley compile apps/examples/multi_paxos/multi_paxos.mommie --name own_paxos -o "
       "own_paxos.so\n\n"
-      "A program runs without this, from its source; compiled it is faster. With -o FILE.cc only\n"
-      "the C++ is written. The compiler is the one that made this parley, or CXX.\n"
-      "Exit codes: 0 ok, 2 usage, 65 the program or one of its BODY CPP is wrong, 74 a file\n"
-      "cannot be read or written, 78 there is no fitting compiler.\n"
+      "Compiling is optional: a program also runs from its source, but more slowly. With -o "
+      "FILE.cc\n"
+      "only the C++ is written. The compiler is CXX if set, or else the one that built this "
+      "parley.\n"
+      "Exit codes: 0 ok, 2 usage error, 65 the program or a BODY CPP is invalid, 74 a file\n"
+      "cannot be read or written, 78 no suitable compiler was found.\n"
       "See docs/mommie-bodies.md and docs/properties.md.");
   auto request = std::make_shared<CompileRequest>();
   verb->add_option("file", request->source, "Program")->required();
@@ -32,14 +34,14 @@ void add_compile(CLI::App& app, Action& action) {
                    : "expected a name that ends in .so or .cc, found '" + name + '\'';
       });
   verb->add_option("--name", request->name,
-                   "What deployments call the plugin (default: the name behind PROGRAM, or that of "
-                   "the .pf file)")
+                   "Name of the plugin in deployments (default: the name after PROGRAM, or the "
+                   "name of the .pf file)")
       ->check([](const std::string& name) {
         return is_snake_case(name) ? std::string{}
                                    : "expected a snake_case word, found '" + name + '\'';
       });
   verb->add_flag("--checked", request->checked,
-                 "Compare every BODY CPP with its specification, in production, too");
+                 "Check every BODY CPP against its specification, even in production");
   verb->add_flag("--json", request->json, "Print errors as JSON");
   verb->callback([&action, request] { action = [request] { return compile_program(*request); }; });
 }

@@ -53,16 +53,17 @@ int format_files(const FormatRequest& request) {
 }  // namespace
 
 void add_fmt(CLI::App& app, Action& action) {
-  CLI::App* verb = app.add_subcommand("fmt", "Give .mommie and .pf sources their one layout");
+  CLI::App* verb = app.add_subcommand("fmt", "Format .mommie and .pf sources");
   verb->footer(
-      "Example:\n  parley fmt apps/examples/paxos/paxos.mommie\n\n"
-      "Prints the names of files that it changes, or with --check would change. A file with an\n"
-      "error in its grammar is left alone. '-' reads stdin and writes stdout.\n"
-      "Exit codes: 0 ok, 1 --check found another layout, 65 an error in a source, 74 a file\n"
+      "Example:\n"
+      "  parley fmt apps/examples/paxos/paxos.mommie\n\n"
+      "Prints the names of the files that it changes, or with --check would change. A file with a\n"
+      "syntax error is left unchanged. '-' reads stdin and writes stdout.\n"
+      "Exit codes: 0 ok, 1 --check found an unformatted file, 65 an error in a source, 74 a file\n"
       "cannot be read or written.");
   auto request = std::make_shared<FormatRequest>();
   verb->add_option("files", request->files, "Sources")->required();
-  verb->add_flag("--check", request->check, "Change nothing");
+  verb->add_flag("--check", request->check, "Report unformatted files without changing them");
   verb->add_flag("--json", request->json, "Print errors as JSON");
   verb->callback([&action, request] { action = [request] { return format_files(*request); }; });
 }

@@ -38,12 +38,13 @@ int serve() {
 }  // namespace
 
 void add_lsp(CLI::App& app, Action& action) {
-  CLI::App* verb =
-      app.add_subcommand("lsp", "Serve an editor that has .mommie or .pf sources open");
+  CLI::App* verb = app.add_subcommand("lsp", "Run the language server for .mommie and .pf sources");
   verb->footer(
-      "Example:\n  parley lsp\n\n"
-      "Speaks the Language Server Protocol on stdin and stdout; editors start it themselves.\n"
-      "apps/parley/editor/README.md says how to tell them.");
+      "Example:\n"
+      "  parley lsp\n\n"
+      "Speaks the Language Server Protocol on stdin and stdout, and is normally started by an "
+      "editor.\n"
+      "See apps/parley/editor/README.md for editor setup.");
   verb->callback([&action] { action = serve; });
 }
 

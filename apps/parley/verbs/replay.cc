@@ -68,7 +68,7 @@ void print_words(const ReplayReport& report) {
     return print_difference(*report.difference);
   }
   fmt::print("{} steps, each as recorded{}\n", report.steps,
-             report.torn ? "; the last event of the trace is torn" : "");
+             report.torn ? "; the last event of the trace is truncated" : "");
 }
 
 void print_words(const TogetherReport& report) {
@@ -77,16 +77,16 @@ void print_words(const TogetherReport& report) {
     return print_difference(*report.difference);
   }
   if (const auto& violation = report.violation) {
-    fmt::print("after {} steps a claim is broken: {}: {}\n", report.steps, violation->invariant,
-               violation->message);
+    fmt::print("after {} steps an invariant is violated: {}: {}\n", report.steps,
+               violation->invariant, violation->message);
     return;
   }
-  fmt::print("{} steps in {} lives of nodes, each as recorded\n", report.steps, report.lives);
+  fmt::print("{} steps in {} node incarnations, each as recorded\n", report.steps, report.lives);
   for (const auto& [program, calls] : report.calls) {
-    fmt::print("{}: {} calls of components, as it promises\n", program, calls);
+    fmt::print("{}: {} calls to components satisfy its guarantees\n", program, calls);
   }
   for (const auto& [program, node] : report.unjudged) {
-    fmt::print("{}: not judged, for there is no trace of {}\n", program, node);
+    fmt::print("{}: not checked, because there is no trace of {}\n", program, node);
   }
 }
 
@@ -118,16 +118,18 @@ int run_replay(const ReplayOptions& options) {
 
 void add_replay(CLI::App& app, Action& action) {
   CLI::App* verb =
-      app.add_subcommand("replay", "Feed recorded traces to new nodes and compare every step");
+      app.add_subcommand("replay", "Replay recorded traces on fresh nodes and compare every step");
   verb->footer(
-      "Example:\n  parley replay configs/register.toml var/register.r1.trace\n\n"
-      "With several traces of one machine, what programs over properties promise is judged, too.");
+      "Example:\n"
+      "  parley replay configs/register.toml var/register.r1.trace\n\n"
+      "Given several traces from one machine, it also checks the guarantees of .pf programs.");
   auto options = std::make_shared<ReplayOptions>();
   verb->add_option("deployment", options->deployment, "Deployment file (TOML)")->required();
-  verb->add_option("trace", options->traces, "Trace files, one for each life of a node")
+  verb->add_option("trace", options->traces, "Trace files, one for each incarnation of a node")
       ->required();
   add_directories(*verb, options->directories);
-  verb->add_flag("--simulated", options->simulated, "The trace is of `parley simulate --trace`");
+  verb->add_flag("--simulated", options->simulated,
+                 "The trace was recorded by `parley simulate --trace`");
   verb->add_flag("--json", options->json, "Print JSON");
   verb->callback([&action, options] { action = [options] { return run_replay(*options); }; });
 }

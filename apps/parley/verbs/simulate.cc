@@ -18,42 +18,45 @@ std::string fault_list() {
 }  // namespace
 
 void add_simulate(CLI::App& app, Action& action) {
-  CLI::App* verb =
-      app.add_subcommand("simulate", "Run a deployment in virtual time, with faults, from seeds");
+  CLI::App* verb = app.add_subcommand(
+      "simulate", "Simulate a deployment deterministically in virtual time, with injected faults");
   verb->footer(
       "Examples:\n"
       "  parley simulate configs/register.toml --seeds 2000\n"
       "  parley simulate configs/register.toml --seed 17 --trace /tmp/run\n\n"
       "FILE is a deployment, or a plan that names one (docs/simulation.md). Exit codes:\n"
-      "0 no violation, 1 a violation or an expected note not reached, 3 time ran out,\n"
-      "78 the file is wrong.");
+      "0 no violation, 1 a violation or an expected note not reached, 3 the time limit was\n"
+      "reached, 78 the file is invalid.");
   const CLI::Range seed_range{std::int64_t{0}, INT64_MAX};
   auto request = std::make_shared<SimulateRequest>();
   verb->add_option("file", request->file, "Deployment or plan")->required();
-  verb->add_option("--seeds", request->seeds, "How many runs")
+  verb->add_option("--seeds", request->seeds, "Number of runs, one per seed")
       ->check(CLI::Range(std::int64_t{1}, INT64_MAX));
   verb->add_option("--first", request->first, "The first seed")->check(seed_range);
   verb->add_option("--seed", request->seed, "Run this seed only")
       ->check(seed_range)
       ->excludes("--seeds", "--first");
-  verb->add_option("--faults", request->faults, "Exactly these fault classes, with commas between")
+  verb->add_option("--faults", request->faults,
+                   "Inject exactly these fault classes (comma-separated)")
       ->type_name(fault_list());
-  verb->add_option("--clients", request->clients, "Callers of each workload")
+  verb->add_option("--clients", request->clients, "Number of callers per workload")
       ->check(CLI::Range(1, 100'000));
-  verb->add_option("--ticks", request->ticks, "Ticks during which there are faults")
+  verb->add_option("--ticks", request->ticks, "Number of ticks during which faults are injected")
       ->check(CLI::Range(1, 100'000'000));
-  verb->add_option("--trace", request->trace, "Write the seed's traces to PREFIX.<node>.<life>");
-  verb->add_option("--time-limit", request->time_limit, "Begin no seed after so many seconds");
+  verb->add_option("--trace", request->trace,
+                   "Write the seed's traces to PREFIX.<node>.<incarnation>");
+  verb->add_option("--time-limit", request->time_limit,
+                   "Start no new seed after this many seconds");
   verb->add_option("-j,--jobs", request->jobs, "Threads")->check(CLI::Range(1, 256));
-  verb->add_flag("--ideal", request->ideal, "Seal with the authenticator 'ideal': cheaper");
+  verb->add_flag("--ideal", request->ideal, "Use the 'ideal' authenticator, which is faster");
   verb->add_flag_callback(
       "--no-invariants", [request] { request->invariants = false; }, "Check progress only");
   verb->add_flag_callback(
       "--no-refinement", [request] { request->refinement = false; },
-      "Take no account of what backends note in the words of the ADO model");
+      "Do not check that backends refine the ADO model");
   verb->add_flag_callback(
-      "--no-digest", [request] { request->digest = false; }, "Keep no trace digest");
-  verb->add_flag("--shrink", request->shrink, "Look for a smaller plan with the same violation");
+      "--no-digest", [request] { request->digest = false; }, "Do not compute the trace digest");
+  verb->add_flag("--shrink", request->shrink, "Search for a smaller plan with the same violation");
   add_directories(*verb, request->directories);
   verb->add_flag("--json", request->json, "Print JSON");
   verb->callback([&action, request] { action = [request] { return simulate(*request); }; });

@@ -54,7 +54,9 @@ int write_files(const std::vector<mommie::TlaFile>& files, const std::string& di
 
 int export_protocols(const TlaRequest& request, SourceText source) {
   if (!request.way.empty()) {
-    return fail(exit_code::usage, "--way is for .mommie programs, which `parley check` explores");
+    return fail(
+        exit_code::usage,
+        "--way applies only to .mommie programs, for which `parley check` finds counterexamples");
   }
   Diagnostics diagnostics;
   source = properties::with_files(std::move(source), read_used_file, diagnostics);
@@ -98,24 +100,27 @@ int export_program(const TlaRequest& request) {
 
 void add_tla(CLI::App& app, Action& action) {
   CLI::App* verb =
-      app.add_subcommand("tla", "Write a .mommie or .pf program as a specification in TLA+");
+      app.add_subcommand("tla", "Translate a .mommie or .pf program into a TLA+ specification");
   verb->footer(
       "Examples:\n"
       "  parley tla apps/examples/paxos/paxos.mommie\n"
       "  parley tla apps/examples/paxos/paxos.mommie -o /tmp/paxos\n"
       "  parley tla apps/examples/cleanup/cleanup.pf -o /tmp/cleanup\n\n"
-      "Prints the specification; with -o writes it and what TLC needs to check each TEST, or for\n"
-      "protocols over properties a small hierarchy:\n"
+      "Prints the specification. With -o, writes it together with a TLC model for each TEST (for "
+      "a\n"
+      ".pf program, a model of a small hierarchy). To check a model, run:\n"
       "  java -cp tla2tools.jar tlc2.TLC Paxos_two_proposers\n"
-      "With --way also a specification of a counterexample's steps alone, "
+      "With --way, also writes a specification that replays a counterexample, "
       "Paxos_two_proposers_way.\n"
-      "Exit codes: 0 ok, 2 usage, 65 the program is wrong, 74 a file cannot be read or written.\n"
+      "Exit codes: 0 ok, 2 usage error, 65 the program is invalid, 74 a file cannot be read or "
+      "written.\n"
       "See docs/mommie-model.md and docs/properties.md.");
   auto request = std::make_shared<TlaRequest>();
   verb->add_option("file", request->file, "Program")->required();
   CLI::Option* output =
       verb->add_option("-o,--output", request->directory, "Directory for all files");
-  verb->add_option("--way", request->way, "A counterexample by `parley check --emit-test`")
+  verb->add_option("--way", request->way,
+                   "A counterexample file written by `parley check --emit-test`")
       ->needs(output);
   verb->callback([&action, request] { action = [request] { return export_program(*request); }; });
 }

@@ -136,12 +136,13 @@ int read_trace(const std::string& file, bool json) {
       print_words(names, step, **event);
     }
   }
-  if (reader->torn()) fmt::print(stderr, "parley: {}: the last event is torn\n", file);
+  if (reader->torn()) fmt::print(stderr, "parley: {}: the last event is truncated\n", file);
   return exit_code::ok;
 }
 
 void add_export(CLI::App& trace, Action& action) {
-  CLI::App* verb = trace.add_subcommand("export", "Print a trace as JSON lines, an event each");
+  CLI::App* verb =
+      trace.add_subcommand("export", "Print a trace as JSON lines, one event per line");
   verb->footer("Example:\n  parley trace export --json var/register.r1.trace");
   auto file = std::make_shared<std::string>();
   verb->add_option("file", *file, "Trace file")->required();
@@ -151,7 +152,7 @@ void add_export(CLI::App& trace, Action& action) {
 }
 
 void add_show(CLI::App& trace, Action& action) {
-  CLI::App* verb = trace.add_subcommand("show", "Print a trace for people");
+  CLI::App* verb = trace.add_subcommand("show", "Print a trace in human-readable form");
   verb->footer("Example:\n  parley trace show var/register.r1.trace");
   auto file = std::make_shared<std::string>();
   auto json = std::make_shared<bool>(false);
@@ -164,7 +165,7 @@ void add_show(CLI::App& trace, Action& action) {
 }  // namespace
 
 void add_trace(CLI::App& app, Action& action) {
-  CLI::App* verb = app.add_subcommand("trace", "Look into the trace of a node");
+  CLI::App* verb = app.add_subcommand("trace", "Inspect the trace of a node");
   verb->footer("Example:\n  parley trace show var/register.r1.trace");
   verb->require_subcommand(1);
   add_export(*verb, action);

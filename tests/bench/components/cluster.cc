@@ -10,13 +10,14 @@
 #include <thread>
 
 #include "apps/host/http/http_client.h"
+#include "tests/support/directories.h"
 
 namespace parley::bench {
 namespace {
 
 using Json = nlohmann::json;
 
-const std::string command = PARLEY_BUILD_DIR "/bin/parley";
+const std::string command = build_root() + "/bin/parley";
 constexpr int leaving_seconds_max = 10;
 
 struct Ended {
@@ -55,7 +56,7 @@ ComponentCluster::~ComponentCluster() {
 void ComponentCluster::compile_program() const {
   std::filesystem::create_directory(folder_ / "plugins");
   const std::string source =
-      PARLEY_SOURCE_DIR "/apps/examples/" + setting_.program + '/' + setting_.program + ".pf";
+      source_root() + "/apps/examples/" + setting_.program + '/' + setting_.program + ".pf";
   const std::filesystem::path made = folder_ / "plugins" / (setting_.program + ".so");
   run(command + " compile " + source + " -o " + made.string() + " 2>&1");
 }
@@ -64,8 +65,8 @@ void ComponentCluster::compile_program() const {
 void ComponentCluster::write_deployment() const {
   std::ofstream out{folder_ / "deployment.toml"};
   out << "schema = 1\n[deployment]\nname = \"components\"\ndata_dir = \"data\"\n"
-      << "[plugins]\ndirectories = [\"" PARLEY_BUILD_DIR "/plugins\", \"" PARLEY_BUILD_DIR
-         "/fixtures/component_obliging\", \"" PARLEY_BUILD_DIR "/fixtures/by_hand\""
+      << "[plugins]\ndirectories = [\"" + build_root() + "/plugins\", \"" + build_root() +
+             "/fixtures/component_obliging\", \"" + build_root() + "/fixtures/by_hand\""
       << (setting_.form == ProgramForm::Compiled ? ", \"plugins\"" : "") << "]\n[principals]\n";
   for (std::uint32_t i = 0; i < setting_.components; ++i) {
     out << name(i) << " = { address = \"127.0.0.1:" << setting_.port + 2 * i << "\", metrics = \""
@@ -79,7 +80,7 @@ void ComponentCluster::write_deployment() const {
       << "[[program]]\nname = \"program\"\ntopology = \"inside\"\nstore = \"journal\"\n"
       << "component = \"obliging\"\n";
   if (setting_.form == ProgramForm::Source) {
-    out << "source = \"" PARLEY_SOURCE_DIR "/apps/examples/" << setting_.program << '/'
+    out << "source = \"" + source_root() + "/apps/examples/" << setting_.program << '/'
         << setting_.program << ".pf\"\n";
   } else {
     const char* suffix = setting_.form == ProgramForm::ByHand ? "_by_hand" : "";

@@ -24,7 +24,7 @@ double seconds_now() {
 std::string Exchange::title() const {
   std::string title = program;
   if (form == ProgramForm::Source) title += ", interpreted";
-  if (form == ProgramForm::ByHand) title += ", by hand";
+  if (form == ProgramForm::ByHand) title += ", hand-written";
   if (groups > 0) title += fmt::format(", {} group{}", groups, groups == 1 ? "" : "s");
   return title;
 }

@@ -9,7 +9,7 @@ constexpr PluginDescription description{
     .name = "echo",
     .version = "0.1.0",
     .fault_model = PARLEY_FAULT_MODEL_ANY,
-    .summary = "Sends statements and gets them back; for benchmarks.",
+    .summary = "Sends statements and echoes them back, for benchmarks.",
 };
 
 }  // namespace parley::echo

@@ -89,7 +89,7 @@ json memory_row(System& system, std::uint64_t keys, std::size_t pipeline) {
                             {"resident_bytes_empty", before[i].resident}});
     fmt::print("  {:.0f} ({:.0f} anonymous)", resident, anonymous);
   }
-  fmt::print(" bytes of memory a key, by node{}\n",
+  fmt::print(" bytes of memory per key, by node{}\n",
              written.failed > 0 ? "; failed: " + written.error : "");
   system.stop();
   return row;
@@ -151,7 +151,7 @@ json failover_row(System& system, int trials) {
     time_to_first(system.at(leader), Operation::Put, failover_patience);
   }
   const auto [least, most] = std::minmax_element(all.begin(), all.end());
-  fmt::print("{:<22} first write {:.3f} s after the leader's kill ({:.3f}..{:.3f}, {} kills)\n",
+  fmt::print("{:<22} first write {:.3f} s after the leader was killed ({:.3f}..{:.3f}, {} kills)\n",
              system.name(), median(all), *least, *most, trials);
   json row{{"system", system.name()},
            {"configuration", system.configuration()},
@@ -177,7 +177,7 @@ json idle_row(System& system, Seconds span) {
            {"configuration", system.configuration()},
            {"seconds", waited},
            {"percent_of_a_processor", json::array()}};
-  fmt::print("{:<22} percent of a processor, by node:", system.name());
+  fmt::print("{:<22} percent of one CPU core, by node:", system.name());
   for (std::size_t i = 0; i < system.nodes(); ++i) {
     const double percent = (processor_seconds(system.pid(i)) - before[i]) / waited * 100;
     row["percent_of_a_processor"].push_back(percent);
@@ -285,8 +285,8 @@ json measure_catch_up(const Setting& setting) {
       system->metric(away, "parley_multi_paxos_image_installed_total{instance=\"kv\"}");
   const Measured after = run_load(system->at(leader), writing);
   fmt::print(
-      "{:<22} {} keys: {:.2f} s, {:.0f} images; puts per second of 16 clients: {:.0f} "
-      "before, {:.0f} meanwhile (p99 {:.0f} us, most {:.0f} us), {:.0f} after\n",
+      "{:<22} {} keys: {:.2f} s, {:.0f} snapshots; puts per second from 16 clients: {:.0f} before, "
+      "{:.0f} during (p99 {:.0f} us, max {:.0f} us), {:.0f} after\n",
       system->name(), setting.keys, took.load(), images, before.rate(), during.rate(),
       during.latency.quantile_us(0.99), during.latency.quantile_us(1), after.rate());
   json row{{"system", system->name()},

@@ -151,7 +151,7 @@ class Generator {
     char room[65536];
     const ssize_t size = ::recv(client.fd, room, sizeof(room), 0);
     if (size < 0 && errno == EAGAIN) return;
-    if (size <= 0) return lose(client, "the server ended the connection");
+    if (size <= 0) return lose(client, "the server closed the connection");
     Outcomes outcomes;
     const std::string_view bytes{room, static_cast<std::size_t>(size)};
     if (!client.protocol->receive(bytes, client.output, outcomes)) {

@@ -76,7 +76,7 @@ std::optional<std::string> System::start() {
     if (answers(at(i), Seconds{2})) {
       ++i;
     } else if (Clock::now() > limit) {
-      return "a put is not answered; " + last_words();
+      return "a put got no response; " + last_words();
     } else {
       ::poll(nullptr, 0, retry_interval_ms);
     }

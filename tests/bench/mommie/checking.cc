@@ -12,6 +12,7 @@
 
 #include "tests/bench/mommie/setting.h"
 #include "tests/e2e/process.h"
+#include "tests/support/directories.h"
 
 namespace parley::bench {
 namespace {
@@ -45,9 +46,8 @@ struct Found {
 fs::path write_program(const Model& model, const fs::path& folder) {
   const std::string name = std::string{model.program} + ".mommie";
   std::ostringstream text;
-  text
-      << std::ifstream{fs::path{PARLEY_SOURCE_DIR} / "apps/examples" / model.program / name}.rdbuf()
-      << "\nTEST measured { " << model.test << " }\n";
+  text << std::ifstream{fs::path{source_root()} / "apps/examples" / model.program / name}.rdbuf()
+       << "\nTEST measured { " << model.test << " }\n";
   std::ofstream{folder / name} << text.str();
   return folder / name;
 }
@@ -84,7 +84,7 @@ Found by_tlc(const Model& model, const fs::path& program, const std::string& jar
 Found by_spin(const Model& model, const fs::path& folder) {
   const e2e::Finished made =
       e2e::run_shell("cd " + folder.string() + " && spin -o2 -a -DACCEPTORS=" + model.acceptors +
-                     " " PARLEY_SOURCE_DIR
+                     " " + source_root() +
                      "/tests/bench/mommie/paxos.pml && "
                      "cc -O2 -DSAFETY -DNOREDUCE -o pan pan.c");
   if (made.status != 0) return {};
@@ -118,9 +118,11 @@ json report(const Model& model, const char* checker, const Found& found, const F
 json measure_checking(const MommieSetting& setting) {
   const char* jar = std::getenv("TLA2TOOLS_JAR");
   fs::create_directories(setting.data);
-  fmt::print("\ndistinct states a second{}\n  {:<18} {:<7} {:>10} {:>9} {:>12} {:>10}\n",
-             jar == nullptr ? "; TLA2TOOLS_JAR does not name TLC" : "", "program", "checker",
-             "states", "s", "states/s", "parley is");
+  fmt::print(
+      "\ndistinct states per second{}\n"
+      "  {:<18} {:<7} {:>10} {:>9} {:>12} {:>10}\n",
+      jar == nullptr ? "; set TLA2TOOLS_JAR to compare with TLC" : "", "program", "checker",
+      "states", "s", "states/s", "parley is");
   json result = json::array();
   for (const Model& model : models) {
     const fs::path program = write_program(model, setting.data);

@@ -7,6 +7,7 @@
 
 #include "tests/bench/mommie/setting.h"
 #include "tests/e2e/process.h"
+#include "tests/support/directories.h"
 
 namespace parley::bench {
 namespace {
@@ -30,7 +31,7 @@ json measure_compiling(const MommieSetting& setting) {
   fmt::print("\nparley compile\n  {:<22} {:>10} {:>10}\n", "program", "to C++ ms", "to .so s");
   json result = json::array();
   for (const auto& entry :
-       std::filesystem::recursive_directory_iterator{PARLEY_SOURCE_DIR "/apps/examples"}) {
+       std::filesystem::recursive_directory_iterator{source_root() + "/apps/examples"}) {
     if (entry.path().extension() != ".mommie") continue;
     const double to_cpp = seconds_to_compile(entry.path(), output + ".cc");
     const double to_plugin = seconds_to_compile(entry.path(), output + ".so");

@@ -8,6 +8,7 @@
 #include "apps/lang/mommie/compile.h"
 #include "apps/lang/mommie/interpreted_backend.h"
 #include "core/loader/loader.h"
+#include "tests/support/directories.h"
 
 namespace parley::bench {
 namespace {
@@ -36,7 +37,7 @@ class WithoutSnapshots final : public BackendFactory {
 };
 
 const BackendFactory& interpreted() {
-  const std::string path = PARLEY_SOURCE_DIR "/apps/examples/multi_paxos/multi_paxos.mommie";
+  const std::string path = source_root() + "/apps/examples/multi_paxos/multi_paxos.mommie";
   std::ifstream file{path};
   const SourceText source{path, {std::istreambuf_iterator<char>{file}, {}}};
   Diagnostics diagnostics;
@@ -48,7 +49,7 @@ const BackendFactory& interpreted() {
 
 Catalogue* with_all_forms() {
   std::vector<std::filesystem::path> directories = plugin_directories({});
-  directories.emplace_back(PARLEY_BUILD_DIR "/bench_plugins");
+  directories.emplace_back(build_root() + "/bench_plugins");
   auto* catalogue = new Catalogue(load_plugins(scan_plugins(directories)).catalogue);
   const Plugin* compiled = catalogue->find(PARLEY_KIND_BACKEND, plugin_name);
   PARLEY_ASSERT(compiled != nullptr);

@@ -94,7 +94,7 @@ json measure_pool(const MommieSetting& setting) {
     rates["forget"].push_back(2 * operations / timings.forget);
     rates["fire"].push_back(operations / timings.fire);
   }
-  fmt::print("\npool operations a second\n");
+  fmt::print("\npool operations per second\n");
   for (const auto& [name, rate] : rates) fmt::print("  {:<12} {:>12.0f}\n", name, median(rate));
   return rates;
 }

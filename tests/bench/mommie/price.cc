@@ -88,7 +88,7 @@ json measure_price(const MommieSetting& setting) {
   }
   fmt::print("multi_paxos, three nodes, {}-byte calls from within the leader\n", proposal_size);
   fmt::print("  {:<12} {:>9} {:>9} {:^20} {:>8} {:>8}   {}\n", "form", "in flight", "calls/s",
-             "min..max", "p50 us", "p99 us", "of by hand");
+             "min..max", "p50 us", "p99 us", "relative to hand-written");
   json result = json::array();
   for (std::size_t point = 0; point < points; ++point) {
     for (std::size_t i = 0; i < forms.size(); ++i) {

@@ -9,6 +9,7 @@
 
 #include "tests/bench/mommie/setting.h"
 #include "tests/e2e/process.h"
+#include "tests/support/directories.h"
 
 namespace parley::bench {
 namespace {
@@ -31,11 +32,11 @@ between = "* <-> *"
 mechanisms = ["hmac_sha256"]
 [[program]]
 name = "ledger"
-source = ")" PARLEY_SOURCE_DIR R"(/tests/bench/mommie/ledger.mommie"
+source = ")" + source_root() + R"(/tests/bench/mommie/ledger.mommie"
 constants = { N = "*" }
 store = "journal"
 [plugins]
-directories = [")" PARLEY_BUILD_DIR R"(/plugins"]
+directories = [")" + build_root() + R"(/plugins"]
 )";
 
 }  // namespace
@@ -49,8 +50,7 @@ json measure_traces(const MommieSetting& setting) {
   fmt::print("\nparley verify trace\n");
   json result = json::array();
   const e2e::Finished made = e2e::run_shell(
-      PARLEY_BUILD_DIR
-          "/bin/parley simulate --seed 1 --ideal --no-invariants --no-digest --trace " +
+      build_root() + "/bin/parley simulate --seed 1 --ideal --no-invariants --no-digest --trace " +
           folder + "/run " + folder + "/plan.toml 2>&1",
       std::chrono::minutes{5});
   if (made.status != 0) fmt::print("{}", made.output);

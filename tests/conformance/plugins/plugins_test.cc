@@ -7,12 +7,13 @@
 
 #include "apps/lab/conformance/conformance.h"
 #include "core/loader/loader.h"
+#include "tests/support/directories.h"
 
 namespace parley {
 namespace {
 
 std::filesystem::path built(const char* folder) {
-  return std::filesystem::path(PARLEY_BUILD_DIR) / folder;
+  return std::filesystem::path(build_root()) / folder;
 }
 
 std::vector<PluginFile> built_plugins() {
@@ -52,7 +53,7 @@ TEST(ConformanceTest, ASuiteFindsWhatIsBroken) {
   const auto loaded = load_plugin(scan_plugin(directory / "forgetful.so"));
   ASSERT_TRUE(std::holds_alternative<Plugin>(loaded));
   const std::string found = failures(run_conformance(std::get<Plugin>(loaded)));
-  EXPECT_NE(found.find("equal calls give equal answers"), std::string::npos) << found;
+  EXPECT_NE(found.find("the same calls return the same results"), std::string::npos) << found;
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "apps/lang/mommie/compile.h"
 #include "apps/lang/mommie/interpreted_backend.h"
 #include "apps/lang/mommie/interpreted_program.h"
+#include "tests/support/directories.h"
 
 namespace parley {
 namespace {
@@ -70,7 +71,7 @@ Findings findings_of(const std::filesystem::path& path) {
 TEST(ProgramsTest, EveryShippedProgramKeepsTheRulesOfItsKind) {
   std::size_t programs = 0;
   for (const auto& entry :
-       std::filesystem::recursive_directory_iterator(PARLEY_SOURCE_DIR "/apps/examples")) {
+       std::filesystem::recursive_directory_iterator(source_root() + "/apps/examples")) {
     if (entry.path().extension() != ".mommie") continue;
     ++programs;
     for (const Finding& finding : findings_of(entry.path())) {
@@ -82,7 +83,7 @@ TEST(ProgramsTest, EveryShippedProgramKeepsTheRulesOfItsKind) {
 
 TEST(ProgramsTest, ARoleThatImplementsObjectKeepsTheRulesOfABackend) {
   const auto factory = std::make_shared<mommie::InterpretedBackend>(
-      compiled(PARLEY_SOURCE_DIR "/apps/examples/multi_paxos/multi_paxos.mommie").program);
+      compiled(source_root() + "/apps/examples/multi_paxos/multi_paxos.mommie").program);
   std::vector<const NoteDeclaration*> notes;
   for (const NoteDeclaration& note : factory->notes()) notes.push_back(&note);
   parley_plugin descriptor{};

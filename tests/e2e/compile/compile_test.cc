@@ -9,6 +9,7 @@
 #include <sstream>
 
 #include "tests/e2e/process.h"
+#include "tests/support/directories.h"
 
 namespace parley {
 namespace {
@@ -17,7 +18,7 @@ namespace fs = std::filesystem;
 using e2e::Finished;
 using e2e::run_parley;
 
-const std::string seats = std::string{PARLEY_SOURCE_DIR} + "/tests/fixtures/programs/seats.mommie";
+const std::string seats = std::string{source_root()} + "/tests/fixtures/programs/seats.mommie";
 
 class CompileTest : public testing::Test {
  protected:
@@ -47,12 +48,13 @@ TEST_F(CompileTest, MakesAPluginThatPassesItsSuite) {
   // It carries its program, by which deployments are judged: who speaks with whom, and more.
   std::ofstream{in("seats.toml")} << "schema = 1\n"
                                      "[deployment]\nname = \"seats\"\ndata_dir = \"var\"\n"
-                                     "[plugins]\ndirectories = [\".\", \"" PARLEY_BUILD_DIR
-                                     "/plugins\"]\n"
-                                     "[principals]\nn1 = { address = \"127.0.0.1:1\" }\n"
-                                     "n2 = { address = \"127.0.0.1:2\" }\n"
-                                     "[[program]]\nname = \"seats\"\nuse = \"seats\"\n"
-                                     "constants = { N = \"*\" }\nstore = \"memory\"\n";
+                                     "[plugins]\ndirectories = [\".\", \"" +
+                                         build_root() +
+                                         "/plugins\"]\n"
+                                         "[principals]\nn1 = { address = \"127.0.0.1:1\" }\n"
+                                         "n2 = { address = \"127.0.0.1:2\" }\n"
+                                         "[[program]]\nname = \"seats\"\nuse = \"seats\"\n"
+                                         "constants = { N = \"*\" }\nstore = \"memory\"\n";
   const Finished judged = run_parley("config check " + in("seats.toml"));
   EXPECT_EQ(judged.status, 78) << judged.output;
   EXPECT_NE(judged.output.find("D0040"), std::string::npos) << judged.output;
@@ -76,11 +78,11 @@ TEST_F(CompileTest, GivesThePluginTheNameThatIsAskedFor) {
 TEST_F(CompileTest, CMakeKnowsWhatASourceUses) {
   std::ofstream{in("heir.pf")} << "#pragma pl use \"base.pf\"\n#pragma pl use \"none.pf\"\n";
   std::ofstream{in("base.pf")} << "#pragma pl use \"heir.pf\"\n";
-  std::ofstream{in("script.cmake")}
-      << "cmake_minimum_required(VERSION 3.25)\n"
-         "include(" PARLEY_SOURCE_DIR "/core/cmake/parley_add_program.cmake)\n"
-      << "parley_used_files(" << in("heir.pf") << " files)\n"
-      << "file(WRITE " << in("files") << " \"${files}\")\n";
+  std::ofstream{in("script.cmake")} << "cmake_minimum_required(VERSION 3.25)\n"
+                                       "include(" +
+                                           source_root() + "/core/cmake/parley_add_program.cmake)\n"
+                                    << "parley_used_files(" << in("heir.pf") << " files)\n"
+                                    << "file(WRITE " << in("files") << " \"${files}\")\n";
   ASSERT_EQ(std::system(("cmake -P " + in("script.cmake")).c_str()), 0);
   EXPECT_EQ(read(in("files")), in("heir.pf") + ';' + in("base.pf"));
 }
@@ -97,13 +99,14 @@ TEST_F(CompileTest, ShowsErrorsOfABodyAtTheirPlaceInTheProgram) {
 }
 
 const std::string phases =
-    std::string{PARLEY_SOURCE_DIR} + "/apps/examples/coordinated_phases/coordinated_phases.pf";
+    std::string{source_root()} + "/apps/examples/coordinated_phases/coordinated_phases.pf";
 
 /// Three components, which run the protocol in that form.
 std::string phases_deployment(const std::vector<std::string>& addresses, const std::string& form) {
   std::string text =
       "schema = 1\n[deployment]\nname = \"phases\"\ndata_dir = \"var\"\n"
-      "[plugins]\ndirectories = [\".\", \"" PARLEY_BUILD_DIR "/plugins\"]\n[principals]\n";
+      "[plugins]\ndirectories = [\".\", \"" +
+      build_root() + "/plugins\"]\n[principals]\n";
   for (std::size_t i = 0; i + 1 < addresses.size(); i += 2) {
     text += "c" + std::to_string(i / 2 + 1) + " = { address = \"" + addresses[i] +
             "\", metrics = \"" + addresses[i + 1] + "\" }\n";

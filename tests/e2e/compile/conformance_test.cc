@@ -8,6 +8,7 @@
 #include <fstream>
 
 #include "tests/e2e/process.h"
+#include "tests/support/directories.h"
 
 namespace parley::e2e {
 namespace {
@@ -52,7 +53,7 @@ TEST(ConformanceTest, AWrongBodyIsCountedWhileItRunsAndFoundInItsTrace) {
                       << "[[program]]\nname = \"counter\"\nuse = \"counter\"\n"
                       << "constants = { N = \"*\" }\nstore = \"journal\"\n"
                       << "[check]\nprograms = true\n[trace]\nfile = \"run.trace\"\n"
-                      << "[plugins]\ndirectories = [\".\", \"" PARLEY_BUILD_DIR "/plugins\"]\n";
+                      << "[plugins]\ndirectories = [\".\", \"" + build_root() + "/plugins\"]\n";
   {
     Process node{{"run", file}, folder / "node.log"};
     ASSERT_TRUE(eventually([&] { return http(metrics, "GET", "/readyz").status == 200; }))

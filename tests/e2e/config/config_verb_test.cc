@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "tests/e2e/process.h"
+#include "tests/support/directories.h"
 
 namespace parley {
 namespace {
@@ -23,7 +24,7 @@ using Json = nlohmann::json;
 using e2e::Finished;
 using e2e::run_parley;
 
-const fs::path source_directory = PARLEY_SOURCE_DIR;
+const fs::path source_directory = source_root();
 const std::string shipped = (source_directory / "configs/register.toml").string();
 
 bool contains(const std::string& text, const std::string& part) {
@@ -179,7 +180,7 @@ TEST_F(DeploymentCopyTest, AnOpenSecretIsRefusedWithTheCommandThatMendsIt) {
 
 // Goal: one option for one thing, wherever a deployment is read.
 TEST(DirectoryTest, EveryVerbTakesPluginsFromTheDirectoriesGiven) {
-  const std::string plugins = PARLEY_BUILD_DIR "/plugins";
+  const std::string plugins = build_root() + "/plugins";
   for (const std::string verb : {"config check", "config show", "keys show", "explore",
                                  "simulate --seeds 1", "run --node nobody"}) {
     const Finished missing = run_parley(verb + ' ' + shipped + " --directory /nonexistent");

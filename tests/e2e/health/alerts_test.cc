@@ -3,6 +3,7 @@
 // The alerts of monitoring/rules against the metrics of real nodes in each condition. Every scrape
 // stands for one minute, and promtool evaluates the rules over them.
 #include "tests/e2e/health/watched_cluster.h"
+#include "tests/support/directories.h"
 
 namespace parley::e2e {
 namespace {
@@ -36,7 +37,7 @@ class AlertsTest : public testing::Test {
                      bool others_may = false) const {
     const std::filesystem::path file = cluster.folder() / "alerts_test.yml";
     std::ofstream out{file};
-    out << "rule_files: [" << PARLEY_SOURCE_DIR << "/monitoring/rules/node.yml]\n"
+    out << "rule_files: [" << source_root() << "/monitoring/rules/node.yml]\n"
         << "tests:\n- interval: 1m\n  input_series:\n";
     for (const auto& [series, values] : series_) {
       out << "  - series: '" << series << "'\n    values: '";

@@ -13,6 +13,7 @@
 #include <map>
 
 #include "tests/e2e/process.h"
+#include "tests/support/directories.h"
 
 namespace parley::e2e {
 
@@ -24,7 +25,7 @@ class KvCluster : public testing::Test {
     if (::mkdtemp(made.data()) != nullptr) directory_ = made;
     std::ofstream out{file()};
     out << "schema = 1\n[deployment]\nname = \"kv\"\ndata_dir = \"var\"\n[plugins]\n"
-        << "directories = [\"" << PARLEY_BUILD_DIR << "/plugins\"]\n[principals]\n";
+        << "directories = [\"" << build_root() << "/plugins\"]\n[principals]\n";
     for (const std::string& node : names) {
       resp_[node] = free_address();
       metrics_[node] = free_address();

@@ -9,6 +9,7 @@
 
 #include "tests/e2e/kv/kv_cluster.h"
 #include "tests/fixtures/tls_identity.h"
+#include "tests/support/directories.h"
 
 namespace parley::e2e {
 namespace {
@@ -138,13 +139,13 @@ class NodeClientsTest : public RedisClientsTest {
   /// Runs a script of this folder with the packages under the build folder.
   void run_script(const std::string& name) {
     if (IsSkipped()) return;
-    const std::string modules = PARLEY_BUILD_DIR "/node_clients/node_modules";
+    const std::string modules = build_root() + "/node_clients/node_modules";
     if (!has_program("node") || !std::filesystem::exists(modules + "/" + name)) {
-      GTEST_SKIP() << "SKIPPED: the client is not here; npm install --prefix " PARLEY_BUILD_DIR
-                      "/node_clients redis ioredis";
+      GTEST_SKIP() << "SKIPPED: the client is not here; npm install --prefix " + build_root() +
+                          "/node_clients redis ioredis";
     }
     const Finished done =
-        run_shell("NODE_PATH=" + modules + " node " PARLEY_SOURCE_DIR "/tests/e2e/kv/" + name +
+        run_shell("NODE_PATH=" + modules + " node " + source_root() + "/tests/e2e/kv/" + name +
                   ".cjs " + port("r1") + " " + port("r2"));
     EXPECT_EQ(done.status, 0) << done.output;
     EXPECT_EQ(done.output, "passed\n");

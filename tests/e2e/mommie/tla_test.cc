@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "tests/e2e/tlc.h"
+#include "tests/support/directories.h"
 
 namespace parley::e2e {
 namespace {
@@ -25,8 +26,7 @@ namespace fs = std::filesystem;
 std::vector<fs::path> programs(const char* extension = ".mommie") {
   std::vector<fs::path> list;
   for (const char* folder : {"apps/examples", "tests/golden/tla", "tests/fixtures/properties"}) {
-    for (const auto& entry :
-         fs::recursive_directory_iterator{fs::path{PARLEY_SOURCE_DIR} / folder}) {
+    for (const auto& entry : fs::recursive_directory_iterator{fs::path{source_root()} / folder}) {
       if (entry.path().extension() == extension) list.push_back(entry.path());
     }
   }
@@ -51,19 +51,18 @@ class TlaTest : public ::testing::Test {
 };
 
 TEST_F(TlaTest, EveryModuleParses) {
-  const std::string modules = PARLEY_BUILD_DIR "/node_tla/node_modules";
+  const std::string modules = build_root() + "/node_tla/node_modules";
   if (!has_program("node") || !fs::exists(modules)) {
     GTEST_SKIP() << "SKIPPED: the grammar is not here; npm install --omit=peer --prefix "
-                 << PARLEY_BUILD_DIR << "/node_tla @tlaplus/tree-sitter-tlaplus web-tree-sitter";
+                 << build_root() << "/node_tla @tlaplus/tree-sitter-tlaplus web-tree-sitter";
   }
   std::string files;
   for (const fs::path& program : programs()) files += " " + exported(program).string() + "/*.tla";
   for (const fs::path& program : programs(".pf")) {
     files += " " + exported(program).string() + "/*.tla";
   }
-  const Finished run =
-      run_shell("NODE_PATH=" + modules +
-                " node " PARLEY_SOURCE_DIR "/tests/e2e/mommie/parse_tla.cjs" + files);
+  const Finished run = run_shell("NODE_PATH=" + modules + " node " + source_root() +
+                                 "/tests/e2e/mommie/parse_tla.cjs" + files);
   EXPECT_EQ(run.status, 0);
   EXPECT_EQ(run.output, "");
 }
@@ -185,7 +184,7 @@ TEST_F(TlaTest, TlcFindsNoPromiseOfAProtocolBroken) {
                    "    <<\"Decide\", v>> \\in has[a].happened /\\ <<\"Decide\", w>> \\in "
                    "has[b].happened => v = w"},
        }) {
-    const fs::path source = fs::path{PARLEY_SOURCE_DIR} / "apps/examples" / one.program /
+    const fs::path source = fs::path{source_root()} / "apps/examples" / one.program /
                             (std::string{one.program} + ".pf");
     const std::string found = lives(exported(source), one.instance, one.invariant, 300);
     EXPECT_EQ(found.find("Error"), std::string::npos) << found;
@@ -195,7 +194,7 @@ TEST_F(TlaTest, TlcFindsNoPromiseOfAProtocolBroken) {
 
 TEST_F(TlaTest, TlcFindsWhatACrashDoesToThePapersCommitment) {
   if (!has_tlc()) GTEST_SKIP() << no_tlc;
-  std::ifstream in{PARLEY_SOURCE_DIR "/tests/golden/properties/figure_7.pf"};
+  std::ifstream in{source_root() + "/tests/golden/properties/figure_7.pf"};
   std::string text{std::istreambuf_iterator<char>{in}, {}};
   text.erase(text.find("Received") + 7, 1);  // The callback is called Receive.
   const fs::path file =
@@ -206,7 +205,7 @@ TEST_F(TlaTest, TlcFindsWhatACrashDoesToThePapersCommitment) {
   const std::string found = decisions_of(printed);
   EXPECT_NE(found.find("Invariant Safe is violated"), std::string::npos) << found;
   const std::string hardened = decisions_of(exported(
-      PARLEY_SOURCE_DIR "/apps/examples/two_phase_commit_tokens/two_phase_commit_tokens.pf"));
+      source_root() + "/apps/examples/two_phase_commit_tokens/two_phase_commit_tokens.pf"));
   EXPECT_EQ(hardened.find("Error"), std::string::npos) << hardened;
   EXPECT_NE(hardened.find("1500 traces generated"), std::string::npos) << hardened;
 }
@@ -233,12 +232,11 @@ TEST liar { N = {a, b, c}; BYZANTINE <= 1 IN {c}; }
 TEST_F(TlaTest, TlcTakesTheStepsOfACounterexample) {
   if (!has_tlc()) GTEST_SKIP() << no_tlc;
   // A majority that is none.
-  std::ifstream in{PARLEY_SOURCE_DIR "/apps/examples/paxos/paxos.mommie"};
+  std::ifstream in{source_root() + "/apps/examples/paxos/paxos.mommie"};
   std::string text{std::istreambuf_iterator<char>{in}, {}};
   const std::string majority = "CARD(A) DIV 2 + 1";
   text.replace(text.find(majority), majority.size(), "CARD(A) DIV 2");
-  const std::string folder =
-      exported(PARLEY_SOURCE_DIR "/apps/examples/paxos/paxos.mommie").string();
+  const std::string folder = exported(source_root() + "/apps/examples/paxos/paxos.mommie").string();
   std::ofstream{folder + "/wrong.mommie"} << text;
   const std::string check = "check " + folder + "/wrong.mommie --test two_proposers --emit-test ";
   EXPECT_EQ(run_parley(check + folder + "/way.steps").status, 1);

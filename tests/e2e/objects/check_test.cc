@@ -3,6 +3,7 @@
 // The cache tree outside the lab: `[check] refinement` while nodes run, and
 // `parley objects tree` afterwards.
 #include "tests/e2e/objects/shipped_cluster.h"
+#include "tests/support/directories.h"
 #include "tests/torture/resp_client.h"
 
 namespace parley::e2e {
@@ -47,12 +48,12 @@ TEST(CheckTest, AViolationEndsTheProcessAndSaysWhatAndWhere) {
   ShippedCluster cluster{"kv.toml", checked};
   const fs::path plugins = cluster.folder() / "plugins";
   fs::create_directory(plugins);
-  for (const auto& entry : fs::recursive_directory_iterator{PARLEY_BUILD_DIR "/plugins"}) {
+  for (const auto& entry : fs::recursive_directory_iterator{build_root() + "/plugins"}) {
     const fs::path name = entry.path().filename();
     if (entry.path().extension() != ".so" || name == "multi_paxos.so") continue;
     fs::create_symlink(entry.path(), plugins / name);
   }
-  fs::create_symlink(PARLEY_BUILD_DIR "/tests/mutations/SmallerQuorum/multi_paxos.so",
+  fs::create_symlink(build_root() + "/tests/mutations/SmallerQuorum/multi_paxos.so",
                      plugins / "multi_paxos.so");
   const std::string file = cluster.variant({{"directories = .*", "directories = [\"plugins\"]"}});
   Process all{{"run", file}, cluster.folder() / "all.log"};

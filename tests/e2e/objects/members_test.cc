@@ -2,6 +2,7 @@
 //
 // `parley objects members` on a running store: a fourth node comes, one dies and goes.
 #include "tests/e2e/objects/shipped_cluster.h"
+#include "tests/support/directories.h"
 
 namespace parley::e2e {
 namespace {
@@ -63,7 +64,7 @@ INSTANTIATE_TEST_SUITE_P(Backends, MembersTest,
 TEST(StandbyTest, AFourthTakesTheSeatOfOneThatIsLost) {
   ShippedCluster cluster{
       "kv_standby.toml",
-      {{"source = .*", "source = \"" PARLEY_SOURCE_DIR "/apps/examples/cleanup/cleanup.pf\""},
+      {{"source = .*", "source = \"" + source_root() + "/apps/examples/cleanup/cleanup.pf\""},
        {"detector = .*", "detector = { replace_after = \"1s\" }"}},
       {"r4"}};
   cluster.start_all();

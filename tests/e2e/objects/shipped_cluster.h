@@ -18,6 +18,7 @@
 #include <sstream>
 
 #include "tests/e2e/process.h"
+#include "tests/support/directories.h"
 #include "tests/torture/judge.h"
 #include "tests/torture/workload.h"
 
@@ -164,7 +165,7 @@ class ShippedCluster {
   }
 
   void write(const std::string& name, const Edits& edits) {
-    std::ifstream in{std::string{PARLEY_SOURCE_DIR} + "/configs/" + name};
+    std::ifstream in{std::string{source_root()} + "/configs/" + name};
     std::ofstream out{file()};
     for (std::string line; std::getline(in, line);) {
       line = edited(line, edits);
@@ -179,7 +180,7 @@ class ShippedCluster {
             << "\", resp = \"" << resp_[node] << "\" }\n";
       }
     }
-    out << "[plugins]\ndirectories = [\"" << PARLEY_BUILD_DIR << "/plugins\"]\n";
+    out << "[plugins]\ndirectories = [\"" << build_root() << "/plugins\"]\n";
   }
 
   std::filesystem::path folder_;

@@ -8,6 +8,7 @@
 #include <filesystem>
 
 #include "tests/e2e/process.h"
+#include "tests/support/directories.h"
 
 namespace parley::e2e {
 namespace {
@@ -25,8 +26,8 @@ class TreeTest : public testing::TestWithParam<const char*> {
   /// What the tree says of a run with these faults.
   Finished tree_of(const std::string& seed, const std::string& faults) const {
     const std::string deployment =
-        std::string{PARLEY_SOURCE_DIR "/tests/sim/kv_"} + GetParam() + ".toml";
-    const std::string directory = " --directory " PARLEY_BUILD_DIR "/plugins ";
+        std::string{source_root() + "/tests/sim/kv_"} + GetParam() + ".toml";
+    const std::string directory = " --directory " + build_root() + "/plugins ";
     const std::string trace = folder_ / seed;
     const Finished run =
         run_parley("simulate " + deployment + directory + "--seed " + seed +

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "tests/e2e/program_fixture.h"
+#include "tests/support/directories.h"
 
 namespace parley::e2e {
 namespace {
@@ -121,12 +122,12 @@ TEST_F(OracleTest, TheGroupGoesOnWhoeverIsKilled) {
   processes_.clear();
   const Finished judged = run_parley("replay " + file() + ' ' + (directory_ / "traces/*").string());
   EXPECT_EQ(judged.status, 0) << judged.output;
-  EXPECT_NE(judged.output.find("as it promises"), std::string::npos) << judged.output;
+  EXPECT_NE(judged.output.find("satisfy its guarantees"), std::string::npos) << judged.output;
 }
 
 // Goal: what the traces of all nodes are judged by can fail.
 TEST_F(OracleTest, TracesOfAllTellWhichPromiseWasBroken) {
-  std::ifstream in{PARLEY_SOURCE_DIR "/apps/examples/coordinated_phases/coordinated_phases.pf"};
+  std::ifstream in{source_root() + "/apps/examples/coordinated_phases/coordinated_phases.pf"};
   const std::string program{std::istreambuf_iterator<char>{in}, {}};
   // The greatest phase, and not the least one.
   std::ofstream{directory_ / "mistaken.pf"}
@@ -299,7 +300,7 @@ TEST_F(OracleTest, OnlyWhoTakesPartIsMissed) {
         [&] { return run_parley("oracle " + command).output.find(what) != std::string::npos; });
   };
   EXPECT_TRUE(says("status " + few, "2 of 2 components"));
-  EXPECT_FALSE(run_parley("oracle status " + few).output.find("not there") != std::string::npos);
+  EXPECT_FALSE(run_parley("oracle status " + few).output.find("absent") != std::string::npos);
   EXPECT_TRUE(says("map " + few + " --program coordinated_phases", "2 of 2 components"));
 }
 
@@ -311,7 +312,7 @@ TEST_F(OracleTest, ItsCommandSaysWhatIsThereAndWhatIsNot) {
   };
   fails("status " + file(), 69, "does not answer");
   fails("status --json " + file(), 69, "\"error\"");
-  fails("status " PARLEY_SOURCE_DIR "/configs/register.toml", 78, "expected an Oracle");
+  fails("status " + source_root() + "/configs/register.toml", 78, "expected an Oracle");
   fails("status --oracle other " + file(), 78, "expected one of 'oracle', found 'other'");
   const Process all{{"run", file()}, directory_ / "all.log"};
   for (const auto& [node, address] : metrics_) ASSERT_TRUE(is_ready(node)) << node;
@@ -321,7 +322,7 @@ TEST_F(OracleTest, ItsCommandSaysWhatIsThereAndWhatIsNot) {
   for (const std::string part : {"root epoch", "entity epoch", "c1", "c9"}) {
     EXPECT_NE(map.output.find(part), std::string::npos) << part << " in " << map.output;
   }
-  fails("map " + file() + " other", 69, "nobody has joined program other");
+  fails("map " + file() + " other", 69, "no component has joined program other");
   fails("map " + file() + " --svg " + (directory_ / "none/map.svg").string(), 74, "cannot write");
   const std::filesystem::path svg = directory_ / "map.svg";
   EXPECT_EQ(run_parley("oracle map " + file() + " --svg " + svg.string()).status, 0);

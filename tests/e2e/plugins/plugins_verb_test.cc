@@ -11,6 +11,7 @@
 #include <sstream>
 
 #include "tests/e2e/process.h"
+#include "tests/support/directories.h"
 
 namespace parley {
 namespace {
@@ -19,7 +20,7 @@ namespace fs = std::filesystem;
 using Json = nlohmann::json;
 using e2e::Finished;
 
-const fs::path build_directory = PARLEY_BUILD_DIR;
+const fs::path build_directory = build_root();
 
 Finished plugins(const std::string& arguments) {
   return e2e::run_parley("plugins " + arguments, "2>/dev/null");
@@ -98,7 +99,7 @@ TEST(PluginsVerbTest, ValidateRunsTheSuiteOfTheKind) {
   const Finished run = plugins("validate " + fixture("well_made"));
   EXPECT_EQ(run.status, 0);
   EXPECT_TRUE(run.output.starts_with("TAP version 13\n")) << run.output;
-  EXPECT_NE(run.output.find(" - equal calls give equal answers"), std::string::npos);
+  EXPECT_NE(run.output.find(" - the same calls return the same results"), std::string::npos);
   EXPECT_EQ(run.output.find("not ok"), std::string::npos) << run.output;
 }
 
@@ -107,7 +108,7 @@ TEST(PluginsVerbTest, ValidateNamesTheSignalThatAPluginDiedOf) {
   EXPECT_EQ(run.status, 1);
   const Json failure = only_failure(Json::parse(run.output));
   EXPECT_EQ(failure.value("rule", ""), "the plugin's process ends by itself");
-  EXPECT_EQ(failure.value("detail", ""), "died of SIGABRT");
+  EXPECT_EQ(failure.value("detail", ""), "was killed by SIGABRT");
 }
 
 TEST(PluginsVerbTest, ValidateStopsAPluginThatHangs) {
@@ -144,7 +145,7 @@ TEST(PluginsVerbTest, ValidateLeavesNoProcessBehind) {
 TEST(PluginsVerbTest, ValidateFindsABrokenRule) {
   const Finished run = plugins("validate " + fixture("forgetful"));
   EXPECT_EQ(run.status, 1);
-  EXPECT_NE(run.output.find(" - equal calls give equal answers"), std::string::npos);
+  EXPECT_NE(run.output.find(" - the same calls return the same results"), std::string::npos);
   EXPECT_NE(run.output.find("not ok"), std::string::npos);
 }
 

@@ -10,6 +10,7 @@
 #include <sstream>
 
 #include "tests/e2e/process.h"
+#include "tests/support/directories.h"
 
 namespace parley {
 namespace {
@@ -54,7 +55,7 @@ TEST_F(LanguageVerbsTest, FmtChangesWhatHasAnotherLayoutAndNothingElse) {
 }
 
 TEST_F(LanguageVerbsTest, AllProgramsHaveTheLayoutOfFmt) {
-  const std::string apps = PARLEY_SOURCE_DIR "/apps/examples/*/*.";
+  const std::string apps = source_root() + "/apps/examples/*/*.";
   const Finished checked = run_parley("fmt --check " + apps + "pf " + apps + "mommie");
   EXPECT_EQ(checked.status, 0);
   EXPECT_EQ(checked.output, "");
@@ -72,7 +73,7 @@ TEST_F(LanguageVerbsTest, FmtLeavesAFaultySourceAlone) {
 }
 
 TEST_F(LanguageVerbsTest, ProtocolsOverPropertiesAreCheckedAndLaidOut) {
-  const std::string figures = std::string{PARLEY_SOURCE_DIR} + "/tests/golden/properties/";
+  const std::string figures = std::string{source_root()} + "/tests/golden/properties/";
   const Finished wrong = run_parley("check " + figures + "figure_7.pf");
   EXPECT_EQ(wrong.status, 65);
   EXPECT_NE(wrong.output.find("error[P0110]"), std::string::npos) << wrong.output;

@@ -11,6 +11,7 @@
 #include <sstream>
 
 #include "tests/e2e/process.h"
+#include "tests/support/directories.h"
 
 namespace parley::e2e {
 namespace {
@@ -40,7 +41,7 @@ class FullDiskTest : public testing::Test {
   void write_deployment() const {
     std::ofstream out{file()};
     out << "schema = 1\n[deployment]\nname = \"full\"\ndata_dir = \"disk\"\n"
-        << "[plugins]\ndirectories = [\"" << PARLEY_BUILD_DIR << "/plugins\"]\n[principals]\n"
+        << "[plugins]\ndirectories = [\"" << build_root() << "/plugins\"]\n[principals]\n"
         << "r1 = { address = \"" << free_address() << "\", metrics = \"" << metrics_ << "\" }\n"
         << "r2 = { address = \"" << free_address() << "\" }\n"
         << "[[authentication]]\nbetween = \"* <-> *\"\nmechanisms = [\"hmac_sha256\"]\n"

@@ -2,6 +2,7 @@
 //
 // Programs of configs/ as real processes, spoken with as their users do.
 #include "tests/e2e/program_fixture.h"
+#include "tests/support/directories.h"
 
 namespace parley::e2e {
 namespace {
@@ -68,7 +69,7 @@ TEST_F(AgreementTest, AllDecideAgainWhatTheyHadDecidedBeforeTheyWereKilled) {
 
 class SurveyTest : public ProgramTest {
  protected:
-  SurveyTest() : ProgramTest("survey", PARLEY_SOURCE_DIR "/tests/sim/") {}
+  SurveyTest() : ProgramTest("survey", source_root() + "/tests/sim/") {}
 };
 
 // Goal: what an application does in simulation (tests/sim/smoke/program_test.cc) it does here.
@@ -93,7 +94,7 @@ TEST_F(ProgramTest, AWrongSourceIsShownWithItsLine) {
 
 class LettersTest : public ProgramTest {
  protected:
-  LettersTest() : ProgramTest("letters", PARLEY_SOURCE_DIR "/tests/sim/") {}
+  LettersTest() : ProgramTest("letters", source_root() + "/tests/sim/") {}
 
   Finished verify(const std::string& evidence, const std::string& more = "") const {
     return run_parley("verify evidence " + file() + ' ' + evidence + ' ' + more);

@@ -13,6 +13,7 @@
 #include <sstream>
 
 #include "tests/e2e/process.h"
+#include "tests/support/directories.h"
 
 namespace parley::e2e {
 namespace {
@@ -48,7 +49,7 @@ class ClusterTest : public testing::Test {
   void write_deployment(const std::string& name, const std::string& data_dir) {
     std::ofstream out{file()};
     out << "schema = 1\n[deployment]\nname = \"" << name << "\"\ndata_dir = \"" << data_dir
-        << "\"\n[plugins]\ndirectories = [\"" << PARLEY_BUILD_DIR << "/plugins\"]\n[principals]\n";
+        << "\"\n[plugins]\ndirectories = [\"" << build_root() << "/plugins\"]\n[principals]\n";
     for (const std::string& node : names) {
       out << node << " = { address = \"" << link_[node] << "\", metrics = \"" << metrics_[node]
           << "\" }\n";

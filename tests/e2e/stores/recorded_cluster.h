@@ -15,6 +15,7 @@
 #include <regex>
 
 #include "tests/e2e/process.h"
+#include "tests/support/directories.h"
 #include "tests/torture/resp_client.h"
 
 namespace parley::e2e {
@@ -30,7 +31,7 @@ class RecordedCluster {
     std::string made = (std::filesystem::temp_directory_path() / "parley_fixture.XXXXXX").string();
     if (::mkdtemp(made.data()) != nullptr) folder_ = made;
     const Finished unpacked =
-        run_shell("tar --no-same-owner -xJf " PARLEY_SOURCE_DIR "/tests/fixtures/format_" +
+        run_shell("tar --no-same-owner -xJf " + source_root() + "/tests/fixtures/format_" +
                   std::to_string(format) + "/" + name + ".tar.xz -C " + folder_.string());
     EXPECT_EQ(unpacked.status, 0) << unpacked.output;
     std::string rest = text_of_file(file());
@@ -41,7 +42,7 @@ class RecordedCluster {
     }
     text += rest;
     std::ofstream{file()} << text
-                          << "[plugins]\ndirectories = [\"" PARLEY_BUILD_DIR "/plugins\"]\n";
+                          << "[plugins]\ndirectories = [\"" + build_root() + "/plugins\"]\n";
     const std::regex line{"(\\w+) += .*metrics = \"([0-9.:]+)\"(, resp = \"([0-9.:]+)\")?"};
     for (std::sregex_iterator found{text.begin(), text.end(), line}, end; found != end; ++found) {
       metrics_[(*found)[1].str()] = (*found)[2].str();

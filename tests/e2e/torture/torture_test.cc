@@ -12,6 +12,7 @@
 #include <sstream>
 
 #include "tests/e2e/process.h"
+#include "tests/support/directories.h"
 #include "tests/torture/child.h"
 #include "tests/torture/history_file.h"
 #include "tests/torture/ledger.h"
@@ -58,7 +59,7 @@ TEST(TortureLedgerTest, FindsLostAndRepeatedAppends) {
   for (const char* token : {"1.1", "1.2", "2.1"}) ledger.acknowledge_append("l", token);
   EXPECT_EQ(ledger.faults_of("l", "1.1,1.2,3.9,2.1,"), std::vector<std::string>{});
   EXPECT_EQ(ledger.faults_of("l", "1.1,2.1,"),
-            std::vector<std::string>{"l: 1.2 was acknowledged and is lost"});
+            std::vector<std::string>{"l: 1.2 was acknowledged but is lost"});
   EXPECT_EQ(ledger.faults_of("l", "1.1,1.2,2.1,3.9,3.9,"),
             std::vector<std::string>{"l: 3.9 was applied 2 times"});
   EXPECT_EQ(ledger.faults_of("l", "").size(), 3u);
@@ -85,7 +86,7 @@ class CampaignTest : public ::testing::Test {
   ~CampaignTest() override { fs::remove_all(folder_); }
 
   Child campaign(std::vector<std::string> options) const {
-    options.insert(options.begin(), PARLEY_BUILD_DIR "/bin/parley_torture");
+    options.insert(options.begin(), build_root() + "/bin/parley_torture");
     return Child{{.words = std::move(options),
                   .environment = {"TMPDIR=" + (folder_ / "scratch").string()},
                   .output = folder_ / "output"}};
@@ -138,7 +139,7 @@ TEST_F(CampaignTest, FindsAStoreThatForgets) {
   Child run =
       campaign({"--seconds", "3", "--seed", "1", "--faults", "crash_all", "--store", "memory"});
   EXPECT_EQ(run.wait(patience_ms), 1) << output();
-  EXPECT_NE(output().find("was acknowledged and is lost"), std::string::npos) << output();
+  EXPECT_NE(output().find("was acknowledged but is lost"), std::string::npos) << output();
   EXPECT_NE(output().find("NOT LINEARIZABLE"), std::string::npos) << output();
   ASSERT_EQ(left_behind().size(), 1u) << "what failed is kept";
   EXPECT_TRUE(fs::exists(left_behind().front() / "history.jsonl"));
@@ -149,7 +150,7 @@ TEST_F(CampaignTest, WithoutAnyFaultNothingIsShown) {
   Child run = campaign({"--rounds", "1", "--faults", "slow_disk", "--store", "journal"});
   EXPECT_EQ(run.wait(patience_ms), 3) << output();
   EXPECT_NE(output().find("SKIPPED slow_disk"), std::string::npos) << output();
-  EXPECT_NE(output().find("no fault happened"), std::string::npos) << output();
+  EXPECT_NE(output().find("no fault was injected"), std::string::npos) << output();
 }
 
 TEST_F(CampaignTest, NothingIsLeftOfOneThatIsInterrupted) {

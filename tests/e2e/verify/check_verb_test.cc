@@ -115,7 +115,7 @@ TEST_F(CheckVerbTest, ACounterexampleIsKeptAsATest) {
   write(silent);
   const Finished never = run_parley(replay);
   EXPECT_EQ(never.status, 0) << never.output;
-  EXPECT_TRUE(contains(never.output, "step 1 is not possible any more")) << never.output;
+  EXPECT_TRUE(contains(never.output, "step 1 is no longer possible")) << never.output;
 }
 
 }  // namespace

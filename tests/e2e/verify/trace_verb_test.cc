@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "tests/e2e/process.h"
+#include "tests/support/directories.h"
 
 namespace parley::e2e {
 namespace {
@@ -29,7 +30,7 @@ class TraceVerbTest : public testing::Test {
 
   std::string traces() const { return (directory_ / "run").string(); }
   void simulate(const std::string& deployment, const std::string& seed) {
-    const Finished run = run_parley("simulate " PARLEY_SOURCE_DIR "/" + deployment + " --seed " +
+    const Finished run = run_parley("simulate " + source_root() + "/" + deployment + " --seed " +
                                     seed + " --trace " + traces());
     ASSERT_EQ(run.status, 0) << run.output;
   }
@@ -68,7 +69,7 @@ TEST_F(TraceVerbTest, AnObjectWithoutAllItsTracesIsUndecided) {
 TEST_F(TraceVerbTest, AnotherProgramsSourceIsNotWhatHappened) {
   simulate("configs/two_phase_commit.toml", seed_with_a_yes);
   const fs::path source = directory_ / "other.mommie";
-  std::ifstream in{PARLEY_SOURCE_DIR "/apps/examples/two_phase_commit/two_phase_commit.mommie"};
+  std::ifstream in{source_root() + "/apps/examples/two_phase_commit/two_phase_commit.mommie"};
   std::string text{std::istreambuf_iterator<char>{in}, {}};
   const std::string vote = "Vote(yes)";
   text.replace(text.find(vote), vote.size(), "Vote(FALSE)");

@@ -72,7 +72,7 @@ TEST_F(VerifyVerbTest, AModelMustBeNamed) {
 
 TEST_F(VerifyVerbTest, AViolationIsToldWithWhatWouldHaveBeenNeeded) {
   const Finished run = run_parley("verify history " + write(set_and_get(2)) + " --model kv");
-  EXPECT_TRUE(contains(run.output, "by line 4: get <x> -> 2, of process 2")) << run.output;
+  EXPECT_TRUE(contains(run.output, "first at line 4: get <x> -> 2, by process 2")) << run.output;
   EXPECT_TRUE(contains(run.output, "needs <x> = 2")) << run.output;
 }
 
@@ -92,7 +92,8 @@ TEST_F(VerifyVerbTest, ALimitLeavesItUndecided) {
   EXPECT_EQ(run_parley(command).status, 1);
   const Finished limited = run_parley(command + " --states-max 10");
   EXPECT_EQ(limited.status, 3);
-  EXPECT_TRUE(contains(limited.output, "undecided: configurations ran out")) << limited.output;
+  EXPECT_TRUE(contains(limited.output, "undecided: limit reached (configurations)"))
+      << limited.output;
 }
 
 TEST_F(VerifyVerbTest, JsonHasTheSameFacts) {

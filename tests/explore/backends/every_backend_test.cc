@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "tests/explore/backends/explored_register.h"
+#include "tests/support/directories.h"
 
 namespace parley::testing {
 namespace {
@@ -49,7 +50,7 @@ class EveryBackendTest : public ::testing::TestWithParam<Row> {};
 
 TEST_P(EveryBackendTest, RefinesTheModelInEveryBehaviour) {
   const Row& row = GetParam();
-  const std::filesystem::path plugins = PARLEY_BUILD_DIR "/plugins/backend";
+  const std::filesystem::path plugins = build_root() + "/plugins/backend";
   const ExploredRegister deployed{plugins / (std::string{row.backend} + ".so"), row.members};
   std::vector<std::string> methods{"put a", "put b"};
   methods.resize(row.clients);

@@ -18,6 +18,7 @@
 #include "core/api/configuration.h"
 #include "core/loader/loader.h"
 #include "core/loader/sha256.h"
+#include "tests/support/directories.h"
 
 namespace parley::testing {
 
@@ -69,7 +70,7 @@ class ExploredRegister {
   }
 
  private:
-  static inline const std::filesystem::path plugins = PARLEY_BUILD_DIR "/plugins";
+  static inline const std::filesystem::path plugins = build_root() + "/plugins";
 
   /// Effect: the plugin is there to be used. Returns how: as by default, but for `changed`.
   PluginUse add(const std::filesystem::path& file,

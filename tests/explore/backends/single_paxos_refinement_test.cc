@@ -3,11 +3,12 @@
 // single_paxos refines the ADO model in every behaviour within bounds: what it notes
 // is a part of the states, hence there are more of them than without.
 #include "tests/explore/backends/explored_register.h"
+#include "tests/support/directories.h"
 
 namespace parley::testing::single_paxos_refinement_test {
 namespace {
 
-constexpr const char* plugin = PARLEY_BUILD_DIR "/plugins/backend/single_paxos.so";
+const std::string plugin = build_root() + "/plugins/backend/single_paxos.so";
 
 TEST(SinglePaxosRefinementTest, ThreeAcceptorsAndTwoProposersRefine) {
   const ExploredRegister deployed{plugin, 3};
@@ -40,8 +41,8 @@ TEST(SinglePaxosRefinementTest, NamesOfPrincipalsAreNotExchanged) {
 
 // Goal: a mistake is found where it is made, long before anybody decides differently.
 TEST(SinglePaxosRefinementTest, AForgottenPromiseIsFoundInFourSteps) {
-  const ExploredRegister deployed{
-      PARLEY_BUILD_DIR "/tests/mutations/ForgetsPromise/single_paxos.so", 3};
+  const ExploredRegister deployed{build_root() + "/tests/mutations/ForgetsPromise/single_paxos.so",
+                                  3};
   ExploreOptions options = deployed.options({"put a", "put b"});
   options.crashes = 1;
   options.refinement = true;

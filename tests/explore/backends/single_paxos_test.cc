@@ -4,13 +4,14 @@
 // The counts are exact: a change of the protocol's states changes them, and then
 // they are to be measured and explained anew.
 #include "tests/explore/backends/explored_register.h"
+#include "tests/support/directories.h"
 
 namespace parley::testing {
 namespace {
 
-constexpr const char* plugin = PARLEY_BUILD_DIR "/plugins/backend/single_paxos.so";
+const std::string plugin = build_root() + "/plugins/backend/single_paxos.so";
 /// The same with its majority lowered by one.
-constexpr const char* mutated = PARLEY_BUILD_DIR "/tests/mutations/SmallerQuorum/single_paxos.so";
+const std::string mutated = build_root() + "/tests/mutations/SmallerQuorum/single_paxos.so";
 
 TEST(SinglePaxosTest, ThreeAcceptorsAndTwoProposersAgree) {
   const ExploredRegister deployed{plugin, 3};

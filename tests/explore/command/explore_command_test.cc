@@ -11,6 +11,8 @@
 #include <fstream>
 #include <string>
 
+#include "tests/support/directories.h"
+
 namespace parley::testing {
 namespace {
 
@@ -22,7 +24,7 @@ struct Ran {
 };
 
 Ran explore(const std::string& arguments) {
-  const std::string command = PARLEY_BUILD_DIR "/bin/parley explore " + arguments + " 2>&1";
+  const std::string command = build_root() + "/bin/parley explore " + arguments + " 2>&1";
   Ran ran;
   FILE* pipe = popen(command.c_str(), "r");
   if (pipe == nullptr) return ran;
@@ -39,7 +41,7 @@ bool contains(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
 }
 
-const std::string deployed = PARLEY_SOURCE_DIR "/configs/register.toml";
+const std::string deployed = source_root() + "/configs/register.toml";
 
 /// The same deployment, with the backend whose majority is lowered by one.
 class MutatedDeployment {
@@ -50,9 +52,9 @@ class MutatedDeployment {
     std::ofstream out{file()};
     out << in.rdbuf() << "\n[plugins]\ndirectories = [";
     for (const char* kind : {"authenticator", "disseminator", "object", "store"}) {
-      out << '"' << PARLEY_BUILD_DIR "/plugins/" << kind << "\", ";
+      out << '"' << build_root() + "/plugins/" << kind << "\", ";
     }
-    out << "\"" PARLEY_BUILD_DIR "/tests/mutations/SmallerQuorum\"]\n";
+    out << "\"" + build_root() + "/tests/mutations/SmallerQuorum\"]\n";
   }
   ~MutatedDeployment() { fs::remove_all(folder_); }
   MutatedDeployment(const MutatedDeployment&) = delete;
@@ -69,7 +71,7 @@ TEST(ExploreCommandTest, ADeploymentIsTakenAsItIs) {
   const Ran ran = explore(deployed);
   EXPECT_EQ(ran.code, 0) << ran.out;
   EXPECT_TRUE(contains(ran.out, "528457 distinct states")) << ran.out;
-  EXPECT_TRUE(contains(ran.out, "no violation: every behaviour was looked at")) << ran.out;
+  EXPECT_TRUE(contains(ran.out, "no violation: every behaviour was explored")) << ran.out;
 }
 
 TEST(ExploreCommandTest, ACounterexampleIsToldAndExitsWithOne) {
@@ -77,7 +79,7 @@ TEST(ExploreCommandTest, ACounterexampleIsToldAndExitsWithOne) {
   const Ran ran = explore(mutated.file() + " --trace " + mutated.trace());
   EXPECT_EQ(ran.code, 1) << ran.out;
   EXPECT_TRUE(contains(ran.out, "violated: agreement")) << ran.out;
-  EXPECT_TRUE(contains(ran.out, "a shortest way there, of 6 steps")) << ran.out;
+  EXPECT_TRUE(contains(ran.out, "shortest counterexample, 6 steps")) << ran.out;
   EXPECT_TRUE(contains(ran.out, "r2 its client calls push")) << ran.out;
   std::ifstream story{mutated.trace()};
   const std::string json{std::istreambuf_iterator<char>{story}, {}};
@@ -93,7 +95,7 @@ TEST(ExploreCommandTest, BoundsThatAreHitLeaveItUndecided) {
 
 // Goal: what clients call is the object's own, whatever its type.
 TEST(ExploreCommandTest, AStoreIsAskedWhatItUnderstands) {
-  const Ran ran = explore(PARLEY_SOURCE_DIR "/configs/kv.toml --states-max 2000");
+  const Ran ran = explore(source_root() + "/configs/kv.toml --states-max 2000");
   EXPECT_EQ(ran.code, 3) << ran.out;
   EXPECT_TRUE(contains(ran.out, "explored kv (multi_paxos) with 2 clients")) << ran.out;
 }
@@ -105,7 +107,7 @@ TEST(ExploreCommandTest, MembersThatOnlyVoteMayBeExchanged) {
   EXPECT_TRUE(contains(ran.out, "\"states_without_symmetry\": 285,")) << ran.out;
 }
 
-const std::string commit = PARLEY_SOURCE_DIR "/configs/two_phase_commit.toml";
+const std::string commit = source_root() + "/configs/two_phase_commit.toml";
 
 TEST(ExploreCommandTest, AProgramIsExploredOnTheMachinesThatRunIt) {
   const std::string begin = " --clients c --methods 'begin(\"w\")'";
@@ -113,7 +115,7 @@ TEST(ExploreCommandTest, AProgramIsExploredOnTheMachinesThatRunIt) {
   EXPECT_EQ(ran.code, 0) << ran.out;
   EXPECT_TRUE(contains(ran.out, "explored two_phase_commit (program) with 1 input\n")) << ran.out;
   // As many as `parley check` finds in the model: the engine does what the program says.
-  EXPECT_TRUE(contains(ran.out, "\n  62 different values of all variables\n")) << ran.out;
+  EXPECT_TRUE(contains(ran.out, "\n  62 distinct valuations of the variables\n")) << ran.out;
   EXPECT_EQ(explore(commit + " --clients c --methods 'begun(\"w\")'").code, 2);
   EXPECT_EQ(explore(commit + " --clients c").code, 2);
 }
@@ -124,7 +126,7 @@ TEST(ExploreCommandTest, WrongArgumentsAndFilesAreToldApart) {
   EXPECT_EQ(explore(deployed + " --methods 'frobnicate it'").code, 2);
   EXPECT_EQ(explore(deployed + " --instance nothing").code, 2);
   EXPECT_EQ(explore(deployed + " --clients r1 --symmetric replicas --crashes 1").code, 2);
-  EXPECT_EQ(explore(PARLEY_SOURCE_DIR "/configs/nothing.toml").code, 78);
+  EXPECT_EQ(explore(source_root() + "/configs/nothing.toml").code, 78);
 }
 
 }  // namespace

@@ -5,13 +5,14 @@
 #include <ostream>
 #include <set>
 
+#include "tests/support/directories.h"
 #include "tests/unit/lab/check/checked_program.h"
 
 namespace parley::mommie::check {
 namespace {
 
 std::string text_of(const std::string& program) {
-  std::ifstream in{std::string{PARLEY_SOURCE_DIR} + "/apps/examples/" + program + '/' + program +
+  std::ifstream in{std::string{source_root()} + "/apps/examples/" + program + '/' + program +
                    ".mommie"};
   std::stringstream text;
   text << in.rdbuf();

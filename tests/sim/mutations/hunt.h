@@ -13,6 +13,7 @@
 #include "apps/lab/conformance/conformance.h"
 #include "core/loader/loader.h"
 #include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/support/directories.h"
 #include "tests/unit/plugins/backend/chain_cluster.h"
 #include "tests/unit/plugins/backend/multi_paxos_recovery.h"
 #include "tests/unit/plugins/backend/vertical_paxos_cluster.h"
@@ -40,7 +41,7 @@ struct Module {
 };
 
 inline Module load_module(const std::string& backend, const std::string& mistake = {}) {
-  const std::filesystem::path build = PARLEY_BUILD_DIR;
+  const std::filesystem::path build = build_root();
   const auto folder =
       mistake.empty() ? build / "plugins/backend" : build / "tests/mutations" / mistake;
   Module module{backend, mistake, folder / (backend + ".so")};

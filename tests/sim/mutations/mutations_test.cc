@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "tests/sim/mutations/hunt.h"
+#include "tests/support/directories.h"
 
 namespace parley::testing {
 namespace {
@@ -32,7 +33,7 @@ const Backend backends[] = {
 
 /// As the build found them in mutation.h.
 std::vector<std::string> mistakes_of(const Backend& backend) {
-  std::ifstream in{PARLEY_BUILD_DIR "/tests/mutations/" + std::string{backend.name} + ".txt"};
+  std::ifstream in{build_root() + "/tests/mutations/" + std::string{backend.name} + ".txt"};
   std::vector<std::string> names;
   for (std::string name; in >> name;) names.push_back(name);
   return names;

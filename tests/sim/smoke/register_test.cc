@@ -15,6 +15,7 @@
 #include "apps/parley/simulation/plan_toml.h"
 #include "apps/parley/simulation/trace_files.h"
 #include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/support/directories.h"
 
 namespace parley {
 namespace {
@@ -25,7 +26,7 @@ SimulatedDeployment built(const std::string& file = "register.toml") {
 
 SimulatedDeployment mutated() {
   return SimulatedDeployment{"register.toml",
-                             PARLEY_BUILD_DIR "/tests/mutations/SmallerQuorum/single_paxos.so"};
+                             build_root() + "/tests/mutations/SmallerQuorum/single_paxos.so"};
 }
 
 std::string described(const CampaignReport& report, std::string_view file) {
@@ -61,7 +62,7 @@ TEST(RegisterSimulation, AllFaultsAtOnceHold) {
   const SimulatedDeployment lab = built();
   ASSERT_NE(lab.simulator, nullptr);
   const std::filesystem::path file =
-      std::filesystem::path{PARLEY_SOURCE_DIR "/tests/sim"} / "all_faults.toml";
+      std::filesystem::path{source_root() + "/tests/sim"} / "all_faults.toml";
   std::ifstream in{file};
   PlanReading reading = read_plan({file.string(), {std::istreambuf_iterator<char>{in}, {}}});
   ASSERT_TRUE(reading.plan) << reading.report();

@@ -15,6 +15,7 @@
 #include "apps/lab/simulate.h"
 #include "core/loader/loader.h"
 #include "core/loader/sha256.h"
+#include "tests/support/directories.h"
 
 namespace parley {
 
@@ -24,7 +25,7 @@ class SimulatedDeployment {
  public:
   explicit SimulatedDeployment(const std::string& file, const std::filesystem::path& instead = {},
                                const SimulateOptions& options = {}) {
-    const std::filesystem::path build{PARLEY_BUILD_DIR};
+    const std::filesystem::path build{build_root()};
     const std::vector<std::filesystem::path> directories = {
         build / "plugins", build / "fixtures" / "authenticator_interactive",
         build / "fixtures" / "component_obliging"};
@@ -34,7 +35,7 @@ class SimulatedDeployment {
       if (replaced && !instead.empty()) plugin = scan_plugin(instead);
     }
     DeploymentReading reading =
-        read_deployment(std::filesystem::path{PARLEY_SOURCE_DIR "/tests/sim"} / file,
+        read_deployment(std::filesystem::path{source_root() + "/tests/sim"} / file,
                         schemas_of(scan), {.exploration = true});
     EXPECT_TRUE(reading.ok()) << reading.report();
     if (!reading.ok()) return;

@@ -9,6 +9,7 @@
 #include "apps/parley/simulation/campaign.h"
 #include "apps/parley/simulation/plan_toml.h"
 #include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/support/directories.h"
 
 namespace parley::storage_test {
 namespace {
@@ -16,7 +17,7 @@ namespace {
 CampaignReport run_storage_faults(const std::string& backend, const SimulateOptions& options,
                                   std::uint64_t first_seed = 1, std::uint64_t seeds = 100) {
   const SimulatedDeployment lab{"kv_" + backend + ".toml", {}, options};
-  const std::string file = PARLEY_SOURCE_DIR "/tests/sim/storage_faults.toml";
+  const std::string file = source_root() + "/tests/sim/storage_faults.toml";
   std::ifstream in{file};
   const Plan plan = read_plan({file, {std::istreambuf_iterator<char>{in}, {}}}).plan.value();
   return run_campaign(*lab.simulator, plan, {.first_seed = first_seed, .seeds = seeds, .jobs = 2},

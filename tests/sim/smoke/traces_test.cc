@@ -13,6 +13,7 @@
 #include "apps/parley/simulation/trace_files.h"
 #include "apps/parley/traces/trace_check.h"
 #include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/support/directories.h"
 
 namespace parley {
 namespace {
@@ -133,7 +134,7 @@ TEST(TracesSimulationTest, ComponentsAnswerInReplayAsTheyDid) {
 TEST(TracesSimulationTest, ABackendThatNeedsNoQuorumIsFound) {
   const SimulatedDeployment lab{
       "register.toml",
-      std::filesystem::path{PARLEY_BUILD_DIR "/tests/mutations/SmallerQuorum/single_paxos.so"},
+      std::filesystem::path{build_root() + "/tests/mutations/SmallerQuorum/single_paxos.so"},
       {.refinement = false}};
   ASSERT_NE(lab.simulator, nullptr);
   std::uint64_t found = 0;

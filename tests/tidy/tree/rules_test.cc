@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/tidy/rules.h"
+#include "tests/support/directories.h"
 
 #include <gtest/gtest.h>
 
@@ -14,7 +15,7 @@ void PrintTo(const Rule& rule, std::ostream* out) {
 namespace {
 
 const std::vector<Source>& tree() {
-  static const std::vector<Source> sources = read_tree(PARLEY_SOURCE_DIR);
+  static const std::vector<Source> sources = read_tree(source_root());
   return sources;
 }
 

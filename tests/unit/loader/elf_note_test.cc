@@ -4,6 +4,7 @@
 #include "core/base/prng.h"
 #include "core/loader/elf_note.h"
 #include "parley_api_digest.h"
+#include "tests/support/directories.h"
 #include "tests/unit/loader/plugin_files.h"
 
 namespace parley {
@@ -27,7 +28,7 @@ Bytes library_in(const std::filesystem::path& path) {
 std::vector<std::filesystem::path> built_plugins() {
   std::vector<std::filesystem::path> files;
   for (const char* root : {"plugins", "fixtures/plugins"}) {
-    const auto directory = std::filesystem::path(PARLEY_BUILD_DIR) / root;
+    const auto directory = std::filesystem::path(build_root()) / root;
     std::error_code error;
     for (const auto& entry : std::filesystem::recursive_directory_iterator(directory, error)) {
       if (entry.path().extension() == ".so") files.push_back(entry.path());

@@ -12,13 +12,14 @@
 
 #include "core/base/bytes.h"
 #include "core/loader/loader.h"
+#include "tests/support/directories.h"
 
 namespace parley::plugin_files {
 
 namespace fs = std::filesystem;
 
 inline fs::path fixture(const std::string& name) {
-  return fs::path(PARLEY_BUILD_DIR) / "fixtures" / "plugins" / (name + ".so");
+  return fs::path(build_root()) / "fixtures" / "plugins" / (name + ".so");
 }
 
 inline Bytes contents(const fs::path& file) {

@@ -7,7 +7,7 @@ CONSTANTS
   LIMIT,      \* Nat
   SHARE,      \* Map<Principal, Nat>
   InOrder,    \* all nodes, as a sequence
-  Budget      \* how often each input and timeout comes to a node, and faults
+  Budget      \* limits on inputs and timeouts per node, and on faults
 
 ASSUME Cardinality(N) = 2 /\ LIMIT > 0
 
@@ -16,17 +16,17 @@ VARIABLES
   pool,       \* every statement that was ever published, by type
   fired,      \* the bindings of transitions that have fired: each fires once
   happened,   \* inputs taken and outputs made
-  counts      \* how often an input or timeout came to a node
+  counts      \* how often each input or timeout has occurred at a node
 
 vars == <<node, pool, fired, happened, counts>>
 
 Nodes == N
 
-\* `issuer` says `record` to `verifiers`.
+\* `issuer` publishes `record` to `verifiers`.
 Statement(issuer, verifiers, record) ==
   [issuer |-> issuer, verifiers |-> verifiers, record |-> record]
 
-\* What `verifier` may have heard of them.
+\* The statements that are addressed to `verifier`.
 For(verifier, statements) == {said \in statements : verifier \in said.verifiers}
 
 \* The records that `issuer` vouches for.
@@ -37,10 +37,10 @@ Min(numbers) == CHOOSE first \in numbers : \A one \in numbers : first <= one
 
 Max(numbers) == CHOOSE first \in numbers : \A one \in numbers : first >= one
 
-\* The nodes of a set one after the other.
+\* The nodes of a set as a sequence.
 Ordered(members) == SelectSeq(InOrder, LAMBDA one : one \in members)
 
-\* The numbers of a set one after the other.
+\* The numbers of a set as an ascending sequence.
 Ascending(numbers) ==
   LET sorted[rest \in SUBSET numbers] ==
         IF rest = {} THEN <<>> ELSE <<Min(rest)>> \o sorted[rest \ {Min(rest)}]
@@ -48,7 +48,7 @@ Ascending(numbers) ==
 
 Members(items) == {items[place] : place \in DOMAIN items}
 
-\* What `step` makes of `first`, going through the items.
+\* Folds `step` over the items, starting from `first`.
 Fold(step(_, _), first, items) ==
   LET after[place \in 0..Len(items)] ==
         IF place = 0 THEN first ELSE step(after[place - 1], items[place])
@@ -171,7 +171,7 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
-\* What stays possible happens at last; inputs and faults never have to.
+\* A step that stays enabled eventually happens; inputs and faults never have to.
 Fairness ==
   /\ \A self \in N : WF_vars(Read(self))
 

@@ -10,7 +10,7 @@ MC_SHARE == [p \in N |-> IF p = n1 THEN 1 ELSE 2]
 MC_Budget == [count |-> 1, visit |-> 1]
 MC_InOrder == <<n1, n2>>
 
-\* Refuting this, TLC shows how to get there.
+\* A counterexample to this is a behaviour that reaches the property.
 NeverCounted == ~Counted
 
 ====

@@ -6,38 +6,38 @@ CONSTANTS
   N,          \* Set<Principal>
   leader,     \* Principal
   SomeNat,    \* the values of Nat
-  Budget,     \* how often each input and timeout comes to a node, and faults
-  MayLie      \* nodes that need not follow the program
+  Budget,     \* limits on inputs and timeouts per node, and on faults
+  MayLie      \* nodes that may be Byzantine
 
 VARIABLES
   node,       \* the variables of each Node
   pool,       \* every statement that was ever published, by type
-  known,      \* those of them that a node has received, where it can miss them
+  known,      \* the statements that each node has received, where that is modelled
   fired,      \* the bindings of transitions that have fired: each fires once
-  timers,     \* those that run at a node
-  counts,     \* how often an input or timeout came to a node
+  timers,     \* the timers that are running at each node
+  counts,     \* how often each input or timeout has occurred at a node
   lives,      \* how often a node has crashed
-  byzantine   \* nodes that do not follow the program
+  byzantine   \* the Byzantine nodes
 
 vars == <<node, pool, known, fired, timers, counts, lives, byzantine>>
 
 Nodes == N
 
-\* `issuer` says `record` to `verifiers`.
+\* `issuer` publishes `record` to `verifiers`.
 Statement(issuer, verifiers, record) ==
   [issuer |-> issuer, verifiers |-> verifiers, record |-> record]
 
-\* All that `liars` can say, to everybody: who has not heard it has not heard it yet.
+\* Every statement that the Byzantine nodes `liars` can send, addressed to all nodes.
 Lies(liars, records) == [issuer : liars, verifiers : {Nodes}, record : records]
 
-\* What `verifier` may have heard of them.
+\* The statements that are addressed to `verifier`.
 For(verifier, statements) == {said \in statements : verifier \in said.verifiers}
 
 \* The records that `issuer` vouches for.
 From(issuer, statements) ==
   {said.record : said \in {statement \in statements : statement.issuer = issuer}}
 
-\* The values of `members` together.
+\* The sum of the values of `members`.
 Sum(members, values) ==
   LET total[rest \in SUBSET members] ==
         IF rest = {} THEN 0
@@ -56,7 +56,7 @@ Init ==
   /\ counts = [tick |-> [self \in Nodes |-> 0], alarm |-> [self \in Nodes |-> 0]]
   /\ lives = [self \in Nodes |-> 0]
 
-\* ON START and ON RECOVER come before all else.
+\* ON START and ON RECOVER run before any other step.
 Ready(self) ==
   /\ self \notin byzantine
   /\ ~(self \in N /\ lives[self] = 0 /\ self = leader /\ <<self, "Boot">> \notin fired)
@@ -121,14 +121,14 @@ Alarm(self) ==
   /\ counts' = [counts EXCEPT !.alarm[self] = @ + 1]
   /\ UNCHANGED <<node, pool, known, fired, lives, byzantine>>
 
-\* A node receives one of the statements that it can miss.
+\* A node receives a statement whose delivery is modelled explicitly.
 Deliver(self, arriving) ==
   /\ Ready(self)
   /\ \E statement \in For(self, arriving.Ping) \ known[self].Ping :
        known' = [known EXCEPT ![self].Ping = @ \cup {statement}]
   /\ UNCHANGED <<node, pool, fired, timers, counts, lives, byzantine>>
 
-\* What a node has not made durable is as at its beginning.
+\* A crash resets whatever the node has not made durable to its initial value.
 Crash(self) ==
   /\ Ready(self)
   /\ Sum(Nodes, lives) < Budget.crashes
@@ -152,14 +152,14 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
-\* What liars say need not arrive.
-\* A crash may take what was said or heard of these types.
+\* Statements of Byzantine nodes need not be delivered.
+\* A crash may lose published or received statements of these types.
 Sincere ==
   [type \in DOMAIN pool |->
     {said \in pool[type] :
       said.issuer \notin byzantine /\ (Budget.crashes = 0 \/ type \notin {"Ping"})}]
 
-\* What stays possible happens at last; inputs and faults never have to.
+\* A step that stays enabled eventually happens; inputs and faults never have to.
 Fairness ==
   /\ \A self \in N :
        /\ WF_vars(Boot(self))

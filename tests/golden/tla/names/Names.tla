@@ -9,7 +9,7 @@ CONSTANTS
   price(_),   \* EXTERNAL: equal arguments, equal results
   Bytes,      \* the values of Bytes
   InOrder,    \* all nodes, as a sequence
-  Budget      \* how often each input and timeout comes to a node, and faults
+  Budget      \* limits on inputs and timeouts per node, and on faults
 
 VARIABLES
   client,     \* the variables of each Client
@@ -17,27 +17,27 @@ VARIABLES
   pool,       \* every statement that was ever published, by type
   fired,      \* the bindings of transitions that have fired: each fires once
   happened,   \* inputs taken and outputs made
-  counts      \* how often an input or timeout came to a node
+  counts      \* how often each input or timeout has occurred at a node
 
 vars == <<client, server, pool, fired, happened, counts>>
 
 Nodes == C \cup Nodes_
 
-\* `issuer` says `record` to `verifiers`.
+\* `issuer` publishes `record` to `verifiers`.
 Statement(issuer, verifiers, record) ==
   [issuer |-> issuer, verifiers |-> verifiers, record |-> record]
 
-\* What `verifier` may have heard of them.
+\* The statements that are addressed to `verifier`.
 For(verifier, statements) == {said \in statements : verifier \in said.verifiers}
 
 \* The records that `issuer` vouches for.
 From(issuer, statements) ==
   {said.record : said \in {statement \in statements : statement.issuer = issuer}}
 
-\* The nodes of a set one after the other.
+\* The nodes of a set as a sequence.
 Ordered(members) == SelectSeq(InOrder, LAMBDA one : one \in members)
 
-\* What `step` makes of `first`, going through the items.
+\* Folds `step` over the items, starting from `first`.
 Fold(step(_, _), first, items) ==
   LET after[place \in 0..Len(items)] ==
         IF place = 0 THEN first ELSE step(after[place - 1], items[place])
@@ -104,7 +104,7 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
-\* What stays possible happens at last; inputs and faults never have to.
+\* A step that stays enabled eventually happens; inputs and faults never have to.
 Fairness ==
   /\ \A self \in C : WF_vars(Spec_(self))
   /\ \A self \in Nodes_ : WF_vars(ServerAsk(self))

@@ -7,26 +7,26 @@ CONSTANTS
   T,          \* Set<Principal>
   WEIGHTS,    \* Map<Principal, Nat>
   SomeNat,    \* the values of Nat
-  Budget      \* how often each input and timeout comes to a node, and faults
+  Budget      \* limits on inputs and timeouts per node, and on faults
 
 VARIABLES
   voter,      \* the variables of each Voter
   teller,     \* the variables of each Teller
   pool,       \* every statement that was ever published, by type
-  known,      \* those of them that a node has received, where it can miss them
+  known,      \* the statements that each node has received, where that is modelled
   fired,      \* the bindings of transitions that have fired: each fires once
   happened,   \* inputs taken and outputs made
-  counts      \* how often an input or timeout came to a node
+  counts      \* how often each input or timeout has occurred at a node
 
 vars == <<voter, teller, pool, known, fired, happened, counts>>
 
 Nodes == V \cup T
 
-\* `issuer` says `record` to `verifiers`.
+\* `issuer` publishes `record` to `verifiers`.
 Statement(issuer, verifiers, record) ==
   [issuer |-> issuer, verifiers |-> verifiers, record |-> record]
 
-\* What `verifier` may have heard of them.
+\* The statements that are addressed to `verifier`.
 For(verifier, statements) == {said \in statements : verifier \in said.verifiers}
 
 \* The records that `issuer` vouches for.
@@ -37,12 +37,12 @@ From(issuer, statements) ==
 FromAny(issuers, statements) ==
   {said.record : said \in {statement \in statements : statement.issuer \in issuers}}
 
-\* Merge: who knows [I1] X and [I2] X knows [I1 \cup I2] X. These are all of `issuers` that
+\* Merge: knowing [I1] X and [I2] X implies [I1 \cup I2] X. These are the `issuers` that
 \* vouch for the record.
 Vouching(record, issuers, statements) ==
   issuers \cap {said.issuer : said \in {statement \in statements : statement.record = record}}
 
-\* The values of `members` together.
+\* The sum of the values of `members`.
 Sum(members, values) ==
   LET total[rest \in SUBSET members] ==
         IF rest = {} THEN 0
@@ -61,7 +61,7 @@ Init ==
   /\ happened = {}
   /\ counts = [object |-> [self \in Nodes |-> 0]]
 
-\* ON START and ON RECOVER come before all else.
+\* ON START and ON RECOVER run before any other step.
 Ready(self) == ~(self \in T /\ self \in T /\ <<self, "Open">> \notin fired)
 
 \* quorums.mommie:17
@@ -140,7 +140,7 @@ Weigh(self) ==
        /\ fired' = fired \cup {<<self, "Weigh", ballot>>}
        /\ UNCHANGED <<voter, pool, known, happened, counts>>
 
-\* A node receives one of the statements that it can miss.
+\* A node receives a statement whose delivery is modelled explicitly.
 Deliver(self) ==
   /\ Ready(self)
   /\ \/ \E statement \in For(self, pool.Ballot) \ known[self].Ballot :
@@ -161,7 +161,7 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
-\* What stays possible happens at last; inputs and faults never have to.
+\* A step that stays enabled eventually happens; inputs and faults never have to.
 Fairness ==
   /\ \A self \in V : WF_vars(Vote(self))
   /\ \A self \in T :

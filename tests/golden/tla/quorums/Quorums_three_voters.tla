@@ -14,7 +14,7 @@ Symmetry == Permutations({v2, v3})
 
 Bound == \A t \in T : teller[t].heard < 3
 
-\* Refuting this, TLC shows how to get there.
+\* A counterexample to this is a behaviour that reaches the property.
 NeverObjection == ~Objection
 
 ====

@@ -14,6 +14,7 @@
 #include "apps/host/deployment/codes.h"
 #include "apps/parley/language/explanation.h"
 #include "core/loader/loader.h"
+#include "tests/support/directories.h"
 #include "tests/unit/host/deployment/deployment_fixture.h"
 
 namespace parley {
@@ -21,7 +22,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-const fs::path folder = fs::path{PARLEY_SOURCE_DIR} / "tests/golden/config";
+const fs::path folder = fs::path{source_root()} / "tests/golden/config";
 
 std::string content(const fs::path& file) {
   std::ifstream in{file, std::ios::binary};
@@ -101,7 +102,7 @@ TEST(ConfigGoldenTest, EveryCodeIsExplained) {
       codes::needs_evidence, codes::unknown_topology, codes::needs_one_oracle,
       codes::bad_feed,       codes::not_covered};
   for (const std::string_view code : codes::all) {
-    const fs::path file = fs::path{PARLEY_SOURCE_DIR} / "docs/codes" / (std::string{code} + ".md");
+    const fs::path file = fs::path{source_root()} / "docs/codes" / (std::string{code} + ".md");
     const std::string document = content(file);
     ASSERT_FALSE(document.empty()) << file;
     const language::Explanation explanation = language::read_explanation(document);
@@ -115,10 +116,10 @@ TEST(ConfigGoldenTest, EveryCodeIsExplained) {
 }
 
 TEST(ConfigsTest, EveryShippedDeploymentIsRight) {
-  const fs::path built{PARLEY_BUILD_DIR "/plugins"};
+  const fs::path built{build_root() + "/plugins"};
   const PluginSchemas schemas = schemas_of(scan_plugins(std::span{&built, 1}));
   std::size_t count = 0;
-  for (const auto& entry : fs::directory_iterator{fs::path{PARLEY_SOURCE_DIR} / "configs"}) {
+  for (const auto& entry : fs::directory_iterator{fs::path{source_root()} / "configs"}) {
     if (entry.path().extension() != ".toml") continue;
     ++count;
     EXPECT_EQ(read_deployment(entry.path(), schemas).report(), "") << entry.path();

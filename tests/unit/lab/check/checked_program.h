@@ -12,6 +12,7 @@
 
 #include "apps/lab/check/search.h"
 #include "apps/lang/mommie/compile.h"
+#include "tests/support/directories.h"
 
 namespace parley::mommie::check {
 
@@ -30,7 +31,7 @@ class CheckedProgram {
   }
 
   static CheckedProgram of_file(const std::string& path) {
-    std::ifstream in{std::string{PARLEY_SOURCE_DIR} + '/' + path};
+    std::ifstream in{std::string{source_root()} + '/' + path};
     std::stringstream text;
     text << in.rdbuf();
     return CheckedProgram{text.str()};

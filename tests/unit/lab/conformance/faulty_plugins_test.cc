@@ -78,7 +78,7 @@ TEST(FaultyObjectTest, CloneThatSharesItsStateIsFound) {
 
 TEST(FaultyObjectTest, SnapshotThatForgetsIsFound) {
   EXPECT_TRUE(broken(findings_of<PileFactory<ObjectFault::ForgetfulSnapshot>>(PARLEY_KIND_OBJECT),
-                     "a restored object goes on like the original"));
+                     "a restored object behaves like the original"));
 }
 
 TEST(FaultyObjectTest, RefusedSnapshotThatHarmsIsFound) {
@@ -130,7 +130,7 @@ TEST(FaultyDisseminatorTest, EveryBadChoiceIsFound) {
   EXPECT_TRUE(broken(disseminator_findings<DisseminatorFault::Nobody>(),
                      "there is a target whenever there is a verifier"));
   EXPECT_TRUE(
-      broken(disseminator_findings<DisseminatorFault::Itself>(), "the sender is no target"));
+      broken(disseminator_findings<DisseminatorFault::Itself>(), "the sender is not a target"));
   EXPECT_TRUE(broken(disseminator_findings<DisseminatorFault::Strangers>(),
                      "targets are a subset of the verifiers"));
   EXPECT_TRUE(broken(disseminator_findings<DisseminatorFault::Memory>(),
@@ -185,9 +185,9 @@ class AutocratFactory final : public BackendFactory {
 TEST(FaultyBackendTest, DecidingAloneIsFound) {
   const Findings findings = findings_of<AutocratFactory>(PARLEY_KIND_BACKEND);
   EXPECT_TRUE(broken(findings,
-                     "no two members ever decide differently, whatever is lost, repeated, "
-                     "reordered or crashes"));
-  EXPECT_TRUE(broken(findings, "what was committed is there after all members crashed"));
+                     "members never decide differently, despite message loss, duplication, "
+                     "reordering and crashes"));
+  EXPECT_TRUE(broken(findings, "committed values survive a crash of all members"));
   EXPECT_TRUE(broken(findings, "every member learns what was committed, from position 1"));
   EXPECT_TRUE(broken(findings, "invoke without a pull is answered Stale"));
 }
@@ -289,12 +289,12 @@ std::set<std::string> broken_branch_rules() {
   const Findings findings = findings_of<HermitFactory<fault>>(PARLEY_KIND_BACKEND);
   std::set<std::string> rules;
   for (const char* rule :
-       {"callers on one node never answer for each other",
-        "invoke extends the caller's own branch alone", "a push that is Stale is never committed",
-        "every pull opens a branch of its own, also after a crash",
-        "a branch of an earlier life is Stale", "a branch that no pull opened is Stale",
-        "a branch takes as many methods as the factory says, no more",
-        "a call that does not decode is answered, and refused"}) {
+       {"callers on one node never receive each other's results",
+        "invoke extends only the caller's own branch", "a push that is Stale is never committed",
+        "every pull opens a new branch, even after a crash",
+        "a branch from before a restart is Stale", "a branch that no pull opened is Stale",
+        "a branch accepts exactly as many methods as the factory declares",
+        "a call that cannot be decoded is answered with a refusal"}) {
     if (broken(findings, rule)) rules.insert(rule);
   }
   return rules;
@@ -306,23 +306,23 @@ TEST(FaultyBackendTest, BranchesThatAreKeptApartAreFine) {
 
 TEST(FaultyBackendTest, IgnoringTheBranchIsFound) {
   const auto rules = broken_branch_rules<BranchFault::Ignored>();
-  EXPECT_TRUE(rules.contains("callers on one node never answer for each other"));
+  EXPECT_TRUE(rules.contains("callers on one node never receive each other's results"));
   EXPECT_TRUE(rules.contains("a branch that no pull opened is Stale"));
 }
 
 TEST(FaultyBackendTest, NamingABranchTwiceIsFound) {
   EXPECT_TRUE(broken_branch_rules<BranchFault::Reused>().contains(
-      "every pull opens a branch of its own, also after a crash"));
+      "every pull opens a new branch, even after a crash"));
 }
 
 TEST(FaultyBackendTest, ServingABranchOfAnEarlierLifeIsFound) {
   EXPECT_TRUE(broken_branch_rules<BranchFault::KeptOverACrash>().contains(
-      "a branch of an earlier life is Stale"));
+      "a branch from before a restart is Stale"));
 }
 
 TEST(FaultyBackendTest, TakingMoreMethodsThanPromisedIsFound) {
   EXPECT_TRUE(broken_branch_rules<BranchFault::Unbounded>().contains(
-      "a branch takes as many methods as the factory says, no more"));
+      "a branch accepts exactly as many methods as the factory declares"));
 }
 
 }  // namespace

@@ -84,12 +84,14 @@ std::set<std::string> broken(Fault fault) {
 
 TEST(ObjectTeethTest, FalsePromisesOfMethodsAreFound) {
   EXPECT_EQ(broken(Fault::None), std::set<std::string>{});
-  EXPECT_EQ(broken(Fault::CallsWritesReads),
-            (std::set<std::string>{"a method that only reads changes nothing",
-                                   "of the object's examples one writes and one reads only"}));
+  EXPECT_EQ(
+      broken(Fault::CallsWritesReads),
+      (std::set<std::string>{"a read-only method changes nothing",
+                             "the object's examples include a write and a read-only method"}));
   EXPECT_EQ(
       broken(Fault::SplitsWhatIsOne),
-      std::set<std::string>{"a method of one part answers the same whatever other parts hold"});
+      std::set<std::string>{
+          "a method on one partition returns the same result regardless of other partitions"});
 }
 
 }  // namespace

@@ -11,9 +11,9 @@
 namespace parley::rehearsal_teeth_test {
 namespace {
 
-constexpr const char* rule_equal = "machines of equal bytes do the same from there";
+constexpr const char* rule_equal = "machines with equal encodings behave identically";
 constexpr const char* rule_local = "the request of a Local is below 2^47";
-constexpr const char* rule_epoch = "a change of members is to a later epoch";
+constexpr const char* rule_epoch = "a membership change moves to a later epoch";
 
 constexpr StatementType vote_type{1};
 constexpr TimerId lease_timer{1};

@@ -105,16 +105,17 @@ TEST(RehearsalTest, FindsEachBrokenRule) {
   EXPECT_TRUE(broken(Fault::ClonesNothing).contains("a clone is a deep copy"));
   EXPECT_TRUE(
       broken(Fault::InvertsARange).contains("a timer's range is not negative and not inverted"));
-  EXPECT_TRUE(
-      broken(Fault::DrawsFromNothing).contains("a step draws at most once, from a positive bound"));
+  EXPECT_TRUE(broken(Fault::DrawsFromNothing)
+                  .contains("a step makes at most one random choice, with a positive bound"));
   EXPECT_TRUE(broken(Fault::PublishesUnpersisted)
                   .contains("a durable publication is persisted with its step"));
   EXPECT_TRUE(broken(Fault::NotesUndeclared).contains("every note is declared in the descriptor"));
   EXPECT_TRUE(
       broken(Fault::PublishesUndeclared).contains("every published statement type is declared"));
-  EXPECT_TRUE(broken(Fault::CutsWhatIsNotThere).contains("the log is cut only where it is"));
+  EXPECT_TRUE(broken(Fault::CutsWhatIsNotThere)
+                  .contains("every log truncation is within the bounds of the log"));
   EXPECT_TRUE(
-      broken(Fault::ForgetsItsLog).contains("a machine starts again from what it persisted"));
+      broken(Fault::ForgetsItsLog).contains("a machine restarts from the state that it persisted"));
 }
 
 }  // namespace

@@ -160,7 +160,8 @@ TEST(TopologyTeethTest, AnHonestStarPasses) {
 
 TEST(TopologyTeethTest, AFalseGuaranteeIsFound) {
   EXPECT_EQ(broken(Fault::None, 0),
-            std::set<std::string>{"the descriptor and the factory agree on folding once"});
+            std::set<std::string>{
+                "the descriptor and the factory agree on whether contributions are folded once"});
 }
 
 class TopologyFaultTest : public ::testing::TestWithParam<std::pair<Fault, const char*>> {};
@@ -176,13 +177,16 @@ INSTANTIATE_TEST_SUITE_P(
         std::pair{Fault::BelievesOldTokens, "tokens of an older epoch change nothing"},
         std::pair{Fault::ClonesNothing, "a clone is a deep copy"},
         std::pair{Fault::SharesItsRounds, "a clone is a deep copy"},
-        std::pair{Fault::CountsRepeatedAnswers, "a fold has one contribution of each contributor"},
-        std::pair{Fault::MixesRounds, "who is in a fold has learnt its round before"},
-        std::pair{Fault::ContributesBeforeItLearns, "who is in a fold has learnt its round before"},
+        std::pair{Fault::CountsRepeatedAnswers,
+                  "a fold has one contribution from each contributor"},
+        std::pair{Fault::MixesRounds, "every contributor to a fold has already learnt its round"},
+        std::pair{Fault::ContributesBeforeItLearns,
+                  "every contributor to a fold has already learnt its round"},
         std::pair{Fault::LearnsAgain,
-                  "rounds are announced in turn, learnt once, and never go back"},
-        std::pair{Fault::ForgetsTheSilent, "a fold has one contribution of each contributor"},
-        std::pair{Fault::TellsNobody, "once the network heals, everybody learns and is heard"}));
+                  "rounds are announced in order, learnt once, and never decrease"},
+        std::pair{Fault::ForgetsTheSilent, "a fold has one contribution from each contributor"},
+        std::pair{Fault::TellsNobody,
+                  "once the network heals, every member learns and contributes"}));
 
 }  // namespace
 }  // namespace parley::topology_teeth_test

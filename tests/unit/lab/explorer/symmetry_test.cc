@@ -97,7 +97,8 @@ TEST(SymmetryTest, WhatCannotBeRenamedIsRefused) {
   ExploreOptions options = options_with(others(4));
   options.crashes = 1;
   EXPECT_EQ(options_fault(system, options),
-            "symmetric: expected no crashes, for the records of a log cannot be renamed");
+            "symmetric: cannot be combined with crashes, because principals in log records cannot "
+            "be renamed");
   options.crashes = 0;
   options.clients = {{PrincipalId{2}, {}}};
   EXPECT_EQ(options_fault(system, options),

@@ -20,9 +20,9 @@ TEST(ReaderTest, EveryFaultHasItsPlaceAndWhatWasExpected) {
   const std::vector<Fault> faults = {
       {"nonsense", {1, 1}, "expected an object"},
       {good + "\n[]", {2, 1}, "expected an object"},
-      {R"({"process":1.5,"type":"ok","f":"x"})", {1, 12}, "expected an integer; fractions"},
-      {R"({"process":99999999999999999999,"type":"ok"})", {1, 12}, "an integer of 64 bits"},
-      {R"({"process":1,"type":"ok","f":"x})", {1, 33}, "'\"' at the end of the text"},
+      {R"({"process":1.5,"type":"ok","f":"x"})", {1, 12}, "expected an integer (floating-point"},
+      {R"({"process":99999999999999999999,"type":"ok"})", {1, 12}, "a 64-bit integer"},
+      {R"({"process":1,"type":"ok","f":"x})", {1, 33}, "'\"' at the end of the string"},
       {R"({"process":1,"type":"ok","f":"\q"})", {1, 31}, "expected one of"},
       {R"({"process":1,"type":"ok","f":"\ud800"})", {1, 37}, "surrogate pair"},
       {R"({"process":1,"type":"ok","f":"x"} {})", {1, 35}, "the end of the line"},
@@ -32,9 +32,9 @@ TEST(ReaderTest, EveryFaultHasItsPlaceAndWhatWasExpected) {
       {R"({"process":1,"type":"invoke","f":"set","tim":3})", {1, 40}, "found 'tim'"},
       {R"({"process":1,"type":"invoke","f":"set","f":"get"})", {1, 40}, "found a second"},
       {good + '\n' + good, {2, 34}, "found another invoke"},
-      {answer, {1, 30}, "expected an invoke of process 1"},
+      {answer, {1, 30}, "expected a pending invoke of process 1"},
       {good + "\n" + R"({"process":1,"type":"ok","f":"get"})", {2, 30}, "found one to 'get'"},
-      {good + "\n" + R"({"process":1,"type":"ok","f":"set","time":4})", {2, 1}, "not before 5"},
+      {good + "\n" + R"({"process":1,"type":"ok","f":"set","time":4})", {2, 1}, "at least 5"},
       {std::string(line_size_max + 1, ' '), {1, 1}, "expected a line of at most"},
       {"{\"process\":1,\"type\":\"ok\",\"f\":\"\xFF\"}", {1, 31}, "UTF-8"},
       {R"({"process":1,"type":"ok","f":[[[[[[[[[1]]]]]]]]]})", {1, 38}, "at most 8 deep"},
@@ -66,7 +66,7 @@ TEST(ReaderTest, OperationsThatTheModelDoesNotHaveAreRefused) {
       {R"({"process":1,"type":"invoke","f":"cas","key":"x","value":[1]})", {1, 58}, "[expected"},
       {R"({"process":1,"type":"invoke","f":"txn","value":[["gt","x"]]})", {1, 48}, "operation on"},
       {R"({"process":1,"type":"invoke","f":"mget","key":"x"})", {1, 47}, "a list of keys"},
-      {R"({"process":1,"type":"invoke","f":"append","key":"x","value":1})", {1, 61}, "a text"},
+      {R"({"process":1,"type":"invoke","f":"append","key":"x","value":1})", {1, 61}, "a string"},
   };
   for (const Fault& fault : faults) {
     Diagnostics found;

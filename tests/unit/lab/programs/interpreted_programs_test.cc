@@ -17,6 +17,7 @@
 #include "core/base/overloaded.h"
 #include "core/base/prng.h"
 #include "core/pool/role_machine.h"
+#include "tests/support/directories.h"
 
 namespace parley::mommie {
 namespace {
@@ -41,7 +42,7 @@ class Members {
   Members(const std::string& name, std::vector<std::string> principals,
           const std::map<std::string, std::string>& constants, std::uint64_t seed)
       : principals_(std::move(principals)), random_(seed) {
-    const std::string path = PARLEY_SOURCE_DIR "/apps/examples/" + name + '/' + name + ".mommie";
+    const std::string path = source_root() + "/apps/examples/" + name + '/' + name + ".mommie";
     std::ifstream in{path};
     std::ostringstream text;
     text << in.rdbuf();

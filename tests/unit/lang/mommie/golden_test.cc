@@ -6,6 +6,7 @@
 
 #include <cstdlib>
 
+#include "tests/support/directories.h"
 #include "tests/unit/lang/mommie/sources.h"
 
 namespace parley::mommie {
@@ -16,7 +17,7 @@ TEST(MommieGoldenTest, EveryFileGivesItsText) {
   ASSERT_GE(sources.size(), 5u);
   for (const SourceText& source : sources) {
     const std::filesystem::path expected =
-        (std::filesystem::path{PARLEY_SOURCE_DIR} / "tests/golden/mommie" / source.name)
+        (std::filesystem::path{source_root()} / "tests/golden/mommie" / source.name)
             .replace_extension(".txt");
     const std::string found = report_on(source);
     if (std::getenv("PARLEY_UPDATE_GOLDEN") != nullptr) std::ofstream{expected} << found;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "apps/lang/mommie/compile.h"
+#include "tests/support/directories.h"
 
 namespace parley::mommie {
 
@@ -24,7 +25,7 @@ inline std::string file_content(const std::filesystem::path& file) {
 /// Every .mommie file below the folder, by name.
 inline std::vector<SourceText> sources_below(const std::string& folder) {
   std::vector<SourceText> sources;
-  const std::filesystem::path root = std::filesystem::path{PARLEY_SOURCE_DIR} / folder;
+  const std::filesystem::path root = std::filesystem::path{source_root()} / folder;
   for (const auto& entry : std::filesystem::recursive_directory_iterator{root}) {
     if (entry.path().extension() != ".mommie") continue;
     sources.push_back({entry.path().filename().string(), file_content(entry.path())});
@@ -36,8 +37,7 @@ inline std::vector<SourceText> sources_below(const std::string& folder) {
 
 /// The document's code blocks that are marked with this language.
 inline std::vector<std::string> documented(const std::string& name, const std::string& language) {
-  const std::string document =
-      file_content(std::filesystem::path{PARLEY_SOURCE_DIR} / "docs" / name);
+  const std::string document = file_content(std::filesystem::path{source_root()} / "docs" / name);
   std::vector<std::string> found;
   const std::string fence = "\n```" + language + '\n';
   for (std::size_t at = document.find(fence); at != std::string::npos;

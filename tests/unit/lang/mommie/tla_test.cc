@@ -14,6 +14,7 @@
 
 #include "apps/lang/mommie/compile.h"
 #include "apps/lang/mommie/tla.h"
+#include "tests/support/directories.h"
 
 namespace parley::mommie {
 namespace {
@@ -21,7 +22,7 @@ namespace {
 namespace fs = std::filesystem;
 using Files = std::map<std::string, std::string>;
 
-const fs::path folder = fs::path{PARLEY_SOURCE_DIR} / "tests/golden/tla";
+const fs::path folder = fs::path{source_root()} / "tests/golden/tla";
 
 std::string content(const fs::path& file) {
   std::ifstream in{file, std::ios::binary};

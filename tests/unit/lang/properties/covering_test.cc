@@ -66,23 +66,24 @@ TEST(CoveringTest, NothingThatIsRequiredMayBeMissingOrDifferent) {
   EXPECT_EQ(of_edit("update Over", "update Have"), "Weak has no such binding");
   EXPECT_EQ(of_edit("parent.Over ⊆ Have;", ""), "Weak has no such condition");
   EXPECT_EQ(of_edit("Have, Over", "Have = {1}, Over"), "Weak has no such property");
-  EXPECT_EQ(of_edit("Have, Over", "Over, Have"), "Weak has no such property behind those above it");
+  EXPECT_EQ(of_edit("Have, Over", "Over, Have"),
+            "Weak has no such property after the preceding ones");
   EXPECT_EQ(of_heir("rules { Over ∪= parent.Have; (R1) }"), "Heir has no such rule");
   EXPECT_EQ(of_edit("global.Over ∪= Have; Over ∪= [delay(2rounds)] parent.Over;",
                     "Over ∪= [delay(2rounds)] parent.Over; global.Over ∪= Have;"),
-            "Weak has no such rule behind those above it");
+            "Weak has no such rule after the preceding ones");
 }
 
 TEST(CoveringTest, WhatIsAddedMayNotInterfere) {
-  const std::string changes = "this changes Over, which is for Weak alone to do";
+  const std::string changes = "this changes Over, which only Weak may do";
   EXPECT_EQ(of_heir("rules { local.Over ∪= Have; }"), changes);
   EXPECT_EQ(of_heir("rules { Mine := [erase] parent(∪).Over; }"), changes);
   EXPECT_EQ(of_heir("bindings { on Receive(m): if (m > 3) Mine += m; else Over += m; }"), changes);
-  const std::string calls = "this calls Done, which is for Weak alone to do";
+  const std::string calls = "this calls Done, which only Weak may do";
   EXPECT_EQ(of_heir("bindings { on Receive(m): Done(m); }"), calls);
   EXPECT_EQ(of_heir("bindings { on update Over(add A): foreach (m in A) Done(m); }"), calls);
   EXPECT_EQ(of_heir("bindings { on Receive(m): if (¬Ok(m)) Mine += m; }"),
-            "this calls Ok, which is for Weak alone to do");
+            "this calls Ok, which only Weak may do");
 }
 
 TEST(CoveringTest, WhatCountsHowOftenRulesRunCannotBeRequired) {

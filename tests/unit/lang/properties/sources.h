@@ -12,6 +12,7 @@
 
 #include "apps/lang/properties/compile.h"
 #include "tests/fixtures/properties/source_files.h"
+#include "tests/support/directories.h"
 #include "tests/unit/lang/mommie/sources.h"
 
 namespace parley::properties {
@@ -19,14 +20,14 @@ namespace parley::properties {
 using mommie::documented;
 
 inline SourceText tree_file(const std::string& name) {
-  return {name, mommie::file_content(std::filesystem::path{PARLEY_SOURCE_DIR} / name)};
+  return {name, mommie::file_content(std::filesystem::path{source_root()} / name)};
 }
 
 /// Every .pf file of the tree that must be right, without what it uses.
 inline std::vector<SourceText> good_sources() {
   std::vector<SourceText> sources;
   for (const char* folder : {"apps/examples", "tests/fixtures/properties"}) {
-    const std::filesystem::path root = std::filesystem::path{PARLEY_SOURCE_DIR} / folder;
+    const std::filesystem::path root = std::filesystem::path{source_root()} / folder;
     for (const auto& entry : std::filesystem::recursive_directory_iterator{root}) {
       if (entry.path().extension() != ".pf") continue;
       sources.push_back({entry.path().string(), mommie::file_content(entry.path())});

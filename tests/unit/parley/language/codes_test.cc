@@ -9,6 +9,7 @@
 #include "apps/host/deployment/text_file.h"
 #include "apps/lang/properties/compile.h"
 #include "apps/parley/language/explanation.h"
+#include "tests/support/directories.h"
 #include "tests/unit/lang/mommie/sources.h"
 
 namespace parley::language {
@@ -16,7 +17,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-const fs::path root{PARLEY_SOURCE_DIR};
+const fs::path root{source_root()};
 
 /// Those that no example of a few lines can show, which limits_test.cc has, and what is found
 /// not in a source but in what is submitted to it or checked.
@@ -118,7 +119,7 @@ std::vector<Diagnostic> found_in_protocol(const std::string& text, const std::st
   // What depends on the deployment.
   const properties::Options options{.joins = code == "P0503", .folds_repeatedly = code == "P0321"};
   Diagnostics diagnostics;
-  const SourceText source{PARLEY_SOURCE_DIR "/apps/examples/example/example.pf", text};
+  const SourceText source{source_root() + "/apps/examples/example/example.pf", text};
   properties::compile(properties::with_files(source, read_used_file, diagnostics), diagnostics,
                       options);
   return diagnostics.sorted();

@@ -7,6 +7,7 @@
 #include <regex>
 
 #include "apps/lang/properties/compile.h"
+#include "tests/support/directories.h"
 #include "tests/unit/lang/mommie/sources.h"
 
 namespace parley::language {
@@ -17,7 +18,7 @@ using Json = nlohmann::json;
 void expect_one_colour(const std::string& file,
                        std::initializer_list<const std::vector<std::string>*> lists) {
   const Json grammar = Json::parse(
-      mommie::file_content(std::filesystem::path{PARLEY_SOURCE_DIR} / "apps/parley/editor" / file));
+      mommie::file_content(std::filesystem::path{source_root()} / "apps/parley/editor" / file));
   std::vector<std::regex> patterns;
   for (const auto& [name, pattern] : grammar["repository"].items()) {
     if (pattern.contains("match")) patterns.emplace_back(pattern["match"].get<std::string>());

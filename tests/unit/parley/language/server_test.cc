@@ -2,6 +2,7 @@
 //
 // A scripted editor.
 #include "apps/parley/language/server.h"
+#include "tests/support/directories.h"
 
 #include <gmock/gmock.h>
 
@@ -221,7 +222,7 @@ TEST(ServerTest, KnowsProtocolsOverProperties) {
 
 TEST(ServerTest, KnowsWhatIsDeclaredInAnotherFile) {
   Editor editor;
-  const std::string apps = "file://" PARLEY_SOURCE_DIR "/app%73/examples/";
+  const std::string apps = "file://" + source_root() + "/app%73/examples/";
   const std::string name = apps + "example/example.pf";
   const auto open = [&](const std::string& used, const std::string& base) {
     const std::string text = "#pragma pl use \"" + used + "\"\nprotocol Example : " + base +

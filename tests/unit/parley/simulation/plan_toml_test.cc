@@ -92,7 +92,7 @@ ticks = [9, 5]
   EXPECT_THAT(report, HasSubstr("found 'soon'"));
   EXPECT_THAT(report, HasSubstr("did you mean 'partition'?"));
   EXPECT_THAT(report, HasSubstr("expected the key 'name'"));
-  EXPECT_THAT(report, HasSubstr("expected a share from 0.0 to 1.0"));
+  EXPECT_THAT(report, HasSubstr("expected a fraction from 0.0 to 1.0"));
   EXPECT_THAT(report, HasSubstr("expected from <= to, found 9 > 5"));
   EXPECT_THAT(report, HasSubstr("plans/plan.toml:3"));
 }

@@ -20,12 +20,13 @@
 #include "apps/parley/traces/trace_check.h"
 #include "core/kernel/frame.h"
 #include "core/kernel/log_entry.h"
+#include "tests/support/directories.h"
 
 namespace parley::testing {
 
 inline std::string source_of(const std::string& program) {
   std::ostringstream text;
-  text << std::ifstream{PARLEY_SOURCE_DIR "/apps/examples/" + program + '/' + program + ".mommie"}
+  text << std::ifstream{source_root() + "/apps/examples/" + program + '/' + program + ".mommie"}
               .rdbuf();
   return text.str();
 }

@@ -56,7 +56,7 @@ TEST_F(BroadcastTest, AFiringOnWhatNobodySaidIsFound) {
   EXPECT_EQ(found.node, "n2");
   EXPECT_EQ(found.event, static_cast<std::uint64_t>(&event - run.life("n2").data()) + 1);
   EXPECT_EQ(found.input, "Initial(\"y\") of n1");
-  EXPECT_EQ(found.finding.what, "Repeat fired on a statement that nobody said");
+  EXPECT_EQ(found.finding.what, "Repeat fired on a statement that was never received");
   EXPECT_EQ(found.finding.place, "program.mommie:27");
 }
 
@@ -65,7 +65,7 @@ TEST_F(BroadcastTest, AFiringThatHappenedTwiceIsFound) {
   const auto note = RecordedRun::find(event, "reliable_broadcast_repeat");
   event.notes.insert(note, *note);
   const TraceFinding found = finding();
-  EXPECT_EQ(found.finding.what, "Repeat fired twice for the same");
+  EXPECT_EQ(found.finding.what, "Repeat fired twice for the same binding");
   EXPECT_EQ(found.finding.found, "Repeat on Initial(\"x\") of n1");
 }
 
@@ -74,7 +74,7 @@ TEST_F(BroadcastTest, AFiringThatHappensAgainLaterIsFound) {
   const RecordedRun::Event& event = run.firing("n3", "reliable_broadcast_repeat");
   RecordedRun::Event& last = run.life("n3").back();
   last.notes.insert(last.notes.begin(), event.notes.front());
-  EXPECT_EQ(finding().finding.what, "Repeat fired twice for the same");
+  EXPECT_EQ(finding().finding.what, "Repeat fired twice for the same binding");
 }
 
 TEST_F(BroadcastTest, AFiringThatDidNotHappenIsFound) {
@@ -100,7 +100,7 @@ TEST_F(BroadcastTest, AFiringWithoutItsQuorumIsFound) {
   first.notes.push_back(*note);
   const TraceFinding found = finding();
   EXPECT_EQ(found.finding.what,
-            "Prepare fired on a statement that not all have said who are named");
+            "Prepare fired on a statement that was not received from all of its named issuers");
 }
 
 TEST_F(BroadcastTest, AStatementThatItsIssuerDidNotMakeIsFound) {
@@ -115,8 +115,8 @@ TEST_F(BroadcastTest, AStatementThatItsIssuerDidNotMakeIsFound) {
   run.replace(*last, echo, "Echo(\"z\")");
   const TraceFinding found = finding();
   EXPECT_EQ(found.file, "n2.1");
-  EXPECT_EQ(found.finding.what.find("it heard what n"), 0u) << found.finding.what;
-  EXPECT_NE(found.finding.what.find("did not say"), std::string::npos) << found.finding.what;
+  EXPECT_EQ(found.finding.what.find("it received a statement that n"), 0u) << found.finding.what;
+  EXPECT_NE(found.finding.what.find("did not publish"), std::string::npos) << found.finding.what;
 }
 
 /// Nothing that it says is written down before it leaves.
@@ -155,7 +155,8 @@ TEST(TraceCheckTest, WhatIsNotDurableWasSaidUnlessAnEarlierStepWasUndone) {
     EXPECT_TRUE(report->unchecked.empty()) << report->unchecked.front();
     ASSERT_EQ(report->findings.size(), loses ? 1u : 0u);
     if (!loses) continue;
-    EXPECT_EQ(report->findings[0].finding.what, "it heard what a crash of n1 undid");
+    EXPECT_EQ(report->findings[0].finding.what,
+              "it received a statement that a crash of n1 erased");
   }
 }
 
@@ -164,12 +165,12 @@ TEST_F(BroadcastTest, EventsThatAreNoneAreRefused) {
   Result<TraceReport> report = check_traces(run.traces(), {});
   ASSERT_FALSE(report.ok());
   EXPECT_EQ(report.error().code, ErrorCode::BadSource);
-  EXPECT_NE(report.error().message.find("expected a boot at the beginning, and only there"),
+  EXPECT_NE(report.error().message.find("expected a boot event at the beginning and nowhere else"),
             std::string::npos);
   run.life("n1").back().input = {0xFF};
   report = check_traces(run.traces(), {});
   ASSERT_FALSE(report.ok());
-  EXPECT_NE(report.error().message.find("its input does not decode"), std::string::npos);
+  EXPECT_NE(report.error().message.find("its input cannot be decoded"), std::string::npos);
 }
 
 TEST_F(BroadcastTest, ProtocolsOverPropertiesAreNotChecked) {
@@ -179,7 +180,7 @@ TEST_F(BroadcastTest, ProtocolsOverPropertiesAreNotChecked) {
   EXPECT_TRUE(report.findings.empty());
   EXPECT_TRUE(report.programs.empty());
   EXPECT_EQ(report.unchecked,
-            std::vector<std::string>{"program p: it is made of protocols over properties"});
+            std::vector<std::string>{"program p: .pf protocols are not supported by this check"});
 }
 
 TEST_F(BroadcastTest, AnotherSourceIsTakenWhenItIsNamed) {
@@ -214,7 +215,7 @@ TEST_F(WrongBodyTest, IsFoundByWhatItPublishes) {
   play_without("Echo(initial.message)", "Echo(\"z\")");
   const TraceFinding found = finding();
   EXPECT_EQ(found.node, "n3");
-  EXPECT_EQ(found.finding.what, "Repeat did not do what its body says");
+  EXPECT_EQ(found.finding.what, "Repeat did not do what its body specifies");
   EXPECT_EQ(found.finding.expected, "PUBLISH Echo(\"x\") to {n1, n2, n3, n4}");
 }
 
@@ -225,7 +226,7 @@ TEST_F(WrongBodyTest, IsFoundByWhatComesOfAVariable) {
   run.deliver_all();
   const TraceFinding found = finding();
   EXPECT_EQ(found.node, "n3");
-  EXPECT_EQ(found.finding.what, "Repeat fired where its conditions do not hold");
+  EXPECT_EQ(found.finding.what, "Repeat fired although its conditions do not hold");
 }
 
 /// With CHOOSE, and EXTERNAL functions.
@@ -315,7 +316,8 @@ TEST_F(HearsayTest, WhatACrashUndidMustNotHaveLeft) {
   run.start("a");
   const TraceReport report = check();
   ASSERT_EQ(report.findings.size(), 2u);  // At b and c.
-  EXPECT_EQ(report.findings.front().finding.what, "it heard what a crash of a undid");
+  EXPECT_EQ(report.findings.front().finding.what,
+            "it received a statement that a crash of a erased");
 }
 
 TEST_F(HearsayTest, ALogThatIsNotTheProgramsIsFound) {
@@ -327,7 +329,8 @@ TEST_F(HearsayTest, ALogThatIsNotTheProgramsIsFound) {
   run.member("a").lives.push_back({{encode_input(boot)}});
   const TraceReport report = check();
   ASSERT_EQ(report.findings.size(), 1u);
-  EXPECT_EQ(report.findings.front().finding.what, "its log is not the one that it wrote");
+  EXPECT_EQ(report.findings.front().finding.what,
+            "its recovered log differs from the log that it wrote");
 }
 
 TEST_F(HearsayTest, ALogFromBeforeTheTracesIsBelievedOnlyIfAsked) {
@@ -338,7 +341,7 @@ TEST_F(HearsayTest, ALogFromBeforeTheTracesIsBelievedOnlyIfAsked) {
   Result<TraceReport> report = check_traces(second, {});
   ASSERT_TRUE(report.ok());
   ASSERT_EQ(report->unchecked.size(), 1u);
-  EXPECT_NE(report->unchecked.front().find("the traces tell of 0"), std::string::npos);
+  EXPECT_NE(report->unchecked.front().find("the traces account for 0"), std::string::npos);
   TraceCheckOptions options;
   options.trusts_logs = true;
   report = check_traces(second, options);

@@ -61,18 +61,18 @@ TEST(AuthenticatorSuiteTest, DrivesInteractiveMechanisms) {
                          auditable | PARLEY_GUARANTEE_INTERACTIVE, {party}),
             Strings{});
   EXPECT_TRUE(mentions(broken_rules(std::make_shared<interactive::Factory>(), auditable, {party}),
-                       "exactly when declared interactive"));
+                       "if and only if it is declared interactive"));
 }
 
 TEST(AuthenticatorSuiteTest, FindsFalseDeclarations) {
   EXPECT_TRUE(mentions(broken_rules(std::make_shared<hmac_sha256::Factory>(), auditable),
-                       "exactly when that is declared"));
+                       "if and only if that is declared"));
   EXPECT_TRUE(mentions(broken_rules(std::make_shared<ed25519::Factory>(), authenticates),
-                       "exactly when that is declared"));
+                       "if and only if that is declared"));
   EXPECT_TRUE(
       mentions(broken_rules(std::make_shared<plain::Factory>(), authenticates), "any bit flipped"));
   EXPECT_TRUE(mentions(broken_rules(std::make_shared<ideal::Factory>(), auditable),
-                       "has keys, another party"));
+                       "uses keys or another party"));
 }
 
 /// hmac_sha256 with one flaw in how it checks.
@@ -118,7 +118,7 @@ TEST(AuthenticatorSuiteTest, FindsAComparisonThatStopsShort) {
             return sound.check(issuer, message, evidence.first(32));  // Whatever follows.
           }),
       authenticates);
-  EXPECT_TRUE(mentions(broken, "any bit flipped, more or less"));
+  EXPECT_TRUE(mentions(broken, "any bit flipped, or a byte more or less"));
 }
 
 TEST(AuthenticatorSuiteTest, FindsAnAnonymousIssuer) {
@@ -138,8 +138,8 @@ TEST(AuthenticatorSuiteTest, FindsEvidenceThatNeedsNoKey) {
             return evidence.empty() || sound.check(issuer, message, evidence);
           }),
       authenticates);
-  EXPECT_TRUE(mentions(broken, "without fit keys nothing verifies"));
-  EXPECT_TRUE(mentions(broken, "what is sealed without fit keys convinces nobody"));
+  EXPECT_TRUE(mentions(broken, "without valid keys nothing verifies"));
+  EXPECT_TRUE(mentions(broken, "evidence made without valid keys does not verify"));
 }
 
 /// Pads or cuts every secret to the size that hmac_sha256 wants.
@@ -178,7 +178,7 @@ class StretchingFactory final : public AuthenticatorFactory {
 
 TEST(AuthenticatorSuiteTest, FindsKeysOfTheWrongSizeThatAreMadeToFit) {
   const auto broken = broken_rules(std::make_shared<StretchingFactory>(), authenticates);
-  EXPECT_TRUE(mentions(broken, "one unfit key on both sides proves nothing"));
+  EXPECT_TRUE(mentions(broken, "the same invalid key on both sides does not verify"));
   EXPECT_FALSE(mentions(broken, "any bit flipped"));
 }
 
