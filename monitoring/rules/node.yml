@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# What to see at a glance, and what to be woken by, of the metrics that every node
+# Recording rules and alerts for the metrics that every node
 # exports at /metrics (docs/operations.md). Tested by node_test.yml.
 groups:
   - name: parley_node_records
@@ -29,8 +29,8 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          description: "Objects go on while a majority of their members runs. Start the node again; it recovers what was durable."
+          summary: "{{ $labels.instance }} is not responding"
+          description: "Objects stay available while a majority of their members is running. Restart the node; it recovers its durable state."
 
       - alert: ParleyNodeNotReady
         expr: parley_ready == 0
@@ -54,7 +54,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} reaches no majority of {{ $labels.exported_instance }}"
+          summary: "{{ $labels.instance }} cannot reach a majority of {{ $labels.exported_instance }}"
           description: "Calls through this node fail. Its /readyz names the members that it cannot reach."
 
       - alert: ParleyTooFewMembers
@@ -133,7 +133,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "the nodes of {{ $labels.job }} run {{ $value }} different deployments"
-          description: "Compare parley_config_hash_info, copy one file to all, restart one node after the other."
+          description: "Compare parley_config_hash_info, copy the same deployment file to all nodes, and restart them one by one."
 
       - alert: ParleyNodeBehind
         expr: >-
@@ -143,7 +143,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is {{ $value }} positions behind in {{ $labels.exported_instance }}"
-          description: "It is slow, or cannot hear those who decide: look at its links and its disk."
+          description: "The node is slow, or is not receiving messages from the leader. Check its links and its disk."
 
       - alert: ParleyRequestsExpire
         # The engine ends most calls itself, before their request expires.
@@ -153,88 +153,88 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "requests to {{ $labels.instance }} get no answer in time"
-          description: "There is no quorum, or it is overloaded."
+          summary: "requests to {{ $labels.instance }} are timing out"
+          description: "There is no quorum, or the node is overloaded."
 
       - alert: ParleyDiskSlow
         expr: instance:parley_fsync_seconds:p99 > 0.25
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "one sync in a hundred of {{ $labels.instance }} takes over {{ $value | humanizeDuration }}"
-          description: "Nothing leaves a node before it is durable, so its disk is its latency."
+          summary: "the p99 sync latency of {{ $labels.instance }} is {{ $value | humanizeDuration }}"
+          description: "A node sends nothing until its writes are durable, so a slow disk delays every request. Check the disk."
 
       - alert: ParleyStepsSlow
         expr: instance:parley_step_seconds:p99 > 0.01
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "one step in a hundred of {{ $labels.instance }} takes over {{ $value | humanizeDuration }}"
-          description: "A machine or an object does too much in one step; all others of the node wait for it."
+          summary: "the p99 step duration of {{ $labels.instance }} is {{ $value | humanizeDuration }}"
+          description: "A protocol or an object does too much work in one step, which blocks everything else on the node."
 
       - alert: ParleyLinkDrops
         expr: instance:parley_link_drops:rate > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} drops {{ $value | humanize }} frames a second"
+          summary: "{{ $labels.instance }} drops {{ $value | humanize }} frames per second"
           description: "A peer does not keep up, or frames are longer than limits.frame_size_max."
 
       - alert: ParleyLinkFlaps
         expr: increase(parley_link_connects_total[15m]) > 5
         labels: { severity: warning }
         annotations:
-          summary: "the link from {{ $labels.instance }} to {{ $labels.peer }} is made again and again"
-          description: "It breaks as often: the network between them is bad, or the peer restarts."
+          summary: "the link from {{ $labels.instance }} to {{ $labels.peer }} keeps reconnecting"
+          description: "The network between the two nodes is unreliable, or the peer keeps restarting."
 
       - alert: ParleyPeerRestarts
         expr: max by (job, peer) (increase(parley_link_peer_restarts_total[15m])) > 3
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.peer }} has restarted {{ $value | humanize }} times in 15 minutes"
-          description: "Its log says why it ends."
+          description: "Check that node's log for the reason that it exits."
 
       - alert: ParleyStrangers
         expr: sum by (job, instance) (increase(parley_link_refused_total{reason=~"hello|corrupt|too_long"}[15m])) > 20
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} refuses connections"
-          description: "parley_link_refused_total has the reasons: a wrong address or deployment, a scanner, a broken wire."
+          description: "parley_link_refused_total has the reasons. Typical causes are a wrong address or deployment, a port scanner, or data corrupted in transit."
 
       - alert: ParleyEvidenceRejected
         expr: increase(parley_kernel_evidence_rejected_total[15m]) > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} was sent statements with evidence that does not convince"
-          description: "A peer has other keys, or somebody forges statements. Compare the output of parley keys show."
+          summary: "{{ $labels.instance }} received statements with an invalid signature or MAC"
+          description: "A peer has different keys, or statements are being forged. Compare the output of parley keys show on both nodes."
 
       - alert: ParleyPublicationsRefused
         expr: increase(parley_kernel_publication_refused_total[15m]) > 0
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has too many unfinished publications"
-          description: "Verifiers do not acknowledge; see limits.publications_count_max."
+          description: "Recipients are not acknowledging its statements; see limits.publications_count_max."
 
       - alert: ParleyAgreementBroken
         expr: increase({__name__=~"parley_.+_conflict_total"}[1h]) > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} was told of two decisions for one position of {{ $labels.exported_instance }}"
-          description: "Two members lost or share data, or a member lies. Stop writing, keep every data directory and trace."
+          summary: "{{ $labels.instance }} received two different decisions for one position of {{ $labels.exported_instance }}"
+          description: "Two members lost or share data, or a member is Byzantine. Stop writing, and keep every data directory and trace."
 
       - alert: ParleyComponentStandsStill
         expr: increase(parley_properties_silent_total[5m]) > 0
         labels: { severity: critical }
         annotations:
-          summary: "the component of {{ $labels.exported_instance }} at {{ $labels.instance }} heard nothing of its Oracle for a lease"
-          description: "It goes on as soon as a majority of the Oracle's members answers: parley oracle status."
+          summary: "the component of {{ $labels.exported_instance }} at {{ $labels.instance }} is paused because its Oracle did not reply for a whole lease period"
+          description: "It resumes as soon as a majority of the Oracle's members responds. Run parley oracle status."
 
       - alert: ParleyEntityStuck
         expr: increase(parley_properties_stuck_total[15m]) > 0
         labels: { severity: critical }
         annotations:
-          summary: "rounds of {{ $labels.exported_instance }} that {{ $labels.instance }} leads do not end"
-          description: "Two members of its entity cannot reach each other, or a static one is gone: parley oracle map says who they are."
+          summary: "rounds of {{ $labels.exported_instance }} that {{ $labels.instance }} leads do not complete"
+          description: "Two members of its entity cannot reach each other, or a member of a static hierarchy has failed. Run parley oracle map to list the members."
 
       - alert: ParleyComponentOutside
         expr: >-
@@ -243,8 +243,8 @@ groups:
           or increase(parley_properties_lags_total[15m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "the component of {{ $labels.exported_instance }} at {{ $labels.instance }} does not take part"
-          description: "It runs other protocols, or does not catch up: parley oracle status and its log say which."
+          summary: "the component of {{ $labels.exported_instance }} at {{ $labels.instance }} is not a full member"
+          description: "It runs different protocols, or is not catching up. Run parley oracle status and check its log to see which."
 
       - alert: ParleyDescriptorsScarce
         expr: process_open_fds{job="parley"} / process_max_fds{job="parley"} > 0.9
@@ -252,4 +252,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its file descriptors open"
-          description: "Raise LimitNOFILE, or find who holds the connections."
+          description: "Raise LimitNOFILE, or find the clients that hold the connections."

@@ -51,8 +51,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: parley, instance: r1 }
             exp_annotations:
-              summary: "r1 does not answer"
-              description: "Objects go on while a majority of their members runs. Start the node again; it recovers what was durable."
+              summary: "r1 is not responding"
+              description: "Objects stay available while a majority of their members is running. Restart the node; it recovers its durable state."
       - { eval_time: 2m, alertname: ParleyNodeNotReady, exp_alerts: [] }
       - eval_time: 4m
         alertname: ParleyNodeNotReady
@@ -75,7 +75,7 @@ tests:
           - exp_labels: { severity: warning, job: parley }
             exp_annotations:
               summary: "the nodes of parley run 2 different deployments"
-              description: "Compare parley_config_hash_info, copy one file to all, restart one node after the other."
+              description: "Compare parley_config_hash_info, copy the same deployment file to all nodes, and restart them one by one."
 
   - name: a node that stays behind, of its own object only
     interval: 1m
@@ -96,7 +96,7 @@ tests:
           - exp_labels: { severity: warning, job: parley, instance: r2, exported_instance: kv }
             exp_annotations:
               summary: "r2 is 2000 positions behind in kv"
-              description: "It is slow, or cannot hear those who decide: look at its links and its disk."
+              description: "The node is slow, or is not receiving messages from the leader. Check its links and its disk."
 
   - name: requests without an answer
     interval: 1m
@@ -108,8 +108,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: parley, instance: r1 }
             exp_annotations:
-              summary: "requests to r1 get no answer in time"
-              description: "There is no quorum, or it is overloaded."
+              summary: "requests to r1 are timing out"
+              description: "There is no quorum, or the node is overloaded."
 
   - name: a slow disk and a slow machine
     interval: 1m
@@ -172,29 +172,29 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: parley, instance: r1 }
             exp_annotations:
-              summary: "r1 drops 2 frames a second"
+              summary: "r1 drops 2 frames per second"
               description: "A peer does not keep up, or frames are longer than limits.frame_size_max."
       - eval_time: 20m
         alertname: ParleyLinkFlaps
         exp_alerts:
           - exp_labels: { severity: warning, job: parley, instance: r1, peer: r2 }
             exp_annotations:
-              summary: "the link from r1 to r2 is made again and again"
-              description: "It breaks as often: the network between them is bad, or the peer restarts."
+              summary: "the link from r1 to r2 keeps reconnecting"
+              description: "The network between the two nodes is unreliable, or the peer keeps restarting."
       - eval_time: 20m
         alertname: ParleyPeerRestarts
         exp_alerts:
           - exp_labels: { severity: warning, job: parley, peer: r3 }
             exp_annotations:
               summary: "r3 has restarted 15 times in 15 minutes"
-              description: "Its log says why it ends."
+              description: "Check that node's log for the reason that it exits."
       - eval_time: 20m
         alertname: ParleyStrangers
         exp_alerts:
           - exp_labels: { severity: warning, job: parley, instance: r1 }
             exp_annotations:
               summary: "r1 refuses connections"
-              description: "parley_link_refused_total has the reasons: a wrong address or deployment, a scanner, a broken wire."
+              description: "parley_link_refused_total has the reasons. Typical causes are a wrong address or deployment, a port scanner, or data corrupted in transit."
 
   - name: what must never happen
     interval: 1m
@@ -211,30 +211,30 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: parley, instance: r1, exported_instance: kernel }
             exp_annotations:
-              summary: "r1 was sent statements with evidence that does not convince"
-              description: "A peer has other keys, or somebody forges statements. Compare the output of parley keys show."
+              summary: "r1 received statements with an invalid signature or MAC"
+              description: "A peer has different keys, or statements are being forged. Compare the output of parley keys show on both nodes."
       - eval_time: 15m
         alertname: ParleyPublicationsRefused
         exp_alerts:
           - exp_labels: { severity: warning, job: parley, instance: r1, exported_instance: kernel }
             exp_annotations:
               summary: "r1 has too many unfinished publications"
-              description: "Verifiers do not acknowledge; see limits.publications_count_max."
+              description: "Recipients are not acknowledging its statements; see limits.publications_count_max."
       - { eval_time: 9m, alertname: ParleyAgreementBroken, exp_alerts: [] }
       - eval_time: 15m
         alertname: ParleyAgreementBroken
         exp_alerts:
           - exp_labels: { severity: critical, job: parley, instance: r1, exported_instance: kv }
             exp_annotations:
-              summary: "r1 was told of two decisions for one position of kv"
-              description: "Two members lost or share data, or a member lies. Stop writing, keep every data directory and trace."
+              summary: "r1 received two different decisions for one position of kv"
+              description: "Two members lost or share data, or a member is Byzantine. Stop writing, and keep every data directory and trace."
       - eval_time: 15m
         alertname: ParleyDescriptorsScarce
         exp_alerts:
           - exp_labels: { severity: warning, job: parley, instance: r1 }
             exp_annotations:
               summary: "r1 has 95% of its file descriptors open"
-              description: "Raise LimitNOFILE, or find who holds the connections."
+              description: "Raise LimitNOFILE, or find the clients that hold the connections."
 
   - name: components that do not take part
     interval: 15s
@@ -248,16 +248,16 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: parley, instance: c1, exported_instance: phases }
             exp_annotations:
-              summary: "the component of phases at c1 heard nothing of its Oracle for a lease"
-              description: "It goes on as soon as a majority of the Oracle's members answers: parley oracle status."
+              summary: "the component of phases at c1 is paused because its Oracle did not reply for a whole lease period"
+              description: "It resumes as soon as a majority of the Oracle's members responds. Run parley oracle status."
       - { eval_time: 4m, alertname: ParleyComponentOutside, exp_alerts: [] }
       - eval_time: 6m
         alertname: ParleyComponentOutside
         exp_alerts:
           - exp_labels: { severity: warning, job: parley, instance: c2, exported_instance: phases }
             exp_annotations:
-              summary: "the component of phases at c2 does not take part"
-              description: "It runs other protocols, or does not catch up: parley oracle status and its log say which."
+              summary: "the component of phases at c2 is not a full member"
+              description: "It runs different protocols, or is not catching up. Run parley oracle status and check its log to see which."
 
   - name: rounds that do not end
     interval: 15s
@@ -270,8 +270,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: parley, instance: c1, exported_instance: phases }
             exp_annotations:
-              summary: "rounds of phases that c1 leads do not end"
-              description: "Two members of its entity cannot reach each other, or a static one is gone: parley oracle map says who they are."
+              summary: "rounds of phases that c1 leads do not complete"
+              description: "Two members of its entity cannot reach each other, or a member of a static hierarchy has failed. Run parley oracle map to list the members."
 
   - name: a conflicting history and a hierarchy that lost its state
     interval: 1m
