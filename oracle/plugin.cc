@@ -19,28 +19,28 @@ constexpr std::int64_t hour = 3'600'000 * millisecond;
 /// What it wants of the components of hierarchies; the object itself has no clock.
 constexpr parley_field fields[] = {
     {"domain", PARLEY_FIELD_INT, 0, "0", 0, 65'536,
-     "Of so many components in a row each has an Oracle of its own, and one is above these; 0: one "
-     "has all."},
+     "Give each block of this many consecutive components its own Oracle, with one more above "
+     "them; 0 uses a single Oracle."},
     {"lease", PARLEY_FIELD_DURATION, 0, "3s", 100 * millisecond, hour,
-     "A component that was not answered for so long falls silent."},
+     "A component pauses if the Oracle has not replied to it for this long."},
     {"heartbeat", PARLEY_FIELD_DURATION, 0, "200ms", millisecond, hour,
-     "Neighbours hear of each other at least so often."},
+     "Maximum interval between messages to a neighbour."},
     {"silence_min", PARLEY_FIELD_DURATION, 0, "800ms", 3 * millisecond, hour,
-     "Nobody is suspected for a shorter silence, nor for less than three heartbeats; longer ones "
-     "are learnt from what happens."},
+     "Minimum failure detector timeout; never less than three heartbeats. The timeout grows with "
+     "observed delays."},
     {"replace_after", PARLEY_FIELD_DURATION, 0, "1m", 1'000 * millisecond, 24 * hour,
-     "A member of an object that is gone for so long gives its place to a host that is there."},
+     "Replace a member of an object with an available host after it has been down this long."},
 };
 
-constexpr PluginDescription description =
-    with_fields({.kind = PARLEY_KIND_OBJECT,
-                 .name = "oracle",
-                 .version = "0.1.0",
-                 .maturity = PARLEY_MATURITY_BETA,
-                 .fault_model = PARLEY_FAULT_MODEL_ANY,
-                 .guarantees = PARLEY_GUARANTEE_NEEDS_LOG,
-                 .summary = "Says who takes part in what, configuration after configuration."},
-                fields);
+constexpr PluginDescription description = with_fields(
+    {.kind = PARLEY_KIND_OBJECT,
+     .name = "oracle",
+     .version = "0.1.0",
+     .maturity = PARLEY_MATURITY_BETA,
+     .fault_model = PARLEY_FAULT_MODEL_ANY,
+     .guarantees = PARLEY_GUARANTEE_NEEDS_LOG,
+     .summary = "Membership service: decides the sequence of configurations of each group."},
+    fields);
 
 }  // namespace
 }  // namespace parley::oracle

@@ -17,9 +17,9 @@ namespace parley {
 namespace {
 
 Error missing(std::string_view kind, const std::string& name, const std::string& user) {
-  return {ErrorCode::Configuration, user + ": expected a plugin of kind " + std::string{kind} +
-                                        ", found none named '" + name +
-                                        "'; parley plugins list shows what there is"};
+  return {ErrorCode::Configuration,
+          user + ": expected a plugin of kind " + std::string{kind} + ", found none named '" +
+              name + "'; run `parley plugins list` to see the available plugins"};
 }
 
 /// Of all that members of a hierarchy need in common to understand each other's tokens.
@@ -263,8 +263,8 @@ class TablesBuilder {
     for (const RoleMembers& role : route.roles) {
       if (!(membership.members & role.members).empty()) {
         return Error{ErrorCode::Configuration,
-                     user + ": expected everybody to play one role, found '" + role.name +
-                         "' with somebody who has another one"};
+                     user + ": expected each principal to play one role, found '" + role.name +
+                         "' played by a principal that also has another role"};
       }
       membership.members |= role.members;
     }

@@ -60,7 +60,7 @@ std::optional<Violation> Invariants::on_pushed(PrincipalId node, InstanceId inst
   }
   return Violation{"push_decided", "instance " + std::to_string(instance.value) + ": " +
                                        node_name(node) + " answered Ok to a push of " +
-                                       shown(method) + ", which nobody decided"};
+                                       shown(method) + ", which no node decided"};
 }
 
 std::optional<Violation> Invariants::on_result(PrincipalId node, InstanceId instance,
@@ -78,7 +78,7 @@ std::optional<Violation> Invariants::on_result(PrincipalId node, InstanceId inst
   return Violation{"push_result", "instance " + std::to_string(instance.value) + ": " +
                                       node_name(node) + " answered a push of " + shown(method) +
                                       " with " + shown(result) +
-                                      ", which it gives after none of the decided methods"};
+                                      ", which is not its result after any of the decided methods"};
 }
 
 bool Invariants::changes_nothing(const Object& state, ByteView method) {

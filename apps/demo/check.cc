@@ -71,7 +71,7 @@ int check(const std::string& journal_path, const Target& target) {
       }
     }
   }
-  std::printf("  %s: %zu of %zu acknowledged writes are there, with their values\n",
+  std::printf("  %s: %zu of %zu acknowledged writes are present with the right values\n",
               target.node.c_str(), found, entries->size());
   return found == entries->size() && found > 0 ? 0 : 1;
 }

@@ -60,7 +60,7 @@ write_deployment() {
     line+=", metrics = \"${metrics_of[$name]}\", resp = \"127.0.0.1:${resp_of[$name]}\" }"
     sed -i -E "s|^$name *=.*|$line|" "$deployment"
   done
-  "$parley" keys gen "$deployment" >"$folder/keys.log" 2>&1 || fail "no keys were made"
+  "$parley" keys gen "$deployment" >"$folder/keys.log" 2>&1 || fail "key generation failed"
 }
 
 start() {
@@ -84,7 +84,7 @@ await() {
     if "$@"; then return; fi
     sleep 0.05
   done
-  fail "waited in vain until $what"
+  fail "timed out waiting until $what"
 }
 
 # --- what the nodes say about themselves ---
@@ -147,40 +147,40 @@ phase() { echo "phase $*" >&"$orders"; }
 
 kill_and_return() {
   local survivor behind began
-  await "somebody leads" find_leader
+  await "a leader is elected" find_leader
   printf -- '-- SIGKILL to the leader, %s (process %s)\n' "$leader" "${process_of[$leader]}"
   phase "without $leader"
   stop "$leader" KILL
   killed=$leader
   sleep "$phase_seconds"
-  await "another leads" find_leader
+  await "a new leader is elected" find_leader
   survivor=$leader
   behind=$(position "$survivor")
-  printf -- '-- %s leads; %s is started again, with what its disk kept\n' "$leader" "$killed"
+  printf -- '-- %s is the new leader; %s restarts from the data on its disk\n' "$leader" "$killed"
   phase "$killed is back"
   began=$(date +%s%N)
   start "$killed"
   await "$killed is ready" ready "$killed"
   await "$killed has caught up" caught_up "$killed" "$behind"
-  printf -- '-- %s knows all %s methods decided without it, %d ms after its start\n' "$killed" \
+  printf -- '-- %s caught up with all %s decided methods %d ms after its start\n' "$killed" \
     "$behind" $((($(date +%s%N) - began) / 1000000))
   sleep "$phase_seconds"
 }
 
 end_load() {
-  say "4. Latency by when an answer came; each connection waits for it before it goes on:"
+  say "4. Latency by time of reply; each connection has one command in flight:"
   echo stop >&"$orders"
   local status=0
   wait "$loader" || status=$?
   loader=''
-  ((status == 0)) || fail "the load found something wrong (exit status $status), see above"
+  ((status == 0)) || fail "the load generator found an error (exit status $status), see above"
 }
 
 restart_all() {
   local name
-  await "all nodes have decided the same" positions_agree
+  await "all nodes have decided the same methods" positions_agree
   say "5. All three nodes have decided ${positions[0]} methods. All three are killed at" \
-    "   once and started again; each reads back, from its own copy, what was acknowledged:"
+    "   once and restarted; each reads the acknowledged writes back from its own copy:"
   for name in "${nodes[@]}"; do stop "$name" KILL; done
   for name in "${nodes[@]}"; do start "$name"; done
   for name in "${nodes[@]}"; do await "$name is ready" ready "$name"; done
@@ -189,7 +189,7 @@ restart_all() {
 read_back() {
   local name status=0
   for name in "${nodes[@]}"; do
-    await "$name answers by itself" answers_itself "$name"
+    await "$name serves reads from its own copy" answers_itself "$name"
     "$load" check "$acknowledged" "$name=${resp_of[$name]}" || status=1
   done
   ((status == 0)) || fail "acknowledged writes are missing"
@@ -221,9 +221,9 @@ main() {
     echo "   $name is process ${process_of[$name]}, redis://127.0.0.1:${resp_of[$name]}"
   done
 
-  say "2. $connections Redis connections, four a node, write 100 bytes under keys of their" \
-    "   own, and read what was acknowledged to any of them."
-  say "3. Meanwhile the leader is killed and comes back:"
+  say "2. $connections Redis connections, four per node, write 100-byte values to their" \
+    "   own keys, and read back writes acknowledged to any connection."
+  say "3. Meanwhile the leader is killed and restarted:"
   start_load
   sleep "$phase_seconds"
   kill_and_return

@@ -91,7 +91,7 @@ void Recorder::print_phases() const {
                 phase.tally.reads.size(), columns(phase.tally.reads).c_str(),
                 milliseconds(phase.longest_silence));
   }
-  std::printf("  %llu commands had no answer at first and were sent again%s%s\n",
+  std::printf("  %llu commands got no reply at first and were retried%s%s\n",
               static_cast<unsigned long long>(failures_),
               failures_ == 0 ? "" : "; the last: ", last_failure_.c_str());
   std::printf("  %llu reads were stale%s%s\n", static_cast<unsigned long long>(stale_),

@@ -68,7 +68,7 @@ bool refused_unknown_verb(const CLI::App& app, int argc, char** argv) {
     if (!verb->get_name().starts_with("__")) names.push_back(verb->get_name());
   }
   const std::string nearest = parley::did_you_mean(argv[1], names);
-  fmt::print(stderr, "parley: expected a verb, found '{}'; {}\n", argv[1],
+  fmt::print(stderr, "parley: expected a subcommand, found '{}'; {}\n", argv[1],
              nearest.empty() ? "parley --help lists them" : nearest);
   return true;
 }
@@ -76,7 +76,7 @@ bool refused_unknown_verb(const CLI::App& app, int argc, char** argv) {
 /// `code`, unless the result that it speaks of did not arrive.
 int delivered(int code) {
   if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return code;
-  std::fputs("parley: standard output cannot be written\n", stderr);
+  std::fputs("parley: cannot write to standard output\n", stderr);
   return parley::exit_code::io;
 }
 

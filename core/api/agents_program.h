@@ -14,7 +14,8 @@ namespace parley {
 /// The only constant: who the components are.
 inline constexpr const char* components_constant = "members";
 inline constexpr parley_field agents_program_fields[] = {
-    {components_constant, PARLEY_FIELD_GROUP, 0, "*", 0, 0, "The components: who takes part."},
+    {components_constant, PARLEY_FIELD_GROUP, 0, "*", 0, 0,
+     "The components that are members of the hierarchy."},
 };
 
 class AgentsProgram : public ProgramFactory {
@@ -45,11 +46,11 @@ class AgentsProgram : public ProgramFactory {
       StatementNeed{.type = type_token,
                     .name = "token",
                     .auditable = false,
-                    .reason = "members believe what their neighbours say of others"},
+                    .reason = "members trust what their neighbours report about others"},
       StatementNeed{.type = type_greeting,
                     .name = "greeting",
                     .auditable = false,
-                    .reason = "who is silent is excluded"}};
+                    .reason = "unresponsive members are excluded"}};
 
   Protocols protocols_;
   AgentPorts ports_;

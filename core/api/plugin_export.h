@@ -159,31 +159,31 @@ consteval ElfNote<TextSize> make(const PluginDescription& description) {
 /// Once per plugin, at namespace scope. `description` is a constexpr
 /// PluginDescription, `Interface` the kind's factory class, `Factory` its
 /// default-constructible implementation.
-#define PARLEY_EXPORT_PLUGIN(description, Interface, Factory)                                  \
-  static_assert(std::derived_from<Factory, Interface>);                                        \
-  static_assert(::parley::plugin_note::fits_columns(description),                              \
-                "names, defaults and help of a plugin have no '|' and no control characters"); \
-  __attribute__((PARLEY_NOTE_ATTRIBUTES)) static constinit const auto parley_note_ =           \
-      ::parley::plugin_note::make<::parley::plugin_note::text_size(description)>(description); \
-  extern "C" __attribute__((visibility("default"),                                             \
-                            used)) constinit const parley_plugin parley_plugin_v1 = {          \
-      parley_plugin_magic,                                                                     \
-      parley_abi_major,                                                                        \
-      parley_abi_minor,                                                                        \
-      sizeof(parley_plugin),                                                                   \
-      (description).kind,                                                                      \
-      (description).name,                                                                      \
-      (description).version,                                                                   \
-      (description).maturity,                                                                  \
-      (description).fault_model,                                                               \
-      PARLEY_API_DIGEST,                                                                       \
-      PARLEY_TOOLCHAIN,                                                                        \
-      (description).fields,                                                                    \
-      (description).fields_count,                                                              \
-      (description).notes_count,                                                               \
-      (description).notes,                                                                     \
-      (description).guarantees,                                                                \
-      (description).summary,                                                                   \
-      []() -> void* { return static_cast<Interface*>(new Factory()); },                        \
-      [](void* factory) { delete static_cast<Interface*>(factory); },                          \
+#define PARLEY_EXPORT_PLUGIN(description, Interface, Factory)                                      \
+  static_assert(std::derived_from<Factory, Interface>);                                            \
+  static_assert(::parley::plugin_note::fits_columns(description),                                  \
+                "a plugin's names, defaults and help must not contain '|' or control characters"); \
+  __attribute__((PARLEY_NOTE_ATTRIBUTES)) static constinit const auto parley_note_ =               \
+      ::parley::plugin_note::make<::parley::plugin_note::text_size(description)>(description);     \
+  extern "C" __attribute__((visibility("default"),                                                 \
+                            used)) constinit const parley_plugin parley_plugin_v1 = {              \
+      parley_plugin_magic,                                                                         \
+      parley_abi_major,                                                                            \
+      parley_abi_minor,                                                                            \
+      sizeof(parley_plugin),                                                                       \
+      (description).kind,                                                                          \
+      (description).name,                                                                          \
+      (description).version,                                                                       \
+      (description).maturity,                                                                      \
+      (description).fault_model,                                                                   \
+      PARLEY_API_DIGEST,                                                                           \
+      PARLEY_TOOLCHAIN,                                                                            \
+      (description).fields,                                                                        \
+      (description).fields_count,                                                                  \
+      (description).notes_count,                                                                   \
+      (description).notes,                                                                         \
+      (description).guarantees,                                                                    \
+      (description).summary,                                                                       \
+      []() -> void* { return static_cast<Interface*>(new Factory()); },                            \
+      [](void* factory) { delete static_cast<Interface*>(factory); },                              \
   }

@@ -51,7 +51,7 @@ namespace ado_notes {
 
 /// Emitted by a recovering backend before any other note of core/api/refinement.h.
 inline constexpr NoteDeclaration restored{
-    "ado_restored", "This node lost data; it now has this promise, and its log ends at last.",
+    "ado_restored", "This node recovered from data loss with this promise; its log ends at last.",
     "time last_time last_version"};
 
 }  // namespace ado_notes

@@ -17,25 +17,28 @@
 namespace parley::ado_notes {
 
 inline constexpr NoteDeclaration promise{
-    "ado_promise", "This node promised a time to a candidate; last is where its log ended.",
+    "ado_promise",
+    "This node promised a time (ballot) to a candidate; last is where its log ended.",
     "time candidate last_time last_version partition"};
 inline constexpr NoteDeclaration elected{
-    "ado_elected", "This node owns a time and builds on a base; the detail is the set of voters.",
+    "ado_elected",
+    "This node became the leader of a time, on top of base; the detail is the set of voters.",
     "time base_time base_version partition"};
 inline constexpr NoteDeclaration append{
-    "ado_append", "The owner of a time added a method to it; the detail is the method.",
+    "ado_append", "The leader of a time appended a method; the detail is the method.",
     "time version partition"};
 inline constexpr NoteDeclaration reconfigure{
-    "ado_reconfigure", "The owner of a time added new members to it; the detail is their set.",
+    "ado_reconfigure",
+    "The leader of a time appended a membership change; the detail is the new member set.",
     "time version epoch"};
 inline constexpr NoteDeclaration accept{
-    "ado_accept", "This node's log now ends at a place of the time it votes for.",
+    "ado_accept", "This node accepted entries up to a position of the time that it voted for.",
     "time version partition"};
 inline constexpr NoteDeclaration install{
-    "ado_install", "This node's log now ends at a place that it took over without a vote.",
+    "ado_install", "This node installed a log up to a position without voting for it.",
     "time last_time last_version partition"};
 inline constexpr NoteDeclaration commit_claim{
-    "ado_commit_claim", "This node told somebody that everything up to a place is committed.",
+    "ado_commit_claim", "This node reported that everything up to a position is committed.",
     "time version partition"};
 
 inline constexpr const NoteDeclaration* all[] = {

@@ -24,12 +24,11 @@ Judgement undecided(std::string reason) {
 std::optional<Judgement> doubt(const FrameView& frame, const Tables& tables, const Keys& keys) {
   const std::string& issuer = tables.deployment.principals[frame.issuer.value].name;
   if (frame.mechanism >= tables.mechanisms.size()) {
-    return refuted("its mechanism is not one of this deployment");
+    return refuted("its mechanism is not used in this deployment");
   }
   const Mechanism& mechanism = tables.mechanisms[frame.mechanism];
   if (!mechanism.convinces_auditors()) {
-    return undecided("'" + mechanism.name +
-                     "' convinces the verifiers of a statement, and nobody else");
+    return undecided("'" + mechanism.name + "' cannot be verified by third parties");
   }
   const KeyRing& ring = keys.ring(frame.mechanism);
   const bool has_key = mechanism.factory->key_material() != KeyMaterial::KeyPair ||
@@ -39,7 +38,7 @@ std::optional<Judgement> doubt(const FrameView& frame, const Tables& tables, con
   tables.seal_domain.message(frame.body, message);
   const auto authenticator = mechanism.factory->create(frame.issuer, ring, mechanism.config);
   if (authenticator->check(frame.issuer, message, frame.evidence)) return std::nullopt;
-  return refuted("nothing shows that '" + issuer + "' said so");
+  return refuted("the signature of '" + issuer + "' on a statement is not valid");
 }
 
 /// Whether the two are what the rule forbids.
@@ -93,7 +92,7 @@ Judgement judge(const Evidence& evidence, const Tables& tables, const Keys& keys
     const auto principals = static_cast<std::uint32_t>(tables.deployment.principals.size());
     Result<FrameView> frame = decode_frame(evidence.frames[i], principals);
     if (!frame) return refuted(frame.error().message);
-    if (frame->instance != route->id) return refuted("a statement is of another program");
+    if (frame->instance != route->id) return refuted("a statement belongs to another program");
     if (std::optional<Judgement> doubted = doubt(*frame, tables, keys)) return *std::move(doubted);
     judgement.said[i] = {frame->issuer, frame->type, frame->record};
     said[i] = *std::move(frame);

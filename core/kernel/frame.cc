@@ -73,12 +73,13 @@ Result<FrameView> decode_frame(ByteView bytes, std::uint32_t principals_count) {
     return malformed("unknown flags " + std::to_string(flags));
   // What is to convince others stands for itself.
   if ((flags & flag_in_pieces) != 0 && !frame.auditors.empty()) {
-    return malformed("a record in pieces, with auditors");
+    return malformed("a fragmented record that has auditors");
   }
   if (issuer >= principals_count) {
-    return malformed("issuer " + std::to_string(issuer) + " is no principal of this deployment");
+    return malformed("issuer " + std::to_string(issuer) + " is not a principal of this deployment");
   }
-  if (frame.evidence.size() > limits::evidence_size_max) return malformed("evidence is too long");
+  if (frame.evidence.size() > limits::evidence_size_max)
+    return malformed("the signature or MAC is too long");
   frame.acknowledge = (flags & flag_acknowledge) != 0;
   frame.in_pieces = (flags & flag_in_pieces) != 0;
   frame.issuer = PrincipalId{static_cast<std::uint32_t>(issuer)};

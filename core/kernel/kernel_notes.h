@@ -12,7 +12,7 @@ inline constexpr NoteDeclaration frame_malformed{"kernel_frame_malformed",
 inline constexpr NoteDeclaration frame_refused{
     "kernel_frame_refused", "A frame's mechanism is not accepted from its issuer.", "from issuer"};
 inline constexpr NoteDeclaration evidence_rejected{
-    "kernel_evidence_rejected", "A frame's evidence did not convince.", "from issuer"};
+    "kernel_evidence_rejected", "A frame's signature or MAC was invalid.", "from issuer"};
 inline constexpr NoteDeclaration instance_unknown{
     "kernel_instance_unknown", "A frame or request is for an instance this node does not host.",
     "instance"};
@@ -23,7 +23,7 @@ inline constexpr NoteDeclaration not_a_member{
 inline constexpr NoteDeclaration publication_refused{
     "kernel_publication_refused", "Too many publications are unfinished.", "instance publication"};
 inline constexpr NoteDeclaration stage_escalated{
-    "kernel_stage_escalated", "A dissemination stage made no progress in its time.",
+    "kernel_stage_escalated", "A dissemination stage timed out without progress.",
     "publication stage"};
 inline constexpr NoteDeclaration retransmitted{
     "kernel_retransmitted", "An unfinished publication was sent to its verifiers again.",
@@ -31,29 +31,31 @@ inline constexpr NoteDeclaration retransmitted{
 inline constexpr NoteDeclaration no_route{
     "kernel_no_route", "No authentication rule covers a statement; it was not sent.", "to"};
 inline constexpr NoteDeclaration not_sealed{
-    "kernel_not_sealed", "A mechanism could make no evidence for a statement; it was not sent.",
+    "kernel_not_sealed", "A mechanism could not sign or MAC a statement; it was not sent.",
     "mechanism"};
 
 inline constexpr NoteDeclaration demanded{
     "kernel_statement_demanded",
-    "A statement refers to a record that this node was not told; it asked for the whole.",
+    "A statement refers to a record that this node lacks; the node requested the full statement.",
     "issuer publication"};
 inline constexpr NoteDeclaration contradiction{
-    "kernel_contradiction", "An issuer said two things where an AUDIT allows one.",
+    "kernel_contradiction",
+    "An issuer equivocated: it issued two statements where an AUDIT allows one.",
     "instance issuer"};
 
 inline constexpr NoteDeclaration unconfirmed{
-    "kernel_unconfirmed", "A statement was dropped because peers have not confirmed this start.",
+    "kernel_unconfirmed",
+    "A statement was dropped because peers have not yet confirmed this node's data directory.",
     "instance peer"};
 inline constexpr NoteDeclaration data_lost{
-    "kernel_data_lost", "A peer remembers a later data directory of this node.", "peer finding"};
+    "kernel_data_lost", "A peer has seen a newer data directory of this node.", "peer finding"};
 inline constexpr NoteDeclaration peer_lost_data{
-    "kernel_peer_lost_data", "This node remembers a later data directory of a peer.",
+    "kernel_peer_lost_data", "This node has seen a newer data directory of a peer.",
     "peer has_voted"};
 inline constexpr NoteDeclaration recovered{
-    "kernel_recovered", "A backend has restored what this node had lost.", "instance"};
+    "kernel_recovered", "A backend has restored the data that this node had lost.", "instance"};
 inline constexpr NoteDeclaration refused{
-    "kernel_refused", "This node has lost data that it cannot restore, and takes no part."};
+    "kernel_refused", "This node has lost data that it cannot restore, and does not participate."};
 
 /// Traces refer to these by position, so new ones come last.
 inline constexpr const NoteDeclaration* all[] = {

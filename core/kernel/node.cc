@@ -68,7 +68,7 @@ std::variant<CheckJob, Refusal> Node::inspect(PrincipalId from, ByteView bytes) 
   // An auditor is told nothing, but anybody may show it the statement (MOMMIE §4).
   const bool audits = frame->auditors.contains(state_->self) && mechanism.convinces_auditors();
   if (!frame->verifiers.contains(state_->self) && !audits) {
-    return Refusal{&kernel_notes::not_a_verifier, "frame: this node is no verifier of it"};
+    return Refusal{&kernel_notes::not_a_verifier, "frame: this node is not among its verifiers"};
   }
   const AuthenticationRoute* route =
       tables.authentication(frame->issuer, state_->self, frame->instance, !frame->auditors.empty());

@@ -400,7 +400,7 @@ Result<TraceReader> TraceReader::open(ByteView bytes) {
   }
   ByteView payload;
   if (read_part(file, payload) != PartState::Sound) {
-    return Error{ErrorCode::BadSource, "trace: the header is damaged, or ends too early"};
+    return Error{ErrorCode::BadSource, "trace: the header is damaged or truncated"};
   }
   Reader in{payload};
   TraceReader reader;
@@ -433,7 +433,7 @@ Result<std::optional<TraceEvent>> TraceReader::next() {
   Reader file{rest_};
   ByteView payload;
   const PartState state = read_part(file, payload);
-  if (state == PartState::Damaged) return bad("expected another checksum; damaged");
+  if (state == PartState::Damaged) return bad("checksum mismatch; the trace is damaged");
   if (state == PartState::Torn) {
     torn_ = true;  // The writer was killed in the middle of its last event.
     rest_ = {};
@@ -460,7 +460,7 @@ Result<std::optional<TraceEvent>> TraceReader::next() {
     const InstanceId instance{in.u16()};
     event.appended.emplace_back(instance, in.varint());
   }
-  if (!in.finished()) return bad("an event whose fields do not fill it");
+  if (!in.finished()) return bad("an event whose length does not match its fields");
   offset_ += rest_.size() - file.remaining();
   rest_ = file.rest();
   return std::optional<TraceEvent>{std::move(event)};

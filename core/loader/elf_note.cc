@@ -22,7 +22,8 @@ constexpr std::uint16_t this_machine = EM_AARCH64;
 #error "The plugin loader knows no ELF machine number for this processor"
 #endif
 
-constexpr const char* copy_again = "copy the file again and rename it into place when it is whole";
+constexpr const char* copy_again =
+    "copy the file again under a temporary name, then rename it into place";
 constexpr const char* build_again = "build the plugin for this machine";
 constexpr const char* not_a_plugin = "build it with parley_add_plugin, or move it elsewhere";
 
@@ -171,13 +172,13 @@ Grounds collect_notes(ByteView range, std::uint64_t alignment,
   // Each round takes at least a header, so the range bounds the loop.
   for (std::uint64_t at = 0; at < range.size();) {
     const auto note = read_at<Elf64_Nhdr>(range, at);
-    if (!note) return bad_note("whole notes", "a cut-off note header");
+    if (!note) return bad_note("complete notes", "a truncated note header");
     // Header and name are padded together, then the text.
     const std::uint64_t name_at = at + sizeof(Elf64_Nhdr);
     const std::uint64_t text_at = at + padded(sizeof(Elf64_Nhdr) + note->n_namesz);
     if (!inside(range, name_at, note->n_namesz) || !inside(range, text_at, note->n_descsz)) {
-      return bad_note("whole notes",
-                      "a note of " + number(note->n_descsz) + " bytes beyond its end");
+      return bad_note("complete notes",
+                      "a note of " + number(note->n_descsz) + " bytes that extends past the end");
     }
     const std::string_view name = text_of(range.subspan(name_at, note->n_namesz));
     if (name == owner && note->n_type == 1) {

@@ -40,7 +40,8 @@ std::variant<Library, PluginRefusal> map_library(const PluginFile& file) {
         boost::dll::load_mode::rtld_now | boost::dll::load_mode::rtld_local | never_unload);
   } catch (const boost::dll::fs::system_error& error) {
     return refuse(file, RefusalReason::LoadFailed, "a library that the dynamic linker can load",
-                  linker_words(error), "install what it needs, or link it into the plugin");
+                  linker_words(error),
+                  "install the libraries that it needs, or link them into the plugin");
   }
 }
 
@@ -89,7 +90,7 @@ std::optional<PluginRefusal> check_unchanged(const PluginFile& file) {
   if (again.refusal) return PluginRefusal{file.path, *again.refusal};
   if (again.facts == file.facts) return std::nullopt;
   return refuse(file, RefusalReason::ChangedSinceScan, "the file that was scanned",
-                "another one in its place", "start again");
+                "a different file at the same path", "run the command again");
 }
 
 }  // namespace
@@ -111,7 +112,7 @@ std::variant<Plugin, PluginRefusal> load_plugin(const PluginFile& file) {
   void* factory = make_factory(*descriptor, instead);
   if (factory == nullptr) {
     return refuse(file, RefusalReason::FactoryMissing, "a factory", instead,
-                  "let create return a new factory and throw nothing");
+                  "make create return a new factory without throwing");
   }
   return Plugin{descriptor, std::shared_ptr<void>(factory, [library, descriptor](void* made) {
                   descriptor->destroy(made);

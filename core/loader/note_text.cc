@@ -41,7 +41,8 @@ class NoteReader {
     ++line_number_;
     const std::size_t end = rest_.find('\n');
     if (end == std::string_view::npos) {
-      fail("'" + std::string(key) + "=' and a newline", at_end() ? "the end" : "an unended line");
+      fail("'" + std::string(key) + "=' and a newline",
+           at_end() ? "the end" : "an unterminated line");
       return {};
     }
     const std::string_view line = rest_.substr(0, end);

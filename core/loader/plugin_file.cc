@@ -51,7 +51,7 @@ std::optional<RefusalGrounds> check_status(const struct stat& status) {
                           file_type_words(status.st_mode), "move it out of the plugin directory"};
   }
   if ((status.st_mode & S_IWOTH) != 0) {
-    return RefusalGrounds{RefusalReason::WorldWritable, "a file that others cannot write",
+    return RefusalGrounds{RefusalReason::WorldWritable, "a file that other users cannot write",
                           "a world-writable one", "run chmod o-w on it"};
   }
   if (static_cast<std::uint64_t>(status.st_size) > plugin_file_size_max) {
@@ -97,8 +97,8 @@ std::optional<RefusalGrounds> check_digest(ByteView file) {
   if (!line.starts_with(before) || !line.ends_with('\n')) return std::nullopt;
   const Digest digest = sha256(file.first(file.size() - size));
   if (line.substr(before.size(), digits_count) == to_hex(digest.bytes)) return std::nullopt;
-  return RefusalGrounds{RefusalReason::Damaged, "the bytes that were built",
-                        "others, which do not fit the digest behind them",
+  return RefusalGrounds{RefusalReason::Damaged, "the file contents as built",
+                        "contents that do not match the appended digest",
                         "build or install it again"};
 }
 

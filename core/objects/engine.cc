@@ -275,12 +275,13 @@ void ObjectEngine::on_call(const Submit& submit, Effects& effects) {
   if (call->method.size() > call_method_size_max) {
     effects.push_back(Note{&engine_notes::too_large, {call->method.size()}});
     return refuse(CallResultKind::NotSupported,
-                  "a method of " + std::to_string(call->method.size()) + " bytes, at most " +
-                      std::to_string(call_method_size_max) + " are replicated as one");
+                  "a method of " + std::to_string(call->method.size()) +
+                      " bytes exceeds the limit of " + std::to_string(call_method_size_max) +
+                      " bytes for one replicated method");
   }
   if (calls_.size() >= calls_max) {
     effects.push_back(Note{&engine_notes::busy, {calls_.size()}});
-    return refuse(CallResultKind::NotApplied, "too many calls are unanswered");
+    return refuse(CallResultKind::NotApplied, "too many calls are pending");
   }
   bool memoised = spec_.memoises && call->mode == CallMode::ExactlyOnce;
   if (memoised || spec_.partitions) {

@@ -8,28 +8,29 @@
 namespace parley::program_notes {
 
 inline constexpr NoteDeclaration malformed{
-    "program_malformed", "A statement that is none of the program's was dropped.", "issuer type"};
+    "program_malformed", "A statement that the program does not declare was dropped.",
+    "issuer type"};
 inline constexpr NoteDeclaration late{
-    "program_late", "A statement came after its FORGET, and was dropped.", "issuer type"};
-inline constexpr NoteDeclaration refused{
-    "program_refused",
-    "A statement was not taken in, because too much of its issuer is KNOWN. The program needs "
-    "a FORGET.",
-    "issuer type bytes"};
+    "program_late", "A statement arrived after its FORGET, and was dropped.", "issuer type"};
+inline constexpr NoteDeclaration refused{"program_refused",
+                                         "A statement was dropped because KNOWN holds too much "
+                                         "from its issuer. The program needs a FORGET.",
+                                         "issuer type bytes"};
 inline constexpr NoteDeclaration input_malformed{
     "program_input_malformed", "An input that the program does not declare was refused.", "input"};
 inline constexpr NoteDeclaration input_refused{
     "program_input_refused",
-    "An input was refused, because too many wait for a transition or too much is KNOWN.", "input"};
+    "An input was refused because too many are waiting for a transition, or KNOWN is full.",
+    "input"};
 inline constexpr NoteDeclaration undefined{
     "program_undefined",
-    "Something in a transition had no value, and the least one of its type took its place.",
+    "An expression in a transition was undefined, and the least value of its type was used.",
     "transition"};
 inline constexpr NoteDeclaration compacted{
     "program_compacted", "A snapshot of the role replaced its log.", "record bytes"};
 inline constexpr NoteDeclaration membership_fixed{
-    "program_membership_fixed", "New members were ignored: the program's constants name them.",
-    "epoch"};
+    "program_membership_fixed",
+    "A membership change was ignored: the program's constants fix the members.", "epoch"};
 
 inline constexpr const NoteDeclaration* all[] = {
     &malformed,     &late,      &refused,   &input_malformed,
@@ -41,25 +42,26 @@ inline constexpr const NoteDeclaration* all[] = {
 /// Of a role that IMPLEMENTS OBJECT.
 namespace parley::object_role_notes {
 
-inline constexpr NoteDeclaration stale_call{"object_role_stale_call",
-                                            "An invoke or push named no branch that is open here.",
-                                            "port branch"};
+inline constexpr NoteDeclaration stale_call{
+    "object_role_stale_call", "An invoke or push named a branch that is not open on this node.",
+    "port branch"};
 inline constexpr NoteDeclaration stale_base{
-    "object_role_stale_base", "A branch is over, because something else was pushed before.",
+    "object_role_stale_base", "A branch became stale because another one was pushed first.",
     "branch"};
 inline constexpr NoteDeclaration branch_dropped{
-    "object_role_branch_dropped", "The oldest branch made room for another one.", "branch"};
+    "object_role_branch_dropped", "The oldest branch was evicted to open a new one.", "branch"};
 inline constexpr NoteDeclaration method_too_large{"object_role_method_too_large",
-                                                  "A method is larger than one may be.", "size"};
-inline constexpr NoteDeclaration leads{"object_role_leads", "This member leads.", "term slot"};
-inline constexpr NoteDeclaration follows{"object_role_follows", "Another member leads.", "leader"};
-inline constexpr NoteDeclaration lost{"object_role_lost",
-                                      "This member stopped leading while pushes waited.", "term"};
+                                                  "A method exceeds the size limit.", "size"};
+inline constexpr NoteDeclaration leads{"object_role_leads", "This member became the leader.",
+                                       "term slot"};
+inline constexpr NoteDeclaration follows{"object_role_follows", "Another member is the leader.",
+                                         "leader"};
+inline constexpr NoteDeclaration lost{
+    "object_role_lost", "This member lost leadership while pushes were pending.", "term"};
 inline constexpr NoteDeclaration out_of_order{"object_role_out_of_order",
                                               "The role decided a slot that was not the next one.",
                                               "slot expected"};
-inline constexpr NoteDeclaration timed_out{"object_role_timed_out",
-                                           "A call ended because its time was over.", "port"};
+inline constexpr NoteDeclaration timed_out{"object_role_timed_out", "A call timed out.", "port"};
 
 inline constexpr const NoteDeclaration* all[] = {
     &stale_call, &stale_base, &branch_dropped, &method_too_large, &leads,

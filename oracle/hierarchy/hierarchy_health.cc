@@ -24,7 +24,7 @@ std::string hierarchy_unready_reason(const Machine& machine) {
     case ComponentHealth::Leaving:
       return "the component is leaving its hierarchy";
     case ComponentHealth::NoOracle:
-      return "the component's Oracle has not answered for a lease";
+      return "the component's Oracle has not replied for a whole lease period";
     case ComponentHealth::Stalled:
       return "the rounds of the hierarchy have stalled";
     case ComponentHealth::Candidate:

@@ -8,79 +8,79 @@
 namespace parley::properties_notes {
 
 inline constexpr NoteDeclaration round{"properties_round",
-                                       "A round of an entity that this node leads was folded.",
+                                       "A round of an entity that this node leads was aggregated.",
                                        "entity contributors"};
 inline constexpr NoteDeclaration refused{
-    "properties_refused", "A fold was not taken over, because an aggregate would have gone back.",
-    "entity protocol"};
+    "properties_refused",
+    "A round's result was discarded because an aggregate would have regressed.", "entity protocol"};
 inline constexpr NoteDeclaration update_refused{
     "properties_update_refused",
-    "A rule with [mono], which the detail names, did not take a value back.", "protocol"};
+    "A [mono] rule, named in the detail, kept a value from regressing.", "protocol"};
 inline constexpr NoteDeclaration malformed{
-    "properties_malformed", "What a member said was no contribution or announcement.",
+    "properties_malformed", "A member sent a malformed contribution or announcement.",
     "entity round"};
 inline constexpr NoteDeclaration outdated{
-    "properties_outdated", "A token of another epoch had no effect.", "entity round"};
-inline constexpr NoteDeclaration late{
-    "properties_late", "A token that came late or again had no effect.", "entity round"};
+    "properties_outdated", "A token from another epoch was ignored.", "entity round"};
+inline constexpr NoteDeclaration late{"properties_late", "A late or duplicate token was ignored.",
+                                      "entity round"};
 inline constexpr NoteDeclaration cut{
-    "properties_cut", "What this node had to say did not fit into a token: its sets were cut.",
+    "properties_cut", "This node's values did not fit into a token, so its sets were truncated.",
     "entity round"};
-inline constexpr NoteDeclaration leads{
-    "properties_leads", "This node leads an entity that it did not lead before.", "entity epoch"};
+inline constexpr NoteDeclaration leads{"properties_leads",
+                                       "This node became the leader of an entity.", "entity epoch"};
 inline constexpr NoteDeclaration restored{
-    "properties_restored", "A new leader goes on from what was announced in an epoch; 0: never.",
+    "properties_restored",
+    "A new leader resumes from the announcement of an epoch; 0 means there was none.",
     "entity epoch"};
 inline constexpr NoteDeclaration promoted{
     "properties_promoted", "A candidate has caught up and is a full member.", "entity member"};
 
 inline constexpr NoteDeclaration waits{
-    "properties_waits",
-    "An entity stands still for a round, so that a candidate that does not catch up may do so.",
+    "properties_waits", "An entity pauses for one round so that a lagging candidate can catch up.",
     "entity rounds"};
 inline constexpr NoteDeclaration configured{
     "properties_configured",
-    "This node takes part in so many entities from now on; the "
-    "epoch is that of the smallest.",
+    "This node is now a member of this many entities; the epoch is that of the smallest.",
     "map entities epoch"};
 inline constexpr NoteDeclaration suspected{
-    "properties_suspected", "A neighbour was silent for too long, and the Oracle was told.",
-    "node ticks"};
+    "properties_suspected",
+    "A neighbour was unresponsive for too long, and was reported to the Oracle.", "node ticks"};
 inline constexpr NoteDeclaration removed{
-    "properties_removed", "The Oracle took this node for dead; it joins again.", "map"};
+    "properties_removed", "The Oracle excluded this node as failed; the node rejoins.", "map"};
 inline constexpr NoteDeclaration anew{
     "properties_anew",
-    "This node knew a root that was lost, and the others went on without it: it begins anew.",
+    "This node had state from a lost root, and the others continued without it; the node resets.",
     "map"};
 inline constexpr NoteDeclaration silent{
-    "properties_silent", "No answer of the Oracle came for a lease: this node says nothing.",
-    "map"};
+    "properties_silent",
+    "The Oracle did not reply for a whole lease period; this node stops sending.", "map"};
 inline constexpr NoteDeclaration forgotten{
-    "properties_forgotten", "The Oracle knows earlier maps only than this node: its data was lost.",
-    "map"};
+    "properties_forgotten",
+    "The Oracle has only older membership maps than this node: its data was lost.", "map"};
 inline constexpr NoteDeclaration not_admitted{
     "properties_not_admitted",
-    "The hierarchy runs other protocols (1), has other tokens (2), is larger or smaller (3) or has "
-    "other capabilities (4) than this node.",
+    "This node was not admitted: the hierarchy has different protocols (1), topology (2), size (3) "
+    "or capabilities (4).",
     "map misfit"};
 inline constexpr NoteDeclaration stranger{
-    "properties_stranger",
-    "A token had no effect: an Oracle would not have admitted its sender with this node.", "node"};
+    "properties_stranger", "A token was ignored because its sender is incompatible with this node.",
+    "node"};
 inline constexpr NoteDeclaration stuck{
-    "properties_stuck", "No round of an entity that this node leads has ended for long.",
+    "properties_stuck", "An entity that this node leads has not completed a round for a long time.",
     "entity periods"};
-inline constexpr NoteDeclaration lags{
-    "properties_lags",
-    "This node, or an entity that it leads, follows for long and does not catch up.",
-    "entity protocol heartbeats"};
+inline constexpr NoteDeclaration lags{"properties_lags",
+                                      "This node, or an entity that it leads, has been a candidate "
+                                      "for a long time without catching up.",
+                                      "entity protocol heartbeats"};
 inline constexpr NoteDeclaration stays_out{
     "properties_stays_out",
-    "Without an Oracle nobody can come back: this node forgot what the others count on."};
+    "This node restarted and lost state that others rely on; it cannot rejoin without an Oracle."};
 inline constexpr NoteDeclaration input_refused{
-    "properties_input_refused", "An input that no protocol declares, or a malformed one.", "input"};
+    "properties_input_refused", "A malformed input, or one that no protocol declares, was refused.",
+    "input"};
 
 inline constexpr NoteDeclaration asked{
-    "properties_asked", "The component was asked for a decision: 1 is yes.", "output answer"};
+    "properties_asked", "The component was asked for a decision; 1 means yes.", "output answer"};
 
 inline constexpr NoteDeclaration detour{
     "properties_detour", "The link to a peer is broken, and another node relays the messages.",

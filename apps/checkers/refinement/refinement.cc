@@ -29,7 +29,7 @@ std::optional<Violation> Refinement::on_event(const RefinementEvent& event) {
   }
   if (in.waiting_count >= waiting_max) {
     return with_recent(
-        {"refinement_order", event.in_words() + ": expected its cause to come within " +
+        {"refinement_order", event.in_words() + ": expected its cause to arrive within " +
                                  std::to_string(waiting_max) + " events, found none"},
         event.partition);
   }
@@ -108,9 +108,10 @@ std::optional<Violation> Refinement::finish() const {
   for (const auto& [id, in] : partitions_) {
     if (in.waiting.empty()) continue;
     const RefinementEvent& event = in.waiting.begin()->second.front();
-    return Violation{"refinement_order",
-                     event.in_words() + ": expected its cause to be among the events, found " +
-                         std::to_string(in.waiting_count) + " events that wait for theirs"};
+    return Violation{"refinement_order", event.in_words() +
+                                             ": expected its cause to be among the events, found " +
+                                             std::to_string(in.waiting_count) +
+                                             " events that are waiting for their causes"};
   }
   return std::nullopt;
 }

@@ -130,8 +130,8 @@ std::optional<Violation> RefinementCheck::on_promise(const RefinementEvent& even
 std::optional<Violation> RefinementCheck::on_elected(const RefinementEvent& event) {
   if (const CacheTree::Term* owned = tree_.term(event.time); owned != nullptr) {
     return violation(
-        "I2_unique_leader", event, "a time that nobody owns",
-        "it owned by node " + std::to_string(owned->leader.value) + " on " + in_words(owned->base));
+        "I2_unique_leader", event, "a time without a leader",
+        "it led by node " + std::to_string(owned->leader.value) + " on " + in_words(owned->base));
   }
   if (tree_.forgotten() == every_time && event.time > 0) {
     tree_.begin_after(event.time - 1, tree_.configuration({}));
@@ -164,7 +164,7 @@ std::optional<Violation> RefinementCheck::check_voters(const RefinementEvent& ev
                      in_words(event.principals));
   }
   if (!event.principals.contains(event.node)) {
-    return violation("I8_quorum_evidence", event, "the owner among its voters",
+    return violation("I8_quorum_evidence", event, "the leader among its voters",
                      in_words(event.principals));
   }
   for (const Quorum& quorum : rule_->electing(event.time, event.place, configuration)) {
@@ -189,7 +189,7 @@ std::optional<Violation> RefinementCheck::check_votes(const RefinementEvent& eve
       if (cast != votes->second.end()) vote = &cast->second;
     }
     if (vote == nullptr || vote->candidate != event.node) {
-      found = violation("I7_times_of_supporters", event, "a promise of " + name + " to it",
+      found = violation("I7_times_of_supporters", event, "a promise from " + name + " to it",
                         vote == nullptr ? "none for this time"
                                         : "one to node " + std::to_string(vote->candidate.value));
     } else if (event.place < vote->last) {
@@ -220,9 +220,9 @@ std::optional<RefinementCheck::Fault> RefinementCheck::check_single_owner() cons
   for (const auto& [time, term] : tree_.terms()) {
     if (time == 0 || time == newest->first || term.settled) continue;
     if (!can_commit(time, term)) continue;
-    return Fault{"nobody but the owner of " + time_text(newest->first) + " to be able to commit",
+    return Fault{"only the leader of " + time_text(newest->first) + " to be able to commit",
                  in_words(rule_->committing(time, tree_.configuration(tree_.tip(time)))) +
-                     " free to for " + time_text(time)};
+                     " still able to commit for " + time_text(time)};
   }
   return std::nullopt;
 }
@@ -239,17 +239,18 @@ bool RefinementCheck::can_commit(std::uint64_t time, const CacheTree::Term& term
 std::optional<Violation> RefinementCheck::check_appended(const RefinementEvent& event) const {
   const CacheTree::Term* term = tree_.term(event.time);
   if (term == nullptr || event.time == 0) {
-    return violation("I3_contiguous_term", event, "an owner of that time", "nobody elected");
+    return violation("I3_contiguous_term", event, "a leader of that time", "none elected");
   }
   if (term->leader != event.node) {
     return violation("I3_contiguous_term", event,
-                     "its owner to append, node " + std::to_string(term->leader.value),
+                     "an append by its leader, node " + std::to_string(term->leader.value),
                      "node " + std::to_string(event.node.value));
   }
   if (event.place.version == term->latest + 1) return std::nullopt;
   const SharedBytes* there = tree_.method(event.place);
   if (event.place.version <= term->latest && there != nullptr && *there != event.detail) {
-    return violation("I15_commit_immutability", event, "the method that is there", "another one");
+    return violation("I15_commit_immutability", event, "the method already at that position",
+                     "a different one");
   }
   return violation("I3_contiguous_term", event, "version " + std::to_string(term->latest + 1),
                    "version " + std::to_string(event.place.version));
@@ -277,18 +278,18 @@ std::optional<Violation> RefinementCheck::check_guards(const RefinementEvent& ev
   const Configuration& now = tree_.configuration(tree_.tip(event.time));
   if (!rule_->may_follow(now, {event.principals, event.epoch})) {
     return violation("I18_reconfiguration_r1", event,
-                     "members that may follow " + in_words(now.members),
+                     "a member set that may follow " + in_words(now.members),
                      in_words(event.principals));
   }
   // With a commit of its own time on the branch (R3), an uncommitted change can
   // only be one of its own after that commit (R2).
   const auto uncommitted = term.changes.upper_bound(term.committed);
   if (uncommitted != term.changes.end()) {
-    return violation("I18_reconfiguration_r2", event, "no change of members that is not committed",
+    return violation("I18_reconfiguration_r2", event, "no uncommitted membership change",
                      "one at " + in_words(Position{event.time, uncommitted->first}));
   }
   if (term.committed == 0) {
-    return violation("I18_reconfiguration_r3", event, "a commit of its own time before",
+    return violation("I18_reconfiguration_r3", event, "an earlier commit in its own time",
                      "none since its election");
   }
   return std::nullopt;
@@ -305,11 +306,11 @@ std::optional<Violation> RefinementCheck::on_accept(const RefinementEvent& event
                      time_text(event.time));
   }
   if (!tree_.exists(event.place)) {
-    return violation("I3_contiguous_term", event, "a place that its owner appended",
+    return violation("I3_contiguous_term", event, "a position that its leader appended",
                      "nothing appended there");
   }
   if (event.place < replica.log) {
-    return violation("I12_push_maximum", event, "a place from " + in_words(replica.log) + " on",
+    return violation("I12_push_maximum", event, "a position of at least " + in_words(replica.log),
                      in_words(event.place));
   }
   replica.time = event.time;
@@ -353,7 +354,8 @@ std::optional<Violation> RefinementCheck::commit(Position place) {
   const Position latest = tree_.latest_committed();
   const bool linear = place < latest ? tree_.committed(place) : tree_.anc_or_eq(latest, place);
   if (!linear) {
-    return Violation{"I4_linear_log", in_words(place) + " is committed: expected it to be on one " +
+    return Violation{"I4_linear_log", in_words(place) +
+                                          " is committed: expected it to be on the same " +
                                           "branch with " + in_words(latest) +
                                           ", which is committed, found it on another"};
   }
@@ -366,7 +368,7 @@ std::optional<Violation> RefinementCheck::commit(Position place) {
   for (auto at = tree_.terms().upper_bound(place.time); at != tree_.terms().end(); ++at) {
     if (at->second.settled || tree_.anc_or_eq(place, {at->first, 0})) continue;
     return Violation{"I5_election_follows_commit",
-                     in_words(place) + " is committed: expected the owner of " +
+                     in_words(place) + " is committed: expected the leader of " +
                          time_text(at->first) + " to build on it, found it on " +
                          in_words(at->second.base)};
   }
@@ -377,7 +379,7 @@ std::optional<Violation> RefinementCheck::commit(Position place) {
 std::optional<Violation> RefinementCheck::on_install(const RefinementEvent& event) {
   Replica& replica = replicas_[event.node];
   if (!tree_.exists(event.place)) {
-    return violation("I3_contiguous_term", event, "a place that its owner appended",
+    return violation("I3_contiguous_term", event, "a position that its leader appended",
                      "nothing appended there");
   }
   replica.time = std::max(replica.time, event.time);
@@ -386,8 +388,8 @@ std::optional<Violation> RefinementCheck::on_install(const RefinementEvent& even
     const CacheTree::Term* owner = tree_.term(replica.time);
     if (owner == nullptr || !tree_.anc_or_eq(event.place, tree_.tip(replica.time))) {
       return violation("I9_monotone_logs", event,
-                       "a place from " + in_words(replica.log) + " on, or on the branch of " +
-                           time_text(replica.time),
+                       "a position of at least " + in_words(replica.log) +
+                           ", or on the branch of " + time_text(replica.time),
                        in_words(event.place));
     }
   }

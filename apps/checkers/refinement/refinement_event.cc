@@ -73,7 +73,7 @@ std::string RefinementEvent::in_words() const {
       return who + "promises time " + std::to_string(time) + " to node " +
              std::to_string(candidate.value) + " with its log at " + at;
     case Kind::Elected:
-      return who + "owns time " + std::to_string(time) + " on " + at + " by " +
+      return who + "leads time " + std::to_string(time) + " on " + at + " with votes from " +
              parley::in_words(principals);
     case Kind::Append:
       return who + "appends " + at;
@@ -84,7 +84,7 @@ std::string RefinementEvent::in_words() const {
     case Kind::Install:
       return who + "installs up to " + at + " at time " + std::to_string(time);
     case Kind::CommitClaim:
-      return who + "says that all up to " + at + " is committed";
+      return who + "reports that everything up to " + at + " is committed";
     case Kind::Restored:
       return who + "is restored at time " + std::to_string(time) + " with its log at " + at;
   }
@@ -110,7 +110,7 @@ std::variant<std::monostate, RefinementEvent, std::string> RefinementNotes::read
   if (!reader.finished()) {
     return std::string{note.declaration->name} +
            ": expected a set of principals as its detail, found " +
-           std::to_string(note.detail.size()) + " bytes that are none";
+           std::to_string(note.detail.size()) + " bytes that do not decode as one";
   }
   return event;
 }

@@ -67,7 +67,7 @@ Result<int> open_private_directory(const std::filesystem::path& path) {
   if (status.st_uid != ::geteuid()) {
     return Error{ErrorCode::Io, path.string() + ": the directory belongs to another user"};
   }
-  if (::fchmod(directory.get(), 0700) != 0) return socket_fault(path, "restrict it");
+  if (::fchmod(directory.get(), 0700) != 0) return socket_fault(path, "restrict its permissions");
   return directory.release();
 }
 

@@ -24,7 +24,7 @@ std::string port_fault(std::string_view text) {
   const auto [end, status] = std::from_chars(text.data(), text.data() + text.size(), port);
   const bool number = status == std::errc{} && end == text.data() + text.size();
   if (!number || port < 1 || port > 65'535 || text.front() == '0') {
-    return "the port is a number from 1 to 65535";
+    return "the port must be a number from 1 to 65535";
   }
   return {};
 }
@@ -38,7 +38,7 @@ std::string host_fault(std::string_view host) {
     if (inet_pton(AF_INET6, inner.c_str(), &parsed) == 1) return {};
     return "not an IPv6 address";
   }
-  if (host.find(':') != std::string_view::npos) return "an IPv6 address stands in brackets";
+  if (host.find(':') != std::string_view::npos) return "an IPv6 address must be in brackets";
   if (host.size() > host_size_max || !std::all_of(host.begin(), host.end(), is_host_character)) {
     return "not a host name";
   }

@@ -158,7 +158,7 @@ class RulesCheck {
           codes::needs_evidence, read.place,
           read.user + ": no [[non_repudiation]] rule covers '" + traffic.need.name + "' from '" +
               name(issuer) + "' to '" + name(missing.members().front()) + '\'');
-      error.relate(because, "this needs evidence that convinces others");
+      error.relate(because, "this needs a signature that third parties can verify");
       const std::string mechanism = convincing_mechanism();
       if (mechanism.empty()) return;
       error.suggest("add\n[[non_repudiation]]\nfrom = \"" + name_of(traffic.issuers) +
@@ -236,12 +236,13 @@ class RulesCheck {
     reading_.diagnostics
         .error(codes::needs_private_link, place(rule.scope.line),
                std::string{title} + ": mechanism '" + weak.name +
-                   "' needs a private link, and that of '" + name(issuer) + "' and '" +
+                   "' needs a private link, but the link between '" + name(issuer) + "' and '" +
                    name(verifier) + "' is not declared private")
-        .note("whoever reads or writes on the link could speak for either of them")
+        .note("anyone with access to the link could impersonate either node")
         .suggest(
-            "use a mechanism that authenticates, or, if nobody else can reach the link, add\n"
-            "[[link]]\nbetween = \"" +
+            "use a mechanism that authenticates, or, if no third party can reach the link, add\n"
+            "[[link]]\n"
+            "between = \"" +
             name(issuer) + " <-> " + name(verifier) + "\"\nprivate = true");
   }
 
@@ -269,7 +270,7 @@ class RulesCheck {
       reading_.diagnostics
           .warning(codes::rule_never_matches, place(rules[i].scope.line),
                    std::string{title} + ": this rule never matches")
-          .relate(place(rules[0].scope.line), "earlier rules have every pair of it")
+          .relate(place(rules[0].scope.line), "earlier rules already cover all of its pairs")
           .suggest("the first rule that matches wins: put the narrower one first");
     }
   }

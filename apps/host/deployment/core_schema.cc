@@ -13,72 +13,83 @@ constexpr std::int64_t millisecond = 1'000'000;
 constexpr std::int64_t hour = 3'600'000 * millisecond;
 
 constexpr parley_field deployment_fields[] = {
-    {"name", type_name, 1, nullptr, 0, 0, "Name of the deployment; part of every evidence."},
-    {"data_dir", type_path, 1, nullptr, 0, 0, "Where stores and keys live, one folder per node."},
+    {"name", type_name, 1, nullptr, 0, 0,
+     "Name of the deployment; every signature and MAC covers it."},
+    {"data_dir", type_path, 1, nullptr, 0, 0,
+     "Directory for stores and keys, with one subdirectory per node."},
 };
 
 constexpr parley_field plugins_fields[] = {
     {"directories", type_paths, 0, "[]", 0, 0,
-     "Where plugin files are; empty: those that came with this parley."},
+     "Directories to search for plugins; if empty, the plugins installed with parley are used."},
 };
 
 constexpr parley_field principal_fields[] = {
     {"address", type_address, 1, nullptr, 0, 0, "host:port of the node's link listener."},
-    {"metrics", type_address, 0, "", 0, 0, "host:port of its HTTP listener; none without it."},
-    {"resp", type_address, 0, "", 0, 0, "host:port of its Redis port; none without it."},
+    {"metrics", type_address, 0, "", 0, 0,
+     "host:port of the node's HTTP listener; omit it to disable the listener."},
+    {"resp", type_address, 0, "", 0, 0,
+     "host:port of the node's Redis port; omit it to disable the port."},
 };
 
 constexpr parley_field link_fields[] = {
     {"between", type_pair, 0, "", 0, 0, "Both directions: \"a <-> b\"."},
     {"from", type_groups, 0, "*", 0, 0, "Principals or groups that send."},
     {"to", type_groups, 0, "*", 0, 0, "Principals or groups that receive."},
-    {"kind", type_choice, 0, "tcp", 0, 0, "What carries the frames."},
+    {"kind", type_choice, 0, "tcp", 0, 0, "Transport that carries the frames."},
     {"private", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
-     "Nobody else can read or write on this link (same host, cable, tunnel)."},
+     "No third party can read or write on this link (same host, cable or tunnel)."},
     {"clock_drift_max", type_drift, 0, "200000ppm", 0, 1'000'000,
      "How much faster one end's clock may run than the other's."},
 };
 
 constexpr parley_field authentication_fields[] = {
     {"between", type_pair, 0, "", 0, 0, "Both directions: \"a <-> b\"."},
-    {"from", type_groups, 0, "*", 0, 0, "Principals or groups that issue."},
-    {"to", type_groups, 0, "*", 0, 0, "Principals or groups that verify."},
-    {"types", type_instances, 0, "[]", 0, 0, "Objects whose statements are meant; empty: all."},
-    {"mechanisms", type_plugins, 1, nullptr, 0, 0, "The first seals, all listed are accepted."},
+    {"from", type_groups, 0, "*", 0, 0, "Principals or groups that issue the statements."},
+    {"to", type_groups, 0, "*", 0, 0, "Principals or groups that verify the statements."},
+    {"types", type_instances, 0, "[]", 0, 0,
+     "Objects whose statements the rule applies to; empty means all."},
+    {"mechanisms", type_plugins, 1, nullptr, 0, 0,
+     "The first mechanism signs or MACs outgoing statements; all listed ones are accepted."},
 };
 
 constexpr parley_field non_repudiation_fields[] = {
     {"between", type_pair, 0, "", 0, 0, "Both directions: \"a <-> b\"."},
-    {"from", type_groups, 0, "*", 0, 0, "Principals or groups that issue."},
-    {"to", type_groups, 0, "*", 0, 0, "Principals or groups that verify."},
-    {"types", type_instances, 0, "[]", 0, 0, "Objects whose statements are meant; empty: all."},
-    {"mechanism", type_plugin, 0, "", 0, 0, "The one mechanism; or `mechanisms`."},
-    {"mechanisms", type_plugins, 0, "[]", 0, 0, "The first seals, all listed are accepted."},
+    {"from", type_groups, 0, "*", 0, 0, "Principals or groups that issue the statements."},
+    {"to", type_groups, 0, "*", 0, 0, "Principals or groups that verify the statements."},
+    {"types", type_instances, 0, "[]", 0, 0,
+     "Objects whose statements the rule applies to; empty means all."},
+    {"mechanism", type_plugin, 0, "", 0, 0, "A single mechanism; an alternative to `mechanisms`."},
+    {"mechanisms", type_plugins, 0, "[]", 0, 0,
+     "The first mechanism signs or MACs outgoing statements; all listed ones are accepted."},
 };
 
 constexpr parley_field dissemination_fields[] = {
     {"between", type_pair, 0, "", 0, 0, "Both directions: \"a <-> b\"."},
-    {"from", type_groups, 0, "*", 0, 0, "Principals or groups that publish."},
-    {"to", type_groups, 0, "*", 0, 0, "Principals or groups that verify."},
-    {"types", type_instances, 0, "[]", 0, 0, "Objects whose statements are meant; empty: all."},
-    {"stages", type_stages, 1, nullptr, 0, 0, "Tried in turn; then to all verifiers, always."},
-    {"batch", type_later, 0, "", 0, 0, "Several statements in one."},
+    {"from", type_groups, 0, "*", 0, 0, "Principals or groups that publish the statements."},
+    {"to", type_groups, 0, "*", 0, 0, "Principals or groups that verify the statements."},
+    {"types", type_instances, 0, "[]", 0, 0,
+     "Objects whose statements the rule applies to; empty means all."},
+    {"stages", type_stages, 1, nullptr, 0, 0,
+     "Stages to try in order; the last resort is always to send to all verifiers."},
+    {"batch", type_later, 0, "", 0, 0, "Batch several statements into one."},
     {"references", type_references, 0, "nested", 0, 0,
-     "How records go that a statement refers to."},
-    {"compress", type_later, 0, "", 0, 0, "Compressed records."},
-    {"collect", type_later, 0, "", 0, 0, "Answers collected on the way."},
+     "How to send the records that a statement refers to: inline or by digest."},
+    {"compress", type_later, 0, "", 0, 0, "Compress records."},
+    {"collect", type_later, 0, "", 0, 0, "Aggregate replies along the route."},
 };
 
 constexpr parley_field stage_fields_table[] = {
     {"use", type_name, 1, nullptr, 0, 0, "Name of a disseminator plugin."},
     {"escalate_after", PARLEY_FIELD_DURATION, 0, "50ms", millisecond, hour,
-     "Without progress for this long, the next stage begins."},
-    {"target", type_later, 0, "", 0, 0, "Where the stage goes first."},
+     "Start the next stage after this long without progress."},
+    {"target", type_later, 0, "", 0, 0, "First destination of the stage."},
 };
 
 constexpr parley_field references_fields_table[] = {
     {"nested_below", PARLEY_FIELD_SIZE, 1, nullptr, 0,
-     static_cast<std::int64_t>(limits::frame_size_max), "Smaller records go along."},
+     static_cast<std::int64_t>(limits::frame_size_max),
+     "Send records smaller than this inline, and others by digest."},
 };
 
 constexpr parley_field use_fields_table[] = {
@@ -87,29 +98,32 @@ constexpr parley_field use_fields_table[] = {
 
 constexpr parley_field object_fields[] = {
     {"name", type_name, 1, nullptr, 0, 0, "Name of the object, unique in the deployment."},
-    {"type", type_plugin, 1, nullptr, 0, 0, "Object plugin: its methods and state."},
+    {"type", type_plugin, 1, nullptr, 0, 0,
+     "Object plugin, which defines the methods and the state."},
     {"members", type_groups, 1, nullptr, 0, 0, "Replicas, in protocol order."},
-    {"learners", type_groups, 0, "[]", 0, 0, "Nodes that follow and count in no quorum."},
-    {"standby", type_groups, 0, "[]", 0, 0,
-     "Nodes that host it and may become members in place of others."},
+    {"learners", type_groups, 0, "[]", 0, 0,
+     "Nodes that replicate the object but do not count towards any quorum."},
+    {"standby", type_groups, 0, "[]", 0, 0, "Nodes that host the object and can replace a member."},
     {"backend", type_plugin, 1, nullptr, 0, 0, "Consensus backend plugin."},
     {"configuration", PARLEY_FIELD_STRING, 0, "", 0, 0,
-     "Object of type oracle that decides its members, or knows who of them is gone."},
+     "Object of type oracle that decides this object's members or detects their failures."},
     {"store", type_plugin, 1, nullptr, 0, 0, "Store plugin of each replica."},
 };
 
 constexpr parley_field program_fields[] = {
     {"name", type_name, 1, nullptr, 0, 0, "Name of the program, unique in the deployment."},
-    {"source", type_path, 0, "", 0, 0, "A .mommie or .pf file, run as it is; or `use`."},
-    {"use", type_name, 0, "", 0, 0, "A program plugin; or `source`."},
+    {"source", type_path, 0, "", 0, 0,
+     "A .mommie or .pf file to interpret; an alternative to `use`."},
+    {"use", type_name, 0, "", 0, 0, "A program plugin; an alternative to `source`."},
     {"constants", type_constants, 0, "{}", 0, 0,
-     "The program's constants; sets of principals by the name of a group."},
+     "The program's constants; give a set of principals as the name of a group."},
     {"requires", type_path, 0, "", 0, 0,
-     "The .pf file that the application was written for; the program may be a stronger one."},
-    {"component", type_plugin, 0, "", 0, 0, "Component plugin: the application side."},
+     "The .pf protocol that the application was written for; the program may extend it."},
+    {"component", type_plugin, 0, "", 0, 0,
+     "Component plugin that implements the application side."},
     {"store", type_plugin, 0, nullptr, 0, 0,
-     "Store plugin of each node, for what has to outlive a crash."},
-    {"topology", type_name, 0, "", 0, 0, "A [[topology]], for protocols over properties."},
+     "Store plugin of each node, for state that must survive a crash."},
+    {"topology", type_name, 0, "", 0, 0, "Name of the [[topology]] that a .pf program runs on."},
     {"feeds", type_constants, 0, "{}", 0, 0,
      "Outputs that are inputs of other programs: OUTPUT = \"PROGRAM.INPUT\"."},
 };
@@ -117,24 +131,28 @@ constexpr parley_field program_fields[] = {
 constexpr parley_field topology_fields[] = {
     {"name", type_name, 1, nullptr, 0, 0, "Name of the topology, unique in the deployment."},
     {"use", type_name, 1, nullptr, 0, 0, "Topology plugin."},
-    {"fanout", PARLEY_FIELD_INT, 0, "8", 2, 64, "Members that an entity has at most."},
+    {"fanout", PARLEY_FIELD_INT, 0, "8", 2, 64,
+     "Maximum number of members of an entity (a group in the hierarchy)."},
     {"period", PARLEY_FIELD_DURATION, 0, "100ms", millisecond / 10, hour,
-     "Time between the rounds that a leader begins."},
-    {"token_size_max", PARLEY_FIELD_SIZE, 0, "3KiB", 256, 60 << 10, "Sets are cut to fit."},
+     "Interval between the rounds that a leader starts."},
+    {"token_size_max", PARLEY_FIELD_SIZE, 0, "3KiB", 256, 60 << 10,
+     "Maximum size of a token; sets are truncated to fit."},
 };
 
 constexpr parley_field oracle_fields[] = {
     {"static", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
-     "There is no Oracle: everybody takes part from the beginning, for ever."},
-    {"members", type_groups, 0, "[]", 0, 0, "Its replicas; without them, the first principal."},
+     "Run without an Oracle: all components are members from the start and never change."},
+    {"members", type_groups, 0, "[]", 0, 0,
+     "The Oracle's replicas; the default is the first principal."},
     {"backend", type_plugin, 0, "multi_paxos", 0, 0, "Consensus backend plugin."},
     {"store", type_plugin, 0, "journal", 0, 0, "Store plugin of each replica."},
     {"configuration", PARLEY_FIELD_STRING, 0, "", 0, 0,
-     "As of objects: \"oracle\" has others take the place of its own replicas that are gone."},
+     "As in [[object]]: set it to \"oracle\" to replace the Oracle's own failed replicas."},
     {"domain", PARLEY_FIELD_INT, 0, "0", 0, 65'536,
-     "So many principals in a row have an Oracle of their own, below this one; 0: one has all."},
+     "Give each block of this many consecutive principals its own Oracle below this one; 0 uses a "
+     "single Oracle."},
     {"detector", type_constants, 0, "{}", 0, 0,
-     "When a component is gone: lease, heartbeat and silence_min, as of object type oracle."},
+     "Failure detector settings: lease, heartbeat and silence_min, as for object type oracle."},
 };
 
 constexpr parley_field limits_fields[] = {
@@ -142,70 +160,76 @@ constexpr parley_field limits_fields[] = {
     {"frame_size_max", PARLEY_FIELD_SIZE, 0, "16MiB", std::int64_t{4} << 20,
      static_cast<std::int64_t>(limits::frame_size_max), "Largest frame sent or accepted."},
     {"link_queue_size_max", PARLEY_FIELD_SIZE, 0, "64MiB", 65'536,
-     static_cast<std::int64_t>(limits::link_queue_bytes_max), "Bytes waiting for one peer."},
+     static_cast<std::int64_t>(limits::link_queue_bytes_max),
+     "Maximum number of bytes queued for one peer."},
     {"publications_count_max", PARLEY_FIELD_INT, 0, "65536", 16,
      static_cast<std::int64_t>(limits::publications_count_max),
-     "Unfinished publications of a node."},
+     "Maximum number of unfinished publications per node."},
 };
 
 constexpr parley_field log_fields[] = {
-    {"level", type_choice, 0, "info", 0, 0, "Least severe messages written."},
+    {"level", type_choice, 0, "info", 0, 0, "Lowest severity that is logged."},
 };
 
 constexpr parley_field trace_fields[] = {
-    {"file", type_path, 0, "", 0, 0, "Binary trace of every input and effect; none without it."},
+    {"file", type_path, 0, "", 0, 0,
+     "File for a binary trace of every input and effect; omit it to disable tracing."},
 };
 
 constexpr parley_field check_fields[] = {
     {"refinement", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
      "Check every step of the objects against the ADO model; a violation ends the process."},
     {"programs", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
-     "Run each program's source beside it; what differs first is logged and counted."},
+     "Check each running program against its source; the first difference is logged and counted."},
 };
 
 constexpr parley_field keys_fields[] = {
-    {"epoch", PARLEY_FIELD_INT, 0, "1", 1, 1'000'000, "Raise it to make all keys anew."},
+    {"epoch", PARLEY_FIELD_INT, 0, "1", 1, 1'000'000,
+     "Key generation number; raise it to replace all keys."},
 };
 
 constexpr parley_field resp_fields[] = {
     {"object", type_name, 1, nullptr, 0, 0, "Object that the Redis ports serve."},
     {"request_timeout", PARLEY_FIELD_DURATION, 0, "5s", millisecond, hour,
-     "A command is answered by then, whatever became of it."},
-    {"clients_max", PARLEY_FIELD_INT, 0, "10000", 1, 1'000'000, "Connections of one node."},
+     "Every command gets a reply within this time, even if its outcome is unknown."},
+    {"clients_max", PARLEY_FIELD_INT, 0, "10000", 1, 1'000'000,
+     "Maximum number of client connections per node."},
     {"bulk_max", PARLEY_FIELD_SIZE, 0, "1MiB", 1024, std::int64_t{4} << 20,
-     "Largest key, value or other word of a command."},
+     "Maximum size of a key, value or other command argument."},
     {"idle_timeout", PARLEY_FIELD_DURATION, 0, "0s", 0, 24 * hour,
-     "A client that says nothing for so long is left; 0s: never."},
+     "Close a client connection after it has been idle this long; 0s disables the timeout."},
     {"auth_file", PARLEY_FIELD_STRING, 0, "", 0, 0,
-     "File with the password that clients must say; without it, none."},
+     "File with the password that clients must send; omit it to require no password."},
     {"login_timeout", PARLEY_FIELD_DURATION, 0, "10s", millisecond, hour,
-     "A client that has not said the password by then is left."},
+     "Close a client connection that has not authenticated within this time."},
     {"tls_certificate_file", type_path, 0, "", 0, 0,
-     "Certificate chain (PEM); with it, clients must speak TLS."},
+     "Certificate chain (PEM); if set, clients must use TLS."},
     {"tls_key_file", PARLEY_FIELD_STRING, 0, "", 0, 0, "Private key of the certificate (PEM)."},
     {"memory_quota", PARLEY_FIELD_SIZE, 0, "0B", 0, std::int64_t{1} << 50,
-     "Most data that the object may hold; 0B derives it from the members' memory limits."},
+     "Maximum size of the object's data; 0B derives it from the members' memory limits."},
     {"clock_skew_max", PARLEY_FIELD_DURATION, 0, "1s", 10 * millisecond, hour,
      "Largest difference between wall clocks that still counts as agreement."},
     {"pipeline_max", PARLEY_FIELD_SIZE, 0, "0B", 0, std::int64_t{1} << 40,
-     "Requests that a client may send before it reads; 0B derives it from the memory limit."},
+     "Maximum size of the requests that a client may send before it reads replies; 0B derives it "
+     "from the memory limit."},
     {"replies_max", PARLEY_FIELD_SIZE, 0, "0B", 0, std::int64_t{1} << 40,
-     "Unread replies of all clients of a node; 0B derives it from the memory limit."},
+     "Maximum size of the unread replies of all clients of a node; 0B derives it from the memory "
+     "limit."},
 };
 
 constexpr CoreTable all_tables[] = {
     {"deployment", TableForm::Table, true, deployment_fields, "Identity."},
     {"plugins", TableForm::Table, false, plugins_fields, "Plugin files."},
     {"principals", TableForm::NamedTables, true, principal_fields,
-     "One line a node: its listeners."},
+     "The nodes and their listen addresses, one line per node."},
     {"groups", TableForm::NamedLists, false, {}, "Named sets of principals and groups."},
     {"link", TableForm::Array, false, link_fields, "Links between nodes; the first match wins."},
     {"authentication", TableForm::Array, false, authentication_fields,
-     "How statements convince verifiers; the first match wins."},
+     "How recipients authenticate statements; the first match wins."},
     {"non_repudiation", TableForm::Array, false, non_repudiation_fields,
-     "How statements convince auditors; the first match wins."},
+     "How statements are signed for third parties (auditors); the first match wins."},
     {"dissemination", TableForm::Array, false, dissemination_fields,
-     "Where publications go first; the first match wins."},
+     "Which recipients a publication is sent to first; the first match wins."},
     {"object", TableForm::Array, false, object_fields, "Replicated objects."},
     {"program", TableForm::Array, false, program_fields, "Programs."},
     {"limits", TableForm::Table, false, limits_fields, "Bounds."},
@@ -215,7 +239,7 @@ constexpr CoreTable all_tables[] = {
     {"check", TableForm::Table, false, check_fields, "Online checking."},
     {"resp", TableForm::Table, false, resp_fields, "Redis protocol."},
     {"topology", TableForm::Array, false, topology_fields, "How values travel in a hierarchy."},
-    {"oracle", TableForm::Table, false, oracle_fields, "Who decides on members."},
+    {"oracle", TableForm::Table, false, oracle_fields, "The membership service."},
 };
 
 constexpr std::string_view references_forms[] = {"digest", "nested"};

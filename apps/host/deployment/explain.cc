@@ -100,9 +100,9 @@ class Explainer {
     }
     text += "to all verifiers";
     if (rule.nested_below == always_nested) return text;
-    if (rule.nested_below == 0) return text + "; what they refer to by digest";
-    return text + "; what they refer to by digest from " +
-           size_text(static_cast<std::int64_t>(rule.nested_below)) + " on";
+    if (rule.nested_below == 0) return text + "; referenced records are sent by digest";
+    return text + "; referenced records are sent by digest if they are " +
+           size_text(static_cast<std::int64_t>(rule.nested_below)) + " or larger";
   }
 
   std::string use_text(const PluginUse& use) const {
@@ -169,7 +169,7 @@ std::string explanation_text(const Deployment& deployment, const ExplainedPair& 
     out += name(direction.issuer) + " -> " + name(direction.verifier) + '\n';
     for (const ExplainedStatements& each : direction.statements) {
       out += each.instance.empty() ? "  they share no object" : "  object " + each.instance;
-      if (!each.master.empty()) out += ", whose members object " + each.master + " decides";
+      if (!each.master.empty()) out += ", with members decided by object " + each.master;
       out += '\n';
       append_choice(out, "    ", "authentication", each.authentication);
       append_choice(out, "    ", "non-repudiation", each.non_repudiation);

@@ -131,8 +131,8 @@ class FeedsCheck {
       for (const DeclaredPort& input : inputs) {
         rest -= input.players;
         if (input.types == output.types) continue;
-        report(entry.value.span, "expected an input that takes what " + output.text() +
-                                     " says, found " + input.text());
+        report(entry.value.span, "expected an input with the same parameter types as " +
+                                     output.text() + ", found " + input.text());
         return;
       }
       without |= rest;
@@ -141,7 +141,7 @@ class FeedsCheck {
     const std::string& somebody =
         reading_.deployment.principals[without.members().front().value].name;
     report(entry.value.span, '\'' + somebody + "' has the output '" + feed.output +
-                                 "' and plays no role of '" + feed.program + "' with the input '" +
+                                 "' but plays no role of '" + feed.program + "' with the input '" +
                                  feed.input + '\'');
   }
 

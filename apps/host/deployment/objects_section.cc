@@ -68,7 +68,7 @@ class ObjectsSection {
     }
     membership.learners = read_others(table, "learners", membership.members, "a learner");
     object.standby =
-        read_others(table, "standby", membership.members | membership.learners, "standing by");
+        read_others(table, "standby", membership.members | membership.learners, "a standby");
   }
 
   /// One that was compiled from a program has constants, of which it may assume something.
@@ -114,7 +114,7 @@ class ObjectsSection {
       reading_.diagnostics.error(
           codes::listed_twice, value.span,
           "principal '" + reading_.deployment.principals[both.members().front().value].name +
-              "' is a member and " + std::string{what});
+              "' is both a member and " + std::string{what});
     }
     return others;
   }
@@ -192,17 +192,18 @@ class ObjectsSection {
       if (entry.key == "static") continue;
       reading_.diagnostics
           .error(codes::contradiction, entry.key_span,
-                 "[oracle] has '" + entry.key + "', and 'static' says that there is no Oracle")
-          .suggest("leave out one of them");
+                 "[oracle] has '" + entry.key + "', but 'static' disables the Oracle")
+          .suggest("remove one of the two keys");
     }
   }
 
   void report_hidden_oracle(SourceSpan program) {
     reading_.diagnostics
         .error(codes::name_taken, program,
-               "an Oracle would be added for this program, but another object has its name, "
-               "'oracle'")
-        .suggest("leave that one out, if it is of type 'oracle': one serves objects and programs");
+               "this program needs an Oracle, but another object already has the name 'oracle'")
+        .suggest(
+            "if that object is of type 'oracle', remove it: one Oracle serves both objects and "
+            "programs");
   }
 
   /// A component asks its Oracle a few times in a lease, and its clock are the heartbeats.
@@ -217,9 +218,9 @@ class ObjectsSection {
     if (std::get<Duration>(lease->second) >= least) return;
     reading_.diagnostics
         .error(codes::out_of_range, place,
-               "lease: expected three heartbeats or more, which is " + duration_text(least) +
+               "lease: expected at least three heartbeats, which is " + duration_text(least) +
                    ", found " + duration_text(std::get<Duration>(lease->second)))
-        .label("components would be silent most of the time");
+        .label("components would be paused most of the time");
   }
 
   /// The plugin and its own keys, as [oracle] has them.
@@ -308,8 +309,8 @@ class ObjectsSection {
       reading_.diagnostics
           .error(codes::needs_configuration, places_[each],
                  "object '" + object.name + "': backend '" + object.backend.name +
-                     "' leaves the choice of members to a configuration master, and none is named")
-          .note("one would be added, but another object has its name, 'oracle'")
+                     "' needs a configuration master to choose its members, but none is named")
+          .note("none can be added automatically, because another object has the name 'oracle'")
           .suggest("add configuration = \"NAME\", an object of type 'oracle'");
     }
   }
@@ -388,14 +389,15 @@ class ObjectsSection {
     }
     if (decides_on_itself(position)) {
       error("backend '" + object.backend.name +
-            "' leaves the choice of members to a configuration master, which would be itself")
-          .suggest("use a backend that decides on its members, such as \"multi_paxos\"");
+            "' needs a configuration master, and an object cannot be its own master")
+          .suggest("use a backend that manages its own membership, such as \"multi_paxos\"");
       return;
     }
     const PrincipalSet without = object.hosts() - master->hosts();
     if (!without.empty()) {
-      error("'" + named.name + "' must be hosted by all nodes of it, and '" +
-            reading_.deployment.principals[without.members().front().value].name + "' is not")
+      error("'" + named.name + "' must be hosted by every node of this object, but '" +
+            reading_.deployment.principals[without.members().front().value].name +
+            "' does not host it")
           .suggest("add it to the learners of '" + named.name + '\'');
       return;
     }
@@ -409,17 +411,17 @@ class ObjectsSection {
   /// Where the backend decides on its members, who is gone has to be known from a hierarchy.
   bool check_caretaker(const ObjectEntry& object, const Named& named, const auto& error) const {
     if (!has(PARLEY_KIND_BACKEND, object.backend, PARLEY_GUARANTEE_RECONFIGURES)) {
-      error("backend '" + object.backend.name + "' keeps the members of the deployment")
-          .suggest("leave out `configuration`, or use backend \"multi_paxos\"");
+      error("backend '" + object.backend.name + "' does not support membership changes")
+          .suggest("remove `configuration`, or use backend \"multi_paxos\"");
       return false;
     }
     if (reading_.domain > 0) {
-      error("expected one Oracle for all, found one for each domain")
-          .suggest("leave out `domain` of [oracle], or `configuration` here");
+      error("expected a single Oracle, found one per domain")
+          .suggest("remove `domain` from [oracle], or `configuration` from this object");
       return false;
     }
     if (!has_hierarchy_ || named.name != oracle_name) {
-      error("nobody joins '" + named.name + "', so it does not know who is gone")
+      error("no program uses '" + named.name + "', so it cannot detect failed nodes")
           .suggest("add a [[program]] with a topology, and name its Oracle, 'oracle'");
       return false;
     }
@@ -433,8 +435,8 @@ class ObjectsSection {
       reading_.diagnostics
           .error(codes::needs_log, places_[position],
                  "object '" + object.name + "': type '" + object.object.name +
-                     "' is of no use with a single method, and backend '" + object.backend.name +
-                     "' commits no more")
+                     "' needs a log of methods, but backend '" + object.backend.name +
+                     "' commits only one method")
           .suggest("use a backend that keeps a log, such as \"multi_paxos\"");
     }
   }

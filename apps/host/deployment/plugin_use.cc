@@ -21,7 +21,7 @@ const PluginSchema* find_plugin(Reading& reading, parley_kind kind, const std::s
   error.suggest(did_you_mean(name, names));
   error.note(names.empty() ? std::string{"there are no plugins of this kind"}
                            : "known: " + listed(names));
-  error.suggest("parley plugins list shows every plugin found and why others are refused");
+  error.suggest("run `parley plugins list` to see every plugin found and why any was refused");
   reading.rules_doubtful = true;
   return nullptr;
 }
@@ -37,7 +37,7 @@ Config read_config(TableReader& reader, const PluginSchema& plugin, SourceSpan u
     } else if (reader.entry(field.name) == nullptr && field.required == 0) {
       reader.reading().diagnostics.error(codes::bad_plugin_default, use,
                                          "plugin '" + plugin.name + "' declares a default for '" +
-                                             field.name + "' that is not of its type");
+                                             field.name + "' that has the wrong type");
     }
   }
   return Config{std::move(values)};

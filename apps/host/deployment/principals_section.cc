@@ -23,8 +23,8 @@ class AddressBook {
     if (is_new) return;
     reading_.diagnostics
         .error(codes::address_taken, entry->value.span,
-               owner + ": address '" + address + "' is taken by " + taken->second.first)
-        .relate(taken->second.second, "taken here")
+               owner + ": address '" + address + "' is already used by " + taken->second.first)
+        .relate(taken->second.second, "first used here")
         .suggest("give each listener a port of its own");
   }
 
@@ -130,7 +130,7 @@ class GroupResolver {
     for (auto at = from; at != path_.end(); ++at) circle += (*at)->key + " -> ";
     reading_.diagnostics
         .error(codes::group_cycle, span, "a group contains itself: " + circle + inner.key)
-        .relate(inner.key_span, "the circle begins here");
+        .relate(inner.key_span, "the cycle starts here");
     reading_.rules_doubtful = true;
     // Its members are not known; without this its name would seem unknown as well.
     reading_.names.add(inner.key, {{}, inner.key_span, true});
@@ -197,7 +197,7 @@ void check_name(Reading& reading, std::string_view what, std::string_view name, 
       .error(
           codes::bad_name, span,
           std::string{what} + ": expected a name, found '" + std::string{name.substr(0, 80)} + '\'')
-      .suggest("letters, digits, '_' and '-', at most 63");
+      .suggest("a name has at most 63 letters, digits, '_' and '-'");
 }
 
 std::optional<std::vector<PrincipalId>> resolve(Reading& reading, const std::string& name,

@@ -29,7 +29,9 @@ class ProgramsSection {
           .error(codes::bad_plugin_use, use == nullptr ? table.place() : use->key_span,
                  table.title() + (use == nullptr ? " has neither 'source' nor 'use'"
                                                  : " has both 'source' and 'use'"))
-          .suggest("source = \"FILE\" to run it as it is, use = \"NAME\" for a plugin");
+          .suggest(
+              "set source = \"FILE\" to interpret a source file, or use = \"NAME\" to load a "
+              "plugin");
       return;
     }
     ReadProgram read{.instance = program.name,
@@ -71,9 +73,9 @@ class ProgramsSection {
     Diagnostic& error =
         reading_.diagnostics
             .error(codes::missing_key, table.place(), "missing key 'store' in " + table.title())
-            .note(read.user + " has to know something after a crash")
+            .note(read.user + " has state that must survive a crash")
             .suggest("name a store plugin: store = \"journal\"");
-    if (read.durable.somewhere()) error.relate(read.durable, "this is kept there");
+    if (read.durable.somewhere()) error.relate(read.durable, "this must be stored durably");
     return false;
   }
 
@@ -130,7 +132,7 @@ class ProgramsSection {
       return false;
     };
     for (const RoleMembers& role : roles) {
-      if (role.members.empty()) return report(std::string{"nobody plays "} + role.name);
+      if (role.members.empty()) return report(std::string{"no principal plays role "} + role.name);
       for (const RoleMembers& other : roles) {
         const PrincipalSet both = role.members & other.members;
         if (&other == &role || both.empty()) continue;
@@ -160,8 +162,9 @@ void check_presence(Reading& reading) {
     reading.diagnostics
         .error(codes::bad_configuration, reading.object_places[i],
                "object '" + object.name +
-                   "': no program runs on all nodes of it, so its Oracle does not know who is gone")
-        .suggest("let a [[program]] with a topology have them all as members");
+                   "': no program runs on all of its nodes, so its Oracle cannot detect their "
+                   "failures")
+        .suggest("make all of these nodes members of a [[program]] with a topology");
   }
 }
 

@@ -33,7 +33,7 @@ void check_version(Reading& reading, TableReader& root) {
     reading.diagnostics
         .error(codes::schema_version, entry->value.span,
                "expected " + expected + ", found " + std::to_string(entry->value.integer))
-        .label("this build knows version 1 only");
+        .label("this build supports only version 1");
   }
 }
 
@@ -54,7 +54,7 @@ void read_plugin_directories(Reading& reading, TableReader& table) {
     std::error_code error;
     if (!fs::is_directory(path, error)) {
       reading.diagnostics.error(codes::plugin_directory, item.span, "no directory at " + path)
-          .suggest("relative paths start from the folder of this file");
+          .suggest("relative paths are resolved against the directory of this file");
     }
     reading.deployment.plugin_directories.push_back(path);
   }

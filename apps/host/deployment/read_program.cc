@@ -214,7 +214,7 @@ bool check_assumptions(Reading& reading, const ReadProgram& read,
     there.source = read.source;
     Diagnostic& error =
         reading.diagnostics.error(codes::assumption_fails, read.place,
-                                  read.user + " assumes something else of its constants");
+                                  read.user + " has constants that violate one of its assumptions");
     error.relate(there, "this does not hold");
     mommie::for_each_expression(assumption, [&](const mommie::Expr& part) {
       if (part.op != mommie::Op::Constant) return;

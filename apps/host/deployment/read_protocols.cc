@@ -80,9 +80,9 @@ void check_views(Reading& reading, const properties::Unit& unit, const ReadProgr
   place.source += read.source;
   reading.diagnostics
       .error(codes::needs_one_oracle, read.place,
-             read.user + " compares views, and [oracle] domain gives each domain views of its own")
-      .relate(place, "components of all domains must mean the same by this")
-      .suggest("leave out 'domain' in [oracle], so that one Oracle keeps the map of all");
+             read.user + " compares views, but [oracle] domain gives each domain its own views")
+      .relate(place, "this must have the same meaning in all domains")
+      .suggest("remove 'domain' from [oracle], so that one Oracle manages all components");
 }
 
 /// Effect: `read` knows what its components store.
@@ -134,7 +134,7 @@ bool read_protocols(Reading& reading, const SourceText& source, const GivenConst
   if (entry.topology.empty()) {
     reading.diagnostics
         .error(codes::unknown_topology, read.place,
-               read.user + " is made of protocols over properties, and names no topology")
+               read.user + " is a .pf program and needs a topology, but names none")
         .suggest("add [[topology]] with a name, and topology = \"NAME\" here");
     return false;
   }
@@ -176,8 +176,9 @@ void check_requirement(TableReader& table, const ReadProgram& read) {
     reading.diagnostics
         .error(codes::not_covered, place,
                "expected " + (required == nullptr ? "this" : read.user) +
-                   " to be a .pf source in which one protocol runs")
-        .suggest("leave out 'requires'; or where there are several, let one inherit from them all");
+                   " to be a .pf source that runs exactly one protocol")
+        .suggest(
+            "remove 'requires', or, if there are several protocols, derive one from all of them");
     return;
   }
   std::optional<properties::Shortfall> shortfall = shortfall_of(*read.only_protocol, *required);
@@ -186,7 +187,8 @@ void check_requirement(TableReader& table, const ReadProgram& read) {
   reading.diagnostics
       .error(codes::not_covered, place, read.user + " does not cover " + required->name)
       .relate(shortfall->label.span, shortfall->label.text)
-      .suggest("run " + required->name + " itself, or an heir that only reads what it inherits");
+      .suggest("run " + required->name +
+               " itself, or a derived protocol that only reads what it inherits");
 }
 
 }  // namespace parley

@@ -36,7 +36,7 @@ void check_tls(Reading& reading, TableReader& table) {
   const std::string missing = key == nullptr ? "tls_key_file" : "tls_certificate_file";
   reading.diagnostics
       .error(codes::missing_key, (key == nullptr ? certificate : key)->value.span,
-             "TLS needs a certificate and its key, and there is no " + missing)
+             "TLS needs both a certificate and its key; missing key: " + missing)
       .suggest(missing + " = \"FILE.pem\"");
 }
 
@@ -65,7 +65,7 @@ void check_object(Reading& reading, TableReader& table, const std::string& name)
         .error(codes::bad_scope, entry->value.span,
                "principal '" + principals[id].name + "' has a Redis port at " +
                    principals[id].resp + " but no replica of object '" + name + '\'')
-        .suggest("remove its resp, or make it a member or learner of the object");
+        .suggest("remove its `resp` key, or make it a member or learner of the object");
   }
 }
 
@@ -86,7 +86,7 @@ void read_resp(Reading& reading, TableReader& root) {
     reading.diagnostics
         .error(codes::missing_key, known == nullptr ? SourceSpan{} : known->place,
                "principal '" + principal.name + "' has a Redis port at " + principal.resp +
-                   ", and no [resp] says which object it serves")
+                   ", but no [resp] table names the object to serve")
         .suggest("[resp]\nobject = \"NAME\"");
     return;
   }

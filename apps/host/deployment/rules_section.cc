@@ -115,13 +115,14 @@ class RulesSection {
         reading_.diagnostics
             .error(codes::bad_scope, other->key_span,
                    "'between' and '" + other->key + "' in one rule")
-            .relate(between->key_span, "this says both directions")
+            .relate(between->key_span, "this already covers both directions")
             .suggest("keep 'between', or write 'from' and 'to' for one direction");
       }
     } else if (from == nullptr && to == nullptr) {
       reading_.diagnostics
-          .error(codes::bad_scope, table.place(), table.title() + " does not say for whom it is")
-          .suggest("add between = \"a <-> b\", or from and to; \"*\" is everybody");
+          .error(codes::bad_scope, table.place(),
+                 table.title() + " does not specify which principals it applies to")
+          .suggest("add between = \"a <-> b\", or from and to; \"*\" matches all principals");
       reading_.rules_doubtful = true;
     } else {
       scope.from = read_side(table, "from", from);
@@ -219,7 +220,8 @@ class RulesSection {
     if (plugin->has(PARLEY_GUARANTEE_EXPLORATION_ONLY) && !reading_.options.exploration) {
       reading_.diagnostics
           .error(codes::exploration_only, value.span,
-                 "mechanism '" + use->name + "' proves nothing: only simulate and explore take it")
+                 "mechanism '" + use->name +
+                     "' gives no real authentication; only simulate and explore accept it")
           .suggest("use \"" + authenticating_mechanism(reading_.plugins) + "\" to run it");
     }
     rule.mechanisms.push_back(std::move(*use));
@@ -235,8 +237,8 @@ class RulesSection {
       }
       reading_.diagnostics
           .error(codes::not_auditable, entry == nullptr ? table.place() : entry->value.span,
-                 "mechanism '" + use.name + "' convinces its verifiers, but no third party")
-          .suggest(fit.empty() ? std::string{} : "these do: " + listed(fit));
+                 "mechanism '" + use.name + "' cannot be verified by third parties")
+          .suggest(fit.empty() ? std::string{} : "use one of: " + listed(fit));
     }
   }
 

@@ -8,6 +8,8 @@
 #include <cstring>
 #include <fstream>
 
+#include "core/text/text.h"
+
 namespace parley {
 
 std::optional<SecretFileFault> check_secret_file(const std::filesystem::path& file) {
@@ -20,12 +22,12 @@ std::optional<SecretFileFault> check_secret_file(const std::filesystem::path& fi
                            "name a file that holds the secret and nothing else"};
   }
   if (facts.st_uid != geteuid() && facts.st_uid != 0) {
-    return SecretFileFault{file.string() + " belongs to somebody else",
-                           "chown " + std::to_string(geteuid()) + ' ' + file.string()};
+    return SecretFileFault{file.string() + " is owned by another user",
+                           "chown " + std::to_string(geteuid()) + ' ' + shell_word(file.string())};
   }
   if ((facts.st_mode & 077) != 0) {
-    return SecretFileFault{file.string() + " holds a secret and others can read or write it",
-                           "chmod 600 " + file.string()};
+    return SecretFileFault{file.string() + " holds a secret, but other users can read or write it",
+                           "chmod 600 " + shell_word(file.string())};
   }
   return std::nullopt;
 }

@@ -115,7 +115,7 @@ void TableReader::finish() {
       reading_.diagnostics
           .error(codes::later_work, given.key_span,
                  '\'' + given.key + "' in " + title_ + " is not supported by this build")
-          .label("known, but not built yet")
+          .label("reserved, but not implemented yet")
           .suggest("remove it");
     }
   }

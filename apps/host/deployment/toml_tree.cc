@@ -157,7 +157,7 @@ std::optional<TomlValue> parse_toml(std::string_view text, Diagnostics& diagnost
       found.message = "not TOML: a string is not closed on its line, or holds a control character";
     }
     if (found.message.find("redefine") != std::string::npos) {
-      found.suggest("a key may be given once; a table may be opened once");
+      found.suggest("each key and each table may be defined only once");
     }
   }
   return std::nullopt;

@@ -13,7 +13,7 @@ namespace parley {
 namespace {
 
 constexpr const char* otherwise =
-    "what ran is not what this source says, or the record of it was changed";
+    "the program that ran differs from this source, or its trace was modified";
 
 const Note* note_of(const Effect& effect) {
   return std::get_if<Note>(&effect);
@@ -52,11 +52,11 @@ std::optional<ProgramFinding> ProgramWatch::compare_variables(const Role& runnin
     const mommie::Value has = mommie::decode(program(), variable.type, theirs);
     const mommie::Value should = mommie::decode(program(), variable.type, ours);
     if (theirs.ok() && has == should) continue;
-    return ProgramFinding{.what = "its variable " + variable.name + " is another one",
+    return ProgramFinding{.what = "its variable " + variable.name + " has a different value",
                           .place = place_of(variable.span),
                           .expected = mommie::words_of(vocabulary(), variable.type, should),
                           .found = theirs.ok() ? mommie::words_of(vocabulary(), variable.type, has)
-                                               : "no value of it",
+                                               : "no valid value",
                           .help = otherwise};
   }
   return ProgramFinding{.what = "it has more variables than its source", .help = otherwise};
@@ -79,7 +79,7 @@ ProgramFinding ProgramWatch::explain(const Divergence& divergence) const {
       return finding;
     }
   }
-  return {.what = "it noted something else than the program does",
+  return {.what = "it emitted a different note than its source does",
           .expected = expected,
           .found = instead,
           .help = otherwise};
@@ -90,8 +90,8 @@ ProgramFinding ProgramWatch::explain_firing(std::uint16_t transition,
   const NamedNote& found = *divergence.found;
   const std::optional<FiredDetail> detail = decode_fired_detail(found.detail);
   if (!detail) {
-    ProgramFinding finding = about(transition, "fired, and nobody can read for what");
-    finding.expected = "what it matched, was told and did";
+    ProgramFinding finding = about(transition, "fired with a malformed record of the firing");
+    finding.expected = "a record of its matches, inputs and effects";
     finding.found = to_hex(found.detail);
     return finding;
   }
@@ -106,9 +106,9 @@ ProgramFinding ProgramWatch::explain_firing(std::uint16_t transition,
   const Effects& effects = watch_.effects();
   const std::string fired = words_of(found.name, found.detail);
   if (divergence.due != nullptr && is_due(*divergence.due)) {
-    ProgramFinding finding = about(transition, "did not do what its body says");
+    ProgramFinding finding = about(transition, "did not do what its body specifies");
     finding.expected = deeds_of(*divergence.due);
-    finding.found = "something else, of digest " + digest_words(detail->deeds);
+    finding.found = "other effects, with digest " + digest_words(detail->deeds);
     return finding;
   }
   const std::span<const NamedNote> notes = watch_.notes();
@@ -125,7 +125,7 @@ ProgramFinding ProgramWatch::explain_firing(std::uint16_t transition,
   ProgramFinding finding = about(transition, "");
   finding.found = fired;
   if (is_again) {
-    finding.what += "fired twice for the same";
+    finding.what += "fired twice for the same binding";
     finding.expected = "each binding fires once";
   } else {
     explain_obstacle(transition, *detail, finding);
@@ -143,28 +143,29 @@ void ProgramWatch::explain_obstacle(std::uint16_t transition, const FiredDetail&
   };
   switch (obstacle.kind) {
     case Obstacle::Kind::NoEvent:
-      finding.what += "fired, and there was nothing to begin with";
-      finding.expected = "an input or a timeout that it waits for, and that nobody has taken";
+      finding.what += "fired without a trigger";
+      finding.expected = "an unconsumed input or timeout that it waits for";
       return;
     case Obstacle::Kind::Unsaid:
-      finding.what += "fired on a statement that nobody said";
-      finding.expected = "a statement " + clause() + " that the node has heard, and not forgotten";
+      finding.what += "fired on a statement that was never received";
+      finding.expected =
+          "a statement " + clause() + " that the node has received and not forgotten";
       return;
     case Obstacle::Kind::Unvouched:
-      finding.what += "fired on a statement that not all have said who are named";
-      finding.expected = "issuers of " + clause() + " whom the node has heard";
+      finding.what += "fired on a statement that was not received from all of its named issuers";
+      finding.expected = "issuers of " + clause() + " from which the node has received it";
       return;
     case Obstacle::Kind::Unfit:
-      finding.what += "fired on statements that do not fit its clauses";
-      finding.expected = "what its WHEN asks for";
+      finding.what += "fired on statements that do not match its clauses";
+      finding.expected = "statements that match its WHEN";
       return;
     case Obstacle::Kind::Fired:
-      finding.what += "fired twice for the same";
+      finding.what += "fired twice for the same binding";
       finding.expected = "each binding fires once";
       return;
     case Obstacle::Kind::Disabled:
-      finding.what += "fired where its conditions do not hold";
-      finding.expected = "WHERE, UNLESS and its constraints allow it";
+      finding.what += "fired although its conditions do not hold";
+      finding.expected = "WHERE, UNLESS and its constraints to allow it";
       return;
   }
 }
@@ -176,9 +177,9 @@ ProgramFinding ProgramWatch::about(std::uint16_t transition, const std::string& 
 }
 
 std::string ProgramWatch::words_of(const NodeInput& input) const {
-  const std::string others = "something that does not concern it";
+  const std::string others = "an input for another instance";
   return std::visit(overloaded{
-                        [](const Boot&) { return std::string{"the beginning of a life"}; },
+                        [](const Boot&) { return std::string{"the start of the node"}; },
                         [&](const Arrived& arrived) {
                           const FrameView& frame = arrived.frame;
                           if (frame.instance != instance_ || frame.type == type_acknowledgement)
@@ -274,7 +275,7 @@ std::string ProgramWatch::deeds_of(const Effect& firing) const {
   for (; first != &firing; ++first) add(*first);
   const Effect* const end = effects.data() + effects.size();
   for (const Effect* next = &firing + 1; next != end && is_after_it(*next); ++next) add(*next);
-  return words.empty() ? "nothing that others can see" : words;
+  return words.empty() ? "no visible effect" : words;
 }
 
 }  // namespace parley

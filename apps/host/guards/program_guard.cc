@@ -15,14 +15,13 @@ ProgramGuard::ProgramGuard(const Tables& tables, PrincipalId self)
   for (const TraceHeader::Instance& instance : header.instances) {
     if (instance.is_object) continue;
     if (language_of({instance.what, instance.source}) == Language::Properties) {
-      log_warning(name_, "program " + instance.name +
-                             " is not checked while it runs: it is made of protocols over "
-                             "properties");
+      log_warning(name_,
+                  "program " + instance.name + " is not checked at run time: it is a .pf program");
       continue;
     }
     Result<std::unique_ptr<ProgramWatch>> watch = ProgramWatch::open(header, instance);
     if (!watch) {
-      log_warning(name_, "not checked while it runs: " + watch.error().message);
+      log_warning(name_, "not checked at run time: " + watch.error().message);
       continue;
     }
     watched_.emplace(instance.id, std::move(*watch));
@@ -43,11 +42,12 @@ void ProgramGuard::on_step(const Node& node, const NodeInput& input,
     }
     ++violations_[watched->first];
     const std::string& trace = tables_.deployment.trace.file;
-    log_error(name_, "program " + tables_.instance(watched->first)->name + ": " + found->what +
-                         (found->place.empty() ? "" : " (" + found->place + ')') + ", on " +
-                         watched->second->words_of(input) + "; expected " + found->expected +
-                         ", found " + found->found + "; it is not checked any more" +
-                         (trace.empty() ? "" : ", parley verify trace tells the same of " + trace));
+    log_error(name_,
+              "program " + tables_.instance(watched->first)->name + ": " + found->what +
+                  (found->place.empty() ? "" : " (" + found->place + ')') + ", on " +
+                  watched->second->words_of(input) + "; expected " + found->expected + ", found " +
+                  found->found + "; the program is no longer checked" +
+                  (trace.empty() ? "" : "; `parley verify trace` reports the same for " + trace));
     watched = watched_.erase(watched);
   }
 }
@@ -59,8 +59,8 @@ void ProgramGuard::drop_unknowable(const Boot& boot) {
     const bool has_past = log != boot.recovered.end() && last_of(log->second) > LogIndex{};
     if (!has_past || watched.second->declared().functions.empty()) return false;
     log_warning(name_, "program " + tables_.instance(watched.first)->name +
-                           " is not checked in this life: nobody knows what its EXTERNAL "
-                           "functions answered in earlier ones");
+                           " is not checked after this restart: the results of its EXTERNAL "
+                           "functions before the restart are unknown");
     return true;
   });
 }

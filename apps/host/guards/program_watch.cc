@@ -29,7 +29,7 @@ Result<std::unique_ptr<ProgramWatch>> ProgramWatch::open(const TraceHeader& head
   const mommie::Program& program = compiled.analysis.program;
   if (const auto* missing = mommie::missing_constant(program, instance.constants)) {
     return unfit(instance, "expected a value for its constant " + missing->name +
-                               ", found none of that type; is it another program's source?");
+                               ", found none of that type; is this the source of another program?");
   }
   std::unique_ptr<ProgramWatch> watch{
       new ProgramWatch{header, instance, std::move(source), std::move(compiled.analysis.program)}};

@@ -21,8 +21,8 @@ RefinementGuard::RefinementGuard(const Tables& tables, const std::vector<Princip
     if (is_whole_.back()) continue;
     log_warning("check",
                 "object " + instance.name +
-                    " is not checked while it runs: it needs all its nodes in one process, "
-                    "and a backend that tells what it does and decides its own members");
+                    " is not checked at run time: the check needs all of its nodes in one process, "
+                    "and a backend that reports refinement events and manages its own membership");
   }
 }
 
@@ -50,10 +50,10 @@ Status RefinementGuard::on_durable(PrincipalId node, const NodeOutput& output) {
   if (!violation) return {};
   found_violation_ = true;
   const std::string& trace = tables_.deployment.trace.file;
-  return Error{ErrorCode::Io, "refinement: " + violation->invariant + ": " + violation->message +
-                                  "; " +
-                                  (trace.empty() ? "there is no trace: [trace] file would keep one"
-                                                 : "the traces of the nodes are beside " + trace)};
+  return Error{ErrorCode::Io,
+               "refinement: " + violation->invariant + ": " + violation->message + "; " +
+                   (trace.empty() ? "no trace was recorded; set [trace] file to record one"
+                                  : "the nodes' traces are next to " + trace)};
 }
 
 }  // namespace parley

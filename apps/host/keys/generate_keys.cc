@@ -87,10 +87,11 @@ class KeyGenerator {
   Status agree(PrincipalId self, PrincipalId peer, const SecretBytes& own,
                const SecretBytes& other) {
     if (equal(own.view(), other.view())) return count_kept();
-    return Error{ErrorCode::Configuration,
-                 path(self, pair_secret_file(deployment_, peer)) + " and " +
-                     path(peer, pair_secret_file(deployment_, self)) +
-                     ": expected the same secret, found two; remove the wrong one"};
+    return Error{
+        ErrorCode::Configuration,
+        path(self, pair_secret_file(deployment_, peer)) + " and " +
+            path(peer, pair_secret_file(deployment_, self)) +
+            ": expected the same secret in both files, found different ones; remove the wrong one"};
   }
 
   Status key_pairs(PrincipalId self, const PrincipalSet& peers) {
@@ -128,8 +129,8 @@ class KeyGenerator {
 
   Error lost(PrincipalId owner, const std::string& missing, const std::string& present) const {
     return {ErrorCode::Configuration,
-            path(owner, missing) + ": missing, while " + path(owner, present) +
-                " is there; restore it, or raise [keys] epoch to make all keys anew"};
+            path(owner, missing) + ": missing, although " + path(owner, present) +
+                " exists; restore it, or raise [keys] epoch to replace all keys"};
   }
 
   Result<Bytes> make_key_pair(PrincipalId owner) {
@@ -155,7 +156,7 @@ class KeyGenerator {
     const std::string file = public_key_file(deployment_, owner);
     return Error{ErrorCode::Configuration, path(holder, file) + ": expected the key in " +
                                                path(owner, file) +
-                                               ", found another; remove the wrong one"};
+                                               ", found a different key; remove the wrong one"};
   }
 
   Status count_kept() {
@@ -182,8 +183,9 @@ Result<GeneratedKeys> generate_keys(const Deployment& deployment, const Catalogu
   for (const std::string& mechanism : mechanism_names(deployment)) {
     const AuthenticatorFactory* factory = catalogue.authenticator(mechanism);
     if (factory == nullptr) {
-      return Error{ErrorCode::Configuration, "no authenticator plugin is named '" + mechanism +
-                                                 "'; parley plugins list shows what there is"};
+      return Error{ErrorCode::Configuration,
+                   "no authenticator plugin is named '" + mechanism +
+                       "'; run `parley plugins list` to see the available plugins"};
     }
     Status made = KeyGenerator{deployment, mechanism, *factory, node, keys}.run();
     if (!made) return made.error();

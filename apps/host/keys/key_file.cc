@@ -14,6 +14,7 @@
 
 #include "apps/host/os/replace_file.h"
 #include "core/base/digest.h"
+#include "core/text/text.h"
 
 namespace parley {
 
@@ -59,7 +60,8 @@ Error unfit(const fs::path& path, const std::string& what) {
 Status check_owner(const fs::path& path, const struct stat& facts) {
   const uid_t self = geteuid();
   if (facts.st_uid == self || facts.st_uid == 0 || self == 0) return {};
-  return unfit(path, "expected our own file, found one of user " + std::to_string(facts.st_uid));
+  return unfit(path, "expected a file owned by the current user, found one owned by user " +
+                         std::to_string(facts.st_uid));
 }
 
 Status check_folder(int descriptor, const fs::path& path, mode_t forbidden) {
@@ -67,8 +69,8 @@ Status check_folder(int descriptor, const fs::path& path, mode_t forbidden) {
   if (fstat(descriptor, &facts) != 0) return system_error(path, errno);
   if (Status owner = check_owner(path, facts); !owner) return owner;
   if ((facts.st_mode & forbidden) != 0) {
-    return unfit(path,
-                 "this folder holds keys and others can use it; run: chmod 700 " + path.string());
+    return unfit(path, "this directory holds keys, but other users can access it; run: chmod 700 " +
+                           shell_word(path.string()));
   }
   return {};
 }
@@ -110,7 +112,8 @@ class FolderWalk {
   Result<FileDescriptor> absent_or_error() const {
     if (errno == ENOENT) return FileDescriptor{-1};
     if (errno == ELOOP || errno == ENOTDIR) {
-      return unfit(path_, "expected a folder, found something else; symbolic links are refused");
+      return unfit(path_,
+                   "expected a directory, found another type of file; symbolic links are refused");
     }
     return system_error(path_, errno);
   }
@@ -127,9 +130,10 @@ Status check_file(int descriptor, const fs::path& path, KeyPrivacy privacy) {
   if (Status owner = check_owner(path, facts); !owner) return owner;
   const bool secret = privacy == KeyPrivacy::Secret;
   if ((facts.st_mode & (secret ? 077u : 022u)) != 0) {
-    return unfit(path, std::string{secret ? "this is a secret and others can read or write it"
-                                          : "others can write this key"} +
-                           "; run: chmod " + (secret ? "600 " : "644 ") + path.string());
+    return unfit(
+        path, std::string{secret ? "this file holds a secret, but other users can read or write it"
+                                 : "other users can write this key"} +
+                  "; run: chmod " + (secret ? "600 " : "644 ") + shell_word(path.string()));
   }
   return {};
 }

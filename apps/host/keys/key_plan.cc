@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "core/text/text.h"
+
 namespace parley {
 namespace {
 
@@ -59,7 +61,7 @@ std::string keys_command(const Deployment& deployment, PrincipalId node) {
   for_each_rule(deployment, [&](const AuthenticationRule& rule) {
     if (!rule.scope.line.file.empty()) file = rule.scope.line.file;
   });
-  return "parley keys gen " + file + " --node " + name_of(deployment, node);
+  return "parley keys gen " + shell_word(file) + " --node " + name_of(deployment, node);
 }
 
 }  // namespace parley

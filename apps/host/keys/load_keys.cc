@@ -110,7 +110,7 @@ class KeyLoader {
     std::string message = "node '" + deployment_.principals[self_.value].name +
                           "': " + first_missing_.string() + " is missing";
     if (missing_count_ > 1) {
-      message += " and " + std::to_string(missing_count_ - 1) + " keys more";
+      message += " and " + std::to_string(missing_count_ - 1) + " more keys";
     }
     return {ErrorCode::Configuration, message + "; run: " + keys_command(deployment_, self_)};
   }

@@ -121,14 +121,15 @@ std::string Greeter::objection(const Hello& hello) const {
   if (hello.deployment != deployment_) return "it belongs to another deployment";
   const bool alike = begins_alike(principals_, hello.principals);
   if (!alike || !begins_alike(objects_, hello.objects)) {
-    return std::string{"its file has other "} +
-           (alike ? "objects, with other members or backends" : "[principals]") +
-           ", or in another order; give all nodes the same file, in which new ones come last";
+    return std::string{"its deployment file has different "} +
+           (alike ? "objects, members or backends" : "[principals]") +
+           ", or lists them in another order; give all nodes the same file, and add new entries "
+           "last";
   }
   if (hello.principal.value >= all_of(principals_).count) {
-    return "it is number " + std::to_string(hello.principal.value + 1) +
-           " of [principals], and this node's file has " + std::to_string(principals_.size() - 1) +
-           "; restart this node with the new file";
+    return "it is entry " + std::to_string(hello.principal.value + 1) +
+           " of [principals], but this node's file has only " +
+           std::to_string(principals_.size() - 1) + "; restart this node with the new file";
   }
   return {};
 }

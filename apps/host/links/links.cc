@@ -23,11 +23,11 @@ bool LinkContext::met(PrincipalId peer, std::uint64_t its_incarnation) const {
 void LinkContext::refuse_evidence(PrincipalId peer, const std::string& address) const {
   const std::uint64_t count = ++statistics.refusals.evidence;
   if (!worth_saying(count)) return;
-  log_warning(self_name(), "refused who says to be " + name(peer) + " at " + address +
-                               ": it does not prove it by the keys that this node has. If it is " +
-                               name(peer) +
-                               ", compare what `parley keys show` says on both nodes (" +
-                               std::to_string(count) + " so far)");
+  log_warning(self_name(),
+              "refused a peer that claims to be " + name(peer) + " at " + address +
+                  ": it failed authentication with this node's keys. If it really is " +
+                  name(peer) + ", compare the output of `parley keys show` on both nodes (" +
+                  std::to_string(count) + " so far)");
 }
 
 void LinkContext::refuse_legacy(PrincipalId peer, const std::string& source) const {

@@ -89,7 +89,7 @@ bool IncomingLink::take_messages() {
         }
         [[fallthrough]];
       case LinkParser::Next::Corrupt:
-        return refuse(context_.statistics.refusals.corrupt, "a checksum that does not fit");
+        return refuse(context_.statistics.refusals.corrupt, "a checksum mismatch");
       case LinkParser::Next::Message:
         if (!take(message)) return false;
         completed_ = true;
@@ -144,9 +144,11 @@ bool IncomingLink::take_hello(ByteView message) {
 
 /// Until the other end has answered in its turn it is a stranger.
 bool IncomingLink::answer(const Hello& hello) {
-  if (hello.kind != HelloKind::Dials) return refuse("hello: expected one that dials");
+  if (hello.kind != HelloKind::Dials)
+    return refuse("hello: expected the first message of a handshake");
   if (hello.principal == context_.self) return refuse("hello: it claims to be this node");
-  if (hello.wanted != context_.self) return refuse("hello: it looks for another node here");
+  if (hello.wanted != context_.self)
+    return refuse("hello: it expected another node at this address");
   nonce_ = random_number();
   return write_whole(socket_.fd(), context_.greeter.hello(HelloKind::Answers, hello.principal,
                                                           nonce_, hello.nonce));
@@ -164,7 +166,7 @@ bool IncomingLink::refuse(const std::string& why) {
 bool IncomingLink::refuse(std::uint64_t& counter, const std::string& why) {
   if (worth_saying(++counter)) {
     const std::string who = from_ ? context_.name(*from_) : address_;
-    log_warning(context_.self_name(), "refused what came from " + who + ": " + why + " (" +
+    log_warning(context_.self_name(), "refused a connection from " + who + ": " + why + " (" +
                                           std::to_string(counter) + " so far)");
   }
   return false;
@@ -180,7 +182,7 @@ bool IncomingLink::acknowledge(SteadyClock::time_point now) {
 void IncomingLink::on_timer() {
   LinkRefusals& refusals = context_.statistics.refusals;
   if (!from_) {
-    refuse(refusals.silent, "no hello in time");
+    refuse(refusals.silent, "the handshake timed out");
     return finish();
   }
   const SteadyClock::time_point now = SteadyClock::now();
@@ -191,7 +193,7 @@ void IncomingLink::on_timer() {
   }
   const SteadyClock::time_point deadline = progressed_at_ + context_.patience.frame;
   if (now < deadline) return timer_.start_at(deadline);
-  if (parser_.partial()) refuse(refusals.unfinished, "a frame that does not end");
+  if (parser_.partial()) refuse(refusals.unfinished, "an incomplete frame");
   finish();
 }
 

@@ -118,7 +118,7 @@ void OutgoingLink::on_writable() {
   Bytes opening = context_.greeter.legacy_probe(HelloKind::Dials, peer_);
   append_legacy_notice(opening);
   Writer{opening}.raw(context_.greeter.hello(HelloKind::Dials, peer_, nonce_, 0));
-  if (!write_whole(socket_.fd(), opening)) return retry("the greeting could not be sent");
+  if (!write_whole(socket_.fd(), opening)) return retry("the handshake could not be sent");
   state_ = State::Greeting;
   wait_for(Wait::Answer, context_.patience.silence);
   socket_.await_readable();
@@ -132,7 +132,7 @@ void OutgoingLink::on_readable() {
 void OutgoingLink::read_answer() {
   const std::ptrdiff_t size = read_some(socket_.fd(), parser_.room());
   if (size == -1) return socket_.await_readable();
-  if (size <= 0) return retry("it hung up");
+  if (size <= 0) return retry("it closed the connection");
   parser_.received(static_cast<std::size_t>(size));
   ByteView message;
   const LinkParser::Next next = parser_.next(message);
@@ -147,16 +147,17 @@ void OutgoingLink::take_answer(ByteView message) {
   const Result<SealedHello> sealed = context_.greeter.read(message);
   if (!sealed) return refuse(sealed.error().message);
   const Hello& hello = sealed->hello;
-  if (hello.principal != peer_) return refuse("hello: another node answers there");
+  if (hello.principal != peer_) return refuse("hello: another node answers at that address");
   if (!context_.greeter.proves(*sealed, HelloKind::Answers, nonce_)) {
     context_.refuse_evidence(peer_, context_.address(peer_));
-    return retry("it does not prove who it is");
+    return retry("it failed authentication");
   }
   if (!write_whole(socket_.fd(),
                    context_.greeter.hello(HelloKind::Confirms, peer_, nonce_, hello.nonce))) {
-    return retry("the greeting could not be sent");
+    return retry("the handshake could not be sent");
   }
-  if (!context_.met(peer_, hello.incarnation)) return retry("it is of a life that has ended");
+  if (!context_.met(peer_, hello.incarnation))
+    return retry("the reply came from an earlier incarnation");
   link();
 }
 
@@ -166,7 +167,7 @@ void OutgoingLink::read_acknowledgements() {
   if (size == -1) return socket_.await_readable();
   if (size <= 0) return retry("it closed the link");
   if (std::count(bytes.begin(), bytes.begin() + size, link_acknowledgement) != size) {
-    return retry("it sent what it should not");
+    return retry("it sent unexpected data");
   }
   wait_for(Wait::Keepalive, context_.patience.keepalive());
   socket_.await_readable();
@@ -257,9 +258,11 @@ void OutgoingLink::log_lost(const std::string& why) {
   const std::string& peer = context_.name(peer_);
   if (worth_saying(++hang_ups_)) log_info(self, "lost the link to " + peer + ": " + why);
   if (hang_ups_ != hang_ups_until_said) return;
-  log_warning(self, peer + " hangs up whenever it is greeted. It does so if it knows a later " +
-                        self + ": should another process run under this name, stop that one, " +
-                        "and start this one again");
+  log_warning(self, peer +
+                        " closes the connection after every handshake. It does this if it has seen "
+                        "a newer incarnation of " +
+                        self + ": if another process is running under this name, stop it, " +
+                        "then restart this one");
 }
 
 void OutgoingLink::drop_written() {

@@ -30,17 +30,19 @@ double number(std::uint64_t value) {
 
 void add_information(MetricsText& out, const Tables& tables, PrincipalId self,
                      const ProcessFacts& process) {
-  out.gauge("parley_build_info", "The version that runs.",
+  out.gauge("parley_build_info", "The running version of Parley.",
             {{"version", process.version},
              {"build", process.build},
              {"abi", std::to_string(parley_abi_major) + "." + std::to_string(parley_abi_minor)}},
             1);
-  out.gauge("parley_node_info", "Which node of which deployment this is.",
+  out.gauge("parley_node_info", "The names of this node and its deployment.",
             {{"node", tables.deployment.principals[self.value].name},
              {"deployment", tables.deployment.name}},
             1);
-  out.gauge("parley_config_hash_info", "Digest of the deployment; differs where files differ.",
-            {{"hash", process.config_hash}}, 1);
+  out.gauge(
+      "parley_config_hash_info",
+      "Digest of the deployment; nodes with different deployment files have different digests.",
+      {{"hash", process.config_hash}}, 1);
   for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_COMPONENT; ++kind) {
     for (const Plugin* plugin : tables.catalogue->of_kind(static_cast<parley_kind>(kind))) {
       out.gauge("parley_plugin_info", "The plugins that are loaded.",
@@ -54,19 +56,20 @@ void add_information(MetricsText& out, const Tables& tables, PrincipalId self,
 
 void add_steps(MetricsText& out, const DriverStatistics& driver) {
   for (std::size_t i = 0; i < input_words.size(); ++i) {
-    out.counter("parley_inputs_total", "Steps of the node, by what caused them.",
+    out.counter("parley_inputs_total", "Steps executed by the node, by cause.",
                 {{"input", input_words[i]}}, number(driver.inputs[i]));
   }
   const std::pair<const char*, std::uint64_t> effects[] = {
       {"persist", driver.persists}, {"send", driver.sends},     {"timer", driver.timer_changes},
       {"reply", driver.replies},    {"decide", driver.decides}, {"draw", driver.draws}};
   for (const auto& [word, count] : effects) {
-    out.counter("parley_effects_total", "What the node's steps did.", {{"effect", word}},
+    out.counter("parley_effects_total", "Effects produced by the node's steps.", {{"effect", word}},
                 number(count));
   }
-  out.counter("parley_requests_expired_total", "Requests that nothing answered in time.", {},
+  out.counter("parley_requests_expired_total", "Requests that timed out without a reply.", {},
               number(driver.requests_expired));
-  out.histogram("parley_step_seconds", "Time of one step, of every 64th.", driver.step_seconds);
+  out.histogram("parley_step_seconds", "Duration of one step, sampled every 64th step.",
+                driver.step_seconds);
   out.histogram("parley_fsync_seconds", "Time to append one batch to the store and sync it.",
                 driver.commit_seconds);
 }
@@ -142,13 +145,13 @@ constexpr LinkMetric link_metrics[] = {
      &LinkCounters::dropped_queue_full},
     {"parley_link_oversize_drops_total", "Frames dropped because they are too long for the link.",
      &LinkCounters::dropped_too_long},
-    {"parley_link_connects_total", "Links made to a peer.", &LinkCounters::connects},
+    {"parley_link_connects_total", "Connections established to a peer.", &LinkCounters::connects},
     {"parley_link_connect_failures_total", "Links to a peer that failed or were lost.",
      &LinkCounters::connect_failures},
-    {"parley_link_redials_total", "Connections to a peer given up because they delivered nothing.",
+    {"parley_link_redials_total",
+     "Connections to a peer that were closed because they delivered nothing.",
      &LinkCounters::redials},
-    {"parley_link_peer_restarts_total", "New incarnations seen of a peer.",
-     &LinkCounters::restarts},
+    {"parley_link_peer_restarts_total", "Observed restarts of a peer.", &LinkCounters::restarts},
 };
 
 void add_links(MetricsText& out, const Tables& tables, PrincipalId self, const Links& links) {
@@ -174,7 +177,7 @@ void add_links(MetricsText& out, const Tables& tables, PrincipalId self, const L
                   number(statistics.peers[peer].*metric.value));
     });
   }
-  out.gauge("parley_link_queue_bytes", "Bytes that wait for all links.", {},
+  out.gauge("parley_link_queue_bytes", "Bytes queued on all links.", {},
             sum_of(&LinkCounters::queue_bytes));
   std::uint64_t up = 0;
   each_peer([&](std::uint32_t peer, const std::string&) {
@@ -202,7 +205,7 @@ std::string NodeService::metrics() const {
   out.gauge("parley_ready", "1 when the node can serve.", {}, unready_because().empty() ? 1 : 0);
   health_.add_metrics(out);
   add_steps(out, driver);
-  out.gauge("parley_requests_pending", "Requests that wait for an answer.", {},
+  out.gauge("parley_requests_pending", "Requests waiting for a reply.", {},
             static_cast<double>(driver_.requests_count()));
   out.gauge("parley_timers_pending", "Timers that are set.", {},
             static_cast<double>(driver_.timers_count()));
@@ -213,13 +216,13 @@ std::string NodeService::metrics() const {
   for (const InstanceRoute& route : tables_.instances) {
     const auto* role = dynamic_cast<const RoleMachine*>(driver_.node().machine(route.id));
     if (role == nullptr) continue;
-    out.gauge("parley_program_known_records", "Records that are KNOWN to a program.",
+    out.gauge("parley_program_known_records", "Records in a program's KNOWN set.",
               {{"instance", route.name}}, number(role->known_count()));
   }
   if (const ProgramGuard* programs = driver_.programs()) {
     for (const auto& [instance, count] : programs->violations()) {
       out.counter("parley_conformance_violations_total",
-                  "Programs that did something else than their source says.",
+                  "Programs whose behaviour differed from their source.",
                   {{"instance", instance_word(tables_, instance)}}, number(count));
     }
   }

@@ -31,7 +31,7 @@ std::optional<HttpResponse> NodeService::refusal_of(const HttpRequest& request,
   const bool is_program = request.path.starts_with(programs_prefix);
   if (!is_program && !request.path.starts_with(objects_prefix)) return std::nullopt;
   const std::string what = is_program ? "programs" : "objects";
-  if (!loopback) return json_failure(403, what + " are served to this machine alone");
+  if (!loopback) return json_failure(403, what + " are served only to clients on this machine");
   // A page from anywhere, open in a browser here, also calls from this machine.
   if (request.origin || !names_loopback(request.host)) {
     return json_failure(403, what +
@@ -60,9 +60,9 @@ void NodeService::handle_trusted(const HttpRequest& request, HttpListener::Respo
   const bool reads = request.method == "GET";
   const bool known =
       request.path == "/metrics" || request.path == "/healthz" || request.path == "/readyz";
-  if (!known) return respond(json_failure(404, "there is nothing here"));
+  if (!known) return respond(json_failure(404, "no such path"));
   if (!reads) {
-    HttpResponse response = json_failure(405, "only GET is answered here");
+    HttpResponse response = json_failure(405, "this path supports only GET");
     response.allow = "GET";
     return respond(response);
   }
@@ -94,7 +94,7 @@ void NodeService::serve_object(const HttpRequest& request, std::string_view rest
         404, "expected /objects/NAME/pull, invoke, push, members or state of a known object"));
   }
   if (request.method != "POST" && !(manages && request.method == "GET")) {
-    HttpResponse response = json_failure(405, "calls to an object are POSTs");
+    HttpResponse response = json_failure(405, "calls to an object must use POST");
     response.allow = manages ? "GET, POST" : "POST";
     return respond(response);
   }
@@ -153,8 +153,8 @@ void NodeService::serve_members(const InstanceRoute& instance, const HttpRequest
 void NodeService::serve_state(const InstanceRoute& instance, const HttpRequest& request,
                               HttpListener::Respond respond) {
   if (!has_whole_state(tables_, instance)) {
-    return respond(json_failure(
-        501, "the backend of object " + instance.name + " keeps no log of the whole object"));
+    return respond(json_failure(501, "the backend of object " + instance.name +
+                                         " does not keep a single log for the whole object"));
   }
   if (request.method == "GET") {
     return read_object_state(tables_, driver_, instance, std::move(respond));

@@ -68,14 +68,14 @@ std::optional<Branch> read_branch(std::string_view query) {
 
 Result<Bytes> read_method(const Object& object, std::string_view words) {
   if (auto method = object.parse_method(words)) return *std::move(method);
-  return Error{ErrorCode::BadSource, "the object does not understand the method"};
+  return Error{ErrorCode::BadSource, "the object does not recognize the method"};
 }
 
 Result<ObjectCall> read_pull(const Object& object, std::string_view query, std::string_view words) {
   PullCall call{.with_state = true};
   if (!query.empty()) {
     if (query != "state=0" && query != "state=1") {
-      return wrong("after the '?' of a pull state=0 or state=1", query);
+      return wrong("state=0 or state=1 as the query of a pull", query);
     }
     call.with_state = query == "state=1";
   }
@@ -101,7 +101,7 @@ Result<ObjectCall> read_object_call(const Object& object, PortId port, std::stri
   const std::string_view words = without_line_end(body);
   if (port == port_pull) return read_pull(object, query, words);
   const std::optional<Branch> branch = read_branch(query);
-  if (!branch) return wrong("?branch=N, the branch that a pull answered", query);
+  if (!branch) return wrong("?branch=N, where N is the branch that a pull returned", query);
   if (port == port_push) {
     if (!words.empty()) return wrong("no body: a push commits what was invoked", words);
     return ObjectCall{port, encode_call(PushCall{*branch})};
@@ -118,9 +118,9 @@ HttpResponse json_failure(int status, std::string_view why) {
 HttpResponse outcome_response(const Object& object, PortId port, bool answers_value,
                               const std::optional<SharedBytes>& value,
                               const std::function<std::string(PrincipalId)>& name_of) {
-  if (!value) return json_failure(504, "no answer in time; the outcome is unknown");
+  if (!value) return json_failure(504, "the request timed out; the outcome is unknown");
   const std::optional<Outcome> outcome = decode_outcome(*value);
-  if (!outcome) return json_failure(500, "the backend's answer is no outcome");
+  if (!outcome) return json_failure(500, "the backend's reply is malformed");
   const bool ok = outcome->kind == OutcomeKind::Ok;
   std::string body = std::string{"{\"kind\":\""} + kind_word(outcome->kind) + '"';
   // Text, because many readers of JSON round numbers of more than 53 bits.

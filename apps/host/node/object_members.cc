@@ -83,7 +83,7 @@ void ObjectMembers::tell(const InstanceRoute& instance, Respond respond) {
                       [this, &instance, respond = std::move(respond)](const auto& answer) {
                         respond(answer
                                     ? members_response(instance, latest_members(instance, *answer))
-                                    : json_failure(503, "the configuration does not answer"));
+                                    : json_failure(503, "the configuration master did not reply"));
                       });
   }
   const auto tell_own = [this, &instance, respond] {
@@ -100,14 +100,15 @@ void ObjectMembers::change(const InstanceRoute& instance, const MemberChange& ch
         *master, {.instance = instance.id},
         [this, &instance, master, change, respond = std::move(respond)](const auto& answer) {
           if (!answer) {
-            return respond(json_failure(503, "the configuration does not answer; no change"));
+            return respond(
+                json_failure(503, "the configuration master did not reply; nothing was changed"));
           }
           propose(instance, *master, change, *answer, respond);
         });
   }
   if (!changes_its_members(tables_, instance)) {
     return respond(json_failure(
-        501, "the backend of object " + instance.name + " keeps the members of the deployment"));
+        501, "the backend of object " + instance.name + " does not support membership changes"));
   }
   at_leader(instance, respond,
             [this, &instance, change, respond] { change_in_log(instance, change, respond); });
@@ -160,24 +161,25 @@ void ObjectMembers::propose(const InstanceRoute& instance, const Wire& master,
   if (next->epoch == now.epoch) return respond(members_response(instance, now));
   // Until it is completed, not every member has what earlier ones committed.
   if (latest.completed != now.epoch) {
-    return respond(json_failure(409, "the change of members before this one is under way"));
+    return respond(json_failure(409, "the previous membership change is still in progress"));
   }
-  ask_master(master,
-             {.kind = ConfigurationCallKind::Propose,
-              .instance = instance.id,
-              .epoch = now.epoch,
-              .order = next->order,
-              .learners = next->learners.members()},
-             [this, &instance, wanted = *next, respond = std::move(respond)](const auto& answer) {
-               if (!answer) {
-                 return respond(json_failure(504, "no answer in time; the outcome is unknown"));
-               }
-               const Membership decided = latest_members(instance, *answer);
-               if (decided.epoch != wanted.epoch || decided.order != wanted.order) {
-                 return respond(json_failure(409, "another change of members came first"));
-               }
-               respond(members_response(instance, decided));
-             });
+  ask_master(
+      master,
+      {.kind = ConfigurationCallKind::Propose,
+       .instance = instance.id,
+       .epoch = now.epoch,
+       .order = next->order,
+       .learners = next->learners.members()},
+      [this, &instance, wanted = *next, respond = std::move(respond)](const auto& answer) {
+        if (!answer) {
+          return respond(json_failure(504, "the request timed out; the outcome is unknown"));
+        }
+        const Membership decided = latest_members(instance, *answer);
+        if (decided.epoch != wanted.epoch || decided.order != wanted.order) {
+          return respond(json_failure(409, "a concurrent membership change was committed first"));
+        }
+        respond(members_response(instance, decided));
+      });
 }
 
 void ObjectMembers::ask_master(const Wire& master, const ConfigurationCall& call, Decided decided) {

@@ -75,7 +75,7 @@ void read_object_state(const Tables& tables, Driver& driver, const InstanceRoute
 void write_object_state(const Tables& tables, Driver& driver, const InstanceRoute& instance,
                         std::string_view piece, std::function<void(HttpResponse)> respond) {
   const std::optional<StatePiece> decoded = decode_state_piece(view_of(piece));
-  if (!decoded) return respond(json_failure(400, "expected a piece of a state"));
+  if (!decoded) return respond(json_failure(400, "expected a chunk of an object's state"));
   std::make_shared<Attempt>(tables, driver, instance.id, replace_state_method(*decoded),
                             std::move(respond))
       ->run();

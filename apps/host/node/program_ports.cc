@@ -18,6 +18,7 @@
 #include "core/kernel/evidence.h"
 #include "core/kernel/upcall.h"
 #include "core/text/json_writer.h"
+#include "core/text/text.h"
 #include "oracle/hierarchy/hierarchy_route.h"
 #include "oracle/hierarchy/map.h"
 #include "oracle/hierarchy/notes.h"
@@ -38,17 +39,17 @@ const char* name_at(const std::vector<const char*>& names, PortId port) {
 }
 
 HttpResponse input_response(const std::optional<SharedBytes>& value) {
-  if (!value) return json_failure(504, "no transition takes it yet; it may still be taken");
+  if (!value) return json_failure(504, "no transition has consumed the input yet; one still may");
   const std::uint8_t answer = value->size() == 1 ? value->view().front() : 0xFF;
   switch (static_cast<InputAnswer>(answer)) {
     case InputAnswer::Taken:
       return {.content_type = "application/json", .body = "{\"taken\":true}\n"};
     case InputAnswer::Malformed:
-      return json_failure(400, "the program declares no such input, or takes none so large");
+      return json_failure(400, "the program declares no such input, or the input is too large");
     case InputAnswer::Refused:
-      return json_failure(503, "too many inputs wait, or too much is KNOWN");
+      return json_failure(503, "too many inputs are waiting, or the KNOWN set is full");
   }
-  return json_failure(500, "the program's answer is none");
+  return json_failure(500, "the program's reply is malformed");
 }
 
 }  // namespace
@@ -122,26 +123,25 @@ void ProgramPorts::warn(Played& played, const Note& note) {
   std::string what;
   if (note.declaration == &properties_notes::not_admitted) {
     what = "is not admitted: " + std::string{reason_of(static_cast<Misfit>(note.values[1]))} +
-           " than those who are there";
+           " (compared with the current members)";
   } else if (note.declaration == &properties_notes::stranger) {
-    what = "takes no tokens of " + principals_[note.values[0]] +
-           ", whose protocols, [[topology]], `component` or principals are others";
+    what = "ignores tokens from " + principals_[note.values[0]] +
+           ", which has different protocols, [[topology]], `component` or principals";
   } else if (note.declaration == &properties_notes::stuck) {
-    what = "leads an entity that has not heard all its members for " +
+    what = "leads an entity in which some members have not responded for " +
            std::to_string(note.values[1]) +
-           " periods: see whether they are up and reach each other";
+           " periods: check that they are up and can reach each other";
   } else if (note.declaration == &properties_notes::lags) {
     const ProgramFactory& program = program_of(*played.route);
-    what = "has followed for " + std::to_string(note.values[2]) +
-           " heartbeats and is no full member: a condition does not hold of " +
+    what = "has been a candidate for " + std::to_string(note.values[2]) +
+           " heartbeats and is still not a full member; a condition does not hold in protocol " +
            properties::conditions_of(program.protocols()[note.values[1]]->name(), program.source());
   } else if (note.declaration == &properties_notes::forgotten) {
-    what =
-        "knows map " + std::to_string(note.values[0]) +
-        ", and the Oracle only earlier ones: its data was lost. Stop all nodes, remove what this "
-        "program stored, then start them";
+    what = "has membership map " + std::to_string(note.values[0]) +
+           ", but the Oracle has only older ones, so the Oracle's data was lost. Stop all nodes, "
+           "remove what this program stored, then start them";
   } else if (note.declaration == &properties_notes::silent) {
-    what = "stands still: the Oracle has not answered for a lease";
+    what = "is paused: the Oracle has not replied for a whole lease period";
   } else if (note.declaration == &properties_notes::detour) {
     what = "cannot reach " + principals_[note.values[0]] + " directly and sends through " +
            principals_[note.values[1]];
@@ -210,9 +210,10 @@ void ProgramPorts::keep_evidence(const NodeOutput::Told& told) {
   std::error_code unmade;  // Then the file cannot be written, which is said.
   std::filesystem::create_directories(folder, unmade);
   const Status kept = replace_file(file, told.value);
-  log_warning(node, "'" + issuer + "' said two things where AUDIT " + evidence->audit + " of '" +
-                        evidence->instance + "' allows one; " +
-                        (kept ? "parley verify evidence FILE " + file.string()
+  log_warning(node, "'" + issuer + "' equivocated: it issued two statements where AUDIT " +
+                        evidence->audit + " of '" + evidence->instance + "' allows one; " +
+                        (kept ? "check the proof with: parley verify evidence FILE " +
+                                    shell_word(file.string())
                               : "the evidence is lost: " + kept.error().message));
   if (Played* played = this->played(told.instance)) add_event(*played, "evidence", file.string());
 }
@@ -280,7 +281,7 @@ void ProgramPorts::submit(const InstanceRoute& instance, const std::string& word
   const Played& played = *this->played(instance.id);
   if (played.protocols) return submit_to_protocols(played, words, std::move(respond));
   if (played.declared == nullptr) {
-    return respond(json_failure(501, "the program has no source, so nobody knows its words"));
+    return respond(json_failure(501, "the program has no source, so its text syntax is unknown"));
   }
   Diagnostics faults;
   const SourceText text{"input", words};

@@ -21,7 +21,7 @@ const char* describe_finding(recovery::Finding finding) {
     case recovery::Finding::OtherStore:
       return "it is empty or was replaced";
     case recovery::Finding::OlderStart:
-      return "it is a copy from before a later start";
+      return "it is an outdated copy from before a later start";
     default:
       return "its log lacks records that were acknowledged";
   }
@@ -47,7 +47,7 @@ void RecoveryMonitor::flush() {
 std::string RecoveryMonitor::describe_loss(const RecoveryGuard::Loss& loss) const {
   const std::string directory = (std::filesystem::path{tables_.deployment.data_dir} / name(self_));
   if (!loss.reporter) return directory + ": an earlier start found that this directory lost data";
-  return fmt::format("{}: this is not the directory that {} remembers: {}", directory,
+  return fmt::format("{}: this is not the directory that {} last saw this node use: {}", directory,
                      name(*loss.reporter), describe_finding(loss.finding));
 }
 
@@ -106,7 +106,7 @@ void RecoveryMonitor::watch_instance(const InstanceRoute& route) {
   log_warning(name(self_),
               fmt::format("object {}: still recovering after {:.0f} s. Recovery needs an intact "
                           "majority without this node, or answers from all other members. If they "
-                          "are lost for good, see `parley objects salvage`",
+                          "are permanently lost, see `parley objects salvage`",
                           route.name, took.count()));
 }
 
@@ -115,12 +115,13 @@ void RecoveryMonitor::watch_peers(const RecoveryGuard& guard) {
     RecoveryGuard::StalePeer& logged = logged_peers_[peer];
     if (logged.token == stale.token && logged.has_voted == stale.has_voted) continue;
     logged = stale;
-    const std::string what = fmt::format("{} does not have the directory that it had: {}",
+    const std::string what = fmt::format("{} is not running on its previous data directory: {}",
                                          name(peer), describe_finding(stale.finding));
     if (stale.has_voted) {
-      log_error(name(self_), what +
-                                 ". It has voted since, while no running node could know; "
-                                 "writes that it acknowledged may be missing from the cluster");
+      log_error(name(self_),
+                what +
+                    ". It has voted since then, before any running node could detect this; writes "
+                    "that it acknowledged may be missing from the cluster");
     } else {
       log_warning(name(self_), what);
     }
@@ -167,7 +168,7 @@ void RecoveryMonitor::add_metrics(MetricsText& out) const {
                                                      {"damaged", stores_.faults().damaged},
                                                      {"rolled_back", rolled_back ? 1 : 0}};
   for (const auto& [kind, count] : faults) {
-    out.counter("parley_store_faults_total", "Faults found in the node's stores in this start.",
+    out.counter("parley_store_faults_total", "Faults found in the node's stores since it started.",
                 {{"kind", kind}}, count);
   }
 }

@@ -259,7 +259,8 @@ void ReplicaSupervisors::add_metrics(MetricsText& out) const {
           const std::optional<std::uint64_t> used = each.engine().memory_used();
           return each.has_quota() && used ? Value{static_cast<double>(*used)} : Value{};
         });
-  gauge("parley_kv_memory_quota_bytes", "Writes that grow the state past this are refused.",
+  gauge("parley_kv_memory_quota_bytes",
+        "The memory quota; writes that grow the state past it are refused.",
         [](const ReplicaSupervisor& each) {
           const std::uint64_t quota = each.engine().memory_quota();
           return quota == no_memory_quota ? Value{} : Value{static_cast<double>(quota)};

@@ -47,8 +47,8 @@ void Acceptor::on_readable() {
   if (fd == -1) return socket_.await_readable();
   // The connection goes on waiting, so the socket would be readable at once.
   if (worth_saying(++failures_)) {
-    log_warning(who_, "no descriptor or memory left for new connections at " + address() + " (" +
-                          std::to_string(failures_) + " times so far)");
+    log_warning(who_, "no file descriptors or memory left for new connections at " + address() +
+                          " (" + std::to_string(failures_) + " times so far)");
   }
   retry_.start_after(retry_delay);
 }

@@ -113,12 +113,12 @@ void MetricsText::histogram(const std::string& name, const char* help,
 }
 
 void MetricsText::process() {
-  gauge("process_start_time_seconds", "When the process started, since the epoch.", {},
-        start_time());
-  counter("process_cpu_seconds_total", "Processor time used.", {}, processor_seconds());
+  gauge("process_start_time_seconds", "Start time of the process, in seconds since the Unix epoch.",
+        {}, start_time());
+  counter("process_cpu_seconds_total", "CPU time used.", {}, processor_seconds());
   gauge("process_resident_memory_bytes", "Memory in use.", {}, resident_bytes());
   gauge("process_open_fds", "Open file descriptors.", {}, open_descriptors());
-  gauge("process_max_fds", "Most file descriptors that may be open.", {}, descriptors_max());
+  gauge("process_max_fds", "Maximum number of open file descriptors.", {}, descriptors_max());
 }
 
 std::string MetricsText::text() const {

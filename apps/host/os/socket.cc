@@ -17,7 +17,7 @@ namespace {
 Error failed(const std::string& what, const SocketAddress& address) {
   const int error = errno;
   std::string message = what + " " + address.text() + ": " + std::strerror(error);
-  if (error == EADDRINUSE) message += "; another process listens there";
+  if (error == EADDRINUSE) message += "; another process is listening on that address";
   return {ErrorCode::Io, std::move(message)};
 }
 

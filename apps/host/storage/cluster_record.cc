@@ -10,6 +10,7 @@
 #include "apps/host/keys/list_keys.h"
 #include "apps/host/os/log.h"
 #include "apps/host/os/replace_file.h"
+#include "core/text/text.h"
 #include "oracle/hierarchy/hierarchy_route.h"
 
 namespace parley {
@@ -45,8 +46,8 @@ std::optional<std::string> take_value(std::string_view& rest, std::string_view b
 Error unfit(const std::filesystem::path& directory, const std::string& why) {
   return {ErrorCode::Configuration,
           directory.string() + ": " + why +
-              "; point data_dir elsewhere, or move the old data away: mv '" + directory.string() +
-              "' '" + directory.string() + ".old'"};
+              "; point data_dir elsewhere, or move the old data away: mv " +
+              shell_word(directory.string()) + ' ' + shell_word(directory.string() + ".old")};
 }
 
 /// What was written under another deployment can be carried over.
@@ -55,14 +56,16 @@ Error unfit_but_portable(const std::filesystem::path& directory, const std::stri
   const std::string words = ' ' + object + ' ' + object + ".state";
   Error error = unfit(directory, why);
   error.message +=
-      "\nTo carry the data over, with the deployment file that wrote it and then with "
-      "this one:\n  parley objects export OLD.toml" +
+      "\n"
+      "To migrate the data, export it with the deployment file that wrote it, then import it with "
+      "this one:\n"
+      "  parley objects export OLD.toml" +
       words + "\n  parley objects import NEW.toml" + words;
   return error;
 }
 
 std::string in_words(const ClusterRecord::Written& object) {
-  return object.type + " by " + object.backend + " in " + object.store;
+  return object.type + " with backend " + object.backend + " and store " + object.store;
 }
 
 std::optional<std::uint16_t> take_number(std::string_view& rest, std::string_view before) {
@@ -126,14 +129,15 @@ bool same_secrets(const ClusterRecord& wanted, const ClusterRecord& found) {
 std::string misread_because(const ClusterRecord::Written& wanted,
                             const ClusterRecord::Written& written) {
   if (wanted.instance != written.instance) {
-    return "expected number " + std::to_string(wanted.instance) +
-           " of the deployment, found number " + std::to_string(written.instance) +
-           "; objects keep their order, and new ones come last (behind one that the file "
-           "leaves out, too: write that out where it was, see parley config show)";
+    return "expected object number " + std::to_string(wanted.instance) +
+           " as in the deployment file, found number " + std::to_string(written.instance) +
+           "; keep the objects in their order and add new ones last (also after an implicitly "
+           "added object: declare that one explicitly in its old position, see `parley config "
+           "show`)";
   }
   if (wanted.members == written.members) return {};
-  return "expected to begin with members " + wanted.members + ", found " + written.members +
-         "; leave `members` as it was: parley objects members changes who they are";
+  return "expected initial members " + wanted.members + ", found " + written.members +
+         "; restore the previous `members`, and change membership with `parley objects members`";
 }
 
 /// The object whose data the wanted one would find, because it has its number; null: none.
@@ -171,14 +175,16 @@ Status check_owner(const std::filesystem::path& directory, const ClusterRecord& 
                         "expected data written with one of this node's keys, found data of "
                         "another cluster whose deployment has the same name");
     error.message +=
-        "\nIf it is this cluster's, and all keys were replaced since the last start: take the "
-        "line 'fingerprints' out of " +
+        "\n"
+        "If the data does belong to this cluster and all keys were replaced since the last start, "
+        "remove the line 'fingerprints' from " +
         (directory / file_name).string();
     return error;
   }
   if (continues(wanted.principals, found.principals)) return {};
   return unfit(directory, "expected principals " + wanted.principals + ", found " +
-                              found.principals + "; they keep their order, and new ones come last");
+                              found.principals +
+                              "; keep the principals in their order and add new ones last");
 }
 
 std::optional<std::string> read_record_file(const std::filesystem::path& path) {
@@ -201,9 +207,9 @@ Result<ClusterRecord> merged_record(const std::filesystem::path& directory,
     const std::string* before = predecessor_of(name, object, *found);
     if (before == nullptr) continue;
     return unfit(directory, "object " + name +
-                                ": expected a number of its own, found the data of " + *before +
+                                ": expected an unused object number, found the data of " + *before +
                                 " under number " + std::to_string(object.instance) + "; keep " +
-                                *before + " in its place: new ones come last");
+                                *before + " in its position and add new objects last");
   }
   for (const auto& [name, written] : found->objects) {
     const auto object = wanted.objects.find(name);
@@ -319,13 +325,14 @@ Result<ClusterRecord> claim_directory(const std::filesystem::path& directory,
   if (text) {
     kept = merged_record(directory, wanted, *text);
   } else if (holds_data(directory)) {
-    kept = unfit(directory,
-                 std::string{"there is data, but no "} + file_name + " that says whose it is");
+    kept = unfit(directory, std::string{"the directory holds data, but no "} + file_name +
+                                " that identifies its owner");
   }
   if (!kept && spare && spare != text) {
     if (Result<ClusterRecord> restored = merged_record(directory, wanted, *spare)) {
-      log_warning(wanted.node, (directory / file_name).string() +
-                                   " is damaged or missing, and is restored from its spare copy");
+      log_warning(wanted.node,
+                  (directory / file_name).string() +
+                      " was damaged or missing, and has been restored from its spare copy");
       kept = std::move(restored);
     }
   }

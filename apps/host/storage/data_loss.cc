@@ -31,16 +31,16 @@ std::string steps_to_replace_member(const std::string& object, const std::string
 std::string steps_to_rebuild(const std::string& object, const std::string& node) {
   return fmt::format(
       "  2. Otherwise keep {1} stopped. The other members serve as long as a majority runs.\n"
-      "  3. The members of {0} are fixed, so only a new cluster has {1} again: stop the clients, "
-      "copy the data out (parley objects export FILE {0} {0}.state, or with a client where the "
-      "backend has no export), stop all nodes, move every node's directory away, start all nodes, "
-      "and copy the data in (parley objects import FILE {0} {0}.state, or with the client).",
+      "  3. The members of {0} are fixed, so {1} can only rejoin in a new cluster: stop the "
+      "clients, copy the data out (parley objects export FILE {0} {0}.state, or with a client if "
+      "the backend has no export), stop all nodes, move every node's directory away, start all "
+      "nodes, and copy the data in (parley objects import FILE {0} {0}.state, or with the client).",
       object, node);
 }
 
 std::string steps_to_salvage(const std::string& object, const std::string& node) {
   return fmt::format(
-      "  2. Otherwise restore a backup, or keep what is intact:\n"
+      "  2. Otherwise restore a backup, or salvage what is intact:\n"
       "     parley objects salvage FILE {0} DATA_DIR/{1} {0}.state\n"
       "     mv DATA_DIR/{1} DATA_DIR/{1}.old\n"
       "     parley objects import FILE {0} {0}.state",
@@ -50,8 +50,8 @@ std::string steps_to_salvage(const std::string& object, const std::string& node)
 std::string steps_to_restart_program(const std::string& program, const std::string& node) {
   return fmt::format(
       "  2. Otherwise keep {1} stopped; {0} treats it as crashed.\n"
-      "  3. To begin again from nothing, stop all nodes of {0}, move their directories away, and "
-      "start them.",
+      "  3. To restart with an empty state, stop all nodes of {0}, move their directories away, "
+      "and start them.",
       program, node);
 }
 
@@ -100,8 +100,8 @@ std::optional<std::string> manual_recovery_steps(const Tables& tables, Principal
     return fmt::format(
         "{0} has lost data that it may have acknowledged, and must not vote: {1}.\n"
         "  1. If the directory that {0} last ran with still exists (a volume that is not mounted, "
-        "for example), put it back. A backup is older, and does not do for a member of a "
-        "cluster.\n{2}",
+        "for example), put it back. Do not use a backup: it is too old for a member of a cluster.\n"
+        "{2}",
         node, why, steps);
   };
   for (const InstanceRoute* route : recovery::guarded_objects(tables, self)) {

@@ -27,7 +27,8 @@ Result<int> lock_directory(const std::filesystem::path& directory) {
   if (fd < 0) return Error{ErrorCode::Io, path.string() + ": " + std::strerror(errno)};
   if (::flock(fd, LOCK_EX | LOCK_NB) == 0) return fd;
   ::close(fd);
-  return Error{ErrorCode::Io, directory.string() + ": another process runs this node"};
+  return Error{ErrorCode::Io,
+               directory.string() + ": another process is already running this node"};
 }
 
 /// No object has this number: here the host keeps the store's own.
@@ -92,7 +93,7 @@ Result<std::size_t> Stores::open_store(const InstanceRoute& instance) {
     if (stores_[i].use.config == instance.store.config) return i;
     return Error{ErrorCode::Configuration, "[[object]] " + instance.name + ": store " +
                                                instance.store.name +
-                                               " has other settings in another object"};
+                                               " is configured differently in another object"};
   }
   const StoreFactory* factory = tables_.catalogue->store(instance.store.name);
   const std::filesystem::path place = directory_ / instance.store.name;
@@ -118,9 +119,10 @@ Result<std::unique_ptr<Store>> Stores::open_checked(const StoreFactory& factory,
   } else if (report->condition == StoreReport::Condition::TornTail || repairs_tail) {
     if (Status noted = note_loss(DataLoss::LastAppend); !noted) return noted.error();
     ++faults_.torn_tails;
-    log_warning(record_.node, report->detail +
-                                  "; the incomplete last append is cut off, and "
-                                  "treated as possibly acknowledged");
+    log_warning(
+        record_.node,
+        report->detail +
+            "; the incomplete last append is truncated, and treated as possibly acknowledged");
   }
   if (repairs_tail) {
     const auto repaired = factory.open_damaged(directory_ / use.name, use.config);
@@ -216,7 +218,9 @@ Status Stores::write(std::span<const StoreChange> changes, bool with_guard) {
   for (Opened& opened : stores_) opened.touched = false;
   while (!changes.empty()) {
     const std::optional<std::size_t> place = place_of(changes.front().instance);
-    if (!place) return Error{ErrorCode::Io, "a machine writes, but its node has no store"};
+    if (!place)
+      return Error{ErrorCode::Io,
+                   "an object or program writes to storage, but its node has no store"};
     // Runs of one store go to it in one call.
     std::size_t count = 1;
     while (count < changes.size() && place_of(changes[count].instance) == place) ++count;

@@ -35,13 +35,14 @@ void PortMetrics::add_to(MetricsText& out, std::size_t connections) const {
                 static_cast<double>(count));
   }
   for (std::size_t i = 0; i < errors_.size(); ++i) {
-    out.counter("parley_resp_errors_total", "Errors told to clients, by kind.",
+    out.counter("parley_resp_errors_total", "Error replies sent to clients, by kind.",
                 {{"kind", error_kind_words[i]}}, static_cast<double>(errors_[i]));
   }
-  out.counter("parley_kv_oom_total", "Writes of this node's clients that the quota refused.", {},
+  out.counter("parley_kv_oom_total",
+              "Writes from this node's clients that were refused by the memory quota.", {},
               static_cast<double>(out_of_memory_total_));
   out.histogram("parley_resp_command_seconds",
-                "From the submission of a command, or of a batch, to its answer.", call_seconds_);
+                "Time from the submission of a command or batch to its reply.", call_seconds_);
 }
 
 }  // namespace parley::resp

@@ -313,9 +313,8 @@ Result<std::unique_ptr<ClientPort>> make_resp_port(const ClientPortParts& parts)
                   .password = *std::move(password)};
   if (facts.commands.names().empty()) {
     return Error{ErrorCode::Configuration,
-                 "[resp] object: expected an object that answers "
-                 "COMMAND, found '" +
-                     entry.name + "' of type " + entry.object.name};
+                 "[resp] object: expected an object that supports COMMAND, found '" + entry.name +
+                     "' of type " + entry.object.name};
   }
   return std::unique_ptr<ClientPort>{std::make_unique<RespPort>(
       parts, instance->id, std::move(facts), std::move(tls), std::move(empty))};

@@ -52,7 +52,8 @@ Status make_missing_keys(const OpenedDeployment& opened) {
       generate_keys(opened.deployment, *opened.catalogue, std::nullopt);
   if (!generated) return generated.error();
   if (const std::size_t count = generated.value().made.size(); count > 0) {
-    fmt::print(stderr, "made {} missing key files in {}/keys\n", count, opened.deployment.data_dir);
+    fmt::print(stderr, "generated {} missing key files in {}/keys\n", count,
+               opened.deployment.data_dir);
   }
   return {};
 }

@@ -107,13 +107,13 @@ std::string reason_of(const HttpAnswer& answer) {
   if (const std::string error = text_in(answer, "error"); !error.empty()) return error;
   const std::string kind = text_in(answer, "kind");
   const std::string owner = text_in(answer, "owner");
-  if (kind == "no_quorum") return "too few of its members answer";
+  if (kind == "no_quorum") return "too few of its members respond";
   if (kind == "unknown") return "the outcome is unknown";
-  if (kind == "stale") return "what came before it is not committed";
+  if (kind == "stale") return "the branch is stale: what it builds on was not committed";
   if (kind == "preempted" && !owner.empty()) {
-    return owner + " leads it and could not be asked: run this on its machine";
+    return owner + " is the leader and could not be reached: run this command on its machine";
   }
-  if (kind == "preempted") return "nobody leads it";
+  if (kind == "preempted") return "it has no leader";
   return answer.body;
 }
 

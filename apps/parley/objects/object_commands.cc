@@ -77,7 +77,9 @@ class Served {
   Status start() {
     Result<std::shared_ptr<const Tables>> tables = opened_.tables();
     if (!tables) return tables.error();
-    fmt::print(stderr, "no node of it runs: they run here until this is done\n");
+    fmt::print(
+        stderr,
+        "no node of the object is running; starting its nodes here until this command finishes\n");
     Result<std::unique_ptr<LocalNodes>> nodes = LocalNodes::start(opened_, *tables);
     if (!nodes) return nodes.error();
     nodes_ = std::move(*nodes);
@@ -111,7 +113,7 @@ HttpAnswer upload(HttpObjectClient& client, ByteView state) {
                                   taken->have)};
     }
     if (!taken || taken->kind == UploadAnswer::Kind::Refused || taken->have > state.size()) {
-      return {.status = 400, .body = "the state is none of this object"};
+      return {.status = 400, .body = "the file does not hold a valid state for this object"};
     }
     if (taken->kind == UploadAnswer::Kind::Done) return answer;
     piece.offset = taken->have;
@@ -137,7 +139,7 @@ int export_object(const ObjectRequest& request, const std::string& file) {
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   Served& served = *std::get<std::unique_ptr<Served>>(opening);
   const HttpAnswer answer = served.client().ask("GET", "state");
-  if (answer.status != 200) return served.fail_with(answer, "its state cannot be read");
+  if (answer.status != 200) return served.fail_with(answer, "cannot read its state");
   const Status written = write_state_file(file, {.type = served.object().object.name,
                                                  .object = served.object().name,
                                                  .deployment = served.deployment().name,
@@ -161,16 +163,17 @@ int import_object(const ObjectRequest& request, const std::string& file, bool re
   }
   if (!replace) {
     const HttpAnswer now = served.client().ask("GET", "state");
-    if (now.status != 200) return served.fail_with(now, "its state cannot be read");
+    if (now.status != 200) return served.fail_with(now, "cannot read its state");
     if (!equal(view_of(now.body), served.initial_state())) {
-      return fail({ErrorCode::Configuration,
-                   "object " + request.object +
-                       ": expected nothing in it, found a state; --replace gives that up"});
+      return fail(
+          {ErrorCode::Configuration,
+           "object " + request.object +
+               ": expected an empty object, found existing state; use --replace to overwrite it"});
     }
   }
   const HttpAnswer done = upload(served.client(), from->state);
-  if (done.status != 200) return served.fail_with(done, "the state is not in it");
-  fmt::print("object {} of deployment '{}' has the state of object {} of '{}', {} bytes\n",
+  if (done.status != 200) return served.fail_with(done, "the import failed");
+  fmt::print("object {} of deployment '{}' now has the state of object {} of '{}', {} bytes\n",
              request.object, served.deployment().name, from->object, from->deployment,
              from->state.size());
   return exit_code::ok;
@@ -182,8 +185,8 @@ int object_members(const ObjectRequest& request, const std::string& change) {
   Served& served = *std::get<std::unique_ptr<Served>>(opening);
   const HttpAnswer answer = served.client().ask(change.empty() ? "GET" : "POST", "members", change);
   if (answer.status != 200) {
-    return served.fail_with(
-        answer, change.empty() ? "its members are not known" : "'" + change + "' is not done");
+    return served.fail_with(answer,
+                            change.empty() ? "cannot read its members" : "'" + change + "' failed");
   }
   if (request.json) {
     fmt::print("{}", answer.body);

@@ -36,7 +36,7 @@ Bytes encode_state_file(const StateFile& file) {
 Result<StateFile> decode_state_file(ByteView bytes) {
   if (bytes.size() < magic.size() + 1 + digest_size ||
       text_of(bytes.first(magic.size())) != magic) {
-    return malformed("a file of parley objects export", "another one");
+    return malformed("a file written by `parley objects export`", "another kind of file");
   }
   if (bytes[magic.size()] != version) {
     return malformed("version " + std::to_string(version) + " of the format",
@@ -44,7 +44,7 @@ Result<StateFile> decode_state_file(ByteView bytes) {
   }
   const ByteView content = bytes.first(bytes.size() - digest_size);
   if (!equal(sha256(content).bytes, bytes.last(digest_size))) {
-    return malformed("its checksum to be right", "a damaged or truncated file");
+    return malformed("a valid checksum", "a damaged or truncated file");
   }
   Reader reader{content.subspan(magic.size() + 1)};
   StateFile file;

@@ -37,9 +37,10 @@ void add_term(std::string& out, const CacheTree& tree, const Deployment& deploym
     term.voters.for_each(
         [&](PrincipalId voter) { voters += ' ' + deployment.principals[voter.value].name; });
     out += indent + (last ? "└─ " : "├─ ") +
-           fmt::format("time {} by {}, on {}, with the votes of{}: {} of {} methods committed\n",
-                       child, deployment.principals[term.leader.value].name, in_words(term.base),
-                       voters, term.on_trunk ? term.trunk : 0, term.latest);
+           fmt::format(
+               "time {} led by {}, based on {}, with the votes of{}: {} of {} methods committed\n",
+               child, deployment.principals[term.leader.value].name, in_words(term.base), voters,
+               term.on_trunk ? term.trunk : 0, term.latest);
     add_term(out, tree, deployment, child, indent + (last ? "   " : "│  "));
   }
 }
@@ -47,7 +48,8 @@ void add_term(std::string& out, const CacheTree& tree, const Deployment& deploym
 int report(const TreeHistory& history) {
   if (history.left_out() > 0 && !history.violation()) {
     fmt::print(stderr,
-               "{} events are left out: their causes are in no trace, as when a node was killed\n",
+               "{} events are omitted because no trace has their causes, as happens when a node is "
+               "killed\n",
                history.left_out());
   }
   if (!history.violation()) return exit_code::ok;
@@ -94,7 +96,8 @@ int draw_tree(const TreeRequest& request) {
   if (!traces) return fail(traces.error());
   if (traces->empty()) {
     return fail({ErrorCode::Configuration,
-                 "no trace: name the files, or let [trace] file of the deployment keep them"});
+                 "no trace found: name the trace files, or set [trace] file in the deployment to "
+                 "record them"});
   }
   for (const auto& trace : *traces) {
     if (Status added = history.add_life(trace, request.simulated); !added) {

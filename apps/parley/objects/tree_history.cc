@@ -32,9 +32,10 @@ Status TreeHistory::add_life(const std::filesystem::path& trace, bool simulated)
       });
   if (!report) return Error{report.error().code, trace.string() + ": " + report.error().message};
   if (!report->difference) return {};
-  return Error{ErrorCode::BadSource,
-               trace.string() + ": step " + std::to_string(report->difference->step) +
-                   " is not as recorded: " + report->difference->what + "; parley replay shows it"};
+  return Error{ErrorCode::BadSource, trace.string() + ": step " +
+                                         std::to_string(report->difference->step) +
+                                         " differs from the trace: " + report->difference->what +
+                                         "; use `parley replay` to inspect it"};
 }
 
 /// Effect: what a crash took back of the node's life before is gone.

@@ -24,8 +24,9 @@ input { width: min(60rem, 90%); } #words { min-height: 3em; }
 .edge { stroke: var(--line); fill: none; } .open { fill: var(--open); color: var(--open); }
 .done { fill: var(--done); color: var(--done); } .now { stroke: var(--now); stroke-width: 3; }
 </style></head><body>
-<p><span class="done">&#9632;</span> committed, <span class="open">&#9632;</span> not (yet).
-Each bar is a time with its owner's methods, and hangs on what it builds on. Arrow keys step.</p>
+<p><span class="done">&#9632;</span> committed, <span class="open">&#9632;</span> uncommitted.
+Each bar is a time (ballot) with its leader's methods, attached to the position that it builds on.
+Use the arrow keys to step.</p>
 <input id="step" type="range" min="0"><div id="words"></div><div id="scroll"><svg id="tree"></svg>
 </div><script type="application/json" id="data">)html";
 

@@ -111,7 +111,8 @@ std::variant<Reading, int> read_oracle(const OracleRequest& request) {
   if (reading.is_of_one_domain) reading.first = first.value;
   HttpObjectClient& client = reading.client.emplace(reading.deployment, object);
   if (!client.anybody_listens()) {
-    return fail(exit_code::unavailable, "the Oracle does not answer: no node of it runs here",
+    return fail(exit_code::unavailable,
+                "the Oracle does not answer: none of its nodes is running on this machine",
                 request.json);
   }
   const HttpAnswer answer = client.ask("GET", "state");
@@ -121,7 +122,8 @@ std::variant<Reading, int> read_oracle(const OracleRequest& request) {
   }
   if (!reading.oracle.restore(view_of(answer.body))) {
     return fail(exit_code::bad_source,
-                "the state of object " + object.name + " is not that of an Oracle of this version",
+                "the state of object " + object.name +
+                    " is not a valid Oracle state for this version of Parley",
                 request.json);
   }
   return reading;
@@ -201,10 +203,10 @@ std::string status_as_text(const Reading& reading, InstanceId program) {
                   map.number(), map.present(), reading.components(program).size(), map.levels());
   const Outsiders outsiders = outsiders_of(reading, program);
   for (const std::string& component : outsiders.candidates) {
-    text += fmt::format("  {} follows, and has not caught up\n", component);
+    text += fmt::format("  {} is a candidate and has not caught up\n", component);
   }
   if (!outsiders.absent.empty()) {
-    text += fmt::format("  not there: {}\n", fmt::join(outsiders.absent, " "));
+    text += fmt::format("  absent: {}\n", fmt::join(outsiders.absent, " "));
   }
   for (const auto& [component, reason] : outsiders.not_admitted) {
     text += fmt::format("  {} is not admitted: {}\n", component, reason);
@@ -235,7 +237,7 @@ int oracle_status(const OracleRequest& request) {
   if (request.json) {
     fmt::print("{}\n", all.dump(2));
   } else if (reading.oracle.hierarchies().empty()) {
-    fmt::print("nobody has joined yet\n");
+    fmt::print("no component has joined yet\n");
   }
   return exit_code::ok;
 }
@@ -250,8 +252,8 @@ int oracle_map(const OracleRequest& request) {
   });
   if (wanted == programs.end()) {
     return fail(exit_code::unavailable, request.program.empty()
-                                            ? "nobody has joined yet"
-                                            : "nobody has joined program " + request.program);
+                                            ? "no component has joined yet"
+                                            : "no component has joined program " + request.program);
   }
   const oracle::Map& map = *reading.oracle.map(*wanted);
   const std::string title =
@@ -282,7 +284,7 @@ int oracle_evict(const OracleRequest& request) {
       if (answer.status != 200) {
         return fail(exit_code::unavailable, "the Oracle does not answer: " + reason_of(answer));
       }
-      fmt::print("program {}: {} is out\n", reading.name_of(program), request.component);
+      fmt::print("program {}: {} was evicted\n", reading.name_of(program), request.component);
     }
   }
   if (is_known) return exit_code::ok;

@@ -84,7 +84,7 @@ void finish(pid_t child, bool in_time, ChildReport& report) {
   while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
   }
   if (!in_time) return;
-  if (WIFSIGNALED(status)) report.failure = "died of " + signal_name(WTERMSIG(status));
+  if (WIFSIGNALED(status)) report.failure = "was killed by " + signal_name(WTERMSIG(status));
   if (WIFEXITED(status)) report.exit_status = WEXITSTATUS(status);
 }
 

@@ -57,8 +57,8 @@ Status check_record(const NodeDirectory& directory, const ObjectEntry& object,
   }
   return Error{
       ErrorCode::Configuration,
-      fmt::format("{}expected object {}, a {} on {} in {}, found object {}, a {} on {} in "
-                  "{}; name the deployment file that wrote the directory",
+      fmt::format("{}expected object {}, a {} on {} in {}, found object {}, a {} on {} in {}; use "
+                  "the deployment file that wrote the directory",
                   place, instance.value, object.object.name, object.backend.name, object.store.name,
                   found.instance, found.type, found.backend, found.store)};
 }
@@ -101,9 +101,9 @@ Result<StoredLog> read_stored_log(const StoreFactory& factory, const Config& con
 }
 
 void print_limits(const StoreReport& report) {
-  fmt::print("It may lack:\n");
+  fmt::print("The export may lack:\n");
   if (report.condition == StoreReport::Condition::Damaged) {
-    fmt::print("  - every write from the damage in this store on: {}\n", report.detail);
+    fmt::print("  - every write after the damage in this store: {}\n", report.detail);
   } else if (report.condition == StoreReport::Condition::TornTail) {
     fmt::print("  - the last append of this store: {}\n", report.detail);
   }
@@ -139,7 +139,7 @@ Result<SalvagedState> salvage_state(const SalvageRequest& request, const Tables&
   stored->log = {};
   const Recovered& log = own.recovered;
   if (log.records.empty() && log.snapshot_chunks.empty()) {
-    return Error{ErrorCode::BadSource, store.string() + ": nothing of " + object.name + " is left"};
+    return Error{ErrorCode::BadSource, store.string() + ": no data of " + object.name + " is left"};
   }
   const Object& initial = *tables.objects[number];
   return object.backend.name == "caspaxos" ? salvage_registers(log, initial)

@@ -127,7 +127,8 @@ Result<SalvagedState> salvage_registers(const Recovered& log, const Object& init
       {fmt::format("It holds {} keys, each with the value that this node accepted last, which is "
                    "not known to be committed. The keys have new versions.",
                    keys),
-       "Import it into a backend with a log, such as multi_paxos: caspaxos takes no import."}};
+       "Import it into a backend with a log, such as multi_paxos: caspaxos does not support "
+       "import."}};
 }
 
 }  // namespace parley

@@ -65,7 +65,7 @@ void print_reports(const StoreReports& reports) {
       fmt::print("  This store plugin cannot check its files.\n");
     } else if (report.condition == Condition::TornTail) {
       fmt::print(
-          "  A crash during a write leaves this, and so does damage to the last append. The node\n"
+          "  A crash during a write causes this, and so does damage to the last append. The node\n"
           "  drops that append when it starts, and treats it as possibly acknowledged.\n");
     }
   }

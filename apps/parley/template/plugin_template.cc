@@ -80,8 +80,8 @@ int write_plugin_template(const PluginTemplate& request) {
   }
   if (request.name == "plugin") {
     return fail(exit_code::usage,
-                "name: expected another word than 'plugin', after which the "
-                "file of the description is named; for example 'first_vote'");
+                "name: 'plugin' is reserved, because plugin.cc holds the plugin's description; "
+                "choose another name, for example 'first_vote'");
   }
   std::error_code error;
   if (fs::exists(request.directory, error) && !fs::is_empty(request.directory, error)) {

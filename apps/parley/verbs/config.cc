@@ -51,7 +51,7 @@ int check(const ConfigOptions& options) {
     fmt::print(stderr, "{}", reading.report());
     if (reading.ok()) {
       const Deployment& deployment = *reading.deployment;
-      fmt::print("{}: deployment '{}' is right: {} principals, {} objects, {} programs\n",
+      fmt::print("{}: deployment '{}' is valid: {} principals, {} objects, {} programs\n",
                  options.file, deployment.name, deployment.principals.size(),
                  deployment.objects.size(), deployment.programs.size());
     }
@@ -143,27 +143,28 @@ void add_config(CLI::App& app, Action& action) {
 
   const auto options = std::make_shared<ConfigOptions>();
   CLI::App* verb = add(*config, action, "check",
-                       "Report every error of the file, or that there is none", check, options);
+                       "Validate a deployment file and report every error", check, options);
   verb->footer(
       "Example:\n  parley config check configs/register.toml --json\n\n"
-      "Exit status: 0 right, 65 a program's source is wrong, 78 the file is wrong.");
+      "Exit status: 0 valid, 65 a program's source has errors, 78 the file has errors.");
   add_file(verb, options);
 
-  verb =
-      add(*config, action, "explain",
-          "Print what is in force between two principals and which line says so", explain, options);
+  verb = add(*config, action, "explain",
+             "Print the rules that apply between two principals and the lines that set them",
+             explain, options);
   verb->footer("Example:\n  parley config explain configs/register.toml r1 r2");
   add_file(verb, options);
-  verb->add_option("first", options->first, "One principal")->required();
-  verb->add_option("second", options->second, "The other")->required();
+  verb->add_option("first", options->first, "First principal")->required();
+  verb->add_option("second", options->second, "Second principal")->required();
 
-  verb = add(*config, action, "show", "Print every value in force and where it comes from", show,
+  verb = add(*config, action, "show", "Print every effective setting and where it comes from", show,
              options);
   verb->footer("Example:\n  parley config show configs/register.toml");
   add_file(verb, options);
 
-  verb = add(*config, action, "schema", "Print JSON Schema of deployment files and plugins found",
-             print_schema, options);
+  verb = add(*config, action, "schema",
+             "Print the JSON Schema of deployment files, including the plugins found", print_schema,
+             options);
   verb->footer("Example:\n  parley config schema > deployment.schema.json");
   // JSON is all there is; scripts that pass it everywhere are right here too.
   verb->add_flag("--json", options->json)->group("");

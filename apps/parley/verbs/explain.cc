@@ -71,15 +71,14 @@ int explain(const std::string& code, bool json) {
 }  // namespace
 
 void add_explain(CLI::App& app, Action& action) {
-  CLI::App* verb =
-      app.add_subcommand("explain", "Say what the code of an error means, with an example");
+  CLI::App* verb = app.add_subcommand("explain", "Explain an error code, with an example");
   verb->footer(
       "Example:\n  parley explain M0101\n\n"
-      "Codes of deployments begin with D, of .mommie programs with M, of .pf protocols with P.\n"
-      "Without one, all are listed.");
+      "Codes begin with D for deployments, M for .mommie programs and P for .pf protocols.\n"
+      "Without a code, all codes are listed.");
   auto code = std::make_shared<std::string>();
   auto json = std::make_shared<bool>(false);
-  verb->add_option("code", *code, "As it stands in brackets behind 'error'");
+  verb->add_option("code", *code, "The code, as printed in brackets after 'error'");
   verb->add_flag("--json", *json, "Print JSON");
   verb->callback(
       [&action, code, json] { action = [code, json] { return explain(*code, *json); }; });

@@ -76,8 +76,9 @@ int generate(const KeysOptions& options) {
   const Result<GeneratedKeys> keys =
       generate_keys(opened->deployment, opened->catalogue, opened->node);
   if (!keys) return fail(keys.error());
-  for (const std::filesystem::path& file : keys->made) fmt::print("made {}\n", file.string());
-  fmt::print(stderr, "{} files made, {} keys were there\n", keys->made.size(), keys->kept);
+  for (const std::filesystem::path& file : keys->made) fmt::print("generated {}\n", file.string());
+  fmt::print(stderr, "{} files generated, {} keys already existed\n", keys->made.size(),
+             keys->kept);
   return exit_code::ok;
 }
 
@@ -126,17 +127,18 @@ void add_options(CLI::App* verb, const std::shared_ptr<KeysOptions>& options) {
 }  // namespace
 
 void add_keys(CLI::App& app, Action& action) {
-  CLI::App* keys = app.add_subcommand("keys", "Make and show the keys of a deployment");
+  CLI::App* keys = app.add_subcommand("keys", "Generate and show the keys of a deployment");
   keys->require_subcommand(1);
   keys->footer("Example:\n  parley keys gen configs/register.toml");
   const auto options = std::make_shared<KeysOptions>();
 
-  CLI::App* verb = keys->add_subcommand("gen", "Make the keys that are missing; replace none");
+  CLI::App* verb =
+      keys->add_subcommand("gen", "Generate missing keys; existing keys are never replaced");
   verb->footer("Example:\n  parley keys gen configs/register.toml --node r1");
   add_options(verb, options);
   verb->callback([&action, options] { action = [options] { return generate(*options); }; });
 
-  verb = keys->add_subcommand("show", "Print which keys are there, with fingerprints");
+  verb = keys->add_subcommand("show", "List the existing keys with their fingerprints");
   verb->footer("Example:\n  parley keys show configs/register.toml --json");
   add_options(verb, options);
   verb->add_flag("--json", options->json, "Print JSON");

@@ -36,7 +36,8 @@ void add_export(CLI::App& objects, Action& action) {
   CLI::App* verb = objects.add_subcommand("export", "Write an object's whole state to a file");
   verb->footer(
       "Example:\n  parley objects export configs/kv.toml kv kv.state\n\n"
-      "Asks the nodes that run on this machine; when none does, runs them all meanwhile.");
+      "Uses the nodes that are running on this machine. If none is running, starts all of them\n"
+      "for the duration of the command.");
   const auto options = add_object(*verb);
   verb->add_option("file", options->file, "File to write")->required();
   verb->callback([&action, options] {
@@ -45,13 +46,14 @@ void add_export(CLI::App& objects, Action& action) {
 }
 
 void add_import(CLI::App& objects, Action& action) {
-  CLI::App* verb = objects.add_subcommand("import", "Give an object the state in a file");
+  CLI::App* verb = objects.add_subcommand("import", "Load an object's state from a file");
   verb->footer(
       "Example:\n  parley objects import configs/kv_chain.toml kv kv.state\n\n"
-      "The object may be of another deployment, backend and store.");
+      "The file may come from another deployment, backend or store.");
   const auto options = add_object(*verb);
-  verb->add_option("file", options->file, "File of parley objects export")->required();
-  verb->add_flag("--replace", options->replace, "Also if it has a state, which is lost");
+  verb->add_option("file", options->file, "File written by `parley objects export`")->required();
+  verb->add_flag("--replace", options->replace,
+                 "Overwrite the object's existing state, which is lost");
   verb->callback([&action, options] {
     action = [options] {
       return import_object(request_of(*options), options->file, options->replace);
@@ -64,10 +66,11 @@ void add_salvage(CLI::App& objects, Action& action) {
       objects.add_subcommand("salvage", "Write an export from the files of one stopped node");
   verb->footer(
       "Example:\n  parley objects salvage configs/kv.toml kv var/kv/r1 kv.state\n\n"
-      "For a cluster that has lost its majority for good. The export may lack acknowledged\n"
+      "Use this when a cluster has permanently lost its majority. The export may lack "
+      "acknowledged\n"
       "writes; the command prints which. It reads a copy of the directory, which may be damaged.\n"
       "Exit codes: 0 written, 65 no state is left, 74 the node is running or a file cannot be\n"
-      "read, 78 the directory is not of this object.");
+      "read, 78 the directory does not belong to this object.");
   const auto options = add_object(*verb);
   auto request = std::make_shared<SalvageRequest>();
   verb->add_option("dir", request->directory, "DATA_DIR/NODE, or the directory of one store")
@@ -85,12 +88,11 @@ void add_salvage(CLI::App& objects, Action& action) {
 
 void add_members(CLI::App& objects, Action& action) {
   CLI::App* verb =
-      objects.add_subcommand("members", "Who takes part in a running object; one more or less");
+      objects.add_subcommand("members", "List, add or remove the members of a running object");
   verb->footer(
-      "Examples:\n"
-      "  parley objects members configs/kv.toml kv\n"
+      "Examples:\n  parley objects members configs/kv.toml kv\n"
       "  parley objects members configs/kv.toml kv add r4\n\n"
-      "Exit codes: 0 done, 69 nobody decides it now, 78 there is no such change.");
+      "Exit codes: 0 done, 69 the object is unavailable, 78 the change is invalid.");
   const auto options = add_object(*verb);
   CLI::Option* what = verb->add_option("change", options->verb, "add or remove");
   CLI::Option* whom = verb->add_option("principal", options->principal, "Whom");
@@ -108,16 +110,16 @@ void add_members(CLI::App& objects, Action& action) {
 void add_tree(CLI::App& objects, Action& action) {
   CLI::App* verb = objects.add_subcommand("tree", "Draw an object's cache tree from traces");
   verb->footer(
-      "Examples:\n"
-      "  parley objects tree configs/register.toml register --html tree.html\n"
+      "Examples:\n  parley objects tree configs/register.toml register --html tree.html\n"
       "  parley objects tree configs/kv.toml kv --simulated run.trace.*\n\n"
-      "Exit codes: 0 drawn, 1 the traces break the model, 65 they are not of this deployment.");
+      "Exit codes: 0 drawn, 1 the traces violate the model, 65 they are from another deployment.");
   const auto options = add_object(*verb);
   auto request = std::make_shared<TreeRequest>();
   verb->add_option("traces", request->traces,
                    "Trace files of the nodes, in any order (default: all that [trace] file names)");
-  verb->add_flag("--simulated", request->simulated, "They are of `parley simulate --trace`");
-  verb->add_option("--html", request->html, "Write a page that shows it step by step");
+  verb->add_flag("--simulated", request->simulated,
+                 "The traces were written by `parley simulate --trace`");
+  verb->add_option("--html", request->html, "Write an HTML page that shows the tree step by step");
   verb->callback([&action, options, request] {
     action = [options, request] {
       request->object = request_of(*options);
@@ -129,7 +131,7 @@ void add_tree(CLI::App& objects, Action& action) {
 }  // namespace
 
 void add_objects(CLI::App& app, Action& action) {
-  CLI::App* verb = app.add_subcommand("objects", "Look after the replicated objects");
+  CLI::App* verb = app.add_subcommand("objects", "Manage replicated objects");
   verb->footer("Example:\n  parley objects members configs/kv.toml kv");
   verb->require_subcommand(1);
   add_members(*verb, action);

@@ -18,7 +18,7 @@ void add_list(CLI::App& plugins, Action& action) {
   auto directories = std::make_shared<std::vector<std::string>>();
   auto json = std::make_shared<bool>(false);
   verb->add_option("-d,--directory", *directories,
-                   "Directory to search (repeatable; default: beside this command)")
+                   "Directory to search (repeatable; default: the plugins installed with parley)")
       ->allow_extra_args(false);
   verb->add_flag("--json", *json, "Print JSON");
   verb->callback([&action, directories, json] {
@@ -29,7 +29,7 @@ void add_list(CLI::App& plugins, Action& action) {
 }
 
 void add_inspect(CLI::App& plugins, Action& action) {
-  CLI::App* verb = plugins.add_subcommand("inspect", "Print what a file says of itself");
+  CLI::App* verb = plugins.add_subcommand("inspect", "Print the metadata of a plugin file");
   verb->footer("Example:\n  parley plugins inspect build/plugins/store/memory.so");
   auto file = std::make_shared<std::string>();
   auto json = std::make_shared<bool>(false);
@@ -40,8 +40,8 @@ void add_inspect(CLI::App& plugins, Action& action) {
 }
 
 void add_validate(CLI::App& plugins, Action& action) {
-  CLI::App* verb =
-      plugins.add_subcommand("validate", "Load files and run their kind's conformance suite");
+  CLI::App* verb = plugins.add_subcommand(
+      "validate", "Load plugin files and run the conformance suite of their kind");
   verb->footer("Example:\n  parley plugins validate build/plugins/store/memory.so");
   struct Options {
     std::vector<std::string> files;
@@ -52,7 +52,7 @@ void add_validate(CLI::App& plugins, Action& action) {
   auto options = std::make_shared<Options>();
   verb->add_option("file", options->files, "Plugin files")->required();
   verb->add_flag("--json", options->json, "Print JSON instead of TAP");
-  verb->add_option("--time-limit", options->time_limit, "Seconds for each file")
+  verb->add_option("--time-limit", options->time_limit, "Timeout per file, in seconds")
       ->check(CLI::Range(1, 86'400))
       ->capture_default_str();
   // How this command calls itself: one file, in this process.
@@ -70,7 +70,7 @@ void add_validate(CLI::App& plugins, Action& action) {
 }
 
 void add_new(CLI::App& plugins, Action& action) {
-  CLI::App* verb = plugins.add_subcommand("new", "Write the template of a plugin of any kind");
+  CLI::App* verb = plugins.add_subcommand("new", "Create a new plugin from a template");
   verb->footer("Example:\n  parley plugins new --kind object counter --directory counter");
   auto request = std::make_shared<PluginTemplate>();
   auto directory = std::make_shared<std::string>();
@@ -90,7 +90,7 @@ void add_new(CLI::App& plugins, Action& action) {
 }  // namespace
 
 void add_plugins(CLI::App& app, Action& action) {
-  CLI::App* verb = app.add_subcommand("plugins", "List, inspect, validate and begin plugins");
+  CLI::App* verb = app.add_subcommand("plugins", "List, inspect, validate and create plugins");
   verb->footer("Example:\n  parley plugins list");
   verb->require_subcommand(1);
   add_list(*verb, action);

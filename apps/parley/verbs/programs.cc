@@ -19,7 +19,7 @@ struct ProgramsOptions {
 std::shared_ptr<ProgramsOptions> add_program(CLI::App& verb) {
   auto options = std::make_shared<ProgramsOptions>();
   verb.add_option("deployment", options->request.deployment, "Deployment file (TOML)")->required();
-  verb.add_option("-n,--node", options->request.node, "The node to speak with")->required();
+  verb.add_option("-n,--node", options->request.node, "The node to connect to")->required();
   verb.add_option("-p,--program", options->request.program,
                   "Name of the program (default: the only one)");
   verb.add_flag("--json", options->request.json, "Print JSON");
@@ -36,12 +36,12 @@ ProgramRequest request_of(const ProgramsOptions& options) {
 }  // namespace
 
 void add_submit(CLI::App& app, Action& action) {
-  CLI::App* verb = app.add_subcommand("submit", "Give a running program an input");
+  CLI::App* verb = app.add_subcommand("submit", "Submit an input to a running program");
   verb->footer(
       "Example:\n  parley submit configs/primary_backup.toml --node c1 'call(\"x\")'\n\n"
-      "Exit codes: 0 a transition took it, 3 none does yet, 69 the node cannot be reached.");
+      "Exit codes: 0 a transition consumed the input, 3 none has yet, 69 the node is unreachable.");
   const auto options = add_program(*verb);
-  verb->add_option("input", options->input, "The input, as the program would write it")->required();
+  verb->add_option("input", options->input, "The input, in the program's syntax")->required();
   verb->callback([&action, options] {
     action = [options] { return submit_input(request_of(*options), options->input); };
   });
@@ -53,8 +53,8 @@ void add_watch(CLI::App& app, Action& action) {
   verb->footer("Example:\n  parley watch configs/primary_backup.toml --node r1");
   const auto options = add_program(*verb);
   verb->add_flag("--all", options->watch.remembered,
-                 "Begin with what the node remembers (default: with what comes next)");
-  verb->add_option("--count", options->watch.count, "End after so many lines");
+                 "Start with the node's buffered events (default: only new events)");
+  verb->add_option("--count", options->watch.count, "Exit after this many lines");
   verb->callback([&action, options] {
     action = [options] { return watch_program(request_of(*options), options->watch); };
   });

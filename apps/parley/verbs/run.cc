@@ -82,8 +82,7 @@ void add_run(CLI::App& app, Action& action) {
   auto options = std::make_shared<RunOptions>();
   verb->add_option("deployment", options->deployment, "Deployment file (TOML)")->required();
   verb->add_option("-n,--node", options->nodes,
-                   "Run this node, and others if it is repeated (default: all, when all addresses "
-                   "are on loopback)")
+                   "Node to run (repeatable; default: all, if all addresses are on loopback)")
       ->allow_extra_args(false);
   add_directories(*verb, options->directories);
   verb->callback([&action, options] { action = [options] { return run(*options); }; });

@@ -12,11 +12,10 @@ void add_store(CLI::App& app, Action& action) {
   store->require_subcommand(1);
   CLI::App* verb = store->add_subcommand("verify", "Check every file of a stopped node's stores");
   verb->footer(
-      "Examples:\n"
-      "  parley store verify var/kv/r1\n"
+      "Examples:\n  parley store verify var/kv/r1\n"
       "  parley store verify var/kv/r1/journal\n\n"
       "No file is changed. Exit codes: 0 intact, 1 damaged, 3 a torn tail or a store that\n"
-      "cannot be checked, 74 the node is running or a file cannot be read, 78 no store is there.");
+      "cannot be checked, 74 the node is running or a file cannot be read, 78 no store was found.");
   auto request = std::make_shared<VerifyStoresRequest>();
   auto directories = std::make_shared<std::vector<std::string>>();
   verb->add_option("dir", request->directory, "DATA_DIR/NODE, or the directory of one store")

@@ -11,7 +11,7 @@ constexpr parley::PluginDescription description{
     .maturity = PARLEY_MATURITY_BETA,
     .fault_model = PARLEY_FAULT_MODEL_BYZANTINE,
     .guarantees = PARLEY_GUARANTEE_AUTHENTICATES | PARLEY_GUARANTEE_CONVINCES_AUDITORS,
-    .summary = "Ed25519 signatures; convince verifiers and auditors",
+    .summary = "Ed25519 signatures, verifiable by recipients and third parties",
 };
 
 }  // namespace

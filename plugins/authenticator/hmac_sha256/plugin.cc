@@ -11,7 +11,7 @@ constexpr parley::PluginDescription description{
     .maturity = PARLEY_MATURITY_BETA,
     .fault_model = PARLEY_FAULT_MODEL_BYZANTINE,
     .guarantees = PARLEY_GUARANTEE_AUTHENTICATES,
-    .summary = "HMAC-SHA-256 with a secret for each pair; convinces the verifier alone",
+    .summary = "HMAC-SHA-256 with one secret per pair of nodes, verifiable only by the recipient",
 };
 
 }  // namespace

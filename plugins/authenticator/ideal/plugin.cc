@@ -12,7 +12,7 @@ constexpr parley::PluginDescription description{
     .fault_model = PARLEY_FAULT_MODEL_ANY,
     .guarantees = PARLEY_GUARANTEE_AUTHENTICATES | PARLEY_GUARANTEE_CONVINCES_AUDITORS |
                   PARLEY_GUARANTEE_EXPLORATION_ONLY,
-    .summary = "Unforgeable by fiat, for simulation and exploration",
+    .summary = "Assumed unforgeable; for simulation and exploration only",
 };
 
 }  // namespace

@@ -11,7 +11,7 @@ constexpr parley::PluginDescription description{
     .maturity = PARLEY_MATURITY_BETA,
     .fault_model = PARLEY_FAULT_MODEL_CRASH,
     .guarantees = PARLEY_GUARANTEE_NEEDS_PRIVATE_LINK,
-    .summary = "No evidence; the private link is the proof",
+    .summary = "No signature or MAC; relies on a private link",
 };
 
 }  // namespace

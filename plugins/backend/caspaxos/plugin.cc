@@ -22,27 +22,27 @@ class Factory final : public BackendFactory {
 
 constexpr parley_field fields[] = {
     {"call_timeout", PARLEY_FIELD_DURATION, 0, "500ms", 1'000'000, 3'600'000'000'000,
-     "Least time after which a pull or push without a quorum fails; the most is half again as "
-     "long."},
+     "A pull or push without a quorum fails after 1 to 1.5 times this timeout."},
     {"one_round_trip", PARLEY_FIELD_BOOL, 0, "true", 0, 0,
-     "Whether a vote promises its proposer the next ballot too, so that a member's next pull of "
-     "the partition asks nobody."},
+     "Piggyback a promise for the next ballot on each vote, so that the proposer's next pull of "
+     "the partition needs no messages."},
     {"snapshot_after", PARLEY_FIELD_SIZE, 0, "4MiB", 1 << 10, std::int64_t{1} << 40,
-     "The log is replaced by a snapshot of all registers after so many bytes, or after as many "
-     "as the registers take, if they are more."},
+     "Replace the log with a snapshot of all registers after this many bytes, or after the size of "
+     "the registers if that is larger."},
 };
 
 constexpr PluginDescription description = with_notes(
-    with_fields({.kind = PARLEY_KIND_BACKEND,
-                 .name = "caspaxos",
-                 .version = "0.1.0",
-                 .maturity = PARLEY_MATURITY_BETA,
-                 .fault_model = PARLEY_FAULT_MODEL_CRASH,
-                 .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |
-                               PARLEY_GUARANTEE_PARTITIONS,
-                 .summary = "CASPaxos: a register per partition, each agreed on by itself, "
-                            "without a log."},
-                fields),
+    with_fields(
+        {.kind = PARLEY_KIND_BACKEND,
+         .name = "caspaxos",
+         .version = "0.1.0",
+         .maturity = PARLEY_MATURITY_BETA,
+         .fault_model = PARLEY_FAULT_MODEL_CRASH,
+         .guarantees =
+             PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG | PARLEY_GUARANTEE_PARTITIONS,
+         .summary =
+             "CASPaxos: one independently replicated register per partition, without a log."},
+        fields),
     notes::all);
 
 }  // namespace

@@ -13,45 +13,45 @@ namespace parley::chain {
 // A row a note: which, what it says, and the names of its values.
 // clang-format off
 #define PARLEY_CHAIN_NOTES(note) \
-  note(epoch_adopted, "This node obeys a new epoch.", "epoch head members") \
-  note(took_over, "This node is the head of a new epoch, on its own log.", "epoch index") \
+  note(epoch_adopted, "This node adopted a new epoch.", "epoch head members") \
+  note(took_over, "This node became the head of a new epoch, with its own log.", "epoch index") \
   note(epoch_completed, "All members of the epoch have the whole state.", "epoch") \
   note(proposed, "This node proposed the next epoch.", "after_epoch members") \
-  note(suspected, "A member was silent for too long.", "epoch member") \
-  note(no_successor, "Nobody left in the epoch is known to have everything.", "epoch") \
-  note(isolated, "The head hears no other member, and sends no heartbeat.", "epoch") \
+  note(suspected, "A member was unresponsive for too long and is suspected.", "epoch member") \
+  note(no_successor, "No remaining member is known to have the whole state.", "epoch") \
+  note(isolated, "No member responds to the head, so it stops sending heartbeats.", "epoch") \
   note(slow_disk, "The head's disk is much slower than this member's.", "epoch head") \
   note(log_went_back, "A node lacks entries that it had acknowledged.", "node had has") \
-  note(joiner, "A node that is no member is being caught up.", "node") \
-  note(joiner_dropped, "A node that was being caught up fell silent.", "node") \
-  note(asked_master, "This node asked the configuration master.", "kind") \
-  note(master_unavailable, "The configuration master gave no answer of use.", "kind") \
+  note(joiner, "A node that is not yet a member is catching up.", "node") \
+  note(joiner_dropped, "A node that was catching up became unresponsive.", "node") \
+  note(asked_master, "This node sent a request to the configuration master.", "kind") \
+  note(master_unavailable, "The configuration master gave no usable reply.", "kind") \
   note(fenced, "A message of an older epoch was refused.", "from epoch") \
-  note(behind, "A message of a later epoch than this node's came.", "from epoch") \
+  note(behind, "A message arrived from a later epoch than this node's.", "from epoch") \
   note(preempted, "A pull was refused: another node is the head.", "owner") \
-  note(stale_call, "An invoke or push named no open branch, or did not decode.", "port branch") \
+  note(stale_call, "An invoke or push was malformed or named no open branch.", "port branch") \
   note(stale_base, \
-       "An invoke or push was refused because the log moved since the pull.", "branch") \
-  note(branch_dropped, "The oldest branch made room for a new one.", "branch") \
+       "An invoke or push was refused because the log advanced after the pull.", "branch") \
+  note(branch_dropped, "The oldest branch was evicted to open a new one.", "branch") \
   note(method_too_large, "A method over a branch's size limit was not invoked.", "size") \
-  note(overloaded, "A push was refused: too much is not committed yet.", "bytes") \
-  note(exhausted, "An epoch has no version left.", "epoch") \
-  note(timed_out, "A call was not served in time.", "port") \
+  note(overloaded, "A push was refused because too much data is uncommitted.", "bytes") \
+  note(exhausted, "An epoch has run out of version numbers.", "epoch") \
+  note(timed_out, "A call timed out.", "port") \
   note(push_unknown, "A push was pending when its head was removed.", "index") \
   note(confirmed_read, \
        "A read was answered after all members confirmed the epoch.", "index round") \
   note(resent, "A node reported a gap and is sent its entries again.", "to from_index") \
-  note(log_mismatch, "Entries did not fit this node's log.", "index last") \
+  note(log_mismatch, "Received entries did not match this node's log.", "index last") \
   note(suffix_dropped, \
-       "Uncommitted entries gave way to those of a new head.", "from_index to_index") \
+       "Uncommitted entries were replaced by those of a new head.", "from_index to_index") \
   note(conflict, "Entries contradict committed ones: agreement is broken.", "from index") \
-  note(image_offered, "A node behind the log is sent an image of the state.", "to index") \
-  note(image_installed, "An image of the state was taken over.", "from index") \
+  note(image_offered, "A node behind the retained log is sent a state snapshot.", "to index") \
+  note(image_installed, "A state snapshot was installed.", "from index") \
   note(compacted, "The log was replaced by a snapshot.", "index record") \
   note(membership_fixed, \
-       "A change of members from elsewhere than the master was ignored.", "epoch") \
-  note(late, "An answer came that nothing is waiting for.", "from type") \
-  note(malformed, "A statement that no correct node makes was dropped.", "from type")
+       "A membership change that did not come from the master was ignored.", "epoch") \
+  note(late, "A reply arrived that nothing is waiting for.", "from type") \
+  note(malformed, "A statement that no correct node would send was dropped.", "from type")
 // clang-format on
 
 #define PARLEY_CHAIN_FIELD(name, help, fields) NoteDeclaration name;

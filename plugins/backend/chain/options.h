@@ -48,16 +48,17 @@ inline constexpr std::int64_t hour = 3'600'000'000'000;
 
 inline constexpr parley_field fields[] = {
     {"call_timeout", PARLEY_FIELD_DURATION, 0, "500ms", 1'000'000, hour,
-     "Least time after which a call that cannot be served fails; the most is two and a half times "
-     "as long."},
+     "A call that cannot be served fails after 1 to 2.5 times this timeout."},
     {"heartbeat", PARLEY_FIELD_DURATION, 0, "50ms", 1'000'000, hour,
-     "How often the head tells the others that it is there, and lost messages are sent again."},
+     "Interval of the head's heartbeats and of retransmissions."},
     {"suspect_after", PARLEY_FIELD_DURATION, 0, "300ms", 1'000'000, hour,
-     "Least silence after which a member is suspected and the next epoch proposed without it."},
+     "Minimum time that a member is unresponsive before it is suspected and an epoch without it is "
+     "proposed."},
     {"snapshot_after", PARLEY_FIELD_SIZE, 0, "4MiB", 1, std::int64_t{1} << 40,
-     "Bytes of log after which a snapshot replaces it, or as many as the last snapshot has."},
+     "Replace the log with a snapshot after this many bytes, or after the size of the last "
+     "snapshot if that is larger."},
     {"members_min", PARLEY_FIELD_INT, 0, "1", 1, 65'536,
-     "No epoch of fewer members is proposed: rather nothing is committed."},
+     "Never propose an epoch with fewer members than this; commits stall instead."},
 };
 
 }  // namespace parley::chain

@@ -16,16 +16,17 @@ class Factory final : public BackendFactory {
 };
 
 constexpr PluginDescription description = with_notes(
-    with_fields({.kind = PARLEY_KIND_BACKEND,
-                 .name = "primary_backup",
-                 .version = "0.1.0",
-                 .maturity = PARLEY_MATURITY_EXPERIMENTAL,
-                 .fault_model = PARLEY_FAULT_MODEL_CRASH,
-                 .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |
-                               PARLEY_GUARANTEE_NEEDS_CONFIGURATION |
-                               PARLEY_GUARANTEE_STREAMS_RECOVERY | guarantee_takes_delay_reports,
-                 .summary = "A primary and its backups: committed when all have it."},
-                fields),
+    with_fields(
+        {.kind = PARLEY_KIND_BACKEND,
+         .name = "primary_backup",
+         .version = "0.1.0",
+         .maturity = PARLEY_MATURITY_EXPERIMENTAL,
+         .fault_model = PARLEY_FAULT_MODEL_CRASH,
+         .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |
+                       PARLEY_GUARANTEE_NEEDS_CONFIGURATION | PARLEY_GUARANTEE_STREAMS_RECOVERY |
+                       guarantee_takes_delay_reports,
+         .summary = "Primary-backup replication: a write commits once all members have it."},
+        fields),
     all_notes<primary_backup_notes>);
 
 }  // namespace

@@ -18,19 +18,18 @@ constexpr std::int64_t hour = 3'600'000'000'000;
 
 constexpr parley_field fields[] = {
     {"call_timeout", PARLEY_FIELD_DURATION, 0, "500ms", 1'000'000, hour,
-     "Least time after which a call that cannot be served fails; the most is two and a half times "
-     "as long."},
+     "A call that cannot be served fails after 1 to 2.5 times this timeout."},
     {"heartbeat", PARLEY_FIELD_DURATION, 0, "50ms", 1'000'000, hour,
-     "How often a leader tells its followers that it is there, and sends again what was lost."},
+     "Interval of the leader's heartbeats and of retransmissions."},
     {"election_timeout", PARLEY_FIELD_DURATION, 0, "300ms", 1'000'000, hour,
-     "Least silence of a leader after which another member asks for votes; the most is twice as "
-     "long."},
+     "A member starts an election when the leader has been unresponsive for 1 to 2 times this "
+     "timeout."},
     {"lease", PARLEY_FIELD_DURATION, 0, "200ms", 0, hour,
-     "For how long a leader answers reads alone after a quorum heard of it; nobody votes "
-     "meanwhile. "
-     "0s: never."},
+     "How long the leader may serve reads locally after a quorum acknowledged it; no member votes "
+     "during that time. 0s disables leases."},
     {"snapshot_after", PARLEY_FIELD_SIZE, 0, "4MiB", 1, std::int64_t{1} << 40,
-     "Bytes of log after which a snapshot replaces it, or as many as the last snapshot has."},
+     "Replace the log with a snapshot after this many bytes, or after the size of the last "
+     "snapshot if that is larger."},
 };
 
 constexpr PluginDescription description = with_notes(

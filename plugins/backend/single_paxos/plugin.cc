@@ -17,8 +17,7 @@ class Factory final : public BackendFactory {
 
 constexpr parley_field fields[] = {
     {"call_timeout", PARLEY_FIELD_DURATION, 0, "500ms", 1'000'000, 3'600'000'000'000,
-     "Least time after which a pull or push without a quorum fails; the most is half again as "
-     "long."},
+     "A pull or push without a quorum fails after 1 to 1.5 times this timeout."},
 };
 
 constexpr PluginDescription description =
@@ -28,7 +27,7 @@ constexpr PluginDescription description =
                             .maturity = PARLEY_MATURITY_BETA,
                             .fault_model = PARLEY_FAULT_MODEL_CRASH,
                             .guarantees = PARLEY_GUARANTEE_LINEARIZABLE,
-                            .summary = "Single-decree Paxos: one method is decided, for ever."},
+                            .summary = "Single-decree Paxos: decides exactly one method."},
                            fields),
                notes::all);
 

@@ -18,18 +18,20 @@ constexpr std::int64_t hour = 3'600'000'000'000;
 
 constexpr parley_field fields[] = {
     {"write_quorum", PARLEY_FIELD_STRING, 0, "majority", 0, 0,
-     "How many members of an epoch commit: all, majority or one. As many as that leaves are needed "
-     "of each epoch to begin the next: one, a majority, all."},
+     "Members of an epoch that must acknowledge a write: all, majority or one. Starting the next "
+     "epoch then needs one, a majority or all of them, respectively."},
     {"call_timeout", PARLEY_FIELD_DURATION, 0, "500ms", 1'000'000, hour,
-     "Least time after which a call that cannot be served fails; the most is two and a half times "
-     "as long."},
+     "A call that cannot be served fails after 1 to 2.5 times this timeout."},
     {"heartbeat", PARLEY_FIELD_DURATION, 0, "50ms", 1'000'000, hour,
-     "How often the leader tells the others that it is there, and lost messages are sent again."},
+     "Interval of the leader's heartbeats and of retransmissions."},
     {"suspect_after", PARLEY_FIELD_DURATION, 0, "300ms", 1'000'000, hour,
-     "Least silence after which a member is suspected and the next epoch proposed without it."},
+     "Minimum time that a member is unresponsive before it is suspected and an epoch without it is "
+     "proposed."},
     {"snapshot_after", PARLEY_FIELD_SIZE, 0, "4MiB", 1, std::int64_t{1} << 40,
-     "Bytes of log after which a snapshot replaces it, or as many as the last snapshot has."},
-    {"members_min", PARLEY_FIELD_INT, 0, "1", 1, 65'536, "No epoch of fewer members is proposed."},
+     "Replace the log with a snapshot after this many bytes, or after the size of the last "
+     "snapshot if that is larger."},
+    {"members_min", PARLEY_FIELD_INT, 0, "1", 1, 65'536,
+     "Never propose an epoch with fewer members than this."},
 };
 
 constexpr PluginDescription description = with_notes(
@@ -41,8 +43,8 @@ constexpr PluginDescription description = with_notes(
                  .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |
                                PARLEY_GUARANTEE_NEEDS_CONFIGURATION |
                                PARLEY_GUARANTEE_STREAMS_RECOVERY | guarantee_takes_delay_reports,
-                 .summary = "Vertical Paxos: epochs from a configuration master, with read and "
-                            "write quorums to choose."},
+                 .summary = "Vertical Paxos: epochs from a configuration master, with configurable "
+                            "read and write quorums."},
                 fields),
     notes::all);
 

@@ -19,7 +19,7 @@ constexpr PluginDescription description{
     .version = "0.1.0",
     .maturity = PARLEY_MATURITY_BETA,
     .fault_model = PARLEY_FAULT_MODEL_ANY,
-    .summary = "Answers `Ok` with whether a transaction fits to those before it.",
+    .summary = "Answers `Ok` with whether a transaction is compatible with the earlier ones.",
 };
 
 }  // namespace

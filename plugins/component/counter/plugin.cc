@@ -19,7 +19,7 @@ constexpr PluginDescription description{
     .version = "0.1.0",
     .maturity = PARLEY_MATURITY_BETA,
     .fault_model = PARLEY_FAULT_MODEL_ANY,
-    .summary = "Answers `execute` with how often it was called.",
+    .summary = "Answers `execute` with the number of calls so far.",
 };
 
 }  // namespace

@@ -15,8 +15,8 @@ class Factory final : public DisseminatorFactory {
 
 constexpr parley_field fields[] = {
     {"size", PARLEY_FIELD_INT, 0, "0", 0, 65'536,
-     "Destinations of the first attempt; 0: a majority of verifiers and sender, without the "
-     "sender."},
+     "Number of destinations of the first attempt; 0 picks enough verifiers to form a majority "
+     "together with the sender."},
 };
 
 constexpr PluginDescription description =
@@ -25,7 +25,7 @@ constexpr PluginDescription description =
                  .version = "0.1.0",
                  .maturity = PARLEY_MATURITY_BETA,
                  .fault_model = PARLEY_FAULT_MODEL_ANY,
-                 .summary = "Sends to just enough verifiers, those that answer first."},
+                 .summary = "Sends to just enough verifiers, preferring those that reply fastest."},
                 fields);
 
 }  // namespace

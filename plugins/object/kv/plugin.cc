@@ -20,7 +20,7 @@ constexpr PluginDescription description{
     .maturity = PARLEY_MATURITY_BETA,
     .fault_model = PARLEY_FAULT_MODEL_ANY,
     .guarantees = PARLEY_GUARANTEE_NEEDS_LOG,
-    .summary = "Keys and values with deadlines, changed by the data commands of Redis.",
+    .summary = "A key-value store with expiry, accessed with Redis data commands.",
 };
 
 }  // namespace

@@ -19,7 +19,7 @@ constexpr PluginDescription description{
     .version = "0.1.0",
     .maturity = PARLEY_MATURITY_BETA,
     .fault_model = PARLEY_FAULT_MODEL_ANY,
-    .summary = "A write-once register: the first value put stays.",
+    .summary = "A write-once register: the first value written is final.",
 };
 
 }  // namespace

@@ -31,7 +31,7 @@ Result<File> File::open(const fs::path& path, Mode mode) {
 Result<File> File::lock_directory(const fs::path& path) {
   Result<File> directory = open(path, Mode::Read);
   if (!directory || ::flock(directory->descriptor_, LOCK_EX | LOCK_NB) == 0) return directory;
-  return Error{ErrorCode::Io, path.string() + ": expected to be the directory's only user"};
+  return Error{ErrorCode::Io, path.string() + ": expected exclusive use of the directory"};
 }
 
 File::~File() {

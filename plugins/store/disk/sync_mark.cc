@@ -79,9 +79,10 @@ Result<std::optional<SyncMark>> read_sync_mark(const std::filesystem::path& dire
     return std::optional<SyncMark>{};
   }
   if (slots.latest->format != format) {
-    return Error{ErrorCode::Configuration,
-                 path + ": expected store format " + std::to_string(format) + ", found format " +
-                     std::to_string(slots.latest->format) + "; use the Parley that wrote it"};
+    return Error{ErrorCode::Configuration, path + ": expected store format " +
+                                               std::to_string(format) + ", found format " +
+                                               std::to_string(slots.latest->format) +
+                                               "; use the Parley version that wrote it"};
   }
   if (slots.valid == 1) {
     add_finding(report, StoreReport::Condition::TornTail,

@@ -82,13 +82,14 @@ class Faulty final : public Store {
     Result<Bytes> content = read_file("log");
     if (!content) return content.error();
     const std::optional<std::uint64_t> generation = decode_head(*content);
-    if (!generation) return found(is_damaged, 0, "expected the head of a log");
+    if (!generation) return found(is_damaged, 0, "expected a log header");
     generation_ = *generation;
     if (faults_.torn_tail) tear(*content);
     const Scan scan = scan_frames(*content);
     const bool marked = mark && mark->generation == generation_;
     if (scan.damaged || (marked && scan.intact < mark->size)) {
-      found(is_damaged, scan.intact, "expected an intact log, found damage before what was synced");
+      found(is_damaged, scan.intact,
+            "expected an intact log, found damage in data that was synced");
     } else if (scan.intact < content->size()) {
       found(StoreReport::Condition::TornTail, scan.intact, "the last append is incomplete");
     }
@@ -148,7 +149,7 @@ class Faulty final : public Store {
   }
   Error injected(const std::string& what, const std::string& fault) const {
     return {ErrorCode::Io,
-            (directory_ / "log").string() + ": " + what + " (asked for by " + fault + ")"};
+            (directory_ / "log").string() + ": " + what + " (injected by " + fault + ")"};
   }
 
   /// A changed control file counts appends and syncs from its own beginning.
@@ -204,7 +205,7 @@ class Faulty final : public Store {
     Result<Bytes> content = log_.read_all();
     if (!content) return content.error();
     const std::optional<std::uint64_t> generation = decode_head(*content);
-    if (!generation) return damaged(0, "expected the head of a log");
+    if (!generation) return damaged(0, "expected a log header");
     generation_ = *generation;
     if (faults_.torn_tail) tear(*content);
     const Scan scan = scan_frames(*content);

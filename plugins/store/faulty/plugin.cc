@@ -9,16 +9,16 @@ constexpr std::int64_t many = std::int64_t{1} << 50;
 
 constexpr parley_field config_fields[] = {
     {"disk_size", PARLEY_FIELD_SIZE, 0, "0B", 0, many,
-     "Bytes of log for which there is room; 0B: any number."},
+     "Simulated disk capacity for the log; 0B means unlimited."},
     {"short_write_at", PARLEY_FIELD_INT, 0, "0", 0, many,
-     "The append, counted from 1, of which only half is written; 0: none."},
+     "Write only half of the append with this number, counted from 1; 0 disables the fault."},
     {"sync_fails_at", PARLEY_FIELD_INT, 0, "0", 0, many,
-     "The sync, counted from 1, that fails; 0: none."},
-    {"sync_delay", PARLEY_FIELD_DURATION, 0, "0s", 0, hour, "How long a sync takes at least."},
+     "Fail the sync with this number, counted from 1; 0 disables the fault."},
+    {"sync_delay", PARLEY_FIELD_DURATION, 0, "0s", 0, hour, "Minimum duration of a sync."},
     {"torn_tail", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
-     "Whether half of what was not synced is gone when the store opens."},
+     "Discard half of the unsynced data when the store opens."},
     {"rewrite_after", PARLEY_FIELD_SIZE, 0, "16MiB", 4 << 10, many,
-     "Bytes of log after which it is written anew, once it is four times what it stands for."},
+     "Rewrite the log once it has this many bytes and is four times the size of its live data."},
 };
 
 constexpr parley::PluginDescription description = parley::with_fields(
@@ -29,7 +29,7 @@ constexpr parley::PluginDescription description = parley::with_fields(
         .maturity = PARLEY_MATURITY_EXPERIMENTAL,
         .fault_model = PARLEY_FAULT_MODEL_CRASH,
         .guarantees = PARLEY_GUARANTEE_DURABLE,
-        .summary = "For tests: a log file with faults of a disk, when they are asked for",
+        .summary = "For tests: a log file with configurable disk fault injection",
     },
     config_fields);
 

@@ -6,7 +6,7 @@ namespace {
 
 constexpr parley_field config_fields[] = {
     {"segment_size", PARLEY_FIELD_SIZE, 0, "16MiB", 64 << 10, 1 << 30,
-     "Bytes after which the next file begins; files are removed as a whole."},
+     "Start a new file after this many bytes; only whole files are removed."},
 };
 
 constexpr parley::PluginDescription description = parley::with_fields(
@@ -17,7 +17,7 @@ constexpr parley::PluginDescription description = parley::with_fields(
         .maturity = PARLEY_MATURITY_BETA,
         .fault_model = PARLEY_FAULT_MODEL_CRASH,
         .guarantees = PARLEY_GUARANTEE_DURABLE,
-        .summary = "Logs and snapshots in files written ahead; one fdatasync per sync",
+        .summary = "Logs and snapshots in write-ahead files; one fdatasync per sync",
     },
     config_fields);
 

@@ -135,9 +135,9 @@ class Scanner {
                      : !marked || !file.only_zeros_from(state.end + end_marker_size);
     if (!state.torn) return;
     if (synced_after_damage(file, state) >= state.next_frame) {
-      damaged(state.number, state.end, "data behind it was synced");
+      damaged(state.number, state.end, "later data was synced");
     } else if (!newest || (!mark_ && !state.head.format_2)) {
-      damaged(state.number, state.end, "the file was synced as a whole");
+      damaged(state.number, state.end, "the whole file was synced");
     } else {
       found(Condition::TornTail, path_of(directory_, state.number).string() +
                                      ": the last append is incomplete, at byte " +

@@ -11,7 +11,7 @@ constexpr parley::PluginDescription description{
     .maturity = PARLEY_MATURITY_BETA,
     .fault_model = PARLEY_FAULT_MODEL_ANY,
     .guarantees = 0,
-    .summary = "Logs and snapshots in memory; nothing outlives the process",
+    .summary = "Logs and snapshots in memory; nothing survives a restart",
 };
 
 }  // namespace

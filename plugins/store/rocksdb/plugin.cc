@@ -6,7 +6,7 @@ namespace {
 
 constexpr parley_field config_fields[] = {
     {"segment_size", PARLEY_FIELD_SIZE, 0, "8MiB", 64 << 10, 1 << 30,
-     "Bytes of log after which it is sorted into tables and a new file begins."},
+     "Flush the write-ahead log into tables and start a new file after this many bytes."},
 };
 
 constexpr parley::PluginDescription description = parley::with_fields(

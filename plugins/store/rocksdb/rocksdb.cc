@@ -255,7 +255,7 @@ Result<std::unique_ptr<Store>> open_store(const std::string& directory, const Co
     // 0.1.0 holds only the engine's lock.
     const DirectoryLock engine_lock{*options.env, directory};
     if (engine_lock.status().ok()) return inspect_database(directory, options, false);
-    return Error{ErrorCode::Io, directory + ": expected to be the directory's only user: " +
+    return Error{ErrorCode::Io, directory + ": expected exclusive use of the directory: " +
                                     engine_lock.status().ToString()};
   }();
   if (!found) return found.error();

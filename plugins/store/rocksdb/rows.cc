@@ -32,7 +32,7 @@ class LogSurvey {
     const auto part = static_cast<Part>(key[2]);
     if (part == Part::Head) {
       const std::optional<Head> head = decode_head(*content);
-      if (!head) return "the log's head is malformed";
+      if (!head) return "the log's header is malformed";
       log_ = {*head, head->trimmed};
     } else if (part == Part::Chunk && number == chunks_ && number < log_.head.chunks_count) {
       ++chunks_;

@@ -16,19 +16,20 @@ class Factory final : public TopologyFactory {
 };
 
 constexpr parley_field fields[] = {
-    {"patience", PARLEY_FIELD_INT, 0, "16", 1, 1000, "Periods that a round waits for a member."},
+    {"patience", PARLEY_FIELD_INT, 0, "16", 1, 1000,
+     "Number of periods that a round waits for a member."},
     {"eager", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
-     "What is new is passed on at once, not only with a period."},
+     "Forward updates immediately instead of only once per period."},
 };
 
-constexpr PluginDescription description =
-    with_fields({.kind = PARLEY_KIND_TOPOLOGY,
-                 .name = "gossip",
-                 .version = "0.1.0",
-                 .maturity = PARLEY_MATURITY_BETA,
-                 .fault_model = PARLEY_FAULT_MODEL_CRASH,
-                 .summary = "Everybody tells another one what it has heard, again and again."},
-                fields);
+constexpr PluginDescription description = with_fields(
+    {.kind = PARLEY_KIND_TOPOLOGY,
+     .name = "gossip",
+     .version = "0.1.0",
+     .maturity = PARLEY_MATURITY_BETA,
+     .fault_model = PARLEY_FAULT_MODEL_CRASH,
+     .summary = "Gossip: each member repeatedly sends what it knows to another member."},
+    fields);
 
 }  // namespace
 }  // namespace parley::gossip

@@ -16,20 +16,22 @@ class Factory final : public TopologyFactory {
 };
 
 constexpr parley_field fields[] = {
-    {"pushes", PARLEY_FIELD_INT, 0, "8", 1, 1'000'000, "Rows that a member pushes in a period."},
+    {"pushes", PARLEY_FIELD_INT, 0, "8", 1, 1'000'000,
+     "Number of rows that a member pushes per period."},
     {"patience", PARLEY_FIELD_INT, 0, "4", 1, 1000,
-     "Periods that the first fold waits for a silent member."},
+     "Number of periods that the first aggregation waits for an unresponsive member."},
 };
 
-constexpr PluginDescription description =
-    with_fields({.kind = PARLEY_KIND_TOPOLOGY,
-                 .name = "sst",
-                 .version = "0.1.0",
-                 .maturity = PARLEY_MATURITY_BETA,
-                 .fault_model = PARLEY_FAULT_MODEL_CRASH,
-                 .guarantees = PARLEY_GUARANTEE_FOLDS_ONCE,
-                 .summary = "Members push what changed, and the leader folds the table."},
-                fields);
+constexpr PluginDescription description = with_fields(
+    {.kind = PARLEY_KIND_TOPOLOGY,
+     .name = "sst",
+     .version = "0.1.0",
+     .maturity = PARLEY_MATURITY_BETA,
+     .fault_model = PARLEY_FAULT_MODEL_CRASH,
+     .guarantees = PARLEY_GUARANTEE_FOLDS_ONCE,
+     .summary =
+         "Shared state table: members push their changes, and the leader aggregates the table."},
+    fields);
 
 }  // namespace
 }  // namespace parley::sst

@@ -17,11 +17,12 @@ class Factory final : public TopologyFactory {
 
 constexpr parley_field fields[] = {
     {"eager", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
-     "A token leaves as soon as the one before is back and somebody has news."},
+     "Send the next token as soon as the previous one has returned and a member has an update."},
     {"deltas", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
-     "Tokens say what changed since an earlier one: shorter, for some memory and time."},
+     "Encode tokens as changes to an earlier token: smaller tokens, but more memory and CPU time."},
     {"direct", PARLEY_FIELD_BOOL, 0, "true", 0, 0,
-     "After a crash or a join the leader asks all members at once: faster, for more tokens."},
+     "After a crash or a join, the leader queries all members in parallel: faster, but more "
+     "tokens."},
 };
 
 constexpr PluginDescription description =
@@ -31,7 +32,7 @@ constexpr PluginDescription description =
                  .maturity = PARLEY_MATURITY_BETA,
                  .fault_model = PARLEY_FAULT_MODEL_CRASH,
                  .guarantees = PARLEY_GUARANTEE_FOLDS_ONCE,
-                 .summary = "A token goes around the members and folds what they say."},
+                 .summary = "A token circulates among the members and aggregates their values."},
                 fields);
 
 }  // namespace

@@ -15,7 +15,7 @@ class Factory final : public TopologyFactory {
 };
 
 constexpr parley_field fields[] = {
-    {"arity", PARLEY_FIELD_INT, 0, "2", 1, 63, "Members right below another one."},
+    {"arity", PARLEY_FIELD_INT, 0, "2", 1, 63, "Number of children of each member in the tree."},
     patience,
     eager,
 };
@@ -27,7 +27,7 @@ constexpr PluginDescription description =
                  .maturity = PARLEY_MATURITY_BETA,
                  .fault_model = PARLEY_FAULT_MODEL_CRASH,
                  .guarantees = PARLEY_GUARANTEE_FOLDS_ONCE,
-                 .summary = "Rounds go down a tree of members and come back as folds."},
+                 .summary = "Rounds travel down a tree of members, and aggregates travel back up."},
                 fields);
 
 }  // namespace

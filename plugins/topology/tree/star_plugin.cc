@@ -24,7 +24,7 @@ constexpr PluginDescription description =
                  .maturity = PARLEY_MATURITY_BETA,
                  .fault_model = PARLEY_FAULT_MODEL_CRASH,
                  .guarantees = PARLEY_GUARANTEE_FOLDS_ONCE,
-                 .summary = "The leader asks every member and folds the answers."},
+                 .summary = "The leader queries every member and aggregates the replies."},
                 fields);
 
 }  // namespace

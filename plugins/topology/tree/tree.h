@@ -28,7 +28,7 @@ inline constexpr parley_field patience{
     "4",
     1,
     1000,
-    "Periods that a round waits for a silent member, for each level below."};
+    "Number of periods that a round waits for an unresponsive member, per level below."};
 inline constexpr parley_field eager{
     "eager",
     PARLEY_FIELD_BOOL,
@@ -36,7 +36,7 @@ inline constexpr parley_field eager{
     "false",
     0,
     0,
-    "A round begins as soon as somebody has news, not only with a period."};
+    "Start a round as soon as a member has an update instead of only once per period."};
 
 inline TreeOptions options_of(const Config& config, std::uint32_t arity) {
   return {.arity = arity,

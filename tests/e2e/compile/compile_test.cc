@@ -135,7 +135,8 @@ TEST_F(CompileTest, SomeComponentsRunTheSourceAndOthersThePlugin) {
   std::ofstream{in("wrong.toml")} << phases_deployment(addresses, plugin);
   const Finished judged = run_parley("config check " + in("wrong.toml"));
   EXPECT_EQ(judged.status, 78) << judged.output;
-  EXPECT_NE(judged.output.find("names no topology"), std::string::npos) << judged.output;
+  EXPECT_NE(judged.output.find("needs a topology, but names none"), std::string::npos)
+      << judged.output;
 
   const Finished keys = run_parley("keys gen " + in("source.toml"));
   ASSERT_EQ(keys.status, 0) << keys.output;

@@ -65,14 +65,14 @@ TEST(ConformanceTest, AWrongBodyIsCountedWhileItRunsAndFoundInItsTrace) {
       const Finished submitted = run_parley("submit " + file + " 'tick()' --node a");
       ASSERT_EQ(submitted.status, 0) << submitted.output;
     }
-    EXPECT_NE(node.output().find("Count did not do what its body says"), std::string::npos)
+    EXPECT_NE(node.output().find("Count did not do what its body specifies"), std::string::npos)
         << node.output();
     node.signal(SIGTERM);
     EXPECT_EQ(node.wait(), 0) << node.output();
   }
   const Finished verified = run_parley("verify trace " + (folder / "run.a.trace").string());
   EXPECT_EQ(verified.status, 1) << verified.output;
-  EXPECT_NE(verified.output.find("Count did not do what its body says"), std::string::npos)
+  EXPECT_NE(verified.output.find("Count did not do what its body specifies"), std::string::npos)
       << verified.output;
   EXPECT_NE(verified.output.find("OUTPUT told(3)"), std::string::npos) << verified.output;
   fs::remove_all(folder);

@@ -152,9 +152,9 @@ TEST_F(DeploymentCopyTest, KeysAreMadeOnceAndShownWithoutTheSecret) {
 
     const Finished made = run_parley("keys gen " + file);
     ASSERT_EQ(made.status, 0) << made.output;
-    EXPECT_TRUE(contains(made.output, "made " + directory_.string()));
+    EXPECT_TRUE(contains(made.output, "generated " + directory_.string()));
     const Finished again = run_parley("keys gen " + file);
-    EXPECT_FALSE(contains(again.output, "made /")) << again.output;
+    EXPECT_FALSE(contains(again.output, "generated /")) << again.output;
 
     const Finished shown = run_parley("keys show --json " + file);
     for (const Json& key : Json::parse(shown.output)) {
@@ -248,7 +248,7 @@ TEST(OutputTest, WhatCannotBeWrittenIsAnError) {
                                        std::string{"config schema"}, std::string{"--help"}}) {
     const Finished run = run_parley(arguments, "2>&1 >/dev/full");
     EXPECT_EQ(run.status, 74) << arguments;
-    EXPECT_EQ(run.output, "parley: standard output cannot be written\n") << arguments;
+    EXPECT_EQ(run.output, "parley: cannot write to standard output\n") << arguments;
   }
 }
 

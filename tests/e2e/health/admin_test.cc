@@ -124,7 +124,7 @@ TEST_F(AdminTest, CommandsNeedNoMetricsAddressAndNoShortPath) {
   const Finished exported =
       run_parley("objects export " + cluster_.file() + " kv " + file.string());
   EXPECT_EQ(exported.status, 0) << exported.output;
-  EXPECT_THAT(exported.output, Not(HasSubstr("they run here")));
+  EXPECT_THAT(exported.output, Not(HasSubstr("starting its nodes here")));
 }
 
 }  // namespace

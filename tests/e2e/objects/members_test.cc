@@ -147,7 +147,7 @@ TEST(MembersVerbTest, SaysWhyThereIsNoSuchChange) {
   refused(" kv add", 2, "principal");
   cluster.kill_hard("r3");
   // Without r2 there would be no majority, now or ever again.
-  refused(" kv remove r2", 69, "'remove r2' is not done: too few of its members answer");
+  refused(" kv remove r2", 69, "'remove r2' failed: too few of its members respond");
   EXPECT_EQ(run_parley(members + " kv remove r3").status, 0);
   cluster.stop_all();
 }

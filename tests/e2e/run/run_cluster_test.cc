@@ -301,7 +301,7 @@ TEST_F(ClusterTest, AnObjectIsAddedBehindTheOthersAndNowhereElse) {
   edit("[[object]]", newer + "[[object]]");
   const Finished before = run_parley("run " + file() + " --node r1");
   EXPECT_EQ(before.status, 78);
-  EXPECT_NE(before.output.find("new ones come last"), std::string::npos) << before.output;
+  EXPECT_NE(before.output.find("add new objects last"), std::string::npos) << before.output;
 
   edit(newer, "");
   edit("[trace]", newer + "[trace]");
@@ -379,7 +379,7 @@ TEST_F(ClusterTest, TheSameNodeDoesNotRunTwice) {
   ASSERT_TRUE(eventually([&] { return http(metrics_["r1"], "GET", "/healthz").status == 200; }));
   const Finished refused = run_parley("run " + file() + " --node r1");
   EXPECT_EQ(refused.status, 74);
-  EXPECT_NE(refused.output.find("another process runs this node"), std::string::npos);
+  EXPECT_NE(refused.output.find("another process is already running this node"), std::string::npos);
   stop_all();
 }
 

@@ -75,7 +75,7 @@ TEST_P(SalvageTest, OneIntactDirectoryGivesEveryKey) {
   EXPECT_EQ(verified.status, 0) << verified.output;
   const Finished salvaged = salvage(old, directory);
   ASSERT_EQ(salvaged.status, 0) << salvaged.output;
-  EXPECT_THAT(salvaged.output, HasSubstr("It may lack"));
+  EXPECT_THAT(salvaged.output, HasSubstr("The export may lack"));
   EXPECT_TRUE(contents_of(directory) == before);
   RecordedCluster fresh{"export"};
   ASSERT_NO_FATAL_FAILURE(restore(old, fresh));
@@ -165,7 +165,7 @@ TEST(SalvageRefusalTest, ADirectoryOfAnotherBackendIsRefused) {
   const RecordedCluster chain{"kv_chain_journal_log"};
   const Finished refused = salvage(paxos, chain.folder() / "data/r1");
   EXPECT_EQ(refused.status, 78);
-  EXPECT_THAT(refused.output, HasSubstr("name the deployment file that wrote the directory"));
+  EXPECT_THAT(refused.output, HasSubstr("use the deployment file that wrote the directory"));
 }
 
 TEST(SalvageRefusalTest, AnEmptyStoreGivesNoExport) {

@@ -77,7 +77,7 @@ TEST_F(TraceVerbTest, AnotherProgramsSourceIsNotWhatHappened) {
   const std::string all = traces() + ".*";
   const Finished verified = run_parley("verify trace " + all + " --program " + source.string());
   EXPECT_EQ(verified.status, 1) << verified.output;
-  EXPECT_NE(verified.output.find("Prepare did not do what its body says"), std::string::npos)
+  EXPECT_NE(verified.output.find("Prepare did not do what its body specifies"), std::string::npos)
       << verified.output;
   EXPECT_NE(verified.output.find("PUBLISH Vote(FALSE) to c"), std::string::npos) << verified.output;
   EXPECT_EQ(run_parley("verify trace " + all + " --program x=" + source.string()).status, 2);

@@ -93,8 +93,8 @@ TEST(TablesTest, AMissingPluginIsNamedWithItsUser) {
   ASSERT_FALSE(tables);
   EXPECT_EQ(tables.error().code, ErrorCode::Configuration);
   EXPECT_EQ(tables.error().message,
-            "[[object]] thing: expected a plugin of kind backend, found none named 'absent'; "
-            "parley plugins list shows what there is");
+            "[[object]] thing: expected a plugin of kind backend, found none named 'absent'; run "
+            "`parley plugins list` to see the available plugins");
 }
 
 TEST(TablesTest, InstancesAreFoundByNameAndNumber) {

@@ -466,7 +466,7 @@ TEST(RespPortTest, ThePasswordIsReadFromASecretFile) {
   Deployment::Resp guarded = settings();
   guarded.auth_file = file;
   ::chmod(file.c_str(), 0644);
-  EXPECT_NE(RunningPort{guarded}.error.find("others can read"), std::string::npos);
+  EXPECT_NE(RunningPort{guarded}.error.find("other users can read"), std::string::npos);
   ::chmod(file.c_str(), 0600);
   RunningPort port{guarded};
   ASSERT_EQ(port.error, "");

@@ -18,7 +18,7 @@ using plugin_files::static_reason;
 using plugin_files::TemporaryDirectory;
 
 constexpr const char* copy_again =
-    "; copy the file again and rename it into place when it is whole";
+    "; copy the file again under a temporary name, then rename it into place";
 constexpr const char* not_a_plugin = "; build it with parley_add_plugin, or move it elsewhere";
 
 TEST(PluginLadderTest, TakesAWellMadeFile) {
@@ -38,8 +38,8 @@ TEST(PluginLadderTest, RefusesDamageAnywhere) {
   Bytes code = whole;
   code[whole.size() / 2] ^= 1;
   EXPECT_EQ(static_reason(directory.write("damaged.so", code)),
-            "expected the bytes that were built, found others, which do not fit the digest behind "
-            "them; build or install it again");
+            "expected the file contents as built, found contents that do not match the appended "
+            "digest; build or install it again");
 }
 
 TEST(PluginLadderTest, RefusesWhatIsNotThere) {
@@ -68,8 +68,8 @@ TEST(PluginLadderTest, RefusesAFileThatEverybodyMayWrite) {
   const auto path = directory.copy("open.so", fixture("well_made"));
   ASSERT_EQ(::chmod(path.c_str(), 0666), 0);
   EXPECT_EQ(static_reason(path),
-            "expected a file that others cannot write, found a world-writable one; run chmod o-w "
-            "on it");
+            "expected a file that other users cannot write, found a world-writable one; run chmod "
+            "o-w on it");
 }
 
 TEST(PluginLadderTest, RefusesAnEmptyFile) {
@@ -213,7 +213,8 @@ TEST(PluginLadderTest, RefusesAFileThatChangedSinceItWasScanned) {
   const auto loaded = load_plugin(scanned);
   ASSERT_TRUE(std::holds_alternative<PluginRefusal>(loaded));
   EXPECT_EQ(std::get<PluginRefusal>(loaded).reason(),
-            "expected the file that was scanned, found another one in its place; start again");
+            "expected the file that was scanned, found a different file at the same path; run the "
+            "command again");
 }
 
 // A file that was whole when it was scanned is not mapped when it no longer is.
@@ -231,8 +232,8 @@ TEST(PluginLadderTest, RefusesWhatTheLinkerCannotLoad) {
   EXPECT_EQ(load_reason(fixture("unresolved")),
             "expected a library that the dynamic linker can load, found " +
                 fixture("unresolved").string() +
-                ": undefined symbol: parley_fixture_nobody_has_this; install what it needs, or "
-                "link it into the plugin");
+                ": undefined symbol: parley_fixture_nobody_has_this; install the libraries that it "
+                "needs, or link them into the plugin");
 }
 
 TEST(PluginLadderTest, RefusesALibraryWithoutTheSymbol) {
@@ -261,14 +262,14 @@ TEST(PluginLadderTest, RefusesADescriptorThatDisagreesWithItsNote) {
 
 TEST(PluginLadderTest, RefusesAFactoryThatIsNull) {
   EXPECT_EQ(load_reason(fixture("null_factory")),
-            "expected a factory, found null from create; let create return a new factory and "
-            "throw nothing");
+            "expected a factory, found null from create; make create return a new factory without "
+            "throwing");
 }
 
 TEST(PluginLadderTest, RefusesAFactoryThatThrows) {
   EXPECT_EQ(load_reason(fixture("throwing_factory")),
-            "expected a factory, found an exception from create; let create return a new factory "
-            "and throw nothing");
+            "expected a factory, found an exception from create; make create return a new factory "
+            "without throwing");
 }
 
 }  // namespace

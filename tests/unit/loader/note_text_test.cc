@@ -40,7 +40,7 @@ TEST(NoteTextTest, RefusesMissingAndMisplacedKeys) {
   EXPECT_EQ(refusal("abi_minor=0\nabi_major=1\n"),
             "'abi_major=' in line 1 of its note / 'abi_minor=0'");
   EXPECT_EQ(refusal(facts_text.substr(0, facts_text.size() - 1)),
-            "'summary=' and a newline in line 11 of its note / an unended line");
+            "'summary=' and a newline in line 11 of its note / an unterminated line");
 }
 
 TEST(NoteTextTest, RefusesNumbersThatAreNotInTheirOneForm) {

@@ -500,8 +500,9 @@ backend = )" + backend);
   EXPECT_EQ(object.backend.name, "shares");
   EXPECT_EQ(object.backend.config.group("N").size(), 3u);
   ASSERT_NE(object.layout, nullptr);
-  EXPECT_THAT(read("{ use = \"shares\", weights = { r1 = 1 } }\n").report(),
-              HasSubstr("the backend of object 'data' assumes something else of its constants"));
+  EXPECT_THAT(
+      read("{ use = \"shares\", weights = { r1 = 1 } }\n").report(),
+      HasSubstr("the backend of object 'data' has constants that violate one of its assumptions"));
   EXPECT_THAT(read("\"shares\"\n").report(), HasSubstr("missing key 'weights'"));
 }
 

@@ -142,7 +142,7 @@ TEST_F(KeysTest, MissingKeysNameTheCommandThatMakesThem) {
   ASSERT_FALSE(none);
   EXPECT_EQ(none.error().code, ErrorCode::Configuration);
   EXPECT_THAT(none.error().message, HasSubstr("parley keys gen configs/x.toml --node r1"));
-  EXPECT_THAT(none.error().message, HasSubstr("pair_r2.secret is missing and 5 keys more"));
+  EXPECT_THAT(none.error().message, HasSubstr("pair_r2.secret is missing and 5 more keys"));
   // And that command is enough.
   ASSERT_TRUE(generate(r1));
   EXPECT_TRUE(load(r1));
@@ -177,7 +177,7 @@ TEST_F(KeysTest, ALostPrivateKeyIsNotReplaced) {
   fs::remove(file("r1", "signature", "private.secret"));
   const auto keys = generate(r1);
   ASSERT_FALSE(keys);
-  EXPECT_THAT(keys.error().message, HasSubstr("private.secret: missing, while"));
+  EXPECT_THAT(keys.error().message, HasSubstr("private.secret: missing, although"));
 }
 
 TEST_F(KeysTest, EndsThatDisagreeAreRefused) {
@@ -190,7 +190,7 @@ TEST_F(KeysTest, EndsThatDisagreeAreRefused) {
   std::ofstream{file("r2", "signature", "r1.public"), std::ios::trunc} << std::string(64, 'b');
   const auto publics = generate();
   ASSERT_FALSE(publics);
-  EXPECT_THAT(publics.error().message, HasSubstr("found another"));
+  EXPECT_THAT(publics.error().message, HasSubstr("found a different key"));
 }
 
 TEST_F(KeysTest, AnEndThatIsMissingIsCopied) {

@@ -56,14 +56,14 @@ TEST(ObjectCallTest, APullAsksForTheStateUnlessToldNotTo) {
   for (const char* query : {"state=2", "state", "sate=0", "state=0&state=1"}) {
     EXPECT_EQ(
         refusal(port_pull, query),
-        std::string{"expected after the '?' of a pull state=0 or state=1, found '"} + query + "'");
+        std::string{"expected state=0 or state=1 as the query of a pull, found '"} + query + "'");
   }
 }
 
 TEST(ObjectCallTest, APullThatNamesTheMethodToComeIsOfItsPartition) {
   EXPECT_EQ(accepted(port_pull, "", "put apple\n"),
             encode_call(PullCall{.with_state = true, .partition = {'a'}}));
-  EXPECT_EQ(refusal(port_pull, "", "eat apple"), "the object does not understand the method");
+  EXPECT_EQ(refusal(port_pull, "", "eat apple"), "the object does not recognize the method");
 }
 
 TEST(ObjectCallTest, InvokeAndPushNameTheBranchOfTheirPull) {
@@ -72,7 +72,8 @@ TEST(ObjectCallTest, InvokeAndPushNameTheBranchOfTheirPull) {
 }
 
 TEST(ObjectCallTest, ABranchThatIsMissingOrMalformedIsRefusedWithWhatIsExpected) {
-  const std::string expected = "expected ?branch=N, the branch that a pull answered, found ";
+  const std::string expected =
+      "expected ?branch=N, where N is the branch that a pull returned, found ";
   for (const PortId port : {port_invoke, port_push}) {
     EXPECT_EQ(refusal(port, "", "put x"), expected + "nothing");
     for (const char* query : {"branch", "branch=", "branch=0", "branch=-1", "branch=+1", "branch=x",

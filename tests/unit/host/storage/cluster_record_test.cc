@@ -84,7 +84,7 @@ TEST_F(ClaimTest, WithoutTheLineThatARefusalNamesOtherSecretsAreTaken) {
   const auto claimed = claim_directory(directory_.path(), other);
   ASSERT_FALSE(claimed);
   const std::filesystem::path file = directory_.path() / "cluster.toml";
-  EXPECT_NE(claimed.error().message.find("line 'fingerprints' out of " + file.string()),
+  EXPECT_NE(claimed.error().message.find("line 'fingerprints' from " + file.string()),
             std::string::npos)
       << claimed.error().message;
   std::ifstream in{file};
@@ -173,8 +173,18 @@ TEST_F(ClaimTest, ARefusalNamesTheCommandThatMovesTheDataAway) {
   std::ofstream{directory_.path() / "cluster.toml"} << "damaged";
   const std::string path = directory_.path().string();
   const auto claimed = claim_directory(directory_.path(), record());
-  EXPECT_NE(claimed.error().message.find("mv '" + path + "' '" + path + ".old'"),
-            std::string::npos);
+  EXPECT_NE(claimed.error().message.find("mv " + path + ' ' + path + ".old"), std::string::npos);
+}
+
+TEST_F(ClaimTest, TheSuggestedCommandQuotesPathsForTheShell) {
+  const std::filesystem::path directory = directory_.path() / "it's here";
+  std::filesystem::create_directory(directory);
+  std::ofstream{directory / "cluster.toml"} << "damaged";
+  const std::string word = '\'' + directory_.path().string() + "/it'\\''s here";
+  const auto claimed = claim_directory(directory, record());
+  ASSERT_FALSE(claimed);
+  EXPECT_NE(claimed.error().message.find("mv " + word + "' " + word + ".old'"), std::string::npos)
+      << claimed.error().message;
 }
 
 TEST_F(ClaimTest, ADamagedOrMissingRecordIsRestoredFromItsSpareCopy) {

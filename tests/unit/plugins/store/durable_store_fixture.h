@@ -120,7 +120,7 @@ class DurableStoreTest : public ::testing::Test {
     ASSERT_TRUE(first.ok());
     const auto second = open(directory_);
     ASSERT_FALSE(second.ok());
-    EXPECT_NE(second.error().message.find("only user"), std::string::npos);
+    EXPECT_NE(second.error().message.find("exclusive use of the directory"), std::string::npos);
     EXPECT_NE(second.error().message.find(directory_.string()), std::string::npos);
   }
 

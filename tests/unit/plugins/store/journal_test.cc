@@ -93,7 +93,7 @@ TEST_F(JournalTest, DamageBeforeSyncedDataIsAnErrorThatNamesTheFile) {
   for (const std::uint64_t offset : {30u, 40u, 60u, 400u, 900u}) {
     const fs::path copy = image();
     flip_byte(only_file(copy), offset);
-    expect_refused(copy, only_file(copy), "data behind it was synced");
+    expect_refused(copy, only_file(copy), "later data was synced");
   }
 }
 
