@@ -206,7 +206,7 @@ std::string status_as_text(const Reading& reading, InstanceId program) {
     text += fmt::format("  {} is a candidate and has not caught up\n", component);
   }
   if (!outsiders.absent.empty()) {
-    text += fmt::format("  absent: {}\n", fmt::join(outsiders.absent, " "));
+    text += fmt::format("  not there: {}\n", fmt::join(outsiders.absent, " "));
   }
   for (const auto& [component, reason] : outsiders.not_admitted) {
     text += fmt::format("  {} is not admitted: {}\n", component, reason);

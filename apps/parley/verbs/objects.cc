@@ -66,8 +66,7 @@ void add_salvage(CLI::App& objects, Action& action) {
       objects.add_subcommand("salvage", "Write an export from the files of one stopped node");
   verb->footer(
       "Example:\n  parley objects salvage configs/kv.toml kv var/kv/r1 kv.state\n\n"
-      "Use this when a cluster has permanently lost its majority. The export may lack "
-      "acknowledged\n"
+      "For a cluster that has permanently lost its majority. The export may lack acknowledged\n"
       "writes; the command prints which. It reads a copy of the directory, which may be damaged.\n"
       "Exit codes: 0 written, 65 no state is left, 74 the node is running or a file cannot be\n"
       "read, 78 the directory does not belong to this object.");

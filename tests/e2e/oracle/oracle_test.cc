@@ -300,7 +300,7 @@ TEST_F(OracleTest, OnlyWhoTakesPartIsMissed) {
         [&] { return run_parley("oracle " + command).output.find(what) != std::string::npos; });
   };
   EXPECT_TRUE(says("status " + few, "2 of 2 components"));
-  EXPECT_FALSE(run_parley("oracle status " + few).output.find("absent") != std::string::npos);
+  EXPECT_FALSE(run_parley("oracle status " + few).output.find("not there") != std::string::npos);
   EXPECT_TRUE(says("map " + few + " --program coordinated_phases", "2 of 2 components"));
 }
 
