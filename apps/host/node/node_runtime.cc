@@ -49,8 +49,10 @@ Status NodeRuntime::open_parts() {
   committer_ = stores_->durable() ? make_threaded_committer(*stores_, loop_)
                                   : make_inline_committer(*stores_);
   if (!deployment.trace.file.empty()) {
+    // A trace contains the data that the password protects.
     Result<std::unique_ptr<TraceWriter>> trace = TraceWriter::create(
-        trace_path(deployment.trace.file, name()), trace_header(setup_.tables, setup_.self));
+        trace_path(deployment.trace.file, name()), trace_header(setup_.tables, setup_.self),
+        !deployment.resp.auth_file.empty());
     if (!trace) return trace.error();
     trace_ = std::move(*trace);
   }

@@ -37,11 +37,12 @@ std::filesystem::path trace_path(const std::filesystem::path& base, const std::s
 }
 
 Result<std::unique_ptr<TraceWriter>> TraceWriter::create(const std::filesystem::path& path,
-                                                         TraceHeader header) {
+                                                         TraceHeader header, bool owner_only) {
   std::error_code error;
   if (path.has_parent_path()) std::filesystem::create_directories(path.parent_path(), error);
   if (Status aside = set_aside(path); !aside) return aside.error();
-  const int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+  const int fd =
+      ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, owner_only ? 0600 : 0644);
   if (fd < 0) {
     return Error{ErrorCode::Io, path.string() + ": cannot create: " + std::strerror(errno)};
   }

@@ -22,7 +22,7 @@ class TraceWriter {
  public:
   /// Effect: the file has the header, as that of a new life.
   static Result<std::unique_ptr<TraceWriter>> create(const std::filesystem::path& path,
-                                                     TraceHeader header);
+                                                     TraceHeader header, bool owner_only = false);
   ~TraceWriter();
   TraceWriter(const TraceWriter&) = delete;
 

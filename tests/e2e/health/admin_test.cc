@@ -112,6 +112,14 @@ TEST_F(AdminTest, TheSocketIsPrivateAndIsRemovedOrReplaced) {
   EXPECT_TRUE(fs::is_empty(socket_of("r1").parent_path()));
 }
 
+TEST_F(AdminTest, WithAPasswordOnlyTheOwnerCanReadATrace) {
+  set_password();
+  std::ofstream{cluster_.file(), std::ios::app} << "[trace]\nfile = \"run.trace\"\n";
+  cluster_.start_all();
+  EXPECT_EQ(fs::status(cluster_.folder() / "run.r1.trace").permissions(),
+            fs::perms::owner_read | fs::perms::owner_write);
+}
+
 TEST_F(AdminTest, CommandsNeedNoMetricsAddressAndNoShortPath) {
   const std::string long_name(150, 'd');
   fs::rename(cluster_.folder() / "data", cluster_.folder() / long_name);
