@@ -145,7 +145,7 @@ void run_one(const Experiment& experiment, const Request& request, const Experim
   }
   for (const PaperPoint& point : experiment.paper) {
     if (!request.line.empty() && request.line != point.line) continue;
-    fmt::print("{:>31} {:>8g}", "the paper, " + point.line, point.x);
+    fmt::print("{:>31} {:>8g}", "baseline, " + point.line, point.x);
     for (const auto& [name, value] : point.figures) fmt::print("  {} {:g}", name, value);
     fmt::print("\n");
   }
