@@ -121,6 +121,7 @@ void check_methods(const ObjectFactory& factory, const Config& config, Findings&
 void check_promises(const ObjectFactory& factory, const Config& config, Findings& findings) {
   const auto object = factory.create(config);
   std::map<Bytes, std::unique_ptr<Object>> parts;  // Each saw the methods of one part alone.
+  const auto whole = factory.create(config);       // Saw every method.
   Methods methods{*object};
   std::string written;
   std::string mixed;
@@ -128,11 +129,11 @@ void check_promises(const ObjectFactory& factory, const Config& config, Findings
     const Bytes method = methods.next();
     const bool reads = object->reads_only(method);
     const std::optional<Bytes> part = object->partition(method);
-    if (!part && !reads) continue;  // It would change every part.
-    const Bytes before = snapshot_of(*object);
+    const Bytes before = reads ? snapshot_of(*whole) : Bytes{};
+    whole->apply(method);
+    if (reads && snapshot_of(*whole) != before) written = to_hex(method);
+    if (!part) continue;  // It could change every part.
     const Bytes result = object->apply(method);
-    if (reads && snapshot_of(*object) != before) written = to_hex(method);
-    if (!part) continue;
     auto& alone = parts[*part];
     if (alone == nullptr) alone = factory.create(config);
     if (alone->apply(method) != result) mixed = to_hex(method);

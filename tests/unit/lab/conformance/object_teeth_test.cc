@@ -10,7 +10,7 @@
 namespace parley::object_teeth_test {
 namespace {
 
-enum class Fault { None, CallsWritesReads, SplitsWhatIsOne };
+enum class Fault { None, CallsWritesReads, SplitsWhatIsOne, ReadClears };
 
 /// Two registers, named by the method's first byte; the rest is put, if there is any.
 class Pair final : public Object {
@@ -22,6 +22,7 @@ class Pair final : public Object {
     const std::size_t which = method[0] % 2;
     if (method.size() > 1) registers_[which] = to_bytes(method.subspan(1));
     Bytes result = registers_[which];
+    if (fault_ == Fault::ReadClears && method.size() == 1) registers_[which].clear();
     if (fault_ == Fault::SplitsWhatIsOne) {
       result.insert(result.end(), registers_[1 - which].begin(), registers_[1 - which].end());
     }
@@ -45,7 +46,7 @@ class Pair final : public Object {
     return method.size() < 2 || fault_ == Fault::CallsWritesReads;
   }
   std::optional<Bytes> partition(ByteView method) const override {
-    if (method.empty()) return std::nullopt;
+    if (method.empty() || fault_ == Fault::ReadClears) return std::nullopt;
     return Bytes{static_cast<std::uint8_t>(method[0] % 2)};
   }
   std::optional<Bytes> parse_method(std::string_view words) const override {
@@ -92,6 +93,10 @@ TEST(ObjectTeethTest, FalsePromisesOfMethodsAreFound) {
       broken(Fault::SplitsWhatIsOne),
       std::set<std::string>{
           "a method on one partition returns the same result regardless of other partitions"});
+}
+
+TEST(ObjectTeethTest, AReadThatWritesIsFoundWithoutPartitions) {
+  EXPECT_TRUE(broken(Fault::ReadClears).contains("a read-only method changes nothing"));
 }
 
 }  // namespace
