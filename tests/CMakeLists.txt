@@ -305,7 +305,9 @@ set_tests_properties(e2e_monitoring PROPERTIES LABELS e2e TIMEOUT 120 RESOURCE_L
 # Every sh block of every document, as a stranger would type it. Alone on its
 # ports, which are those of configs/.
 parley_glob(documents ${PROJECT_SOURCE_DIR}/*.md ${PROJECT_SOURCE_DIR}/docs/*.md
-  ${PROJECT_SOURCE_DIR}/oracle/*.md ${PARLEY_EXAMPLES}/*/README.md)
+  ${PROJECT_SOURCE_DIR}/docs/*/*.md ${PROJECT_SOURCE_DIR}/oracle/*.md
+  ${PARLEY_EXAMPLES}/*/README.md)
+list(FILTER documents EXCLUDE REGEX "/docs/codes/")
 string(REPLACE ${PROJECT_SOURCE_DIR}/ "" documents "${documents}")
 list(SORT documents)
 add_test(NAME e2e_documents COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/run_documents.sh

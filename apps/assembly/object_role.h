@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // A role that IMPLEMENTS OBJECT, as a consensus backend: pull, invoke and push in front of a
-// machine that agrees on a log of batches (docs/mommie-objects.md says what it must do).
+// machine that agrees on a log of batches (docs/protocols/mommie-objects.md says what it must do).
 //
 // The object's state is what was decided. It is written with the role's snapshots, and what
 // came after them the role tells again.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What `parley` exits with. Published in README.md; after sysexits where one fits.
+// What `parley` exits with. Published in docs/operations.md; after sysexits where one fits.
 #pragma once
 
 #include "core/base/result.h"

@@ -23,7 +23,7 @@ namespace parley {
 struct BackendSpec;
 
 /// Makes the Machine that runs a role which IMPLEMENTS OBJECT, with pull, invoke and push
-/// in front of it (docs/mommie-objects.md).
+/// in front of it (docs/protocols/mommie-objects.md).
 using RoleBackend = std::unique_ptr<Machine> (*)(std::unique_ptr<Role> role,
                                                  const BackendSpec& spec);
 

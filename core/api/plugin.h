@@ -60,7 +60,7 @@ struct parley_field {
   const char* help;
 };
 
-/// Bits of parley_plugin_v1.guarantees; which ones a kind may use is in docs/plugins.md.
+/// Bits of parley_plugin_v1.guarantees; which ones a kind may use is in docs/plugins/reference.md.
 enum parley_guarantee : std::uint64_t {
   PARLEY_GUARANTEE_AUTHENTICATES = 1u << 0,         ///< authenticator: convinces the verifiers.
   PARLEY_GUARANTEE_CONVINCES_AUDITORS = 1u << 1,    ///< authenticator: convinces third parties.

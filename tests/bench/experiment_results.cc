@@ -127,7 +127,7 @@ void ExperimentResults::draw(const Experiment& experiment) {
   std::ofstream{folder_ / fmt::format("{}.svg", experiment.name)}
       << draw_chart(experiment.title, std::move(panels),
                     "Dots are medians over seeds, whiskers show the minimum and maximum, dashed "
-                    "lines are the baselines of docs/evaluation.md");
+                    "lines are the baselines of docs/performance/evaluation.md");
 }
 
 std::uint64_t ExperimentResults::runs_with(const char* figure) const {

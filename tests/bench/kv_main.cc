@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The key-value store over its Redis port, beside etcd and a standalone Redis, in
-// one run on one machine; docs/benchmarks.md says what is measured and how.
+// one run on one machine; docs/performance/benchmarks.md says what is measured and how.
 #include <fmt/core.h>
 #include <unistd.h>
 

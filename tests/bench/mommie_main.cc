@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // What programs cost: one protocol by hand, compiled and interpreted, and the tools around the
-// language; docs/benchmarks.md says what is measured and how.
+// language; docs/performance/benchmarks.md says what is measured and how.
 #include <fmt/core.h>
 #include <unistd.h>
 

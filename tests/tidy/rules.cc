@@ -157,17 +157,18 @@ std::span<const Rule> rules() {
            "apps/host/string_table.cc", ""},
       Rule{"NoGeneratedFileInTheTree", check_generated_file, "plugins/backend/a/a.so", "",
            "plugins/backend/a/a.cc", ""},
-      Rule{"TheProjectSpeaksOfItselfOnly", check_foreign_words, "docs/plugins.md",
+      Rule{"TheProjectSpeaksOfItselfOnly", check_foreign_words, "docs/plugins/reference.md",
            "See /wo"
            "rk/main.\n",
-           "docs/plugins.md", "See net/workers, /workload and the framework/work done.\n"},
+           "docs/plugins/reference.md",
+           "See net/workers, /workload and the framework/work done.\n"},
       Rule{"FunctionsFitOnAScreen", check_function_length, "core/kernel/node.cc",
            "void long_one() {" + std::string(71, '\n') + "}\n", "core/kernel/node.cc",
            "void right_one() {" + std::string(69, '\n') + "}\n"},
       Rule{"FilesAreOneIdea", check_file_length, "core/kernel/node.cc", std::string(601, '\n'),
            "core/kernel/node.cc", std::string(600, '\n')},
-      Rule{"DocumentsAreShort", check_file_length, "docs/plugins.md", std::string(301, '\n'),
-           "docs/plugins.md", std::string(300, '\n')},
+      Rule{"DocumentsAreShort", check_file_length, "docs/plugins/reference.md",
+           std::string(301, '\n'), "docs/plugins/reference.md", std::string(300, '\n')},
   };
   return table;
 }

@@ -81,7 +81,7 @@ void RecoveryMonitor::watch_instance(const InstanceRoute& route) {
               fmt::format("object {0}: this node holds entries that conflict with those of a peer, "
                           "so acknowledged writes are missing on one side. It keeps its own. Stop "
                           "it and save them with `parley objects salvage`; see "
-                          "docs/recovery.md, \"Conflicting histories\"",
+                          "docs/operating/recovery.md, \"Conflicting histories\"",
                           route.name));
   }
   const bool recovers = driver_.node().participation(route.id) == Participation::Recovering;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // A program on one of its TESTs: everything that is the same in all states. What a state is
-// and what may follow it, docs/mommie-model.md says.
+// and what may follow it, docs/protocols/mommie-model.md says.
 #pragma once
 
 #include <cstdint>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // LEADSTO, judged when all states are known. No behaviour comes back to a state that it left
-// (docs/mommie-model.md), so a promise is broken exactly where it is owed and nothing has to
-// happen any more.
+// (docs/protocols/mommie-model.md), so a promise is broken exactly where it is owed and nothing has
+// to happen any more.
 #pragma once
 
 #include <functional>

@@ -4,7 +4,7 @@
 // after the other, in the manner of Jepsen. A tool that records one makes an
 // Event per call and per answer and writes `as_json_line` of it to a file, in
 // the order in which they happened; `parley verify history` reads that file.
-// docs/verification.md describes the format.
+// docs/testing/verification.md describes the format.
 #pragma once
 
 #include <compare>

@@ -278,7 +278,8 @@ void Analyzer::declare_role(const syntax::RoleSource& source, std::uint32_t numb
   program_.roles.push_back(std::move(role));
 }
 
-/// Whatever serves the object speaks with these by their numbers (docs/mommie-objects.md).
+/// Whatever serves the object speaks with these by their numbers
+/// (docs/protocols/mommie-objects.md).
 void Analyzer::check_object_ports(const syntax::RoleSource& source, const Role& role) {
   const Type methods = of(TypeKind::Seq, {.kind = TypeKind::Bytes});
   const std::vector<ObjectPort> inputs = {
@@ -296,7 +297,8 @@ void Analyzer::check_object_ports(const syntax::RoleSource& source, const Role& 
           .error("M0115", is_there ? found[i].span : source.name.span,
                  "expected '" + wanted[i].declaration + "' of a role that IMPLEMENTS OBJECT")
           .suggest(
-              "declare the inputs and outputs listed in docs/mommie-objects.md before all others");
+              "declare the inputs and outputs listed in docs/protocols/mommie-objects.md before "
+              "all others");
       return;  // What comes behind it is out of its place, too.
     }
   };

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A program as C++20: one file that is a plugin like any other (docs/plugins.md), over
+// A program as C++20: one file that is a plugin like any other (docs/plugins/reference.md), over
 // core/api and core/base alone. Its engine is core/pool, as for interpreted programs,
 // and it does what they do, step by step.
 //

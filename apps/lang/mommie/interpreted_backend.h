@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // A program with a role that IMPLEMENTS OBJECT as the factory that a compiled one would have
-// (docs/mommie-objects.md).
+// (docs/protocols/mommie-objects.md).
 #pragma once
 
 #include <deque>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // What a .mommie source says, as a tree: names are not looked up yet, and nothing has a
-// type. The grammar is in docs/mommie-grammar.md.
+// type. The grammar is in docs/protocols/mommie-grammar.md.
 #pragma once
 
 #include <cstdint>

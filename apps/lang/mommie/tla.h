@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // A program as a specification in TLA+, for people and for TLC. What it says is decided by
-// docs/mommie-model.md.
+// docs/protocols/mommie-model.md.
 //
 //   Name.tla            the program: one action per transition, in plain TLA+
 //   Name_test.tla .cfg  an instance for TLC, for each TEST

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Which parts of the model (docs/mommie-model.md) a program has a use for.
+// Which parts of the model (docs/protocols/mommie-model.md) a program has a use for.
 #pragma once
 
 #include <vector>

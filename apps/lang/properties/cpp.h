@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Protocols as C++20: one file that is a plugin like any other (docs/plugins.md), over core/api and
-// core/base alone. Its agents do what interpreted ones do, step by step, so that both can be
-// members of one hierarchy.
+// Protocols as C++20: one file that is a plugin like any other (docs/plugins/reference.md), over
+// core/api and core/base alone. Its agents do what interpreted ones do, step by step, so that both
+// can be members of one hierarchy.
 //
 //   a class for each protocol that is no base -> the program's factory -> the plugin
 #pragma once

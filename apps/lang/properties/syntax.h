@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // What a .pf source says, as a tree: names are not looked up yet, and nobody knows whether a
-// bracket holds indexes or attributes. The grammar is in docs/properties-grammar.md.
+// bracket holds indexes or attributes. The grammar is in docs/protocols/properties-grammar.md.
 #pragma once
 
 #include <cstdint>

@@ -7,7 +7,7 @@
 //   Name_group.tla .cfg       an instance for TLC: three components
 //   Name_hierarchy.tla .cfg   another one: two groups of two
 //
-// What is simpler there than in a running hierarchy is said by docs/properties.md.
+// What is simpler there than in a running hierarchy is said by docs/protocols/properties-tla.md.
 #pragma once
 
 #include <string>

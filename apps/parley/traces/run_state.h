@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The state of all members of a program in the middle of a run, as its INVARIANTs see it:
-// variables, what was published, what came in and went out (docs/mommie-model.md).
+// variables, what was published, what came in and went out (docs/protocols/mommie-model.md).
 #pragma once
 
 #include <map>

@@ -20,7 +20,7 @@ void add_check(CLI::App& app, Action& action) {
       "2 usage error, 3 a limit was reached before the search finished, 65 the program is "
       "invalid.\n"
       "For a .pf protocol, errors and warnings are printed, and only -f and --json apply.\n"
-      "See docs/checking.md.");
+      "See docs/testing/checking.md.");
   auto request = std::make_shared<CheckRequest>();
   auto replay = std::make_shared<std::string>();
   CLI::Option* file = verb->add_option("file", request->file, "Program");

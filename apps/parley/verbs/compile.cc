@@ -23,7 +23,7 @@ void add_compile(CLI::App& app, Action& action) {
       "parley.\n"
       "Exit codes: 0 ok, 2 usage error, 65 the program or a BODY CPP is invalid, 74 a file\n"
       "cannot be read or written, 78 no suitable compiler was found.\n"
-      "See docs/mommie-bodies.md and docs/properties.md.");
+      "See docs/protocols/mommie-bodies.md and docs/protocols/properties-deployment.md.");
   auto request = std::make_shared<CompileRequest>();
   verb->add_option("file", request->source, "Program")->required();
   verb->add_option("-o,--output", request->output, "Plugin (.so) or C++ (.cc)")

@@ -17,7 +17,7 @@ void add_explore(CLI::App& app, Action& action) {
       "  parley explore configs/chain.toml --clients n1 --methods 'write(\"x\")'\n\n"
       "FILE is a deployment file, as for `parley run`. Exit codes: 0 no violation in any\n"
       "behaviour, 1 a counterexample was found, 2 usage error, 3 a bound was reached before\n"
-      "the search finished, 78 the file is invalid. See docs/exploration.md.");
+      "the search finished, 78 the file is invalid. See docs/testing/exploration.md.");
   auto request = std::make_shared<ExploreRequest>();
   verb->add_option("file", request->file, "Deployment")->required();
   verb->add_option("--instance", request->instance,

@@ -24,7 +24,7 @@ void add_simulate(CLI::App& app, Action& action) {
       "Examples:\n"
       "  parley simulate configs/register.toml --seeds 2000\n"
       "  parley simulate configs/register.toml --seed 17 --trace /tmp/run\n\n"
-      "FILE is a deployment, or a plan that names one (docs/simulation.md). Exit codes:\n"
+      "FILE is a deployment, or a plan that names one (docs/testing/simulation.md). Exit codes:\n"
       "0 no violation, 1 a violation or an expected note not reached, 3 the time limit was\n"
       "reached, 78 the file is invalid.");
   const CLI::Range seed_range{std::int64_t{0}, INT64_MAX};

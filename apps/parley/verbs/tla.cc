@@ -114,7 +114,7 @@ void add_tla(CLI::App& app, Action& action) {
       "Paxos_two_proposers_way.\n"
       "Exit codes: 0 ok, 2 usage error, 65 the program is invalid, 74 a file cannot be read or "
       "written.\n"
-      "See docs/mommie-model.md and docs/properties.md.");
+      "See docs/protocols/mommie-model.md and docs/protocols/properties-tla.md.");
   auto request = std::make_shared<TlaRequest>();
   verb->add_option("file", request->file, "Program")->required();
   CLI::Option* output =

@@ -21,7 +21,7 @@ void add_history(CLI::App& verify, Action& action) {
       "FILE has one JSON object per line, each an invocation by a process or its response.\n"
       "Models: kv, register, queue, lock. Exit codes: 0 linearizable, 1 a violation,\n"
       "2 usage error, 3 a limit was reached before the search finished, 65 the file is\n"
-      "invalid, 74 it cannot be read. See docs/verification.md.");
+      "invalid, 74 it cannot be read. See docs/testing/verification.md.");
   auto request = std::make_shared<VerifyRequest>();
   verb->add_option("file", request->file, "History, JSON lines")->required();
   verb->add_option("-m,--model", request->model, "Sequential model to check the history against")
@@ -47,7 +47,8 @@ void add_evidence(CLI::App& verify, Action& action) {
       "  parley verify evidence votes.toml votes.OneVote.r1 --keys public_keys\n\n"
       "A node writes FILE when an issuer violates an AUDIT of its program. Exit codes:\n"
       "0 equivocation is proven, 1 the file does not prove it, 3 it cannot be verified with these\n"
-      "keys, 65 it is not an evidence file, 74 it cannot be read. See docs/verification.md.");
+      "keys, 65 it is not an evidence file, 74 it cannot be read. See "
+      "docs/testing/verification.md.");
   struct Options {
     EvidenceRequest request;
     std::vector<std::string> directories;
@@ -80,7 +81,7 @@ void add_verified_trace(CLI::App& verify, Action& action) {
       "Each FILE is the trace of one incarnation of one node, from `parley run` with [trace] or\n"
       "`parley simulate --trace`. Pass all the traces of the run. Exit codes: 0 as specified,\n"
       "1 a violation, 2 usage error, 3 the traces are incomplete, 65 a trace is malformed, 74 it\n"
-      "cannot be read, 78 the traces do not belong together. See docs/verification.md.");
+      "cannot be read, 78 the traces do not belong together. See docs/testing/verification.md.");
   auto request = std::make_shared<VerifyTracesRequest>();
   verb->add_option("files", request->files, "Trace files")->required();
   verb->add_option(

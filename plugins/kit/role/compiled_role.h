@@ -7,7 +7,7 @@
 //   static void variables(auto& role, auto&& visit)
 //
 // calls visit({name, is_volatile}, variable, numbers) for each of them, in their order.
-// What stands under "bodies" is for BODY CPP, too (docs/mommie-bodies.md).
+// What stands under "bodies" is for BODY CPP, too (docs/protocols/mommie-bodies.md).
 #pragma once
 
 #include <map>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A BODY CPP beside its specification: the example of docs/mommie-bodies.md, right and wrong.
+// A BODY CPP beside its specification: the example of docs/protocols/mommie-bodies.md, right and
+// wrong.
 #include <gtest/gtest.h>
 
 #include "core/loader/sha256.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Programs so small that their states can be counted by hand, as docs/mommie-model.md
+// Programs so small that their states can be counted by hand, as docs/protocols/mommie-model.md
 // says what a state is.
 #include "tests/unit/lab/check/checked_program.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// docs/mommie.md is true: its programs compile as they stand there. docs/mommie-grammar.md is the
-// grammar of the parser.
+// docs/protocols/mommie.md is true: its programs compile as they stand there.
+// docs/protocols/mommie-grammar.md is the grammar of the parser.
 #include <gtest/gtest.h>
 
 #include "apps/lang/mommie/format.h"
@@ -14,9 +14,9 @@ namespace {
 /// The first program, and the one whose pieces are all the blocks behind it.
 std::vector<SourceText> programs() {
   std::vector<SourceText> sources;
-  for (const std::string& block : documented("mommie.md", "mommie")) {
+  for (const std::string& block : documented("protocols/mommie.md", "mommie")) {
     if (block.starts_with("PROGRAM")) {
-      sources.push_back({"docs/mommie.md", block});
+      sources.push_back({"docs/protocols/mommie.md", block});
     } else if (!sources.empty()) {
       sources.back().text += '\n' + block;
     }
@@ -25,7 +25,7 @@ std::vector<SourceText> programs() {
 }
 
 Ebnf grammar() {
-  return Ebnf{documented("mommie-grammar.md", "ebnf").at(0)};
+  return Ebnf{documented("protocols/mommie-grammar.md", "ebnf").at(0)};
 }
 
 TEST(DocumentTest, EveryExampleCompilesAndIsLaidOut) {

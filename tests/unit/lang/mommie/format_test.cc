@@ -138,7 +138,7 @@ TEST(FormatTest, DependsOnTokensAlone) {
 }
 
 TEST(FormatTest, IsStableForWhateverFollowsTheGrammar) {
-  const Ebnf grammar{documented("mommie-grammar.md", "ebnf").at(0)};
+  const Ebnf grammar{documented("protocols/mommie-grammar.md", "ebnf").at(0)};
   Prng prng{2};
   for (int i = 0; i < 2'000 && !HasFailure(); ++i) {
     const std::string text = grammar.sentence(prng, 14);

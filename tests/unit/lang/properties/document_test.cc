@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// docs/properties.md is true: its protocols are right, and laid out. docs/properties-grammar.md is
-// the grammar of the parser.
+// docs/protocols/properties.md is true: its protocols are right, and laid out.
+// docs/protocols/properties-grammar.md is the grammar of the parser.
 #include "apps/lang/properties/format.h"
 #include "core/base/prng.h"
 #include "tests/unit/lang/mommie/ebnf.h"
@@ -11,7 +11,7 @@ namespace parley::properties {
 namespace {
 
 mommie::Ebnf grammar() {
-  return mommie::Ebnf{documented("properties-grammar.md", "ebnf").at(0)};
+  return mommie::Ebnf{documented("protocols/properties-grammar.md", "ebnf").at(0)};
 }
 
 std::string formatted(const SourceText& source) {
@@ -40,11 +40,11 @@ void expect_stable(const SourceText& source) {
 }
 
 TEST(PropertiesDocumentTest, EveryExampleIsRightAndLaidOut) {
-  const std::vector<std::string> blocks = documented("properties.md", "pf");
+  const std::vector<std::string> blocks = documented("protocols/properties.md", "pf");
   ASSERT_GE(blocks.size(), 4u);
   for (const std::string& block : blocks) {
-    EXPECT_EQ(report_on({"docs/properties.md", block}), "");
-    EXPECT_EQ(formatted({"docs/properties.md", block}), block);
+    EXPECT_EQ(report_on({"docs/protocols/properties.md", block}), "");
+    EXPECT_EQ(formatted({"docs/protocols/properties.md", block}), block);
   }
 }
 

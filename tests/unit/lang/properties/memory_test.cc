@@ -112,9 +112,9 @@ TEST_F(PropertiesMemoryTest, AValueThatMonoRefusesIsToldOfByItsRule) {
   EXPECT_EQ(heard_.refusals, (std::vector<std::string>{"R7", "R7"}));
 }
 
-// Goal: docs/properties-grammar.md, "Who does not catch up".
+// Goal: docs/protocols/properties-grammar.md, "Candidates that do not catch up".
 TEST_F(PropertiesMemoryTest, AProtocolCanTellItsApplicationThatItHasFollowedForLong) {
-  begin(documented("properties-grammar.md", "pf").at(0));
+  begin(documented("protocols/properties-grammar.md", "pf").at(0));
   const auto wait = [&](bool full, int rounds) {
     component_->configure({.full = full}, heard_);
     for (int i = 0; i < rounds; ++i) component_->tick(heard_);

@@ -33,7 +33,7 @@ inline std::vector<SourceText> good_sources() {
       sources.push_back({entry.path().string(), mommie::file_content(entry.path())});
     }
   }
-  for (const std::string& block : documented("properties.md", "pf")) {
+  for (const std::string& block : documented("protocols/properties.md", "pf")) {
     sources.push_back({"docs/properties.pf", block});
   }
   std::sort(sources.begin(), sources.end(),
