@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 parley_add_library(parley_lang lang PURE LIBRARIES parley_api parley_text)
+# The emitters of C++ and TLA+ run once for a program, unlike the interpreters.
+parley_glob(emitters RECURSE lang/cpp*.cc lang/tla*.cc)
+set_property(SOURCE ${emitters} PROPERTY COMPILE_OPTIONS ${PARLEY_LESS_OPTIMIZED})
 parley_add_library(parley_checkers checkers PURE
   LIBRARIES parley_kernel parley_objects parley_pool)
 parley_add_library(parley_assembly assembly PURE
@@ -10,6 +13,9 @@ parley_add_library(parley_host host
 target_link_libraries(parley_host
   PRIVATE Boost::headers PkgConfig::botan tomlplusplus::tomlplusplus prometheus-cpp::core fmt::fmt
           spdlog::spdlog PkgConfig::xxhash Threads::Threads)
+
+parley_glob(startup_sources host/deployment/*.cc host/keys/*.cc)
+set_property(SOURCE ${startup_sources} PROPERTY COMPILE_OPTIONS ${PARLEY_LESS_OPTIMIZED})
 
 file(GLOB_RECURSE lab_sources CONFIGURE_DEPENDS lab/*.cc)
 file(GLOB_RECURSE parley_sources CONFIGURE_DEPENDS parley/*.cc)
@@ -54,6 +60,8 @@ parley_embed(templates ${CMAKE_CURRENT_SOURCE_DIR}/parley/template in)
 parley_embed(codes ${PROJECT_SOURCE_DIR}/docs/codes md)
 set(embedded ${CMAKE_BINARY_DIR}/generated/parley_templates.h
              ${CMAKE_BINARY_DIR}/generated/parley_codes.h)
+add_custom_target(generated_headers DEPENDS ${embedded})
+add_dependencies(generated_headers parley_api_digest)
 
 # The command is two programs: `parley` has every verb, `parley_node` those that a server
 # needs. Without the laboratory it is built in two thirds of the steps.
@@ -83,13 +91,14 @@ target_link_libraries(parley_language PUBLIC parley_host nlohmann_json::nlohmann
 
 add_library(parley_command OBJECT ${command_sources})
 target_link_libraries(parley_command PUBLIC parley_host parley_resp_port CLI11::CLI11 fmt::fmt)
-target_precompile_headers(parley_command PRIVATE <CLI/CLI.hpp>)
+target_precompile_headers(parley_command PRIVATE <CLI/CLI.hpp> ${PARLEY_STANDARD_HEADERS})
 
 add_executable(parley_node parley/node_verbs.cc)
-add_executable(parley ${parley_sources} ${embedded})
+add_executable(parley ${parley_sources})
+add_dependencies(parley generated_headers)
 target_link_libraries(parley PRIVATE parley_simulation parley_traces parley_language
   object_oracle_objects nlohmann_json::nlohmann_json)
-target_precompile_headers(parley PRIVATE <CLI/CLI.hpp>)
+target_precompile_headers(parley PRIVATE <CLI/CLI.hpp> ${PARLEY_STANDARD_HEADERS})
 add_executable(parley::command ALIAS parley)
 foreach(program parley parley_node)
   target_link_libraries(${program} PRIVATE parley_command)
@@ -97,6 +106,10 @@ foreach(program parley parley_node)
   if(NOT PARLEY_SANITIZE)
     target_link_libraries(${program} PRIVATE PkgConfig::jemalloc)
   endif()
+endforeach()
+# These parse command lines and format reports; the work is done in the libraries that they call.
+foreach(target parley parley_node parley_command parley_language)
+  parley_set_optimization(${target} ${PARLEY_LESS_OPTIMIZED})
 endforeach()
 # Plugins carry their own copies of what they use; nothing is exported to them.
 

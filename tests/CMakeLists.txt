@@ -1,29 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-#
-# One test binary per label and area; each globs its folder, so adding a test is
-# adding a file.
-# GoogleTest's header is precompiled once, with the flags that all of them have.
-function(parley_test_flags target)
-  target_link_libraries(${target} PRIVATE GTest::gtest GTest::gtest_main GTest::gmock)
-  target_compile_definitions(${target} PRIVATE
-    PARLEY_SOURCE_DIR="${PROJECT_SOURCE_DIR}" PARLEY_BUILD_DIR="${CMAKE_BINARY_DIR}")
-endfunction()
-add_executable(parley_precompiled precompiled.cc)
-target_link_libraries(parley_precompiled PRIVATE parley_flags)
-parley_test_flags(parley_precompiled)
-target_precompile_headers(parley_precompiled PRIVATE <gtest/gtest.h>)
+include(add_test.cmake)
 
-function(parley_add_test label area)
-  parley_glob(sources RECURSE ${label}/${area}/*_test.cc)
-  string(REPLACE "/" "_" suffix ${area})
-  set(target ${label}_${suffix}_test)
-  add_executable(${target} ${sources})
-  target_link_libraries(${target} PRIVATE ${ARGN})
-  parley_test_flags(${target})
-  target_precompile_headers(${target} REUSE_FROM parley_precompiled)
-  add_test(NAME ${target} COMMAND ${target})
-  set_tests_properties(${target} PROPERTIES LABELS ${label} TIMEOUT 900)
-endfunction()
+add_library(parley_directories STATIC support/directories.cc)
+target_link_libraries(parley_directories PUBLIC parley_flags)
+target_compile_definitions(parley_directories PRIVATE
+  PARLEY_SOURCE_ROOT="${PROJECT_SOURCE_DIR}" PARLEY_BUILD_ROOT="${CMAKE_BINARY_DIR}")
 
 parley_add_library(parley_models models PURE LIBRARIES parley_lab)
 parley_add_library(parley_experiments experiments PURE LIBRARIES parley_lab)
@@ -57,7 +38,8 @@ target_compile_options(unit_kv_test PRIVATE
 parley_add_test(unit plugins/authenticator parley_lab authenticator_plain_objects
   authenticator_ideal_objects authenticator_hmac_sha256_objects authenticator_ed25519_objects
   authenticator_interactive_objects)
-parley_add_test(unit plugins/backend parley_host parley_lab backend_single_paxos_objects
+parley_add_test(unit plugins/backend OPTIMIZED
+  parley_host parley_lab backend_single_paxos_objects
   backend_multi_paxos_objects backend_caspaxos_objects object_register_objects object_kv_objects
   backend_chain_objects backend_vertical_paxos_objects object_oracle_objects)
 parley_add_test(unit plugins/disseminator parley_kernel disseminator_optimistic_quorum_objects)
@@ -83,8 +65,7 @@ endif()
 
 # The command on real files and fixtures, and as real processes that are killed.
 add_library(parley_processes STATIC e2e/process.cc)
-target_link_libraries(parley_processes PUBLIC parley_flags)
-target_compile_definitions(parley_processes PRIVATE PARLEY_BUILD_DIR="${CMAKE_BINARY_DIR}")
+target_link_libraries(parley_processes PUBLIC parley_directories)
 parley_add_test(e2e plugins parley_processes nlohmann_json::nlohmann_json)
 add_dependencies(e2e_plugins_test parley plugin_fixtures ${plugins})
 parley_add_test(e2e config parley_processes nlohmann_json::nlohmann_json)
@@ -121,45 +102,42 @@ endif()
 # A short fault campaign with each store; `./dev torture` is the long one.
 parley_add_test(e2e torture parley_processes parley_torture_campaign)
 add_dependencies(e2e_torture_test parley parley_torture ${plugins})
+function(parley_add_torture name timeout)
+  parley_add_command_test(torture_${name} torture ${timeout} COMMAND parley_torture --seed 1 ${ARGN}
+    NEEDS parley parley_torture every_plugin)
+endfunction()
 foreach(store journal rocksdb faulty)
-  add_test(NAME torture_${store} COMMAND parley_torture --seconds 12 --seed 1 --store ${store}
+  parley_add_torture(${store} 300 --seconds 12 --store ${store}
     --faults kill,crash_all,pause$<$<STREQUAL:${store},faulty>:,disk>)
-  set_tests_properties(torture_${store} PROPERTIES LABELS torture TIMEOUT 300)
 endforeach()
-add_test(NAME torture_links COMMAND parley_torture --rounds 8 --seed 1 --clients 3
-  --faults partition,one_way,black_hole,bandwidth)
-set_tests_properties(torture_links PROPERTIES LABELS torture TIMEOUT 600
-  SKIP_REGULAR_EXPRESSION "SKIPPED partition")
+parley_add_torture(links 600 --rounds 8 --clients 3 --faults partition,one_way,black_hole,bandwidth)
+set_tests_properties(torture_links PROPERTIES SKIP_REGULAR_EXPRESSION "SKIPPED partition")
+set(storage_faults --clients 3 --faults bit_rot,lost_file,rollback,wipe)
 foreach(store journal rocksdb)
-  add_test(NAME torture_storage_${store} COMMAND parley_torture --rounds 8 --seed 1 --clients 3
-    --store ${store} --faults bit_rot,lost_file,rollback,wipe)
-  set_tests_properties(torture_storage_${store} PROPERTIES LABELS torture TIMEOUT 600)
+  parley_add_torture(storage_${store} 600 --rounds 8 --store ${store} ${storage_faults})
 endforeach()
-add_test(NAME torture_storage_caspaxos COMMAND parley_torture --rounds 4 --seed 1 --clients 3
-  --backend caspaxos --faults bit_rot,lost_file,rollback,wipe)
-set_tests_properties(torture_storage_caspaxos PROPERTIES LABELS torture TIMEOUT 600)
+parley_add_torture(storage_caspaxos 600 --rounds 4 --backend caspaxos ${storage_faults})
 foreach(backend multi_paxos caspaxos chain primary_backup vertical_paxos)
-  add_test(NAME torture_all_killed_${backend} COMMAND parley_torture --rounds 8 --seed 1
-    --backend ${backend} --faults crash_all)
-  set_tests_properties(torture_all_killed_${backend} PROPERTIES LABELS torture TIMEOUT 300)
+  parley_add_torture(all_killed_${backend} 300 --rounds 8 --backend ${backend} --faults crash_all)
 endforeach()
 
 # A stranger's plugin, from its template to a plugin directory. One kind always,
 # all of them with `ctest -L templates`. Their names mean something to C++ or to Parley.
 set(out_of_tree ${CMAKE_CURRENT_SOURCE_DIR}/e2e/out_of_tree_plugin.sh ${CMAKE_BINARY_DIR}
     ${CMAKE_CXX_COMPILER})
-add_test(NAME e2e_out_of_tree_plugin COMMAND ${out_of_tree} object:factory)
-set_tests_properties(e2e_out_of_tree_plugin PROPERTIES LABELS e2e TIMEOUT 300)
-add_test(NAME templates_out_of_tree_plugins
-         COMMAND ${out_of_tree} authenticator:equal disseminator:class topology:std
-                 backend:commit store:log program:parley object:object component:own_component)
-set_tests_properties(templates_out_of_tree_plugins PROPERTIES LABELS templates TIMEOUT 900)
+set(installed parley parley_node every_plugin)
+parley_add_command_test(e2e_out_of_tree_plugin e2e 300 COMMAND ${out_of_tree} object:factory
+  NEEDS ${installed})
+parley_add_command_test(templates_out_of_tree_plugins templates 900
+  COMMAND ${out_of_tree} authenticator:equal disseminator:class topology:std backend:commit
+          store:log program:parley object:object component:own_component
+  NEEDS ${installed})
 
 # Plugin sources written against release 0.1.0 still compile against an installed prefix.
-add_test(NAME templates_source_compatibility
-         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/source_compatibility.sh ${CMAKE_BINARY_DIR}
-                 ${CMAKE_CXX_COMPILER} ${CMAKE_CURRENT_SOURCE_DIR}/fixtures/release_0_1_0)
-set_tests_properties(templates_source_compatibility PROPERTIES LABELS templates TIMEOUT 300)
+parley_add_command_test(templates_source_compatibility templates 300
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/source_compatibility.sh ${CMAKE_BINARY_DIR}
+          ${CMAKE_CXX_COMPILER} ${CMAKE_CURRENT_SOURCE_DIR}/fixtures/release_0_1_0
+  NEEDS ${installed})
 
 # Modules out of a backend's own sources, each with one known mistake of its mutation.h
 # for the checkers to find: tests/mutations/NAME/BACKEND.so, the list of names in
@@ -195,7 +173,8 @@ const parley::${folder}::Mutation parley::${folder}::made = Mutation::${name};
       parley_add_plugin(backend ${backend}_${name} ${mutations}/${name}/${folder}_plugin.cc
         LIBRARIES ${mistaken})
       target_sources(${module} PRIVATE $<TARGET_OBJECTS:backend_${backend}>)
-      set_target_properties(${module} PROPERTIES OUTPUT_NAME ${backend})
+      set_target_properties(${module} PROPERTIES OUTPUT_NAME ${backend}
+        DISABLE_PRECOMPILE_HEADERS ON)
       add_dependencies(mutated_${backend} ${module})
     endforeach()
   endforeach()
@@ -215,15 +194,18 @@ if(TARGET sim_smoke_test)
 endif()
 
 # The evaluation of the Properties Framework in short, and the limits of a token's size.
-parley_add_test(sim experiments parley_experiments topology_token_ring_objects topology_sst_objects
+parley_add_test(sim experiments OPTIMIZED
+  parley_experiments topology_token_ring_objects topology_sst_objects
   topology_tree_objects)
 
 # Protocols over properties in a world of components alone.
-parley_add_test(sim hierarchies parley_storms topology_token_ring_objects topology_tree_objects
+parley_add_test(sim hierarchies OPTIMIZED
+  parley_storms topology_token_ring_objects topology_tree_objects
   topology_sst_objects topology_gossip_objects component_certifier_objects)
 
 # What the checkers find of every known mistake of every backend.
-parley_add_test(sim mutations parley_host parley_lab backend_multi_paxos_objects
+parley_add_test(sim mutations OPTIMIZED
+  parley_host parley_lab backend_multi_paxos_objects
   backend_chain_objects backend_vertical_paxos_objects object_oracle_objects)
 if(TARGET sim_mutations_test)
   add_dependencies(sim_mutations_test mutated_single_paxos mutated_caspaxos mutated_multi_paxos
@@ -240,7 +222,7 @@ endif()
 # What the Oracle makes of everything that can be said to it.
 parley_add_test(explore oracle parley_kernel object_oracle_objects)
 # The ADO model itself, within bounds.
-parley_add_test(explore models parley_models)
+parley_add_test(explore models OPTIMIZED parley_models)
 # The programs of apps/examples, and known mistakes in them.
 parley_add_test(explore programs parley_lab)
 parley_add_test(explore command)
@@ -286,21 +268,20 @@ function(parley_list_binaries)
   add_dependencies(tidy_binaries_test ${pure})
   set(list ${CMAKE_BINARY_DIR}/generated/tidy_binaries.txt)
   file(GENERATE OUTPUT ${list} CONTENT "${lines}")
-  target_compile_definitions(tidy_binaries_test PRIVATE PARLEY_TIDY_BINARIES="${list}")
 endfunction()
 parley_list_binaries()
 
 # What `./dev demo` shows, on free ports.
 if(TARGET kv_load)
-  add_test(NAME e2e_demo COMMAND ${PROJECT_SOURCE_DIR}/apps/demo/kv.sh ${CMAKE_BINARY_DIR})
-  set_tests_properties(e2e_demo PROPERTIES LABELS e2e TIMEOUT 120)
+  parley_add_command_test(e2e_demo e2e 120
+    COMMAND ${PROJECT_SOURCE_DIR}/apps/demo/kv.sh ${CMAKE_BINARY_DIR} NEEDS kv_load ${installed})
 endif()
 
 # The rules for Prometheus, and what a running node exports. Alone on its ports,
 # as the documents below.
-add_test(NAME e2e_monitoring COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/monitoring.sh
-  ${PROJECT_SOURCE_DIR} ${CMAKE_BINARY_DIR})
-set_tests_properties(e2e_monitoring PROPERTIES LABELS e2e TIMEOUT 120 RESOURCE_LOCK configs_ports)
+parley_add_command_test(e2e_monitoring e2e 120
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/monitoring.sh ${PROJECT_SOURCE_DIR} ${CMAKE_BINARY_DIR}
+  NEEDS ${installed})
 
 # Every sh block of every document, as a stranger would type it. Alone on its
 # ports, which are those of configs/.
@@ -310,18 +291,22 @@ parley_glob(documents ${PROJECT_SOURCE_DIR}/*.md ${PROJECT_SOURCE_DIR}/docs/*.md
 list(FILTER documents EXCLUDE REGEX "/docs/codes/")
 string(REPLACE ${PROJECT_SOURCE_DIR}/ "" documents "${documents}")
 list(SORT documents)
-add_test(NAME e2e_documents COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/run_documents.sh
-  ${PROJECT_SOURCE_DIR} ${CMAKE_BINARY_DIR} ${documents})
-set_tests_properties(e2e_documents PROPERTIES LABELS e2e TIMEOUT 600 RESOURCE_LOCK configs_ports)
+parley_add_command_test(e2e_documents e2e 600
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/run_documents.sh ${PROJECT_SOURCE_DIR}
+          ${CMAKE_BINARY_DIR} ${documents}
+  NEEDS ${installed} parley_torture)
+set_tests_properties(e2e_monitoring e2e_documents PROPERTIES RESOURCE_LOCK configs_ports)
 
 # Interpreted and compiled programs, step by step: a fixed slice of random ones, and all that
 # are in apps/examples. `./dev campaign programs` has more of them.
 set(PARLEY_RANDOM_PROGRAMS 12 CACHE STRING "How many random programs are compiled into a test")
 set(PARLEY_RANDOM_SEED 1 CACHE STRING "The first one's seed")
+option(PARLEY_OPTIMIZE_PROGRAMS "Compile the random programs at -O2, as `parley compile` does" OFF)
 parley_glob(programs ${PARLEY_EXAMPLES}/*/*.mommie fixtures/programs/*.mommie)
 add_executable(write_programs fuzz/programs/write_programs.cc fuzz/programs/random_program.cc
   fuzz/programs/random_protocol.cc)
-target_link_libraries(write_programs PRIVATE parley_lang)
+target_link_libraries(write_programs PRIVATE parley_lang parley_directories)
+parley_set_optimization(write_programs ${PARLEY_UNOPTIMIZED})
 function(parley_write_programs output language)
   add_custom_command(OUTPUT ${output} VERBATIM
     COMMAND write_programs ${output} ${language} ${PARLEY_RANDOM_SEED} ${PARLEY_RANDOM_PROGRAMS}
@@ -355,14 +340,18 @@ parley_add_test(fuzz protocols parley_lang)
 target_sources(fuzz_protocols_test PRIVATE ${compiled_protocols})
 set_source_files_properties(${compiled_protocols} PROPERTIES
   COMPILE_OPTIONS "-Wno-tautological-compare")
+if(PARLEY_OPTIMIZE_PROGRAMS)
+  set_property(SOURCE ${compiled_programs} ${compiled_protocols} APPEND PROPERTY COMPILE_OPTIONS -O2)
+  set_property(SOURCE ${compiled_programs} ${compiled_protocols} PROPERTY SKIP_PRECOMPILE_HEADERS ON)
+endif()
 
 # Fuzzers: mutated seeds in every build, libFuzzer programs with PARLEY_FUZZ.
 file(GLOB fuzz_sources CONFIGURE_DEPENDS fuzz/*.cc)
 list(FILTER fuzz_sources EXCLUDE REGEX "libfuzzer_main")
 add_library(parley_fuzz STATIC ${fuzz_sources})
 target_link_libraries(parley_fuzz PUBLIC parley_host parley_resp parley_language parley_traces
-  object_kv_objects)
-target_compile_definitions(parley_fuzz PRIVATE PARLEY_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+  parley_directories object_kv_objects)
+parley_set_optimization(parley_fuzz ${PARLEY_LESS_OPTIMIZED})
 parley_add_test(fuzz mutated parley_fuzz)
 if(PARLEY_FUZZ)
   add_subdirectory(fuzz)

@@ -6,6 +6,9 @@
 # verbs install them. bench_mommie is for `./dev bench mommie`.
 find_package(benchmark CONFIG REQUIRED)
 
+link_libraries(parley_directories)
+add_compile_definitions(PARLEY_BUILD_TYPE="${CMAKE_BUILD_TYPE} ${CMAKE_CXX_FLAGS_RELEASE}")
+
 add_custom_target(benchmarks)
 foreach(prefix core link)
   file(GLOB sources CONFIGURE_DEPENDS ${prefix}_*.cc)
@@ -15,9 +18,6 @@ foreach(prefix core link)
   add_executable(bench_${prefix} EXCLUDE_FROM_ALL ${sources} processes.cc)
   target_link_libraries(bench_${prefix} PRIVATE
     parley_host parley_lab parley_resp benchmark::benchmark Boost::headers fmt::fmt Threads::Threads)
-  target_compile_definitions(bench_${prefix} PRIVATE
-    PARLEY_SOURCE_DIR="${PROJECT_SOURCE_DIR}" PARLEY_BUILD_DIR="${CMAKE_BINARY_DIR}"
-    PARLEY_BUILD_TYPE="${CMAKE_BUILD_TYPE} ${CMAKE_CXX_FLAGS_RELEASE}")
   add_dependencies(benchmarks bench_${prefix})
 endforeach()
 
@@ -38,9 +38,6 @@ add_executable(bench_mommie EXCLUDE_FROM_ALL ${sources} processes.cc core_settin
   propose/parley_cluster.cc kv/child.cc kv/machine.cc ../e2e/process.cc)
 target_link_libraries(bench_mommie PRIVATE parley_host parley_lab
   nlohmann_json::nlohmann_json fmt::fmt PkgConfig::jemalloc Threads::Threads)
-target_compile_definitions(bench_mommie PRIVATE
-  PARLEY_SOURCE_DIR="${PROJECT_SOURCE_DIR}" PARLEY_BUILD_DIR="${CMAKE_BINARY_DIR}"
-  PARLEY_BUILD_TYPE="${CMAKE_BUILD_TYPE} ${CMAKE_CXX_FLAGS_RELEASE}")
 add_dependencies(bench_mommie backend_compiled_paxos parley)
 
 # The programs of apps/examples/*/*.pf, compiled.
@@ -63,8 +60,6 @@ target_link_libraries(bench_experiments PRIVATE compiled_apps topology_sst_objec
 foreach(program bench_hierarchy bench_experiments)
   target_link_libraries(${program} PRIVATE parley_experiments topology_token_ring_objects fmt::fmt
     PkgConfig::jemalloc Threads::Threads)
-  target_compile_definitions(${program} PRIVATE PARLEY_BUILD_DIR="${CMAKE_BINARY_DIR}"
-    PARLEY_BUILD_TYPE="${CMAKE_BUILD_TYPE} ${CMAKE_CXX_FLAGS_RELEASE}")
 endforeach()
 
 # In random schedules, the programs of apps/examples/*/*.pf: compiled, several times as many in an hour.
@@ -72,15 +67,11 @@ add_executable(bench_storms EXCLUDE_FROM_ALL storms_main.cc)
 target_link_libraries(bench_storms PRIVATE compiled_apps parley_storms topology_token_ring_objects
   topology_tree_objects topology_sst_objects topology_gossip_objects
   fmt::fmt PkgConfig::jemalloc Threads::Threads)
-target_compile_definitions(bench_storms PRIVATE
-  PARLEY_BUILD_TYPE="${CMAKE_BUILD_TYPE} ${CMAKE_CXX_FLAGS_RELEASE}")
 
 # What a token costs on a real link.
 add_executable(bench_tokens EXCLUDE_FROM_ALL tokens_main.cc processes.cc)
 target_link_libraries(bench_tokens PRIVATE parley_host topology_token_ring_objects fmt::fmt
   PkgConfig::jemalloc Threads::Threads)
-target_compile_definitions(bench_tokens PRIVATE PARLEY_BUILD_DIR="${CMAKE_BINARY_DIR}"
-  PARLEY_BUILD_TYPE="${CMAKE_BUILD_TYPE} ${CMAKE_CXX_FLAGS_RELEASE}")
 add_dependencies(bench_tokens program_compiled_phases)
 
 # The same as real processes over loopback, and what processes hold under steady load.
@@ -90,9 +81,6 @@ add_executable(bench_steady EXCLUDE_FROM_ALL steady_main.cc kv/child.cc)
 foreach(program bench_components bench_steady)
   target_link_libraries(${program} PRIVATE parley_host nlohmann_json::nlohmann_json fmt::fmt
     CLI11::CLI11 Threads::Threads)
-  target_compile_definitions(${program} PRIVATE
-    PARLEY_SOURCE_DIR="${PROJECT_SOURCE_DIR}" PARLEY_BUILD_DIR="${CMAKE_BINARY_DIR}"
-    PARLEY_BUILD_TYPE="${CMAKE_BUILD_TYPE} ${CMAKE_CXX_FLAGS_RELEASE}")
 endforeach()
 add_dependencies(bench_steady parley)
 add_dependencies(bench_components parley component_obliging program_cleanup_by_hand
@@ -105,8 +93,6 @@ if(nghttp2_FOUND)
   add_executable(bench_kv EXCLUDE_FROM_ALL ${sources} chart.cc ../e2e/process.cc)
   target_link_libraries(bench_kv PRIVATE parley_flags parley_base nlohmann_json::nlohmann_json
     fmt::fmt PkgConfig::nghttp2 Threads::Threads)
-  target_compile_definitions(bench_kv PRIVATE PARLEY_BUILD_DIR="${CMAKE_BINARY_DIR}"
-    PARLEY_BUILD_TYPE="${CMAKE_BUILD_TYPE} ${CMAKE_CXX_FLAGS_RELEASE}")
 endif()
 
 # Proposals from within the leader's process, beside libraft.
@@ -116,6 +102,4 @@ if(raft_FOUND)
   add_executable(bench_propose EXCLUDE_FROM_ALL ${sources} processes.cc core_setting.cc)
   target_link_libraries(bench_propose PRIVATE parley_host parley_lab fmt::fmt PkgConfig::raft
     Threads::Threads)
-  target_compile_definitions(bench_propose PRIVATE PARLEY_BUILD_DIR="${CMAKE_BINARY_DIR}"
-    PARLEY_BUILD_TYPE="${CMAKE_BUILD_TYPE} ${CMAKE_CXX_FLAGS_RELEASE}")
 endif()

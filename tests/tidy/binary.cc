@@ -10,7 +10,9 @@ namespace parley::tidy {
 namespace {
 
 struct ImpureSymbol {
-  const char* pattern;  ///< Of the whole demangled name, without its version.
+  ImpureSymbol(const char* text, const char* impurity) : pattern(text), what(impurity) {}
+
+  std::regex pattern;  ///< Of the whole demangled name, without its version.
   const char* what;
 };
 
@@ -60,10 +62,11 @@ std::string symbol_on(const std::string& line) {
 }
 
 const char* impurity_of(const std::string& symbol, Binary::Kind kind) {
+  static const std::regex lock{lock_symbols};
   for (const ImpureSymbol& impure : impure_symbols()) {
-    if (std::regex_match(symbol, std::regex(impure.pattern))) return impure.what;
+    if (std::regex_match(symbol, impure.pattern)) return impure.what;
   }
-  if (kind == Binary::Kind::Pure && std::regex_match(symbol, std::regex(lock_symbols))) {
+  if (kind == Binary::Kind::Pure && std::regex_match(symbol, lock)) {
     return "takes a lock; a machine runs in one thread";
   }
   return nullptr;

@@ -4,6 +4,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "tests/support/directories.h"
 #include "tests/tidy/binary.h"
 
 namespace parley::tidy {
@@ -19,7 +20,7 @@ Findings findings_of(Check check, Binary::Kind kind, std::string_view symbols) {
 
 const std::vector<Binary>& binaries() {
   static const std::vector<Binary> list = [] {
-    std::ifstream in(PARLEY_TIDY_BINARIES);
+    std::ifstream in(build_root() + "/generated/tidy_binaries.txt");
     std::ostringstream text;
     text << in.rdbuf();
     return parse_binaries(text.str());

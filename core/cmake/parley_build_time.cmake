@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# What keeps a cold build short, apart from parley_unity.cmake: ccache, precompiled standard
+# headers, and less optimization for code whose speed does not matter.
+
+# With a base directory, ccache hashes relative paths, so all clones share its entries. Depend mode
+# hashes the included files: preprocessed text would hide a #define that changed in a precompiled
+# header, and would make every miss an eighth slower.
+find_program(CCACHE_PROGRAM ccache)
+if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
+    CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE_PROGRAM})
+endif()
+
+# GCC collects its garbage from 512 MiB instead of 128 MiB, which saves it about 7% of its time.
+add_compile_options($<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288>)
+
+# Options that override the -O2 of a Release build. Other build types keep their own level.
+if(CMAKE_BUILD_TYPE STREQUAL Release)
+  set(PARLEY_UNOPTIMIZED -O0)
+  set(PARLEY_LESS_OPTIMIZED -O1)
+endif()
+
+# parley_set_optimization(TARGET [OPTION]), after the target's target_link_libraries.
+#
+# Of the copies of an inline function, a linker keeps the first. An executable's own objects come
+# first, so its slower copies would replace those of the libraries. The libraries are therefore
+# also named before the objects. mold then prefers their copies; other linkers ignore them there.
+function(parley_set_optimization target)
+  target_compile_options(${target} PRIVATE ${ARGN})
+  get_target_property(type ${target} TYPE)
+  if(NOT ARGN OR NOT type STREQUAL EXECUTABLE)
+    return()
+  endif()
+  set(seen)
+  get_property(unseen TARGET ${target} PROPERTY LINK_LIBRARIES)
+  while(unseen)
+    list(POP_FRONT unseen library)
+    if(NOT library MATCHES "^parley_" OR library IN_LIST seen)
+      continue()
+    endif()
+    list(APPEND seen ${library})
+    get_property(more TARGET ${library} PROPERTY INTERFACE_LINK_LIBRARIES)
+    list(APPEND unseen ${more})
+    get_target_property(type ${library} TYPE)
+    get_property(options TARGET ${library} PROPERTY COMPILE_OPTIONS)
+    if(type STREQUAL STATIC_LIBRARY AND NOT options MATCHES "-O[01]")
+      target_link_options(${target} PRIVATE $<TARGET_FILE:${library}>)
+    endif()
+  endwhile()
+endfunction()
+
+# Not <iostream>, whose static initializer would then be in every pure library.
+set(PARLEY_STANDARD_HEADERS <algorithm> <array> <atomic> <charconv> <chrono> <cstdint> <cstring>
+  <deque> <functional> <map> <memory> <optional> <set> <span> <string> <string_view> <utility>
+  <variant> <vector>)
+file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/empty.cc CONTENT "")
+add_library(parley_standard_headers OBJECT ${CMAKE_BINARY_DIR}/generated/empty.cc)
+target_link_libraries(parley_standard_headers PRIVATE parley_flags)
+target_precompile_headers(parley_standard_headers PRIVATE ${PARLEY_STANDARD_HEADERS})
+
+# Makes the libraries and plugins below a directory use the precompiled standard headers.
+# Executables cannot, because they are compiled with -fPIE.
+function(parley_reuse_standard_headers directory)
+  get_property(targets DIRECTORY ${directory} PROPERTY BUILDSYSTEM_TARGETS)
+  foreach(target ${targets})
+    get_target_property(type ${target} TYPE)
+    get_target_property(own ${target} PRECOMPILE_HEADERS)
+    get_target_property(disabled ${target} DISABLE_PRECOMPILE_HEADERS)
+    if(type MATCHES "^(STATIC|OBJECT|MODULE)_LIBRARY$" AND NOT own AND NOT disabled)
+      target_precompile_headers(${target} REUSE_FROM parley_standard_headers)
+    endif()
+  endforeach()
+  get_property(children DIRECTORY ${directory} PROPERTY SUBDIRECTORIES)
+  foreach(child ${children})
+    parley_reuse_standard_headers(${child})
+  endforeach()
+endfunction()
