@@ -76,7 +76,7 @@ int exit_of(const HttpAnswer& answer) {
 }
 
 void print_event(const ProgramRequest& request, const Json& event) {
-  const auto& [kind, words] = *event.items().begin();
+  const auto [kind, words] = *event.items().begin();
   if (request.json) {
     JsonWriter line{JsonLayout::OneLine};
     line.begin_object().key("node").text(request.node);
