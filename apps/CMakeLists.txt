@@ -14,8 +14,10 @@ target_link_libraries(parley_host
   PRIVATE Boost::headers PkgConfig::botan tomlplusplus::tomlplusplus prometheus-cpp::core fmt::fmt
           spdlog::spdlog PkgConfig::xxhash Threads::Threads)
 
-parley_glob(startup_sources host/deployment/*.cc host/keys/*.cc)
-set_property(SOURCE ${startup_sources} PROPERTY COMPILE_OPTIONS ${PARLEY_LESS_OPTIMIZED})
+parley_glob(deployment_reader host/deployment/*.cc)
+set_property(SOURCE ${deployment_reader} PROPERTY COMPILE_OPTIONS ${PARLEY_LESS_OPTIMIZED})
+parley_skip_standard_headers(
+  host/admin/http_password.cc lab/check/replay.cc parley/simulation/plan_toml.cc)
 
 file(GLOB_RECURSE lab_sources CONFIGURE_DEPENDS lab/*.cc)
 file(GLOB_RECURSE parley_sources CONFIGURE_DEPENDS parley/*.cc)

@@ -45,7 +45,7 @@ parley_add_test(unit plugins/backend OPTIMIZED
 parley_add_test(unit plugins/disseminator parley_kernel disseminator_optimistic_quorum_objects)
 parley_add_test(unit plugins/object parley_kernel parley_objects object_register_objects object_kv_objects
   object_queue_objects object_lock_objects)
-parley_add_test(unit oracle parley_lab object_oracle_objects topology_token_ring_objects
+parley_add_test(unit oracle parley_storms object_oracle_objects topology_token_ring_objects
   topology_tree_objects topology_sst_objects topology_gossip_objects)
 parley_add_test(unit plugins/topology parley_lab topology_token_ring_objects
   topology_tree_objects topology_sst_objects topology_gossip_objects)
@@ -105,6 +105,8 @@ add_dependencies(e2e_torture_test parley parley_torture ${plugins})
 function(parley_add_torture name timeout)
   parley_add_command_test(torture_${name} torture ${timeout} COMMAND parley_torture --seed 1 ${ARGN}
     NEEDS parley parley_torture every_plugin)
+  # Its clients load the nodes as fast as they can.
+  set_tests_properties(torture_${name} PROPERTIES PROCESSORS 2)
 endfunction()
 foreach(store journal rocksdb faulty)
   parley_add_torture(${store} 300 --seconds 12 --store ${store}
@@ -356,3 +358,12 @@ parley_add_test(fuzz mutated parley_fuzz)
 if(PARLEY_FUZZ)
   add_subdirectory(fuzz)
 endif()
+
+# Approximate seconds of the longest tests, so that a first run starts them first.
+foreach(entry sim_smoke_test=180 e2e_objects_test=160 explore_models_test=140 e2e_documents=140
+    e2e_stores_test=130 templates_out_of_tree_plugins=120 sim_mutations_test=110
+    sim_hierarchies_test=80 sim_experiments_test=70 e2e_oracle_test=60)
+  string(REPLACE "=" ";" entry ${entry})
+  list(POP_FRONT entry test seconds)
+  set_tests_properties(${test} PROPERTIES COST ${seconds})
+endforeach()

@@ -59,6 +59,16 @@ add_library(parley_standard_headers OBJECT ${CMAKE_BINARY_DIR}/generated/empty.c
 target_link_libraries(parley_standard_headers PRIVATE parley_flags)
 target_precompile_headers(parley_standard_headers PRIVATE ${PARLEY_STANDARD_HEADERS})
 
+# parley_skip_standard_headers(SOURCE...): compiles these files alone, without that header.
+#
+# GCC 12 forgets which warnings it suppressed in a precompiled header. It then generates the same
+# code, but may report a false -Wstringop-overread or -Warray-bounds inside std::string. List such a
+# file here, after checking that it compiles without a warning under `cmake --preset clangd`.
+function(parley_skip_standard_headers)
+  set_source_files_properties(${ARGN} PROPERTIES
+    SKIP_PRECOMPILE_HEADERS ON SKIP_UNITY_BUILD_INCLUSION ON)
+endfunction()
+
 # Makes the libraries and plugins below a directory use the precompiled standard headers.
 # Executables cannot, because they are compiled with -fPIE.
 function(parley_reuse_standard_headers directory)

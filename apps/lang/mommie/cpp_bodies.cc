@@ -11,10 +11,6 @@
 namespace parley::mommie {
 namespace {
 
-std::string line_of(const SourceSpan& span) {
-  return "line " + std::to_string(span.begin.line);
-}
-
 std::uint64_t variables_assigned(const std::vector<Statement>& block) {
   std::uint64_t variables = 0;
   for_each_statement(block, [&](const Statement& statement) {

@@ -21,4 +21,9 @@ std::string beside(const CppTypes& types, const Type& type);
 /// Enumerations and records, in an order in which C++ knows what they are made of.
 CppText cpp_records(const Program& program, const CppNames& names);
 
+/// The source position that a comment in generated code cites.
+inline std::string line_of(const SourceSpan& span) {
+  return "line " + std::to_string(span.begin.line);
+}
+
 }  // namespace parley::mommie

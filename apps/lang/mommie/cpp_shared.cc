@@ -10,10 +10,6 @@
 namespace parley::mommie {
 namespace {
 
-std::string line_of(const SourceSpan& span) {
-  return "line " + std::to_string(span.begin.line);
-}
-
 /// How a constant is read from the plugin's configuration.
 std::string configured(const Constant& constant, const std::string& name, const CppTypes& types) {
   const std::string key = '(' + cpp_literal(constant.name) + ')';
