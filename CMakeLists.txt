@@ -56,6 +56,7 @@ add_subdirectory(core)
 add_subdirectory(plugins)
 add_subdirectory(oracle)
 add_subdirectory(apps)
+add_subdirectory(tests/support)
 # A tool for operators too, so it is built without PARLEY_TESTS.
 add_subdirectory(tests/torture)
 get_property(plugins GLOBAL PROPERTY PARLEY_PLUGINS)

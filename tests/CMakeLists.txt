@@ -1,11 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 include(add_test.cmake)
 
-add_library(parley_directories STATIC support/directories.cc)
-target_link_libraries(parley_directories PUBLIC parley_flags)
-target_compile_definitions(parley_directories PRIVATE
-  PARLEY_SOURCE_ROOT="${PROJECT_SOURCE_DIR}" PARLEY_BUILD_ROOT="${CMAKE_BINARY_DIR}")
-
 parley_add_library(parley_models models PURE LIBRARIES parley_lab)
 parley_add_library(parley_experiments experiments PURE LIBRARIES parley_lab)
 parley_add_library(parley_storms storms PURE LIBRARIES parley_lab)
@@ -65,7 +60,7 @@ endif()
 
 # The command on real files and fixtures, and as real processes that are killed.
 add_library(parley_processes STATIC e2e/process.cc)
-target_link_libraries(parley_processes PUBLIC parley_directories)
+target_link_libraries(parley_processes PUBLIC parley_support parley_directories)
 parley_add_test(e2e plugins parley_processes nlohmann_json::nlohmann_json)
 add_dependencies(e2e_plugins_test parley plugin_fixtures ${plugins})
 parley_add_test(e2e config parley_processes nlohmann_json::nlohmann_json)

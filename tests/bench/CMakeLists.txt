@@ -6,7 +6,7 @@
 # verbs install them. bench_mommie is for `./dev bench mommie`.
 find_package(benchmark CONFIG REQUIRED)
 
-link_libraries(parley_directories)
+link_libraries(parley_support parley_directories)
 add_compile_definitions(PARLEY_BUILD_TYPE="${CMAKE_BUILD_TYPE} ${CMAKE_CXX_FLAGS_RELEASE}")
 
 add_custom_target(benchmarks)

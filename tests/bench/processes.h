@@ -9,10 +9,11 @@
 #include <vector>
 
 #include "core/kernel/node.h"
+#include "tests/support/child.h"
 
 namespace parley::bench {
 
-/// Loopback addresses that are free now.
+/// Loopback addresses that stay reserved until this program ends.
 std::vector<std::string> free_addresses(std::size_t count);
 
 /// One secret for all pairs: this measures, it does not protect.
@@ -28,16 +29,6 @@ class OneSecret final : public Keys, private KeyRing {
   Bytes secret_ = Bytes(32, 7);
 };
 
-class ChildProcess {
- public:
-  explicit ChildProcess(const std::function<void()>& run);
-  ~ChildProcess();
-  ChildProcess(ChildProcess&& other) noexcept : id_(std::exchange(other.id_, 0)) {}
-  ChildProcess& operator=(ChildProcess&&) = delete;
-  int id() const { return id_; }
-
- private:
-  int id_;
-};
+using ChildProcess = support::Child;
 
 }  // namespace parley::bench

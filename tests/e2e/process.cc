@@ -2,10 +2,8 @@
 #include "tests/e2e/process.h"
 
 #include <arpa/inet.h>
-#include <fcntl.h>
 #include <netinet/in.h>
 #include <poll.h>
-#include <signal.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -92,47 +90,17 @@ bool eventually(const std::function<bool()>& condition) {
 Process::Process(const std::vector<std::string>& arguments, std::filesystem::path output,
                  const std::vector<std::string>& environment)
     : output_(std::move(output)) {
-  std::vector<std::string> texts{program};
-  texts.insert(texts.end(), arguments.begin(), arguments.end());
-  std::vector<char*> argv;
-  for (std::string& text : texts) argv.push_back(text.data());
-  argv.push_back(nullptr);
-  std::vector<std::string> variables = environment;
-  pid_ = ::fork();
-  if (pid_ != 0) return;
-  const int fd = ::open(output_.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0644);
-  ::dup2(fd, 1);
-  ::dup2(fd, 2);
-  for (std::string& variable : variables) ::putenv(variable.data());
-  ::execv(program.c_str(), argv.data());
-  std::_Exit(127);
-}
-
-Process::~Process() {
-  if (pid_ <= 0) return;
-  ::kill(pid_, SIGKILL);
-  ::waitpid(pid_, nullptr, 0);
-}
-
-Process::Process(Process&& other) noexcept
-    : pid_(std::exchange(other.pid_, -1)), output_(std::move(other.output_)) {}
-
-Process& Process::operator=(Process&& other) noexcept {
-  std::swap(pid_, other.pid_);
-  std::swap(output_, other.output_);
-  return *this;
+  support::Command command{.words = {program}, .environment = environment, .output = output_};
+  command.words.insert(command.words.end(), arguments.begin(), arguments.end());
+  child_ = support::Child{command};
 }
 
 void Process::signal(int number) const {
-  ::kill(pid_, number);
+  child_.signal(number);
 }
 
 int Process::wait() {
-  int status = 0;
-  const bool ended = eventually([&] { return ::waitpid(pid_, &status, WNOHANG) == pid_; });
-  if (!ended) return -1;
-  pid_ = -1;
-  return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+  return child_.wait(static_cast<int>(std::chrono::milliseconds{patience}.count())).value_or(-1);
 }
 
 std::string Process::output() const {
@@ -195,16 +163,6 @@ std::string throw_bytes(const std::string& address, std::string_view bytes) {
   }
   ::close(fd);
   return reply;
-}
-
-std::string free_address() {
-  // Stays bound, and not listened on, so that nobody else is given the port before
-  // the process that it is for asks for it by number.
-  const int fd = bound(parse("127.0.0.1:0"));
-  sockaddr_in given{};
-  socklen_t size = sizeof(given);
-  ::getsockname(fd, reinterpret_cast<sockaddr*>(&given), &size);
-  return "127.0.0.1:" + std::to_string(ntohs(given.sin_port));
 }
 
 int occupy(const std::string& address) {

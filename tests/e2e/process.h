@@ -13,6 +13,9 @@
 #include <string_view>
 #include <vector>
 
+#include "tests/support/child.h"
+#include "tests/support/free_address.h"
+
 namespace parley::e2e {
 
 /// Polls until the condition holds; false when that takes unreasonably long.
@@ -24,9 +27,6 @@ class Process {
   /// stdout and stderr go to `output`, which is appended to.
   Process(const std::vector<std::string>& arguments, std::filesystem::path output,
           const std::vector<std::string>& environment = {});
-  ~Process();
-  Process(Process&& other) noexcept;
-  Process& operator=(Process&& other) noexcept;
 
   void signal(int number) const;
   /// The exit status, 128 + the number of a signal, or -1 when it does not end.
@@ -35,8 +35,8 @@ class Process {
   std::string output() const;
 
  private:
-  pid_t pid_ = -1;
   std::filesystem::path output_;
+  support::Child child_;
 };
 
 struct Finished {
@@ -75,9 +75,7 @@ class SilentConnections {
 /// Writes raw bytes to a port and reads until the other end hangs up.
 std::string throw_bytes(const std::string& address, std::string_view bytes);
 
-/// A port of 127.0.0.1 that nobody else is given while this program runs, as
-/// "127.0.0.1:port".
-std::string free_address();
+using support::free_address;
 /// Listens there until closed; -1 when it cannot.
 int occupy(const std::string& address);
 

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/bench/kv/child.h"
 
-#include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -31,23 +29,6 @@ sigset_t ending_signals() {
   return signals;
 }
 
-[[noreturn]] void run(const std::vector<std::string>& command, const std::filesystem::path& log) {
-  const sigset_t signals = ending_signals();
-  ::pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  const int input = ::open("/dev/null", O_RDONLY);
-  const int output = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0644);
-  ::dup2(input, 0);
-  ::dup2(output, 1);
-  ::dup2(output, 2);
-  std::vector<std::string> texts = command;
-  std::vector<char*> arguments;
-  for (std::string& text : texts) arguments.push_back(text.data());
-  arguments.push_back(nullptr);
-  ::execvp(arguments.front(), arguments.data());
-  std::_Exit(127);
-}
-
 double kibibytes(const std::string& line) {
   return std::stod(line.substr(line.find(':') + 1)) * 1024;
 }
@@ -71,38 +52,25 @@ void clean_up_on_signals(std::filesystem::path directory) {
 
 Child::Child(const std::vector<std::string>& command, const std::filesystem::path& log) {
   const std::lock_guard lock{children_mutex};
-  pid_ = ::fork();
-  if (pid_ == 0) run(command, log);
-  children.insert(pid_);
+  child_ = support::Child{support::Command{.words = command, .output = log}};
+  if (child_.running()) children.insert(pid());
 }
 
 Child::~Child() {
   kill();
 }
 
-Child::Child(Child&& other) noexcept : pid_(std::exchange(other.pid_, -1)) {}
-
-Child& Child::operator=(Child&& other) noexcept {
-  std::swap(pid_, other.pid_);
-  return *this;
-}
-
 void Child::kill() {
-  if (pid_ <= 0) return;
   const std::lock_guard lock{children_mutex};
-  ::kill(pid_, SIGKILL);
-  ::waitpid(pid_, nullptr, 0);
-  children.erase(pid_);
-  pid_ = -1;
+  children.erase(pid());
+  child_ = {};
 }
 
 bool Child::running() {
-  if (pid_ <= 0) return false;
   const std::lock_guard lock{children_mutex};
-  if (::waitpid(pid_, nullptr, WNOHANG) != pid_) return true;
-  children.erase(pid_);
-  pid_ = -1;
-  return false;
+  const pid_t process = pid();
+  if (child_.poll()) children.erase(process);
+  return child_.running();
 }
 
 Memory memory_of(pid_t pid) {

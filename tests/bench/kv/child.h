@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "tests/support/child.h"
+
 namespace parley::bench {
 
 /// Effect: from here on SIGINT and SIGTERM end every child, remove `directory` and
@@ -22,16 +24,16 @@ class Child {
   /// Output is appended to `log`. A program that is not there ends with status 127.
   Child(const std::vector<std::string>& command, const std::filesystem::path& log);
   ~Child();
-  Child(Child&& other) noexcept;
-  Child& operator=(Child&& other) noexcept;
+  Child(Child&& other) noexcept = default;
+  Child& operator=(Child&& other) noexcept = default;
 
   /// Effect: SIGKILL, and the process is gone when this returns.
   void kill();
   bool running();
-  pid_t pid() const { return pid_; }
+  pid_t pid() const { return child_.process(); }
 
  private:
-  pid_t pid_ = -1;
+  support::Child child_;
 };
 
 struct Memory {

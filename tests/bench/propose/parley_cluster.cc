@@ -119,7 +119,7 @@ Proposed ParleyCluster::propose(const ProposalLoad& load) {
 
 std::vector<pid_t> ParleyCluster::processes() const {
   std::vector<pid_t> all{::getpid()};
-  for (const ChildProcess& follower : followers_) all.push_back(follower.id());
+  for (const ChildProcess& follower : followers_) all.push_back(follower.process());
   return all;
 }
 

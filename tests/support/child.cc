@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "tests/torture/child.h"
+#include "tests/support/child.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -9,11 +9,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <string_view>
 #include <utility>
 
 extern char** environ;
 
-namespace parley::torture {
+namespace parley::support {
 namespace {
 
 constexpr int poll_interval_ms = 5;
@@ -24,6 +26,18 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
   for (std::string& text : texts) out.push_back(text.data());
   out.push_back(nullptr);
   return out;
+}
+
+std::vector<std::string> environment_with(const std::vector<std::string>& overrides) {
+  std::vector<std::string> variables = overrides;
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const std::string_view variable{*entry};
+    const std::string_view name = variable.substr(0, variable.find('=') + 1);
+    const auto sets_name = [&](const std::string& other) { return other.starts_with(name); };
+    if (std::none_of(overrides.begin(), overrides.end(), sets_name))
+      variables.emplace_back(variable);
+  }
+  return variables;
 }
 
 /// In the child, where other threads' locks may be held for ever: system calls only.
@@ -41,7 +55,7 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
   sigset_t none;
   ::sigemptyset(&none);
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
-  ::execve(words[0], words, environment);
+  ::execvpe(words[0], words, environment);
   ::_exit(127);
 }
 
@@ -49,9 +63,7 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
 
 Child::Child(const Command& command) {
   std::vector<std::string> texts = command.words;
-  std::vector<std::string> variables;
-  for (char** entry = environ; *entry != nullptr; ++entry) variables.emplace_back(*entry);
-  variables.insert(variables.end(), command.environment.begin(), command.environment.end());
+  std::vector<std::string> variables = environment_with(command.environment);
   const std::vector<char*> words = pointers(texts);
   const std::vector<char*> environment = pointers(variables);
   const pid_t parent = ::getpid();
@@ -60,6 +72,13 @@ Child::Child(const Command& command) {
     become(command, const_cast<char**>(words.data()), const_cast<char**>(environment.data()),
            parent);
   }
+}
+
+Child::Child(const std::function<void()>& body) : process_(::fork()) {
+  if (process_ != 0) return;
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  body();
+  ::_exit(0);
 }
 
 Child::~Child() {
@@ -76,7 +95,7 @@ Child& Child::operator=(Child&& other) noexcept {
 }
 
 void Child::signal(int number) const {
-  ::kill(process_, number);
+  if (running()) ::kill(process_, number);
 }
 
 std::optional<int> Child::poll() {
@@ -98,4 +117,4 @@ bool run(const Command& command) {
   return Child{command}.wait(run_time_max_ms) == 0;
 }
 
-}  // namespace parley::torture
+}  // namespace parley::support
