@@ -164,7 +164,7 @@ function(parley_add_mutations folder)
       set(module backend_${backend}_${name})
       file(CONFIGURE OUTPUT ${mutations}/${name}/${folder}_plugin.cc CONTENT
 "#include \"${header}\"
-const parley::${folder}::Mutation parley::${folder}::made = Mutation::${name};
+const int parley::active_mutation = static_cast<int>(parley::${folder}::Mutation::${name});
 ")
       set(CMAKE_LIBRARY_OUTPUT_DIRECTORY ${mutations}/${name})
       parley_add_plugin(backend ${backend}_${name} ${mutations}/${name}/${folder}_plugin.cc

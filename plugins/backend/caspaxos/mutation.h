@@ -5,6 +5,8 @@
 // for tests are built with PARLEY_MUTATIONS, and each says which one it makes.
 #pragma once
 
+#include "plugins/kit/backend/mutated.h"
+
 namespace parley::caspaxos {
 
 enum class Mutation {
@@ -26,17 +28,5 @@ enum class Mutation {
   TrustsMinority,        ///< A value that one member accepted is taken for committed.
   SharesBranch,          ///< invoke and push go to whatever branch is open.
 };
-
-/// Whether this module makes that mistake.
-#ifdef PARLEY_MUTATIONS
-extern const Mutation made;
-inline bool mutated(Mutation mistake) {
-  return mistake == made;
-}
-#else
-constexpr bool mutated(Mutation /*mistake*/) {
-  return false;
-}
-#endif
 
 }  // namespace parley::caspaxos

@@ -5,6 +5,8 @@
 // for tests are built with PARLEY_MUTATIONS, and each says which one it makes.
 #pragma once
 
+#include "plugins/kit/backend/mutated.h"
+
 namespace parley::chain {
 
 enum class Mutation {
@@ -22,17 +24,5 @@ enum class Mutation {
   PushesOnMovedBase,      ///< A push goes on although the log moved since the pull.
   SharesBranch,           ///< Two pulls open one branch.
 };
-
-/// Whether this module makes that mistake.
-#ifdef PARLEY_MUTATIONS
-extern const Mutation made;
-inline bool mutated(Mutation mistake) {
-  return mistake == made;
-}
-#else
-constexpr bool mutated(Mutation /*mistake*/) {
-  return false;
-}
-#endif
 
 }  // namespace parley::chain

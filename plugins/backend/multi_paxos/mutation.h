@@ -5,6 +5,8 @@
 // for tests are built with PARLEY_MUTATIONS, and each says which one it makes.
 #pragma once
 
+#include "plugins/kit/backend/mutated.h"
+
 namespace parley::multi_paxos {
 
 enum class Mutation {
@@ -40,17 +42,5 @@ enum class Mutation {
   RecoveryLowersAnyFloor,   ///< A floor is lowered although a quorum lost its data.
   RecoveryIgnoresFork,      ///< A returning member lets a forked history replace its own.
 };
-
-/// Whether this module makes that mistake.
-#ifdef PARLEY_MUTATIONS
-extern const Mutation made;
-inline bool mutated(Mutation mistake) {
-  return mistake == made;
-}
-#else
-constexpr bool mutated(Mutation /*mistake*/) {
-  return false;
-}
-#endif
 
 }  // namespace parley::multi_paxos

@@ -5,6 +5,8 @@
 // for tests are built with PARLEY_MUTATIONS, and each says which one it makes.
 #pragma once
 
+#include "plugins/kit/backend/mutated.h"
+
 namespace parley::single_paxos {
 
 enum class Mutation {
@@ -27,17 +29,5 @@ enum class Mutation {
   SharesBranch,          ///< invoke and push go to whatever branch is open.
   RefusesWhatMayCommit,  ///< One refused vote ends a push as Stale: never applied.
 };
-
-/// Whether this module makes that mistake.
-#ifdef PARLEY_MUTATIONS
-extern const Mutation made;
-inline bool mutated(Mutation mistake) {
-  return mistake == made;
-}
-#else
-constexpr bool mutated(Mutation /*mistake*/) {
-  return false;
-}
-#endif
 
 }  // namespace parley::single_paxos
