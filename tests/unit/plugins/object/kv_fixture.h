@@ -15,14 +15,11 @@
 #include "plugins/object/kv/kv.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/words.h"
+#include "tests/support/object_methods.h"
 
 namespace parley::kv {
 
-inline Bytes snapshot_of(const Object& object) {
-  Bytes out;
-  object.snapshot(out);
-  return out;
-}
+using support::snapshot_of;
 
 inline constexpr const char* tick = "(error) TICK ";
 

@@ -3,18 +3,13 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/support/object_methods.h"
+
 namespace parley::queue {
 namespace {
 
-std::string run(Object& object, std::string_view words) {
-  return object.describe(object.apply(*object.parse_method(words)));
-}
-
-Bytes snapshot_of(const Object& object) {
-  Bytes out;
-  object.snapshot(out);
-  return out;
-}
+using support::run;
+using support::snapshot_of;
 
 TEST(QueueTest, FirstInIsFirstOut) {
   Queue object;
