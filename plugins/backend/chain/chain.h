@@ -31,6 +31,7 @@
 #include "plugins/backend/chain/options.h"
 #include "plugins/kit/backend/branches.h"
 #include "plugins/kit/backend/log_replica.h"
+#include "plugins/kit/backend/master_client.h"
 
 namespace parley::chain {
 
@@ -47,8 +48,6 @@ inline constexpr std::uint64_t join_lag_bytes_max = std::uint64_t{256} << 10;
 inline constexpr std::uint64_t uncommitted_bytes_max = std::uint64_t{64} << 20;
 /// An epoch this far in its versions is followed by one of the same members.
 inline constexpr std::uint32_t version_max = 0xF000'0000;
-/// Timer firings after which an unanswered question to the master is asked again.
-inline constexpr std::uint32_t ask_patience = 4;
 /// Heartbeats after which the head asks the master whether anybody else proposed an epoch.
 inline constexpr std::uint32_t beats_per_look = 64;
 
@@ -217,8 +216,7 @@ class Chain final : public Machine, public ReplicaReporter, public ObservableBac
   bool suspecting_ = false;  ///< A removal waits for the master's next answer.
   NodeDelays delays_;
   Extension watch_extension_;
-  std::uint32_t asking_ = 0;  ///< The master was asked; 0: nothing is under way.
-  std::uint64_t questions_ = 0;
+  MasterClient master_;
   Branches branches_;
   std::uint64_t branches_opened_ = 0;  ///< In this life.
   bool calls_timer_runs_ = false;

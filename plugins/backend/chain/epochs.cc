@@ -3,7 +3,6 @@
 // From one epoch to the next: the configuration master, taking over.
 #include <algorithm>
 
-#include "core/api/call.h"
 #include "plugins/backend/chain/chain.h"
 
 namespace parley::chain {
@@ -26,20 +25,13 @@ std::optional<EpochFacts> facts_of(const ConfigurationAnswer& answer, const Memb
 
 void Chain::ask_master(ConfigurationCall call, Effects& effects) {
   call.instance = options_.instance;
-  asking_ = ask_patience;
   effects.push_back(Note{&options_.notes->asked_master, {static_cast<std::uint64_t>(call.kind)}});
-  const Duration timeout = std::clamp(options_.call_timeout + 2 * delays_.allowance(),
-                                      call_timeout_min, call_timeout_max);
-  // Every call is idempotent, so that it may be tried again by whoever makes it.
-  effects.push_back(Local{port_configuration, RequestId{++questions_},
-                          SharedBytes{encode_call(Call{.mode = CallMode::AtLeastOnce,
-                                                       .timeout = timeout,
-                                                       .method = encode_configuration(call)})}});
+  master_.ask(call, options_.call_timeout + 2 * delays_.allowance(), effects);
 }
 
 /// Effect: the master is asked what is decided, unless a question is under way.
 void Chain::look_for_epoch(Effects& effects) {
-  if (asking_ == 0) ask_master({}, effects);
+  if (!master_.busy()) ask_master({}, effects);
 }
 
 /// Effect: asks the master for an epoch of these members. False, and no effect,
@@ -64,7 +56,7 @@ void Chain::propose_without(const PrincipalSet& suspects, Effects& effects) {
   for (const PrincipalId member : membership().order) {
     if (!suspects.contains(member)) order.push_back(member);
   }
-  if (asking_ > 0) return;
+  if (master_.busy()) return;
   suspects.for_each([&](PrincipalId member) {
     effects.push_back(Note{&options_.notes->suspected, {epoch(), member.value}});
   });
@@ -75,14 +67,9 @@ void Chain::propose_without(const PrincipalSet& suspects, Effects& effects) {
 }
 
 void Chain::on_answered(const Answered& answered, Effects& effects) {
-  asking_ = 0;
-  const std::optional<CallResult> result = decode_result(answered.value);
-  const std::optional<ConfigurationAnswer> answer = result && result->kind == CallResultKind::Ok
-                                                        ? decode_configuration_answer(result->value)
-                                                        : std::nullopt;
+  const auto [answer, result_kind] = master_.on_answered(answered);
   if (!answer) {
-    const std::uint64_t kind = result ? static_cast<std::uint64_t>(result->kind) : 255;
-    effects.push_back(Note{&options_.notes->master_unavailable, {kind}});
+    effects.push_back(Note{&options_.notes->master_unavailable, {result_kind}});
     return;
   }
   std::optional<EpochFacts> facts = facts_of(*answer, *first_);

@@ -21,7 +21,7 @@ Index Chain::append_own(EntryKind kind, const std::vector<SharedBytes>& methods,
 void Chain::on_heartbeat_timer(Effects& effects) {
   if (!head_) return;
   effects.push_back(SetTimer{timer_heartbeat, options_.heartbeat, options_.heartbeat});
-  if (asking_ > 0) --asking_;
+  master_.tick();
   count_silence(effects);
   // Its own reception may be what failed. Without heartbeats the members replace it.
   if (is_isolated()) {
@@ -120,7 +120,7 @@ bool Chain::may_join(PrincipalId joiner, const Listener& listener) const {
 /// Effect: tells the master that all members have the state; once it knows, asks
 /// for an epoch with whoever was caught up, at the end of the order.
 void Chain::improve_epoch(Effects& effects) {
-  if (asking_ > 0 || commit() < head_->first) return;
+  if (master_.busy() || commit() < head_->first) return;
   if (facts_.epoch.completed < epoch()) {
     // The members of epoch 1 were given, and had nothing to take over.
     effects.push_back(Note{&options_.notes->epoch_completed, {epoch()}});

@@ -16,8 +16,7 @@ void Chain::encode(StateWriter& out) const {
   out.flag(suspecting_);
   delays_.encode(out);
   watch_extension_.encode(out);
-  out.varint(asking_);
-  out.varint(questions_);
+  master_.encode(out);
   out.varint(branches_opened_);
   branches_.encode(out);
 }

@@ -26,7 +26,7 @@ void Chain::on_watch_timer(Effects& effects) {
   const Duration allowance = head_heard_ ? Duration{} : delays_.allowance_for(head_id(), self_);
   if (watch_extension_.grant(timer_watch, allowance, options_.suspect_after, effects)) return;
   watch(effects);
-  if (asking_ > 0) --asking_;
+  master_.tick();
   tick_transfers(effects);
   // Who is no member asks the head to be caught up; a member, to be believed alive.
   effects.push_back(message_to(head_id(), Hello{epoch()}));

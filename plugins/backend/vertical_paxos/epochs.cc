@@ -3,7 +3,6 @@
 // From one epoch to the next: the configuration master, obedience.
 #include <algorithm>
 
-#include "core/api/call.h"
 #include "plugins/backend/vertical_paxos/notes.h"
 #include "plugins/backend/vertical_paxos/vertical_paxos.h"
 
@@ -46,27 +45,20 @@ bool VerticalPaxos::reads_all(const PrincipalSet& present, std::size_t epochs_co
 
 void VerticalPaxos::ask_master(ConfigurationCall call, Effects& effects) {
   call.instance = options_.instance;
-  asking_ = ask_patience;
   effects.push_back(Note{&notes::asked_master, {static_cast<std::uint64_t>(call.kind)}});
-  const Duration timeout = std::clamp(options_.call_timeout + 2 * delays_.allowance(),
-                                      call_timeout_min, call_timeout_max);
-  // Every call is idempotent, so that it may be tried again by whoever makes it.
-  effects.push_back(Local{port_configuration, RequestId{++questions_},
-                          SharedBytes{encode_call(Call{.mode = CallMode::AtLeastOnce,
-                                                       .timeout = timeout,
-                                                       .method = encode_configuration(call)})}});
+  master_.ask(call, options_.call_timeout + 2 * delays_.allowance(), effects);
 }
 
 /// Effect: the master is asked what is decided, unless a question is under way.
 void VerticalPaxos::look_for_epoch(Effects& effects) {
-  if (asking_ == 0) ask_master({}, effects);
+  if (!master_.busy()) ask_master({}, effects);
 }
 
 /// Effect: asks the master for an epoch of these members, the first to lead it. Not
 /// if it could not begin: who is left must hold a read quorum of all epochs so far.
 void VerticalPaxos::propose(const PrincipalSet& suspects, std::vector<PrincipalId> order,
                             Effects& effects) {
-  if (asking_ > 0) return;
+  if (master_.busy()) return;
   const PrincipalSet present = members_since(history_.completed()) - suspects;
   if (order.size() < options_.members_min || !reads_all(present, history_.epochs.size())) {
     effects.push_back(Note{&notes::no_read_quorum, {epoch()}});
@@ -84,15 +76,10 @@ void VerticalPaxos::propose(const PrincipalSet& suspects, std::vector<PrincipalI
 }
 
 void VerticalPaxos::on_answered(const Answered& answered, Effects& effects) {
-  asking_ = 0;
-  const std::optional<CallResult> result = decode_result(answered.value);
-  std::optional<ConfigurationAnswer> answer = result && result->kind == CallResultKind::Ok
-                                                  ? decode_configuration_answer(result->value)
-                                                  : std::nullopt;
+  auto [answer, result_kind] = master_.on_answered(answered);
   std::optional<History> history = answer ? history_of(*std::move(answer), *first_) : std::nullopt;
   if (!history) {
-    const std::uint64_t kind = result ? static_cast<std::uint64_t>(result->kind) : 255;
-    effects.push_back(Note{&notes::master_unavailable, {kind}});
+    effects.push_back(Note{&notes::master_unavailable, {result_kind}});
     return;
   }
   learn(*std::move(history), effects);

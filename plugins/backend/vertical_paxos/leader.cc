@@ -206,7 +206,7 @@ bool VerticalPaxos::may_join(PrincipalId joiner, const Peer& peer) const {
 /// Effect: tells the master that a write quorum has the state; once it knows, asks
 /// for an epoch without who is silent, or with who was caught up.
 void VerticalPaxos::improve_epoch(const PrincipalSet& silent, Effects& effects) {
-  if (asking_ > 0) return;
+  if (master_.busy()) return;
   const bool transferred =
       commit() >= leading()->first || mutated(Mutation::CompletesBeforeTransfer);
   if (transferred && history_.completed() < epoch()) {

@@ -27,8 +27,7 @@ void VerticalPaxos::encode(StateWriter& out) const {
   out.bytes(encode_history(history_));
   replica_.encode(out);
   out.varint(verified_);
-  out.varint(asking_);
-  out.varint(questions_);
+  master_.encode(out);
   out.flag(suspecting_);
   delays_.encode(out);
   watch_extension_.encode(out);

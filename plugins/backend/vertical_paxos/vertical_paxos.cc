@@ -123,7 +123,7 @@ void VerticalPaxos::on_timer(TimerId timer, Effects& effects) {
     if (Leader* leader = leading()) answer_reads(*leader, effects);
     return;
   }
-  if (asking_ > 0) --asking_;
+  master_.tick();
   timer == timer_watch ? on_watch_timer(effects) : on_beat_timer(effects);
 }
 

@@ -27,6 +27,7 @@
 #include "plugins/backend/vertical_paxos/options.h"
 #include "plugins/kit/backend/branches.h"
 #include "plugins/kit/backend/log_replica.h"
+#include "plugins/kit/backend/master_client.h"
 
 namespace parley::vertical_paxos {
 
@@ -46,8 +47,6 @@ inline constexpr std::uint32_t version_max = 0xF000'0000;
 /// Heartbeats after which a leader asks the master, though nothing is wrong: somebody
 /// else may have proposed an epoch.
 inline constexpr std::uint32_t beats_per_look = 64;
-/// Timer firings after which an unanswered question to the master is asked again.
-inline constexpr std::uint32_t ask_patience = 4;
 
 class VerticalPaxos final : public Machine, public ReplicaReporter, public ObservableBackend {
  public:
@@ -249,8 +248,7 @@ class VerticalPaxos final : public Machine, public ReplicaReporter, public Obser
   Role role_;
   bool leader_heard_ = false;  ///< Since the watch timer was set.
   Index verified_ = 0;         ///< The log agrees with the leader's up to here.
-  std::uint32_t asking_ = 0;   ///< The master was asked; 0: nothing is under way.
-  std::uint64_t questions_ = 0;
+  MasterClient master_;
   std::deque<Push> pushes_{};  ///< Ascending indices.
   bool suspecting_ = false;    ///< A removal waits for the master's next answer.
   NodeDelays delays_;
