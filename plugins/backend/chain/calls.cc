@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "plugins/backend/chain/chain.h"
-#include "plugins/kit/backend/read_budget.h"
 
 namespace parley::chain {
 namespace {
@@ -84,10 +83,9 @@ void Chain::push_methods(RequestId request, const Branches::Pushed& pushed, Effe
 /// A read is answered from a committed state that is no older than the call: this
 /// node was the head when the call came, and everything committed then is applied.
 void Chain::push_read(RequestId request, const Branches::Pushed& pushed, Effects& effects) {
-  Index index = std::max({pushed.base, commit(), head_->first});
-  if (!head_->reads.empty()) index = std::max(index, head_->reads.back().index);
+  const Index index = std::max({pushed.base, commit(), head_->first});
   const std::uint64_t round = mutated(Mutation::ReadsUnconfirmed) ? 0 : head_->round + 1;
-  head_->reads.push_back({{request}, index, round, pushed.methods.back()});
+  enqueue_read(head_->reads, {{request}, index, round, pushed.methods.back()});
   expect_calls(effects);
   const bool idle = head_->confirmed == head_->round;
   if (head_->reads.back().round > head_->round && idle) return begin_round(effects);
@@ -95,18 +93,11 @@ void Chain::push_read(RequestId request, const Branches::Pushed& pushed, Effects
 }
 
 void Chain::answer_reads(Effects& effects) {
-  ReadBudget budget{head_->reads.size()};
-  for (; !head_->reads.empty(); head_->reads.pop_front()) {
-    const Read& read = head_->reads.front();
-    if (read.index > commit() || read.round > head_->confirmed) return;
-    if (!budget.admits(replica_.state(), read.method, timer_reads, effects)) return;
-    effects.push_back(Note{&options_.notes->confirmed_read, {commit(), read.round}});
-    reply(read.request,
-          {.position = log().position_at(commit()), .value = replica_.read(read.method)}, effects);
-  }
+  answer_confirmed_reads(head_->reads, head_->confirmed, replica_, timer_reads, effects,
+                         [&](const Read& read) {
+                           return Note{&options_.notes->confirmed_read, {commit(), read.round}};
+                         });
 }
-
-// One timer for all calls: a call that it finds twice has waited long enough.
 
 void Chain::expect_calls(Effects& effects) {
   if (calls_timer_runs_) return;
@@ -118,19 +109,9 @@ void Chain::expect_calls(Effects& effects) {
 void Chain::on_calls_timer(Effects& effects) {
   calls_timer_runs_ = false;
   if (!head_) return;
-  const auto expire = [&](auto& calls, OutcomeKind kind) {
-    std::erase_if(calls, [&](auto& call) {
-      if (!call.aged) {
-        call.aged = true;
-        return false;
-      }
-      effects.push_back(Note{&options_.notes->timed_out, {port_push.value}});
-      reply(call.request, {.kind = kind}, effects);
-      return true;
-    });
-  };
-  expire(head_->pushes, OutcomeKind::Unknown);
-  expire(head_->reads, OutcomeKind::Stale);
+  const Note timed_out{&options_.notes->timed_out, {port_push.value}};
+  expire_calls(head_->pushes, OutcomeKind::Unknown, timed_out, effects);
+  expire_calls(head_->reads, OutcomeKind::Stale, timed_out, effects);
   if (!head_->pushes.empty() || !head_->reads.empty()) expect_calls(effects);
 }
 

@@ -32,6 +32,7 @@
 #include "plugins/kit/backend/branches.h"
 #include "plugins/kit/backend/log_replica.h"
 #include "plugins/kit/backend/master_client.h"
+#include "plugins/kit/backend/pending_calls.h"
 
 namespace parley::chain {
 
@@ -66,19 +67,8 @@ class Chain final : public Machine, public ReplicaReporter, public ObservableBac
 
  private:
   /// A call that waits, and whether timer_calls saw it before.
-  struct Waiting {
-    RequestId request{};
-    bool aged = false;
-  };
-  /// A push whose last entry is at `index`.
-  struct Push : Waiting {
-    Index index = 0;
-  };
-  struct Read : Waiting {
-    Index index = 0;          ///< What must be committed first.
-    std::uint64_t round = 0;  ///< What all members must confirm first; 0: nothing.
-    SharedBytes method{};     ///< The last one: none of them changes anything.
-  };
+  using Push = PendingPush;
+  using Read = PendingRead;
   /// A node that this one sends its log to.
   struct Feed {
     Index match = 0;       ///< The logs agree up to here.

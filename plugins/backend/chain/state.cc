@@ -50,20 +50,8 @@ void Chain::encode_head(StateWriter& out) const {
       out.varint(listener.silent);
     }
   }
-  out.varint(head_->pushes.size());
-  for (const Push& push : head_->pushes) {
-    out.varint(push.request.value);
-    out.u8(push.aged ? 1 : 0);
-    out.varint(push.index);
-  }
-  out.varint(head_->reads.size());
-  for (const Read& read : head_->reads) {
-    out.varint(read.request.value);
-    out.u8(read.aged ? 1 : 0);
-    out.varint(read.index);
-    out.varint(read.round);
-    out.bytes(read.method);
-  }
+  encode_pending(out, head_->pushes);
+  encode_pending(out, head_->reads);
 }
 
 }  // namespace parley::chain

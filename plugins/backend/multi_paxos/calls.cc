@@ -5,7 +5,6 @@
 
 #include "core/api/reconfigure.h"
 #include "plugins/backend/multi_paxos/multi_paxos.h"
-#include "plugins/kit/backend/read_budget.h"
 
 namespace parley::multi_paxos {
 namespace {
@@ -105,7 +104,7 @@ void MultiPaxos::push_methods(RequestId request, const Branches::Pushed& pushed,
     return campaign(effects);
   }
   const Index last = append_own(EntryKind::Method, pushed.methods, effects);
-  std::get<Leader>(role_).pushes.push_back({{request}, last, port_push});
+  std::get<Leader>(role_).pushes.push_back({{request}, last});
   expect_calls(effects);
   // Those that come together are one record, and one message to each follower.
   effects.push_back(SetTimer{timer_pushes, Duration{0}, Duration{0}});
@@ -115,9 +114,8 @@ void MultiPaxos::push_methods(RequestId request, const Branches::Pushed& pushed,
 /// member led when the call came, and everything committed then is applied.
 void MultiPaxos::push_read(RequestId request, const Branches::Pushed& pushed, Effects& effects) {
   Leader& role = std::get<Leader>(role_);
-  Index index = std::max({pushed.base, commit(), role.first});
-  if (!role.reads.empty()) index = std::max(index, role.reads.back().index);
-  role.reads.push_back({{request}, index, role.round + 1, pushed.methods.back()});
+  const Index index = std::max({pushed.base, commit(), role.first});
+  enqueue_read(role.reads, {{request}, index, role.round + 1, pushed.methods.back()});
   expect_calls(effects);
   answer_reads(effects);
   const bool idle = !role.offered && role.round_confirmed == role.round;
@@ -126,18 +124,14 @@ void MultiPaxos::push_read(RequestId request, const Branches::Pushed& pushed, Ef
 
 void MultiPaxos::answer_reads(Effects& effects) {
   Leader& role = std::get<Leader>(role_);
-  ReadBudget budget{role.reads.size()};
   // A lease that holds at the answer is as good as a round begun after the call.
   const bool on_lease = role.lease || mutated(Mutation::ReadsUnconfirmed);
-  for (; !role.reads.empty(); role.reads.pop_front()) {
-    const Read& read = role.reads.front();
-    if (read.index > commit() || (read.round > role.round_confirmed && !on_lease)) return;
-    if (!budget.admits(replica_.state(), read.method, timer_reads, effects)) return;
-    effects.push_back(on_lease ? Note{&notes::lease_read, {commit()}}
-                               : Note{&notes::confirmed_read, {commit(), read.round}});
-    reply(read.request,
-          {.position = log().position_at(commit()), .value = replica_.read(read.method)}, effects);
-  }
+  const std::uint64_t confirmed = on_lease ? UINT64_MAX : role.round_confirmed;
+  answer_confirmed_reads(role.reads, confirmed, replica_, timer_reads, effects,
+                         [&](const Read& read) {
+                           return on_lease ? Note{&notes::lease_read, {commit()}}
+                                           : Note{&notes::confirmed_read, {commit(), read.round}};
+                         });
 }
 
 void MultiPaxos::answer_pulls(const Outcome& outcome, Effects& effects) {
@@ -214,12 +208,10 @@ void MultiPaxos::on_reconfigure(const Submit& submit, Effects& effects) {
   announce_members(effects);
   // Whoever is left out stays a peer until it knows.
   peers().for_each([&](PrincipalId to) { role->peers.try_emplace(to, Peer{.next = last}); });
-  role->pushes.push_back({{submit.request}, last, port_reconfigure});
+  role->pushes.push_back({{submit.request}, last});
   expect_calls(effects);
   advance_commit(effects);
 }
-
-// One timer for all calls: a call that it finds twice has waited long enough.
 
 void MultiPaxos::expect_calls(Effects& effects) {
   if (calls_timer_runs_) return;
@@ -230,23 +222,13 @@ void MultiPaxos::expect_calls(Effects& effects) {
 
 void MultiPaxos::on_calls_timer(Effects& effects) {
   calls_timer_runs_ = false;
-  std::size_t left = 0;
-  const auto expire = [&](auto& calls, PortId port, OutcomeKind kind) {
-    std::erase_if(calls, [&](auto& call) {
-      if (!call.aged) {
-        call.aged = true;
-        return false;
-      }
-      effects.push_back(Note{&notes::timed_out, {port.value}});
-      reply(call.request, {.kind = kind}, effects);
-      return true;
-    });
-    left += calls.size();
-  };
-  expire(pulls_, port_pull, OutcomeKind::NoQuorum);
+  expire_calls(pulls_, OutcomeKind::NoQuorum, Note{&notes::timed_out, {port_pull.value}}, effects);
+  std::size_t left = pulls_.size();
   if (Leader* role = std::get_if<Leader>(&role_)) {
-    expire(role->pushes, port_push, OutcomeKind::Unknown);
-    expire(role->reads, port_push, OutcomeKind::Stale);
+    const Note timed_out{&notes::timed_out, {port_push.value}};
+    expire_calls(role->pushes, OutcomeKind::Unknown, timed_out, effects);
+    expire_calls(role->reads, OutcomeKind::Stale, timed_out, effects);
+    left += role->pushes.size() + role->reads.size();
   }
   if (left > 0) expect_calls(effects);
 }

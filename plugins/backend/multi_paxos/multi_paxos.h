@@ -27,6 +27,7 @@
 #include "plugins/backend/multi_paxos/recovery_messages.h"
 #include "plugins/kit/backend/branches.h"
 #include "plugins/kit/backend/log_replica.h"
+#include "plugins/kit/backend/pending_calls.h"
 
 namespace parley::multi_paxos {
 
@@ -63,24 +64,12 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
 
  private:
   /// A call that waits, and whether timer_calls saw it before.
-  struct Waiting {
-    RequestId request{};
-    bool aged = false;
-  };
-  struct Pull : Waiting {
+  struct Pull : PendingCall {
     bool with_state = false;
     bool moves_owner = false;
   };
-  /// A push or a reconfiguration whose last entry is at `index`.
-  struct Push : Waiting {
-    Index index = 0;
-    PortId port{};
-  };
-  struct Read : Waiting {
-    Index index = 0;          ///< What must be committed first.
-    std::uint64_t round = 0;  ///< What must be confirmed first, where no lease is held.
-    SharedBytes method{};     ///< The last one: none of them changes anything.
-  };
+  using Push = PendingPush;  ///< Or a reconfiguration.
+  using Read = PendingRead;
 
   /// What the leader knows of another member or learner, or of one that was removed and
   /// does not know it yet.

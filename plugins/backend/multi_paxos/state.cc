@@ -110,20 +110,8 @@ void MultiPaxos::encode_role(StateWriter& out, const Leader& role) {
   write(out, role.offered);
   out.varint(role.silent_heartbeats);
   out.varint(role.leaving);
-  out.varint(role.pushes.size());
-  for (const Push& push : role.pushes) {
-    out.varint(push.request.value);
-    out.u8(push.aged ? 1 : 0);
-    out.varint(push.index);
-  }
-  out.varint(role.reads.size());
-  for (const Read& read : role.reads) {
-    out.varint(read.request.value);
-    out.u8(read.aged ? 1 : 0);
-    out.varint(read.index);
-    out.varint(read.round);
-    out.bytes(read.method);
-  }
+  encode_pending(out, role.pushes);
+  encode_pending(out, role.reads);
 }
 
 }  // namespace parley::multi_paxos

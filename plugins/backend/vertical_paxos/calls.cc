@@ -6,7 +6,6 @@
 #include "core/base/assert.h"
 #include "plugins/backend/vertical_paxos/notes.h"
 #include "plugins/backend/vertical_paxos/vertical_paxos.h"
-#include "plugins/kit/backend/read_budget.h"
 
 namespace parley::vertical_paxos {
 namespace {
@@ -94,10 +93,9 @@ void VerticalPaxos::push_methods(RequestId request, const Branches::Pushed& push
 /// node was the leader when the call came, and everything committed then is applied.
 void VerticalPaxos::push_read(Leader& leader, RequestId request, const Branches::Pushed& pushed,
                               Effects& effects) {
-  Index index = std::max({pushed.base, commit(), leader.first});
-  if (!leader.reads.empty()) index = std::max(index, leader.reads.back().index);
+  const Index index = std::max({pushed.base, commit(), leader.first});
   const std::uint64_t round = mutated(Mutation::ReadsUnconfirmed) ? 0 : leader.round + 1;
-  leader.reads.push_back({{request}, index, round, pushed.methods.back()});
+  enqueue_read(leader.reads, {{request}, index, round, pushed.methods.back()});
   expect_calls(effects);
   const bool idle = leader.confirmed == leader.round;
   if (leader.reads.back().round > leader.round && idle) return begin_round(effects);
@@ -105,18 +103,11 @@ void VerticalPaxos::push_read(Leader& leader, RequestId request, const Branches:
 }
 
 void VerticalPaxos::answer_reads(Leader& leader, Effects& effects) {
-  ReadBudget budget{leader.reads.size()};
-  for (; !leader.reads.empty(); leader.reads.pop_front()) {
-    const Read& read = leader.reads.front();
-    if (read.index > commit() || read.round > leader.confirmed) return;
-    if (!budget.admits(replica_.state(), read.method, timer_reads, effects)) return;
-    effects.push_back(Note{&notes::confirmed_read, {commit(), read.round}});
-    reply(read.request,
-          {.position = log().position_at(commit()), .value = replica_.read(read.method)}, effects);
-  }
+  answer_confirmed_reads(leader.reads, leader.confirmed, replica_, timer_reads, effects,
+                         [&](const Read& read) {
+                           return Note{&notes::confirmed_read, {commit(), read.round}};
+                         });
 }
-
-// One timer for all calls: a call that it finds twice has waited long enough.
 
 void VerticalPaxos::expect_calls(Effects& effects) {
   if (calls_timer_runs_) return;
@@ -127,20 +118,10 @@ void VerticalPaxos::expect_calls(Effects& effects) {
 
 void VerticalPaxos::on_calls_timer(Effects& effects) {
   calls_timer_runs_ = false;
-  const auto expire = [&](auto& calls, OutcomeKind kind) {
-    std::erase_if(calls, [&](auto& call) {
-      if (!call.aged) {
-        call.aged = true;
-        return false;
-      }
-      effects.push_back(Note{&notes::timed_out, {port_push.value}});
-      reply(call.request, {.kind = kind}, effects);
-      return true;
-    });
-  };
-  expire(pushes_, OutcomeKind::Unknown);
+  const Note timed_out{&notes::timed_out, {port_push.value}};
+  expire_calls(pushes_, OutcomeKind::Unknown, timed_out, effects);
   Leader* leader = leading();
-  if (leader != nullptr) expire(leader->reads, OutcomeKind::Stale);
+  if (leader != nullptr) expire_calls(leader->reads, OutcomeKind::Stale, timed_out, effects);
   if (!pushes_.empty() || (leader != nullptr && !leader->reads.empty())) expect_calls(effects);
 }
 

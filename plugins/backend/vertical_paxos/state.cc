@@ -7,13 +7,6 @@
 namespace parley::vertical_paxos {
 namespace {
 
-template <class Waiting>
-void write_waiting(StateWriter& out, const Waiting& call) {
-  out.varint(call.request.value);
-  out.u8(call.aged ? 1 : 0);
-  out.varint(call.index);
-}
-
 void write_transfer(StateWriter& out, const std::optional<ImageTransfer>& transfer) {
   out.flag(transfer.has_value());
   if (transfer) transfer->encode(out);
@@ -43,8 +36,7 @@ void VerticalPaxos::encode(StateWriter& out) const {
 void VerticalPaxos::encode_calls(StateWriter& out) const {
   out.varint(branches_opened_);
   branches_.encode(out);
-  out.varint(pushes_.size());
-  for (const Push& push : pushes_) write_waiting(out, push);
+  encode_pending(out, pushes_);
   out.u8(calls_timer_runs_ ? 1 : 0);
 }
 
@@ -81,12 +73,7 @@ void VerticalPaxos::encode_role(StateWriter& out, const Leader& role) {
   out.varint(role.round);
   out.varint(role.confirmed);
   out.varint(role.beats);
-  out.varint(role.reads.size());
-  for (const Read& read : role.reads) {
-    write_waiting(out, read);
-    out.varint(read.round);
-    out.bytes(read.method);
-  }
+  encode_pending(out, role.reads);
 }
 
 }  // namespace parley::vertical_paxos

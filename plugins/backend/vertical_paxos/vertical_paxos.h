@@ -28,6 +28,7 @@
 #include "plugins/kit/backend/branches.h"
 #include "plugins/kit/backend/log_replica.h"
 #include "plugins/kit/backend/master_client.h"
+#include "plugins/kit/backend/pending_calls.h"
 
 namespace parley::vertical_paxos {
 
@@ -63,19 +64,8 @@ class VerticalPaxos final : public Machine, public ReplicaReporter, public Obser
 
  private:
   /// A call that waits, and whether timer_calls saw it before.
-  struct Waiting {
-    RequestId request{};
-    bool aged = false;
-  };
-  /// A push whose last entry is at `index`.
-  struct Push : Waiting {
-    Index index = 0;
-  };
-  struct Read : Waiting {
-    Index index = 0;          ///< What must be committed first.
-    std::uint64_t round = 0;  ///< What a write quorum must confirm first; 0: nothing.
-    SharedBytes method{};     ///< The last one: none of them changes anything.
-  };
+  using Push = PendingPush;
+  using Read = PendingRead;
   /// What the leader knows of another member, a learner, or a node that is to join.
   struct Peer {
     Index match = 0;      ///< The logs agree up to here.
