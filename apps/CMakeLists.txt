@@ -18,6 +18,8 @@ parley_glob(deployment_reader host/deployment/*.cc)
 set_property(SOURCE ${deployment_reader} PROPERTY COMPILE_OPTIONS ${PARLEY_LESS_OPTIMIZED})
 parley_skip_standard_headers(
   host/admin/http_password.cc lab/check/replay.cc parley/simulation/plan_toml.cc)
+# Beast's headers are slow to compile, so changes to the rest of the folder do not include them.
+parley_skip_standard_headers(host/http/http_parser.cc)
 
 file(GLOB_RECURSE lab_sources CONFIGURE_DEPENDS lab/*.cc)
 file(GLOB_RECURSE parley_sources CONFIGURE_DEPENDS parley/*.cc)

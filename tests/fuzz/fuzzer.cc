@@ -16,6 +16,7 @@ constexpr std::array table = {
     Fuzzer{"set_record", fuzz_set_record, set_record_seeds, 300'000},
     Fuzzer{"set_record_writer", fuzz_set_record_writer, set_record_writer_seeds, 300'000},
     Fuzzer{"delta", fuzz_delta, delta_seeds, 300'000},
+    Fuzzer{"http", fuzz_http, http_seeds, 50'000},
     Fuzzer{"resp", fuzz_resp, resp_seeds, 300'000},
     Fuzzer{"resp_session", fuzz_resp_session, resp_session_seeds, 20'000},
     Fuzzer{"deployment", fuzz_deployment, deployment_seeds, 50'000},

@@ -51,6 +51,9 @@ std::vector<Bytes> elf_note_seeds();
 int fuzz_deployment(ByteView bytes);
 std::vector<Bytes> deployment_seeds();
 
+int fuzz_http(ByteView bytes);
+std::vector<Bytes> http_seeds();
+
 int fuzz_resp(ByteView bytes);
 std::vector<Bytes> resp_seeds();
 

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "apps/host/http/http_parser.h"
 #include "apps/host/os/acceptor.h"
 #include "apps/host/os/socket.h"
 
@@ -56,8 +57,10 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
     std::optional<HttpRequest> request = parser_.next();
     if (parser_.bad() != 0) {
       keep_alive_ = false;
+      bodiless_ = false;
       return send({.status = parser_.bad(), .body = "bad request\n"});
     }
+    if (parser_.take_continue()) return send_continue();
     if (!request) return socket_.await_readable();
     answering_ = true;
     keep_alive_ = request->keep_alive;
@@ -68,6 +71,13 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
     handler_(*request, loopback_, [weak = weak_from_this()](HttpResponse response) {
       if (const auto self = weak.lock()) self->send(response);
     });
+  }
+
+  /// The interim response does not extend the deadline of the request.
+  void send_continue() {
+    out_ = "HTTP/1.1 100 Continue\r\n\r\n";
+    written_ = 0;
+    write();
   }
 
   void send(const HttpResponse& response) {
