@@ -37,8 +37,8 @@ class PartReader {
     std::uint8_t digits[10] = {};
     std::size_t count = 0;
     do {
-      digits[count] = u8();
-    } while (digits[count++] >= 0x80 && count < sizeof(digits));
+      digits[count++] = u8();
+    } while (digits[count - 1] >= 0x80 && count < sizeof(digits));
     Reader reader{ByteView{digits, count}};
     const std::uint64_t value = reader.varint();
     if (!reader.finished()) fail();

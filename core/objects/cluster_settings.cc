@@ -116,11 +116,12 @@ std::optional<ClusterSettings> ClusterSettings::decode(ByteView bytes, std::uint
 
 void require_cluster_version(std::uint32_t version, std::uint32_t supported) {
   if (version <= supported) return;
-  std::fprintf(stderr,
-               "error: the cluster is at cluster version %u, and this release of Parley supports "
-               "versions up to %u. The node stops without applying the newer entries; its data is "
-               "intact. Install the release that the other members run and start it again.\n",
-               version, supported);
+  static_cast<void>(std::fprintf(
+      stderr,
+      "error: the cluster is at cluster version %u, and this release of Parley supports "
+      "versions up to %u. The node stops without applying the newer entries; its data is "
+      "intact. Install the release that the other members run and start it again.\n",
+      version, supported));
   std::_Exit(exit_code_configuration);
 }
 

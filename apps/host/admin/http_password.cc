@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/admin/http_password.h"
 
-#include <strings.h>
-
 #include <algorithm>
+#include <cctype>
 
 #include "apps/host/keys/secrets.h"
 
@@ -13,7 +12,9 @@ bool carries_password(std::string_view authorization, std::string_view password)
   const std::size_t space = authorization.find(' ');
   if (password.empty() || space == std::string_view::npos) return false;
   const auto is_scheme = [&](std::string_view scheme) {
-    return space == scheme.size() && ::strncasecmp(authorization.data(), scheme.data(), space) == 0;
+    return std::ranges::equal(
+        authorization.substr(0, space), scheme,
+        [](unsigned char a, unsigned char b) { return std::tolower(a) == std::tolower(b); });
   };
   const std::string_view credentials = authorization.substr(
       std::min(authorization.find_first_not_of(' ', space), authorization.size()));

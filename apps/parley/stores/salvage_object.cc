@@ -156,6 +156,7 @@ int salvage_object(const SalvageRequest& request) {
   if (!tables) return fail(tables.error());
   const Deployment& deployment = (*tables)->deployment;
   std::vector<std::string> names;
+  names.reserve(deployment.objects.size());
   for (const ObjectEntry& each : deployment.objects) names.push_back(each.name);
   const auto named = std::find(names.begin(), names.end(), request.object.object);
   if (named == names.end()) {

@@ -150,7 +150,7 @@ void add_finding(StoreReport& report, StoreReport::Condition condition, std::str
 }
 
 void exit_on_failed_read(const Error& error) {
-  std::fprintf(stderr, "parley: %s\n", error.message.c_str());
+  static_cast<void>(std::fprintf(stderr, "parley: %s\n", error.message.c_str()));
   std::_Exit(EX_IOERR);
 }
 
