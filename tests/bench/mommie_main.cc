@@ -66,6 +66,7 @@ std::string read_arguments(const std::vector<std::string>& words, Request& reque
       request.setting.warm_up = Seconds{0.2};
       request.setting.duration = Seconds{0.5};
       request.setting.rounds = 1;
+      request.setting.quick = true;
     } else if (i + 1 == words.size() || !take_option(words[i], words[i + 1], request)) {
       return words[i];
     } else {

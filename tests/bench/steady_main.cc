@@ -213,7 +213,7 @@ int run(int argc, char** argv) {
   Load load;
   CLI::App app{"Measure the memory of nodes under steady load"};
   app.add_option("--port", load.port, "First port; each node uses two");
-  app.add_option("--seconds", load.seconds)->check(CLI::Range(30, 86'400));
+  app.add_option("--seconds", load.seconds)->check(CLI::Range(3, 86'400));
   app.add_option("--per-second", load.per_second, "Messages and store writes per second");
   app.add_option("--growth-max", load.growth_max,
                  "Fail if memory grows by more than this percentage");

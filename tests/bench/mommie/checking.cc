@@ -35,6 +35,11 @@ constexpr Model models[] = {
     {"two_phase_commit", "TwoPhaseCommit",
      "C = {c}; N = {n1, n2, n3, n4, n5, n6, n7, n8}; Bytes = {\"w\"}; INPUT begin <= 1; "
      "TIMEOUT patience <= 1;"}};
+constexpr Model small_models[] = {
+    {"paxos", "Paxos",
+     "P = {p1, p2}; A = {a1, a2, a3}; Bytes = {\"x\", \"y\"}; INPUT propose <= 1;", "3"},
+    {"two_phase_commit", "TwoPhaseCommit",
+     "C = {c}; N = {n1, n2, n3, n4}; Bytes = {\"w\"}; INPUT begin <= 1; TIMEOUT patience <= 1;"}};
 
 struct Found {
   std::uint64_t states = 0;  ///< 0: there is no answer.
@@ -124,7 +129,7 @@ json measure_checking(const MommieSetting& setting) {
       jar == nullptr ? "; set TLA2TOOLS_JAR to compare with TLC" : "", "program", "checker",
       "states", "s", "states/s", "parley is");
   json result = json::array();
-  for (const Model& model : models) {
+  for (const Model& model : setting.quick ? small_models : models) {
     const fs::path program = write_program(model, setting.data);
     const Found ours = by_parley(program);
     result.push_back(report(model, "parley", ours, ours));

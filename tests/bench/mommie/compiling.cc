@@ -38,6 +38,7 @@ json measure_compiling(const MommieSetting& setting) {
     const std::string name = entry.path().stem();
     fmt::print("  {:<22} {:>10.1f} {:>10.2f}\n", name, to_cpp * 1000, to_plugin);
     result.push_back({{"program", name}, {"to_cpp_s", to_cpp}, {"to_plugin_s", to_plugin}});
+    if (setting.quick) break;
   }
   std::filesystem::remove_all(setting.data);
   return result;

@@ -18,6 +18,7 @@ struct MommieSetting {
   Seconds warm_up{0.5};
   Seconds duration{2};
   int rounds = 5;
+  bool quick = false;            ///< Compile one program, and use small models and a short trace.
   std::filesystem::path data{};  ///< Made by the program, removed at its end.
 };
 

@@ -46,7 +46,8 @@ json measure_traces(const MommieSetting& setting) {
   std::filesystem::create_directories(folder);
   std::ofstream{folder + "/ledger.toml"} << deployment;
   std::ofstream{folder + "/plan.toml"}
-      << "deployment = \"ledger.toml\"\nswarm = false\nhurt_ticks = " << ticks;
+      << "deployment = \"ledger.toml\"\nswarm = false\nhurt_ticks = "
+      << (setting.quick ? ticks / 32 : ticks);
   fmt::print("\nparley verify trace\n");
   json result = json::array();
   const e2e::Finished made = e2e::run_shell(
