@@ -15,10 +15,12 @@ endif()
 # GCC collects its garbage from 512 MiB instead of 128 MiB, which saves it about 7% of its time.
 add_compile_options($<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288>)
 
-# Options that override the -O2 of a Release build. Other build types keep their own level.
+# Options that override the level of a Release or Sanitize build. Other build types keep their own.
 if(CMAKE_BUILD_TYPE STREQUAL Release)
   set(PARLEY_UNOPTIMIZED -O0)
   set(PARLEY_LESS_OPTIMIZED -O1)
+elseif(CMAKE_BUILD_TYPE STREQUAL Sanitize)
+  set(PARLEY_UNOPTIMIZED -O0)
 endif()
 
 # parley_set_optimization(TARGET [OPTION]), after the target's target_link_libraries.

@@ -1,0 +1,126 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# `./dev bench smoke`: runs every benchmark briefly to show that it still measures something.
+# A benchmark passes if it exits with 0 and reports positive results. No speed is required.
+# Sourced by `dev`. For each program bench_NAME there is a function smoke_NAME.
+
+readonly smoke_folder=build/bench/smoke
+readonly smoke_seconds_max=180
+
+# run_briefly NAME ARGUMENT...: runs bench_NAME and keeps its output in NAME.txt.
+run_briefly() {
+  timeout --kill-after=10 "$smoke_seconds_max" "build/bin/bench_$1" "${@:2}" 2>&1 |
+    tee "$smoke_folder/$1.txt"
+}
+
+# expect_rows NAME PATTERN COLUMN: the output has rows that match PATTERN, and each of them has a
+# positive number in COLUMN.
+expect_rows() {
+  awk -v pattern="$2" -v column="$3" '
+    $0 ~ pattern { rows++; if ($column !~ /^[0-9.]+$/ || $column + 0 <= 0) empty++ }
+    END { exit rows == 0 || empty > 0 }
+  ' "$smoke_folder/$1.txt" && return
+  echo "bench_$1: expected rows that match '$2', with a positive number in column $3" >&2
+  return 1
+}
+
+# expect_values NAME FILTER...: each jq FILTER selects values in NAME.json, all positive numbers.
+expect_values() {
+  local filter
+  for filter in "${@:2}"; do
+    jq -e "[$filter] | length > 0 and all(type == \"number\" and . > 0)" \
+      "$smoke_folder/$1.json" >/dev/null && continue
+    echo "bench_$1: expected positive numbers at $filter in $smoke_folder/$1.json" >&2
+    return 1
+  done
+}
+
+smoke_core() {
+  run_briefly core --benchmark_min_time=0.02 --benchmark_out="$smoke_folder/core.json" &&
+    expect_values core '.benchmarks[] | .iterations, .real_time, .items_per_second // 1'
+}
+
+smoke_link() { run_briefly link --seconds 0.03 && expect_rows link '^ +[0-9]+ +[0-9]+ ' 6; }
+
+smoke_kv() {
+  run_briefly kv --quick --seconds 0.3 --keys 20000 --systems multi_paxos,etcd,redis \
+    --out "$smoke_folder" &&
+    expect_values kv '.throughput.rows[].per_second.median' '.idle[].seconds' \
+      '.memory[].keys_written' '.recovery[].seconds' '.failover[].median' \
+      '.catch_up | .seconds, .images_installed, .puts_per_second_after'
+}
+
+smoke_propose() {
+  run_briefly propose --seconds 0.3 --rounds 1 &&
+    expect_rows propose '^parley +[0-9]' 3 && expect_rows propose '^libraft +[0-9]' 3
+}
+
+smoke_mommie() {
+  run_briefly mommie --quick --seconds 0.3 --out "$smoke_folder/mommie.json" &&
+    expect_values mommie '.price[].calls_per_second[]' '.costs[].frames' '.pool[][]' \
+      '.compile[] | .to_cpp_s, .to_plugin_s' '.check[].states' '.trace[].events'
+}
+
+smoke_hierarchy() { run_briefly hierarchy 512 10 && expect_rows hierarchy '^ +512 ' 9; }
+
+smoke_tokens() { run_briefly tokens 0.3 && expect_rows tokens '^ *(plain|hmac_sha256) ' 3; }
+
+smoke_components() {
+  run_briefly components --components 8 --processes 4 --program cleanup --seconds 1 --every 0 \
+    --batch 10 &&
+    sed -i -E 's/^.* nothing /nothing /' "$smoke_folder/components.txt" &&
+    expect_rows components '^nothing ' 2
+}
+
+# Memory still grows this soon after the start, so its limit is lifted.
+smoke_steady() {
+  run_briefly steady --seconds 3 --growth-max 10000 &&
+    sed -i -E '/^ +[012] /d' "$smoke_folder/steady.txt" &&
+    expect_rows steady '^ +[0-9]+ +[0-9]+ ' 3
+}
+
+smoke_storms() {
+  run_briefly storms --schedules 100 --nodes 16 --seconds 2 && expect_rows storms '^ +all ' 4
+}
+
+smoke_experiments() {
+  rm -rf "$smoke_folder/experiments"
+  run_briefly experiments --only ET --line phases --x 1 --seeds 1 --seconds 2 \
+    --out "$smoke_folder/experiments" && expect_rows experiments '^ +phases +1 ' 3
+}
+
+# The windows of measurement are short enough for a stalled disk to empty one. A benchmark that is
+# broken fails again, so each gets a second attempt, which is reported.
+try_smoke() {
+  local name=$1 start=$SECONDS
+  declare -F "smoke_$name" >/dev/null ||
+    fail "bench_$name has no function smoke_$name in tests/scripts/bench_smoke.sh"
+  say "bench_$name"
+  if ! "smoke_$name"; then
+    say "bench_$name failed; running it a second time"
+    "smoke_$name" || return 1
+  fi
+  echo "bench_$name passed in $((SECONDS - start)) s"
+}
+
+# bench_smoke [NAME...]: by default, every bench_NAME that the build defines.
+bench_smoke() {
+  local name names=("$@") failed=()
+  verb_setup
+  ensure_peers
+  ensure_packages libraft-dev libuv1-dev spin jq
+  configure_gcc
+  if (($# == 0)); then
+    mapfile -t names < <(ninja -C build -t targets all |
+      sed -n -E 's/^bin\/bench_([a-z_]+): .*/\1/p' | sort -u)
+    ((${#names[@]} > 0)) || fail "the build defines no benchmarks"
+  fi
+  compile build every_plugin parley "${names[@]/#/bench_}"
+  mkdir -p "$smoke_folder"
+  for name in "${names[@]}"; do
+    try_smoke "$name" || failed+=("bench_$name")
+  done
+  ((${#failed[@]} == 0)) || fail "these benchmarks failed or measured nothing: ${failed[*]}"
+  say "all ${#names[@]} benchmarks measured something"
+}

@@ -1,0 +1,97 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# `./dev lint`: clang-format, clang-tidy and shellcheck on every source that is not listed in
+# lint_exempt.txt. Sourced by `dev`. It does not use Git, so it also works in a source archive.
+
+readonly lint_exempt=tests/scripts/lint_exempt.txt
+# Version 14, Debian's default, cannot parse all of the C++20 that the project uses.
+readonly clang_tidy=clang-tidy-19
+
+# Prints the files under the repository's root that match the given find(1) expression.
+find_sources() {
+  find . \( -path './build*' -o -path ./.git -o -path ./.cache -o -path ./installed \
+    -o -path ./var \) -prune -o -type f \( "$@" \) -printf '%P\n' | LC_ALL=C sort
+}
+
+cpp_sources() { find_sources -name '*.cc' -o -name '*.h'; }
+
+shell_scripts() {
+  {
+    find_sources -name '*.sh'
+    find_sources -perm -u+x | xargs -r -d '\n' awk \
+      'FNR == 1 && /^#!.*[\/ ](ba)?sh( |$)/ { print FILENAME } { nextfile }'
+  } | LC_ALL=C sort -u
+}
+
+without_exempt() { grep -v -x -F -f "$lint_exempt" || (($? == 1)); }
+
+# A stale entry would exempt a future file of the same name.
+check_exempt_list() {
+  local file status=0
+  while read -r file; do
+    if [[ $file == '#'* || -f $file ]]; then continue; fi
+    echo "$lint_exempt: $file does not exist; update the line if it moved, or delete it" >&2
+    status=1
+  done <"$lint_exempt"
+  return "$status"
+}
+
+# tidy_units FILE...: prints one line per translation unit, with its main file first.
+# clang-tidy spends most of its time in library headers, so the files of a folder share one unit,
+# as they do in the unity build. A file that defines main() or a plugin descriptor is on its own.
+tidy_units() {
+  local file key
+  local -A units=()
+  for file in "$@"; do
+    key=$(dirname "$file")
+    if [[ $file == *plugin.cc ]] || grep -q '^int main(' "$file"; then key=$file; fi
+    if [[ $file == *.cc ]]; then
+      units[$key]="$file ${units[$key]:-}"
+    else
+      units[$key]="${units[$key]:-} $file"
+    fi
+  done
+  printf '%s\n' "${units[@]}" | sed -E 's/^ +| +$//g' | LC_ALL=C sort
+}
+
+# run_clang_tidy FILE...: reports findings in these files only, not in other headers they include.
+run_clang_tidy() {
+  local filter
+  filter="/($(IFS='|' && echo "$*"))\$"
+  configure_clang build-lint -DCMAKE_UNITY_BUILD=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON \
+    -DPARLEY_WERROR=OFF
+  compile build-lint parley_api_digest
+  say "clang-tidy on $# files"
+  # xargs appends each unit's main file, followed by an -include option for each of its other files.
+  tidy_units "$@" | sed -E 's/ +/ --extra-arg=-include/g' |
+    xargs -L 1 -P "$(nproc)" "$clang_tidy" -p build-lint --quiet --header-filter="$filter" 2>&1 |
+    sed -E '/^[0-9]+ warnings? generated\.$/d'
+}
+
+# lint [FILE...]: checks all sources that are not exempt, or the given ones.
+verb_lint() {
+  local sources scripts failed=()
+  verb_setup
+  ensure_packages clang-format shellcheck clang-19 "$clang_tidy"
+  check_exempt_list || failed+=("the exempt list")
+  if (($# > 0)); then
+    mapfile -t sources < <(printf '%s\n' "$@" | grep -E '\.(cc|h)$')
+    mapfile -t scripts < <(printf '%s\n' "$@" | grep -v -E '\.(cc|h)$')
+  else
+    mapfile -t sources < <(cpp_sources | without_exempt)
+    mapfile -t scripts < <(shell_scripts | without_exempt)
+    ((${#sources[@]} > 0 && ${#scripts[@]} > 0)) || fail "lint found no files to check"
+  fi
+  if ((${#scripts[@]} > 0)); then
+    say "shellcheck on ${#scripts[@]} scripts"
+    shellcheck "${scripts[@]}" || failed+=(shellcheck)
+  fi
+  if ((${#sources[@]} > 0)); then
+    say "clang-format on ${#sources[@]} files"
+    clang-format --dry-run --Werror "${sources[@]}" || failed+=("clang-format (run ./dev format)")
+    run_clang_tidy "${sources[@]}" || failed+=(clang-tidy)
+  fi
+  ((${#failed[@]} == 0)) || fail "lint failed: ${failed[*]}"
+  say "lint passed"
+}
