@@ -250,7 +250,7 @@ TEST(ServerTest, KnowsWhatIsDeclaredInAnotherFile) {
 
   EXPECT_EQ(open("../example/none.pf", "Cleanup")[0]["code"], "P0123");
   // What is wrong elsewhere is said at the top.
-  const Json elsewhere = open("../../tests/golden/config/mistaken.pf", "Mistaken").back();
+  const Json elsewhere = open("../../../tests/golden/config/mistaken.pf", "Mistaken").back();
   EXPECT_EQ(elsewhere["range"], range(0, 0, 0));
   EXPECT_THAT(elsewhere["message"].get<std::string>(), HasSubstr("mistaken.pf:3: "));
 }
