@@ -20,5 +20,8 @@ if(PARLEY_SANITIZE)
   add_link_options(-fsanitize=${PARLEY_SANITIZE})
   if(PARLEY_SANITIZE MATCHES "undefined")
     add_compile_options(-fno-sanitize-recover=undefined)
+    # These two checks take about a quarter of the compile time, and ASan finds the overflows and
+    # dangling objects that they would report. A wrong downcast within bounds goes undetected.
+    add_compile_options(-fno-sanitize=object-size,vptr)
   endif()
 endif()

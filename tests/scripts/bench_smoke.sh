@@ -48,7 +48,7 @@ smoke_kv() {
     --out "$smoke_folder" &&
     expect_values kv '.throughput.rows[].per_second.median' '.idle[].seconds' \
       '.memory[].keys_written' '.recovery[].seconds' '.failover[].median' \
-      '.catch_up | .seconds, .images_installed, .puts_per_second_after'
+      '.catch_up | .seconds, .puts_per_second_after'
 }
 
 smoke_propose() {

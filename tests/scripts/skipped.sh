@@ -9,6 +9,7 @@
 # GoogleTest prints "FILE:LINE: Skipped", the reason, and "[  SKIPPED ] NAME (N ms)".
 # Other programs print a line "SKIPPED REASON".
 record_skipped() {
+  [[ -f $1/Testing/Temporary/LastTest.log ]] || return 0
   awk '
     /^[0-9]+\/[0-9]+ Test: / { program = $3 }
     /^\[ RUN      \] / { in_test = 1; reason = ""; in_reason = 0 }
