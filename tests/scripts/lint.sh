@@ -52,7 +52,9 @@ tidy_units() {
       units[$key]="${units[$key]:-} $file"
     fi
   done
-  printf '%s\n' "${units[@]}" | sed -E 's/^ +| +$//g' | LC_ALL=C sort
+  # A unit that has only headers starts with a space, and gets an empty main file.
+  printf '%s\n' "${units[@]}" | sed -E 's|^ |build-lint/generated/empty.cc |; s/ +$//' |
+    LC_ALL=C sort
 }
 
 # run_clang_tidy FILE...: reports findings in these files only, not in other headers they include.
@@ -65,7 +67,8 @@ run_clang_tidy() {
   say "clang-tidy on $# files"
   # xargs appends each unit's main file, followed by an -include option for each of its other files.
   tidy_units "$@" | sed -E 's/ +/ --extra-arg=-include/g' |
-    xargs -L 1 -P "$(nproc)" "$clang_tidy" -p build-lint --quiet --header-filter="$filter" 2>&1 |
+    xargs -L 1 -P "$(nproc)" "$clang_tidy" -p build-lint --quiet --header-filter="$filter" \
+      --extra-arg="-I$PWD/build-lint/generated" 2>&1 |
     sed -E '/^[0-9]+ warnings? generated\.$/d'
 }
 
