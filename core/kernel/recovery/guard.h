@@ -54,11 +54,11 @@ class RecoveryGuard final : public Machine {
   std::unique_ptr<Machine> clone() const override { return std::make_unique<RecoveryGuard>(*this); }
 
   // What the node tells the guard about a guarded object. True: the node must submit port_wake.
-  void on_recovered(InstanceId object, LogIndex last);
-  void on_members(InstanceId object, SharedMembership members);
-  bool on_persist(InstanceId object, const Persist& persist);
+  void on_recovered(InstanceId instance, LogIndex last);
+  void on_members(InstanceId instance, SharedMembership members);
+  bool on_persist(InstanceId instance, const Persist& persist);
   /// A statement from the peer carries its stamp.
-  bool on_peer_stamp(InstanceId object, PrincipalId peer, std::uint64_t stamp);
+  bool on_peer_stamp(InstanceId instance, PrincipalId peer, std::uint64_t stamp);
   /// A statement to or from the peer was dropped, or the peer has restarted.
   bool on_peer_wanted(PrincipalId peer);
 
@@ -128,7 +128,7 @@ class RecoveryGuard final : public Machine {
   void announce(const PrincipalSet& peers, Effects& effects) const;
   void ask_again(Effects& effects);
   void confirm_objects(Effects& effects);
-  bool is_confirmed(const Guarded& object) const;
+  bool is_confirmed(const Guarded& guarded) const;
   PrincipalSet first_peers() const;
 
   // What it remembers of its peers, and its log (guard_memory.cc).
