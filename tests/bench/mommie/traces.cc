@@ -19,7 +19,7 @@ using nlohmann::json;
 /// Each is a millisecond: enough for a million events.
 constexpr int ticks = 32'000;
 
-constexpr const char* deployment = R"(schema = 1
+const std::string deployment = R"(schema = 1
 [deployment]
 name = "ledger"
 data_dir = "var"
