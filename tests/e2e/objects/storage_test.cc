@@ -194,8 +194,10 @@ TEST(StorageTest, DataOfAnotherBackendIsRefusedWithTheCommandsThatCarryItOver) {
   const std::string other = cluster.variant({{"backend = .*", "backend = \"chain\""}});
   const Finished run = run_parley("run " + other + " --node r1");
   EXPECT_EQ(run.status, 78) << run.output;
-  EXPECT_NE(run.output.find("expected kv by chain in rocksdb, found kv by multi_paxos"),
-            std::string::npos)
+  EXPECT_NE(
+      run.output.find(
+          "expected kv with backend chain and store rocksdb, found kv with backend multi_paxos"),
+      std::string::npos)
       << run.output;
   EXPECT_NE(run.output.find("parley objects export OLD.toml kv"), std::string::npos) << run.output;
   EXPECT_NE(run.output.find("parley objects import NEW.toml kv"), std::string::npos) << run.output;
