@@ -39,13 +39,14 @@ check_exempt_list() {
 
 # tidy_units FILE...: prints one line per translation unit, with its main file first.
 # clang-tidy spends most of its time in library headers, so the files of a folder share one unit,
-# as they do in the unity build. A file that defines main() or a plugin descriptor is on its own.
+# as they do in the unity build. A file that defines main() or a plugin descriptor is on its own,
+# and so is directories.cc, which has its own compiler flags.
 tidy_units() {
   local file key
   local -A units=()
   for file in "$@"; do
     key=$(dirname "$file")
-    if [[ $file == *plugin.cc ]] || grep -q '^int main(' "$file"; then key=$file; fi
+    if [[ $file =~ (plugin|directories)\.cc$ ]] || grep -q '^int main(' "$file"; then key=$file; fi
     if [[ $file == *.cc ]]; then
       units[$key]="$file ${units[$key]:-}"
     else

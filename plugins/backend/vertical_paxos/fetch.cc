@@ -25,7 +25,7 @@ void VerticalPaxos::ask_suffix(Gathering& gathering, Index have, Effects& effect
 void VerticalPaxos::on_fetch_beat(Gathering& gathering, Effects& effects) {
   const PrincipalId source = *gathering.source;
   const std::uint32_t patience = options_.silent_heartbeats_max;
-  if (++gathering.stalled < 2 * patience + delays_.allowance() / options_.heartbeat) {
+  if (++gathering.stalled < std::int64_t{2} * patience + delays_.allowance() / options_.heartbeat) {
     // While the image comes, each Fetch is a tick of the source's transfer.
     const std::optional<Suffix>& suffix = gathering.suffix;
     const bool awaits_image = suffix && suffix->have() == suffix->last;

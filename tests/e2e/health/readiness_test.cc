@@ -25,7 +25,7 @@ TEST_P(QuorumTest, PausedPeersAreNoQuorum) {
   const bool has_leader = std::string{GetParam()} != "caspaxos";
   const std::string node = has_leader ? cluster_.leader() : "r1";
   const std::size_t logged = cluster_.log_of(node).size();
-  for (const std::string& peer : cluster_.others(node)) cluster_.signal(peer, SIGSTOP);
+  for (const std::string& peer : WatchedCluster::others(node)) cluster_.signal(peer, SIGSTOP);
   ASSERT_TRUE(cluster_.is_unready(node, "object kv: no quorum: 1 of 3 members are available"));
   EXPECT_EQ(cluster_.metric(node, "parley_ready"), 0);
   EXPECT_EQ(cluster_.of_kv(node, "parley_has_quorum"), 0);
@@ -33,7 +33,7 @@ TEST_P(QuorumTest, PausedPeersAreNoQuorum) {
   EXPECT_EQ(cluster_.of_kv(node, "parley_is_leader"), has_leader ? 0 : -1);
   EXPECT_EQ(occurrences(cluster_.log_of(node).substr(logged), "object kv: quorum lost"), 1u);
 
-  for (const std::string& peer : cluster_.others(node)) cluster_.signal(peer, SIGCONT);
+  for (const std::string& peer : WatchedCluster::others(node)) cluster_.signal(peer, SIGCONT);
   for (const std::string& each : replicas) EXPECT_TRUE(cluster_.is_ready(each)) << each;
   EXPECT_THAT(cluster_.log_of(node).substr(logged), HasSubstr("object kv: quorum regained"));
 }
@@ -72,7 +72,7 @@ TEST(ReadinessTest, AChainThatCannotDropADeadMemberIsNotReady) {
                          {{"backend = .*", "backend = { use = \"chain\", members_min = 3 }"}}};
   cluster.start_all();
   const std::string head = cluster.leader();
-  const std::vector<std::string> rest = cluster.others(head);
+  const std::vector<std::string> rest = WatchedCluster::others(head);
   cluster.kill_hard(rest[1]);
   const std::string reason = "no quorum: 2 of 3 members are available (not " + rest[1] + ")";
   EXPECT_TRUE(cluster.is_unready(head, reason + ", and too few confirm"));
@@ -84,7 +84,7 @@ TEST(ReadinessTest, ChangesOfLeaderAndMembersAreLogged) {
   cluster.start_all();
   const std::string first = cluster.leader();
   cluster.kill_hard(first);
-  const std::vector<std::string> rest = cluster.others(first);
+  const std::vector<std::string> rest = WatchedCluster::others(first);
   const std::string second = cluster.leader(rest);
   const std::string survivors = " to " + rest[0] + ", " + rest[1] + "\n";
   for (const std::string& node : rest) {
@@ -102,7 +102,7 @@ TEST(ReadinessTest, ANodeWithAStalledDiskIsNotReady) {
   WatchedCluster cluster{"kv.toml", {{"store = .*", "store = { use = \"faulty\" }"}}};
   cluster.start_all();
   const std::string leader = cluster.leader();
-  const std::string slow = cluster.others(leader)[0];
+  const std::string slow = WatchedCluster::others(leader)[0];
   const std::filesystem::path store = cluster.data_of(slow) / "faulty";
   const auto delay_syncs = [&](int milliseconds) {
     std::ofstream{store / "faults.new"} << "sync_delay = " << milliseconds << "\n";

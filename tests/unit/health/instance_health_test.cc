@@ -127,8 +127,8 @@ TEST(InstanceHealthTest, AFollowerIsFarBehindUntilItCatchesUpAndWhenItStalls) {
   EXPECT_EQ(health.verdict(at(0s)).lag, 4990u);
   // It stays one second behind a busy leader.
   for (std::uint32_t second = 1; second <= 5; ++second) {
-    health.observe(at(second * 1s), following(r1, second * 5000));
-    reply(health, second * 1s, r1, of_leader(0s, (second + 1) * 5000));
+    health.observe(at(second * 1s), following(r1, std::uint64_t{second} * 5000));
+    reply(health, second * 1s, r1, of_leader(0s, std::uint64_t{second + 1} * 5000));
     EXPECT_FALSE(health.verdict(at(second * 1s)).far_behind) << second;
   }
   health.observe(at(7s), following(r1, 29'999));

@@ -85,7 +85,7 @@ class DelayReporterTest : public ::testing::Test {
     driver_->boot({});
   }
   void submit() {
-    driver_->request(traffic, port_test, {}, 60s, [](auto) {});
+    driver_->request(traffic, port_test, {}, 60s, [](const auto&) {});
     driver_->settle();
   }
   static bool is_submit(const Input& input, PortId port) {

@@ -54,6 +54,7 @@ TEST_F(WatchTest, RemovingAKeyThatHadExpiredBeforeTheWatchIsNoChange) {
   for (int i = 0; i < 100; ++i) say("set " + std::to_string(i) + " v px 5");
   now_ms += 5;
   std::vector<std::string> watched;
+  watched.reserve(3);
   for (int i = 0; i < 3; ++i) watched.push_back(watch(std::to_string(i)));
   churn(10);
   for (const std::string& each : watched) EXPECT_TRUE(commits(each));
