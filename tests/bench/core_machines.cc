@@ -6,6 +6,7 @@
 #include <benchmark/benchmark.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <deque>
 #include <set>
 #include <utility>
@@ -115,12 +116,6 @@ class Exchange {
   std::int64_t decided_ = 0;
 };
 
-/// Some object to pull; which one does not matter to a step's cost.
-const Plugin* some_object() {
-  const auto objects = catalogue().of_kind(PARLEY_KIND_OBJECT);
-  return objects.empty() ? nullptr : objects.front();
-}
-
 void machine_step(benchmark::State& state, const Plugin* backend, const Plugin* object) {
   const auto& factory = *static_cast<const BackendFactory*>(backend->factory.get());
   const auto initial = static_cast<const ObjectFactory*>(object->factory.get())
@@ -139,12 +134,17 @@ void machine_commit(benchmark::State& state, const Plugin* backend, const Plugin
   const auto initial = static_cast<const ObjectFactory*>(object->factory.get())
                            ->create(default_config(*object->descriptor));
   const Config config = default_config(*backend->descriptor);
-  const Bytes method(100, 'x');
+  const Bytes method = initial->parse_method("put " + std::string(100, 'x')).value();
   Exchange exchange(factory, *initial, config);
   exchange.pull(PrincipalId{0});  // From here on it owns the log.
   for (auto _ : state) {
-    for (const std::int64_t before = exchange.decided(); exchange.decided() == before;) {
+    const std::int64_t before = exchange.decided();
+    for (int tries = 0; tries < 100'000 && exchange.decided() == before; ++tries) {
       exchange.commit(method, state.range(0));
+    }
+    if (exchange.decided() == before) {
+      state.SkipWithError("the backend commits nothing");
+      break;
     }
   }
   state.SetItemsProcessed(exchange.decided());
@@ -163,12 +163,16 @@ void clone(benchmark::State& state, const Plugin* backend, const Plugin* object)
 }  // namespace
 
 void register_machines(std::vector<Ratio>& ratios) {
-  const Plugin* object = some_object();
+  const Plugin* object = catalogue().find(PARLEY_KIND_OBJECT, "register");
   if (object == nullptr) return;
   for (const Plugin* backend : catalogue().of_kind(PARLEY_KIND_BACKEND)) {
     const std::string name = backend->descriptor->name;
-    benchmark::RegisterBenchmark((name + "/step").c_str(), machine_step, backend, object);
     const std::uint64_t promises = backend->descriptor->guarantees;
+    if ((promises & PARLEY_GUARANTEE_NEEDS_CONFIGURATION) != 0) {
+      std::printf("  skipped     %s: needs a configuration master; see bench kv\n", name.c_str());
+      continue;
+    }
+    benchmark::RegisterBenchmark((name + "/step").c_str(), machine_step, backend, object);
     const bool one_log =
         (promises & PARLEY_GUARANTEE_LOG) != 0 && (promises & PARLEY_GUARANTEE_PARTITIONS) == 0;
     if (one_log) {
