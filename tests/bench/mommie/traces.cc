@@ -36,7 +36,8 @@ source = ")" + source_root() + R"(/tests/bench/mommie/ledger.mommie"
 constants = { N = "*" }
 store = "journal"
 [plugins]
-directories = [")" + build_root() + R"(/plugins"]
+directories = [")" + build_root() +
+                               R"(/plugins"]
 )";
 
 }  // namespace
