@@ -3,10 +3,8 @@
 
 #include <algorithm>
 
-#include "apps/assembly/engine_of_program.h"
-#include "apps/assembly/make_tables.h"
 #include "apps/checkers/refinement/refinement_watch.h"
-#include "apps/lab/conformance/default_config.h"
+#include "apps/lab/world/built_in_checks.h"
 #include "apps/lab/world/callers.h"
 #include "apps/lab/world/hierarchy_watch.h"
 #include "apps/lab/world/injector.h"
@@ -16,11 +14,8 @@
 #include "apps/lab/world/storage_faults.h"
 #include "apps/lab/world/trials.h"
 #include "apps/lab/world/upcalls.h"
-#include "apps/lab/world/workload.h"
 #include "apps/lab/world/world.h"
 #include "core/kernel/clock_drift.h"
-#include "core/kernel/kernel_notes.h"
-#include "core/objects/engine_notes.h"
 
 namespace parley {
 namespace {
@@ -30,78 +25,6 @@ constexpr std::uint32_t ticks_between_inputs = 100;
 constexpr std::uint32_t grace_ticks = 100;  ///< What goes on after the last caller's end.
 constexpr std::uint32_t storage_poll_ticks = 25;
 constexpr std::uint32_t clock_poll_ticks = 100;
-
-/// The same deployment, all of its statements sealed by `ideal`.
-Result<Deployment> with_ideal(Deployment deployment, const Catalogue& catalogue) {
-  const Plugin* ideal = catalogue.find(PARLEY_KIND_AUTHENTICATOR, "ideal");
-  if (ideal == nullptr) {
-    return Error{ErrorCode::Configuration,
-                 "--ideal: expected a plugin of kind authenticator, found none named 'ideal'"};
-  }
-  const PluginUse use{"ideal", default_config(*ideal->descriptor)};
-  for (AuthenticationRule& rule : deployment.authentication) rule.mechanisms = {use};
-  for (AuthenticationRule& rule : deployment.non_repudiation) rule.mechanisms = {use};
-  return deployment;
-}
-
-/// Whether a restart loses what the instance has written.
-bool forgets(const Tables& tables, const InstanceRoute& instance) {
-  const StoreFactory* store = tables.catalogue->store(instance.store.name);
-  return !instance.store.name.empty() && (store == nullptr || !store->durable());
-}
-
-/// Nodes all of whose instances come back from a crash with what they had synced.
-PrincipalSet find_crashable(const Tables& tables) {
-  PrincipalSet crashable;
-  for (std::uint32_t i = 0; i < tables.deployment.principals.size(); ++i) {
-    crashable.insert(PrincipalId{i});
-  }
-  for (const InstanceRoute& instance : tables.instances) {
-    if (forgets(tables, instance)) crashable -= instance.hosts;
-  }
-  return crashable;
-}
-
-bool all_detect_damage(const Tables& tables) {
-  return std::all_of(tables.mechanisms.begin(), tables.mechanisms.end(),
-                     [](const Mechanism& mechanism) {
-                       return (mechanism.guarantees & PARLEY_GUARANTEE_AUTHENTICATES) != 0 &&
-                              (mechanism.guarantees & PARLEY_GUARANTEE_EXPLORATION_ONLY) == 0 &&
-                              !mechanism.needs_private_link();
-                     });
-}
-
-std::vector<std::string> find_declared_notes(const Tables& tables) {
-  std::vector<std::string> names;
-  for (const NoteDeclaration* note : kernel_notes::all) names.emplace_back(note->name);
-  for (const NoteDeclaration* note : engine_notes::all) names.emplace_back(note->name);
-  const auto add = [&](parley_kind kind, const std::string& name) {
-    const Plugin* plugin = tables.catalogue->find(kind, name);
-    if (plugin == nullptr) return;
-    for (std::uint32_t i = 0; i < plugin->descriptor->notes_count; ++i) {
-      names.emplace_back(plugin->descriptor->notes[i]->name);
-    }
-  };
-  for (const Mechanism& mechanism : tables.mechanisms) {
-    add(PARLEY_KIND_AUTHENTICATOR, mechanism.name);
-  }
-  for (const DisseminationRule& rule : tables.deployment.dissemination) {
-    for (const DisseminationStage& stage : rule.stages) {
-      add(PARLEY_KIND_DISSEMINATOR, stage.disseminator.name);
-    }
-  }
-  for (const ObjectEntry& object : tables.deployment.objects) {
-    add(PARLEY_KIND_BACKEND, object.backend.name);
-    add(PARLEY_KIND_OBJECT, object.object.name);
-  }
-  for (const ProgramEntry& program : tables.deployment.programs) {
-    for (const NoteDeclaration* note : engine_notes_of(program)) names.emplace_back(note->name);
-    add(PARLEY_KIND_PROGRAM, program.program.name);
-  }
-  std::sort(names.begin(), names.end());
-  names.erase(std::unique(names.begin(), names.end()), names.end());
-  return names;
-}
 
 NetworkSetting draw_network(Prng& prng) {
   NetworkSetting network;
@@ -125,17 +48,6 @@ WorldSetting draw_world(std::uint64_t seed, std::size_t nodes_count) {
 bool has_fault(const Plan& plan, bool (*is_wanted)(FaultClass)) {
   return std::any_of(plan.faults.begin(), plan.faults.end(),
                      [&](const FaultPlan& fault) { return is_wanted(fault.fault); });
-}
-
-/// What callers change, processes could not explain.
-bool asked_both_ways(const Plan& plan, const Deployment& deployment) {
-  std::map<std::size_t, Asking> ways;
-  for (const WorkloadPlan& workload : plan.workloads) {
-    for (const std::size_t object : objects_of(workload, deployment)) {
-      if (ways.emplace(object, workload.asking).first->second != workload.asking) return true;
-    }
-  }
-  return false;
 }
 
 }  // namespace
@@ -231,11 +143,15 @@ class Run final : public WorldObserver {
     if (!judged()) return;
     // Not when they leave the node: what it decided and was killed with it has in its state.
     for (const NodeOutput::Decided& decided : output.decides) {
+      ++covered_.decisions;
       violate(invariants_.on_decide(node, decided));
       callers_.on_decided(decided.instance, decided.value);
     }
     // A backend starts before its node refuses, and describes what it finds on the damaged disk.
     if (!simulator_.options_.refinement || storage_.must_refuse(node)) return;
+    for (const NodeOutput::Noted& noted : output.notes) {
+      if (refinement_.of(noted.instance) != nullptr) ++covered_.backend_events;
+    }
     refinement_.on_decides(output.decides);
     violate(refinement_.on_notes(node, output.notes));
   }
@@ -248,6 +164,7 @@ class Run final : public WorldObserver {
       processes_.on_reply(reply);
       const std::optional<Callers::Pushed> pushed = callers_.on_reply(reply);
       if (judged() && pushed) {
+        ++covered_.pushes;
         const Object& initial = *simulator_.tables_->objects[pushed->object];
         violate(invariants_.on_pushed(node, pushed->instance, pushed->method, initial));
         violate(
@@ -391,6 +308,7 @@ class Run final : public WorldObserver {
   void give_input(std::uint32_t number) {
     const ProgramInput& input = inputs_[number];
     if (!world_.alive(input.node)) return;
+    ++report_.inputs_offered;
     const RequestId request{(std::uint64_t{number} << 32) | 0xFFFF'FFFF};
     world_.submit(input.node, input.instance, request, input.port, input.arguments);
   }
@@ -428,6 +346,11 @@ class Run final : public WorldObserver {
     report_.callers_done = callers_.done_count() + processes_.done_count();
     report_.virtual_time = world_.now();
     for (const auto& [declaration, count] : notes_) report_.notes[declaration->name] += count;
+    report_.inputs_offered += trials_.inputs_given() + upcalls_.inputs_given();
+    covered_.submitters = callers_.size();
+    covered_.damaged_frames = world_.damaged_frames();
+    covered_.is_healed = healed_;
+    report_.checks = built_in_checks(simulator_, plan_, report_, covered_);
     return std::move(report_);
   }
 
@@ -436,6 +359,7 @@ class Run final : public WorldObserver {
   StepListener* listener_;
   RunReport report_;
   std::vector<std::pair<const NoteDeclaration*, std::uint64_t>> notes_;
+  BuiltInCoverage covered_;
   Invariants invariants_;
   RefinementWatch refinement_;
   HierarchyWatch hierarchies_;
@@ -454,125 +378,8 @@ class Run final : public WorldObserver {
   bool ending_ = false;
 };
 
-Simulator::Simulator(std::shared_ptr<const Tables> tables, const SimulateOptions& options)
-    : tables_(std::move(tables)),
-      options_(options),
-      keys_(*tables_),
-      declared_notes_(find_declared_notes(*tables_)),
-      crashable_(find_crashable(*tables_)),
-      changes_members_(MemberChanges::possible(*tables_)),
-      loses_data_(!StorageFaults::candidates(*tables_).empty()),
-      has_clocks_(SimulatedHosts::timed_object(*tables_) != nullptr),
-      evidence_detects_damage_(all_detect_damage(*tables_)),
-      inputs_(*tables_) {}
-
-Result<std::shared_ptr<const Simulator>> Simulator::make(const Deployment& deployment,
-                                                         const Catalogue& catalogue,
-                                                         HashFunction hash,
-                                                         const SimulateOptions& options) {
-  Result<Deployment> simulated = options.ideal ? with_ideal(deployment, catalogue) : deployment;
-  if (!simulated) return simulated.error();
-  Result<std::shared_ptr<const Tables>> tables = make_tables(*simulated, catalogue, hash, true);
-  if (!tables) return tables.error();
-  return std::shared_ptr<const Simulator>{new Simulator(std::move(*tables), options)};
-}
-
-Status Simulator::check(const WorkloadPlan& workload) const {
-  const auto wrong = [](const std::string& key, const std::string& expected,
-                        const std::string& found) {
-    return Error{ErrorCode::Configuration,
-                 "[[workload]] " + key + ": expected " + expected + ", found '" + found + "'"};
-  };
-  if (!workload.object.empty() && tables_->instance(workload.object) == nullptr) {
-    return wrong("object", "the name of an object of the deployment", workload.object);
-  }
-  for (const std::size_t position : objects_of(workload, tables_->deployment)) {
-    const ObjectEntry& object = tables_->deployment.objects[position];
-    const history::Dialect* dialect = history::dialect_of(object.object.name);
-    if (workload.asking == Asking::Submit) continue;
-    if (dialect == nullptr) {
-      if (workload.asking == Asking::Either) continue;
-      return wrong("name",
-                   "an object of a type that the history checker supports, as 'call' requires",
-                   object.object.name);
-    }
-    for (const std::string& method : workload.methods) {
-      if (!dialect->asked(method))
-        return wrong("methods", "calls that the history checker supports", method);
-    }
-  }
-  return {};
-}
-
-Status Simulator::check(const Plan& plan) const {
-  for (const WorkloadPlan& workload : plan.workloads) {
-    if (Status fits = check(workload); !fits) return fits;
-  }
-  if (asked_both_ways(plan, tables_->deployment)) {
-    return Error{ErrorCode::Configuration,
-                 "[[workload]] name: expected one of 'submit' and 'call' for each object, found "
-                 "both for one"};
-  }
-  for (const std::string& note : plan.notes_expected) {
-    if (std::binary_search(declared_notes_.begin(), declared_notes_.end(), note)) continue;
-    return Error{ErrorCode::Configuration,
-                 "[expect] note_reached: expected a note that the deployment's plugins declare, "
-                 "found '" +
-                     note + "'"};
-  }
-  return {};
-}
-
 RunReport Simulator::run(const Plan& plan, std::uint64_t seed, StepListener* listener) const {
   return Run{*this, plan, seed, listener}.run();
-}
-
-std::vector<std::string> Simulator::left_out(const Plan& plan) const {
-  std::vector<std::string> reasons;
-  const bool crashes =
-      std::any_of(plan.faults.begin(), plan.faults.end(),
-                  [](const FaultPlan& fault) { return fault.fault == FaultClass::CrashRestart; });
-  if (!crashes || crashable_.size() == tables_->deployment.principals.size()) return reasons;
-  for (const InstanceRoute& instance : tables_->instances) {
-    if (!forgets(*tables_, instance)) continue;
-    reasons.push_back("crash_restart: nodes of '" + instance.name + "' never crash: its store '" +
-                      instance.store.name + "' loses its data on a restart");
-  }
-  return reasons;
-}
-
-void CampaignReport::add(RunReport run) {
-  ++runs;
-  Fingerprint sum;
-  sum.add(digest);
-  sum.add(run.digest);
-  digest = sum.value();
-  events += run.events;
-  node_steps += run.node_steps;
-  machine_steps += run.machine_steps;
-  callers += run.callers;
-  callers_done += run.callers_done;
-  virtual_time += run.virtual_time;
-  histories_undecided += run.histories_undecided;
-  for (const FaultClass fault : run.faults) {
-    ClassVerdict& verdict = classes[fault];
-    ++verdict.runs;
-    if (run.violation) ++verdict.violations;
-  }
-  for (const auto& [name, count] : run.notes) notes[name] += count;
-  if (!run.violation) return;
-  run.notes.clear();
-  run.histories.clear();
-  violations.push_back(std::move(run));
-}
-
-std::vector<std::string> CampaignReport::never_reached(
-    const std::vector<std::string>& declared) const {
-  std::vector<std::string> missing;
-  for (const std::string& name : declared) {
-    if (!notes.contains(name)) missing.push_back(name);
-  }
-  return missing;
 }
 
 }  // namespace parley

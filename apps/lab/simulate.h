@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "apps/checkers/invariants.h"
+#include "apps/lab/check_tally.h"
 #include "apps/lab/plan.h"
 #include "apps/lab/world/invented_inputs.h"
 #include "apps/lab/world/keys.h"
@@ -55,6 +56,8 @@ struct RunReport {
   std::uint64_t callers_done = 0;
   Duration virtual_time{};
   std::uint64_t histories_undecided = 0;  ///< Too hard to judge within bounds.
+  std::uint64_t inputs_offered = 0;       ///< To programs.
+  std::vector<CheckTally> checks;         ///< Also those that were not made.
   std::map<std::string, std::uint64_t, std::less<>> notes;
   /// Of each object that processes called: what they were told, as `parley verify
   /// history` reads it.
@@ -76,6 +79,7 @@ class Simulator {
   RunReport run(const Plan& plan, std::uint64_t seed, StepListener* listener = nullptr) const;
 
   const Tables& tables() const { return *tables_; }
+  const SimulateOptions& options() const { return options_; }
   /// Names of all notes that the deployment's plugins and the kernel declare.
   const std::vector<std::string>& declared_notes() const { return declared_notes_; }
   /// Whether that fault can happen to the deployment at all.
@@ -121,13 +125,15 @@ struct CampaignReport {
   std::uint64_t callers_done = 0;
   Duration virtual_time{};
   std::uint64_t histories_undecided = 0;
+  std::uint64_t inputs_offered = 0;
+  std::vector<CheckTally> checks;
   struct ClassVerdict {
     std::uint64_t runs = 0;
     std::uint64_t violations = 0;
   };
   std::map<FaultClass, ClassVerdict> classes;
   std::map<std::string, std::uint64_t, std::less<>> notes;
-  std::vector<RunReport> violations;  ///< Without their notes and histories.
+  std::vector<RunReport> violations;  ///< Without their notes, checks and histories.
 
   void add(RunReport run);
   /// Those of `declared` that no run reached.

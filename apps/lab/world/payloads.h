@@ -25,6 +25,7 @@ class Payloads {
     return index;
   }
   Payload& operator[](std::uint32_t index) { return entries_[index]; }
+  const Payload& operator[](std::uint32_t index) const { return entries_[index]; }
   /// Effect: the entry may be reused. Returns what it held.
   Payload take(std::uint32_t index) {
     free_.push_back(index);

@@ -28,6 +28,7 @@ class Trials {
   void on_released(PrincipalId node, const NodeOutput& output);
 
   const ProgramTrials& programs() const { return programs_; }
+  std::uint64_t inputs_given() const { return given_count_; }
   bool all_done() const { return programs_.empty() || are_settled_; }
   std::string unfinished() const { return programs_.unfinished(); }
   std::optional<Violation> violation() const { return programs_.violation(); }

@@ -19,6 +19,7 @@ class Upcalls {
       : world_(world), tables_(tables), trials_(trials) {}
 
   void on_released(PrincipalId node, const std::vector<NodeOutput::Told>& outputs);
+  std::uint64_t inputs_given() const { return inputs_; }
 
  private:
   void submit(PrincipalId node, InstanceId instance, PortId port, SharedBytes arguments);

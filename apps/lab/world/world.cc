@@ -161,6 +161,7 @@ void World::deliver(const Event& event) {
 }
 
 void World::flip_bits(std::uint32_t seed) {
+  ++damaged_frames_;
   Prng prng{seed};
   const std::uint64_t bit = prng.below(received_.size() * 8);
   received_[bit / 8] = static_cast<std::uint8_t>(received_[bit / 8] ^ (1u << (bit % 8)));
@@ -290,6 +291,14 @@ void World::cancel_timer(Slot& slot, const TimerKey& key) {
   }
 }
 
+bool World::has_timer(PrincipalId node,
+                      const std::function<bool(const TimerKey&)>& is_wanted) const {
+  for (std::uint32_t at = slots_[node.value].timers; at != none; at = timers_[at].next) {
+    if (is_wanted(timers_[at].key)) return true;
+  }
+  return false;
+}
+
 void World::enqueue_durable(PrincipalId node, Slot& slot) {
   if (!output_.persists.empty()) disk(node).append(std::move(output_.persists));
   DiskQueue& queue = *slot.disk;
@@ -308,6 +317,7 @@ void World::begin_sync(PrincipalId node, Slot& slot) {
 
 void World::release(PrincipalId node, const NodeOutput& output) {
   const std::uint32_t incarnation = slots_[node.value].incarnation;
+  if (setting_.observe_steps) observer_.on_step_durable(node);
   if (!output.notes.empty() || !output.decides.empty()) observer_.on_durable(node, output);
   for (const NodeOutput::Outgoing& outgoing : output.sends) {
     PARLEY_ASSERT(outgoing.to.value < slots_.size());
@@ -348,6 +358,7 @@ void World::crash(PrincipalId node, bool torn) {
     slot.disk->disk.crash(disk_prng_, torn);
     for (const auto& [batches, output] : slot.disk->waiting) {
       if (batches > slot.disk->disk.appended()) break;
+      if (setting_.observe_steps) observer_.on_step_durable(node);
       observer_.on_durable(node, *output);
     }
     slot.disk->waiting.clear();

@@ -31,7 +31,7 @@ struct WorldSetting {
   Duration sync_min = 100us;
   Duration sync_max = 2ms;
   bool digest = true;          ///< Keep the running trace digest.
-  bool observe_steps = false;  ///< Call WorldObserver::on_step.
+  bool observe_steps = false;  ///< Call WorldObserver::on_step and on_step_durable.
   /// Whether every frame's evidence tells flipped bits; otherwise the link's
   /// checksum is taken to drop damaged frames.
   bool evidence_detects_damage = false;
@@ -54,6 +54,9 @@ class WorldObserver {
   /// No crash can undo the output's steps any more: before anything of it leaves the
   /// node, or at a crash that it survives on disk. For its notes and decides.
   virtual void on_durable(PrincipalId /*node*/, const NodeOutput& /*output*/) {}
+  /// Called once for each on_step that becomes durable, in the same order and before on_durable.
+  /// The steps that are still waiting for this call at on_crashed are lost.
+  virtual void on_step_durable(PrincipalId /*node*/) {}
   /// A damaged frame was taken for an authentic one.
   virtual void on_forged(PrincipalId /*node*/) {}
   virtual void on_crashed(PrincipalId /*node*/) {}
@@ -112,6 +115,9 @@ class World {
     return alive(node) ? slots_[node.value].machine->machine(instance) : nullptr;
   }
 
+  /// Whether one of the node's running timers has a key for which `is_wanted` is true.
+  bool has_timer(PrincipalId node, const std::function<bool(const TimerKey&)>& is_wanted) const;
+
   Duration now() const { return now_; }
   std::uint32_t nodes_count() const { return static_cast<std::uint32_t>(slots_.size()); }
   /// Order-dependent over all that happened: time, node, input, output.
@@ -121,6 +127,8 @@ class World {
   /// machine timers, boots.
   std::uint64_t machine_steps() const { return machine_steps_; }
   std::uint64_t events() const { return events_; }
+  /// Frames with flipped bits that a node had to reject by their evidence.
+  std::uint64_t damaged_frames() const { return damaged_frames_; }
 
  private:
   static constexpr std::uint32_t none = UINT32_MAX;
@@ -216,6 +224,7 @@ class World {
   std::uint64_t node_steps_ = 0;
   std::uint64_t machine_steps_ = 0;
   std::uint64_t events_ = 0;
+  std::uint64_t damaged_frames_ = 0;
 };
 
 }  // namespace parley

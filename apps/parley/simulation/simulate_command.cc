@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <fstream>
 #include <iterator>
@@ -91,8 +92,8 @@ class ProgressLine {
     if (!shown_ || now < next_) return;
     next_ = now + std::chrono::milliseconds{100};
     printed_ = true;
-    fmt::print(stderr, "\r\033[K{} of {} seeds, {} violations", report.runs, seeds_,
-               report.violations.size());
+    fmt::print(stderr, "\r\033[K{} of {}, {}", report.runs, count_text(seeds_, "seed"),
+               count_text(report.violations.size(), "violation"));
   }
 
  private:
@@ -162,7 +163,10 @@ int exit_code_of(const SimulateOutcome& outcome) {
   if (!outcome.report.violations.empty() || !outcome.notes_missed.empty()) {
     return exit_code::check_failed;
   }
-  return outcome.report.runs < outcome.plan.seeds ? exit_code::undecided : exit_code::ok;
+  const bool is_open =
+      std::any_of(outcome.report.checks.begin(), outcome.report.checks.end(),
+                  [](const CheckTally& check) { return check.runs_undecided > 0; });
+  return is_open || outcome.report.runs < outcome.plan.seeds ? exit_code::undecided : exit_code::ok;
 }
 
 }  // namespace
@@ -205,6 +209,7 @@ int simulate(const SimulateRequest& request) {
                           .plan = plan,
                           .report = std::move(*report),
                           .elapsed = std::chrono::steady_clock::now() - began};
+  outcome.has_programs = !opened.deployment.programs.empty();
   outcome.left_out = simulator.left_out(plan);
   outcome.never_reached = outcome.report.never_reached(simulator.declared_notes());
   outcome.notes_missed = outcome.report.never_reached(plan.notes_expected);

@@ -3,6 +3,9 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
+#include "apps/parley/simulation/checks_report.h"
 #include "core/text/json_writer.h"
 #include "core/text/text.h"
 
@@ -36,6 +39,28 @@ std::string joined(const std::vector<FaultClass>& faults) {
   return names.empty() ? "none" : joined(names);
 }
 
+/// The verdict, and everything that makes it weaker than it looks.
+std::string summary(const SimulateOutcome& outcome) {
+  const CampaignReport& report = outcome.report;
+  std::string out = count_text(report.violations.size(), "violation");
+  if (std::none_of(report.checks.begin(), report.checks.end(),
+                   [](const CheckTally& check) { return check.evaluations > 0; })) {
+    out += ", but nothing was checked";
+  }
+  if (report.callers > 0) {
+    out += fmt::format("; {} of {} finished", report.callers_done,
+                       count_text(report.callers, "caller"));
+  }
+  if (report.inputs_offered > 0) {
+    out += fmt::format("; {} offered", count_text(report.inputs_offered, "input"));
+  } else if (outcome.has_programs) {
+    out += "; no input was ever offered to a program";
+  } else if (report.callers == 0) {
+    out += "; no caller ever made a request";
+  }
+  return out + '\n';
+}
+
 void write_violation(JsonWriter& json, const SimulateOutcome& outcome, const RunReport& run) {
   json.begin_object();
   json.key("seed").number(run.seed);
@@ -53,19 +78,20 @@ void write_violation(JsonWriter& json, const SimulateOutcome& outcome, const Run
 
 std::string text(const SimulateOutcome& outcome) {
   const CampaignReport& report = outcome.report;
-  std::string out = fmt::format("{}: {} seeds from {}, {} fault classes{}\n", outcome.file,
-                                report.runs, outcome.plan.first_seed, report.classes.size(),
-                                outcome.plan.swarm ? " as a swarm" : "");
+  std::string out =
+      fmt::format("{}: {} from {}, {}{}\n", outcome.file, count_text(report.runs, "seed"),
+                  outcome.plan.first_seed, count_text(report.classes.size(), "fault class"),
+                  outcome.plan.swarm ? " as a swarm" : "");
   for (const std::string& reason : outcome.left_out) out += fmt::format("  {}\n", reason);
   for (const auto& [fault, verdict] : report.classes) {
-    out += fmt::format("  {:<20} {:>8} runs  {:>4} violations\n", name_of(fault), verdict.runs,
-                       verdict.violations);
+    out += fmt::format("  {:<20} {:>8} {:<4}  {:>4} {}\n", name_of(fault), verdict.runs,
+                       verdict.runs == 1 ? "run" : "runs", verdict.violations,
+                       verdict.violations == 1 ? "violation" : "violations");
   }
-  out += fmt::format("{} violations; {} of {} callers finished\n", report.violations.size(),
-                     report.callers_done, report.callers);
+  out += checks_text(report.checks) + summary(outcome);
   out +=
-      fmt::format("{} machine steps in {:.2f} s: {} per second; {:.0f} s of virtual time\n",
-                  report.machine_steps, seconds(outcome.elapsed),
+      fmt::format("{} in {:.2f} s: {} per second; {:.0f} s of virtual time\n",
+                  count_text(report.machine_steps, "machine step"), seconds(outcome.elapsed),
                   per_second(report.machine_steps, outcome.elapsed), seconds(report.virtual_time));
   if (!outcome.never_reached.empty()) {
     out += fmt::format("notes never reached: {}\n", joined(outcome.never_reached));
@@ -102,6 +128,8 @@ std::string json_text(const SimulateOutcome& outcome) {
   json.key("virtual_time_ms").number(report.virtual_time.count() / 1'000'000);
   json.key("callers").number(report.callers);
   json.key("callers_done").number(report.callers_done);
+  json.key("inputs_offered").number(report.inputs_offered);
+  write_checks(json, report.checks);
   json.key("classes").begin_array();
   for (const auto& [fault, verdict] : report.classes) {
     json.begin_object().key("name").text(name_of(fault));

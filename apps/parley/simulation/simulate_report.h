@@ -16,6 +16,7 @@ struct SimulateOutcome {
   Plan plan;
   CampaignReport report;
   Duration elapsed{};
+  bool has_programs = false;
   std::vector<std::string> left_out{};
   std::vector<std::string> never_reached{};
   std::vector<std::string> notes_missed{};  ///< Expected by the plan, not reached.

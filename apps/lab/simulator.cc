@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The part of the simulator that is independent of a seed: it resolves the deployment, validates
+// plans and adds up the reports of runs. simulate.cc has the run itself.
+#include <algorithm>
+#include <utility>
+
+#include "apps/assembly/engine_of_program.h"
+#include "apps/assembly/make_tables.h"
+#include "apps/lab/conformance/default_config.h"
+#include "apps/lab/history/dialect.h"
+#include "apps/lab/simulate.h"
+#include "apps/lab/world/member_changes.h"
+#include "apps/lab/world/simulated_hosts.h"
+#include "apps/lab/world/storage_faults.h"
+#include "apps/lab/world/workload.h"
+#include "core/kernel/kernel_notes.h"
+#include "core/objects/engine_notes.h"
+
+namespace parley {
+namespace {
+
+/// The same deployment, all of its statements sealed by `ideal`.
+Result<Deployment> with_ideal(Deployment deployment, const Catalogue& catalogue) {
+  const Plugin* ideal = catalogue.find(PARLEY_KIND_AUTHENTICATOR, "ideal");
+  if (ideal == nullptr) {
+    return Error{ErrorCode::Configuration,
+                 "--ideal: expected a plugin of kind authenticator, found none named 'ideal'"};
+  }
+  const PluginUse use{"ideal", default_config(*ideal->descriptor)};
+  for (AuthenticationRule& rule : deployment.authentication) rule.mechanisms = {use};
+  for (AuthenticationRule& rule : deployment.non_repudiation) rule.mechanisms = {use};
+  return deployment;
+}
+
+/// Whether a restart loses what the instance has written.
+bool forgets(const Tables& tables, const InstanceRoute& instance) {
+  const StoreFactory* store = tables.catalogue->store(instance.store.name);
+  return !instance.store.name.empty() && (store == nullptr || !store->durable());
+}
+
+/// Nodes all of whose instances come back from a crash with what they had synced.
+PrincipalSet find_crashable(const Tables& tables) {
+  PrincipalSet crashable;
+  for (std::uint32_t i = 0; i < tables.deployment.principals.size(); ++i) {
+    crashable.insert(PrincipalId{i});
+  }
+  for (const InstanceRoute& instance : tables.instances) {
+    if (forgets(tables, instance)) crashable -= instance.hosts;
+  }
+  return crashable;
+}
+
+bool all_detect_damage(const Tables& tables) {
+  return std::all_of(tables.mechanisms.begin(), tables.mechanisms.end(),
+                     [](const Mechanism& mechanism) {
+                       return (mechanism.guarantees & PARLEY_GUARANTEE_AUTHENTICATES) != 0 &&
+                              (mechanism.guarantees & PARLEY_GUARANTEE_EXPLORATION_ONLY) == 0 &&
+                              !mechanism.needs_private_link();
+                     });
+}
+
+std::vector<std::string> find_declared_notes(const Tables& tables) {
+  std::vector<std::string> names;
+  for (const NoteDeclaration* note : kernel_notes::all) names.emplace_back(note->name);
+  for (const NoteDeclaration* note : engine_notes::all) names.emplace_back(note->name);
+  const auto add = [&](parley_kind kind, const std::string& name) {
+    const Plugin* plugin = tables.catalogue->find(kind, name);
+    if (plugin == nullptr) return;
+    for (std::uint32_t i = 0; i < plugin->descriptor->notes_count; ++i) {
+      names.emplace_back(plugin->descriptor->notes[i]->name);
+    }
+  };
+  for (const Mechanism& mechanism : tables.mechanisms) {
+    add(PARLEY_KIND_AUTHENTICATOR, mechanism.name);
+  }
+  for (const DisseminationRule& rule : tables.deployment.dissemination) {
+    for (const DisseminationStage& stage : rule.stages) {
+      add(PARLEY_KIND_DISSEMINATOR, stage.disseminator.name);
+    }
+  }
+  for (const ObjectEntry& object : tables.deployment.objects) {
+    add(PARLEY_KIND_BACKEND, object.backend.name);
+    add(PARLEY_KIND_OBJECT, object.object.name);
+  }
+  for (const ProgramEntry& program : tables.deployment.programs) {
+    for (const NoteDeclaration* note : engine_notes_of(program)) names.emplace_back(note->name);
+    add(PARLEY_KIND_PROGRAM, program.program.name);
+  }
+  std::sort(names.begin(), names.end());
+  names.erase(std::unique(names.begin(), names.end()), names.end());
+  return names;
+}
+
+/// What callers change, processes could not explain.
+bool asked_both_ways(const Plan& plan, const Deployment& deployment) {
+  std::map<std::size_t, Asking> ways;
+  for (const WorkloadPlan& workload : plan.workloads) {
+    for (const std::size_t object : objects_of(workload, deployment)) {
+      if (ways.emplace(object, workload.asking).first->second != workload.asking) return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace
+
+Simulator::Simulator(std::shared_ptr<const Tables> tables, const SimulateOptions& options)
+    : tables_(std::move(tables)),
+      options_(options),
+      keys_(*tables_),
+      declared_notes_(find_declared_notes(*tables_)),
+      crashable_(find_crashable(*tables_)),
+      changes_members_(MemberChanges::possible(*tables_)),
+      loses_data_(!StorageFaults::candidates(*tables_).empty()),
+      has_clocks_(SimulatedHosts::timed_object(*tables_) != nullptr),
+      evidence_detects_damage_(all_detect_damage(*tables_)),
+      inputs_(*tables_) {}
+
+Result<std::shared_ptr<const Simulator>> Simulator::make(const Deployment& deployment,
+                                                         const Catalogue& catalogue,
+                                                         HashFunction hash,
+                                                         const SimulateOptions& options) {
+  Result<Deployment> simulated = options.ideal ? with_ideal(deployment, catalogue) : deployment;
+  if (!simulated) return simulated.error();
+  Result<std::shared_ptr<const Tables>> tables = make_tables(*simulated, catalogue, hash, true);
+  if (!tables) return tables.error();
+  return std::shared_ptr<const Simulator>{new Simulator(std::move(*tables), options)};
+}
+
+Status Simulator::check(const WorkloadPlan& workload) const {
+  const auto wrong = [](const std::string& key, const std::string& expected,
+                        const std::string& found) {
+    return Error{ErrorCode::Configuration,
+                 "[[workload]] " + key + ": expected " + expected + ", found '" + found + "'"};
+  };
+  if (!workload.object.empty() && tables_->instance(workload.object) == nullptr) {
+    return wrong("object", "the name of an object of the deployment", workload.object);
+  }
+  for (const std::size_t position : objects_of(workload, tables_->deployment)) {
+    const ObjectEntry& object = tables_->deployment.objects[position];
+    const history::Dialect* dialect = history::dialect_of(object.object.name);
+    if (workload.asking == Asking::Submit) continue;
+    if (dialect == nullptr) {
+      if (workload.asking == Asking::Either) continue;
+      return wrong("name",
+                   "an object of a type that the history checker supports, as 'call' requires",
+                   object.object.name);
+    }
+    for (const std::string& method : workload.methods) {
+      if (!dialect->asked(method))
+        return wrong("methods", "calls that the history checker supports", method);
+    }
+  }
+  return {};
+}
+
+Status Simulator::check(const Plan& plan) const {
+  for (const WorkloadPlan& workload : plan.workloads) {
+    if (Status fits = check(workload); !fits) return fits;
+  }
+  if (asked_both_ways(plan, tables_->deployment)) {
+    return Error{ErrorCode::Configuration,
+                 "[[workload]] name: expected one of 'submit' and 'call' for each object, found "
+                 "both for one"};
+  }
+  for (const std::string& note : plan.notes_expected) {
+    if (std::binary_search(declared_notes_.begin(), declared_notes_.end(), note)) continue;
+    return Error{ErrorCode::Configuration,
+                 "[expect] note_reached: expected a note that the deployment's plugins declare, "
+                 "found '" +
+                     note + "'"};
+  }
+  return {};
+}
+
+std::vector<std::string> Simulator::left_out(const Plan& plan) const {
+  std::vector<std::string> reasons;
+  const bool crashes =
+      std::any_of(plan.faults.begin(), plan.faults.end(),
+                  [](const FaultPlan& fault) { return fault.fault == FaultClass::CrashRestart; });
+  if (!crashes || crashable_.size() == tables_->deployment.principals.size()) return reasons;
+  for (const InstanceRoute& instance : tables_->instances) {
+    if (!forgets(*tables_, instance)) continue;
+    reasons.push_back("crash_restart: nodes of '" + instance.name + "' never crash: its store '" +
+                      instance.store.name + "' loses its data on a restart");
+  }
+  return reasons;
+}
+
+void CampaignReport::add(RunReport run) {
+  ++runs;
+  Fingerprint sum;
+  sum.add(digest);
+  sum.add(run.digest);
+  digest = sum.value();
+  events += run.events;
+  node_steps += run.node_steps;
+  machine_steps += run.machine_steps;
+  callers += run.callers;
+  callers_done += run.callers_done;
+  virtual_time += run.virtual_time;
+  histories_undecided += run.histories_undecided;
+  for (const FaultClass fault : run.faults) {
+    ClassVerdict& verdict = classes[fault];
+    ++verdict.runs;
+    if (run.violation) ++verdict.violations;
+  }
+  inputs_offered += run.inputs_offered;
+  for (CheckTally& tally : std::exchange(run.checks, {})) add_tally(checks, std::move(tally));
+  for (const auto& [name, count] : run.notes) notes[name] += count;
+  if (!run.violation) return;
+  run.notes.clear();
+  run.histories.clear();
+  violations.push_back(std::move(run));
+}
+
+std::vector<std::string> CampaignReport::never_reached(
+    const std::vector<std::string>& declared) const {
+  std::vector<std::string> missing;
+  for (const std::string& name : declared) {
+    if (!notes.contains(name)) missing.push_back(name);
+  }
+  return missing;
+}
+
+}  // namespace parley

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/lab/world/built_in_checks.h"
+
+#include <algorithm>
+
+namespace parley {
+
+std::string why_safety_is_off(const SimulateOptions& options, const Plan& plan) {
+  if (!options.invariants) return "disabled by --no-invariants";
+  return plan.expect_agreement ? "" : "disabled by agreement = \"unchecked\" in the plan";
+}
+
+std::vector<CheckTally> built_in_checks(const Simulator& simulator, const Plan& plan,
+                                        const RunReport& run, const BuiltInCoverage& covered) {
+  const Deployment& deployment = simulator.tables().deployment;
+  std::vector<CheckTally> checks;
+  std::string disabled = why_safety_is_off(simulator.options(), plan);
+  const auto add = [&](const char* name, std::uint64_t count, const char* unit, const char* why) {
+    checks.push_back({.name = name,
+                      .evaluations = disabled.empty() ? count : 0,
+                      .unit = unit,
+                      .why_not = disabled.empty() ? why : disabled});
+  };
+  if (!deployment.objects.empty()) {
+    for (const char* name : {"agreement", "decide_order"}) {
+      add(name, covered.decisions, "decision", "no node decided anything");
+    }
+    for (const char* name : {"push_decided", "push_result"}) {
+      add(name, covered.pushes, "push", "no caller of the 'submit' workload completed a push");
+    }
+    add("refused_decided", covered.submitters, "caller", "no run had the 'submit' workload");
+    add("linearizable", run.histories.size(), "history", "no run had the 'call' workload");
+    if (run.histories_undecided > 0) {
+      checks.back().remarks["a history was too hard to decide and was skipped"] = 1;
+    }
+    add("ado_refinement", covered.backend_events, "event",
+        simulator.options().refinement ? "no backend reported an event of the ADO model"
+                                       : "disabled by --no-refinement");
+  }
+  const bool has_maps = std::any_of(deployment.programs.begin(), deployment.programs.end(),
+                                    [](const ProgramEntry& entry) { return !entry.wires.empty(); });
+  if (has_maps) {
+    for (const char* name : {"map_number", "map_content", "map_outdated"}) {
+      add(name, covered.decisions > 0 ? 1 : 0, "run", "the Oracle decided nothing");
+    }
+  }
+  if (simulator.suffers(FaultClass::WallClockJump)) add("agreed_time", 1, "run", "");
+
+  disabled.clear();
+  if (covered.damaged_frames > 0) add("forged_frame", covered.damaged_frames, "damaged frame", "");
+  if (!deployment.objects.empty() || !deployment.topologies.empty()) {
+    if (!plan.expect_progress) disabled = "disabled by progress = false in the plan";
+    const bool is_awaited = run.callers > 0 || !deployment.topologies.empty();
+    add("progress_after_heal", covered.is_healed && is_awaited ? 1 : 0, "run",
+        "no run had a caller to wait for after the faults were healed");
+  }
+  return checks;
+}
+
+}  // namespace parley
