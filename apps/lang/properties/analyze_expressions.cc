@@ -356,7 +356,7 @@ Expr Analyzer::comparison(const Tree& tree, Expr left, Expr right) {
   unify(left, right, tree.span, "'" + op + "'");
   const TypeKind kind = left.type.kind;
   const bool of_sets = op == "⊆" || op == "⊇";
-  const bool fits = of_sets ? is_set(left.type) : kind == TypeKind::Int || kind == TypeKind::Pair;
+  const bool fits = of_sets ? is_set(left.type) : is_ordered(left.type);
   if (!fits && kind != TypeKind::Unknown && left.type == right.type) {
     findings_.error("P0201", tree.span,
                     "expected " + std::string{of_sets ? "sets" : "numbers"} + " for '" + op +

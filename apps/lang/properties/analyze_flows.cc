@@ -47,7 +47,7 @@ bool folds_type(Fold fold, const Type& type) {
       return is_set(type);
     case Fold::Min:
     case Fold::Max:
-      return type.kind == TypeKind::Int || type.kind == TypeKind::Pair;
+      return is_ordered(type);
     case Fold::And:
     case Fold::Or:
       return type.kind == TypeKind::Bool;

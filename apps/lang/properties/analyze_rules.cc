@@ -92,8 +92,8 @@ UpdateOp Analyzer::update_op(const syntax::Name& op, const Type& type, Expr& val
   if (is_int && word == "+") return with(UpdateOp::Plus);
   if (is_int && word == "-") return with(UpdateOp::Minus);
   if (is_int && word == "*") return with(UpdateOp::Times);
-  if ((is_int || type.kind == TypeKind::Pair) && word == "min") return with(UpdateOp::Min);
-  if ((is_int || type.kind == TypeKind::Pair) && word == "max") return with(UpdateOp::Max);
+  if (is_ordered(type) && word == "min") return with(UpdateOp::Min);
+  if (is_ordered(type) && word == "max") return with(UpdateOp::Max);
   if (type.kind == TypeKind::Bool && word == "∧") return with(UpdateOp::And);
   if (type.kind == TypeKind::Bool && word == "∨") return with(UpdateOp::Or);
   if (type.kind != TypeKind::Unknown) {
@@ -153,6 +153,9 @@ void Analyzer::rule_attributes(const syntax::Rule& source, Rule& rule,
     rule.bootstrap = rule.bootstrap || attribute.kind == AttributeKind::Bootstrap;
     if (attribute.kind == AttributeKind::Durable)
       protocol_.properties[rule.property].durable = true;
+    if (attribute.kind == AttributeKind::Revocable) {
+      protocol_.properties[rule.property].revocable = true;
+    }
   }
   if (rule.strict && rule.bootstrap) {
     findings_.error("P0121", source.attributes.front().span,

@@ -34,6 +34,11 @@ constexpr Kinds operator|(Kinds left, Kinds right) {
 constexpr bool within(Kinds part, Kinds whole) {
   return (part.bits & ~whole.bits) == 0;
 }
+/// Whether `<`, `min` and `max` apply. Addresses have the order of the deployment's principals.
+inline bool is_ordered(const Type& type) {
+  return type.kind == TypeKind::Int || type.kind == TypeKind::Pair ||
+         type.kind == TypeKind::Address;
+}
 /// "components and the root"
 std::string kinds_text(Kinds kinds);
 

@@ -29,7 +29,7 @@ struct Known {
   std::uint8_t places;
   std::string_view home;  ///< Where it belongs, for who put it elsewhere.
 };
-constexpr std::array<Known, 10> known_attributes = {{
+constexpr std::array<Known, 11> known_attributes = {{
     {"mono", AttributeKind::Mono, of_operator | of_value, "before an aggregate or an operator"},
     {"all", AttributeKind::All, of_value, "before an aggregate"},
     {"strict", AttributeKind::Strict, of_value | of_rule | of_condition,
@@ -41,6 +41,8 @@ constexpr std::array<Known, 10> known_attributes = {{
     {"once", AttributeKind::Once, of_operator | of_value | of_rule, "before an operator or a rule"},
     {"bootstrap", AttributeKind::Bootstrap, of_rule | of_condition, "before a rule"},
     {"durable", AttributeKind::Durable, of_property | of_operator | of_rule,
+     "before a property's declaration or an operator"},
+    {"revocable", AttributeKind::Revocable, of_property | of_operator | of_rule,
      "before a property's declaration or an operator"},
 }};
 

@@ -21,6 +21,7 @@ enum class AttributeKind : std::uint8_t {
   Once,
   Bootstrap,
   Durable,
+  Revocable,
 };
 
 /// Where an attribute stands. What it is about follows.

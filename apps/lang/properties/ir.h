@@ -257,6 +257,7 @@ struct Property {
   Kinds kinds{};                           ///< Where it is read or written at all.
   std::optional<std::uint32_t> by_view{};  ///< This index is a View: old ones go (agent_memory.h).
   bool durable = false;                    ///< What a component has of it outlives its crash.
+  bool revocable = false;                  ///< It is meant to decrease, which silences P0501.
 };
 
 /// Properties that settle together: one, or several that depend on each other at once.

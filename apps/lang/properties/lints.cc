@@ -70,12 +70,19 @@ class Lints {
     const bool counts = binding.trigger == TriggerKind::Assigned &&
                         protocol_.properties[binding.index].type.kind == TypeKind::Int;
     if ((!adds && !counts) || !calls(binding.body) || !at_components(binding.index).falls) return;
+    if (protocol_.properties[binding.index].revocable) return;
     findings_
         .warning("P0501", binding.span,
                  "'" + name(binding.index) +
                      "' may revert to an older value, but the calls made here cannot be undone")
         .relate(protocol_.properties[binding.index].span, "declared here")
-        .suggest("update it with '[mono] :=', or with an operator that accumulates");
+        .note(
+            "'[mono]' keeps the old value for ever, even if it came from a component that has "
+            "failed")
+        .suggest(
+            "if the value is meant to decrease, as in an election, update it with "
+            "'[revocable] :='; if it must never decrease, use '[mono] :=' or an operator that "
+            "accumulates");
   }
 
   /// An aggregate that a member's leave makes smaller, assigned to what must not shrink.

@@ -30,10 +30,15 @@ constexpr std::pair<std::string_view, std::string_view> tla_operators[] = {
      "      IsLess(one) == first - 1 \\in one \\/ \\A n \\in one : n < first\n"
      "  IN  a = b \\/ IF first \\in b THEN IsLess(a) ELSE ~IsLess(b)"},
     {"Rank",
-     "\\* Some order of the addresses.\n"
+     "\\* Addresses are ordered as the hierarchy lists them, from left to right.\n"
+     "RECURSIVE Listed(_)\n"
+     "Listed(rest) ==\n"
+     "  IF rest = <<>> THEN <<>>\n"
+     "  ELSE IF Head(rest) \\in Components THEN <<Head(rest)>> \\o Listed(Tail(rest))\n"
+     "  ELSE <<Head(rest)>> \\o Listed(Members[Head(rest)] \\o Tail(rest))\n"
      "Rank ==\n"
-     "  CHOOSE rank \\in [Entities -> 1..Cardinality(Entities)] :\n"
-     "    \\A a, b \\in Entities : a # b => rank[a] # rank[b]"},
+     "  LET all == Listed(<<Root>>)\n"
+     "  IN  [a \\in Entities |-> CHOOSE i \\in DOMAIN all : all[i] = a]"},
     {"TextAtMost",
      "TextAtMost(a, b) ==\n"
      "  \\E i, j \\in DOMAIN Texts : Texts[i] = a /\\ Texts[j] = b /\\ i <= j"},
@@ -184,7 +189,7 @@ TlaValues::TlaValues(const Protocol& protocol, const TlaFields& fields)
                            "value",      "otherwise",
                            "begin",      "sum",
                            "all",        "IsLess",
-                           "rank",       "offered"}) {
+                           "Listed",     "offered"}) {
     global_.emplace(name);
   }
 }
@@ -421,7 +426,7 @@ Term TlaValues::operated(const Expr& expression, const Terms& operands) {
     case Op::Equal:
       return sign("=");
     case Op::Less:
-      if (type.kind != TypeKind::Pair) return sign("<");
+      if (type.kind == TypeKind::Int) return sign("<");
       return negated(at_most(type, operands[1], operands[0]));
     case Op::AtMost:
       return at_most(type, operands[0], operands[1]);

@@ -72,6 +72,25 @@ TEST(PropertiesTest, IndexesRunOverWhatIsRead) {
   EXPECT_TRUE(protocol.properties[1].by_view);
 }
 
+TEST(PropertiesTest, AddressesAreOrdered) {
+  EXPECT_EQ(codes_of("#pragma pl ext\nprotocol P { properties { address A, B; bool Leads; }\n"
+                     "  rules { local.A min= Self; A := [strict] children(min).A;\n"
+                     "          B max= children(max).A; Leads := Self ≤ A; } }"),
+            Codes{});
+}
+
+TEST(PropertiesTest, ARevocablePropertyMayDecreaseWithoutAWarning) {
+  const auto codes_with = [](const std::string& declared, const std::string& updated) {
+    return codes_of("protocol P { interface { Won(int k); } properties { int Bid = 1; " + declared +
+                    " int Top; }\n  bindings { on update Top(assign k): Won(k); }\n"
+                    "  rules { Bid := children(max).Bid; global.Top := Bid; Top " +
+                    updated + " := parent.Top; } }");
+  };
+  EXPECT_EQ(codes_with("", ""), Codes{"P0501"});
+  EXPECT_EQ(codes_with("[revocable]", ""), Codes{});
+  EXPECT_EQ(codes_with("", "[revocable]"), Codes{});
+}
+
 TEST(PropertiesTest, OfTablesThatOnlyFillUpOneIsWarned) {
   const auto codes_with = [](const std::string& index) {
     return codes_of("#pragma pl ext\nprotocol P { properties { int Least[" + index +
