@@ -13,6 +13,7 @@
 #include "apps/parley/exploration/search_watch.h"
 #include "apps/parley/failure.h"
 #include "core/loader/sha256.h"
+#include "core/text/text.h"
 
 namespace parley {
 namespace {
@@ -112,14 +113,34 @@ Status choose_symmetric(const ExploreRequest& request, const Deployment& deploym
   return {};
 }
 
-/// The object or program to explore: the first, if none is named.
+/// The first instance that is not the Oracle of a hierarchy. Null if there is none.
+const InstanceRoute* default_instance(const Tables& tables) {
+  for (const InstanceRoute& route : tables.instances) {
+    const auto is_served = [&](const ProgramEntry& program) {
+      return !program.topology.empty() && !program.wires.empty() &&
+             program.wires.front().to == route.id;
+    };
+    if (std::ranges::none_of(tables.deployment.programs, is_served)) return &route;
+  }
+  return nullptr;
+}
+
+/// The object or program to explore.
 Result<const InstanceRoute*> instance_of(const ExploreRequest& request, const Tables& tables) {
-  const InstanceRoute* found = request.instance.empty() && !tables.instances.empty()
-                                   ? &tables.instances.front()
-                                   : tables.instance(request.instance);
-  if (found != nullptr) return found;
-  return usage("--instance: expected an [[object]] or [[program]] of the deployment, found '" +
-               request.instance + "'");
+  const InstanceRoute* found =
+      request.instance.empty() ? default_instance(tables) : tables.instance(request.instance);
+  if (found == nullptr) {
+    return usage("--instance: expected an [[object]] or [[program]] of the deployment, found '" +
+                 request.instance + "'");
+  }
+  for (const ProgramEntry& program : tables.deployment.programs) {
+    if (program.name != found->name || program.topology.empty()) continue;
+    const std::string& source = program.program.name;
+    return usage("`parley explore` does not explore .pf protocols such as '" + program.name +
+                 "'; add a TEST to its source and run `parley check " +
+                 (source.ends_with(".pf") ? shell_word(source) : "FILE.pf") + '`');
+  }
+  return found;
 }
 
 Result<ExploreOptions> options_of(const ExploreRequest& request, const Tables& tables,

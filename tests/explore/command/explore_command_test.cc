@@ -67,6 +67,18 @@ class MutatedDeployment {
   fs::path folder_;
 };
 
+TEST(ExploreCommandTest, AHierarchyIsReferredToCheckInsteadOfExploringItsOracle) {
+  const std::string hierarchy = source_root() + "/configs/coordinated_phases.toml";
+  for (const char* instance : {"", " --instance coordinated_phases"}) {
+    const Ran ran = explore(hierarchy + instance);
+    EXPECT_EQ(ran.code, 2);
+    EXPECT_TRUE(contains(ran.out, "does not explore .pf protocols")) << ran.out;
+    EXPECT_TRUE(contains(ran.out, "coordinated_phases.pf`")) << ran.out;
+  }
+  EXPECT_TRUE(
+      contains(explore(hierarchy + " --instance oracle --states-max 10").out, "explored oracle"));
+}
+
 TEST(ExploreCommandTest, ADeploymentIsTakenAsItIs) {
   const Ran ran = explore(deployed);
   EXPECT_EQ(ran.code, 0) << ran.out;
