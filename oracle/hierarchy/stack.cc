@@ -98,8 +98,11 @@ void Stack::recover(ByteView kept) {
 }
 
 void Stack::start(StackEffects& effects) {
-  for_each_agent(actors_[0], effects,
-                 [](Agent& agent, Application& application) { agent.start(application); });
+  for_each_agent(actors_[0], effects, [&](Agent& agent, Application& application) {
+    // `Self` must be right in `on initialization`, and for inputs that arrive before the join.
+    agent.configure({.self = component_entity(self_)}, application);
+    agent.start(application);
+  });
   observe(0);
 }
 

@@ -40,6 +40,7 @@ std::string common_name(std::string_view type) {
   if (type == "int") return "Nat";
   if (type == "bool") return "Bool";
   if (type == "string") return "Bytes";
+  if (type == "address") return "Principal";
   return std::string{type};
 }
 

@@ -14,10 +14,13 @@ namespace parley {
 class PlacedAgent : public Agent {
  public:
   void configure(const Surroundings& surroundings, Application& application) override {
+    // A component is given its address before it starts, and no rule may run before that.
+    const bool is_only_address = is_component() && surroundings.epoch == Epoch{} &&
+                                 surroundings.view == 0 && surroundings.full && surroundings_.full;
     surroundings_ = surroundings;
     siblings_.assign(surroundings.siblings.begin(), surroundings.siblings.end());
     surroundings_.siblings = {};
-    settle(application);
+    if (!is_only_address) settle(application);
   }
   void tick(Application& /*application*/) override { ++ticks_; }
   void cut_sets(std::uint32_t ranges_max) override { surroundings_.ranges_max = ranges_max; }
