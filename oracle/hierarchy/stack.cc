@@ -336,6 +336,18 @@ void Stack::settle(StackEffects& effects) {
   for (std::size_t level = actors_.size(); level-- > 0;) tell(level);
 }
 
+std::uint64_t Stack::renumber_rounds(std::size_t level, std::uint64_t learnt) {
+  Actor& actor = actors_[level];
+  actor.has_news = false;
+  actor.is_late = false;
+  actor.office.pursuit = 0;
+  actor.office.announced = 1;
+  actor.office.last_void = 0;
+  Version& version = actor.member.learnt;
+  if (actor.above != nullptr && version.epoch == actor.above->epoch) version.round = learnt;
+  return version.round;
+}
+
 void Stack::encode(StateWriter& out) const {
   out.varint(follows_);
   out.flag(outlived_root_);

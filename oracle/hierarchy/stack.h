@@ -102,6 +102,16 @@ class Stack {
   /// Canonical.
   void encode(StateWriter& out) const;
 
+  // For the model checker, which needs a finite number of states.
+
+  Agent& agent(std::size_t level, std::size_t protocol) { return *actors_[level].agents[protocol]; }
+  /// Whether the entity that it acts for on this level ignores the rounds that it has announced.
+  bool has_void_rounds(std::size_t level) const { return actors_[level].office.last_void != 0; }
+  /// Resets the counters of a level that grow with each round, and forgets which rounds are void.
+  /// If the member has learnt a round of its present epoch, that round gets the number `learnt`.
+  /// Returns the number of the round that it learnt last.
+  std::uint64_t renumber_rounds(std::size_t level, std::uint64_t learnt);
+
  private:
   class OwnSeat;
 

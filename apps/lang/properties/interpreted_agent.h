@@ -14,7 +14,7 @@
 
 namespace parley::properties {
 
-class InterpretedAgent final : public PlacedAgent {
+class InterpretedAgent : public PlacedAgent {
  public:
   InterpretedAgent(std::shared_ptr<const InterpretedProtocol> protocol, EntityKind kind);
 
@@ -35,6 +35,8 @@ class InterpretedAgent final : public PlacedAgent {
   }
 
  private:
+  friend class UntimedAgent;
+
   using Slots = std::vector<Value>;
 
   /// Entries, or for tables of siblings each member's.
@@ -58,7 +60,7 @@ class InterpretedAgent final : public PlacedAgent {
   Value evaluate_operator(const Expr& expression, const Slots& slots);
   Value flow_value(const Expr& expression, const Slots& slots);
   Value surrounding(Surrounding which) const;
-  Value delayed(const Expr& expression, const Slots& slots);
+  virtual Value delayed(const Expr& expression, const Slots& slots);
   Key key_of(std::span<const Expr> indexes, const Slots& slots, bool& defined);
 
   // settle.cc
