@@ -5,8 +5,8 @@
 # lint_exempt.txt. Sourced by `dev`. It does not use Git, so it also works in a source archive.
 
 readonly lint_exempt=tests/scripts/lint_exempt.txt
-# Version 14, Debian's default, cannot parse all of the C++20 that the project uses.
-readonly clang_tidy=clang-tidy-19
+# Versions before 21 also run every check on the system headers, which takes several times as long.
+readonly clang_tidy=clang-tidy-22
 
 # Prints the files under the repository's root that match the given find(1) expression.
 find_sources() {
@@ -64,7 +64,7 @@ run_clang_tidy() {
   filter="/($(IFS='|' && echo "$*"))\$"
   configure_clang build-lint -DCMAKE_UNITY_BUILD=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON \
     -DPARLEY_WERROR=OFF
-  compile build-lint parley_api_digest
+  compile build-lint generated_headers
   say "clang-tidy on $# files"
   # xargs appends each unit's main file, followed by an -include option for each of its other files.
   tidy_units "$@" | sed -E 's/ +/ --extra-arg=-include/g' |
