@@ -4,12 +4,21 @@
 #pragma once
 
 #include <algorithm>
+#include <initializer_list>
 #include <string>
 #include <vector>
 
 #include "core/base/prng.h"
 
 namespace parley::fuzz {
+
+/// Concatenates texts. Unlike the operands of `+` and the arguments of a call, the elements of a
+/// braced list are evaluated from left to right, so every compiler makes the same random choices.
+inline std::string join(std::initializer_list<std::string> parts) {
+  std::string text;
+  for (const std::string& part : parts) text += part;
+  return text;
+}
 
 class RandomSource {
  protected:
