@@ -29,7 +29,7 @@ class AuditProperty {
     }
     const Expr all{.type = set_of_principals(), .value = Value::principals(members)};
     const Expr faulty{.op = Op::Faulty, .type = set_of_principals()};
-    honest_ = instance.faulty.size() == 1
+    honest_ = instance.may_lie.empty()
                   ? all
                   : expression(Op::Without, set_of_principals(), {all, faulty});
   }

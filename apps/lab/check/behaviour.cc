@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "apps/lab/check/forgetting.h"
+#include "apps/lab/check/values_of.h"
 #include "apps/lang/mommie/execute.h"
 
 namespace parley::mommie::check {
@@ -10,8 +12,10 @@ namespace parley::mommie::check {
 /// What a body does, in the row that comes of it.
 class Behaviour::Effects : public Deeds {
  public:
-  Effects(Behaviour& behaviour, std::vector<std::uint32_t>& row)
+  Effects(Behaviour& behaviour, std::vector<std::uint32_t>& row, bool durable)
       : behaviour_(behaviour),
+        instance_(behaviour.instance_),
+        durable_(durable),
         row_(row),
         columns_(behaviour.states_.columns),
         mine_(columns_.roles[behaviour.role_]) {}
@@ -21,7 +25,22 @@ class Behaviour::Effects : public Deeds {
     const Value to = Value::principals(verifiers);
     const PrincipalId me{behaviour_.me_};
     behaviour_.add(row_, columns_.published + statement.index, Value{Value::List{record, to}});
-    if (!behaviour_.instance_.watched[statement.index] || !verifiers.contains(me)) return;
+    if (const auto site = instance_.shape.site_of(statement)) {
+      Value::List publication{record, to};
+      for (const Expr& part : instance_.shape.sites[*site].captured) {
+        publication.push_back(behaviour_.evaluator_.evaluate(part));
+      }
+      behaviour_.add(row_, columns_.sites + *site, Value{std::move(publication)});
+    }
+    if (!instance_.may_lie.empty()) {
+      for (Value& value : revealed_by(instance_, statement.index, record)) {
+        behaviour_.add(row_, columns_.revealed, std::move(value));
+      }
+    }
+    if (!instance_.shape.watched[statement.index] || !verifiers.contains(me) ||
+        behaviour_.has_forgotten(statement.index, me, record)) {
+      return;
+    }
     behaviour_.add(row_, columns_.known + statement.index,
                    Value{Value::List{std::move(record), to, Value::principal(me)}});
   }
@@ -30,8 +49,26 @@ class Behaviour::Effects : public Deeds {
   }
   void start(const Statement& timer) override { set_timer(timer.index, true); }
   void stop(std::uint32_t timer) override { set_timer(timer, false); }
-  void forget(const Statement& /*statement*/, PrincipalSet /*issuers*/,
-              Value::List /*key*/) override {}
+  void forget(const Statement& statement, PrincipalSet issuers, Value::List key) override {
+    if (!instance_.shape.forgotten[statement.index]) return;
+    const Record& record = instance_.program->records[statement.index];
+    for (Value& bound : forget_bounds(record, issuers, key, durable_)) {
+      behaviour_.add(row_, columns_.forgotten + statement.index, std::move(bound));
+    }
+    forgets_.push_back(statement.index);
+  }
+
+  /// Like a running node, applies the body's FORGETs after all its PUBLISHes.
+  void drop_forgotten() {
+    const ValueTable& values = behaviour_.states_.values;
+    for (const std::uint32_t record : forgets_) {
+      const std::uint32_t known = columns_.known + record;
+      const Value& bounds = values[row_[columns_.forgotten + record]];
+      behaviour_.replace(
+          row_, known,
+          still_known(instance_.program->records[record], bounds, values[row_[known]]));
+    }
+  }
 
   void set_timer(std::uint32_t timer, bool runs) {
     std::uint32_t& cell = row_[mine_.timers];
@@ -42,6 +79,9 @@ class Behaviour::Effects : public Deeds {
 
  private:
   Behaviour& behaviour_;
+  const Instance& instance_;
+  bool durable_;
+  std::vector<std::uint32_t> forgets_;
   std::vector<std::uint32_t>& row_;
   const Columns& columns_;
   const Columns::OfRole& mine_;
@@ -52,6 +92,7 @@ Behaviour::Behaviour(const Instance& instance, MemberStates& states)
       states_(states),
       view_(instance, states),
       evaluator_(*instance.program, instance.constants, &view_),
+      fairness_(instance, view_),
       acts_(instance.members_count()) {
   for (const Role& role : instance.program->roles) {
     triggers_.emplace_back();
@@ -80,7 +121,7 @@ void Behaviour::list_acts(std::uint32_t member) {
     for (std::uint32_t number = 0; number < triggers_[role].size(); ++number) {
       const Act act{.kind = ActKind::Fire, .role = role, .transition = number};
       const Pattern* single = triggers_[role][number].first_single();
-      if (single == nullptr || instance_.watched[single->record]) {
+      if (single == nullptr || instance_.shape.watched[single->record]) {
         acts.list.push_back(act);
       } else {
         for_each_issuer(single->record, act);
@@ -90,8 +131,8 @@ void Behaviour::list_acts(std::uint32_t member) {
   const auto others = std::stable_partition(acts.list.begin(), acts.list.end(), begins);
   acts.starts = static_cast<std::size_t>(others - acts.list.begin());
   if (instance_.roles[member].empty()) return;
-  for (std::uint32_t record = 0; record < instance_.watched.size(); ++record) {
-    if (instance_.watched[record])
+  for (std::uint32_t record = 0; record < instance_.shape.watched.size(); ++record) {
+    if (instance_.shape.watched[record])
       for_each_issuer(record, {.kind = ActKind::Deliver, .record = record});
   }
   if (instance_.crashes > 0) acts.list.push_back({.kind = ActKind::Crash});
@@ -110,30 +151,17 @@ std::vector<std::uint32_t> Behaviour::first_row(std::uint32_t member) {
   return row;
 }
 
-/// Effect: the row's member said all that others wait for, to all.
-void Behaviour::say_everything(std::vector<std::uint32_t>& row) {
-  PrincipalSet everybody;
-  for (std::uint32_t i = 0; i < instance_.members_count(); ++i) everybody.insert(PrincipalId{i});
-  const Value to = Value::principals(everybody);
-  for (std::uint32_t record = 0; record < instance_.awaited.size(); ++record) {
-    if (!instance_.awaited[record]) continue;
-    const auto records = values_of(instance_, {.kind = TypeKind::Record, .index = record});
-    Value::List all;
-    for (const Value& one : *records) {
-      all.emplace_back(Value::List{one, to});
-    }
-    row[states_.columns.published + record] = states_.values.number_of(Value::set(std::move(all)));
-  }
-  row[states_.columns.faulty] = states_.values.number_of(Value::boolean(true));
-}
-
 std::vector<std::vector<std::uint32_t>> Behaviour::beginnings() {
   std::vector<std::vector<std::uint32_t>> all;
-  for (const PrincipalSet& faulty : instance_.faulty) {
+  for (const Failures& faulty : instance_.faulty) {
     std::vector<std::uint32_t>& state = all.emplace_back();
     for (std::uint32_t member = 0; member < instance_.members_count(); ++member) {
       std::vector<std::uint32_t> row = first_[member];
-      if (faulty.contains(PrincipalId{member})) say_everything(row);
+      Failure failure = Failure::None;
+      if (faulty.byzantine.contains(PrincipalId{member})) failure = Failure::Byzantine;
+      if (faulty.stopping.contains(PrincipalId{member})) failure = Failure::Stops;
+      row[states_.columns.faulty] =
+          states_.values.number_of(Value{static_cast<std::int64_t>(failure)});
       state.push_back(states_.rows[member].insert(row.data()).number);
     }
   }
@@ -146,7 +174,7 @@ const std::vector<Outcome>& Behaviour::perform(StateRow state, std::uint32_t mem
   me_ = member;
   before_ = states_.rows[member][state[member]];
   outcomes_.clear();
-  if (mine(states_.columns.faulty).truth()) return outcomes_;
+  if (states_.failure(member, state[member]) == Failure::Byzantine) return outcomes_;
   switch (act.kind) {
     case ActKind::Fire:
       fire(act);
@@ -192,23 +220,15 @@ void Behaviour::look_for_undefined() {
 /// Whether the binding that the slots have must fire at last. Inputs never have to come, and what
 /// a liar says need not arrive; what a member has received, it has.
 bool Behaviour::is_fair(const Transition& transition) {
-  if (transition.trigger == TriggerForm::Input) return false;
+  if (transition.trigger == TriggerForm::Input || mine(states_.columns.faulty).truth())
+    return false;
   return std::all_of(transition.clauses.begin(), transition.clauses.end(),
-                     [&](const Pattern& clause) {
-                       if (instance_.watched[clause.record]) return true;
-                       if (may_be_lost(clause.record)) return false;
-                       PrincipalSet issuers = evaluator_.slot(clause.issuers_slot).as_principals();
-                       const PrincipalSet liars = view_.faulty_among(issuers);
-                       if (liars.empty()) return true;
-                       return clause.merges() && evaluator_.enough(clause, issuers -= liars);
-                     });
+                     [&](const Pattern& clause) { return fairness_.arrives(clause, evaluator_); });
 }
 
-/// Whether a crash may have taken a statement of that type: from its issuer before anybody heard
-/// it, or from whoever heard it and will not be told again. Which ones those are no state says, so
-/// none of them has to arrive.
-bool Behaviour::may_be_lost(std::uint32_t record) const {
-  return instance_.crashes > 0 && instance_.program->records[record].is_volatile;
+bool Behaviour::has_forgotten(std::uint32_t record, PrincipalId issuer, const Value& fields) const {
+  return is_forgotten(instance_.program->records[record], mine(states_.columns.forgotten + record),
+                      issuer, fields);
 }
 
 bool Behaviour::event_comes(const Transition& transition) const {
@@ -274,7 +294,7 @@ void Behaviour::run_body(const Act& act, const Value& binding) {
   const Transition& transition = this->transition(act);
   const Columns::OfRole& columns = states_.columns.roles[role_];
   std::vector<std::uint32_t> row(before_, before_ + states_.columns.count);
-  Effects effects{*this, row};
+  Effects effects{*this, row, transition.durable};
   Value::List values;
   for (const std::uint32_t slot : transition.parameters) values.push_back(evaluator_.slot(slot));
   if (transition.trigger == TriggerForm::Input) {
@@ -291,6 +311,7 @@ void Behaviour::run_body(const Act& act, const Value& binding) {
   evaluator_.become(PrincipalId{me_}, &variables);
   const std::uint64_t changed = execute(transition.body, role_, evaluator_, variables, effects);
   evaluator_.become(PrincipalId{me_}, &variables_);
+  effects.drop_forgotten();
   for (std::uint32_t i = 0; i < variables.size(); ++i) {
     if ((changed & variable_bit(i)) == 0) continue;
     row[columns.variables + i] = states_.values.number_of(variables[i]);
@@ -300,6 +321,7 @@ void Behaviour::run_body(const Act& act, const Value& binding) {
   outcome.undefined = evaluator_.take_undefined();
   outcome.undefined_at = evaluator_.undefined_at();
   outcome.values = std::move(values);
+  outcome.calls = view_.take_calls();
   for (const Pattern& clause : transition.clauses) {
     outcome.matched.push_back({evaluator_.slot(clause.record_slot),
                                evaluator_.slot(clause.issuers_slot).as_principals()});
@@ -308,7 +330,6 @@ void Behaviour::run_body(const Act& act, const Value& binding) {
 
 void Behaviour::deliver(const Act& act) {
   // It has its own at once. After a crash it may have those of a VOLATILE record, or not.
-  if (*act.issuer == me_ && !instance_.program->records[act.record].is_volatile) return;
   const PrincipalId issuer{*act.issuer};
   const std::uint32_t column = states_.columns.known + act.record;
   for (const Value& statement : view_.statements_of(*act.issuer, act.record).list()) {
@@ -316,11 +337,13 @@ void Behaviour::deliver(const Act& act) {
     if (!parts[1].as_principals().contains(PrincipalId{me_})) continue;
     Value received{Value::List{parts[0], parts[1], Value::principal(issuer)}};
     if (contains(mine(column).list(), received)) continue;
+    if (has_forgotten(act.record, issuer, parts[0])) continue;
     std::vector<std::uint32_t> row(before_, before_ + states_.columns.count);
     add(row, column, std::move(received));
     Outcome& outcome = reach(row);
     outcome.matched = {{parts[0], PrincipalSet{issuer}}};
-    outcome.is_fair = !may_be_lost(act.record) && view_.faulty_among(PrincipalSet{issuer}).empty();
+    outcome.is_fair =
+        !mine(states_.columns.faulty).truth() && fairness_.arrives(act.record, issuer, parts[0]);
   }
 }
 
@@ -340,6 +363,8 @@ void Behaviour::crash() {
   }
   for (std::uint32_t record = 0; record < instance_.program->records.size(); ++record) {
     if (instance_.program->records[record].is_volatile) row[states_.columns.known + record] = 0;
+    const std::uint32_t forgotten = states_.columns.forgotten + record;
+    replace(row, forgotten, durable_bounds(mine(forgotten)));
   }
   increase(row, states_.columns.lives);
   reach(row);
@@ -351,6 +376,11 @@ void Behaviour::add(std::vector<std::uint32_t>& row, std::uint32_t column, Value
   if (place != set.end() && *place == member) return;
   set.insert(place, std::move(member));
   row[column] = states_.values.number_of(Value{std::move(set)});
+}
+
+/// Stores an empty set as 0, like a set that never had a member.
+void Behaviour::replace(std::vector<std::uint32_t>& row, std::uint32_t column, Value::List set) {
+  row[column] = set.empty() ? 0 : states_.values.number_of(Value{std::move(set)});
 }
 
 void Behaviour::increase(std::vector<std::uint32_t>& row, std::uint32_t column) {

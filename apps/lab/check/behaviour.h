@@ -8,6 +8,7 @@
 #include <span>
 #include <vector>
 
+#include "apps/lab/check/fairness.h"
 #include "apps/lab/check/trigger.h"
 
 namespace parley::mommie::check {
@@ -37,6 +38,7 @@ struct Outcome {
   bool is_fair = false;         ///< It happens at last where it stays possible.
   Value::List values{};         ///< Of an INPUT.
   std::vector<Said> matched{};  ///< By clause; Deliver: the statement.
+  std::vector<ExternalCall> calls{};
 };
 
 class Behaviour {
@@ -68,14 +70,12 @@ class Behaviour {
 
   void list_acts(std::uint32_t member);
   std::vector<std::uint32_t> first_row(std::uint32_t member);
-  void say_everything(std::vector<std::uint32_t>& row);
 
   void fire(const Act& act);
   bool event_comes(const Transition& transition) const;
   void with_input(std::size_t parameter, const Act& act);
   void look_for_undefined();
   bool is_fair(const Transition& transition);
-  bool may_be_lost(std::uint32_t record) const;
   void take_binding(const Act& act);
   void run_body(const Act& act, const Value& binding);
   void deliver(const Act& act);
@@ -83,6 +83,8 @@ class Behaviour {
 
   const Value& mine(std::uint32_t column) const { return states_.values[before_[column]]; }
   void add(std::vector<std::uint32_t>& row, std::uint32_t column, Value member);
+  void replace(std::vector<std::uint32_t>& row, std::uint32_t column, Value::List set);
+  bool has_forgotten(std::uint32_t record, PrincipalId issuer, const Value& fields) const;
   void increase(std::vector<std::uint32_t>& row, std::uint32_t column);
   Outcome& reach(const std::vector<std::uint32_t>& row);
 
@@ -90,6 +92,7 @@ class Behaviour {
   MemberStates& states_;
   MemberView view_;
   Evaluator evaluator_;
+  Fairness fairness_;
   std::vector<std::vector<Trigger>> triggers_;     ///< By role and transition.
   std::vector<Acts> acts_;                         ///< By member.
   std::vector<std::vector<std::uint32_t>> first_;  ///< By member: its first row.

@@ -34,6 +34,7 @@ std::vector<std::string> bounds_text(const Instance& instance) {
     }
   }
   at_most("CRASH", instance.crashes);
+  if (test.stops) at_most("STOP", evaluator.evaluate_alone(*test.stops).number());
   if (test.byzantine) at_most("BYZANTINE", evaluator.evaluate_alone(*test.byzantine).number());
   if (!test.bounds.empty()) bounds.push_back("BOUND");
   return bounds;

@@ -59,6 +59,11 @@ std::vector<bool> columns_in_properties(const Instance& instance, const Columns&
       visible[columns.published + pattern.record] = true;
     }
   });
+  // What a Byzantine member has published follows from these two columns.
+  for (std::uint32_t record = 0; record < instance.program->records.size(); ++record) {
+    if (instance.may_lie.empty() || !visible[columns.published + record]) continue;
+    visible[columns.faulty] = visible[columns.revealed] = true;
+  }
   return visible;
 }
 

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "apps/lab/check/byzantine.h"
+#include "apps/lab/check/values_of.h"
 #include "apps/lang/mommie/analyze.h"
 #include "apps/lang/mommie/walk.h"
 #include "core/text/suggestion.h"
@@ -18,6 +20,7 @@ class Preparation {
         diagnostics_(diagnostics),
         instance_{.program = &program,
                   .test = &test,
+                  .shape = ModelShape{program},
                   .constants = std::vector<Value>(program.constants.size())} {}
 
   std::optional<Instance> run() {
@@ -25,8 +28,7 @@ class Preparation {
     if (!sound_) return std::nullopt;
     members();
     budgets();
-    byzantine();
-    patterns();
+    failures();
     issuers();
     domains();
     if (!sound_) return std::nullopt;
@@ -108,47 +110,31 @@ class Preparation {
   }
 
   /// Every set of so many members.
-  void byzantine() {
-    instance_.faulty = {PrincipalSet{}};
-    if (!test_.byzantine) return;
-    const auto count_max = static_cast<std::size_t>(evaluate(*test_.byzantine).number());
+  std::vector<PrincipalSet> member_sets(const std::optional<Expr>& count,
+                                        const std::optional<Expr>& candidates) {
+    std::vector<PrincipalSet> sets{PrincipalSet{}};
+    if (!count) return sets;
+    const auto count_max = static_cast<std::size_t>(evaluate(*count).number());
     PrincipalSet among;
     for (std::uint32_t i = 0; i < instance_.members_count(); ++i) {
       if (!instance_.roles[i].empty()) among.insert(PrincipalId{i});
     }
-    if (test_.byzantine_among) among &= evaluate(*test_.byzantine_among).as_principals();
+    if (candidates) among &= evaluate(*candidates).as_principals();
     among.for_each([&](PrincipalId member) {
-      const std::size_t smaller = instance_.faulty.size();
+      const std::size_t smaller = sets.size();
       for (std::size_t i = 0; i < smaller; ++i) {
-        if (instance_.faulty[i].size() >= count_max) continue;
-        instance_.faulty.push_back(instance_.faulty[i] | PrincipalSet{member});
+        if (sets[i].size() < count_max) sets.push_back(sets[i] | PrincipalSet{member});
       }
     });
+    return sets;
   }
 
-  /// Which statements are waited for, and of which a program can see that they are missing.
-  void patterns() {
-    instance_.watched.resize(program_.records.size());
-    instance_.awaited.resize(program_.records.size());
-    const auto look = [&](const Expr& expression) {
-      for (const Pattern& pattern : expression.patterns) {
-        instance_.watched[pattern.record] = instance_.awaited[pattern.record] = true;
-      }
-    };
-    for (const Role& role : program_.roles) {
-      for (const Definition& definition : role.definitions) {
-        for_each_expression(definition.value, look);
-      }
-      for (const Transition& transition : role.transitions) {
-        for_each_expression(transition, look);
-        for (const Unless& unless : transition.unless) {
-          instance_.watched[unless.pattern.record] = instance_.awaited[unless.pattern.record] =
-              true;
-        }
-        for (const Pattern& clause : transition.clauses) {
-          instance_.awaited[clause.record] = true;
-          if (clause.merges() && clause.names_issuers) instance_.watched[clause.record] = true;
-        }
+  void failures() {
+    const std::vector<PrincipalSet> liars = member_sets(test_.byzantine, test_.byzantine_among);
+    for (const PrincipalSet& stopping : member_sets(test_.stops, test_.stops_among)) {
+      for (const PrincipalSet& byzantine : liars) {
+        if ((byzantine & stopping).empty()) instance_.faulty.push_back({byzantine, stopping});
+        instance_.may_lie |= byzantine;
       }
     }
   }
@@ -165,37 +151,59 @@ class Preparation {
         }
       }
     }
-    PrincipalSet liars;
-    for (const PrincipalSet& faulty : instance_.faulty) liars |= faulty;
     for (std::uint32_t record = 0; record < program_.records.size(); ++record) {
-      if (instance_.awaited[record]) instance_.issuers[record] |= liars;
+      if (instance_.shape.awaited[record]) instance_.issuers[record] |= instance_.may_lie;
     }
+  }
+
+  /// Explains why the checker cannot try every value of a type.
+  void refuse_values(const Type& type, const SourceSpan& place, const std::string& what) {
+    const std::string subject = what + " may have, of type " + type_text(program_, type);
+    const Type* unlisted = unlisted_part(instance_, type);
+    if (unlisted == nullptr) {
+      refuse("M0202", test_.span,
+             "in test '" + test_.name + "' there are too many values (" +
+                 count_text(instance_, type) + ", limit " + std::to_string(values_max) + ") that " +
+                 subject)
+          .relate(place, "needed here")
+          .suggest("list fewer values, or give the type a name with TYPE and list its values");
+      return;
+    }
+    const bool is_collection = unlisted->kind == TypeKind::Seq || unlisted->kind == TypeKind::Map;
+    refuse("M0202", test_.span,
+           "test '" + test_.name + "' does not specify which values " + subject)
+        .relate(place, "needed here")
+        .suggest(is_collection
+                     ? "declare TYPE Name = " + type_text(program_, *unlisted) +
+                           "; and list the values to try in the TEST: Name = {...};"
+                     : "list the values to try, such as Nat = 0..2; or Bytes = {\"a\", \"b\"};");
   }
 
   /// Whatever is drawn from a type needs an end.
   void domains() {
-    const auto need = [&](const Type& type, const SourceSpan& place, const std::string& what) {
-      if (values_of(instance_, type)) return;
-      refuse("M0202", test_.span,
-             "test '" + test_.name + "' does not specify which values " + what +
-                 " may have, of type " + type_text(program_, type))
-          .relate(place, "needed here")
-          .suggest("list the values to try, such as Nat = 0..2; or Bytes = {\"a\", \"b\"};");
-    };
+    for (const Test::Domain& domain : test_.domains) {
+      instance_.listed.push_back(evaluate(domain.values).list());
+    }
     for (std::uint32_t role = 0; role < program_.roles.size(); ++role) {
       const auto& inputs = program_.roles[role].inputs;
       for (std::uint32_t input = 0; input < inputs.size(); ++input) {
         if (instance_.inputs[role][input] == 0) continue;
         for (const Slot& parameter : inputs[input].parameters) {
-          need(parameter.type, inputs[input].span, "'" + parameter.name + "'");
+          if (values_of(instance_, parameter.type)) continue;
+          refuse_values(parameter.type, inputs[input].span, "'" + parameter.name + "'");
         }
       }
     }
-    if (instance_.faulty.size() == 1) return;
+    instance_.uses_listed_values.resize(program_.records.size());
+    if (instance_.may_lie.empty()) return;
     for (std::uint32_t record = 0; record < program_.records.size(); ++record) {
-      if (!instance_.awaited[record]) continue;
+      if (!instance_.shape.awaited[record]) continue;
       const Type type{.kind = TypeKind::Record, .index = record};
-      need(type, program_.records[record].span, "a statement of a Byzantine member");
+      instance_.uses_listed_values[record] = std::any_of(
+          test_.domains.begin(), test_.domains.end(),
+          [&](const Test::Domain& domain) { return contains_type(program_, type, domain.type); });
+      if (byzantine_records(instance_, record, {})) continue;
+      refuse_values(type, program_.records[record].span, "a statement of a Byzantine member");
     }
   }
 
@@ -208,6 +216,12 @@ class Preparation {
 };
 
 }  // namespace
+
+PrincipalSet Instance::everybody() const {
+  PrincipalSet all;
+  for (std::uint32_t i = 0; i < members_count(); ++i) all.insert(PrincipalId{i});
+  return all;
+}
 
 std::optional<Instance> make_instance(const Program& program, const Test& test,
                                       Diagnostics& diagnostics) {

@@ -9,27 +9,38 @@
 #include <vector>
 
 #include "apps/lang/mommie/evaluate.h"
+#include "apps/lang/mommie/model_shape.h"
 #include "core/base/principal_set.h"
 
 namespace parley::mommie::check {
 
+/// The members that fail in one behaviour. They are chosen in its initial state.
+struct Failures {
+  PrincipalSet byzantine{};
+  PrincipalSet stopping{};  ///< These follow the program, and stop for ever at some point.
+};
+
 struct Instance {
   const Program* program = nullptr;
   const Test* test = nullptr;
+  ModelShape shape;
   std::vector<Value> constants{};
+  std::vector<Value::List> listed{};                ///< The values of each of the TEST's domains.
   std::vector<std::vector<std::uint32_t>> roles{};  ///< By member: those that it plays.
   // How often each member may see an event, by role and event.
   std::vector<std::vector<std::int64_t>> inputs{};
   std::vector<std::vector<std::int64_t>> timeouts{};
-  std::int64_t crashes = 0;             ///< Of all members together.
-  std::vector<PrincipalSet> faulty{};   ///< Each is Byzantine in one initial state.
-  std::vector<bool> watched{};          ///< By record: somebody can see that it is missing.
-  std::vector<bool> awaited{};          ///< By record: some role waits for it.
+  std::int64_t crashes = 0;        ///< Of all members together.
+  std::vector<Failures> faulty{};  ///< One for each initial state.
+  PrincipalSet may_lie{};          ///< Those that are Byzantine in some initial state.
+  /// By record: Byzantine members send it, and it contains a type whose values the TEST lists.
+  std::vector<bool> uses_listed_values{};
   std::vector<PrincipalSet> issuers{};  ///< By record: who could ever say it.
   /// What must hold: the program's properties, and one for each AUDIT.
   std::vector<Property> properties{};
 
   std::uint32_t members_count() const { return static_cast<std::uint32_t>(roles.size()); }
+  PrincipalSet everybody() const;
 };
 
 /// nullopt: the test cannot be checked, and a diagnostic says why. `program` and `test`
@@ -39,9 +50,5 @@ std::optional<Instance> make_instance(const Program& program, const Test& test,
 
 /// Each AUDIT as an INVARIANT. Of `instance` the members are known.
 std::vector<Property> audit_properties(const Instance& instance);
-
-/// Every value that inputs and Byzantine members take of a type, ascending. nullopt: the type
-/// has no end, or more than a model can hold, and the TEST names none.
-std::optional<Value::List> values_of(const Instance& instance, const Type& type);
 
 }  // namespace parley::mommie::check

@@ -20,7 +20,8 @@ void add(const Value& value, Fingerprint& sum) {
 
 }  // namespace
 
-Columns::Columns(const Program& program) {
+Columns::Columns(const Instance& instance) {
+  const Program& program = *instance.program;
   const auto take = [&](std::size_t columns) {
     const std::uint32_t first = count;
     count += static_cast<std::uint32_t>(columns);
@@ -39,6 +40,18 @@ Columns::Columns(const Program& program) {
   known = take(program.records.size());
   lives = take(1);
   faulty = take(1);
+  forgotten = take(program.records.size());
+  sites = take(instance.shape.sites.size());
+  revealed = take(1);
+}
+
+std::vector<std::string> MemberStates::names_of(Failure kind, const Test& test,
+                                                const std::vector<std::uint32_t>& state) const {
+  std::vector<std::string> names;
+  for (std::uint32_t member = 0; member < state.size(); ++member) {
+    if (failure(member, state[member]) == kind) names.push_back(test.principals[member]);
+  }
+  return names;
 }
 
 std::size_t ValueTable::Hash::operator()(const Value& value) const {

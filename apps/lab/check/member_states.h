@@ -10,6 +10,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "apps/lab/check/byzantine.h"
 #include "apps/lab/check/instance.h"
 #include "apps/lab/check/row_set.h"
 
@@ -31,11 +32,17 @@ struct Columns {
   std::uint32_t published = 0;  ///< One for each record: set of (record, verifiers).
   std::uint32_t known = 0;      ///< One for each record: set of (record, verifiers, issuer).
   std::uint32_t lives = 0;
-  std::uint32_t faulty = 0;
+  std::uint32_t faulty = 0;     ///< A Failure.
+  std::uint32_t forgotten = 0;  ///< One for each record: set of bounds (forgetting.h).
+  /// One for each PublishSite: set of (record, verifiers, captured values...).
+  std::uint32_t sites = 0;
+  std::uint32_t revealed = 0;  ///< The values that the member has revealed (byzantine.h).
   std::uint32_t count = 0;
 
-  explicit Columns(const Program& program);
+  explicit Columns(const Instance& instance);
 };
+
+enum class Failure : std::uint8_t { None, Byzantine, Stops };
 
 /// Numbers values: equal values, equal number. 0 is Value{}, and stands for an empty set too.
 class ValueTable {
@@ -57,13 +64,14 @@ class ValueTable {
 
 class MemberStates {
  public:
-  explicit MemberStates(const Instance& instance) : columns(*instance.program) {
+  explicit MemberStates(const Instance& instance) : columns(instance), byzantine(instance) {
     for (std::uint32_t i = 0; i < instance.members_count(); ++i) rows.emplace_back(columns.count);
   }
 
   const Columns columns;
   ValueTable values;
   std::vector<RowSet> rows;  ///< By member.
+  ByzantineStatements byzantine;
 
   std::uint32_t cell(std::uint32_t member, std::uint32_t state, std::uint32_t column) const {
     return rows[member][state][column];
@@ -71,6 +79,12 @@ class MemberStates {
   const Value& value(std::uint32_t member, std::uint32_t state, std::uint32_t column) const {
     return values[cell(member, state, column)];
   }
+  Failure failure(std::uint32_t member, std::uint32_t state) const {
+    return static_cast<Failure>(value(member, state, columns.faulty).number());
+  }
+  /// The names of the members that fail in this way. `state` has a state for each member.
+  std::vector<std::string> names_of(Failure kind, const Test& test,
+                                    const std::vector<std::uint32_t>& state) const;
 };
 
 }  // namespace parley::mommie::check

@@ -13,9 +13,10 @@ Promises::Verdict Promises::judge(const Property& property, bool has_all_ways) {
   bind(property, 0, slots, promises);
   Verdict worst = Verdict::Kept;
   for (Promise& promise : promises) {
-    const Verdict verdict = judge(promise, has_all_ways);
+    const Verdict verdict = judge(promise, graph_.ends, has_all_ways);
     if (verdict == Verdict::Broken) return verdict;
-    if (verdict == Verdict::Unclear) worst = verdict;
+    const Verdict at_cuts = judge(promise, graph_.cuts, has_all_ways);
+    worst = std::max({worst, verdict, at_cuts == Verdict::Broken ? Verdict::Cut : at_cuts});
   }
   return worst;
 }
@@ -69,29 +70,37 @@ bool Promises::holds(std::vector<Claim>& claims, std::uint32_t state) {
   });
 }
 
-Promises::Verdict Promises::judge(Promise& promise, bool has_all_ways) {
-  for (const std::uint32_t end : graph_.ends) {
+/// A cause that has no value counts as true, so that it cannot hide a violation.
+bool Promises::may_hold(std::vector<Claim>& claims, std::uint32_t state) {
+  return std::all_of(claims.begin(), claims.end(), [&](Claim& claim) {
+    return claims_.holds(claim, graph_.states[state]) != Truth::No;
+  });
+}
+
+Promises::Verdict Promises::judge(Promise& promise, const std::vector<std::uint32_t>& ends,
+                                  bool has_all_ways) {
+  for (const std::uint32_t end : ends) {
     if (holds(promise.consequence, end)) continue;
-    if (promise.cause_stays && !holds(promise.cause, end)) continue;
+    if (promise.cause_stays && !may_hold(promise.cause, end)) continue;
     if (promise.cause_stays && promise.consequence_stays) {
       way_ = {end};
       return Verdict::Broken;
     }
-    return has_all_ways ? follow(promise) : Verdict::Unclear;
+    return has_all_ways ? follow(promise, ends) : Verdict::Unclear;
   }
   return Verdict::Kept;
 }
 
 /// Goes on from wherever the promise is owed, until it is kept.
-Promises::Verdict Promises::follow(Promise& promise) {
+Promises::Verdict Promises::follow(Promise& promise, const std::vector<std::uint32_t>& ends) {
   constexpr std::uint32_t nowhere_yet = UINT32_MAX;
   std::vector<std::uint32_t> from(graph_.states.size(), nowhere_yet);  // Itself: owed from here on.
   std::vector<bool> is_end(graph_.states.size());
-  for (const std::uint32_t end : graph_.ends) is_end[end] = true;
+  for (const std::uint32_t end : ends) is_end[end] = true;
   for (bool again = true; again;) {
     again = false;
     for (std::uint32_t state = 0; state < graph_.states.size(); ++state) {
-      if (holds(promise.cause, state)) from[state] = state;
+      if (may_hold(promise.cause, state)) from[state] = state;
       if (from[state] == nowhere_yet || holds(promise.consequence, state)) continue;
       if (is_end[state]) {
         way_ = {state};
@@ -117,7 +126,8 @@ bool Promises::stays(const Expr& expression) const {
   };
   switch (expression.op) {
     case Op::Happened:
-      return true;
+      return std::all_of(expression.operands.begin(), expression.operands.end(),
+                         [&](const Expr& operand) { return claims_.never_changes(operand); });
     case Op::Published:
       return claims_.never_changes(expression.patterns.front());
     case Op::And:

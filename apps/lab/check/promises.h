@@ -17,6 +17,7 @@ namespace parley::mommie::check {
 struct StateGraph {
   RowSet& states;
   const std::vector<std::uint32_t>& ends;  ///< Where nothing has to happen any more.
+  const std::vector<std::uint32_t>& cuts;  ///< The states outside of a BOUND.
   /// Calls visit(state) for every successor; none of a state outside of a BOUND.
   std::function<void(std::uint32_t state, const std::function<void(std::uint32_t)>& visit)>
       for_each_next;
@@ -29,7 +30,8 @@ class Promises {
            const StateGraph& graph)
       : instance_(instance), members_(members), claims_(claims), graph_(graph) {}
 
-  enum class Verdict : std::uint8_t { Kept, Broken, Unclear };
+  /// Cut: no behaviour violates the property, but a BOUND ends one in which it is still pending.
+  enum class Verdict : std::uint8_t { Kept, Cut, Unclear, Broken };
   /// Unclear only if the way to a state matters, and not all ways are in the graph.
   Verdict judge(const Property& property, bool has_all_ways);
   /// Once Broken: a state from which on it was owed, and the states after it up to the end.
@@ -48,8 +50,10 @@ class Promises {
             std::vector<Promise>& promises);
   Value::List values_of(const Property& property, const Binding& binding) const;
   bool holds(std::vector<Claim>& claims, std::uint32_t state);
-  Verdict judge(Promise& promise, bool has_all_ways);
-  Verdict follow(Promise& promise);
+  bool may_hold(std::vector<Claim>& claims, std::uint32_t state);
+  /// Returns Broken if the promise is pending in one of `ends`.
+  Verdict judge(Promise& promise, const std::vector<std::uint32_t>& ends, bool has_all_ways);
+  Verdict follow(Promise& promise, const std::vector<std::uint32_t>& ends);
   bool stays(const Expr& expression) const;
 
   const Instance& instance_;

@@ -52,7 +52,7 @@ std::vector<Renaming> renamings_of(const Instance& instance) {
 
 Renamer::Renamer(const Instance& instance) : instance_(instance) {
   const Program& program = *instance.program;
-  const Columns places{program};
+  const Columns places{instance};
   columns_.resize(places.count);
   const auto arguments = [](const Signature& event) {
     std::vector<Shape> types;
@@ -80,7 +80,26 @@ Renamer::Renamer(const Instance& instance) : instance_(instance) {
     const Shape said{{.kind = TypeKind::Record, .index = record}};
     columns_[places.published + record] = tuple({said, everybody}, true);
     columns_[places.known + record] = tuple({said, everybody, {one_principal()}}, true);
+    std::vector<Shape> bound;
+    for (const std::uint32_t part : program.records[record].key) {
+      bound.push_back(
+          {part == nowhere ? one_principal() : program.records[record].fields[part].type});
+    }
+    bound.push_back({{.kind = TypeKind::Bool}});
+    columns_[places.forgotten + record] = tuple(std::move(bound), true);
   }
+  for (std::uint32_t i = 0; i < instance.shape.sites.size(); ++i) {
+    const PublishSite& site = instance.shape.sites[i];
+    std::vector<Shape> parts{{{.kind = TypeKind::Record, .index = site.statement->index}},
+                             everybody};
+    for (const Expr& captured : site.captured) parts.push_back({captured.type});
+    columns_[places.sites + i] = tuple(std::move(parts), true);
+  }
+  std::vector<Shape> options;
+  for (const Test::Domain& domain : instance.test->domains) {
+    options.push_back({{.kind = TypeKind::Option, .arguments = {domain.type}}});
+  }
+  columns_[places.revealed] = tuple(std::move(options), true);
 }
 
 /// As Trigger::identity makes it.

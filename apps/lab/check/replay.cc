@@ -34,12 +34,10 @@ class Replay {
   /// All initial states with these Byzantine members.
   void begin() {
     for (const std::vector<std::uint32_t>& state : behaviour_.beginnings()) {
-      std::vector<std::string> faulty;
-      for (std::uint32_t member = 0; member < state.size(); ++member) {
-        if (!members_.value(member, state[member], members_.columns.faulty).truth()) continue;
-        faulty.push_back(instance_.test->principals[member]);
+      if (members_.names_of(Failure::Byzantine, *instance_.test, state) == recording_.faulty &&
+          members_.names_of(Failure::Stops, *instance_.test, state) == recording_.stopped) {
+        now_.push_back(reach(state));
       }
-      if (faulty == recording_.faulty) now_.push_back(reach(state));
     }
   }
 
@@ -100,7 +98,8 @@ class Replay {
       steps_.for_each(states_[state], [&](StepNumber step) { fair |= steps_[step].is_fair; });
       if (!fair) ends.push_back(state);
     }
-    const StateGraph graph{states_, ends, [&](std::uint32_t state, const auto& visit) {
+    const std::vector<std::uint32_t> no_cuts;
+    const StateGraph graph{states_, ends, no_cuts, [&](std::uint32_t state, const auto& visit) {
                              for (const std::uint32_t next : next_[state]) visit(next);
                            }};
     Promises promises{instance_, members_, claims_, graph};
@@ -131,8 +130,10 @@ std::string_view next_line(std::string_view& text) {
 }  // namespace
 
 Recording recording_of(const Instance& instance, const Violation& violation, std::string program) {
-  Recording recording{
-      .program = std::move(program), .test = instance.test->name, .faulty = violation.faulty};
+  Recording recording{.program = std::move(program),
+                      .test = instance.test->name,
+                      .faulty = violation.faulty,
+                      .stopped = violation.stopped};
   if (violation.property != nullptr) recording.violates = violation.property->name;
   for (const StoryStep& step : violation.story) recording.steps.push_back(step.line());
   return recording;
@@ -145,6 +146,7 @@ std::string as_text(const Recording& recording) {
   text += "program " + recording.program + "\ntest " + recording.test + '\n';
   if (!recording.violates.empty()) text += "violates " + recording.violates + '\n';
   for (const std::string& name : recording.faulty) text += "faulty " + name + '\n';
+  for (const std::string& name : recording.stopped) text += "stops " + name + '\n';
   for (const std::string& step : recording.steps) text += "step " + step + '\n';
   return text;
 }
@@ -165,12 +167,14 @@ Result<Recording> read_recording(std::string_view text) {
       recording.violates = std::move(rest);
     } else if (word == "faulty") {
       recording.faulty.push_back(std::move(rest));
+    } else if (word == "stops") {
+      recording.stopped.push_back(std::move(rest));
     } else if (word == "step") {
       recording.steps.push_back(std::move(rest));
     } else {
       return Error{ErrorCode::BadSource,
                    "line " + std::to_string(number) +
-                       ": expected program, test, violates, faulty or step, found '" +
+                       ": expected program, test, violates, faulty, stops or step, found '" +
                        std::string{word} + "'"};
     }
   }

@@ -18,6 +18,7 @@ struct Recording {
   std::string test{};
   std::string violates{};  ///< A property; empty: the last step has no value.
   std::vector<std::string> faulty{};
+  std::vector<std::string> stopped{};
   std::vector<std::string> steps{};  ///< As StoryStep::line.
 };
 

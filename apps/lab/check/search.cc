@@ -58,6 +58,10 @@ class Search {
     count();
     if (report_.complete()) find_idle();
     if (report_.complete()) judge_promises();
+    for (const std::uint32_t record : members_.byzantine.incomplete()) {
+      report_.byzantine_incomplete.push_back(instance_.program->records[record].name);
+    }
+    if (!report_.byzantine_incomplete.empty()) report_.limits_hit.push_back("Byzantine values");
     for (const Watched& watched : watched_) {
       if (watched.property->kind == PropertyKind::Sometimes && !watched.settled) {
         report_.never_happened.push_back(watched.property);
@@ -373,12 +377,19 @@ void Search::judge_promises() {
       successor_[step.member] = before;
     });
   };
-  const StateGraph graph{states_, ends_, for_each_next};
+  std::vector<std::uint32_t> cuts;
+  for (std::uint32_t state = 0; state < beyond_.size(); ++state) {
+    if (beyond_[state]) cuts.push_back(state);
+  }
+  const StateGraph graph{states_, ends_, cuts, for_each_next};
   Promises promises{instance_, members_, claims_, graph};
   for (const Property& property : instance_.properties) {
     if (property.kind != PropertyKind::LeadsTo || blame_) continue;
     switch (promises.judge(property, orbits_.trivial() && report_.reduced == 0)) {
       case Promises::Verdict::Kept:
+        break;
+      case Promises::Verdict::Cut:
+        report_.cut_by_bound.push_back(&property);
         break;
       case Promises::Verdict::Unclear:
         needs_all_ways_ = true;
@@ -431,10 +442,8 @@ void Search::tell_violation() {
     successor_ = first;
     if (is_in_orbit(way.front(), first)) break;
   }
-  for (std::uint32_t member = 0; member < states_.width(); ++member) {
-    if (!members_.value(member, successor_[member], members_.columns.faulty).truth()) continue;
-    violation.faulty.push_back(instance_.test->principals[member]);
-  }
+  violation.faulty = members_.names_of(Failure::Byzantine, *instance_.test, successor_);
+  violation.stopped = members_.names_of(Failure::Stops, *instance_.test, successor_);
   for (std::size_t i = 1; i < way.size(); ++i) {
     PARLEY_ASSERT(tell_step(way[i], narrator, violation.story));
   }

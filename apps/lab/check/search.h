@@ -46,6 +46,7 @@ struct Violation {
   const Property* property = nullptr;  ///< Null: a step is at fault.
   SourceSpan undefined_at{};           ///< What had no value.
   std::vector<std::string> faulty{};   ///< Who does not follow the program.
+  std::vector<std::string> stopped{};  ///< Who stops for ever after its last step.
   std::vector<StoryStep> story{};      ///< From an initial state.
 };
 
@@ -78,6 +79,12 @@ struct Report {
   /// Transitions that no state made possible. What holds may hold because of that.
   std::vector<std::string> never_fired{};
   std::vector<const Property*> never_happened{};  ///< SOMETIMES
+  /// LEADSTO properties that are undecided, because a BOUND ends a behaviour while they are
+  /// pending.
+  std::vector<const Property*> cut_by_bound{};
+  /// Record types of which Byzantine members could send more statements than were tried. If there
+  /// is one, `limits_hit` is not empty.
+  std::vector<std::string> byzantine_incomplete{};
   std::optional<Violation> violation{};
 
   bool complete() const { return limits_hit.empty() && !violation; }

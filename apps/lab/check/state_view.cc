@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "apps/lab/check/values_of.h"
+
 namespace parley::mommie::check {
 namespace {
 
@@ -38,11 +40,29 @@ void StateView::note(std::uint32_t member, std::uint32_t column, std::uint32_t m
   reads_.push_back({cell, states_.cell(member, state_[member], column), matters});
 }
 
+bool StateView::is_byzantine(std::uint32_t member) const {
+  return instance_.may_lie.contains(PrincipalId{member}) &&
+         static_cast<Failure>(read(member, states_.columns.faulty).number()) == Failure::Byzantine;
+}
+
+const Value& StateView::statements_of(std::uint32_t issuer, std::uint32_t record) const {
+  if (!instance_.shape.awaited[record] || !is_byzantine(issuer)) {
+    return read(issuer, states_.columns.published + record);
+  }
+  Value revealed;
+  if (instance_.uses_listed_values[record]) {
+    for (std::uint32_t member = 0; member < instance_.members_count(); ++member) {
+      if (member != issuer) revealed = set_union(revealed, read(member, states_.columns.revealed));
+    }
+  }
+  return states_.byzantine.of(record, revealed);
+}
+
 std::vector<Said> StateView::published(std::uint32_t record, const PrincipalSet& issuers,
                                        const PrincipalSet& verifiers) const {
   Merged merged;
   (issuers & instance_.issuers[record]).for_each([&](PrincipalId issuer) {
-    for (const Value& statement : read(issuer.value, states_.columns.published + record).list()) {
+    for (const Value& statement : statements_of(issuer.value, record).list()) {
       if (!statement.list()[1].as_principals().includes(verifiers)) continue;
       merged.add(statement.list()[0], issuer);
     }
@@ -75,9 +95,7 @@ PrincipalSet StateView::faulty_among(const PrincipalSet& members) const {
 }
 
 PrincipalSet StateView::faulty() const {
-  PrincipalSet everybody;
-  for (std::uint32_t i = 0; i < instance_.members_count(); ++i) everybody.insert(PrincipalId{i});
-  return faulty_among(everybody);
+  return faulty_among(instance_.everybody());
 }
 
 Value StateView::external(std::uint32_t role, std::uint32_t function,
@@ -98,7 +116,7 @@ std::uint64_t StateView::choose(std::uint64_t /*bound*/) {
 
 std::vector<Said> MemberView::said_for(const Pattern& pattern, Evaluator& evaluator) const {
   const PrincipalSet issuers = evaluator.evaluate(pattern.issuers).as_principals();
-  if (!instance_.watched[pattern.record]) {
+  if (!instance_.shape.watched[pattern.record]) {
     return published(pattern.record, issuers, PrincipalSet{PrincipalId{me_}});
   }
   Merged merged;
@@ -121,7 +139,7 @@ std::vector<Said> MemberView::fitting(const Pattern& pattern, Evaluator& evaluat
     merged.add(record, who);
     return true;
   };
-  if (instance_.watched[pattern.record]) {
+  if (instance_.shape.watched[pattern.record]) {
     const std::uint32_t column = states_.columns.known + pattern.record;
     for (const Value& statement : states_.value(me_, state_[me_], column).list()) {
       const PrincipalId who = statement.list()[2].as_principal();
@@ -130,6 +148,12 @@ std::vector<Said> MemberView::fitting(const Pattern& pattern, Evaluator& evaluat
   } else {
     const std::uint32_t column = states_.columns.published + pattern.record;
     (issuers & instance_.issuers[pattern.record]).for_each([&](PrincipalId who) {
+      if (is_byzantine(who.value)) {
+        for (const Value& statement : statements_of(who.value, pattern.record).list()) {
+          take(statement.list()[0], who);
+        }
+        return;
+      }
       Value::List fitting;
       for (const Value& statement : states_.value(who.value, state_[who.value], column).list()) {
         if (!statement.list()[1].as_principals().contains(PrincipalId{me_})) continue;
@@ -145,6 +169,18 @@ std::uint64_t MemberView::choose(std::uint64_t bound) {
   if (chosen_ == choices_.size()) choices_.push_back({0, bound});
   PARLEY_ASSERT(choices_[chosen_].bound == bound);
   return choices_[chosen_++].taken;
+}
+
+Value MemberView::external(std::uint32_t role, std::uint32_t function,
+                           const Value::List& arguments) {
+  const Signature& signature = instance_.program->roles[role].functions[function];
+  if (signature.result.kind == TypeKind::Bytes) {
+    return StateView::external(role, function, arguments);
+  }
+  Value::List results = *values_of(instance_, signature.result, {.least_if_unlisted = true});
+  if (results.empty()) results.push_back(least_value(*instance_.program, signature.result));
+  calls_.push_back({&signature, arguments, results[choose(results.size())]});
+  return calls_.back().result;
 }
 
 bool MemberView::next_choices() {

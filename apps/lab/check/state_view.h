@@ -32,8 +32,14 @@ class StateView : public World {
   }
   std::span<const CellRead> reads() const { return reads_; }
 
-  /// Those of them who do not follow the program.
+  /// Those of them who do not follow the program, or who stop for ever.
   PrincipalSet faulty_among(const PrincipalSet& members) const;
+  /// What that member published of the record: a set of (record, verifiers). For a Byzantine
+  /// member, these are all the statements that it can send in this state.
+  const Value& statements_of(std::uint32_t issuer, std::uint32_t record) const;
+  /// Whatever these members published of the record, for all of `verifiers`.
+  std::vector<Said> published(std::uint32_t record, const PrincipalSet& issuers,
+                              const PrincipalSet& verifiers) const;
 
   // World
   std::vector<Said> said(std::uint32_t record) const override;
@@ -46,9 +52,7 @@ class StateView : public World {
  protected:
   /// What stands in the cell, which is noted.
   const Value& read(std::uint32_t member, std::uint32_t column) const;
-  /// Whatever these members published of the record, for all of `verifiers`.
-  std::vector<Said> published(std::uint32_t record, const PrincipalSet& issuers,
-                              const PrincipalSet& verifiers) const;
+  bool is_byzantine(std::uint32_t member) const;
 
   /// Effect: notes that only so much of what stands in the cell matters.
   void note(std::uint32_t member, std::uint32_t column, std::uint32_t matters) const;
@@ -62,6 +66,12 @@ class StateView : public World {
   mutable std::vector<CellRead> reads_;
 };
 
+struct ExternalCall {
+  const Signature* function = nullptr;
+  Value::List arguments{};
+  Value result{};
+};
+
 /// What one member can see.
 class MemberView : public StateView {
  public:
@@ -72,16 +82,23 @@ class MemberView : public StateView {
   std::vector<Said> fitting(const Pattern& pattern, Evaluator& evaluator,
                             std::optional<std::uint32_t> issuer);
 
-  /// What that member published of the record: a set of (record, verifiers).
-  const Value& statements_of(std::uint32_t issuer, std::uint32_t record) const {
-    return read(issuer, states_.columns.published + record);
+  PrincipalId me() const { return PrincipalId{me_}; }
+  const Value& forget_bounds(std::uint32_t record) const {
+    return read(me_, states_.columns.forgotten + record);
+  }
+  const Value& publications_of(std::uint32_t issuer, std::uint32_t site) const {
+    return read(issuer, states_.columns.sites + site);
   }
 
   std::vector<Said> said_for(const Pattern& pattern, Evaluator& evaluator) const override;
   std::uint64_t choose(std::uint64_t bound) override;
+  /// Chooses the result, unless it is a digest.
+  Value external(std::uint32_t role, std::uint32_t function, const Value::List& arguments) override;
 
   /// Effect: the next body takes the next combination of choices. False: it has taken all.
   bool next_choices();
+  /// The results that were chosen since the last call.
+  std::vector<ExternalCall> take_calls() { return std::exchange(calls_, {}); }
 
  private:
   struct Choice {
@@ -90,6 +107,7 @@ class MemberView : public StateView {
   };
   std::vector<Choice> choices_;
   std::size_t chosen_ = 0;
+  std::vector<ExternalCall> calls_;
 };
 
 /// What a property sees: everything.

@@ -58,10 +58,18 @@ void StepTable::open(StateRow state, std::uint32_t member) {
 
 std::uint64_t StepTable::sources_of(const Act& act) const {
   if (act.kind == ActKind::Crash) return 0;
-  if (act.kind == ActKind::Deliver) return member_bit(*act.issuer);
+  // Any member can reveal a value to a Byzantine issuer, or end a publication that has an UNTIL.
+  const auto depends_on_all = [&](std::uint32_t record) {
+    return instance_.uses_listed_values[record] || instance_.shape.has_sites(record);
+  };
+  constexpr std::uint64_t all = ~std::uint64_t{0};
+  if (act.kind == ActKind::Deliver) {
+    return depends_on_all(act.record) ? all : member_bit(*act.issuer);
+  }
   std::uint64_t bits = 0;
   for (const Pattern& clause : behaviour_.transition(act).clauses) {
-    if (instance_.watched[clause.record]) continue;  // It waits for deliveries.
+    if (instance_.shape.watched[clause.record]) continue;  // It waits for deliveries.
+    if (depends_on_all(clause.record)) return all;
     instance_.issuers[clause.record].for_each(
         [&](PrincipalId issuer) { bits |= member_bit(issuer.value); });
   }

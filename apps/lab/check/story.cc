@@ -82,6 +82,10 @@ StoryStep Narrator::tell(std::uint32_t member, std::uint32_t before, const Act& 
         const Pattern& clause = transition.clauses[i];
         step.heard.push_back(heard(&clause, clause.record, outcome.matched[i]));
       }
+      for (const ExternalCall& call : outcome.calls) {
+        step.calls.push_back(call_text(*call.function, call.arguments) + ", which returns " +
+                             text(call.function->result, call.result));
+      }
       break;
     }
   }
@@ -125,6 +129,10 @@ void Narrator::tell_changes(std::uint32_t member, std::uint32_t before_state,
       step.said.push_back({.text = record_text(record, statement.list()[0]),
                            .issuers = {step.member},
                            .others = names(statement.list()[1].as_principals())});
+    });
+    for_each_new(after, before, states_.columns.known + record, [&](const Value& statement) {
+      step.changes.push_back("no longer knows " + record_text(record, statement.list()[0]) +
+                             " from " + names(statement.list()[2].as_principals()).front());
     });
   }
 }

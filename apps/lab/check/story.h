@@ -25,6 +25,7 @@ struct StoryStep {
   std::string title;
   SourceSpan span{};
   std::vector<StoryStatement> heard{};
+  std::vector<std::string> calls{};    ///< EXTERNAL functions, with the results that were chosen.
   std::vector<std::string> changes{};  ///< `promised: 0 -> 1`
   std::vector<StoryStatement> said{};
   std::vector<std::string> outputs{};

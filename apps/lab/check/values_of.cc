@@ -1,25 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <algorithm>
+#include "apps/lab/check/values_of.h"
 
-#include "apps/lab/check/instance.h"
+#include <algorithm>
+#include <cmath>
 
 namespace parley::mommie::check {
 namespace {
 
-constexpr std::size_t values_max = std::size_t{1} << 16;
-
 /// What the TEST says of the type, or of one that differs in its range only.
-std::optional<Value::List> named_by_test(const Instance& instance, const Type& type) {
-  for (const Test::Domain& domain : instance.test->domains) {
-    if (domain.type != type) continue;
-    const bool same_range = domain.type.low == type.low && domain.type.high == type.high;
-    if (type.kind == TypeKind::Int && !type.is_endless() && !same_range) continue;
-    Evaluator evaluator{*instance.program, instance.constants};
-    Value::List values = evaluator.evaluate_alone(domain.values).list();
-    std::erase_if(values, [&](const Value& value) { return clamped(type, value).has_value(); });
-    return values;
+std::optional<Value::List> named_by_test(const Instance& instance, const Type& type,
+                                         const ValueOptions& options) {
+  const Test::Domain* domain = listed_domain(*instance.test, type);
+  if (domain == nullptr) return std::nullopt;
+  const auto number = static_cast<std::size_t>(domain - instance.test->domains.data());
+  Value::List values = instance.listed[number];
+  if (number < options.extra.size()) {
+    values.insert(values.end(), options.extra[number].begin(), options.extra[number].end());
+    values = Value::set(std::move(values)).list();
   }
-  return std::nullopt;
+  std::erase_if(values, [&](const Value& value) { return clamped(type, value).has_value(); });
+  return values;
 }
 
 Value::List numbers(std::int64_t count) {
@@ -28,53 +28,38 @@ Value::List numbers(std::int64_t count) {
   return list;
 }
 
-/// Every way to take one value of each list, the first list's changing slowest.
-std::optional<Value::List> combinations(const std::vector<Value::List>& lists) {
-  std::vector<Value::List> rows(1);
-  for (const Value::List& list : lists) {
-    if (rows.size() * list.size() > values_max) return std::nullopt;
-    std::vector<Value::List> longer;
-    for (const Value::List& row : rows) {
-      for (const Value& value : list) {
-        longer.push_back(row);
-        longer.back().push_back(value);
-      }
+std::optional<Value::List> subsets(const Value::List& members, const ValueOptions& options) {
+  Value::List result{Value{Value::List{}}};
+  for (const Value& member : members) {
+    for (std::size_t i = 0, before = result.size(); i < before; ++i) {
+      if (result[i].list().size() >= options.set_size_max) continue;
+      if (result.size() == options.count_max) return std::nullopt;
+      Value::List larger = result[i].list();
+      larger.push_back(member);
+      result.emplace_back(std::move(larger));
     }
-    rows = std::move(longer);
-  }
-  Value::List result;
-  for (Value::List& row : rows) result.emplace_back(std::move(row));
-  return result;
-}
-
-std::optional<Value::List> subsets(const Value::List& members) {
-  if (members.size() > 16) return std::nullopt;
-  Value::List result;
-  for (std::uint32_t bits = 0; bits < std::uint32_t{1} << members.size(); ++bits) {
-    Value::List subset;
-    for (std::size_t i = 0; i < members.size(); ++i) {
-      if ((bits >> i & 1) != 0) subset.push_back(members[i]);
-    }
-    result.emplace_back(std::move(subset));
   }
   std::sort(result.begin(), result.end());
   return result;
 }
 
-std::optional<Value::List> records(const Instance& instance, const Record& record) {
+std::optional<Value::List> records(const Instance& instance, const Record& record,
+                                   const ValueOptions& options) {
   std::vector<Value::List> fields;
   for (const Slot& field : record.fields) {
-    std::optional<Value::List> values = values_of(instance, field.type);
+    std::optional<Value::List> values = values_of(instance, field.type, options);
     if (!values) return std::nullopt;
     fields.push_back(*std::move(values));
   }
-  return combinations(fields);
+  return combinations(fields, options.count_max);
 }
 
-}  // namespace
+double range_size(const Type& type) {
+  return static_cast<double>(type.high) - static_cast<double>(type.low) + 1;
+}
 
-std::optional<Value::List> values_of(const Instance& instance, const Type& type) {
-  if (std::optional<Value::List> named = named_by_test(instance, type)) return named;
+std::optional<Value::List> default_values(const Instance& instance, const Type& type,
+                                          const ValueOptions& options) {
   switch (type.kind) {
     case TypeKind::Bool:
       return numbers(2);
@@ -90,27 +75,105 @@ std::optional<Value::List> values_of(const Instance& instance, const Type& type)
       return numbers(static_cast<std::int64_t>(members.size()));
     }
     case TypeKind::Int: {
-      constexpr auto count_max = static_cast<std::int64_t>(values_max);
-      if (type.low < -count_max || type.high > count_max) return std::nullopt;
+      if (type.is_endless() || range_size(type) > 2 * values_max + 1) return std::nullopt;
       Value::List range;
       for (std::int64_t number = type.low; number <= type.high; ++number)
         range.emplace_back(number);
       return range;
     }
     case TypeKind::Record:
-      return records(instance, instance.program->records[type.index]);
+      return records(instance, instance.program->records[type.index], options);
     case TypeKind::Set:
     case TypeKind::Option: {
-      const std::optional<Value::List> members = values_of(instance, type.arguments.front());
+      const auto members = values_of(instance, type.arguments.front(), options);
       if (!members) return std::nullopt;
-      if (type.kind == TypeKind::Set) return subsets(*members);
-      Value::List options{Value{Value::List{}}};
-      for (const Value& member : *members) options.emplace_back(Value::List{member});
-      return options;
+      if (type.kind == TypeKind::Set) return subsets(*members, options);
+      Value::List all{Value{Value::List{}}};
+      for (const Value& member : *members) all.emplace_back(Value::List{member});
+      return all;
     }
     default:
       return std::nullopt;
   }
+}
+
+double count_of(const Instance& instance, const Type& type) {
+  if (const auto named = named_by_test(instance, type, {})) {
+    return static_cast<double>(named->size());
+  }
+  switch (type.kind) {
+    case TypeKind::Int:
+      return range_size(type);
+    case TypeKind::Record: {
+      double product = 1;
+      for (const Slot& field : instance.program->records[type.index].fields) {
+        product *= count_of(instance, field.type);
+      }
+      return product;
+    }
+    case TypeKind::Set:
+      return std::exp2(count_of(instance, type.arguments.front()));
+    case TypeKind::Option:
+      return 1 + count_of(instance, type.arguments.front());
+    default:
+      return static_cast<double>(default_values(instance, type, {})->size());
+  }
+}
+
+}  // namespace
+
+std::optional<Value::List> combinations(const std::vector<Value::List>& lists,
+                                        std::size_t count_max) {
+  std::vector<Value::List> rows(1);
+  for (const Value::List& list : lists) {
+    if (rows.size() * list.size() > count_max) return std::nullopt;
+    std::vector<Value::List> longer;
+    for (const Value::List& row : rows) {
+      for (const Value& value : list) {
+        longer.push_back(row);
+        longer.back().push_back(value);
+      }
+    }
+    rows = std::move(longer);
+  }
+  Value::List result;
+  for (Value::List& row : rows) result.emplace_back(std::move(row));
+  return result;
+}
+
+std::optional<Value::List> values_of(const Instance& instance, const Type& type,
+                                     const ValueOptions& options) {
+  if (std::optional<Value::List> named = named_by_test(instance, type, options)) return named;
+  std::optional<Value::List> values = default_values(instance, type, options);
+  if (values || !options.least_if_unlisted) return values;
+  return Value::List{least_value(*instance.program, type)};
+}
+
+const Type* unlisted_part(const Instance& instance, const Type& type) {
+  if (listed_domain(*instance.test, type) != nullptr) return nullptr;
+  switch (type.kind) {
+    case TypeKind::Bool:
+    case TypeKind::Principal:
+    case TypeKind::Enum:
+      return nullptr;
+    case TypeKind::Int:
+      return type.is_endless() ? &type : nullptr;
+    case TypeKind::Record:
+      for (const Slot& field : instance.program->records[type.index].fields) {
+        if (const Type* part = unlisted_part(instance, field.type)) return part;
+      }
+      return nullptr;
+    case TypeKind::Set:
+    case TypeKind::Option:
+      return unlisted_part(instance, type.arguments.front());
+    default:
+      return &type;
+  }
+}
+
+std::string count_text(const Instance& instance, const Type& type) {
+  const double count = count_of(instance, type);
+  return count < 1e15 ? std::to_string(static_cast<std::uint64_t>(count)) : "more than 10^15";
 }
 
 }  // namespace parley::mommie::check

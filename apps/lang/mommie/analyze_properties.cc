@@ -125,6 +125,7 @@ void Analyzer::tests() {
 }
 
 void Analyzer::test_line(const syntax::TestLine& line, Test& test, Scope& scope) {
+  test.mentions_loss |= line.word == "LOSS";
   if (line.values.empty()) return;  // LOSS, which is always possible, or a fault.
   if (line.word == "=") return test_value(line, test, scope);
   if (line.word == "INPUT" || line.word == "TIMEOUT") return test_event(line, test, scope);
@@ -143,9 +144,10 @@ void Analyzer::test_line(const syntax::TestLine& line, Test& test, Scope& scope)
     test.crashes = std::move(count);
     return;
   }
-  test.byzantine = std::move(count);
+  const bool stops = line.word == "STOP";
+  (stops ? test.stops : test.byzantine) = std::move(count);
   if (line.values.size() > 1) {
-    test.byzantine_among =
+    (stops ? test.stops_among : test.byzantine_among) =
         typed(line.values[1], scope, set_of(principal()), "the nodes that may be faulty");
   }
 }

@@ -330,6 +330,9 @@ struct Test {
   std::optional<Expr> crashes{};  ///< Of all together.
   std::optional<Expr> byzantine{};
   std::optional<Expr> byzantine_among{};
+  std::optional<Expr> stops{};  ///< How many members may stop for ever.
+  std::optional<Expr> stops_among{};
+  bool mentions_loss = false;
   std::vector<Expr> symmetric{};  ///< Sets of principals, or of values, that are alike.
   std::vector<Expr> bounds{};     ///< States beyond are not explored further.
   Frame frame{};

@@ -181,18 +181,18 @@ TestLine Parser::test_line() {
   const SourceSpan begin = peek().span;
   TestLine line;
   if (!peek(1).is("=")) {
-    capitalize({"INPUT", "TIMEOUT", "CRASH", "BYZANTINE", "SYMMETRIC", "BOUND", "LOSS"});
+    capitalize({"INPUT", "TIMEOUT", "CRASH", "STOP", "BYZANTINE", "SYMMETRIC", "BOUND", "LOSS"});
   }
   if (at_any({"INPUT", "TIMEOUT"})) {
     line.word = take().text;
     line.name = name("the name of an input or a timer");
     expect("<=", "before the limit per principal");
     line.values.push_back(expression());
-  } else if (at_any({"CRASH", "BYZANTINE"})) {
+  } else if (at_any({"CRASH", "STOP", "BYZANTINE"})) {
     line.word = take().text;
     expect("<=", "before the limit");
     line.values.push_back(binary(4));
-    if (line.word == "BYZANTINE" && accept("IN")) line.values.push_back(expression());
+    if (line.word != "CRASH" && accept("IN")) line.values.push_back(expression());
   } else if (at_any({"SYMMETRIC", "BOUND"})) {
     line.word = take().text;
     line.values.push_back(expression());
@@ -200,7 +200,8 @@ TestLine Parser::test_line() {
     line.word = "LOSS";
   } else {
     line.word = "=";
-    line.name = name("a constant, a type, INPUT, TIMEOUT, CRASH, BYZANTINE, SYMMETRIC or BOUND");
+    line.name =
+        name("a constant, a type, INPUT, TIMEOUT, CRASH, STOP, BYZANTINE, SYMMETRIC or BOUND");
     if (at("<=")) {
       fault("'=' before the value",
             "to limit how often an input occurs, write INPUT " + line.name.text + " <= 1");

@@ -8,6 +8,7 @@
 #include <fstream>
 #include <memory>
 
+#include "apps/lab/check/assumptions.h"
 #include "apps/lab/check/bounds_text.h"
 #include "apps/lab/check/replay.h"
 #include "apps/lang/mommie/compile.h"
@@ -39,7 +40,8 @@ CheckReport run_test(const CheckRequest& request, const Instance& instance) {
   }
   CheckReport report{.program = instance.program->name,
                      .test = instance.test->name,
-                     .bounds = bounds_text(instance)};
+                     .bounds = bounds_text(instance),
+                     .assumptions = assumptions_of(instance)};
   report.found = search(instance, options, [&](const Report& found) { return watch(found); });
   report.seconds = watch.seconds();
   watch.end();

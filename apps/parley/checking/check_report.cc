@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
+#include "apps/lab/check/values_of.h"
 #include "core/text/json_writer.h"
 
 namespace parley {
@@ -53,6 +54,7 @@ std::string step_text(std::size_t number, const StoryStep& step) {
   for (const StoryStatement& one : step.heard) {
     detail("because", fmt::format("{} published {}", fmt::join(one.issuers, ", "), one.text));
   }
+  for (const std::string& call : step.calls) detail("calls", call);
   for (const std::string& change : step.changes) detail("changes", change);
   for (const StoryStatement& one : step.said) {
     detail("sends", fmt::format("{} to {}", one.text, fmt::join(one.others, ", ")));
@@ -70,6 +72,10 @@ std::string story_text(const Violation& violation) {
   if (!violation.faulty.empty()) {
     text +=
         fmt::format("  Byzantine (may publish anything): {}\n", fmt::join(violation.faulty, ", "));
+  }
+  if (!violation.stopped.empty()) {
+    text += fmt::format("  stops for ever after its last step (a member of FAULTY): {}\n",
+                        fmt::join(violation.stopped, ", "));
   }
   const std::size_t steps = violation.story.size();
   text += fmt::format("shortest counterexample, {} step{}:\n", steps, steps == 1 ? "" : "s");
@@ -97,6 +103,7 @@ void write_violation(JsonWriter& out, const Violation& violation) {
   out.key("property");
   violation.property == nullptr ? out.null() : out.text(violation.property->name);
   out.key("faulty").texts(violation.faulty);
+  out.key("stopped").texts(violation.stopped);
   out.key("steps").begin_array();
   for (const StoryStep& step : violation.story) {
     out.begin_object();
@@ -105,6 +112,7 @@ void write_violation(JsonWriter& out, const Violation& violation) {
     out.key("line").number(step.span.begin.line);
     out.key("heard");
     write_statements(out, step.heard);
+    out.key("calls").texts(step.calls);
     out.key("changes").texts(step.changes);
     out.key("said");
     write_statements(out, step.said);
@@ -121,6 +129,7 @@ void write_report(JsonWriter& out, const CheckReport& report) {
   out.key("test").text(report.test);
   out.key("verdict").text(report.verdict());
   out.key("bounds").texts(report.bounds);
+  out.key("assumptions").texts(report.assumptions);
   out.key("states").number(found.states);
   out.key("states_without_symmetry").number(found.states_unreduced);
   out.key("states_reduced").number(found.reduced);
@@ -136,6 +145,9 @@ void write_report(JsonWriter& out, const CheckReport& report) {
   out.key("limits_hit").texts(found.limits_hit);
   out.key("never_happened").begin_array();
   for (const mommie::Property* property : found.never_happened) out.text(property->name);
+  out.end_array();
+  out.key("cut_by_bound").begin_array();
+  for (const mommie::Property* property : found.cut_by_bound) out.text(property->name);
   out.end_array();
   out.key("never_fired").texts(found.never_fired);
   out.key("actions").begin_array();
@@ -157,7 +169,8 @@ void write_report(JsonWriter& out, const CheckReport& report) {
 const char* CheckReport::verdict() const {
   if (found.violation) return "violated";
   if (!found.limits_hit.empty()) return "undecided";
-  return found.never_happened.empty() ? "holds" : "violated";
+  if (!found.never_happened.empty()) return "violated";
+  return found.cut_by_bound.empty() ? "holds" : "undecided";
 }
 
 std::string as_text(const CheckReport& report, bool counts) {
@@ -191,6 +204,16 @@ std::string as_text(const CheckReport& report, bool counts) {
     text += fmt::format("{}: {} never happens\n", found.complete() ? "violated" : "not seen",
                         property->name);
   }
+  for (const std::string& assumption : report.assumptions) {
+    text += fmt::format("  assumes that {}\n", assumption);
+  }
+  if (!found.byzantine_incomplete.empty()) {
+    text += fmt::format(
+        "undecided: Byzantine members can send too many different {} (more than {}), so only some "
+        "were tried; list fewer values, or name the type of a set with TYPE and list its values\n",
+        fmt::join(found.byzantine_incomplete, ", "), mommie::check::values_max);
+    if (found.limits_hit.size() == 1) return text;
+  }
   if (!found.complete()) {
     return text +
            fmt::format(
@@ -198,6 +221,11 @@ std::string as_text(const CheckReport& report, bool counts) {
                fmt::join(found.limits_hit, ", "), found.frontier);
   }
   if (!found.never_happened.empty()) return text;
+  for (const mommie::Property* property : found.cut_by_bound) {
+    text += fmt::format("undecided: {} is still pending where a BOUND ends a behaviour\n",
+                        property->name);
+  }
+  if (!found.cut_by_bound.empty()) return text;
   return text + "holds within these bounds\n";
 }
 

@@ -14,6 +14,7 @@ struct CheckReport {
   std::string program{};
   std::string test{};
   std::vector<std::string> bounds{};
+  std::vector<std::string> assumptions{};
   mommie::check::Report found{};
   double seconds = 0;
 

@@ -59,6 +59,8 @@ document.getElementById("title").textContent = `${data.test}: ${data.violation.m
 document.getElementById("bounds").textContent = "Within " + data.bounds.join(", ");
 document.getElementById("liars").textContent = liars.length === 0 ? ""
   : `${liars.join(", ")} may publish anything to any node (Byzantine; dashed arrows)`;
+for (const name of data.violation.stopped)
+  document.getElementById("liars").append(` ${name} stops for ever after its last step.`);
 const add = (parent, name, text, kind) => {
   const node = document.createElement(name);
   if (text !== undefined) node.textContent = text;
@@ -85,6 +87,7 @@ steps.forEach((step, index) => {
   for (const one of step.heard) {
     tell("because", `${one.issuers.join(", ")} published ${one.statement}`);
   }
+  for (const call of step.calls) tell("calls", call);
   for (const change of step.changes) tell("changes", change);
   for (const one of step.said) tell("sends", `${one.statement} to ${one.verifiers.join(", ")}`);
   for (const output of step.outputs) tell("outputs", output);

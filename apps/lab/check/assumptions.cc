@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/lab/check/assumptions.h"
+
+#include <algorithm>
+#include <set>
+
+#include "apps/lab/check/byzantine.h"
+#include "apps/lab/check/values_of.h"
+#include "apps/lang/mommie/analyze.h"
+#include "apps/lang/mommie/uses.h"
+#include "apps/lang/mommie/walk.h"
+
+namespace parley::mommie::check {
+namespace {
+
+using Sentences = std::vector<std::string>;
+
+/// The principals that an expression names, if it names the same ones in every state and member.
+std::optional<PrincipalSet> constant_principals(const Instance& instance, std::uint32_t role,
+                                                const Expr& expression) {
+  const Uses uses = UsesOf{*instance.program, role}(expression);
+  bool depends_on_member = false;
+  for_each_expression(expression, [&](const Expr& part) {
+    depends_on_member |= part.op == Op::Me || part.op == Op::External ||
+                         (part.op == Op::Definition && part.role != nowhere);
+  });
+  if (!uses.fixed() || !uses.slots.empty() || depends_on_member) return std::nullopt;
+  return Evaluator{*instance.program, instance.constants}
+      .evaluate_alone(expression)
+      .as_principals();
+}
+
+/// Whether the FORGET can drop some of the statements that form one match of the quorum pattern,
+/// while others can still arrive.
+bool splits_quorum(const Instance& instance, std::uint32_t role, const Statement& forget,
+                   const Pattern& quorum) {
+  if (quorum.record != forget.index || !quorum.merges()) return false;
+  const std::vector<std::uint32_t>& key = instance.program->records[forget.index].key;
+  if (std::ranges::find_first_of(key, quorum.any_fields) != key.end()) return true;
+  if (key.front() != nowhere) return false;
+  const auto forgotten = constant_principals(instance, role, forget.patterns.front().issuers);
+  const PrincipalSet counted =
+      constant_principals(instance, role, quorum.issuers).value_or(instance.everybody());
+  const PrincipalSet senders = counted & instance.issuers[forget.index];
+  return senders.size() > 1 && (!forgotten || !forgotten->includes(senders));
+}
+
+bool splits_a_quorum(const Instance& instance, std::uint32_t role, const Statement& forget) {
+  const Role& declared = instance.program->roles[role];
+  bool splits = false;
+  for_each_pattern(declared, [&](const Pattern& pattern) {
+    splits |= !pattern.any_fields.empty() && splits_quorum(instance, role, forget, pattern);
+  });
+  for (const Transition& transition : declared.transitions) {
+    for (const Pattern& clause : transition.clauses) {
+      splits |= splits_quorum(instance, role, forget, clause);
+    }
+  }
+  return splits;
+}
+
+void add_function_assumptions(const Instance& instance, Sentences& all) {
+  const Program& program = *instance.program;
+  std::set<const Signature*> called;
+  for (const Role& role : program.roles) {
+    for (const Transition& transition : role.transitions) {
+      for_each_expression(transition, [&](const Expr& part) {
+        if (part.op == Op::External) called.insert(&role.functions[part.index]);
+      });
+    }
+    for (const Signature& function : role.functions) {
+      if (!called.contains(&function)) continue;
+      const std::string name = "the EXTERNAL function '" + function.name + "' ";
+      if (function.result.kind == TypeKind::Bytes) {
+        all.push_back(name + "behaves like a collision-free hash of its arguments");
+      } else if (const Type* part = unlisted_part(instance, function.result)) {
+        all.push_back(name + "returns only the least value of " + type_text(program, *part) +
+                      "; list values of that type in the TEST to try others");
+      } else if (!values_of(instance, function.result)) {
+        all.push_back(name + "returns only some of its " + count_text(instance, function.result) +
+                      " possible results; list the values of its type in the TEST");
+      }
+    }
+  }
+}
+
+void add_byzantine_assumptions(const Instance& instance, Sentences& all) {
+  if (instance.may_lie.empty()) return;
+  const Program& program = *instance.program;
+  if (std::ranges::find(instance.uses_listed_values, true) != instance.uses_listed_values.end()) {
+    all.emplace_back(
+        "Byzantine members send only the TEST's values, digests of those, and values that correct "
+        "members have published");
+  }
+  for (std::uint32_t record = 0; record < program.records.size(); ++record) {
+    if (!instance.shape.awaited[record]) continue;
+    const Record& declared = program.records[record];
+    for (std::uint32_t i = 0; i < declared.fields.size(); ++i) {
+      if (!is_sampled(instance, record, i)) continue;
+      all.push_back("Byzantine members send only the empty and the full set in " + declared.name +
+                    '.' + declared.fields[i].name +
+                    ", because nothing reads the field and it has " + "too many values (" +
+                    count_text(instance, declared.fields[i].type) + ')');
+    }
+  }
+}
+
+}  // namespace
+
+Sentences forget_assumptions(const Instance& instance) {
+  Sentences all;
+  for (std::uint32_t role = 0; role < instance.program->roles.size(); ++role) {
+    for (const Transition& transition : instance.program->roles[role].transitions) {
+      for_each_statement(transition.body, [&](const Statement& statement) {
+        if (statement.kind != StatementKind::Forget) return;
+        const std::string place = "the FORGET on line " + std::to_string(statement.span.begin.line);
+        if (splits_a_quorum(instance, role, statement)) {
+          all.push_back(place + " never drops only a part of a quorum; if it does, a running " +
+                        "node may count the dropped statements or fire again for the quorum");
+        }
+        if (instance.crashes > 0 && !transition.durable &&
+            instance.shape.forgotten[statement.index]) {
+          all.push_back(place + " is undone by a crash, and its statements are delivered again; " +
+                        "a running node may restart with or without them, because " +
+                        transition.name + " writes nothing durable");
+        }
+      });
+    }
+  }
+  return all;
+}
+
+Sentences assumptions_of(const Instance& instance) {
+  Sentences all = forget_assumptions(instance);
+  add_function_assumptions(instance, all);
+  add_byzantine_assumptions(instance, all);
+  const bool may_stop = instance.test->stops.has_value();
+  if (instance.shape.has_leads_to && instance.crashes > 0 && !may_stop) {
+    all.emplace_back("a crashed member always restarts; STOP <= 1; also checks permanent failure");
+  }
+  if (instance.test->mentions_loss) {
+    all.emplace_back(
+        "lost messages are retransmitted, so LOSS adds no states: the model always allows "
+        "temporary loss, and STOP and UNTIL make loss permanent");
+  }
+  return all;
+}
+
+}  // namespace parley::mommie::check

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/lang/mommie/model_shape.h"
+
+#include <algorithm>
+#include <set>
+
+#include "apps/lang/mommie/uses.h"
+#include "apps/lang/mommie/walk.h"
+
+namespace parley::mommie {
+namespace {
+
+/// Calls visit(role, transition, statement) for every statement of every body.
+template <class Visit>
+void for_each_body_statement(const Program& program, const Visit& visit) {
+  for (std::uint32_t role = 0; role < program.roles.size(); ++role) {
+    for (const Transition& transition : program.roles[role].transitions) {
+      for_each_statement(transition.body,
+                         [&](const Statement& statement) { visit(role, transition, statement); });
+    }
+  }
+}
+
+/// Calls `visit` for every expression that can look at a statement.
+template <class Visit>
+void for_each_program_expression(const Program& program, const Visit& visit) {
+  for (const Definition& one : program.definitions) for_each_expression(one.value, visit);
+  for (const Role& role : program.roles) {
+    for (const Definition& one : role.definitions) for_each_expression(one.value, visit);
+    for (const Transition& transition : role.transitions) for_each_expression(transition, visit);
+  }
+  for (const Property& property : program.properties) {
+    for (const Expr& part : property.parts) for_each_expression(part, visit);
+  }
+  for (const Test& test : program.tests) {
+    for (const Expr& bound : test.bounds) for_each_expression(bound, visit);
+  }
+}
+
+void find_observed_records(const Program& program, ModelShape& shape) {
+  const auto observe = [&](const Pattern& pattern, bool absence) {
+    shape.awaited[pattern.record] = true;
+    if (absence) shape.watched[pattern.record] = true;
+  };
+  const auto observe_known = [&](const Expr& expression) {
+    for (const Pattern& pattern : expression.patterns) observe(pattern, true);
+  };
+  for (const Role& role : program.roles) {
+    for (const Definition& one : role.definitions) for_each_expression(one.value, observe_known);
+    for (const Transition& transition : role.transitions) {
+      for_each_expression(transition, observe_known);
+      for (const Unless& unless : transition.unless) observe(unless.pattern, true);
+      for (const Pattern& clause : transition.clauses) {
+        observe(clause, clause.merges() && clause.names_issuers);
+      }
+    }
+  }
+}
+
+PublishSite make_publish_site(const Program& program, std::uint32_t role,
+                              const Transition& transition, const Statement& statement) {
+  PublishSite site{.role = role, .statement = &statement, .frame = transition.frame};
+  if (statement.patterns.empty()) return site;
+  Pattern until = statement.patterns.front();
+  const UsesOf uses_of{program, role};
+  const auto capture = [&](Expr& part) {
+    site.captured.push_back(part);
+    site.frame.push_back({"captured", part.type});
+    part = {.op = Op::Local,
+            .type = part.type,
+            .span = part.span,
+            .index = static_cast<std::uint32_t>(site.frame.size() - 1)};
+  };
+  // The analyzer allows only these two parts to depend on the publisher's state (M0163, M0168).
+  if (until.form == IssuerForm::Principal) capture(until.issuers);
+  for (Expr& constraint : until.constraints) {
+    if (is_own(uses_of(constraint), until)) continue;
+    if (const auto own = own_operand(constraint, until, uses_of)) {
+      capture(constraint.operands[1 - *own]);
+    }
+  }
+  site.until = std::move(until);
+  return site;
+}
+
+void find_publish_sites(const Program& program, ModelShape& shape) {
+  std::set<std::uint32_t> limited;
+  for_each_body_statement(program, [&](std::uint32_t, const Transition&, const Statement& one) {
+    if (one.kind != StatementKind::Publish || one.patterns.empty()) return;
+    if (shape.awaited[one.index]) limited.insert(one.index);
+  });
+  for_each_body_statement(
+      program, [&](std::uint32_t role, const Transition& transition, const Statement& one) {
+        if (one.kind != StatementKind::Publish || !limited.contains(one.index)) return;
+        shape.sites.push_back(make_publish_site(program, role, transition, one));
+      });
+  for (const PublishSite& site : shape.sites) {
+    if (site.until) shape.awaited[site.until->record] = true;
+  }
+}
+
+/// Marks the fields that some expression reads, directly or by using the whole record.
+void mark_fields_in_expressions(const Program& program, ModelShape& shape) {
+  std::set<const Expr*> only_for_a_field;
+  for_each_program_expression(program, [&](const Expr& part) {
+    if (part.op == Op::Field && part.operands.front().type.kind == TypeKind::Record) {
+      const Expr& whole = part.operands.front();
+      shape.unread[whole.type.index][part.index] = false;
+      if (whole.op == Op::Local) only_for_a_field.insert(&whole);
+    }
+    if (part.op == Op::RecordOf || only_for_a_field.contains(&part)) return;
+    for (std::uint32_t record = 0; record < program.records.size(); ++record) {
+      if (!contains_type(program, part.type, {.kind = TypeKind::Record, .index = record})) continue;
+      shape.unread[record].assign(shape.unread[record].size(), false);
+    }
+  });
+}
+
+/// A Byzantine member joins a quorum of correct members only by sending the same record.
+void mark_fields_in_quorums(const Program& program, ModelShape& shape) {
+  std::set<std::uint32_t> published;
+  for_each_body_statement(program, [&](std::uint32_t, const Transition&, const Statement& one) {
+    if (one.kind == StatementKind::Publish) published.insert(one.index);
+  });
+  const auto mark = [&](const Pattern& pattern) {
+    if (!pattern.merges() || !published.contains(pattern.record)) return;
+    std::vector<bool>& fields = shape.unread[pattern.record];
+    for (std::uint32_t i = 0; i < fields.size(); ++i) {
+      if (!std::ranges::binary_search(pattern.any_fields, i)) fields[i] = false;
+    }
+  };
+  for (const Role& role : program.roles) for_each_pattern(role, mark);
+  for_each_program_expression(program, [&](const Expr& part) {
+    for (const Pattern& pattern : part.patterns) mark(pattern);
+  });
+}
+
+}  // namespace
+
+ModelShape::ModelShape(const Program& program)
+    : watched(program.records.size()),
+      awaited(program.records.size()),
+      forgotten(program.records.size()),
+      has_leads_to(std::ranges::any_of(program.properties, [](const Property& property) {
+        return property.kind == PropertyKind::LeadsTo;
+      })) {
+  find_observed_records(program, *this);
+  // Without a LEADSTO, forgetting a statement that is only waited for equals never receiving it.
+  for_each_body_statement(program, [&](std::uint32_t, const Transition&, const Statement& one) {
+    if (one.kind != StatementKind::Forget) return;
+    forgotten[one.index] = watched[one.index] || (has_leads_to && awaited[one.index]);
+  });
+  if (has_leads_to) find_publish_sites(program, *this);
+  for (const Record& record : program.records) {
+    std::vector<bool>& fields = unread.emplace_back();
+    for (const Slot& field : record.fields) fields.push_back(field.type.kind == TypeKind::Set);
+  }
+  mark_fields_in_expressions(program, *this);
+  mark_fields_in_quorums(program, *this);
+}
+
+bool ModelShape::has_sites(std::uint32_t record) const {
+  return std::ranges::any_of(
+      sites, [&](const PublishSite& site) { return site.statement->index == record; });
+}
+
+std::optional<std::uint32_t> ModelShape::site_of(const Statement& publish) const {
+  const auto found = std::ranges::find(sites, &publish, &PublishSite::statement);
+  if (found == sites.end()) return std::nullopt;
+  return static_cast<std::uint32_t>(found - sites.begin());
+}
+
+const Test::Domain* listed_domain(const Test& test, const Type& type) {
+  const auto found = std::ranges::find_if(test.domains, [&](const Test::Domain& domain) {
+    const bool same_range = domain.type.low == type.low && domain.type.high == type.high;
+    return domain.type == type && (type.kind != TypeKind::Int || type.is_endless() || same_range);
+  });
+  return found == test.domains.end() ? nullptr : &*found;
+}
+
+bool contains_type(const Program& program, const Type& whole, const Type& part) {
+  if (whole == part) return true;
+  const auto contains = [&](const Type& inner) { return contains_type(program, inner, part); };
+  if (whole.kind != TypeKind::Record) return std::ranges::any_of(whole.arguments, contains);
+  return std::ranges::any_of(program.records[whole.index].fields, contains, &Slot::type);
+}
+
+}  // namespace parley::mommie

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The parts of a program's model (docs/protocols/mommie-model.md) that follow from its source
+// alone. The model checker and the TLA+ export both read them here, so that both track the same
+// state.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "apps/lang/mommie/ir.h"
+
+namespace parley::mommie {
+
+/// A PUBLISH of a record type that the program also publishes with UNTIL.
+struct PublishSite {
+  std::uint32_t role = 0;
+  const Statement* statement = nullptr;
+  /// The parts of the UNTIL pattern that get their values when the statement is published.
+  std::vector<Expr> captured{};
+  /// The UNTIL pattern, in which the last slots of `frame` stand for the captured values.
+  std::optional<Pattern> until{};
+  Frame frame{};
+
+  std::size_t first_captured() const { return frame.size() - captured.size(); }
+};
+
+struct ModelShape {
+  /// The program must outlive the shape.
+  explicit ModelShape(const Program& program);
+
+  /// By record: a role can observe that such a statement is absent.
+  std::vector<bool> watched{};
+  /// By record: a role reacts to such statements, so Byzantine members send them.
+  std::vector<bool> awaited{};
+  /// By record: the state includes what each member has forgotten of it.
+  std::vector<bool> forgotten{};
+  /// By record and field: the field is a set whose content has no effect on any member.
+  std::vector<std::vector<bool>> unread{};
+  /// Empty unless the program has a LEADSTO, because UNTIL affects only fairness.
+  std::vector<PublishSite> sites{};
+  bool has_leads_to = false;
+
+  bool has_sites(std::uint32_t record) const;
+  /// The position in `sites` of this PUBLISH, if it is there.
+  std::optional<std::uint32_t> site_of(const Statement& publish) const;
+};
+
+/// Byzantine members try every subset for an unread field only up to this many elements. Beyond
+/// that, they try the empty set and the full set.
+inline constexpr std::size_t unread_elements_max = 4;
+
+/// The line of the TEST that lists the values of this type, or null.
+const Test::Domain* listed_domain(const Test& test, const Type& type);
+
+/// Whether a value of type `whole` is, or can contain, a value of type `part`.
+bool contains_type(const Program& program, const Type& whole, const Type& part);
+
+}  // namespace parley::mommie
