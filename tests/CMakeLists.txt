@@ -220,6 +220,13 @@ endif()
 parley_add_test(explore oracle parley_kernel object_oracle_objects)
 # The ADO model itself, within bounds.
 parley_add_test(explore models OPTIMIZED parley_models)
+# Small random programs with properties and a TEST, for the model checkers.
+add_library(parley_random_models STATIC fuzz/programs/random_model.cc)
+target_link_libraries(parley_random_models PUBLIC parley_base)
+parley_set_optimization(parley_random_models ${PARLEY_UNOPTIMIZED})
+add_executable(write_models fuzz/programs/write_models.cc)
+target_link_libraries(write_models PRIVATE parley_random_models)
+parley_set_optimization(write_models ${PARLEY_UNOPTIMIZED})
 # The programs of apps/examples, and known mistakes in them.
 parley_add_test(explore programs parley_lab parley_random_models)
 parley_add_test(explore command)
@@ -293,14 +300,6 @@ parley_add_command_test(e2e_documents e2e 600
           ${CMAKE_BINARY_DIR} ${documents}
   NEEDS ${installed} parley_torture)
 set_tests_properties(e2e_monitoring e2e_documents PROPERTIES RESOURCE_LOCK configs_ports)
-
-# Small random programs with properties and a TEST, for the model checkers.
-add_library(parley_random_models STATIC fuzz/programs/random_model.cc)
-target_link_libraries(parley_random_models PUBLIC parley_base)
-parley_set_optimization(parley_random_models ${PARLEY_UNOPTIMIZED})
-add_executable(write_models fuzz/programs/write_models.cc)
-target_link_libraries(write_models PRIVATE parley_random_models)
-parley_set_optimization(write_models ${PARLEY_UNOPTIMIZED})
 
 # Interpreted and compiled programs, step by step: a fixed slice of random ones, and all that
 # are in apps/examples. `./dev campaign programs` has more of them.
