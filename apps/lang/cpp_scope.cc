@@ -6,20 +6,21 @@
 namespace parley {
 namespace {
 
-/// Keywords, and the few macros of the standard library in small letters.
+/// Keywords, and common macros that C++ bodies may want to use.
 const CppReserved& cpp_words() {
   static const CppReserved words = {
       "alignas", "alignof", "and", "and_eq", "asm", "auto", "bitand", "bitor", "bool", "break",
       "case", "catch", "char", "char16_t", "char32_t", "char8_t", "class", "co_await", "co_return",
-      "co_yield", "compl", "concept", "const", "const_cast", "consteval", "constexpr", "constinit",
-      "continue", "decltype", "default", "delete", "do", "double", "dynamic_cast", "else", "enum",
-      "explicit", "export", "extern", "false", "final", "float", "for", "friend", "goto", "if",
-      "import", "inline", "int", "long", "module", "mutable", "namespace", "new", "noexcept", "not",
-      "not_eq", "nullptr", "operator", "or", "or_eq", "override", "private", "protected", "public",
-      "register", "reinterpret_cast", "requires", "return", "short", "signed", "sizeof", "static",
-      "static_assert", "static_cast", "struct", "switch", "template", "this", "thread_local",
-      "throw", "true", "try", "typedef", "typeid", "typename", "typeof", "union", "unsigned",
-      "using", "virtual", "void", "volatile", "wchar_t", "while", "xor", "xor_eq",
+      "co_yield", "compl", "concept", "contract_assert", "const", "const_cast", "consteval",
+      "constexpr", "constinit", "continue", "decltype", "default", "delete", "do", "double",
+      "dynamic_cast", "else", "enum", "explicit", "export", "extern", "false", "final", "float",
+      "for", "friend", "goto", "if", "import", "inline", "int", "long", "module", "mutable",
+      "namespace", "new", "noexcept", "not", "not_eq", "nullptr", "operator", "or", "or_eq",
+      "override", "private", "protected", "public", "register", "reinterpret_cast", "requires",
+      "return", "short", "signed", "sizeof", "static", "static_assert", "static_cast", "struct",
+      "switch", "template", "this", "thread_local", "throw", "true", "try", "typedef", "typeid",
+      "typename", "typeof", "typeof_unqual", "union", "unsigned", "using", "virtual", "void",
+      "volatile", "wchar_t", "while", "xor", "xor_eq",
       // Macros
       "alloca", "assert", "errno", "linux", "major", "minor", "offsetof", "sched_priority",
       "stderr", "stdin", "stdout", "strdupa", "strndupa", "unix"};
@@ -50,7 +51,31 @@ std::string CppScope::claim(std::string_view wanted) {
   std::string unique = name;
   for (int again = 2; has(unique); ++again) unique = name + between + std::to_string(again);
   taken_.insert(unique);
+  claimed_->insert(unique);
   return unique;
+}
+
+CppScope CppScope::qualified(const CppScope& outer) {
+  CppScope scope{&outer};
+  scope.outer_ = nullptr;
+  return scope;
+}
+
+CppText CppScope::without_macros(const CppText& code) const {
+  CppText before;
+  CppText after;
+  before.line("// Names from the source must not be expanded as macros of some header.");
+  for (const std::string& name : *claimed_) {
+    if (name == "defined") continue;  // It is never a macro, and directives must not name it.
+    before.line("#pragma push_macro(" + cpp_literal(name) + ')');
+    before.line("#undef " + name);
+    after.line("#pragma pop_macro(" + cpp_literal(name) + ')');
+  }
+  before.blank();
+  before.append(code);
+  before.blank();
+  before.append(after);
+  return before;
 }
 
 }  // namespace parley

@@ -16,14 +16,16 @@ Binds binding_of(std::string_view op) {
       {"\\/", Binds::Junction}, {"\\cup", Binds::Sets},    {"\\cap", Binds::Sets},
       {"\\", Binds::Sets},      {"\\X", Binds::Sets},      {"..", Binds::Range},
       {"+", Binds::Sum},        {"-", Binds::Sum},         {"%", Binds::Sum},
-      {"*", Binds::Product},    {"\\div", Binds::Product}, {"@@", Binds::Sets}};
+      {"*", Binds::Product},    {"\\div", Binds::Product}, {"@@", Binds::Sets},
+      {"\\o", Binds::Product}};
   const auto found = std::find_if(table.begin(), table.end(),
                                   [&](const auto& entry) { return entry.first == op; });
   return found == table.end() ? Binds::Compare : found->second;
 }
 
 bool is_associative(std::string_view op) {
-  return op == "/\\" || op == "\\/" || op == "\\cup" || op == "\\cap" || op == "+" || op == "*";
+  return op == "/\\" || op == "\\/" || op == "\\cup" || op == "\\cap" || op == "+" || op == "*" ||
+         op == "\\o";
 }
 
 Layout in_parentheses(const Layout& layout) {
@@ -48,6 +50,13 @@ Term enclosed(const std::string& open, const std::vector<Layout>& parts, const c
 
 Term bracketed(const char* open, const Layout& inside, const char* close) {
   return {(open + inside.indented() + close).grouped(), Binds::Whole, "("};
+}
+
+/// A parser takes `{x \in S` for the beginning of a filter.
+Layout set_member(const Term& term) {
+  const bool may_begin_with_in =
+      term.op == "\\in" || term.binds == Binds::Implies || term.binds == Binds::Junction;
+  return may_begin_with_in ? in_parentheses(term.layout) : term.layout;
 }
 
 std::vector<Layout> layouts(const Terms& terms) {
@@ -109,6 +118,10 @@ Term conjunction(const Terms& conjuncts) {
           "/\\"};
 }
 
+Term number(std::int64_t value) {
+  return {std::to_string(value), value < 0 ? Binds::Sum : Binds::Whole};
+}
+
 Term call(std::string name, const Terms& arguments) {
   if (arguments.empty()) return name;
   return enclosed(name + "(", layouts(arguments), ")", true);
@@ -124,7 +137,9 @@ Term field(const Term& record, const std::string& name) {
 
 Term set(const Terms& members) {
   if (members.empty()) return {"{}", Binds::Whole, "{}"};
-  return enclosed("{", layouts(members), "}", true);
+  std::vector<Layout> list;
+  for (const Term& member : members) list.push_back(set_member(member).aligned());
+  return enclosed("{", list, "}", true);
 }
 
 Term tuple(const Terms& members) {
@@ -151,6 +166,12 @@ Term except(const Term& function, const NamedTerms& changes) {
       "]");
 }
 
+Term lambda(const std::string& name, const Term& value) {
+  return {
+      ("LAMBDA " + name + " :" + (Layout::line() + value.layout.aligned()).indented()).grouped(),
+      Binds::Open};
+}
+
 Term filtered(const Term& name, const Term& from, const Term& condition) {
   return bracketed(
       "{",
@@ -160,7 +181,7 @@ Term filtered(const Term& name, const Term& from, const Term& condition) {
 
 Term image(const Term& value, const NamedTerms& from) {
   return bracketed(
-      "{", value.layout + " :" + Layout::line() + joined(pairs(from, " \\in "), comma()), "}");
+      "{", set_member(value) + " :" + Layout::line() + joined(pairs(from, " \\in "), comma()), "}");
 }
 
 Term if_else(const Term& condition, const Term& yes, const Term& no) {

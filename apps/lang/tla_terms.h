@@ -53,6 +53,7 @@ Term conjunction(const Terms& conjuncts);
 /// Each conjunct or disjunct on a line of its own; `bullet` is "/\\ " or "\\/ ".
 Layout bullets(const Terms& terms, std::string_view bullet = "/\\ ");
 
+Term number(std::int64_t value);
 Term call(std::string name, const Terms& arguments);
 Term applied(const Term& function, const Term& argument);
 Term field(const Term& record, const std::string& name);
@@ -65,6 +66,8 @@ Term function(const std::string& name, const Term& domain, const Term& value);
 Term function(const NamedTerms& bounds, const Term& value);
 /// [function EXCEPT !path = value, ...]
 Term except(const Term& function, const NamedTerms& changes);
+/// LAMBDA name : value
+Term lambda(const std::string& name, const Term& value);
 /// {name \in from : condition}
 Term filtered(const Term& name, const Term& from, const Term& condition);
 /// {value : name \in from, ...}

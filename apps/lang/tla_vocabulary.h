@@ -26,8 +26,10 @@ using tla::if_else;
 using tla::image;
 using tla::infix;
 using tla::joined;
+using tla::lambda;
 using tla::let;
 using tla::negated;
+using tla::number;
 using tla::prefixed;
 using tla::quantified;
 using tla::record;
@@ -35,7 +37,9 @@ using tla::set;
 using tla::tuple;
 using tla::united;
 
+using tla::tla_comment;
 using tla::tla_field;
+using tla::tla_module;
 using tla::tla_string;
 
 }  // namespace parley

@@ -14,8 +14,13 @@ struct File {
   std::string text;
 };
 
-/// A field's name: it only has to be a name.
+/// The name, changed if TLA+, its standard modules or a TLC configuration reserve it. Different
+/// names stay different, and a result stays valid when underscores are appended to it.
 std::string tla_field(std::string_view name);
+/// The same for a module, which must not hide one of the modules that come with TLC.
+std::string tla_module(std::string_view name);
+/// Any text as part of a one-line comment.
+std::string tla_comment(std::string_view text);
 /// Bytes as a string of TLA+; different bytes are different strings.
 std::string tla_string(std::string_view bytes);
 

@@ -45,10 +45,11 @@ class Preparation {
     return diagnostics_.error(code, place, std::move(message));
   }
 
-  Value evaluate(const Expr& expression) {
-    Value value = evaluator_.evaluate_alone(expression);
+  Value evaluate(const Expr& expression, const Type& type = {}) {
+    Value value = evaluator_.fitted(type, evaluator_.evaluate_alone(expression));
     if (evaluator_.take_undefined()) {
-      refuse("M0201", expression.span, "this expression is undefined in test '" + test_.name + "'");
+      refuse("M0201", expression.span,
+             "this expression is undefined or out of range in test '" + test_.name + "'");
     }
     return value;
   }
@@ -58,9 +59,9 @@ class Preparation {
       const auto given =
           std::find_if(test_.constants.begin(), test_.constants.end(),
                        [&](const Test::Given& one) { return one.constant == number; });
-      instance_.constants[number] = given != test_.constants.end()
-                                        ? evaluate(given->value)
-                                        : evaluate(*program_.constants[number].value);
+      const Constant& constant = program_.constants[number];
+      instance_.constants[number] =
+          evaluate(given != test_.constants.end() ? given->value : *constant.value, constant.type);
     }
     for (const Expr& assumption : program_.assumptions) {
       if (evaluate(assumption).truth()) continue;
@@ -74,6 +75,10 @@ class Preparation {
     for (std::uint32_t role = 0; role < program_.roles.size(); ++role) {
       evaluate(program_.roles[role].members).as_principals().for_each([&](PrincipalId member) {
         instance_.roles[member.value].push_back(role);
+        evaluator_.become(member, nullptr);
+        for (const Variable& variable : program_.roles[role].variables) {
+          if (sound_) evaluate(variable.first, variable.type);
+        }
       });
     }
     warn_of_strangers();

@@ -47,8 +47,6 @@ class Trigger {
     const std::function<void()>& visit;
   };
 
-  void order_clauses();
-  void place_conditions();
   void go_on(std::size_t part, const Search& search) const;
 
   const Transition* transition_;

@@ -67,18 +67,19 @@ Statement Analyzer::statement(const syntax::Statement& source, Scope& scope) {
   return result;
 }
 
+Expr Analyzer::assigned_value(const syntax::Statement& source, const Type& wanted, Scope& scope) {
+  const Tree& tree = source.values.front();
+  if (tree.form != Form::Choose) return typed(tree, scope, wanted, "'" + source.name.text + "'");
+  Expr choice{.op = Op::Choose, .type = wanted, .span = tree.span};
+  choice.operands.push_back(
+      typed(tree.binders.front().value.front(), scope, set_of(wanted), "the choice"));
+  return choice;
+}
+
 void Analyzer::let(const syntax::Statement& source, Statement& result, Scope& scope) {
   result.kind = StatementKind::Let;
   const Type declared = type(source.type);
-  const Tree& tree = source.values.front();
-  if (tree.form == Form::Choose) {
-    Expr set = typed(tree.binders.front().value.front(), scope, set_of(declared), "the choice");
-    Expr choice{.op = Op::Choose, .type = declared, .span = tree.span};
-    choice.operands.push_back(std::move(set));
-    result.values.push_back(std::move(choice));
-  } else {
-    result.values.push_back(typed(tree, scope, declared, "'" + source.name.text + "'"));
-  }
+  result.values.push_back(assigned_value(source, declared, scope));
   const auto& variables = role_names_[scope.role].variables;
   if (const auto hidden = variables.find(source.name.text); hidden != variables.end()) {
     diagnostics_
@@ -121,7 +122,7 @@ void Analyzer::assign(const syntax::Statement& source, Statement& result, Scope&
     const Type value = type.arguments[1];
     type = value;
   }
-  result.values.push_back(typed(source.values.front(), scope, type, "'" + source.name.text + "'"));
+  result.values.push_back(assigned_value(source, type, scope));
 }
 
 void Analyzer::publish(const syntax::Statement& source, Statement& result, Scope& scope) {

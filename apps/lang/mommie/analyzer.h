@@ -76,6 +76,8 @@ class Analyzer {
   void report_any_field(const SourceSpan& span, const Pattern& quorum);
   std::vector<Statement> block(const std::vector<syntax::Statement>& source, Scope& scope);
   Statement statement(const syntax::Statement& source, Scope& scope);
+  /// The right-hand side of '<-', which is the only place for CHOOSE.
+  Expr assigned_value(const syntax::Statement& source, const Type& wanted, Scope& scope);
   void let(const syntax::Statement& source, Statement& result, Scope& scope);
   void assign(const syntax::Statement& source, Statement& result, Scope& scope);
   void publish(const syntax::Statement& source, Statement& result, Scope& scope);

@@ -23,15 +23,17 @@ CppText unexported(const Program& program, const SourceText& source) {
   out.line("#include \"core/api/plugin_export.h\"");
   out.line("#include \"core/api/program.h\"");
   out.blank();
-  out.line("namespace " + space + " {");
-  out.blank();
-  out.append(cpp_records(program, names));
-  out.append(cpp_shared(program, names));
+  CppText code;
+  code.line("namespace " + space + " {");
+  code.blank();
+  code.append(cpp_records(program, names));
+  code.append(cpp_shared(program, names));
   for (std::uint32_t role = 0; role < program.roles.size(); ++role) {
-    out.append(CppRole{program, names, role, source.name}.write());
+    code.append(CppRole{program, names, role, source.name}.write());
   }
-  out.append(cpp_plugin(program, names, source));
-  out.line("}  // namespace " + space);
+  code.append(cpp_plugin(program, names, source));
+  code.line("}  // namespace " + space);
+  out.append(names.scope.without_macros(code));
   return out;
 }
 

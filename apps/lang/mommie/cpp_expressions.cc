@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "apps/lang/cpp_text.h"
+#include "apps/lang/mommie/undefined.h"
 #include "apps/lang/mommie/walk.h"
 
 namespace parley::mommie {
@@ -59,14 +60,6 @@ std::string lines_text(const std::vector<std::string>& lines) {
   return text;
 }
 
-bool is_within(const Type& type, const Type& wanted) {
-  if (type.kind == TypeKind::Int) return type.low >= wanted.low && type.high <= wanted.high;
-  for (std::size_t i = 0; i < type.arguments.size(); ++i) {
-    if (!is_within(type.arguments[i], wanted.arguments[i])) return false;
-  }
-  return true;
-}
-
 }  // namespace
 
 bool is_path(const Expr& expression) {
@@ -80,54 +73,6 @@ bool is_path(const Expr& expression) {
       return is_path(expression.operands[0]);
     default:
       return false;
-  }
-}
-
-bool CppExpressions::may_not_fit(const Expr& expression, const Type& type) const {
-  const Type any{.kind = TypeKind::Int};
-  if (type.arguments.empty() && (type.kind != TypeKind::Int || is_within(any, type))) return false;
-  const bool naturals = type.kind == TypeKind::Int && type.low == 0 && type.high == any.high;
-  const auto some_operand = [&](std::size_t from, const Type& wanted) {
-    return std::any_of(expression.operands.begin() + static_cast<std::ptrdiff_t>(from),
-                       expression.operands.end(),
-                       [&](const Expr& operand) { return may_not_fit(operand, wanted); });
-  };
-  switch (expression.op) {
-    case Op::Literal: {
-      const std::int64_t number = expression.value.number();
-      return number < type.low || number > type.high;
-    }
-    case Op::Constant:
-    case Op::Variable:
-    case Op::Field:
-      return !is_within(expression.type, type);
-    case Op::Card:
-      return !naturals;
-    case Op::Definition: {
-      const auto& definitions = expression.role == nowhere
-                                    ? program_.definitions
-                                    : program_.roles[expression.role].definitions;
-      return may_not_fit(definitions[expression.index].value, type);
-    }
-    case Op::Plus:
-    case Op::Times:
-    case Op::Div:
-    case Op::Mod:
-      return !naturals || some_operand(0, type);
-    case Op::If:
-      return some_operand(1, type);
-    case Op::None:
-      return false;
-    case Op::Some:
-    case Op::Set:
-    case Op::Seq:
-      return some_operand(0, type.arguments.front());
-    default: {
-      // Without a range anywhere in it, everything fits.
-      return std::any_of(type.arguments.begin(), type.arguments.end(),
-                         [&](const Type& part) { return may_not_fit(expression, part); }) ||
-             type.kind == TypeKind::Int;
-    }
   }
 }
 
@@ -152,7 +97,7 @@ std::string CppExpressions::operand(const Expr& expression, Binds loosest) const
 }
 
 std::string CppExpressions::fitted(const Expr& expression, const Type& type) const {
-  if (!may_not_fit(expression, type)) return print(expression);
+  if (!may_not_fit(program_, expression, type)) return print(expression);
   return "fitted(" + print(expression) + ", " + types_.numbers(type) + ')';
 }
 

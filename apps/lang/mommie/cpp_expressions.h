@@ -56,10 +56,6 @@ class CppExpressions {
   std::vector<std::string> returned(const Expr& expression) const;
 
  private:
-  /// Whether a number in the expression's value could be outside of the type's ranges. In
-  /// variables and fields none is.
-  bool may_not_fit(const Expr& expression, const Type& type) const;
-
   /// From the tightest to the loosest.
   enum class Binds : std::uint8_t { Primary, Unary, Comparison, And, Or, Choice };
   struct Printed {

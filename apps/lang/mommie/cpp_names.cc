@@ -49,7 +49,7 @@ CppNames::CppNames(const Program& program) : scope(reserved()) {
   shared = scope.claim(program.name);
   enumerations = claim(program.enumerations, scope);
   for (const Enumeration& enumeration : program.enumerations) {
-    CppScope inside{reserved()};
+    CppScope inside = CppScope::qualified(scope);
     std::vector<std::string>& names = members.emplace_back();
     for (const std::string& member : enumeration.members) names.push_back(inside.claim(member));
   }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "apps/lang/mommie/undefined.h"
 #include "apps/lang/mommie/walk.h"
 
 namespace parley::mommie {
@@ -32,13 +33,6 @@ Value least_value(const Program& program, const Type& type) {
 
 namespace {
 
-/// Whether some number in a value of the type could be outside of its range. Not those in
-/// records, which are looked at when a record is made.
-bool has_range(const Type& type) {
-  if (type.kind == TypeKind::Int) return type.low != Type{}.low || type.high != Type{}.high;
-  return std::any_of(type.arguments.begin(), type.arguments.end(), has_range);
-}
-
 Value clamped_members(const Type& type, const Value::List& members, bool& changed) {
   Value::List result;
   for (const Value& member : members) {
@@ -58,9 +52,13 @@ Value clamped_members(const Type& type, const Value::List& members, bool& change
   return map;
 }
 
-const Definition& definition_of(const Program& program, const Expr& call) {
-  return call.role == nowhere ? program.definitions[call.index]
-                              : program.roles[call.role].definitions[call.index];
+/// The roles in the checks of a .pf protocol have no transitions, and can be read at any node.
+bool plays_role(const Program& program, std::span<const Value> constants, std::uint32_t role,
+                const Value& who) {
+  if (program.roles[role].transitions.empty()) return true;
+  const Expr& members = program.roles[role].members;
+  if (members.op == Op::Constant) return contains(constants[members.index].list(), who);
+  return contains(Evaluator{program, constants}.evaluate_alone(members).list(), who);
 }
 
 }  // namespace
@@ -122,7 +120,7 @@ Value Evaluator::evaluate(const Expr& expression) {
     case Op::Variable:
       return (*variables_)[expression.index];
     case Op::Definition:
-      return apply(definition_of(program_, expression), expression, 0);
+      return apply(called_definition(program_, expression), expression, 0);
     case Op::RecordOf:
       return record(expression);
     case Op::Field: {
@@ -373,6 +371,10 @@ Value Evaluator::in_world(const Expr& expression) {
   PARLEY_ASSERT(world_ != nullptr);
   Value::List operands;
   for (const Expr& operand : expression.operands) operands.push_back(evaluate(operand));
+  const bool of_node = expression.op == Op::VariableOf || expression.op == Op::DefinitionOf;
+  if (of_node && !plays_role(program_, constants_, expression.role, operands.front())) {
+    return undefined(expression);
+  }
   switch (expression.op) {
     case Op::VariableOf:
       return world_->variable(expression.role, expression.index, operands.front().as_principal());

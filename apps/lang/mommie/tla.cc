@@ -54,10 +54,23 @@ bool looks_at_node(const Expr& expression, const std::vector<bool>& definitions)
   return found;
 }
 
+/// Collects the universal quantifiers whose falsehood makes the whole condition false.
+void collect_asserted(const Expr& condition, std::set<const Expr*>& found) {
+  if (condition.op == Op::ForAll) found.insert(&condition);
+  if (condition.op == Op::And) collect_asserted(condition.operands.front(), found);
+  if (condition.op == Op::And || condition.op == Op::Implies || condition.op == Op::ForAll ||
+      condition.op == Op::Let) {
+    collect_asserted(condition.operands.back(), found);
+  }
+}
+
 }  // namespace
 
 TlaWriter::TlaWriter(const Program& program, std::string_view source, const TlaWay* way)
-    : program_(program), source_(source), way_(way), names_(program), needs_(program) {
+    : program_(program), source_(tla_comment(source)), way_(way), names_(program), needs_(program) {
+  for (const Property& property : program.properties) {
+    if (property.kind == PropertyKind::Invariant) collect_asserted(property.parts[0], asserted_);
+  }
   for (const Role& role : program.roles) {
     std::vector<bool>& reads = reads_node_.emplace_back(role.definitions.size());
     for (std::size_t i = 0; i < role.definitions.size(); ++i) {
@@ -123,10 +136,15 @@ std::string TlaWriter::constants() {
     line.resize(std::max(line.size() + 1, std::size_t{14}), ' ');
     text += line + "\\* " + list[i].second + "\n";
   }
+  return text + "\n";
+}
+
+std::string TlaWriter::assumptions() {
+  std::string text;
   for (const Expr& assumption : program_.assumptions) {
-    text += "\nASSUME " + alone(assumption).layout.text(columns);
+    text += ("ASSUME " + alone(assumption).layout.aligned()).text(columns) + "\n";
   }
-  return text + (program_.assumptions.empty() ? "\n" : "\n\n");
+  return text.empty() ? text : text + "\n";
 }
 
 std::string TlaWriter::variables() const {
@@ -153,7 +171,7 @@ std::string TlaWriter::variables() const {
     text += line + "\\* " + meaning(name) + "\n";
   }
   Terms names{state_.begin(), state_.end()};
-  return text + "\n" + defined("vars", tuple(names)) + "\n";
+  return text + "\n" + defined("vars", tuple(names));
 }
 
 std::string TlaWriter::nodes() {
@@ -247,10 +265,7 @@ std::string TlaWriter::in_range() {
     for (std::uint32_t i = 0; i < program_.roles[role].variables.size(); ++i) {
       const Type& type = program_.roles[role].variables[i].type;
       if (type.kind != TypeKind::Int || type.low == Type{}.low) continue;
-      const Term range = type.high == Type{}.high
-                             ? Term{"Nat"}
-                             : infix(std::to_string(type.low), "..", std::to_string(type.high));
-      ranges.push_back(infix(node_variable(role, i, "self"), "\\in", range));
+      ranges.push_back(infix(node_variable(role, i, "self"), "\\in", numbers_of(type)));
     }
     if (!ranges.empty()) {
       all.push_back(quantified("\\A", {{"self", members(role)}}, conjunction(ranges)));
@@ -261,7 +276,7 @@ std::string TlaWriter::in_range() {
 
 TlaFile TlaWriter::specification() {
   // What comes first in the module depends on what the rest uses.
-  std::string rest = definitions() + initially();
+  std::string rest = initially();
   for (std::uint32_t role = 0; role < program_.roles.size(); ++role) {
     for (std::uint32_t i = 0; i < program_.roles[role].transitions.size(); ++i) {
       rest += action(role, i);
@@ -275,19 +290,29 @@ TlaFile TlaWriter::specification() {
   for (std::uint32_t i = 0; i < program_.audits.size(); ++i) {
     rest += "\n\\* " + place_of(program_.audits[i].span) + "\n" + audit(i);
   }
-  const std::string name = tla_field(program_.name);
-  const std::string first = constants();
+  const std::string& name = names_.module;
+  const std::string own = definitions() + assumptions() + nodes();
+  const std::string operators = tla_operators(operators_, false) + all_texts();
+  const bool asserts = operators.find("Assert(") != std::string::npos;
   std::string text = "---- MODULE " + name + " ----\n\\* " + source_ +
                      " as a specification, made by `parley tla`.\n" +
-                     "EXTENDS Integers, Sequences, FiniteSets\n\n" + first + variables() + nodes() +
-                     tla_operators(operators_) + "\n" + rest + "\n====\n";
+                     "EXTENDS Integers, Sequences, FiniteSets" + (asserts ? ", TLC" : "") + "\n\n" +
+                     constants() + variables() + operators + "\n" + own +
+                     tla_operators(operators_, true) + "\n" + rest + "\n====\n";
   return {name + ".tla", std::move(text)};
 }
 
 std::vector<TlaFile> TlaWriter::files() {
-  std::vector<TlaFile> files{specification()};
-  for (const Test& test : program_.tests) {
-    for (TlaFile& file : instance(test)) files.push_back(std::move(file));
+  // The specification declares the operators and constants that any of the files uses, and local
+  // names must avoid them. The files are written again until they need nothing new.
+  const auto declared = [&] { return operators_.size() + value_sets_.size() + texts_.size(); };
+  std::vector<TlaFile> files;
+  for (std::size_t before = 0; before != declared();) {
+    before = declared();
+    files = {specification()};
+    for (const Test& test : program_.tests) {
+      for (TlaFile& file : instance(test)) files.push_back(std::move(file));
+    }
   }
   return files;
 }

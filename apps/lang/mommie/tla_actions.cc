@@ -2,30 +2,13 @@
 //
 // A transition as an action: what must be so, and what is so afterwards.
 #include <algorithm>
+#include <utility>
 
 #include "apps/lang/mommie/tla_writer.h"
 #include "apps/lang/mommie/walk.h"
 
 namespace parley::mommie {
 namespace {
-
-/// Whether all that the clause's names are taken from is bound already.
-bool is_next(const Pattern& clause, const std::vector<Pattern>& later) {
-  const auto bound_later = [&](std::uint32_t slot) {
-    return std::any_of(later.begin(), later.end(), [&](const Pattern& other) {
-      return &other != &clause && (slot == other.record_slot || slot == other.issuers_slot);
-    });
-  };
-  bool next = true;
-  const auto look = [&](const Expr& part) {
-    next &= part.op != Op::Local || !bound_later(part.index);
-  };
-  for_each_expression(clause.issuers, look);
-  if (clause.merges() && !clause.any_fields.empty()) {
-    for (const Expr& constraint : clause.constraints) for_each_expression(constraint, look);
-  }
-  return next;
-}
 
 /// Each name on a line of its own, and the rest below them.
 Layout heads_above(const std::vector<Head>& heads, const Layout& rest) {
@@ -99,29 +82,39 @@ void TlaWriter::event(const Transition& transition, Place& place, Trigger& trigg
   }
 }
 
+/// `in_order`: the conditions so far must be evaluated before the clause, and only if they hold
+/// is the clause evaluated.
+void TlaWriter::clause(const TriggerOrder::Part& part, bool in_order, Place& place,
+                       Trigger& trigger) {
+  const auto append = [](auto& from, auto& into) {
+    std::move(from.begin(), from.end(), std::back_inserter(into));
+  };
+  PatternTerms terms = pattern(part.pattern, place, true);
+  if (in_order && !trigger.conditions.empty()) {
+    Term& candidates = terms.heads.front().value;
+    candidates = if_else(conjunction(std::exchange(trigger.conditions, {})), candidates, set({}));
+  }
+  append(terms.heads, trigger.heads);
+  append(terms.conditions, trigger.conditions);
+  append(terms.identity, trigger.identity);
+  for (const Expr& condition : part.then) trigger.conditions.push_back(guard(condition, place));
+}
+
 Trigger TlaWriter::trigger(const Transition& transition, std::uint32_t number, Place& place) {
   Trigger result{
       .identity = {place.self, '"' + names_.roles[place.role].transitions[number] + '"'}};
   event(transition, place, result);
-  const auto take = [](Terms& from, Terms& into) {
-    std::move(from.begin(), from.end(), std::back_inserter(into));
-  };
-  std::vector<Pattern> later = transition.clauses;
-  while (!later.empty()) {
-    auto next = std::find_if(later.begin(), later.end(),
-                             [&](const Pattern& clause) { return is_next(clause, later); });
-    if (next == later.end()) next = later.begin();
-    PatternTerms terms = pattern(*next, place);
-    later.erase(next);
-    std::move(terms.heads.begin(), terms.heads.end(), std::back_inserter(result.heads));
-    take(terms.conditions, result.conditions);
-    take(terms.identity, result.identity);
+  bool in_order = false;
+  for_each_condition(transition,
+                     [&](const Expr& part) { in_order = in_order || is_partial(part); });
+  const TriggerOrder order{transition};
+  for (const Expr& condition : order.first) {
+    const bool must_wait = uses_names(condition) || (in_order && !result.conditions.empty());
+    (must_wait ? result.conditions : result.of_state).push_back(guard(condition, place));
   }
+  for (const TriggerOrder::Part& part : order.parts) clause(part, in_order, place, result);
   for (const Unless& unless : transition.unless) {
     result.conditions.push_back(negated(exists(unless.pattern, place)));
-  }
-  for (const Expr& guard : transition.guards) {
-    (uses_names(guard) ? result.conditions : result.of_state).push_back(expression(guard, place));
   }
   if (is_event(transition)) {
     result.identity.clear();
@@ -150,6 +143,7 @@ std::string TlaWriter::action(std::uint32_t role, std::uint32_t number) {
   std::vector<Head> inner;
   place.changes = &changes;
   place.heads = &inner;
+  place.body = &transition.body;
   if (transition.trigger == TriggerForm::Timeout) {
     set_timer(names.timers[transition.event], false, place);
   }
@@ -188,6 +182,9 @@ Terms TlaWriter::effects(const Transition& transition, const Terms& identity, Pl
   const TlaNames::OfRole& names = names_.roles[place.role];
   const Changes& changes = *place.changes;
   Terms updates;
+  if (!changes.evaluated.empty()) {
+    updates.push_back(infix("FALSE", "\\notin", changes.evaluated.set()));
+  }
   std::set<std::string> changed;
   const auto becomes = [&](const std::string& variable, const Term& value) {
     changed.insert(variable);

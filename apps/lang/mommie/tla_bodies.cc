@@ -5,24 +5,28 @@
 #include <algorithm>
 
 #include "apps/lang/mommie/tla_writer.h"
+#include "apps/lang/mommie/undefined.h"
 #include "apps/lang/mommie/walk.h"
 
 namespace parley::mommie {
 namespace {
 
-/// What is added under names: `\E` means that it is added for each value of the name.
-Term added_under(std::vector<Head> heads, const Additions& additions) {
-  const bool is_one = additions.members.size() == 1 && additions.sets.empty();
-  Term whole = additions.set();
-  if (is_one && !heads.empty() && heads.back().exists) {
-    whole = image(additions.members.front(), {{heads.back().name, heads.back().value}});
-    heads.pop_back();
+/// The most assignments to the variable that one run of the block can make, where 2 means several.
+int assignments_to(std::uint32_t variable, const std::vector<Statement>& block) {
+  int count = 0;
+  for (const Statement& statement : block) {
+    if (statement.kind == StatementKind::Assign && statement.index == variable) ++count;
+    const int inner = std::max(assignments_to(variable, statement.body),
+                               assignments_to(variable, statement.otherwise));
+    count += statement.kind == StatementKind::For ? 2 * inner : inner;
   }
-  for (auto head = heads.rbegin(); head != heads.rend(); ++head) {
-    const NamedTerms one{{head->name, head->value}};
-    whole = head->exists ? prefixed("UNION ", image(whole, one)) : let(one, whole);
-  }
-  return whole;
+  return std::min(count, 2);
+}
+
+bool is_never_empty(const Expr& set) {
+  if (set.op == Op::Set) return !set.operands.empty();
+  return set.op == Op::Range && set.operands[0].op == Op::Literal &&
+         set.operands[1].op == Op::Literal && set.operands[0].value <= set.operands[1].value;
 }
 
 /// What a loop hands from one round to the next.
@@ -42,6 +46,20 @@ struct Carried {
 };
 
 }  // namespace
+
+Term added_under(std::vector<Head> heads, const Additions& additions) {
+  const bool is_one = additions.members.size() == 1 && additions.sets.empty();
+  Term whole = additions.set();
+  if (is_one && !heads.empty() && heads.back().exists) {
+    whole = image(additions.members.front(), {{heads.back().name, heads.back().value}});
+    heads.pop_back();
+  }
+  for (auto head = heads.rbegin(); head != heads.rend(); ++head) {
+    const NamedTerms one{{head->name, head->value}};
+    whole = head->exists ? prefixed("UNION ", image(whole, one)) : let(one, whole);
+  }
+  return whole;
+}
 
 Term Additions::set() const {
   Term all = tla::set(members);
@@ -65,6 +83,7 @@ void TlaWriter::statement(const Statement& statement, Place& place) {
         // Its own heads come first.
         const Term term = expression(value, place);
         place.heads->push_back({name, term});
+        if (is_partial(value)) must_have_value(name, place);
       }
       break;
     }
@@ -75,9 +94,11 @@ void TlaWriter::statement(const Statement& statement, Place& place) {
       publish(statement, place);
       break;
     case StatementKind::Output: {
-      Terms event = expressions(statement.values, place);
-      event.insert(event.begin(),
-                   {place.self, '"' + names_.roles[place.role].outputs[statement.index] + '"'});
+      Terms event{place.self, '"' + names_.roles[place.role].outputs[statement.index] + '"'};
+      const Signature& output = program_.roles[place.role].outputs[statement.index];
+      for (std::size_t i = 0; i < statement.values.size(); ++i) {
+        event.push_back(fitted(statement.values[i], output.parameters[i].type, place));
+      }
       changes.happened.members.push_back(tuple(event));
       break;
     }
@@ -93,7 +114,10 @@ void TlaWriter::statement(const Statement& statement, Place& place) {
       loop(statement, place);
       break;
     case StatementKind::Forget:
-      break;  // `fired` keeps what a node may drop.
+      // `fired` keeps what a node may drop.
+      for (const Expr& value : statement.values) must_have_value(value, place);
+      must_have_value(statement.patterns.front().issuers, place);
+      break;
   }
 }
 
@@ -115,6 +139,7 @@ void TlaWriter::set_timer(const std::string& timer, bool runs, Place& place) {
 /// CHOOSE: any member will do. Under an IF that is not taken nothing has to be there.
 Term TlaWriter::chosen(const Expr& choice, const std::string& name, Place& place) {
   Term from = expression(choice.operands.front(), place);
+  if (!is_never_empty(choice.operands.front())) from = call(uses("Choices"), {from});
   if (!place.branch.empty()) from = if_else(conjunction(place.branch), from, set({"\"\""}));
   place.heads->push_back({name, from, true});
   return name;
@@ -125,31 +150,41 @@ void TlaWriter::assign(const Statement& statement, Place& place) {
   const Expr& value = statement.values.front();
   const Expr old{
       .op = Op::Variable, .type = variable.type, .index = statement.index, .role = place.role};
-  Changed after;
+  const bool is_last = assignments_to(statement.index, *place.body) == 1;
+  // InRange checks the number that a step leaves in a variable.
+  const Type type = !statement.key.empty()                           ? variable.type.arguments[1]
+                    : is_last && variable.type.kind == TypeKind::Int ? Type{}
+                                                                     : variable.type;
+  std::optional<Term> choice;
   if (value.op == Op::Choose) {
-    const std::string name = bind(variable.name, place);
-    after = {chosen(value, name, place), name};
-  } else {
-    after.value = expression(value, place);
-    place.changing = statement.index;
-    after.from_old = expression(value, place);
-    place.changing = nowhere;
+    choice = chosen(value, bind(variable.name, place), place);
+    if (has_range(type)) choice = checked(*choice, type, place);
   }
-  if (!statement.key.empty()) {
-    const Term key = expression(statement.key.front(), place);
-    after.value = call(uses("With"), {expression(old, place), key, after.value});
-    place.changing = statement.index;
-    const Term key_from_old = expression(statement.key.front(), place);
-    after.from_old = call("With", {expression(old, place), key_from_old, after.from_old});
-    place.changing = nowhere;
-  }
+  const auto assigned = [&] {
+    Term next = choice ? *choice : fitted(value, type, place);
+    if (statement.key.empty()) return next;
+    const Term key = fitted(statement.key.front(), variable.type.arguments[0], place);
+    return call(uses("With"), {expression(old, place), key, next});
+  };
+  Changed after{.value = assigned()};
+  place.changing = statement.index;
+  after.from_old = assigned();
+  place.changing = nowhere;
   place.changes->variables[statement.index] = after;
   place.changes->definitions.clear();
+
+  const bool may_fail =
+      is_partial(value) || may_not_fit(program_, value, type) ||
+      std::any_of(statement.key.begin(), statement.key.end(), [&](const Expr& key) {
+        return is_partial(key) || may_not_fit(program_, key, variable.type.arguments[0]);
+      });
+  if (may_fail && !is_last) must_have_value(expression(old, place), place);
 }
 
 void TlaWriter::publish(const Statement& statement, Place& place) {
   const Term record = expression(statement.values.front(), place);
   const Term verifiers = statement.verifiers ? expression(*statement.verifiers, place) : set({});
+  if (statement.auditors) must_have_value(*statement.auditors, place);
   place.changes->published[statement.index].members.push_back(
       call(uses("Statement"), {place.self, verifiers, record}));
 }
@@ -165,6 +200,7 @@ void TlaWriter::name_read(const Statement& statement, Place& place) {
 void TlaWriter::branch(const Statement& statement, Place& place) {
   name_read(statement, place);
   Term condition = expression(statement.values.front(), place);
+  if (is_partial(statement.values.front())) must_have_value(condition, place);
   const std::size_t depth = place.branch.size();
   const Changes before = *place.changes;
   const auto run = [&](const std::vector<Statement>& body, const Term& taken) {
@@ -223,6 +259,7 @@ void TlaWriter::merge(const Term& condition, const Changes& yes, const Changes& 
     add(said(yes), said(no), changes.published[record]);
   }
   add(yes.happened, no.happened, changes.happened);
+  add(yes.evaluated, no.evaluated, changes.evaluated);
 }
 
 void TlaWriter::loop(const Statement& statement, Place& place) {
@@ -234,6 +271,7 @@ void TlaWriter::loop(const Statement& statement, Place& place) {
   const Term items = carried.nothing() ? expression(from, place)
                      : is_set          ? ordered(from, place)
                                        : expression(from, place);
+  if (is_partial(from)) must_have_value(items, place);
   Changes inner{.variables = place.changes->variables, .timers = place.changes->timers};
   std::vector<Head> heads;
   Place inside = place;
@@ -247,7 +285,7 @@ void TlaWriter::loop(const Statement& statement, Place& place) {
           field(after, tla_field(program_.roles[place.role].variables[variable].name));
       inner.variables[variable] = {value, value};
     }
-    if (carried.timers) inner.timers = {.now = {field(after, "timers_"), field(after, "timers_")}};
+    if (carried.timers) inner.timers = {.now = {field(after, "0timers"), field(after, "0timers")}};
     block(statement.body, inside);
     place.names = inside.names;
     const Rounds rounds{carried.variables, name, after, items, carried.chooses, carried.timers};
@@ -263,9 +301,13 @@ void TlaWriter::loop(const Statement& statement, Place& place) {
   if (!inner.happened.empty()) {
     place.changes->happened.sets.push_back(added_under(heads, inner.happened));
   }
+  if (!inner.evaluated.empty()) {
+    place.changes->evaluated.sets.push_back(added_under(heads, inner.evaluated));
+  }
 }
 
-/// Each round begins with what the one before it left.
+/// Each round begins with what the one before it left. Fields that are not variables begin with a
+/// digit, so that they differ from the variables.
 void TlaWriter::fold(const Rounds& rounds, const Changes& inner, const std::vector<Head>& heads,
                      Place& place) {
   const std::string done = bind("done", place);
@@ -288,7 +330,7 @@ void TlaWriter::fold(const Rounds& rounds, const Changes& inner, const std::vect
     changes.variables[variable] = {after, after};
   }
   if (rounds.timers) {
-    const Term after = carry("timers_", timers(place).now.value, inner.timers->now.value);
+    const Term after = carry("0timers", timers(place).now.value, inner.timers->now.value);
     changes.timers = {.now = {after, after}};
   }
   const auto gather = [&](const std::string& name, const Additions& added, Additions& into) {
@@ -296,9 +338,10 @@ void TlaWriter::fold(const Rounds& rounds, const Changes& inner, const std::vect
     into.sets.push_back(carry(name, set({}), all));
   };
   for (const auto& [record, added] : inner.published) {
-    gather(program_.records[record].name + '_', added, changes.published[record]);
+    gather("0new" + program_.records[record].name, added, changes.published[record]);
   }
-  if (!inner.happened.empty()) gather("happened_", inner.happened, changes.happened);
+  if (!inner.happened.empty()) gather("0happened", inner.happened, changes.happened);
+  if (!inner.evaluated.empty()) gather("0evaluated", inner.evaluated, changes.evaluated);
 
   const std::string round = bind("round", place);
   const std::string all = bind("all", place);
@@ -309,9 +352,11 @@ void TlaWriter::fold(const Rounds& rounds, const Changes& inner, const std::vect
                                   : under(heads, record(next));
   const std::string parameter = rounds.choose ? all : rounds.after;
   place.heads->push_back({round + '(' + parameter + ", " + rounds.name + ')', body});
-  place.heads->push_back(
-      {done, call(uses("Fold"), {round, rounds.choose ? set({start}) : start, rounds.items}),
-       rounds.choose});
+  Term result = call(uses("Fold"), {round, rounds.choose ? set({start}) : start, rounds.items});
+  if (rounds.choose && !place.branch.empty()) {
+    result = if_else(conjunction(place.branch), result, set({"\"\""}));
+  }
+  place.heads->push_back({done, result, rounds.choose});
 }
 
 }  // namespace parley::mommie

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
+#include <utility>
 
 #include "apps/lang/mommie/tla_writer.h"
+#include "apps/lang/mommie/undefined.h"
 #include "apps/lang/mommie/walk.h"
 
 namespace parley::mommie {
@@ -94,9 +96,10 @@ Place TlaWriter::place(const Frame& frame, std::uint32_t role) {
 }
 
 /// An expression whose frame is gone: the names that it binds are made.
-Term TlaWriter::alone(const Expr& whole, std::uint32_t role) {
+Term TlaWriter::alone(const Expr& whole, std::uint32_t role, const Type& type) {
   Place place;
   place.role = role;
+  place.names = outer_names_;
   std::size_t slots = 0;
   const auto count = [&](std::uint32_t slot) { slots = std::max<std::size_t>(slots, slot + 1); };
   for_each_expression(whole, [&](const Expr& part) {
@@ -104,7 +107,7 @@ Term TlaWriter::alone(const Expr& whole, std::uint32_t role) {
     for (const Binding& binding : part.binders) count(binding.slot);
   });
   while (place.slots.size() < slots) place.slots.emplace_back(bind("x", place));
-  return expression(whole, place);
+  return fitted(whole, type, place);
 }
 
 Term TlaWriter::node_variable(std::uint32_t role, std::uint32_t variable, const Term& node) const {
@@ -118,14 +121,44 @@ Terms TlaWriter::expressions(const std::vector<Expr>& list, Place& place) {
   return terms;
 }
 
+Term TlaWriter::operation(const Expr& whole, Place& place) {
+  const Term left = expression(whole.operands[0], place);
+  // TLA+ can divide by a negative number, and MOMMIE cannot.
+  const Type divisors{.kind = TypeKind::Int, .low = 0};
+  const Term right = fitted(whole.operands[1], whole.op == Op::Div ? divisors : Type{}, place);
+  if (whole.op == Op::Range && may_be_too_large(whole))
+    return call(uses("SmallRange"), {left, right});
+  // x > 0 was turned into 0 < x.
+  const bool turned =
+      (whole.op == Op::Less || whole.op == Op::AtMost) && whole.operands[0].op == Op::Literal;
+  if (turned) return infix(right, whole.op == Op::Less ? ">" : ">=", left);
+  return infix(left, infix_of(whole.op), right);
+}
+
+/// `Role[node].definition(...)`, which is undefined if the node does not play the role.
+Term TlaWriter::of_node(const Expr& whole, Place& place) {
+  Terms arguments = expressions(whole.operands, place);
+  Terms evaluated = partial_ones(whole.operands, arguments);
+  const Expr& members = program_.roles[whole.role].members;
+  const bool is_member = whole.operands[0].op == Op::Local && members.op == Op::Constant &&
+                         place.drawn_from.contains({whole.operands[0].index, members.index});
+  if (!is_member) {
+    const std::set<std::string> outer = std::exchange(outer_names_, place.names);
+    evaluated.push_back(call(uses("InType"), {arguments.front(), alone(members)}));
+    outer_names_ = outer;
+  }
+  if (!reads_node_[whole.role][whole.index]) arguments.erase(arguments.begin());
+  return after_evaluating(evaluated,
+                          call(names_.roles[whole.role].definitions[whole.index], arguments));
+}
+
 Term TlaWriter::expression(const Expr& whole, Place& place) {
   const auto operand = [&](std::size_t i) { return expression(whole.operands[i], place); };
-  if (const std::string_view op = infix_of(whole.op); !op.empty()) {
-    // x > 0 was turned into 0 < x.
-    const bool turned =
-        (whole.op == Op::Less || whole.op == Op::AtMost) && whole.operands[0].op == Op::Literal;
-    if (turned) return infix(operand(1), whole.op == Op::Less ? ">" : ">=", operand(0));
-    return infix(operand(0), op, operand(1));
+  if (!infix_of(whole.op).empty()) return operation(whole, place);
+  for (const Binding& one : whole.binders) {
+    const Expr& from = one.value.front();
+    if (whole.op != Op::Let && from.op == Op::Constant)
+      place.drawn_from.emplace(one.slot, from.index);
   }
   switch (whole.op) {
     case Op::Literal:
@@ -142,14 +175,13 @@ Term TlaWriter::expression(const Expr& whole, Place& place) {
       return node_variable(whole.role, whole.index, operand(0));
     case Op::Definition:
       return definition(whole, place);
-    case Op::DefinitionOf: {
-      Terms arguments = expressions(whole.operands, place);
-      if (!reads_node_[whole.role][whole.index]) arguments.erase(arguments.begin());
-      return call(names_.roles[whole.role].definitions[whole.index], arguments);
+    case Op::DefinitionOf:
+      return of_node(whole, place);
+    case Op::External: {
+      const Terms arguments = expressions(whole.operands, place);
+      return after_evaluating(partial_ones(whole.operands, arguments),
+                              call(names_.roles[whole.role].functions[whole.index], arguments));
     }
-    case Op::External:
-      return call(names_.roles[whole.role].functions[whole.index],
-                  expressions(whole.operands, place));
     case Op::RecordOf:
     case Op::Field:
       return of_record(whole, place);
@@ -193,8 +225,9 @@ Term TlaWriter::of_record(const Expr& whole, Place& place) {
   }
   NamedTerms fields;
   for (std::size_t i = 0; i < whole.operands.size(); ++i) {
-    fields.emplace_back(tla_field(program_.records[whole.index].fields[i].name),
-                        expression(whole.operands[i], place));
+    fields.emplace_back(
+        tla_field(program_.records[whole.index].fields[i].name),
+        fitted(whole.operands[i], program_.records[whole.index].fields[i].type, place));
   }
   return record(fields);
 }
@@ -214,27 +247,29 @@ Term TlaWriter::logical(const Expr& whole, Place& place) {
     return conjunction(terms);
   }
   NamedTerms definitions;
+  Terms partial;
   for (const Binding& one : whole.binders) {
+    if (is_partial(one.value.front())) partial.push_back(place.slots[one.slot]);
     definitions.emplace_back(place.slots[one.slot].layout.text(0),
                              expression(one.value.front(), place));
   }
-  return let(definitions, expression(first, place));
+  return let(definitions, after_evaluating(partial, expression(first, place)));
 }
 
-Term TlaWriter::literal(const Expr& expression, const Place& place) const {
+Term TlaWriter::literal(const Expr& expression, const Place& place) {
   const Value& value = expression.value;
   switch (expression.type.kind) {
     case TypeKind::Bool:
       return value.truth() ? "TRUE" : "FALSE";
     case TypeKind::Bytes:
-      return tla_string(text_of(value.bytes().view()));
+      return tla_string(*texts_.emplace(text_of(value.bytes().view())).first);
     case TypeKind::Enum:
       return tla_string(program_.enumerations[expression.type.index]
                             .members[static_cast<std::size_t>(value.number())]);
     case TypeKind::Principal:
       return (*place.principals)[value.as_principal().value];
     default:
-      return std::to_string(value.number());
+      return number(value.number());
   }
 }
 
@@ -279,7 +314,12 @@ bool TlaWriter::is_changed(const Definition& definition, const Place& place) con
 }
 
 Term TlaWriter::definition(const Expr& whole, Place& place) {
-  Terms arguments = expressions(whole.operands, place);
+  const Terms arguments = expressions(whole.operands, place);
+  return after_evaluating(partial_ones(whole.operands, arguments),
+                          definition(whole, arguments, place));
+}
+
+Term TlaWriter::definition(const Expr& whole, Terms arguments, Place& place) {
   if (whole.role == nowhere) return call(names_.definitions[whole.index], arguments);
   const Definition& definition = program_.roles[whole.role].definitions[whole.index];
   if (is_changed(definition, place)) {
@@ -288,6 +328,7 @@ Term TlaWriter::definition(const Expr& whole, Place& place) {
     // The operator speaks of the state before the step, so this is what it says of the new one.
     Place inside = place;
     inside.changing = nowhere;
+    inside.drawn_from.clear();
     inside.slots = std::move(arguments);
     for (std::size_t i = inside.slots.size(); i < definition.frame.size(); ++i) {
       inside.slots.emplace_back(bind(definition.frame[i].name, inside));
@@ -304,7 +345,27 @@ Term TlaWriter::definition(const Expr& whole, Place& place) {
   return call(names_.roles[whole.role].definitions[whole.index], arguments);
 }
 
+/// Whether a member without a value is reached depends on the order in which members are tried.
+Term TlaWriter::quantifier_in_order(const Expr& whole, Place& place) {
+  const bool all = whole.op == Op::ForAll;
+  Term condition = expression(whole.operands[0], place);
+  for (auto one = whole.binders.rbegin(); one != whole.binders.rend(); ++one) {
+    const Expr& from = one->value.front();
+    const std::string name = place.slots[one->slot].layout.text(0);
+    condition = from.op == Op::Range
+                    ? quantified(all ? "\\A" : "\\E", {{name, expression(from, place)}}, condition)
+                    : call(uses(all ? "ForAllIn" : "ExistsIn"),
+                           {ordered(from, place), lambda(name, condition)});
+  }
+  return condition;
+}
+
 Term TlaWriter::quantifier(const Expr& whole, Place& place) {
+  const bool order_matters =
+      is_partial(whole.operands[0]) ||
+      std::any_of(whole.binders.begin() + 1, whole.binders.end(),
+                  [&](const Binding& one) { return is_partial(one.value.front()); });
+  if (order_matters && !asserted_.contains(&whole)) return quantifier_in_order(whole, place);
   const std::string_view quantifier = whole.op == Op::ForAll ? "\\A" : "\\E";
   std::vector<NamedTerms> groups{{}};
   std::vector<std::uint32_t> slots;
@@ -313,7 +374,7 @@ Term TlaWriter::quantifier(const Expr& whole, Place& place) {
     const Expr& from = one.value.front();
     const bool depends = std::any_of(slots.begin(), slots.end(),
                                      [&](std::uint32_t slot) { return mentions(from, slot); });
-    if (depends) {
+    if (depends || (!slots.empty() && is_partial(from))) {
       groups.emplace_back();
       slots.clear();
     }
@@ -337,23 +398,22 @@ Term TlaWriter::comprehension(const Expr& whole, Place& place, std::size_t binde
   }
   const Expr& member = whole.operands[0];
   const Expr& condition = whole.operands[1];
-  const Term some = is_true(condition) ? from : filtered(name, from, expression(condition, place));
+  const Term some = is_true(condition) ? from
+                                       : eagerly(filtered(name, from, expression(condition, place)),
+                                                 is_partial(condition));
   if (member.op == Op::Local && member.index == one.slot) return some;
   return image(expression(member, place), {{text, some}});
 }
 
-/// The members of a set as a sequence, in the order in which nodes go through them.
 Term TlaWriter::ordered(const Expr& set, Place& place) {
-  const TypeKind kind = set.type.arguments.empty() ? TypeKind::Unknown : set.type.arguments[0].kind;
-  const char* order = kind == TypeKind::Principal ? "Ordered"
-                      : kind == TypeKind::Int     ? "Ascending"
-                                                  : "InAnyOrder";
-  return call(uses(order), {expression(set, place)});
+  const Type member = set.type.arguments.empty() ? Type{} : set.type.arguments.front();
+  return ordered(expression(set, place), member, place);
 }
 
 /// Positions count from 1 in TLA+.
 Term TlaWriter::position(const Expr& from_zero, Place& place) {
-  if (from_zero.op == Op::Literal) return std::to_string(from_zero.value.number() + 1);
+  const bool is_small = from_zero.op == Op::Literal && from_zero.value.number() < Type{}.high;
+  if (is_small) return number(from_zero.value.number() + 1);
   const bool one_less = from_zero.op == Op::Minus && from_zero.operands[1].op == Op::Literal &&
                         from_zero.operands[1].value.number() == 1;
   if (one_less) return expression(from_zero.operands[0], place);
@@ -384,7 +444,8 @@ Term TlaWriter::collection(const Expr& whole, Place& place) {
     case Op::MapOf: {
       const Binding& one = whole.binders.front();
       const Term from = expression(one.value.front(), place);
-      return function(place.slots[one.slot].layout.text(0), from, operand(0));
+      return eagerly(function(place.slots[one.slot].layout.text(0), from, operand(0)),
+                     is_partial(whole.operands[0]));
     }
     case Op::Card:
       return call(whole.operands[0].type.kind == TypeKind::Seq ? "Len" : "Cardinality",
@@ -406,8 +467,10 @@ Term TlaWriter::happened(const Expr& whole, Place& place) {
   const Signature& event = (whole.is_output ? role.outputs : role.inputs)[whole.index];
   const std::string name = (whole.is_output ? names.outputs : names.inputs)[whole.index];
   Terms parts = expressions(whole.operands, place);
+  const Terms partial = partial_ones(whole.operands, parts);
   parts.insert(parts.begin() + 1, '"' + name + '"');
-  if (parts.size() != event.parameters.size() + 2) return call(uses("Happened"), parts);
+  if (parts.size() != event.parameters.size() + 2)
+    return after_evaluating(partial, call(uses("Happened"), parts));
   return infix(tuple(parts), "\\in", "happened");
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "apps/lang/mommie/tla_writer.h"
+#include "apps/lang/mommie/undefined.h"
 
 namespace parley::mommie {
 namespace {
@@ -34,63 +35,68 @@ std::string value_set_name(const std::string& type) {
 
 /// All that inputs and liars can draw from.
 Term TlaWriter::values(const Type& type) {
+  const std::string text = type_text(program_, type);
   const auto known = std::find_if(value_sets_.begin(), value_sets_.end(), [&](const auto& one) {
-    return one.first == type && one.first.low == type.low && one.first.high == type.high;
+    return type_text(program_, one.first) == text;
   });
   if (known != value_sets_.end()) return known->second;
   const bool given =
       std::any_of(program_.tests.begin(), program_.tests.end(),
                   [&](const Test& test) { return named_for(test, type) != nullptr; });
-  const auto member = [&] { return values(type.arguments.front()); };
   if (!given) {
-    switch (type.kind) {
-      case TypeKind::Bool:
-        return "BOOLEAN";
-      case TypeKind::Principal:
-        return "Nodes";
-      case TypeKind::Enum: {
-        Terms members;
-        for (const std::string& name : program_.enumerations[type.index].members) {
-          members.emplace_back(tla_string(name));
-        }
-        return set(members);
-      }
-      case TypeKind::Int:
-        if (type.is_endless()) break;
-        return infix(std::to_string(type.low), "..", std::to_string(type.high));
-      case TypeKind::Record: {
-        std::vector<Layout> fields;
-        for (const Slot& field : program_.records[type.index].fields) {
-          fields.push_back(tla_field(field.name) + " : " + values(field.type).layout);
-        }
-        if (fields.empty()) return set({"<<>>"});
-        return ("[" + joined(fields, Layout{","} + Layout::line()).aligned() + "]").grouped();
-      }
-      case TypeKind::Set:
-        return prefixed("SUBSET ", member());
-      case TypeKind::Option:
-        return infix(set({"<<>>"}), "\\cup", image("<<value>>", {{"value", member()}}));
-      default:
-        break;
-    }
+    if (std::optional<Term> usual = usual_values(type)) return *std::move(usual);
   }
-  const std::string name = names_.global(value_set_name(type_text(program_, type)));
+  const std::string name = names_.global(value_set_name(text));
   value_sets_.emplace_back(type, name);
   return name;
 }
 
+std::optional<Term> TlaWriter::usual_values(const Type& type) {
+  switch (type.kind) {
+    case TypeKind::Bool:
+      return "BOOLEAN";
+    case TypeKind::Principal:
+      return "Nodes";
+    case TypeKind::Enum: {
+      Terms members;
+      for (const std::string& name : program_.enumerations[type.index].members) {
+        members.emplace_back(tla_string(name));
+      }
+      return set(members);
+    }
+    case TypeKind::Int:
+      if (type.is_endless()) return std::nullopt;
+      return numbers_of(type);
+    case TypeKind::Record: {
+      std::vector<Layout> fields;
+      for (const Slot& field : program_.records[type.index].fields) {
+        fields.push_back(tla_field(field.name) + " : " + values(field.type).layout);
+      }
+      if (fields.empty()) return set({"<<>>"});
+      return ("[" + joined(fields, Layout{","} + Layout::line()).aligned() + "]").grouped();
+    }
+    case TypeKind::Set:
+      return prefixed("SUBSET ", values(type.arguments.front()));
+    case TypeKind::Option:
+      return call(uses("Options"), {values(type.arguments.front())});
+    default:
+      return std::nullopt;
+  }
+}
+
 /// The least value of a type: what functions without a model give.
-Term TlaWriter::least(const Type& type) const {
+Term TlaWriter::least(const Type& type) {
   switch (type.kind) {
     case TypeKind::Bool:
       return "FALSE";
     case TypeKind::Int:
-      return std::to_string(std::clamp(std::int64_t{0}, type.low, type.high));
+      return number(std::clamp(std::int64_t{0}, type.low, type.high));
     case TypeKind::Bytes:
       return "\"\"";
     case TypeKind::Enum:
       return tla_string(program_.enumerations[type.index].members.front());
     case TypeKind::Principal:
+      uses("Ordered");
       return "InOrder[1]";
     case TypeKind::Set:
       return "{}";
@@ -114,8 +120,10 @@ NamedTerms TlaWriter::given(const Test& test, Place& place) {
                                   [&](const Test::Given& one) { return one.constant == i; });
     const auto& usual = program_.constants[i].value;
     if (own == test.constants.end() && !usual) continue;
-    all.emplace_back(names_.constants[i],
-                     own == test.constants.end() ? alone(*usual) : expression(own->value, place));
+    const Type& type = program_.constants[i].type;
+    all.emplace_back(names_.constants[i], own == test.constants.end()
+                                              ? alone(*usual, nowhere, type)
+                                              : fitted(own->value, type, place));
   }
   for (std::uint32_t role = 0; role < program_.roles.size(); ++role) {
     const auto& functions = program_.roles[role].functions;
@@ -139,16 +147,19 @@ NamedTerms TlaWriter::given(const Test& test, Place& place) {
 
 NamedTerms TlaWriter::given_values(const Test& test, Place& place) {
   NamedTerms all;
-  for (const auto& [type, name] : value_sets_) {
+  // A copy, because the usual values of a type may need further sets.
+  for (const auto& [type, name] : std::vector{value_sets_}) {
     const Test::Domain* domain = named_for(test, type);
     if (domain == nullptr) {
-      all.emplace_back(name, set({}));  // Nothing draws from it.
+      all.emplace_back(name, usual_values(type).value_or(set({})));  // Nothing draws from {}.
       continue;
     }
-    const Term values = expression(domain->values, place);
-    const bool natural = type.kind == TypeKind::Int && type.low == 0;
-    all.emplace_back(name,
-                     natural && domain->type.low != 0 ? infix(values, "\\cap", "Nat") : values);
+    Term values = expression(domain->values, place);
+    if (may_not_fit(program_, domain->values, {.kind = TypeKind::Set, .arguments = {type}})) {
+      const std::string one = bind("one", place);
+      values = filtered(one, values, is_in_range(one, type, place));
+    }
+    all.emplace_back(name, values);
   }
   return all;
 }
@@ -181,7 +192,7 @@ Term TlaWriter::budget(const Test& test, Place& place) {
 }
 
 /// What TLC is asked, of every TEST the same.
-TlaWriter::Questions TlaWriter::questions() const {
+TlaWriter::Questions TlaWriter::questions(Place& place) {
   Questions all{.invariants = "INVARIANTS\n  InRange\n"};
   for (std::size_t i = 0; i < program_.properties.size(); ++i) {
     const std::string& property = names_.properties[i];
@@ -192,11 +203,17 @@ TlaWriter::Questions TlaWriter::questions() const {
       case PropertyKind::LeadsTo:
         all.promises += "  " + property + "\n";
         break;
-      case PropertyKind::Sometimes:
+      case PropertyKind::Sometimes: {
+        const std::string never = bind("Never" + property, place);
         all.definitions +=
             "\n\\* A counterexample to this is a behaviour that reaches the property.\n" +
-            defined("Never" + property, negated(property));
-        all.invariants += "  \\* Never" + property + "\n";
+            defined(never, negated(property));
+        all.invariants += "  \\* " + never + "\n";
+        if (!is_partial(program_.properties[i].parts[0])) break;
+        const std::string has_value = bind(property + "HasValue", place);
+        all.definitions += defined(has_value, call(uses("HasValue"), {property}));
+        all.invariants += "  " + has_value + "\n";
+      }
     }
   }
   for (const std::string& audit : names_.audits) all.invariants += "  " + audit + "\n";
@@ -209,18 +226,21 @@ std::vector<TlaFile> TlaWriter::instance(const Test& test) {
   for (const std::string& name : test.principals) principals.emplace_back(bind(name, place));
   for (const Slot& slot : test.frame) place.slots.emplace_back(bind(slot.name, place));
   place.principals = &principals;
+  outer_names_ = place.names;
 
   NamedTerms values = given(test, place);
   for (auto& value : given_values(test, place)) values.push_back(std::move(value));
   if (has_budget()) values.emplace_back("Budget", budget(test, place));
   if (needs_.lies) {
     values.emplace_back("MayLie",
-                        test.byzantine_among ? expression(*test.byzantine_among, place) : "Nodes");
+                        test.byzantine_among
+                            ? infix(expression(*test.byzantine_among, place), "\\cap", "Nodes")
+                            : "Nodes");
   }
   if (operators_.contains("Ordered")) values.emplace_back("InOrder", tuple(principals));
 
-  const std::string module = tla_field(program_.name);
-  const std::string name = module + '_' + test.name;
+  const std::string& module = names_.module;
+  const std::string& name = names_.tests[static_cast<std::size_t>(&test - program_.tests.data())];
   std::string text = "---- MODULE " + name + " ----\n\\* " + place_of(test.span) + "\nEXTENDS " +
                      module + ", TLC\n\n";
   std::string constants = "CONSTANTS\n";
@@ -228,13 +248,16 @@ std::vector<TlaFile> TlaWriter::instance(const Test& test) {
   for (const Term& principal : principals) {
     const std::string word = principal.layout.text(columns);
     declared += (declared.empty() ? "CONSTANTS " : ", ") + word;
-    constants += "  " + word + " = " + word + "\n";
+    // TLC reads `n_1` as a model value of type n, which it does not compare with other types.
+    const bool looks_typed = word.size() > 2 && word[1] == '_';
+    constants += "  " + word + " = " + (looks_typed ? bind("node_" + word, place) : word) + "\n";
   }
   if (!declared.empty()) text += declared + "\n\n";
   for (const auto& [constant, value] : values) {
-    text += defined("MC_" + constant, value);
     const std::string word = constant.substr(0, constant.find('('));
-    constants += "  " + word + " <- MC_" + word + "\n";
+    const std::string given_name = bind("MC_" + word, place);
+    text += defined(given_name + constant.substr(word.size()), value);
+    constants += "  " + word + " <- " + given_name + "\n";
   }
   const Term symmetry = this->symmetry(test, place);
   if (symmetry.op != "{}") text += "\n" + defined("Symmetry", symmetry);
@@ -243,7 +266,7 @@ std::vector<TlaFile> TlaWriter::instance(const Test& test) {
     constants += "CONSTRAINT Bound\n";
   }
   constants += "CHECK_DEADLOCK FALSE\n";
-  Questions asked = questions();
+  Questions asked = questions(place);
   if (symmetry.op != "{}") {
     asked.invariants +=
         "\\* Enable this to explore fewer states, if exact state counts do not matter:\n"
@@ -259,6 +282,7 @@ std::vector<TlaFile> TlaWriter::instance(const Test& test) {
   if (way_ != nullptr && way_->test == test.name) {
     for (TlaFile& file : way(test, name, constants, place)) files.push_back(std::move(file));
   }
+  outer_names_.clear();
   return files;
 }
 

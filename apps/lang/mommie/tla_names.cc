@@ -3,18 +3,17 @@
 
 #include <algorithm>
 
+#include "apps/lang/mommie/tla_operators.h"
+
 namespace parley::mommie {
 namespace {
 
-/// What the exported modules call their own things.
+/// What the exported modules call their own things, besides the operators.
 constexpr std::string_view ours[] = {
-    "self",       "pool",      "known",    "fired",    "timers",  "happened",  "counts",
-    "lives",      "byzantine", "vars",     "Init",     "Next",    "Spec",      "FairSpec",
-    "Fairness",   "Nodes",     "Budget",   "MayLie",   "InOrder", "Statement", "For",
-    "From",       "FromAny",   "Vouching", "Happened", "With",    "Ordered",   "Ascending",
-    "InAnyOrder", "Min",       "Max",      "Fold",     "Members", "Sum",       "Ready",
-    "Deliver",    "Crash",     "Symmetry", "Bound",    "InRange", "Lies",      "Sincere",
-    "arriving"};
+    "self",     "pool",      "known",  "fired",   "timers",  "happened", "counts",
+    "lives",    "byzantine", "vars",   "Init",    "Next",    "Spec",     "FairSpec",
+    "Fairness", "Nodes",     "Budget", "MayLie",  "InOrder", "Ready",    "Deliver",
+    "Crash",    "Symmetry",  "Bound",  "InRange", "Sincere", "arriving", "AllTexts"};
 /// What these bind: no name of the module may be the same.
 constexpr std::string_view bound_names[] = {
     "issuer", "issuers", "verifier", "verifiers", "record",  "records", "statement", "statements",
@@ -33,11 +32,32 @@ std::string lower_first(std::string name) {
   return name;
 }
 
+/// A test also has files whose names end in _live and _way, and some file systems ignore case.
+std::vector<std::string> test_modules(const Program& program, const std::string& module) {
+  std::vector<std::string> modules;
+  std::set<std::string> files;
+  for (const Test& test : program.tests) {
+    std::string name = module + '_' + test.name;
+    std::string file = name;
+    for (char& c : file) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c;
+    while (files.contains(file) || files.contains(file + "_live") ||
+           files.contains(file + "_way")) {
+      name += '_';
+      file += '_';
+    }
+    files.insert({file, file + "_live", file + "_way"});
+    modules.push_back(std::move(name));
+  }
+  return modules;
+}
+
 }  // namespace
 
 std::string TlaNames::local(std::string_view wanted, const std::set<std::string>& taken) const {
   std::string name = tla_field(wanted);
-  while (taken_.contains(name) || taken.contains(name) || is_one_of(ours, name)) name += '_';
+  while (taken_.contains(name) || taken.contains(name) || is_one_of(ours, name) ||
+         is_tla_operator(name))
+    name += '_';
   return name;
 }
 
@@ -48,7 +68,7 @@ std::string TlaNames::global(std::string_view wanted) {
   return name;
 }
 
-TlaNames::TlaNames(const Program& program) {
+TlaNames::TlaNames(const Program& program) : module(tla_module(program.name)) {
   const auto all = [&](const auto& list, std::vector<std::string>& names) {
     for (const auto& one : list) names.push_back(global(one.name));
   };
@@ -70,7 +90,7 @@ TlaNames::TlaNames(const Program& program) {
     all(role.functions, names.functions);
     const auto event = [&](const std::string& wanted) {
       std::string name = tla_field(wanted);
-      while (!events.insert(name).second) name = role.name + '_' + name;
+      while (!events.insert(name).second) name = tla_field(role.name) + '_' + name;
       return name;
     };
     for (const Signature& input : role.inputs) names.inputs.push_back(event(input.name));
@@ -80,6 +100,7 @@ TlaNames::TlaNames(const Program& program) {
   all(program.definitions, definitions);
   all(program.properties, properties);
   all(program.audits, audits);
+  tests = test_modules(program, module);
 }
 
 }  // namespace parley::mommie

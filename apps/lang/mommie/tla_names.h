@@ -27,6 +27,8 @@ class TlaNames {
     std::vector<std::string> timers{};
     std::vector<std::string> transitions{};
   };
+  std::string module;
+  std::vector<std::string> tests{};  ///< Their modules.
   std::vector<std::string> constants{};
   std::vector<std::string> definitions{};
   std::vector<std::string> properties{};

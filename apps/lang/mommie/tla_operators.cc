@@ -3,6 +3,8 @@
 // What exported modules say of statements, sets and sequences beyond the standard modules.
 #include "apps/lang/mommie/tla_operators.h"
 
+#include <algorithm>
+
 namespace parley::mommie {
 namespace {
 
@@ -73,14 +75,75 @@ Ascending(numbers) ==
         IF rest = {} THEN <<>> ELSE <<Min(rest)>> \o sorted[rest \ {Min(rest)}]
   IN  sorted[numbers]
 )"},
-    {"InAnyOrder", "", R"(
-\* The members of a set as a sequence; the program must not depend on the order.
-InAnyOrder(members) ==
-  LET listed[rest \in SUBSET members] ==
+    {"ByRank", "", R"(
+\* The domain of `values` as a sequence in MOMMIE's order. Each of the `values` is a rank: a
+\* sequence of numbers. Ranks are compared lexicographically.
+ByRank(values) ==
+  LET after(first, second) ==
+        \E place \in DOMAIN first \cap DOMAIN second :
+          /\ first[place] > second[place]
+          /\ \A key \in 1..(place - 1) : first[key] = second[key]
+      sorted[rest \in SUBSET DOMAIN values] ==
         IF rest = {} THEN <<>>
-        ELSE LET first == CHOOSE one \in rest : TRUE
-             IN  <<first>> \o listed[rest \ {first}]
-  IN  listed[members]
+        ELSE LET first == CHOOSE one \in rest :
+                            \A value \in rest : ~after(values[one], values[value])
+             IN  <<first>> \o sorted[rest \ {first}]
+  IN  sorted[DOMAIN values]
+)"},
+    {"RankIn", "", R"(
+\* The rank of one of the items. Other values come after all items.
+RankIn(items, value) ==
+  <<Cardinality({place \in DOMAIN items : \A one \in 1..place : items[one] # value})>>
+)"},
+    {"RankOfAll", "", R"(
+\* The rank of a sequence, where `step` gives the rank of an item.
+RankOfAll(items, step(_)) ==
+  LET rest[place \in 1..(Len(items) + 1)] ==
+        IF place > Len(items) THEN <<0>> ELSE <<1>> \o step(items[place]) \o rest[place + 1]
+  IN  rest[1]
+)"},
+    {"ExistsIn", "", R"(
+\* Tests the items in order, up to the first one that passes.
+ExistsIn(items, step(_)) == \E place \in 1..Len(items) : step(items[place])
+)"},
+    {"ForAllIn", "", R"(
+\* Tests the items in order, up to the first one that fails.
+ForAllIn(items, step(_)) == \A place \in 1..Len(items) : step(items[place])
+)"},
+    {"HasValue", "", R"(
+\* Always true, but TLC must evaluate the argument and reports an error if it is undefined.
+HasValue(value) == \A one \in {value} : one = one
+)"},
+    {"Strictly", "HasValue", R"(
+\* The value `second`, which is undefined if `first` is.
+Strictly(first, second) == CASE HasValue(first) -> second
+)"},
+    {"Evaluated", "", R"(
+\* The same set or function, which TLC must evaluate completely.
+Evaluated(value) == CHOOSE one \in {value} : one = one
+)"},
+    {"InType", "", R"(
+\* The value, which is undefined outside of `numbers`.
+InType(value, numbers) ==
+  IF value \in numbers THEN value ELSE Assert(FALSE, <<"out of range", value>>)
+)"},
+    {"Satisfying", "", R"(
+\* The value, which is undefined unless it passes the test.
+Satisfying(value, step(_)) ==
+  IF step(value) THEN value ELSE Assert(FALSE, <<"out of range", value>>)
+)"},
+    {"Choices", "", R"(
+\* The members of a set, which must not be empty.
+Choices(members) == IF members # {} THEN members ELSE Assert(FALSE, "CHOOSE from an empty set")
+)"},
+    {"SmallRange", "", R"(
+\* A range is undefined if it has more than 2^20 members.
+SmallRange(first, second) ==
+  IF second - first < 2^20 THEN first..second ELSE Assert(FALSE, "the range is too large")
+)"},
+    {"Options", "", R"(
+\* NONE, and SOME of each of the values.
+Options(values) == {<<>>} \cup {<<value>> : value \in values}
 )"},
     {"Members", "", R"(
 Members(items) == {items[place] : place \in DOMAIN items}
@@ -101,12 +164,18 @@ With(map, key, value) ==
 
 }  // namespace
 
-std::string tla_operators(std::set<std::string> used) {
+bool is_tla_operator(std::string_view name) {
+  return std::any_of(std::begin(operators), std::end(operators),
+                     [&](const Operator& one) { return one.name == name; });
+}
+
+std::string tla_operators(std::set<std::string> used, bool about_nodes) {
   for (const Operator& one : operators) {
     if (used.contains(std::string{one.name})) used.emplace(one.needs);
   }
   std::string text;
   for (const Operator& one : operators) {
+    if ((one.text.find("Nodes") != std::string_view::npos) != about_nodes) continue;
     if (used.contains(std::string{one.name})) text += one.text;
   }
   return text;

@@ -3,10 +3,14 @@
 
 #include <set>
 #include <string>
+#include <string_view>
 
 namespace parley::mommie {
 
-/// The definitions of those that are used, and of what these need.
-std::string tla_operators(std::set<std::string> used);
+bool is_tla_operator(std::string_view name);
+
+/// The definitions of those that are used, and of what these need: either those that mention
+/// Nodes, or the others.
+std::string tla_operators(std::set<std::string> used, bool about_nodes);
 
 }  // namespace parley::mommie

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "apps/lang/mommie/tla_writer.h"
+#include "apps/lang/mommie/undefined.h"
 #include "apps/lang/mommie/walk.h"
 
 namespace parley::mommie {
@@ -54,11 +55,18 @@ Term TlaWriter::statements(const Pattern& pattern, Place& place) {
       infix(expression(*pattern.verifiers, place), "\\subseteq", field(one, "verifiers")));
 }
 
-PatternTerms TlaWriter::pattern(const Pattern& pattern, Place& place) {
-  const Term said = statements(pattern, place);
+PatternTerms TlaWriter::pattern(const Pattern& pattern, Place& place, bool in_action) {
+  Term said = statements(pattern, place);
+  Terms evaluated;
+  if (is_partial(pattern.issuers)) evaluated.push_back(expression(pattern.issuers, place));
+  if (place.role == nowhere && pattern.verifiers && is_partial(*pattern.verifiers)) {
+    evaluated.push_back(expression(*pattern.verifiers, place));
+  }
+  said = after_evaluating(evaluated, said);
   const Term name = place.slots[pattern.record_slot];
   const std::string text = name.layout.text(0);
-  if (pattern.merges() && !pattern.any_fields.empty()) return agreeing(pattern, said, place);
+  if (pattern.merges() && !pattern.any_fields.empty())
+    return agreeing(pattern, said, place, in_action);
 
   PatternTerms result;
   Term issuers = expression(pattern.issuers, place);
@@ -76,17 +84,17 @@ PatternTerms TlaWriter::pattern(const Pattern& pattern, Place& place) {
       break;
     }
     case IssuerForm::Quorum:
-    case IssuerForm::Weight: {
+    case IssuerForm::Weight:
       result.heads = {{text, call(uses("FromAny"), {issuers, said}), true}};
-      const Term vouching = call(uses("Vouching"), {name, issuers, said});
-      quorum(pattern, vouching, result, place);
       break;
-    }
   }
   result.identity.push_back(name);
   for (const Expr& constraint : pattern.constraints) {
-    result.conditions.push_back(expression(constraint, place));
+    result.conditions.push_back(in_action ? guard(constraint, place)
+                                          : expression(constraint, place));
   }
+  if (pattern.merges())
+    quorum(pattern, call(uses("Vouching"), {name, issuers, said}), result, place);
   return result;
 }
 
@@ -106,7 +114,8 @@ void TlaWriter::quorum(const Pattern& pattern, const Term& vouching, PatternTerm
 }
 
 /// A quorum whose members agree on some fields: it is known by these.
-PatternTerms TlaWriter::agreeing(const Pattern& pattern, const Term& said, Place& place) {
+PatternTerms TlaWriter::agreeing(const Pattern& pattern, const Term& said, Place& place,
+                                 bool in_action) {
   const Record& of = program_.records[pattern.record];
   const Term name = place.slots[pattern.record_slot];
   const Term issuers = expression(pattern.issuers, place);
@@ -125,20 +134,28 @@ PatternTerms TlaWriter::agreeing(const Pattern& pattern, const Term& said, Place
   result.identity = {name};
   Terms own{infix(projection, "=", name)};
   for (const Expr& constraint : pattern.constraints) {
-    const bool of_one = is_of_one(constraint, pattern);
+    const bool of_one = is_of_one(constraint, pattern) || may_be_undefined(program_, pattern);
     place.slots[pattern.record_slot] = of_one ? Term{one} : name;
-    (of_one ? own : result.conditions).push_back(expression(constraint, place));
+    (of_one ? own : result.conditions)
+        .push_back(in_action && !of_one ? guard(constraint, place) : expression(constraint, place));
   }
   place.slots[pattern.record_slot] = name;
   const Term vouches =
-      quantified("\\E", {{one, call(uses("From"), {issuer, said})}}, conjunction(own));
+      any_match(pattern, {{one, call(uses("From"), {issuer, said}), true}}, conjunction(own));
   quorum(pattern, filtered(issuer, issuers, vouches), result, place);
   return result;
 }
 
+/// MOMMIE evaluates the constraints for every statement, even after one has matched.
+Term TlaWriter::any_match(const Pattern& pattern, const std::vector<Head>& heads,
+                          const Term& condition) const {
+  if (!may_be_undefined(program_, pattern)) return under(heads, condition);
+  return infix("TRUE", "\\in", added_under(heads, {.members = {condition}}));
+}
+
 Term TlaWriter::exists(const Pattern& pattern, Place& place) {
   const PatternTerms terms = this->pattern(pattern, place);
-  return under(terms.heads, conjunction(terms.conditions));
+  return any_match(pattern, terms.heads, conjunction(terms.conditions));
 }
 
 /// The records of all matches.
@@ -146,6 +163,11 @@ Term TlaWriter::records(const Pattern& pattern, Place& place) {
   const Term name = place.slots[pattern.record_slot];
   PatternTerms terms = this->pattern(pattern, place);
   const Term condition = conjunction(terms.conditions);
+  const bool partial = may_be_undefined(program_, pattern);
+  if (pattern.form == IssuerForm::AnyOf && partial) {
+    const Term of_issuer = eagerly(filtered(name, terms.heads.back().value, condition), true);
+    return added_under({terms.heads.front()}, {.sets = {of_issuer}});
+  }
   if (pattern.form == IssuerForm::AnyOf) {
     const Term said = statements(pattern, place);
     const Term issuers = terms.heads.front().value;
@@ -158,7 +180,8 @@ Term TlaWriter::records(const Pattern& pattern, Place& place) {
   }
   const Term from = terms.heads.front().value;
   terms.heads.erase(terms.heads.begin());
-  return terms.conditions.empty() ? from : filtered(name, from, under(terms.heads, condition));
+  if (terms.conditions.empty()) return from;
+  return eagerly(filtered(name, from, under(terms.heads, condition)), partial);
 }
 
 }  // namespace parley::mommie

@@ -17,7 +17,7 @@ std::string TlaWriter::initially() {
     if (program_.roles[role].variables.empty()) continue;
     NamedTerms fields;
     for (const Variable& variable : program_.roles[role].variables) {
-      fields.emplace_back(tla_field(variable.name), alone(variable.first, role));
+      fields.emplace_back(tla_field(variable.name), alone(variable.first, role, variable.type));
     }
     is(names_.roles[role].variable, function("self", members(role), record(fields)));
   }
@@ -145,7 +145,8 @@ std::string TlaWriter::crash() {
     NamedTerms first;
     for (const Variable& variable : program_.roles[role].variables) {
       if (!variable.is_volatile) continue;
-      first.emplace_back("![self]." + tla_field(variable.name), alone(variable.first, role));
+      first.emplace_back("![self]." + tla_field(variable.name),
+                         alone(variable.first, role, variable.type));
     }
     const std::string& name = names_.roles[role].variable;
     if (!first.empty()) {

@@ -55,9 +55,9 @@ std::vector<TlaFile> TlaWriter::way(const Test& test, const std::string& module,
                      "\n\nVARIABLE " + taken + "  \\* the number of steps taken\n\n" + follow +
                      " ==\n";
   for (std::size_t i = 0; i < way_->steps.size(); ++i) {
-    text += "  \\* " + way_->steps[i] + "\n  \\/ " + taken + " = " + std::to_string(i) + " /\\ " +
-            taken + "' = " + std::to_string(i + 1) + " /\\ " + step_taken(way_->steps[i], members) +
-            "\n";
+    text += "  \\* " + tla_comment(way_->steps[i]) + "\n  \\/ " + taken + " = " +
+            std::to_string(i) + " /\\ " + taken + "' = " + std::to_string(i + 1) + " /\\ " +
+            step_taken(way_->steps[i], members) + "\n";
   }
   text += "\n" + way + " == Init /\\ " + taken + " = 0" +
           (needs_.lies ? " /\\ byzantine = " + set(faulty).layout.text(columns) : "") + " /\\ [][" +

@@ -12,6 +12,7 @@
 #include "apps/lang/mommie/tla.h"
 #include "apps/lang/mommie/tla_names.h"
 #include "apps/lang/mommie/tla_needs.h"
+#include "apps/lang/mommie/trigger_order.h"
 #include "apps/lang/tla_vocabulary.h"
 
 namespace parley::mommie {
@@ -46,6 +47,7 @@ struct Changes {
   std::optional<ChangedTimers> timers{};
   std::map<std::uint32_t, Additions> published{};  ///< By record: statements.
   Additions happened{};
+  Additions evaluated{};  ///< HasValue() of values that no variable would depend on.
 };
 
 /// A name that the rest of an action or expression may use.
@@ -66,7 +68,10 @@ struct Place {
   Changes* changes = nullptr;          ///< In a body.
   std::vector<Head>* heads = nullptr;  ///< In a body.
   Terms branch{};                      ///< In a body: the conditions of the IFs around.
-  std::uint32_t changing = nowhere;    ///< The variable that may be written as @.
+  /// Slots whose values are members of a constant, each with that constant.
+  std::set<std::pair<std::uint32_t, std::uint32_t>> drawn_from{};
+  const std::vector<Statement>* body = nullptr;  ///< In a body: all of it.
+  std::uint32_t changing = nowhere;              ///< The variable that may be written as @.
 };
 
 /// A FOR whose rounds depend on each other.
@@ -105,6 +110,7 @@ class TlaWriter {
   // The module.
   TlaFile specification();
   std::string constants();
+  std::string assumptions();
   std::string variables() const;
   std::string nodes();
   std::string definitions();
@@ -136,7 +142,7 @@ class TlaWriter {
     std::string promises{};
     std::string definitions{};
   };
-  Questions questions() const;
+  Questions questions(Place& place);
   std::vector<TlaFile> instance(const Test& test);
   std::vector<TlaFile> way(const Test& test, const std::string& module,
                            const std::string& constants, Place& place);
@@ -146,7 +152,7 @@ class TlaWriter {
   NamedTerms given_values(const Test& test, Place& place);
   Term budget(const Test& test, Place& place);
   Term symmetry(const Test& test, Place& place);
-  Term least(const Type& type) const;
+  Term least(const Type& type);
   bool has_budget() const {
     return needs_.events || needs_.timers || needs_.crashes || needs_.lies;
   }
@@ -155,6 +161,7 @@ class TlaWriter {
   std::string action(std::uint32_t role, std::uint32_t number);
   Trigger trigger(const Transition& transition, std::uint32_t number, Place& place);
   void event(const Transition& transition, Place& place, Trigger& trigger);
+  void clause(const TriggerOrder::Part& part, bool in_order, Place& place, Trigger& trigger);
   Terms effects(const Transition& transition, const Terms& identity, Place& place);
   Term unchanged(const std::set<std::string>& changed) const;
 
@@ -174,9 +181,12 @@ class TlaWriter {
   Term chosen(const Expr& choice, const std::string& name, Place& place);
 
   // Patterns.
-  PatternTerms pattern(const Pattern& pattern, Place& place);
+  /// `in_action`: its conditions become conjuncts of an action.
+  PatternTerms pattern(const Pattern& pattern, Place& place, bool in_action = false);
   void quorum(const Pattern& pattern, const Term& vouching, PatternTerms& result, Place& place);
-  PatternTerms agreeing(const Pattern& pattern, const Term& said, Place& place);
+  PatternTerms agreeing(const Pattern& pattern, const Term& said, Place& place, bool in_action);
+  Term any_match(const Pattern& pattern, const std::vector<Head>& heads,
+                 const Term& condition) const;
   Term statements(const Pattern& pattern, Place& place);
   Term exists(const Pattern& pattern, Place& place);
   Term records(const Pattern& pattern, Place& place);
@@ -186,12 +196,16 @@ class TlaWriter {
   Terms expressions(const std::vector<Expr>& list, Place& place);
   Term of_record(const Expr& expression, Place& place);
   Term logical(const Expr& expression, Place& place);
-  Term literal(const Expr& expression, const Place& place) const;
+  Term literal(const Expr& expression, const Place& place);
+  Term operation(const Expr& expression, Place& place);
+  Term of_node(const Expr& expression, Place& place);
   Term variable(const Expr& expression, Place& place);
   void name_changed(std::uint32_t variable, Place& place);
   Term definition(const Expr& expression, Place& place);
+  Term definition(const Expr& expression, Terms arguments, Place& place);
   bool is_changed(const Definition& definition, const Place& place) const;
   Term quantifier(const Expr& expression, Place& place);
+  Term quantifier_in_order(const Expr& expression, Place& place);
   Term comprehension(const Expr& expression, Place& place, std::size_t binder);
   Term position(const Expr& from_zero, Place& place);
   Term element(const Expr& expression, Place& place);
@@ -200,9 +214,36 @@ class TlaWriter {
   Term ordered(const Expr& set, Place& place);
   /// All there are of a type.
   Term values(const Type& type);
+  /// The same for a test that lists none; nullopt if the type is infinite.
+  std::optional<Term> usual_values(const Type& type);
+
+  // Expressions that may be undefined (tla_strict.cc).
+  bool is_partial(const Expr& expression) const;
+  /// A condition as a conjunct of an action.
+  Term guard(const Expr& condition, Place& place);
+  /// `result`, which is undefined if one of the values is.
+  Term after_evaluating(const Terms& values, const Term& result);
+  /// The terms of those expressions that may be undefined.
+  Terms partial_ones(const std::vector<Expr>& list, const Terms& terms) const;
+  Term eagerly(const Term& collection, bool is_partial);
+  /// Makes the step of a body fail if the value is undefined.
+  void must_have_value(const Term& value, Place& place);
+  void must_have_value(const Expr& value, Place& place);
+  static Term numbers_of(const Type& type);
+  Term is_in_range(const Term& value, const Type& type, Place& place);
+  /// The value, which is undefined outside of the type's ranges.
+  Term checked(const Term& value, const Type& type, Place& place);
+  /// The same, without a check if the value cannot be outside.
+  Term fitted(const Expr& value, const Type& type, Place& place);
+  /// The members of a set as a sequence, in the canonical order of values.
+  Term ordered(const Term& set, const Type& member, Place& place);
+  /// A sequence of numbers that sorts as the value does.
+  Term rank(const Term& value, const Type& type, Place& place);
+  std::string all_texts() const;
 
   Place place(const Frame& frame, std::uint32_t role);
-  Term alone(const Expr& expression, std::uint32_t role = nowhere);
+  /// The value must fit `type`.
+  Term alone(const Expr& expression, std::uint32_t role = nowhere, const Type& type = {});
   /// A name like the wanted one that is free here, and no more from now on.
   std::string bind(std::string_view wanted, Place& place) const;
   std::string bind_new(std::string name, Place& place) const;
@@ -219,10 +260,17 @@ class TlaWriter {
   TlaNames names_;
   TlaNeeds needs_;
   std::set<std::string> operators_;
+  std::set<std::string> texts_{""};    ///< The literals of type Bytes.
+  std::set<std::string> outer_names_;  ///< Local names around an expression that stands alone.
+  /// Quantifiers of invariants: the test fails whether they are false or undefined.
+  std::set<const Expr*> asserted_;
   std::vector<std::pair<Type, std::string>> value_sets_;  ///< Constants that the TESTs give.
   std::vector<std::vector<bool>> reads_node_;             ///< Definitions that depend on who looks.
   std::vector<std::string> state_;                        ///< The variables.
 };
+
+/// What is added under names: `\E` means that it is added for each value of the name.
+Term added_under(std::vector<Head> heads, const Additions& additions);
 
 /// Where terms are made of heads: innermost the value, as a value.
 Term under(const std::vector<Head>& heads, const Term& value);

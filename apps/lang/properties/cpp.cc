@@ -10,11 +10,6 @@ namespace {
 CppText unexported(const Unit& unit, const SourceText& source, const std::string& name) {
   const std::string space = plugin_namespace(name);
   CppText out;
-  out.line("// Compiled from " + comment(source.name) + ": change that, not this.");
-  out.line("#include \"core/api/agents_program.h\"");
-  out.line("#include \"plugins/kit/agent/compiled_agent.h\"");
-  out.line("#include \"core/api/plugin_export.h\"");
-  out.blank();
   out.line("namespace " + space + " {");
   out.blank();
   const std::vector<SourceText> files = files_of(source);
@@ -42,7 +37,15 @@ CppText unexported(const Unit& unit, const SourceText& source, const std::string
       cpp_column("Compiled from " + source.name + '.') + "}, agents_program_fields);");
   out.blank();
   out.line("}  // namespace " + space);
-  return out;
+
+  CppText file;
+  file.line("// Compiled from " + comment(source.name) + ": change that, not this.");
+  file.line("#include \"core/api/agents_program.h\"");
+  file.line("#include \"plugins/kit/agent/compiled_agent.h\"");
+  file.line("#include \"core/api/plugin_export.h\"");
+  file.blank();
+  file.append(outside.without_macros(out));
+  return file;
 }
 
 }  // namespace

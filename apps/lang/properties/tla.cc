@@ -318,7 +318,7 @@ std::string TlaModule::bound_of_numbers() const {
 
 std::vector<tla::File> TlaModule::instance(const std::string& name, const std::string& members,
                                            const std::string& entities) const {
-  const std::string module = tla_field(protocol_.name);
+  const std::string module = tla_module(protocol_.name);
   const std::string whole = module + '_' + name;
   std::string constants;
   for (std::size_t begin = 0; begin < entities.size();) {
@@ -345,13 +345,13 @@ std::vector<tla::File> TlaModule::files() {
     if (protocol_.flows[i].erase) rest += claim(i);
   }
   rest += next();
-  const std::string module = tla_field(protocol_.name);
+  const std::string module = tla_module(protocol_.name);
   std::vector<tla::File> all = {
-      {module + ".tla", "---- MODULE " + module + " ----\n\\* " + file_name(sources_.front()) +
-                            " as a specification, made by `parley tla`.\n"
-                            "EXTENDS Integers, Sequences, FiniteSets\n\n" +
-                            variables() + std::string{tla_hierarchy} + values_.operators() + rest +
-                            "\n====\n"}};
+      {module + ".tla",
+       "---- MODULE " + module + " ----\n\\* " + tla_comment(file_name(sources_.front())) +
+           " as a specification, made by `parley tla`.\n"
+           "EXTENDS Integers, Sequences, FiniteSets\n\n" +
+           variables() + std::string{tla_hierarchy} + values_.operators() + rest + "\n====\n"}};
   const auto add = [&](std::vector<tla::File> files) {
     for (tla::File& file : files) all.push_back(std::move(file));
   };

@@ -22,8 +22,8 @@ std::string TlaModule::defined(const std::string& head, const Term& value) const
 
 std::string TlaModule::remark(const std::string& name, const SourceSpan& span) const {
   const std::string label = name.empty() || name.starts_with("line ") ? "" : name + ", ";
-  return "\\* " + label + file_name(sources_[span.source]) + ':' + std::to_string(span.begin.line) +
-         '\n';
+  return "\\* " + tla_comment(label + file_name(sources_[span.source])) + ':' +
+         std::to_string(span.begin.line) + '\n';
 }
 
 TlaPlace TlaModule::place_of(const Frame& frame) {
