@@ -21,8 +21,8 @@ class Formatter {
         joints_(joints_of(list.tokens)),
         breaker_(source.text, tokens_, joints_, lines_) {}
 
-  std::vector<FormattedLine> run() {
-    items(tokens_.size() - 1, 0);
+  std::vector<FormattedLine> run(std::size_t indent = 0) {
+    items(tokens_.size() - 1, indent);
     return std::move(lines_);
   }
 
@@ -218,6 +218,11 @@ class Formatter {
 
 std::string format(const SourceText& source, const TokenList& tokens) {
   return text_of(Formatter{source, tokens}.run());
+}
+
+std::vector<FormattedLine> format_block(const SourceText& source, const TokenList& tokens,
+                                        std::size_t indent) {
+  return Formatter{source, tokens}.run(indent);
 }
 
 std::optional<std::string> format(const SourceText& source, Diagnostics& diagnostics) {

@@ -16,6 +16,10 @@ namespace parley::mommie {
 /// Precondition: the parser found no error in `tokens`, which are those of `source`.
 std::string format(const SourceText& source, const TokenList& tokens);
 
+/// The same for a block inside another source (tokenize_block).
+std::vector<FormattedLine> format_block(const SourceText& source, const TokenList& tokens,
+                                        std::size_t indent);
+
 /// Nothing if the parser reports an error: what is not understood is left alone.
 std::optional<std::string> format(const SourceText& source, Diagnostics& diagnostics);
 

@@ -20,6 +20,12 @@ bool is_any(const Token& token, std::initializer_list<std::string_view> texts) {
                      [&](std::string_view text) { return token.is(text); });
 }
 
+/// In the checks of a .pf source, a declaration has clauses that each end all quantifiers.
+bool begins_clause(const std::vector<Token>& tokens, std::size_t at) {
+  if (tokens[at].is("WHEN")) return tokens[at - 1].text != "WORKLOAD";
+  return tokens[at].is("UNLESS") && tokens[at + 1].is("LOSS");
+}
+
 }  // namespace
 
 std::string LineBreaker::text(std::size_t begin, std::size_t end) const {
@@ -81,6 +87,11 @@ LineBreaker::Breaks LineBreaker::weakest(std::size_t begin, std::size_t end) con
       open.pop_back();
     }
     std::size_t weight = i == begin ? no_break : weight_before(i, defines);
+    if (i > begin && begins_clause(tokens_, i)) {
+      weight = whole_part;
+      depth = 0;
+      defines = false;
+    }
     if (i > begin && tokens_[i - 1].is("IN") && !lets.empty() && lets.back() == depth) {
       weight = quantified;
       lets.pop_back();

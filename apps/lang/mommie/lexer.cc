@@ -35,8 +35,15 @@ class Lexer : Scanner {
   Lexer(const SourceText& source, Diagnostics& diagnostics)
       : Scanner(source.text, diagnostics, "M0001") {}
 
+  Lexer(std::string_view text, std::size_t from, const SourceSpan& place, Diagnostics& diagnostics)
+      : Scanner(text, diagnostics, "M0001", place.source), is_block_(true) {
+    at_ = from;
+    place_ = place.begin;
+    line_has_token_ = true;
+  }
+
   TokenList run() {
-    while (at_ < text_.size()) next();
+    while (at_ < text_.size() && !(is_block_ && braces_ == 0 && text_[at_] == '}')) next();
     begin();
     push(TokenKind::End, {});
     return std::move(list_);
@@ -46,8 +53,10 @@ class Lexer : Scanner {
   void next() {
     const char c = text_[at_];
     if (take_blank()) return;
-    if (rest().starts_with("--")) {
+    if (rest().starts_with("--") || (is_block_ && rest().starts_with("//"))) {
       take_comment(std::min(text_.find('\n', at_), text_.size()));
+    } else if (is_block_ && rest().starts_with("/*")) {
+      take_comment(std::min(text_.find("*/", at_ + 2), text_.size() - 2) + 2);
     } else if (is_letter(c)) {
       word();
     } else if (is_digit(c)) {
@@ -88,6 +97,8 @@ class Lexer : Scanner {
     for (const std::string_view symbol : symbols) {
       if (text_.substr(at_, symbol.size()) != symbol) continue;
       advance(symbol.size());
+      if (symbol == "{") ++braces_;
+      if (symbol == "}") --braces_;
       return push(TokenKind::Symbol, std::string{symbol});
     }
     unknown();
@@ -134,6 +145,9 @@ class Lexer : Scanner {
     const std::size_t count = list_.tokens.size();
     return count >= 2 && list_.tokens[count - 1].is("CPP") && list_.tokens[count - 2].is("BODY");
   }
+
+  bool is_block_ = false;
+  std::ptrdiff_t braces_ = 0;  ///< That are open.
 };
 
 }  // namespace
@@ -169,6 +183,11 @@ std::string in_capitals(std::string word) {
 
 TokenList tokenize(const SourceText& source, Diagnostics& diagnostics) {
   return Lexer{source, diagnostics}.run();
+}
+
+TokenList tokenize_block(std::string_view text, std::size_t begin, const SourceSpan& place,
+                         Diagnostics& diagnostics) {
+  return Lexer{text, begin, place, diagnostics}.run();
 }
 
 }  // namespace parley::mommie

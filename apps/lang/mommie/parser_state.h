@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The parser's hands: looking at tokens, taking them, and reporting the first fault of a
-// statement while the rest of it is skipped. For the parse_*.cc files only.
+// statement while the rest of it is skipped. For the parse_*.cc files, and for the parser of the
+// checks in .pf sources.
 #pragma once
 
 #include <initializer_list>
@@ -15,7 +16,7 @@
 
 namespace parley::mommie::syntax {
 
-class Parser : TokenReader {
+class Parser : protected TokenReader {
  public:
   Parser(const TokenList& list, Diagnostics& diagnostics) : TokenReader(list.tokens, diagnostics) {}
   /// Where a declaration begins, and where one of a role does.
@@ -28,7 +29,7 @@ class Parser : TokenReader {
 
   syntax::Program program();
 
- private:
+ protected:
   // Declarations.
   void declaration(syntax::Program& program);
   void constant(syntax::Program& program);

@@ -21,6 +21,12 @@ using parley::TokenList;
 /// Total: whatever is no token is reported and left out.
 TokenList tokenize(const SourceText& source, Diagnostics& diagnostics);
 
+/// Reads a block inside a .pf source, from the byte `begin`, which is at `place`, up to the brace
+/// that closes the block. The End token is at that brace, or at the end of the text if there is
+/// none. The block may also have the comments of a .pf source.
+TokenList tokenize_block(std::string_view text, std::size_t begin, const SourceSpan& place,
+                         Diagnostics& diagnostics);
+
 bool is_keyword(std::string_view word);
 /// Keywords are written so.
 std::string in_capitals(std::string word);

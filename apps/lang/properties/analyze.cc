@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "apps/lang/properties/analyzer.h"
+#include "apps/lang/properties/checks/lower.h"
 #include "apps/lang/properties/dataflow.h"
 #include "apps/lang/properties/lints.h"
 #include "core/text/suggestion.h"
@@ -84,6 +85,9 @@ Protocol Analyzer::run() {
   for (const syntax::Condition* one : merged_.conditions) condition(*one);
   check_dataflow(protocol_, findings_);
   find_suspicious(protocol_, options_, findings_);
+  if (!merged_.checks.empty()) {
+    protocol_.checks = checks::lower(protocol_, merged_.checks, findings_, symbols_);
+  }
   return std::move(protocol_);
 }
 

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "apps/lang/layout.h"
+#include "apps/lang/mommie/format.h"
 #include "apps/lang/properties/format_joints.h"
 #include "apps/lang/properties/parser.h"
 
@@ -16,7 +17,9 @@ namespace {
 class Formatter {
  public:
   Formatter(const SourceText& source, const Tokens& list, const syntax::Unit& tree)
-      : source_(source.text),
+      : whole_(source),
+        checks_(list.checks),
+        source_(source.text),
         tokens_(list.tokens),
         comments_(list.comments),
         joints_(joints_of(list.tokens)) {
@@ -51,7 +54,19 @@ class Formatter {
     closing(0);
   }
 
+  void checks_section() {
+    const ChecksBlock& block = *std::ranges::lower_bound(checks_, at_ + 1, {}, &ChecksBlock::token);
+    line(at_ + 1, 2);
+    lines_.back().text += " {";
+    comments_before(at_, 4);
+    std::ranges::move(mommie::format_block(whole_, block.list, 4), std::back_inserter(lines_));
+    fresh_ = true;
+    line(at_ + 1, 2);
+    lines_.back().text = "}";
+  }
+
   void section() {
+    if (tokens_[at_ + 1].kind == TokenKind::Code) return checks_section();
     const bool binds = tokens_[at_].is("bindings");
     line(at_ + 2, 2);
     fresh_ = true;
@@ -244,6 +259,8 @@ class Formatter {
     }
   }
 
+  const SourceText& whole_;
+  const std::vector<ChecksBlock>& checks_;
   std::string_view source_;
   const std::vector<Token>& tokens_;
   const std::vector<Comment>& comments_;

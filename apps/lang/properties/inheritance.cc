@@ -136,6 +136,7 @@ class Merger {
       add(all.bindings, protocol->bindings);
       add(all.rules, protocol->rules);
       add(all.conditions, protocol->conditions);
+      add(all.checks, protocol->checks);
     }
     return all;
   }
@@ -149,6 +150,7 @@ class Merger {
         declared += one.properties.size();
       }
       ruled += protocol->rules.size() + protocol->bindings.size() + protocol->conditions.size();
+      for (const checks::Section& section : protocol->checks) ruled += section.size();
     }
     items_ += declared + ruled;
     if (declared <= declared_max && ruled <= rules_max && items_ <= items_max) return true;

@@ -18,6 +18,7 @@ struct Merged {
   std::vector<const syntax::Binding*> bindings{};
   std::vector<const syntax::Rule*> rules{};
   std::vector<const syntax::Condition*> conditions{};
+  std::vector<const checks::Section*> checks{};
 };
 
 /// One for each protocol of the source's own file that has a name of its own, in their order.

@@ -16,6 +16,7 @@
 
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -24,6 +25,10 @@
 #include "core/base/duration.h"
 #include "core/text/diagnostics.h"
 #include "plugins/kit/agent/agent_values.h"
+
+namespace parley::checks {
+struct Checks;
+}
 
 namespace parley::properties {
 
@@ -283,6 +288,8 @@ struct Protocol {
   std::vector<Condition> conditions{};
   /// By EntityKind. Whatever changed, one pass through the stages settles it.
   std::array<std::vector<Stage>, kinds_count> stages{};
+  /// Null: it has no `checks` section. They affect neither a running node nor the fingerprint.
+  std::shared_ptr<const checks::Checks> checks{};
 };
 
 /// A source: several protocols, of which those run that are no bases.

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 
+#include "apps/lang/mommie/token.h"
 #include "apps/lang/properties/token.h"
 #include "apps/lang/scanner.h"
 #include "core/text/text.h"
@@ -96,7 +97,8 @@ class Lexer : Scanner {
     while (at_ < text_.size()) next();
     begin();
     push(TokenKind::End, {});
-    Tokens result{std::move(list_), std::move(labels_), std::move(uses_), extended_};
+    Tokens result{std::move(list_), std::move(labels_), std::move(uses_), extended_,
+                  std::move(checks_)};
     return result;
   }
 
@@ -116,6 +118,8 @@ class Lexer : Scanner {
       take_integer("P0109");
     } else if (c == '"') {
       take_quoted("P0106");
+    } else if (c == '{' && after_checks()) {
+      checks_block();
     } else if (c != '(' || !label()) {
       symbol();
     }
@@ -168,6 +172,26 @@ class Lexer : Scanner {
     push(is_keyword ? TokenKind::Keyword : TokenKind::Name, std::move(word));
   }
 
+  /// `checks` is a keyword only where a section begins, so it remains a valid name elsewhere.
+  bool after_checks() const {
+    return braces_ == 1 && before()->kind == TokenKind::Name && before()->text == "checks";
+  }
+
+  void checks_block() {
+    begin();
+    advance(1);
+    const SourceSpan opened = span();
+    TokenList list = mommie::tokenize_block(text_, at_, {source_, place_, place_}, diagnostics_);
+    advance(list.tokens.back().begin - at_);
+    const bool is_closed = at_ < text_.size();
+    if (is_closed) advance(1);
+    checks_.push_back({list_.tokens.size(), span(), std::move(list)});
+    push(TokenKind::Code, {});
+    if (is_closed) return;
+    diagnostics_.error("P0106", opened, "expected '}' after the checks");
+    after_unknown_ = true;
+  }
+
   /// foreach ( x
   bool after_foreach() const {
     return before(2) != nullptr && before(1)->is("(") && before(2)->is("foreach");
@@ -214,6 +238,8 @@ class Lexer : Scanner {
     for (const Spelling& spelling : spellings) {
       if (!rest().starts_with(spelling.written)) continue;
       advance(spelling.written.size());
+      if (spelling.symbol == "{") ++braces_;
+      if (spelling.symbol == "}" && braces_ > 0) --braces_;
       if (spelling.symbol == "?") ++conditionals_;
       is_choice_ = spelling.symbol == ":" && conditionals_ > 0;
       if (is_choice_) --conditionals_;
@@ -246,6 +272,8 @@ class Lexer : Scanner {
 
   std::vector<Label> labels_;
   std::vector<Use> uses_;
+  std::vector<ChecksBlock> checks_;
+  std::size_t braces_ = 0;        ///< That are open.
   std::size_t conditionals_ = 0;  ///< '?' whose ':' is to come.
   bool is_choice_ = false;        ///< The last sign was such a ':'.
   bool extended_ = false;

@@ -43,6 +43,7 @@ syntax::Name Parser::name(std::string_view what) {
 }
 
 bool Parser::at_section() const {
+  if (at_name() && peek(1).kind == TokenKind::Code) return true;
   return at_any({"interface", "properties", "bindings", "rules", "conditions"}) && peek(1).is("{");
 }
 
@@ -126,11 +127,14 @@ void Parser::take_block() {
 void Parser::section(syntax::Protocol& protocol) {
   if (!at_section()) {
     Diagnostic* diagnostic =
-        fault("a section (interface, properties, bindings, rules, conditions)");
+        fault("a section (interface, properties, bindings, rules, conditions, checks)");
     if (diagnostic != nullptr && at_name()) {
       static const std::vector<std::string> sections = {"interface", "properties", "bindings",
-                                                        "rules", "conditions"};
-      diagnostic->suggest(did_you_mean(peek().text, sections));
+                                                        "rules",     "conditions", "checks"};
+      const bool is_check =
+          peek().text == "INVARIANT" || peek().text == "PROPERTY" || peek().text == "TEST";
+      diagnostic->suggest(is_check ? "put it into a section: checks { ... }"
+                                   : did_you_mean(peek().text, sections));
     }
     while (peek().kind != TokenKind::End && !at_section() && !at_any({"protocol", "{", "}"}))
       take();
@@ -139,6 +143,11 @@ void Parser::section(syntax::Protocol& protocol) {
     return;
   }
   const std::string kind = take().text;
+  if (kind == "checks") {
+    const auto block = std::ranges::lower_bound(list_.checks, at_, {}, &ChecksBlock::token);
+    take();
+    return protocol.checks.push_back(checks::parse_section(block->list, diagnostics_));
+  }
   const SourceSpan opened = take().span;
   const auto add = [&](auto& list, auto parse) {
     items(opened, [&] {

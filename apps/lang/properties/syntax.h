@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/lang/properties/checks/section.h"
 #include "core/text/diagnostics.h"
 
 namespace parley::properties::syntax {
@@ -142,6 +143,7 @@ struct Protocol : Item {
   std::vector<Binding> bindings{};
   std::vector<Rule> rules{};
   std::vector<Condition> conditions{};
+  std::vector<checks::Section> checks{};
 };
 
 struct Unit {

@@ -26,12 +26,20 @@ struct Use {
   SourceSpan span{};  ///< Of its name, with the quotes.
 };
 
+/// What is between the braces of `checks { ... }`, in MOMMIE's tokens.
+struct ChecksBlock {
+  std::size_t token = 0;  ///< Number of the Code token that stands for it, with its braces.
+  SourceSpan span{};
+  TokenList list{};
+};
+
 /// Pragmas are kept as comments.
 struct Tokens : TokenList {
   std::vector<Label> labels;
   std::vector<Use> uses;
   /// `#pragma pl ext`: the extensions may be used.
   bool extended = false;
+  std::vector<ChecksBlock> checks{};
 };
 
 /// Total: whatever is no token is reported and left out. `number`: of the source, in places.

@@ -134,8 +134,40 @@ int item_kind(properties::Symbol::Kind kind) {
   return kind == Kind::Upcall ? 2 : 6;
 }
 
+/// Inside a `checks` section, whose tokens are MOMMIE's.
+void complete_checks(Items& items, const properties::CompiledSource& compiled,
+                     const properties::ChecksBlock& block, SourcePlace place) {
+  const std::vector<Token>& tokens = block.list.tokens;
+  const auto next = std::ranges::partition_point(tokens, [&](const Token& token) {
+    return token.kind == TokenKind::Symbol ? token.span.end <= place : token.span.end < place;
+  });
+  const bool after_dot = next != tokens.begin() && std::prev(next)->is(".");
+  for (const properties::Symbol& symbol : compiled.analysis.symbols.symbols) {
+    using Kind = properties::Symbol::Kind;
+    const bool is_method = symbol.kind == Kind::Callback || symbol.kind == Kind::Upcall;
+    const bool is_above = symbol.span.source == 0 && block.span.begin < symbol.span.begin &&
+                          symbol.span.begin < place;
+    if (is_method || is_above) items.add(symbol.name, item_kind(symbol.kind), symbol.description);
+  }
+  if (after_dot) return add_words(items, {"joined_after", "generation", "joins"}, function_item);
+  add_words(items,
+            {"Components", "Up", "Full", "Fresh", "Highest", "Component", "Ever", "Member",
+             "Latest", "Anywhere"},
+            function_item);
+  add_words(items, {"HISTORY", "WORKLOAD", "COMPONENTS", "FANOUT", "RESTART", "EXCLUDE"},
+            keyword_item);
+  add_words(items, mommie::keywords(), keyword_item);
+  add_words(items, mommie::builtin_functions(), function_item);
+  add_words(items, mommie::builtin_types(), type_item);
+}
+
 void complete_protocol(Items& items, const properties::CompiledSource& compiled,
                        const Token* before, SourcePlace place) {
+  for (const properties::ChecksBlock& block : compiled.tokens.checks) {
+    if (block.span.begin < place && place < block.span.end) {
+      return complete_checks(items, compiled, block, place);
+    }
+  }
   // Protocols inherit, so all properties of the source may be meant; local names only near by.
   const bool after_dot = before != nullptr && before->is(".");
   for (const properties::Symbol& symbol : compiled.analysis.symbols.symbols) {
@@ -151,7 +183,7 @@ void complete_protocol(Items& items, const properties::CompiledSource& compiled,
   add_words(items, properties::builtin_functions(), function_item);
   add_words(items, properties::builtin_values(), function_item);
   add_words(items, properties::builtin_types(), type_item);
-  add_words(items, {"children", "parent", "group", "peer", "peers", "local", "global"},
+  add_words(items, {"children", "parent", "group", "peer", "peers", "local", "global", "checks"},
             keyword_item);
 }
 

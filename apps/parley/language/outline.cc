@@ -78,6 +78,13 @@ void write_protocol(Outline& outline, const properties::syntax::Protocol& protoc
     outline.leaf({has_label ? rule.label.text : rule.target.property.text, rule.span},
                  Kind::Function, rule.span);
   }
+  for (const checks::Section& section : protocol.checks) {
+    outline.leaves(section.declared.definitions, Kind::Function);
+    outline.leaves(section.histories, Kind::Variable);
+    outline.leaves(section.invariants, Kind::Property);
+    outline.leaves(section.declared.properties, Kind::Property);
+    outline.leaves(section.tests, Kind::Method);
+  }
   outline.end();
 }
 

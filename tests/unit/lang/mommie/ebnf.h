@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // A grammar in EBNF, taken at its word: it recognizes sources and makes random ones. Terminals
-// stand in quotes; `name integer text time cpp` are kinds of tokens.
+// stand in quotes; `name integer text time cpp checks` are kinds of tokens.
 #pragma once
 
 #include <map>

@@ -9,7 +9,7 @@ namespace parley::mommie {
 namespace {
 
 /// Each is a token, or two that touch.
-const std::set<std::string> token_kinds = {"name", "integer", "text", "time", "cpp"};
+const std::set<std::string> token_kinds = {"name", "integer", "text", "time", "cpp", "checks"};
 
 constexpr int endless = 1'000;
 
@@ -114,7 +114,7 @@ Ebnf::Ends Ebnf::match(const Node& node, std::size_t at, Matching& matching) con
       if (node.text == "name") return kind(TokenKind::Name);
       if (node.text == "integer") return kind(TokenKind::Integer);
       if (node.text == "text") return kind(TokenKind::Text);
-      if (node.text == "cpp") return kind(TokenKind::Code);
+      if (node.text == "cpp" || node.text == "checks") return kind(TokenKind::Code);
       if (node.text == "time") {
         const bool is = token.kind == TokenKind::Integer && tokens[at + 1].kind == TokenKind::Name;
         return is ? Ends{at + 2} : Ends{};
@@ -196,6 +196,7 @@ void Ebnf::write(const Node& node, Prng& prng, int depth, std::string& out) cons
       if (node.text == "text") return pick({"\"\"", "\"a -- \\\"b\""});
       if (node.text == "time") return pick({"20 ms", "1 s"});
       if (node.text == "cpp") return pick({"{{{ a; }}}", "{{{\n  b(); }}}"});
+      if (node.text == "checks") return pick({"{}", "{ DEFINE a == {1}; }"});
       // What reaches as far as it can would take what follows.
       const bool open = node.text == "open";
       if (open) out += "( ";

@@ -220,6 +220,34 @@ TEST(ServerTest, KnowsProtocolsOverProperties) {
   EXPECT_EQ(ask("formatting", 0, 0).size(), 1u);
 }
 
+TEST(ServerTest, KnowsTheChecksOfAProtocol) {
+  Editor editor;
+  const std::string name = "file:///checked.pf";
+  const std::string text =
+      "protocol P {\n"
+      "  interface { Go(int k); }\n"
+      "  bindings { on initialization: Go(1); }\n"
+      "  checks {\n"
+      "    INVARIANT once == WHEN OUTPUT Go(k) AT c : k NOT IN Component[c].Go OR kk;\n"
+      "  }\n"
+      "}\n";
+  const std::vector<Json> answers =
+      editor.send({{"method", "textDocument/didOpen"},
+                   {"params", {{"textDocument", {{"uri", name}, {"text", text}}}}}});
+  EXPECT_EQ(answers.at(0)["params"]["diagnostics"][0]["range"], range(4, 75, 77));
+  const auto ask = [&](const std::string& method, int line, int character) {
+    return editor.ask("textDocument/" + method,
+                      {{"textDocument", {{"uri", name}}},
+                       {"position", {{"line", line}, {"character", character}}}})["result"];
+  };
+  EXPECT_EQ(ask("hover", 4, 47)["contents"]["value"], "```pf\nNat k\n```");
+  EXPECT_EQ(ask("definition", 4, 69)["range"], range(1, 14, 16));
+  EXPECT_EQ(ask("references", 1, 14).size(), 4u);
+  EXPECT_THAT(labels(ask("completion", 4, 56)), Contains("Anywhere"));
+  EXPECT_THAT(labels(ask("completion", 4, 69)), Contains("joined_after"));
+  EXPECT_EQ(ask("documentSymbol", 0, 0)[0]["children"][1]["name"], "once");
+}
+
 TEST(ServerTest, KnowsWhatIsDeclaredInAnotherFile) {
   Editor editor;
   const std::string apps = "file://" + source_root() + "/app%73/examples/";
