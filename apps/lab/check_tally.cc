@@ -14,6 +14,7 @@ void add_tally(std::vector<CheckTally>& tallies, CheckTally tally) {
   if (sum == tallies.end()) return tallies.push_back(std::move(tally));
   sum->evaluations += tally.evaluations;
   sum->runs_reached += tally.runs_reached;
+  sum->excused += tally.excused;
   sum->runs_undecided += tally.runs_undecided;
   for (const auto& [remark, runs] : tally.remarks) sum->remarks[remark] += runs;
 }

@@ -26,6 +26,8 @@ struct CheckTally {
   std::uint64_t runs_reached = 0;
   /// The number of runs that ended without a verdict. They make the whole result undecided.
   std::uint64_t runs_undecided = 0;
+  /// The number of calls that violate an invariant, and that its UNLESS LOSS excuses.
+  std::uint64_t excused = 0;
   /// Limits of the verdict, each with the number of runs to which it applies.
   std::map<std::string, std::uint64_t> remarks{};
 };

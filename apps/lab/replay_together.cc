@@ -43,6 +43,17 @@ class Together {
       step(life);
       if (Status read = look(life); !read) return read.error();
     }
+    report_.checks = trials_.tallies();
+    for (CheckTally& check : report_.checks) {
+      if (check.kind == CheckKind::LeadsTo) check.why_not = "a trace may end at any time";
+    }
+    // A program is not reported as judged if none of its invariants could be followed to the end.
+    std::erase_if(report_.calls, [&](const auto& judged) {
+      return std::ranges::none_of(report_.checks, [&](const CheckTally& check) {
+        return check.instance == judged.first && check.kind == CheckKind::Invariant &&
+               check.runs_undecided == 0;
+      });
+    });
     return std::move(report_);
   }
 
@@ -102,7 +113,7 @@ class Together {
       const auto judged = report_.calls.find(tables_.instance(told.instance)->name);
       if (judged != report_.calls.end()) ++judged->second;
     }
-    trials_.on_outputs(node, life.output().outputs);
+    trials_.on_outputs(node, life.output());
     report_.violation = trials_.violation();
   }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // All that the nodes of a deployment recorded on one machine, replayed side by side in the order
-// in which it happened. So what no node can say of itself is judged: the claims about protocols
-// over properties (hierarchy/practice.h), as in simulation.
+// in which it happened. So what no node can say of itself is judged: the invariants in the
+// sources of .pf programs, as in simulation.
 //
 // Where a trace ends, because its process was killed, its node is taken to be down.
 #pragma once
@@ -10,6 +10,7 @@
 #include <map>
 
 #include "apps/checkers/invariants.h"
+#include "apps/lab/check_tally.h"
 #include "apps/lab/replay.h"
 
 namespace parley {
@@ -21,6 +22,7 @@ struct TogetherReport {
   std::map<std::string, std::uint64_t> calls{};
   /// Programs that cannot be judged, and a node whose trace is missing for that.
   std::map<std::string, std::string> unjudged{};
+  std::vector<CheckTally> checks{};              ///< Of the other .pf programs.
   std::string node{};                            ///< Whose step did not come out as recorded,
   std::optional<ReplayDifference> difference{};  ///< and how.
   std::optional<Violation> violation{};          ///< Of what a program promises.

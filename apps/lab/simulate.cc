@@ -212,6 +212,7 @@ class Run final : public WorldObserver {
         return processes_.on_alarm(alarm);
       case Alarm::Owner::Trials:
         trials_.on_alarm(alarm);
+        violate_if_judged(trials_.violation());
         if (healed_ && all_done()) end_soon();
         return;
     }
@@ -264,6 +265,7 @@ class Run final : public WorldObserver {
         ask_on();
         return;
       case What::Deadline:
+        if (plan_.expect_progress) violate(trials_.programs().unmet());
         if (plan_.expect_progress && !all_done()) {
           violate(Violation{
               "progress_after_heal",
@@ -309,6 +311,9 @@ class Run final : public WorldObserver {
     const ProgramInput& input = inputs_[number];
     if (!world_.alive(input.node)) return;
     ++report_.inputs_offered;
+    if (const ProgramTrials& checked = trials_.programs(); checked.judges(input.instance)) {
+      return checked.give(input.node, input.instance, input.port, to_bytes(input.arguments), {});
+    }
     const RequestId request{(std::uint64_t{number} << 32) | 0xFFFF'FFFF};
     world_.submit(input.node, input.instance, request, input.port, input.arguments);
   }
@@ -351,6 +356,7 @@ class Run final : public WorldObserver {
     covered_.damaged_frames = world_.damaged_frames();
     covered_.is_healed = healed_;
     report_.checks = built_in_checks(simulator_, plan_, report_, covered_);
+    trials_.add_tallies(why_safety_is_off(simulator_.options_, plan_), report_.checks);
     return std::move(report_);
   }
 

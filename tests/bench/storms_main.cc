@@ -35,6 +35,7 @@ struct StormRequest {
 struct StormProgram {
   std::string_view name;
   Protocols protocols;
+  checks::ProtocolChecks checks;
 };
 
 /// All of apps that have claims, or the one that is asked for.
@@ -44,7 +45,9 @@ std::vector<StormProgram> programs_of(const StormRequest& request) {
     const std::string_view name{program.description->name};
     if (!request.only.empty() && request.only != name) continue;
     const Protocols protocols = program.factory->protocols();
-    if (practice_of(*protocols.front()) != nullptr) programs.push_back({name, protocols});
+    const checks::ProtocolChecks checks =
+        checks::of_protocols(protocols, program.factory->source());
+    if (checks.front() != nullptr) programs.push_back({name, protocols, checks});
   }
   return programs;
 }
@@ -72,6 +75,7 @@ struct StormFigures {
   std::uint64_t steps = 0;
   std::uint64_t numbers = 0;
   std::uint64_t commits = 0;
+  std::uint64_t excused = 0;
   std::uint64_t violations = 0;
   double begun = wall_seconds();
 
@@ -81,11 +85,12 @@ struct StormFigures {
     steps += report.steps;
     numbers += report.numbers;
     commits += report.commits;
+    excused += report.excused;
     if (report.violation) ++violations;
   }
   void print(std::string_view name) const {
-    fmt::print("{:>24} {:>10} {:>10} {:>12} {:>9} {:>8} {:>8.0f} {:>10}\n", name, schedules,
-               crashes, steps, numbers, commits, wall_seconds() - begun, violations);
+    fmt::print("{:>24} {:>10} {:>10} {:>12} {:>9} {:>8} {:>8} {:>8.0f} {:>10}\n", name, schedules,
+               crashes, steps, numbers, commits, excused, wall_seconds() - begun, violations);
     std::fflush(stdout);
   }
 };
@@ -104,7 +109,8 @@ void endure(const StormProgram& program, std::uint64_t schedules, const StormReq
     StormOptions options{.nodes_max = request.nodes,
                          .lasts = request.seconds * 1'000,
                          .token_bytes_max = request.token_bytes,
-                         .breaks_links = seed / shapes().size() % 4 == 0};
+                         .breaks_links = seed / shapes().size() % 4 == 0,
+                         .checks = program.checks};
     const RandomVoters voters{seed, storm_size(seed, options)};
     options.application = &voters;
     const StormReport report = run_storm(program.protocols, topology, config, seed, options);
@@ -134,9 +140,9 @@ int run(const StormRequest& request) {
       "each schedule injects faults into 3 to {} components (usually few) for {} s; they must then "
       "recover and converge\n"
       "{} threads, {}\n"
-      "{:>24} {:>10} {:>10} {:>12} {:>9} {:>8} {:>8} {:>10}\n",
+      "{:>24} {:>10} {:>10} {:>12} {:>9} {:>8} {:>8} {:>8} {:>10}\n",
       request.nodes, request.seconds, threads, PARLEY_BUILD_TYPE, "program", "schedules", "crashes",
-      "steps", "numbers", "commits", "seconds", "violations");
+      "steps", "numbers", "commits", "excused", "seconds", "violations");
   ThreadCrew crew{threads};
   StormFigures all;
   const std::uint64_t share = (request.schedules + programs.size() - 1) / programs.size();

@@ -84,6 +84,7 @@ class HierarchyWorld::Surface final : public StackEffects,
   }
   void tell(PortId port, ByteView arguments) {
     world_.trial_.on_output(node_, port, arguments);
+    world_.calls_.on_output(node_, world_.ports_.outputs[port.value], arguments);
     Component* application = world_.nodes_[node_].application.get();
     if (application == nullptr) return;
     application->upcall(world_.ports_.outputs[port.value].name, arguments, *this);
@@ -106,7 +107,8 @@ HierarchyWorld::HierarchyWorld(const Protocols& protocols, const TopologyFactory
             .period = std::chrono::milliseconds{options.period},
             .token_bytes_max = options.token_bytes_max},
       nodes_(options.nodes),
-      trial_(protocols, stage(), options.seed) {}
+      trial_(protocols, options.checks.empty() ? checks::of_protocols(protocols) : options.checks,
+             stage(), options.seed) {}
 
 PrincipalSet HierarchyWorld::everybody() const {
   PrincipalSet members;
@@ -115,7 +117,11 @@ PrincipalSet HierarchyWorld::everybody() const {
 }
 
 TrialStage HierarchyWorld::stage() {
+  std::vector<std::string> names(options_.nodes);
+  for (std::uint32_t node = 0; node < options_.nodes; ++node)
+    names[node] = 'c' + std::to_string(node);
   return {.members = everybody(),
+          .names = std::move(names),
           .period = std::chrono::milliseconds{options_.period},
           .stacks = stacks(),
           .oracle = [this](EntityId entity) { return map_.entity(entity); },
@@ -227,6 +233,7 @@ MapChange HierarchyWorld::start(std::uint32_t index) {
     beat(index, node.boots);
   }
   trial_.on_begun(index);
+  calls_.on_started(index);
   Surface surface{*this, index};
   node.stack->start(surface);
   tick(index, node.life, random_.below(options_.period));

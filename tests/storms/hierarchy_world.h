@@ -13,6 +13,7 @@
 #include "apps/lab/hierarchy/trial.h"
 #include "oracle/hierarchy/detours.h"
 #include "oracle/hierarchy/map.h"
+#include "tests/storms/call_log.h"
 
 namespace parley {
 
@@ -33,6 +34,8 @@ struct HierarchyOptions {
   std::uint64_t heartbeat = 0;
   /// A seeded bug: the application is not notified when the hierarchy has lost its state.
   bool hides_state_loss = false;
+  /// Empty: the checks of the protocols themselves, if they are interpreted.
+  checks::ProtocolChecks checks{};
 };
 
 class HierarchyWorld {
@@ -65,6 +68,7 @@ class HierarchyWorld {
 
   Trial& trial() { return trial_; }
   const Trial& trial() const { return trial_; }
+  const CallLog& calls() const { return calls_; }
   bool is_up(std::uint32_t node) const { return nodes_[node].stack != nullptr; }
   bool is_full(std::uint32_t node) const { return trial_.standing().is_full(node); }
   const Stack& stack(std::uint32_t node) const { return *nodes_[node].stack; }
@@ -121,6 +125,7 @@ class HierarchyWorld {
   StackPlan plan_{};
   std::vector<Node> nodes_;
   Trial trial_;
+  CallLog calls_{};
   std::vector<Event> events_{};  ///< A heap: the next one is in front.
   std::vector<std::function<void()>> acts_{};
   std::vector<std::size_t> free_acts_{};

@@ -24,7 +24,8 @@ HierarchyOptions drawn(Prng& random, std::uint64_t seed, const StormOptions& opt
       .token_bytes_max = options.token_bytes_max,
       .application = options.application,
       .heartbeat = options.breaks_links && !options.lacks_detours ? 200u : 0u,
-      .hides_state_loss = options.hides_state_loss};
+      .hides_state_loss = options.hides_state_loss,
+      .checks = options.checks};
 }
 
 /// Breaks a link inside a group or between the first members of two groups, where tokens travel.
@@ -85,12 +86,13 @@ StormReport run_storm(const Protocols& protocols, const TopologyFactory& topolog
                      .steps = world.steps(),
                      .detours = world.notes(properties_notes::detour),
                      .numbers = world.trial().numbers(),
-                     .commits = world.trial().chronicle().ever("Commit").size()};
+                     .commits = world.calls().ever("Commit").size()};
+  for (const CheckTally& tally : world.trial().tallies()) report.excused += tally.excused;
   if (!report.violation && !is_settled) {
     report.violation = Violation{
         "settles",
         "expected every component to become a full member and learn every outcome, found:" +
-            world.trial().unsettled() + "; preceding events:" + world.trial().chronicle().tail()};
+            world.trial().unsettled()};
   }
   return report;
 }

@@ -22,6 +22,7 @@ struct StormOptions {
   // Seeded bugs, for tests of the checks.
   bool lacks_detours = false;
   bool hides_state_loss = false;
+  checks::ProtocolChecks checks{};  ///< As in HierarchyOptions.
 };
 
 struct StormReport {
@@ -31,6 +32,7 @@ struct StormReport {
   std::uint64_t detours = 0;
   std::uint64_t numbers = 0;  ///< That came up by themselves, of the first protocol.
   std::uint64_t commits = 0;  ///< Those of them that somebody was told to commit.
+  std::uint64_t excused = 0;  ///< Calls that UNLESS LOSS excused.
 };
 
 /// How many components take part in the schedule.

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The trials of a deployment: one for each program that is written as protocols over properties,
-// but for those that hear from other programs what they are about. Whoever simulates its nodes, or
-// replays them, passes on what they put out.
+// The trials of a deployment: one for each .pf program whose source has checks. Whoever simulates
+// the nodes, or replays them, passes on what they put out.
 #pragma once
 
 #include <functional>
@@ -24,17 +23,23 @@ struct TrialNodes {
       give{};
 };
 
+/// The checks of a program as a deployment uses them. A callback that another program feeds gets
+/// no workload. The LEADSTO properties assume the workload, so they are left out in that case.
+/// They are added to `omitted`, if that is given.
+checks::ProtocolChecks deployed_checks(const Tables& tables, const ProgramEntry& program,
+                                       std::vector<CheckTally>* omitted = nullptr);
+
 class ProgramTrials {
  public:
   /// `tables` outlive it.
   ProgramTrials(const Tables& tables, TrialNodes nodes, std::uint64_t seed);
 
   bool empty() const { return trials_.empty(); }
-  /// Whether it is known what the program promises.
-  bool judges(InstanceId program) const;
+  /// Whether the program has a trial.
+  bool judges(InstanceId program) const { return trials_.contains(program); }
   /// Effect: it is not judged.
   void leave_out(InstanceId program) { trials_.erase(program); }
-  /// Effect: in each trial somebody does something by himself.
+  /// Issues the next number of each workload.
   void act();
 
   /// Effect: the component is given an input after a while, and the trial hears of it.
@@ -43,15 +48,21 @@ class ProgramTrials {
             Duration after) const;
 
   void on_booted(PrincipalId node);
+  /// For the changes of membership among them.
   void on_notes(PrincipalId node, const std::vector<NodeOutput::Noted>& notes);
-  /// The component's input was taken.
-  void on_input(PrincipalId node, InstanceId instance, PortId port, ByteView arguments);
-  void on_outputs(PrincipalId node, const std::vector<NodeOutput::Told>& outputs);
+  /// The component has answered an input.
+  void on_input(PrincipalId node, InstanceId instance, PortId port, ByteView arguments,
+                bool is_taken = true);
+  /// For the upcalls, including those that asked the application.
+  void on_outputs(PrincipalId node, const NodeOutput& output);
 
   /// Trial::is_settled of all.
   bool are_settled();
   std::string unfinished() const;
+  std::optional<Violation> unmet() const;
   std::optional<Violation> violation() const;
+  /// What was and was not checked, for every .pf program.
+  std::vector<CheckTally> tallies() const;
 
  private:
   TrialStage stage(const InstanceRoute& instance, const TopologyEntry& topology) const;
@@ -59,6 +70,7 @@ class ProgramTrials {
   const Tables& tables_;
   TrialNodes nodes_;
   std::map<InstanceId, std::unique_ptr<Trial>> trials_{};
+  std::vector<CheckTally> omitted_{};
 };
 
 }  // namespace parley

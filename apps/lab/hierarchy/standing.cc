@@ -85,15 +85,11 @@ std::uint64_t HierarchyStanding::renewals(std::uint32_t component) const {
   return sum;
 }
 
-std::optional<std::uint64_t> HierarchyStanding::root() const {
+std::uint64_t HierarchyStanding::root_generation() const {
   for (const auto& [id, entity] : entities()) {
     if (entity->is_root()) return entity->renewed.value;
   }
-  return std::nullopt;
-}
-
-bool HierarchyStanding::follows_root(std::uint32_t component) const {
-  return is_up(component) && root() == incarnation(component);
+  return 0;
 }
 
 }  // namespace parley

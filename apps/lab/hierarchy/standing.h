@@ -7,8 +7,8 @@
 
 #include <functional>
 #include <map>
-#include <optional>
 
+#include "apps/lang/properties/checks/monitor.h"
 #include "oracle/hierarchy/stack.h"
 
 namespace parley {
@@ -19,37 +19,33 @@ using StackOf = std::function<const Stack*(std::uint32_t component)>;
 using EntityOf = std::function<SharedEntity(EntityId)>;
 
 /// The components of one moment. Looks at them when it is asked for the first time.
-class HierarchyStanding {
+class HierarchyStanding final : public checks::Standing {
  public:
   /// Without `oracle` entities are taken to be what the latest of those in them knows.
   HierarchyStanding(StackOf stacks, std::uint32_t components, EntityOf oracle = {})
       : stacks_(std::move(stacks)), components_(components), oracle_(std::move(oracle)) {}
 
-  bool is_up(std::uint32_t component) const { return stacks_(component) != nullptr; }
+  bool is_up(std::uint32_t component) const override { return stacks_(component) != nullptr; }
   /// Whether it is up and has a place, also as a candidate. Who has not heard yet that it was
   /// excluded has none.
-  bool is_there(std::uint32_t component) const;
+  bool is_there(std::uint32_t component) const override;
   /// Whether it counts in all folds up to the root.
-  bool is_full(std::uint32_t component) const { return counts_to_root(component, true); }
+  bool is_full(std::uint32_t component) const override { return counts_to_root(component, true); }
   /// The same as far as the Oracle knows, and so whoever leads next: it stays so.
-  bool is_full_for_good(std::uint32_t component) const { return counts_to_root(component, false); }
+  bool is_full_for_good(std::uint32_t component) const override {
+    return counts_to_root(component, false);
+  }
   /// Grows whenever some entity above the component had lost all full members, and it did not
   /// count until the others took that entity in again.
-  std::uint64_t renewals(std::uint32_t component) const;
-  /// Whether what it is told now comes from the present root. After a total failure of the root
-  /// others are full, and what the last one decided may still be on its way.
-  bool follows_root(std::uint32_t component) const;
-  /// Whether the present root is the first one: none was ever lost.
-  bool has_first_root() const { return root() == 1; }
-  /// Of the root that it follows. Precondition: it is up.
-  std::uint64_t incarnation(std::uint32_t component) const {
-    return stacks_(component)->incarnation();
+  std::uint64_t renewals(std::uint32_t component) const override;
+  std::uint64_t generation(std::uint32_t component) const override {
+    const Stack* stack = stacks_(component);
+    return stack == nullptr ? 0 : stack->incarnation();
   }
+  std::uint64_t root_generation() const override;
 
  private:
   const std::map<EntityId, SharedEntity>& entities() const;
-  /// Its incarnation; nothing: nobody knows of one.
-  std::optional<std::uint64_t> root() const;
   bool counts_to_root(std::uint32_t component, bool for_leaders) const;
   bool is_known_above(const Entity& entity, std::size_t level) const;
   bool counts(const Entity& entity, std::size_t level, EntityId member, bool for_leader) const;

@@ -1,103 +1,113 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One hierarchy under test: makes its components do what their practice says, writes down what
-// they and their protocols say to each other, and checks every claim at the moment it is about.
-// The same for the small HierarchyWorld and for deployments that are simulated whole.
+// One hierarchy under test. The trial gives its components the workload of their protocols' checks,
+// and evaluates those checks at every call. Once the faults have ended, it decides whether the
+// hierarchy recovers and keeps its LEADSTO properties. Simulations of whole deployments, replays
+// and the storm tests all use it.
 #pragma once
 
 #include <optional>
 
-#include "apps/checkers/invariants.h"
-#include "apps/lab/hierarchy/practice.h"
+#include "apps/lab/hierarchy/protocol_watch.h"
+#include "apps/lab/hierarchy/standing.h"
+#include "apps/lab/hierarchy/workload.h"
+#include "apps/lang/properties/checks/of_protocols.h"
 #include "core/api/agent_ports.h"
-#include "core/base/duration.h"
-#include "core/base/prng.h"
 
 namespace parley {
 
 /// Where a trial takes place.
 struct TrialStage {
-  PrincipalSet members{};  ///< Who is a component.
-  Duration period{};       ///< Of the topology.
+  PrincipalSet members{};            ///< Who is a component.
+  std::vector<std::string> names{};  ///< By the number of the principal.
+  Duration period{};                 ///< Of the topology.
   StackOf stacks{};
   EntityOf oracle{};  ///< Where it can be asked.
   /// Gives a component an input after a while; it is lost if the component is down by then.
+  /// Without it, the trial has no workload.
   std::function<void(std::uint32_t component, PortId port, Bytes arguments, Duration after)> give{};
   /// Whether each output is passed on at the moment it is made, so that it can be compared with
   /// the root that its component follows.
   bool checks_loss_notices = false;
+  /// Whether a component can store an input and crash before the trial hears of it.
+  bool may_miss_inputs = false;
+  /// Whether one component often gets its numbers late. Without that, a protocol that fails to wait
+  /// for all components is caught only if a fault happens to delay one.
+  bool has_slow_inputs = false;
 };
 
 class Trial {
  public:
-  Trial(const Protocols& protocols, TrialStage stage, std::uint64_t seed);
+  /// The methods of the checks are matched with those of the protocols by their names.
+  Trial(const Protocols& protocols, const checks::ProtocolChecks& checks, TrialStage stage,
+        std::uint64_t seed);
 
-  /// Whether there is a practice for each protocol.
-  bool has_claims() const;
-  /// Effect: somebody does something by himself.
+  /// Issues the next number of each workload.
   void act();
 
   // What happens in the world.
   void on_begun(std::uint32_t component);
   /// It was taken for dead, and heard of that.
   void on_excluded(std::uint32_t component);
+  /// A candidate has become a full member.
+  void on_promoted();
   /// Its application was notified that the hierarchy restarted as this generation.
   void on_state_lost(std::uint32_t component, std::uint64_t generation) {
     notified_[component] = generation;
   }
-  /// An input is on its way. It may be stored, and its answer lost in a crash.
+  /// An input that does not come from the workload is on its way.
   void on_offered(std::uint32_t component, PortId port, ByteView arguments);
-  /// The component's input was taken. Numbers that are new with it come up by themselves, too.
-  void on_input(std::uint32_t component, PortId port, ByteView arguments);
+  /// The component has answered an input.
+  void on_input(std::uint32_t component, PortId port, ByteView arguments, bool is_taken = true);
   void on_output(std::uint32_t component, PortId port, ByteView arguments);
   void on_asked(std::uint32_t component, PortId port, ByteView arguments, bool answer);
 
-  /// Called now and then once nothing is hurt any more: last numbers come up, and all components
-  /// that are up must be full and hear of them (L-...). Whether that is so.
+  /// Call it repeatedly once the faults have ended. It waits until all running components are full
+  /// members and the open obligations are met. Then it issues fresh numbers, and returns true when
+  /// the obligations that follow are met as well.
   bool is_settled();
-  /// Effect: all of that once more.
-  void unsettle() { expects_ = false; }
-  /// How many upcalls the slowest component is from the end, where they count; else 0. After the
-  /// loss of a root all may have to go through every phase that one of them had gone through alone.
+  /// Starts that procedure again.
+  void unsettle();
+  /// The number of open obligations. After the loss of a root, all components may have to go
+  /// through every phase that one of them had gone through alone.
   std::uint64_t backlog() const;
   /// What is missing.
   std::string unsettled() const;
+  /// A LEADSTO property whose consequence is still awaited.
+  std::optional<Violation> unmet() const;
 
   const std::optional<Violation>& violation() const { return violation_; }
+  /// Also lists the protocols that have nothing to check. CheckTally::instance is left empty.
+  std::vector<CheckTally> tallies() const;
   /// At this moment.
   HierarchyStanding standing() const { return {stage_.stacks, components_, stage_.oracle}; }
-  /// Of protocol number `protocol`.
-  const Chronicle& chronicle(std::size_t protocol = 0) const { return plays_[protocol].past; }
-  /// How many numbers came up by themselves.
-  std::uint64_t numbers(std::size_t protocol = 0) const { return plays_[protocol].numbers; }
+  /// How many numbers the first protocol's workload has issued.
+  std::uint64_t numbers() const { return plays_[0] ? plays_[0]->workload.numbers() : 0; }
 
  private:
-  /// A protocol and what was made of it.
+  /// A protocol that has checks.
   struct Play {
-    const Practice* practice;
-    Chronicle past;
-    std::map<const Claim*, ClaimMemory> memories{};
-    std::uint64_t numbers = 0;
-    IntegerSet expected{};  ///< At the end.
-    /// What was sent to each component by others. Links are reliable: it is sent again to who is
-    /// back.
-    std::map<std::uint32_t, IntegerSet> sent{};
+    ProtocolWatch watch;
+    ProtocolWorkload workload;
+  };
+  /// An input that has not been answered yet.
+  struct Offer {
+    PortId port{};
+    Bytes arguments{};
+    bool is_awaited = false;  ///< Obligations are opened only after it has arrived.
   };
 
-  void act(std::size_t protocol);
-  void come_up(Play& play, std::uint64_t last);
-  void follow(std::size_t protocol, const Habit& habit, std::uint32_t component,
-              const IntegerSet& numbers);
-  void give(std::size_t protocol, std::string_view callback, std::uint32_t component,
-            const IntegerSet& numbers, Duration after);
-  void react(std::size_t protocol, const PortCall& said);
-  IntegerSet taken_over(const Play& play, std::string_view state, const IntegerSet& asked);
-  void say(std::size_t protocol, const PortCall& said, bool is_upcall);
-  void check_loss_notice(const PortCall& said);
-  bool follows_latest_root(std::uint32_t component);
-  PortCall read(const MethodPort& port, bool is_input, std::uint32_t component, ByteView arguments);
-  static bool has_begun(const Play& play, std::uint32_t component);
-  bool lacks_outcome(const Play& play, std::uint32_t component) const;
+  void give(std::size_t protocol, ProtocolWorkload::Inputs inputs);
+  std::optional<PrincipalId> draw_slow();
+  void issue_number(std::optional<PrincipalId> slow);
+  void drop_offers(std::uint32_t component);
+  bool awaits_inputs() const;
+  std::vector<checks::Call> read(const MethodPort& port, std::uint32_t component,
+                                 ByteView arguments);
+  void observe(std::size_t protocol, std::vector<checks::Call> calls, const HierarchyStanding& now);
+  void look(const HierarchyStanding& now);
+  void check_loss_notice(std::uint32_t component, const MethodPort& port);
+  bool is_stable(const HierarchyStanding& now) const;
 
   Protocols protocols_;
   AgentPorts ports_;
@@ -105,11 +115,13 @@ class Trial {
   std::vector<PrincipalId> members_;
   std::uint32_t components_;  ///< Their numbers are below.
   Prng prng_;
-  std::vector<Play> plays_{};
+  std::vector<std::optional<Play>> plays_{};  ///< By protocol.
+  std::map<std::uint32_t, std::vector<Offer>> offers_{};
   std::optional<Violation> violation_{};
   std::map<std::uint32_t, std::uint64_t> notified_{};  ///< By component, since it started.
-  std::uint64_t incarnation_ = 0;                      ///< Of the latest root that anybody follows.
-  bool expects_ = false;                               ///< The last numbers have come up.
+  /// How often obligations were opened since the hierarchy became stable.
+  std::uint32_t openings_ = 0;
+  bool has_fresh_numbers_ = false;
 };
 
 }  // namespace parley

@@ -6,10 +6,11 @@
 #include <utility>
 
 #include "apps/lab/conformance/invented_argument.h"
-#include "apps/lab/hierarchy/practice.h"
+#include "apps/lab/hierarchy/workload.h"
 #include "apps/lang/mommie/compile.h"
 #include "apps/lang/mommie/encode.h"
 #include "apps/lang/mommie/evaluate.h"
+#include "apps/lang/properties/checks/of_protocols.h"
 
 namespace parley {
 namespace {
@@ -83,12 +84,16 @@ Bytes invented_arguments(const ProtocolMethod& method, const PrincipalSet& compo
   return arguments;
 }
 
-}  // namespace
-
-bool are_practised(const Protocols& protocols) {
-  return std::all_of(protocols.begin(), protocols.end(),
-                     [](const auto& protocol) { return practice_of(*protocol) != nullptr; });
+std::vector<bool> with_workload(const MethodPorts& ports, const checks::ProtocolChecks& all) {
+  std::vector<bool> given;
+  for (const MethodPort& port : ports) {
+    const auto& checks = all[port.protocol];
+    given.push_back(checks != nullptr && ProtocolWorkload::gives(*checks, port.method));
+  }
+  return given;
 }
+
+}  // namespace
 
 InventedInputs::InventedInputs(const Tables& tables) {
   const std::size_t objects = tables.deployment.objects.size();
@@ -97,9 +102,10 @@ InventedInputs::InventedInputs(const Tables& tables) {
     const ProgramFactory& factory = *tables.catalogue->program(name);
     const InstanceId instance = object_instance(objects + i);
     if (const Protocols protocols = factory.protocols(); !protocols.empty()) {
-      if (are_practised(protocols)) continue;
-      spoken_.push_back(
-          {tables.instance(instance), AgentPorts{protocols}.inputs, tables.feeds_into(instance)});
+      const MethodPorts inputs = AgentPorts{protocols}.inputs;
+      spoken_.push_back({tables.instance(instance), inputs,
+                         with_workload(inputs, checks::of_protocols(protocols, factory.source())),
+                         tables.feeds_into(instance)});
       continue;
     }
     const SourceText source{name, std::string{factory.source()}};
@@ -139,10 +145,10 @@ std::vector<ProgramInput> InventedInputs::draw(Prng& prng, std::uint32_t times) 
 
 std::vector<ProgramInput> InventedInputs::draw_callbacks(Prng& prng, std::uint32_t times) const {
   std::vector<ProgramInput> inputs;
-  for (const auto& [route, ports, feeds] : spoken_) {
+  for (const auto& [route, ports, has_workload, feeds] : spoken_) {
     for (const PrincipalId node : route->hosts.members()) {
       for (std::uint16_t port = 0; port < ports.size(); ++port) {
-        if (ports[port].each || is_fed(feeds, node, PortId{port})) continue;
+        if (ports[port].each || has_workload[port] || is_fed(feeds, node, PortId{port})) continue;
         for (std::uint32_t time = 0; time < times; ++time) {
           const Bytes arguments = invented_arguments(*ports[port].declared, route->hosts, prng);
           inputs.push_back({node, route->id, PortId{port}, SharedBytes{arguments}});

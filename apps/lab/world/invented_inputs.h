@@ -21,14 +21,10 @@ struct ProgramInput {
   SharedBytes arguments{};
 };
 
-/// Whether simulated components do with these protocols what their applications would
-/// (apps/lab/hierarchy/practice.h): that knows each by its name, and has to find its methods.
-bool are_practised(const Protocols& protocols);
-
 class InventedInputs {
  public:
-  /// Only programs whose source is known, and protocols over properties that nobody practised, have
-  /// inputs that anybody could make up.
+  /// Covers the inputs of .mommie programs whose source is known, and the callbacks of .pf
+  /// programs that no WORKLOAD line gives.
   explicit InventedInputs(const Tables& tables);
 
   /// Each input comes so many times.
@@ -46,7 +42,8 @@ class InventedInputs {
   struct Spoken {
     const InstanceRoute* route;
     MethodPorts inputs;
-    std::vector<Feed> feeds;  ///< Into it.
+    std::vector<bool> has_workload;  ///< By port.
+    std::vector<Feed> feeds;         ///< Into it.
   };
   std::vector<Played> played_;
   std::vector<Spoken> spoken_;

@@ -19,12 +19,7 @@ Trials::Trials(World& world, const Tables& tables, std::uint64_t seed)
                  .give = [this](PrincipalId node, InstanceId instance, PortId port,
                                 const Bytes& arguments,
                                 Duration after) { give(node, instance, port, arguments, after); }},
-                prng_.next()) {
-  for (const ProgramEntry& entry : tables.deployment.programs) {
-    const InstanceId program = tables.instance(entry.name)->id;
-    if (!programs_.judges(program)) programs_.leave_out(program);
-  }
-}
+                prng_.next()) {}
 
 void Trials::give(PrincipalId node, InstanceId instance, PortId port, const Bytes& arguments,
                   Duration after) {
@@ -41,6 +36,16 @@ void Trials::begin(std::uint32_t times, Duration until, Duration tick) {
     set_alarm(Duration{prng_.between(0, until.count())}, What::Act);
   }
   set_alarm(until + look_every_, What::Look);
+}
+
+void Trials::add_tallies(const std::string& why_off, std::vector<CheckTally>& tallies) const {
+  for (CheckTally& tally : programs_.tallies()) {
+    if (!why_off.empty() && tally.kind == CheckKind::Invariant) {
+      tally = {
+          .kind = tally.kind, .instance = tally.instance, .name = tally.name, .why_not = why_off};
+    }
+    tallies.push_back(std::move(tally));
+  }
 }
 
 void Trials::set_alarm(Duration at, What what) {
@@ -60,10 +65,11 @@ void Trials::on_released(PrincipalId node, const NodeOutput& output) {
     const auto given = given_.extract(reply.request);
     if (given.empty()) continue;
     const Given& input = given.mapped();
-    if (ByteView{reply.value}.front() != static_cast<std::uint8_t>(InputAnswer::Taken)) continue;
-    programs_.on_input(node, reply.instance, input.port, input.arguments);
+    const bool is_taken =
+        ByteView{reply.value}.front() == static_cast<std::uint8_t>(InputAnswer::Taken);
+    programs_.on_input(node, reply.instance, input.port, input.arguments, is_taken);
   }
-  programs_.on_outputs(node, output.outputs);
+  programs_.on_outputs(node, output);
 }
 
 }  // namespace parley

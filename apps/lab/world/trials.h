@@ -32,6 +32,8 @@ class Trials {
   bool all_done() const { return programs_.empty() || are_settled_; }
   std::string unfinished() const { return programs_.unfinished(); }
   std::optional<Violation> violation() const { return programs_.violation(); }
+  /// `why_off` is the reason why violated invariants are ignored, or empty.
+  void add_tallies(const std::string& why_off, std::vector<CheckTally>& tallies) const;
 
  private:
   enum class What : std::uint8_t { Act, Look };

@@ -15,6 +15,9 @@ std::string coverage_text(const CheckTally& check) {
     text += check.runs_reached == 0 ? ", but its cause never occurred"
                                     : ", its cause occurred in " + runs;
   }
+  if (check.excused > 0) {
+    text += ", " + std::to_string(check.excused) + " excused after the loss of all full members";
+  }
   if (check.runs_undecided > 0) text += ", undecided in " + count_text(check.runs_undecided, "run");
   return text;
 }
@@ -52,6 +55,7 @@ void write_checks(JsonWriter& json, const std::vector<CheckTally>& checks) {
     if (check.kind == CheckKind::Sometimes || check.kind == CheckKind::LeadsTo) {
       json.key("runs_reached").number(check.runs_reached);
     }
+    if (check.kind == CheckKind::Invariant) json.key("excused").number(check.excused);
     json.key("runs_undecided").number(check.runs_undecided);
     json.key("remarks").begin_object();
     for (const auto& [remark, runs] : check.remarks) json.key(remark).number(runs);

@@ -212,7 +212,7 @@ void report_protocols(const Nodes& nodes, TraceReport& report) {
   }
   for (const std::string& program : programs) {
     report.unchecked.push_back("program " + program +
-                               ": .pf protocols are not supported by this check");
+                               ": `parley replay` checks the invariants of .pf protocols");
   }
 }
 

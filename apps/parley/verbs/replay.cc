@@ -4,6 +4,7 @@
 #include "apps/parley/deployment/opened_deployment.h"
 #include "apps/parley/deployment/replayed_trace.h"
 #include "apps/parley/failure.h"
+#include "apps/parley/simulation/checks_report.h"
 #include "apps/parley/verbs/verb.h"
 #include "core/text/json_writer.h"
 
@@ -45,6 +46,7 @@ void print_json(const TogetherReport& report) {
   out.key("unjudged").begin_object();
   for (const auto& [program, node] : report.unjudged) out.key(program).text(node);
   out.end_object();
+  write_checks(out, report.checks);
   if (report.violation) {
     out.key("violation").begin_object().key("claim").text(report.violation->invariant);
     out.key("message").text(report.violation->message).end_object();
@@ -83,11 +85,12 @@ void print_words(const TogetherReport& report) {
   }
   fmt::print("{} steps in {} node incarnations, each as recorded\n", report.steps, report.lives);
   for (const auto& [program, calls] : report.calls) {
-    fmt::print("{}: {} calls to components satisfy its guarantees\n", program, calls);
+    fmt::print("{}: {} calls to components satisfy its invariants\n", program, calls);
   }
   for (const auto& [program, node] : report.unjudged) {
     fmt::print("{}: not checked, because there is no trace of {}\n", program, node);
   }
+  if (!report.checks.empty()) fmt::print("{}", checks_text(report.checks));
 }
 
 template <class Report>
@@ -111,7 +114,10 @@ int run_replay(const ReplayOptions& options) {
   const auto report =
       replay_files(**tables, {options.traces.begin(), options.traces.end()}, options.simulated);
   const int exit = print(report, options.json);
-  return report && report->violation ? exit_code::check_failed : exit;
+  if (!report || exit != exit_code::ok) return exit;
+  if (report->violation) return exit_code::check_failed;
+  const auto is_undecided = [](const CheckTally& check) { return check.runs_undecided > 0; };
+  return std::ranges::any_of(report->checks, is_undecided) ? exit_code::undecided : exit;
 }
 
 }  // namespace
@@ -122,7 +128,7 @@ void add_replay(CLI::App& app, Action& action) {
   verb->footer(
       "Example:\n"
       "  parley replay configs/register.toml var/register.r1.trace\n\n"
-      "Given several traces from one machine, it also checks the guarantees of .pf programs.");
+      "Given several traces from one machine, it also checks the invariants of .pf programs.");
   auto options = std::make_shared<ReplayOptions>();
   verb->add_option("deployment", options->deployment, "Deployment file (TOML)")->required();
   verb->add_option("trace", options->traces, "Trace files, one for each incarnation of a node")

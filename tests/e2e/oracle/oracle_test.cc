@@ -122,7 +122,7 @@ TEST_F(OracleTest, TheGroupGoesOnWhoeverIsKilled) {
   processes_.clear();
   const Finished judged = run_parley("replay " + file() + ' ' + (directory_ / "traces/*").string());
   EXPECT_EQ(judged.status, 0) << judged.output;
-  EXPECT_NE(judged.output.find("satisfy its guarantees"), std::string::npos) << judged.output;
+  EXPECT_NE(judged.output.find("satisfy its invariants"), std::string::npos) << judged.output;
 }
 
 // Goal: what the traces of all nodes are judged by can fail.

@@ -27,7 +27,7 @@ struct Three {
     wait();
   }
   const IntegerSet& had(std::uint32_t node, std::string_view upcall) const {
-    return world.trial().chronicle().had(node, upcall);
+    return world.calls().had(node, upcall);
   }
 
   const Config config{};

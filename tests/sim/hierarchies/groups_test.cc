@@ -42,7 +42,7 @@ class GroupsTest : public testing::Test {
     Traffic traffic{.tokens = world.tokens(), .bytes = world.token_bytes()};
     traffic.is_settled = world.settle(40'000);
     for (std::uint32_t node = 0; node < nodes; ++node) {
-      traffic.delivered += world.trial().chronicle().had(node, "Deliver").size();
+      traffic.delivered += world.calls().had(node, "Deliver").size();
     }
     EXPECT_FALSE(world.trial().violation()) << world.trial().violation()->message;
     return traffic;

@@ -5,7 +5,6 @@
 // has a million of them.
 #include <gtest/gtest.h>
 
-#include "apps/lab/world/invented_inputs.h"
 #include "tests/fixtures/properties/interpreted.h"
 #include "tests/fixtures/properties/reliable_multicast.h"
 #include "tests/fixtures/properties/replicas.h"
@@ -19,7 +18,8 @@ constexpr std::uint64_t schedules = 8;
 
 void survive(const Protocols& protocols, const StormOptions& options) {
   ASSERT_FALSE(protocols.empty());
-  ASSERT_TRUE(are_practised(protocols));
+  const auto checks = options.checks.empty() ? checks::of_protocols(protocols) : options.checks;
+  ASSERT_TRUE(checks.front() != nullptr && !checks.front()->invariants.empty());
   std::uint64_t crashes = 0;
   for (std::uint64_t seed = 1; seed <= schedules; ++seed) {
     const Shape& shape = shapes()[seed % shapes().size()];
@@ -61,8 +61,8 @@ TEST_P(HierarchyProgramTest, BrokenLinksBreakNothing) {
 // never does: one that only some were given, who crashed.
 TEST_P(HierarchyProgramTest, SetsOfOneRangeBreakNoPromise) {
   const bool leaves_gaps = std::ranges::any_of(
-      practice_of(*protocols_.front())->habits,
-      [](const Habit& habit) { return habit.reach != Habit::Reach::Everybody; });
+      checks::of_protocols(protocols_).front()->feeds,
+      [](const checks::Feed& feed) { return feed.reach != checks::Feed::Reach::All; });
   for (std::uint64_t seed = 1; seed <= 10 * schedules; ++seed) {
     const ShapeFactory topology{shapes()[seed % shapes().size()]};
     const StormReport report = run_storm(protocols_, topology, Config{}, seed,
@@ -86,7 +86,8 @@ INSTANTIATE_TEST_SUITE_P(All, HierarchyProgramTest,
 
 // Goal: what benchmarks set beside the compiled program keeps the same promises.
 TEST(ReliableMulticastByHandTest, CrashesAndJoinsBreakNothing) {
-  survive({std::make_shared<hand_written::ReliableMulticast>()}, {});
+  survive({std::make_shared<hand_written::ReliableMulticast>()},
+          {.checks = {example_checks("reliable_multicast")}});
 }
 
 /// A replica that looks at what it applies.
@@ -278,7 +279,7 @@ IntegerSet decided_over_a_crash_of_all(const SourceText& source) {
   const Config config{};
   const HierarchyOptions options;
   HierarchyWorld world{interpret(source), ring, config, options};
-  const Chronicle& past = world.trial().chronicle();
+  const CallLog& past = world.calls();
   const auto expect_decisions = [&] {
     world.trial().act();
     world.run_until(world.now() + 20'000);
@@ -302,6 +303,43 @@ TEST(AgreementTest, WhatIsDurableOutlivesACrashOfAllAtOnce) {
   EXPECT_EQ(decided_over_a_crash_of_all(source), IntegerSet::of(1, 2));
 }
 
+// Goal: a new generation may decide anew, and the report says how often that was excused.
+TEST(AgreementTest, ADecisionAfterTheLossOfAllIsCountedOrViolatesAStrictInvariant) {
+  const auto lose_all = [](const SourceText& source) {
+    const ShapeFactory ring{shapes()[3]};
+    const Config config{};
+    HierarchyWorld world{interpret(source), ring, config, {.nodes = 3}};
+    world.begin();
+    for (int generation = 1; generation <= 2; ++generation) {
+      world.trial().act();
+      world.run_until(world.now() + 10'000);
+      for (std::uint32_t node = 0; node < 3; ++node) world.crash(node);
+      for (std::uint32_t node = 0; node < 3; ++node) world.join(node);
+    }
+    return std::pair{world.trial().violation(), world.trial().tallies().at(0).excused};
+  };
+  SourceText source = program_source("agreement");
+  const auto erase = [&](std::string_view text) {
+    source.text.erase(source.text.find(text), text.size());
+  };
+  EXPECT_EQ(lose_all(source).second, 0U);
+  erase("[durable] ");
+  const auto [violation, excused] = lose_all(source);
+  EXPECT_FALSE(violation);
+  EXPECT_EQ(excused, 3U);
+  erase("UNLESS LOSS");
+  EXPECT_EQ(lose_all(source).first.value_or(Violation{}).invariant, "one_value");
+}
+
+// Goal: a compiled plugin is checked by the source that it carries.
+TEST(CompiledChecksTest, TheyAreFoundInTheSourceAndAbsentWithoutIt) {
+  const Protocols compiled{std::make_shared<hand_written::ReliableMulticast>()};
+  const auto found = checks::of_protocols(compiled, program_source("reliable_multicast").text);
+  ASSERT_NE(found.at(0), nullptr);
+  EXPECT_EQ(found[0]->invariants.size(), 5U);
+  EXPECT_EQ(checks::of_protocols(compiled).at(0), nullptr);
+}
+
 /// One transaction, to which one component says no. That one crashes as soon as another has
 /// aborted.
 std::optional<Violation> crash_who_said_no(const Protocols& protocols) {
@@ -309,11 +347,15 @@ std::optional<Violation> crash_who_said_no(const Protocols& protocols) {
   const OneSaysNo application{PrincipalId{who}};
   const ShapeFactory ring{shapes()[3]};
   const Config config{};
-  HierarchyWorld world{protocols, ring, config, {.application = &application}};
+  HierarchyWorld world{
+      protocols,
+      ring,
+      config,
+      {.application = &application, .checks = {example_checks("two_phase_commit_tokens")}}};
   world.begin();
   world.run_until(2'000);
   world.trial().act();
-  const Chronicle& past = world.trial().chronicle();
+  const CallLog& past = world.calls();
   while (past.had(0, "Abort").empty() && world.now() < 60'000) world.step();
   EXPECT_FALSE(past.had(0, "Abort").empty());
   world.crash(who);

@@ -54,7 +54,7 @@ IntegerSet safe_on(const Shape& shape, std::uint32_t silent) {
     }
   }
   world.run_until(30'000);
-  return world.trial().chronicle().had(0, "Safe");
+  return world.calls().had(0, "Safe");
 }
 
 IntegerSet quorums_without(std::uint32_t silent) {

@@ -45,7 +45,7 @@ IntegerSet committed_beside(std::uint64_t others) {
   vote(0, 0, IntegerSet::of(8, 7 + others));
   for (const std::uint32_t node : {1u, 2u}) vote(node, 0, IntegerSet::of(7, 8));
   world.run_until(3'000);
-  return world.trial().chronicle().had(1, "Commit");
+  return world.calls().had(1, "Commit");
 }
 
 TEST(TablesTest, WhoSaysTooMuchIsNotLeftOut) {

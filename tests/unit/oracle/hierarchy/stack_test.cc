@@ -6,6 +6,7 @@
 #include "oracle/hierarchy/notes.h"
 #include "tests/fixtures/properties/cleanup.h"
 #include "tests/fixtures/properties/coordinated_phases.h"
+#include "tests/fixtures/properties/interpreted.h"
 #include "tests/fixtures/properties/shapes.h"
 #include "tests/storms/storm.h"
 #include "tests/unit/oracle/hierarchy/witness.h"
@@ -21,8 +22,9 @@ class StackTest : public ::testing::TestWithParam<Shape> {
     if (!GetParam().repeats) protocols_.push_back(std::make_shared<WitnessedCensus>(witness_));
   }
 
-  HierarchyWorld make_world(const HierarchyOptions& options) {
+  HierarchyWorld make_world(HierarchyOptions options) {
     witness_ = {};
+    options.checks = checks_;
     return HierarchyWorld{protocols_, factory_, config_, options};
   }
 
@@ -45,6 +47,8 @@ class StackTest : public ::testing::TestWithParam<Shape> {
 
   Witness witness_{};
   Protocols protocols_{};
+  const checks::ProtocolChecks checks_{example_checks("coordinated_phases"),
+                                       example_checks("cleanup")};
   const ShapeFactory factory_{GetParam()};
   const Config config_{};
 };
@@ -138,7 +142,7 @@ TEST_P(StackTest, WhoWasTakenForDeadComesBack) {
 TEST_P(StackTest, RandomCrashesAndJoinsBreakNothing) {
   for (std::uint64_t seed = 1; seed <= 40 && !HasFailure(); ++seed) {
     witness_ = {};
-    const StormReport report = run_storm(protocols_, factory_, config_, seed);
+    const StormReport report = run_storm(protocols_, factory_, config_, seed, {.checks = checks_});
     EXPECT_FALSE(report.violation) << "seed " << seed << ": " << report.violation->invariant << ": "
                                    << report.violation->message;
   }
@@ -150,8 +154,9 @@ TEST_P(StackTest, BrokenLinksBreakNothing) {
   std::uint64_t detours = 0;
   for (std::uint64_t seed = 1; seed <= 20 && !HasFailure(); ++seed) {
     witness_ = {};
-    const StormReport report = run_storm(protocols_, factory_, config_, seed,
-                                         {.nodes_max = 16, .lasts = 15'000, .breaks_links = true});
+    const StormReport report =
+        run_storm(protocols_, factory_, config_, seed,
+                  {.nodes_max = 16, .lasts = 15'000, .breaks_links = true, .checks = checks_});
     detours += report.detours;
     EXPECT_FALSE(report.violation) << "seed " << seed << ": " << report.violation->invariant << ": "
                                    << report.violation->message;

@@ -180,7 +180,8 @@ TEST_F(BroadcastTest, ProtocolsOverPropertiesAreNotChecked) {
   EXPECT_TRUE(report.findings.empty());
   EXPECT_TRUE(report.programs.empty());
   EXPECT_EQ(report.unchecked,
-            std::vector<std::string>{"program p: .pf protocols are not supported by this check"});
+            std::vector<std::string>{
+                "program p: `parley replay` checks the invariants of .pf protocols"});
 }
 
 TEST_F(BroadcastTest, AnotherSourceIsTakenWhenItIsNamed) {
