@@ -42,6 +42,9 @@ std::string CppScope::spelled(std::string_view wanted) const {
   if (name.front() == '_') name.insert(name.begin(), 'x');  // Theirs are the compiler's.
   const bool is_reserved = reserved_ != nullptr && reserved_->contains(name);
   if (is_reserved || cpp_words().contains(name)) name += '_';
+  // `kind` must not become the member `kind_`. Generated code never mentions `undefined_`, which
+  // C++ bodies know as the name of a variable called `undefined`.
+  if (is_reserved && reserved_->contains(name) && name != "undefined_") name += '1';
   return name;
 }
 

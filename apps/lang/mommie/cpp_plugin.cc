@@ -39,7 +39,7 @@ std::optional<std::string> default_of(const Constant& constant) {
 }
 
 void write_fields(const std::vector<Constant>& constants, const Program& program, CppText& out) {
-  out.open("constexpr parley_field fields[] =");
+  out.open("constexpr ::parley_field fields[] =");
   for (const Constant& constant : constants) {
     const Type& type = constant.type;
     const std::optional<std::string> given = default_of(constant);
@@ -91,13 +91,18 @@ void write_needs(const Program& program, const CppNames& names, const SourceText
   out.blank();
 }
 
+/// Inside a factory, its members would hide a class of the same name.
+std::string in_full(const Program& program, const std::string& name) {
+  return plugin_namespace(program) + "::" + name;
+}
+
 void write_factory(const Program& program, const CppNames& names, CppText& out) {
   const bool checks = has_cpp_bodies(program);
   CppText roles;
-  roles.line("const " + names.shared + " program{config};");
+  roles.line("const " + in_full(program, names.shared) + " program{config};");
   std::string list;
   CppText create;
-  create.line((checks ? "" : "const ") + names.shared + " program{spec.config};");
+  create.line((checks ? "" : "const ") + in_full(program, names.shared) + " program{spec.config};");
   if (checks) create.line("program.checks_bodies |= spec.checks_bodies;");
   create.line("std::unique_ptr<Role> role;");
   for (std::size_t i = 0; i < program.roles.size(); ++i) {
@@ -108,7 +113,8 @@ void write_factory(const Program& program, const CppNames& names, CppText& out) 
     const std::string plays = "if (program." + role.members + "().contains(spec.self))";
     if (i == 0) create.open(plays);
     if (i > 0) create.otherwise(plays);
-    create.line("role = std::make_unique<" + role.type + ">(program, spec.self);");
+    create.line("role = std::make_unique<" + in_full(program, role.type) +
+                ">(program, spec.self);");
   }
   create.close();
   create.line(
@@ -139,10 +145,11 @@ void write_backend_factory(const Program& program, const CppNames& names, CppTex
                 ", spec.members);");
   }
   const bool checks = has_cpp_bodies(program);
-  create.line((checks ? "" : "const ") + names.shared + " program{Config{std::move(constants)}};");
+  create.line((checks ? "" : "const ") + in_full(program, names.shared) +
+              " program{Config{std::move(constants)}};");
   if (checks) create.line("program.checks_bodies |= spec.checks_bodies;");
-  create.line("return spec.role_backend(std::make_unique<" + names.roles[number].type +
-              ">(program, spec.self), spec);");
+  create.line("return spec.role_backend(std::make_unique<" +
+              in_full(program, names.roles[number].type) + ">(program, spec.self), spec);");
   out.open("class Factory final : public BackendFactory");
   out.access("public:");
   out.line("std::uint32_t invokes_per_pull_max() const override { return 0; }");

@@ -19,8 +19,8 @@ CppText unexported(const Unit& unit, const SourceText& source, const std::string
     if (protocol.is_base) continue;
     const CppAgent agent{protocol, files, outside};
     out.append(agent.write());
-    protocols += (protocols.empty() ? "" : ", ") +
-                 ("std::make_shared<const CompiledProtocol<" + agent.type() + ">>()");
+    protocols += (protocols.empty() ? "" : ", ") + ("std::make_shared<const CompiledProtocol<" +
+                                                    space + "::" + agent.type() + ">>()");
   }
   write_cpp_source(source, out);
   out.open("class Factory final : public AgentsProgram");
@@ -34,7 +34,7 @@ CppText unexported(const Unit& unit, const SourceText& source, const std::string
       "PARLEY_KIND_PROGRAM, .name = " +
       cpp_literal(name) +
       ", .version = \"0.1.0\", .fault_model = PARLEY_FAULT_MODEL_CRASH, .summary = " +
-      cpp_column("Compiled from " + source.name + '.') + "}, agents_program_fields);");
+      cpp_column("Compiled from " + source.name + '.') + "}, parley::agents_program_fields);");
   out.blank();
   out.line("}  // namespace " + space);
 
