@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Exported specifications as others read them: the grammar from npm, SANY, and TLC, which must
-// find the states that `parley check` finds.
+// Exported specifications as others read them: the grammar from npm, SANY, and TLC. The
+// comparison of TLC's results with those of `parley check` is in tests/tlc.
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -9,9 +9,6 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <map>
-#include <nlohmann/json.hpp>
-#include <regex>
 #include <string>
 #include <vector>
 
@@ -25,7 +22,8 @@ namespace fs = std::filesystem;
 
 std::vector<fs::path> programs(const char* extension = ".mommie") {
   std::vector<fs::path> list;
-  for (const char* folder : {"apps/examples", "tests/golden/tla", "tests/fixtures/properties"}) {
+  for (const char* folder :
+       {"apps/examples", "tests/golden/tla", "tests/tlc/programs", "tests/fixtures/properties"}) {
     for (const auto& entry : fs::recursive_directory_iterator{fs::path{source_root()} / folder}) {
       if (entry.path().extension() == extension) list.push_back(entry.path());
     }
@@ -65,79 +63,6 @@ TEST_F(TlaTest, EveryModuleParses) {
                                  "/tests/e2e/mommie/parse_tla.cjs" + files);
   EXPECT_EQ(run.status, 0);
   EXPECT_EQ(run.output, "");
-}
-
-/// The module of the program itself: those of its TESTs have longer names.
-std::string specification_in(const fs::path& folder) {
-  std::string shortest;
-  for (const auto& entry : fs::directory_iterator{folder}) {
-    const std::string name = entry.path().stem().string();
-    const bool is_module = entry.path().extension() == ".tla";
-    if (is_module && (shortest.empty() || name.size() < shortest.size())) shortest = name;
-  }
-  return shortest;
-}
-
-/// What TLC says at the end of a search that was not cut short; 0: it did not get there.
-std::uint64_t distinct_states(const std::string& output) {
-  static const std::regex line{
-      R"(\n[0-9]+ states generated, ([0-9]+) distinct states found, 0 states left on queue)"};
-  std::smatch found;
-  return std::regex_search(output, found, line) ? std::stoull(found[1]) : 0;
-}
-
-/// How many steps each action made, as TLC's coverage has them.
-std::map<std::string, std::uint64_t> steps_of_actions(const std::string& output) {
-  static const std::regex line{R"(\n<(\w+) line [^>]*>: [0-9]+:([0-9]+))"};
-  std::map<std::string, std::uint64_t> steps;
-  for (std::sregex_iterator at{output.begin(), output.end(), line}; at != std::sregex_iterator{};
-       ++at) {
-    steps[(*at)[1]] = std::stoull((*at)[2]);
-  }
-  return steps;
-}
-
-/// How many of them were an action's of `parley check`. The specification has the transition's
-/// name, unless something else has it.
-std::uint64_t steps_of(const std::string& action, const std::map<std::string, std::uint64_t>& all) {
-  const std::size_t dot = action.find('.');
-  const std::string role = action.substr(0, dot);
-  const std::string name = action == "delivery" ? "Deliver"
-                           : action == "crash"  ? "Crash"
-                                                : action.substr(dot + 1);
-  for (const std::string& taken : {role + name, name + '_', name}) {
-    if (const auto found = all.find(taken); found != all.end()) return found->second;
-  }
-  return 0;
-}
-
-/// Equal numbers of states could hide an action that only one side takes.
-void expect_steps(const nlohmann::json& actions, const std::string& output) {
-  const std::map<std::string, std::uint64_t> steps = steps_of_actions(output);
-  for (const auto& action : actions) {
-    EXPECT_EQ(steps_of(action.at("name"), steps), action.at("steps")) << action << output;
-  }
-}
-
-TEST_F(TlaTest, TlcFindsTheStatesThatCheckFinds) {
-  if (!has_tlc()) GTEST_SKIP() << no_tlc;
-  for (const fs::path& program : programs()) {
-    const fs::path folder = exported(program);
-    const Finished checked =
-        run_parley("check --no-symmetry --no-reduction --json " + program.string(), "2>/dev/null");
-    ASSERT_EQ(checked.status, 0) << program << checked.output;
-    for (const auto& test : nlohmann::json::parse(checked.output)) {
-      const std::string module =
-          specification_in(folder) + '_' + test.at("test").get<std::string>();
-      for (const std::string& config : {module + ".cfg", module + "_live.cfg"}) {
-        if (!fs::exists(folder / config)) continue;  // It promises nothing.
-        const std::string found = tlc(folder, module, config, "-workers auto -coverage 1000");
-        EXPECT_EQ(distinct_states(found), test.at("states")) << config << found;
-        EXPECT_NE(found.find("No error has been found"), std::string::npos) << config << found;
-        expect_steps(test.at("actions"), found);
-      }
-    }
-  }
 }
 
 /// What TLC says of random lives of an exported hierarchy, in which `promise` is to hold.
@@ -210,25 +135,6 @@ TEST_F(TlaTest, TlcFindsWhatACrashDoesToThePapersCommitment) {
   EXPECT_NE(hardened.find("1500 traces generated"), std::string::npos) << hardened;
 }
 
-/// Who hears news believes them; `told_on` says whether it tells the others.
-std::string rumour(const std::string& told_on) {
-  return R"(PROGRAM Rumour;
-CONSTANT Set<Principal> N;
-RECORD News { }
-ROLE Node : N {
-  VAR Bool knows = FALSE;
-  TRANSITION Hear
-  WHEN [n: N == 1, ME, NOONE] News
-  WHERE NOT knows
-  @@{ knows <- TRUE; )" +
-         told_on + R"( @@}
-}
-PROPERTY Spreads ==
-  EXISTS a IN N : Node[a].knows LEADSTO FORALL n IN N MINUS FAULTY : Node[n].knows;
-TEST liar { N = {a, b, c}; BYZANTINE <= 1 IN {c}; }
-)";
-}
-
 TEST_F(TlaTest, TlcTakesTheStepsOfACounterexample) {
   if (!has_tlc()) GTEST_SKIP() << no_tlc;
   // A majority that is none.
@@ -245,22 +151,6 @@ TEST_F(TlaTest, TlcTakesTheStepsOfACounterexample) {
   EXPECT_EQ(written.status, 0) << written.output;
   const std::string found = tlc(folder, "Paxos_two_proposers_way", "Paxos_two_proposers_way.cfg");
   EXPECT_NE(found.find("Invariant Agreement is violated"), std::string::npos) << found;
-}
-
-TEST_F(TlaTest, TlcFindsThePromisesBrokenThatCheckFindsBroken) {
-  if (!has_tlc()) GTEST_SKIP() << no_tlc;
-  const fs::path file =
-      fs::temp_directory_path() / ("rumour" + std::to_string(getpid()) + ".mommie");
-  for (const bool kept : {false, true}) {
-    std::ofstream{file} << rumour(kept ? "PUBLISH [ME, N, NOONE] News();" : "");
-    const fs::path folder = exported(file);
-    const Finished checked = run_parley("check " + file.string());
-    const std::string found = tlc(folder, "Rumour_liar", "Rumour_liar_live.cfg");
-    fs::remove(file);
-    EXPECT_EQ(checked.status, kept ? 0 : 1) << checked.output;
-    const char* verdict = kept ? "No error has been found" : "Temporal propert";
-    EXPECT_NE(found.find(verdict), std::string::npos) << found;
-  }
 }
 
 }  // namespace

@@ -191,27 +191,5 @@ TEST one { N = {a}; INPUT go <= 9; BOUND FORALL n IN N : Node[n].x <= 3; }
   EXPECT_EQ(report.beyond, 1u);
 }
 
-/// What TLC finds in the TLA+ that is exported of the same programs, which have every construct
-/// of the language: distinct states, and successors generated.
-TEST(CheckCountsTest, TlcCountsTheSameStatesAndSteps) {
-  struct Counted {
-    const char* file;
-    std::size_t test;
-    std::uint64_t states;
-    std::uint64_t generated;
-  };
-  for (const Counted& counted : {Counted{"tests/golden/tla/collections.mommie", 0, 484, 1'101},
-                                 Counted{"tests/golden/tla/faults.mommie", 0, 365, 1'126},
-                                 Counted{"tests/golden/tla/faults.mommie", 1, 46, 104},
-                                 Counted{"tests/golden/tla/names.mommie", 0, 244, 436},
-                                 Counted{"tests/golden/tla/quorums.mommie", 0, 4'382, 18'328}}) {
-    const CheckedProgram program = CheckedProgram::of_file(counted.file);
-    const Report report = program.run(unreduced(), counted.test);
-    EXPECT_TRUE(report.complete()) << counted.file;
-    EXPECT_EQ(report.states, counted.states) << counted.file;
-    EXPECT_EQ(report.initial_states + report.steps, counted.generated) << counted.file;
-  }
-}
-
 }  // namespace
 }  // namespace parley::mommie::check
