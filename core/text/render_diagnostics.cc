@@ -5,6 +5,7 @@
 #include <map>
 
 #include "core/text/diagnostics.h"
+#include "core/text/quantity.h"
 #include "core/text/text.h"
 
 namespace parley {
@@ -173,10 +174,6 @@ class Renderer {
   std::string out_;
 };
 
-std::string counted(std::size_t count, const std::string& noun) {
-  return std::to_string(count) + ' ' + noun + (count == 1 ? "" : "s");
-}
-
 }  // namespace
 
 std::string render_diagnostics(std::span<const Diagnostic> sorted,
@@ -191,8 +188,8 @@ std::string render_diagnostics(std::span<const Diagnostic> sorted,
       [](const Diagnostic& diagnostic) { return diagnostic.severity == Severity::Error; }));
   std::string& out = renderer.out();
   out += sources.empty() ? std::string{"result"} : printable(sources.front().name);
-  out += ": " + counted(errors, "error");
-  if (errors != sorted.size()) out += ", " + counted(sorted.size() - errors, "warning");
+  out += ": " + quantity(errors, "error");
+  if (errors != sorted.size()) out += ", " + quantity(sorted.size() - errors, "warning");
   if (sorted.size() > shown_max) out += ", the first " + std::to_string(shown_max) + " shown";
   out += '\n';
   return renderer.take();
