@@ -50,6 +50,9 @@ class ObjectClient {
   /// the method may be committed. False: it is not, and will not be unless this
   /// client pushes it.
   bool perhaps_pushed() const { return perhaps_pushed_ || (waiting_ && stage_ == Stage::Push); }
+  /// The same, but only for pushes that have ended. It decides what perhaps_pushed() returns if
+  /// the outstanding push is refused.
+  bool ended_push_may_commit() const { return perhaps_pushed_; }
   /// When done: the successful push, or the last failure.
   std::optional<Outcome> result() const { return done() ? result_ : std::nullopt; }
   /// When done with success: what invoke returned for the method.

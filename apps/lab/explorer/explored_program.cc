@@ -157,16 +157,21 @@ std::optional<Violation> ExploredProgram::judge(
     const std::vector<const Variables*>& variables) const {
   SeenVariables world{variables};
   mommie::Evaluator evaluator{program_, constants_, &world};
+  std::optional<Violation> violation;
   for (const mommie::Property* invariant : invariants_) {
     evaluator.enter(invariant->frame);
     const bool holds = evaluator.holds(invariant->parts.front());
     const bool undefined = evaluator.take_undefined();
     if (holds && !undefined) continue;
-    return Violation{invariant->name, "line " + std::to_string(invariant->span.begin.line) +
-                                          " of " + program_.name +
-                                          (undefined ? " is undefined" : " does not hold")};
+    std::string message = "line " + std::to_string(invariant->span.begin.line) + " of " +
+                          program_.name + (undefined ? " is undefined" : " does not hold");
+    if (violation) {
+      violation->message += "; also violated: " + invariant->name + " (" + message + ")";
+    } else {
+      violation = Violation{invariant->name, std::move(message)};
+    }
   }
-  return std::nullopt;
+  return violation;
 }
 
 }  // namespace parley

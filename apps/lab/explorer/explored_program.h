@@ -31,6 +31,7 @@ class ExploredProgram {
 
   Variables variables_of(PrincipalId at, const Machine& machine) const;
   /// `variables` by principal. nullopt: all INVARIANTs hold, but for those that are left out.
+  /// The violation has the name of the first violated invariant, and its message lists the others.
   std::optional<Violation> judge(const std::vector<const Variables*>& variables) const;
   /// INVARIANTs that look at more than variables, which only `parley check` knows.
   const std::vector<std::string>& left_out() const { return left_out_; }

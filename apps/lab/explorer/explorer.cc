@@ -13,7 +13,7 @@
 namespace parley {
 namespace {
 
-constexpr std::uint64_t progress_every = 1u << 16;  // Expanded states.
+constexpr std::uint64_t progress_every = 1u << 8;  // Expanded states.
 constexpr std::uint64_t memory_checked_every = 1u << 8;
 
 class Explorer {
@@ -67,11 +67,13 @@ class Explorer {
     return program_states_ ? program_states_->violation(state.locals) : nullptr;
   }
   std::optional<ObjectClient> client_of(PrincipalId principal) const;
+  std::vector<std::vector<Consequence>> starts();
   std::vector<Beginning> beginnings();
   bool begin();
   void search();
   bool within_bounds();
   bool expand(Place place);
+  bool steps_are_symmetric();
   void generate(const GlobalState& state);
   void insert_candidates(Place parent);
   void load(Place place, GlobalState& state);
@@ -100,6 +102,7 @@ class Explorer {
   GlobalState least_;
   Bytes candidate_bytes_;
   std::vector<Candidate> candidates_;
+  std::vector<Step> steps_;  ///< Of the state being expanded; collected only with symmetry.
 };
 
 /// A method that another client calls too, or that backends decide to fill a gap,
@@ -120,14 +123,22 @@ std::optional<ObjectClient> Explorer::client_of(PrincipalId principal) const {
   return std::nullopt;
 }
 
+/// Returns the ways in which each principal can start.
+std::vector<std::vector<Consequence>> Explorer::starts() {
+  std::vector<std::vector<Consequence>> all;
+  for (std::uint32_t i = 0; i < system_.principals.size(); ++i) {
+    const auto branches = transitions_.start(PrincipalId{i}, client_of(PrincipalId{i}));
+    all.emplace_back(branches.begin(), branches.end());
+  }
+  return all;
+}
+
 /// Every combination of the principals' ways to start.
 std::vector<Explorer::Beginning> Explorer::beginnings() {
   std::vector<Beginning> all(1);
   all.front().state.crashes_left = options_.crashes;
   all.front().state.timers_left = options_.timers;
-  for (std::uint32_t i = 0; i < system_.principals.size(); ++i) {
-    const auto span = transitions_.start(PrincipalId{i}, client_of(PrincipalId{i}));
-    const std::vector<Consequence> branches{span.begin(), span.end()};
+  for (const std::vector<Consequence>& branches : starts()) {
     std::vector<Beginning> longer;
     for (const Beginning& beginning : all) {
       for (std::uint32_t choice = 0; choice < branches.size(); ++choice) {
@@ -148,8 +159,13 @@ std::vector<Explorer::Beginning> Explorer::beginnings() {
   return all;
 }
 
-/// Effect: the initial states are in the table. False: one of them breaks an invariant.
+/// Effect: the initial states are in the table. False: one of them breaks an invariant,
+/// or they are not symmetric.
 bool Explorer::begin() {
+  if (!symmetry_.trivial() && !symmetry_.preserves_starts(starts())) {
+    found_.asymmetric_step = "the members start";
+    return false;
+  }
   for (Beginning& beginning : beginnings()) {
     const Violation* violation = program_violation(beginning.state);
     if (violation != nullptr && !beginning.violation) beginning.violation = *violation;
@@ -194,9 +210,11 @@ bool Explorer::within_bounds() {
   return found_.bounds_hit.empty();
 }
 
-/// Effect: all successors of the state are in the table. False: a violation was found.
+/// Effect: all successors of the state are in the table. False: a violation or an asymmetric
+/// step was found.
 bool Explorer::expand(Place place) {
   load(place, current_);
+  steps_.clear();
   const Violation* broken = nullptr;
   Step last{};
   successors_.for_each(current_,
@@ -209,6 +227,7 @@ bool Explorer::expand(Place place) {
                            return false;
                          }
                          generate(next);
+                         if (!symmetry_.trivial()) steps_.push_back(step);
                          return true;
                        });
   if (broken != nullptr) {
@@ -216,7 +235,18 @@ bool Explorer::expand(Place place) {
     tell(violation, place, last);
     return false;
   }
+  if (!steps_are_symmetric()) return false;
   insert_candidates(place);
+  return true;
+}
+
+bool Explorer::steps_are_symmetric() {
+  for (const Step& step : steps_) {
+    if (symmetry_.preserves_step(step.local, step.event)) continue;
+    const Counterexample::Step told = narrate_step(system_, transitions_, step);
+    found_.asymmetric_step = told.principal + ' ' + told.event;
+    return false;
+  }
   return true;
 }
 
@@ -372,7 +402,13 @@ std::optional<std::string> options_fault(const System& system, const ExploreOpti
 Exploration explore(const System& system, const ExploreOptions& options,
                     const ExploreProgress& progress) {
   PARLEY_ASSERT(!options_fault(system, options));
-  return Explorer{system, options, progress}.run();
+  Exploration reduced = Explorer{system, options, progress}.run();
+  if (reduced.asymmetric_step.empty()) return reduced;
+  ExploreOptions unreduced = options;
+  unreduced.symmetric = {};
+  Exploration found = Explorer{system, unreduced, progress}.run();
+  found.asymmetric_step = std::move(reduced.asymmetric_step);
+  return found;
 }
 
 }  // namespace parley

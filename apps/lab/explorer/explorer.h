@@ -37,7 +37,9 @@ struct ExploreOptions {
   /// Timers that fire in one behaviour, over all principals. Those of no time fire in any
   /// case, and are not counted.
   std::uint32_t timers = any_number;
-  PrincipalSet symmetric{};  ///< Principals that may be exchanged.
+  /// Principals that may be exchanged. If they turn out to behave differently, the search starts
+  /// again without symmetry.
+  PrincipalSet symmetric{};
   /// What backends note of refinement is checked, and is part of the states: there
   /// are more of them. Not together with symmetry, for it names principals.
   bool refinement = false;
@@ -75,6 +77,9 @@ struct Exploration {
   std::size_t memory_bytes = 0;
   std::vector<std::string> bounds_hit{};  ///< Empty: everything was looked at.
   std::optional<Counterexample> counterexample{};
+  /// The step that showed that the symmetric principals are not interchangeable, so that the
+  /// search was made without symmetry. Empty if there is none.
+  std::string asymmetric_step{};
 
   bool exhausted() const { return bounds_hit.empty() && !counterexample; }
 };

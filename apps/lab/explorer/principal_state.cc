@@ -316,7 +316,8 @@ void PrincipalState::judge_client(Performed& done) const {
 
 void PrincipalState::set_timer(InstanceId instance, const SetTimer& timer) {
   const bool of_no_time = timer.max == Duration{0};
-  if (!options_->keeps_timers && !of_no_time) return;
+  // A timer that can never fire is not kept, but it still replaces the one that was running.
+  if (!options_->keeps_timers && !of_no_time) return cancel_timer(instance, timer.timer);
   const auto at = first_not_before(timers_, instance, timer.timer);
   const RunningTimer running{instance, timer.timer, timer.lease, of_no_time};
   if (at != timers_.end() && at->instance == instance && at->timer == timer.timer) {
@@ -347,7 +348,7 @@ void PrincipalState::encode(Bytes& out, const Renaming* renaming) const {
   writer.u8(client_ ? 1 : 0);
   if (!client_) return;
   client_->encode(writer);
-  writer.u8(client_->perhaps_pushed() ? 1 : 0);  // Decides what its end will claim.
+  writer.u8(client_->ended_push_may_commit() ? 1 : 0);  // Decides what its end will claim.
 }
 
 void PrincipalState::encode_hosted(const Hosted& each, StateWriter& out,

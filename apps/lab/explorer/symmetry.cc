@@ -43,6 +43,60 @@ Symmetry::Symmetry(Transitions& transitions, const PrincipalSet& group,
   }
 }
 
+bool Symmetry::preserves_starts(const std::vector<std::vector<Consequence>>& starts) {
+  for (std::uint32_t number = 1; number < permutations_.size(); ++number) {
+    for (std::uint32_t i = 0; i < starts.size(); ++i) {
+      const PrincipalId image = permutations_[number].renaming(PrincipalId{i});
+      if (!maps(number, starts[i], starts[image.value])) return false;
+    }
+  }
+  return true;
+}
+
+bool Symmetry::preserves_step(LocalId local, LocalEvent event) {
+  if (preserved_.find(local, event.number) != NumberMap::none) return true;
+  const std::span<const Consequence> own = transitions_.branches(local, event);
+  const std::vector<Consequence> branches{own.begin(), own.end()};
+  for (std::uint32_t number = 1; number < permutations_.size(); ++number) {
+    LocalEvent image = event;
+    if (event.kind() == LocalEvent::Kind::Deliver) {
+      image = LocalEvent::of(event.kind(), message_image(number, event.detail()));
+    }
+    if (!maps(number, branches, transitions_.branches(local_image(number, local), image))) {
+      return false;
+    }
+  }
+  preserved_.add(local, event.number, 0);
+  return true;
+}
+
+/// Returns the outcomes as a set, because a permutation may change the order of the branches.
+std::vector<Symmetry::BranchOutcome> Symmetry::renamed_outcomes(
+    std::uint32_t permutation, std::span<const Consequence> branches) {
+  std::vector<BranchOutcome> outcomes;
+  for (const Consequence& branch : branches) {
+    BranchOutcome outcome{
+        local_image(permutation, branch.local), {}, branch.claim, branch.violation != 0};
+    for (const MessageId message : transitions_.sends(branch)) {
+      outcome.sends.push_back(message_image(permutation, message));
+    }
+    std::sort(outcome.sends.begin(), outcome.sends.end());
+    outcomes.push_back(std::move(outcome));
+  }
+  std::sort(outcomes.begin(), outcomes.end());
+  outcomes.erase(std::unique(outcomes.begin(), outcomes.end()), outcomes.end());
+  return outcomes;
+}
+
+/// Whether the permutation maps `branches` to `images`, and its inverse maps them back, on which
+/// `undo` relies.
+bool Symmetry::maps(std::uint32_t permutation, std::span<const Consequence> branches,
+                    std::span<const Consequence> images) {
+  return renamed_outcomes(permutation, branches) == renamed_outcomes(0, images) &&
+         renamed_outcomes(permutations_[permutation].inverse, images) ==
+             renamed_outcomes(0, branches);
+}
+
 Symmetry::Reduced Symmetry::reduce(const GlobalState& state, GlobalState& least) {
   least = state;
   std::uint32_t best = 0;
@@ -85,8 +139,6 @@ LocalId Symmetry::local_image(std::uint32_t number, LocalId local) {
   if (known != unknown) return known;
   const LocalId image = transitions_.renamed_local(local, permutation.renaming);
   entry(permutation.locals, local, unknown) = image;
-  // The image may have no machine of its own to be renamed back from.
-  entry(permutations_[permutation.inverse].locals, image, unknown) = local;
   return image;
 }
 
@@ -97,7 +149,6 @@ MessageId Symmetry::message_image(std::uint32_t number, MessageId message) {
   if (known != unknown) return known;
   const MessageId image = transitions_.renamed_message(message, permutation.renaming);
   entry(permutation.messages, message, unknown) = image;
-  entry(permutations_[permutation.inverse].messages, image, unknown) = message;
   return image;
 }
 

@@ -3,10 +3,13 @@
 // Principals that can be exchanged without anyone noticing: states that differ
 // only in who is who are one orbit, of which one member is explored. Sound only
 // if the machines treat the group alike and write every principal of their state
-// and records through the renaming; a deployment's author claims that.
+// and records through the renaming. The user's claim of that is not trusted: each
+// explored step is run again under every permutation and must have the renamed outcomes.
 #pragma once
 
+#include <compare>
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include "apps/lab/explorer/global_state.h"
@@ -23,6 +26,14 @@ class Symmetry {
   Symmetry(Transitions& transitions, const PrincipalSet& group, std::size_t principals_count);
 
   bool trivial() const { return permutations_.size() == 1; }
+
+  /// Whether every permutation maps the ways in which a principal starts to those of its image.
+  /// `starts` is indexed by principal.
+  bool preserves_starts(const std::vector<std::vector<Consequence>>& starts);
+  /// Whether the event has the renamed outcomes under every permutation. It runs machines, so it
+  /// invalidates the spans of `transitions`.
+  /// Precondition: the local state is an outcome of a start or a step that was preserved.
+  bool preserves_step(LocalId local, LocalEvent event);
 
   struct Reduced {
     std::uint32_t permutation;  ///< Its number; it leads from the state to `least`.
@@ -43,12 +54,27 @@ class Symmetry {
   };
   static constexpr std::uint32_t unknown = UINT32_MAX;
 
+  /// One branch of an event, in a form that can be compared.
+  struct BranchOutcome {
+    LocalId local;
+    std::vector<MessageId> sends;
+    std::uint32_t claim;
+    bool violates;
+
+    friend auto operator<=>(const BranchOutcome&, const BranchOutcome&) = default;
+  };
+
+  std::vector<BranchOutcome> renamed_outcomes(std::uint32_t permutation,
+                                              std::span<const Consequence> branches);
+  bool maps(std::uint32_t permutation, std::span<const Consequence> branches,
+            std::span<const Consequence> images);
   void apply(std::uint32_t permutation, const GlobalState& state, GlobalState& image);
   LocalId local_image(std::uint32_t permutation, LocalId local);
   MessageId message_image(std::uint32_t permutation, MessageId message);
 
   Transitions& transitions_;
   std::vector<Permutation> permutations_;  ///< The first is the identity.
+  NumberMap preserved_;  ///< The pairs of local state and event that have been verified.
   GlobalState image_;
 };
 

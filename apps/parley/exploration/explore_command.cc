@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <optional>
 
 #include "apps/lab/example_methods.h"
 #include "apps/parley/deployment/opened_deployment.h"
@@ -12,7 +13,9 @@
 #include "apps/parley/exploration/program_inputs.h"
 #include "apps/parley/exploration/search_watch.h"
 #include "apps/parley/failure.h"
+#include "apps/parley/limit_watchdog.h"
 #include "core/loader/sha256.h"
+#include "core/text/quantity.h"
 #include "core/text/text.h"
 
 namespace parley {
@@ -67,8 +70,8 @@ Result<std::vector<std::string>> methods(const ExploreRequest& request, const st
                                          const Object& initial, std::size_t clients_count) {
   if (!request.methods.empty()) {
     if (request.methods.size() == clients_count) return request.methods;
-    return usage("--methods: expected one for each of " + std::to_string(clients_count) +
-                 " clients, found " + std::to_string(request.methods.size()));
+    return usage("--methods: expected one for each of " + quantity(clients_count, "client") +
+                 ", found " + std::to_string(request.methods.size()));
   }
   const std::vector<std::string> examples = examples_of(initial).writes;
   if (examples.empty()) {
@@ -189,9 +192,34 @@ int deliver(const ExploreRequest& request, const ExploreReport& report) {
   return found.exhausted() ? exit_code::ok : exit_code::undecided;
 }
 
-}  // namespace
+/// Runs the search. `report` always describes what has been done, for the watchdog to print.
+void search(const System& system, const ExploreOptions& options, LimitWatchdog& watchdog,
+            SearchWatch& display, ExploreReport& report) {
+  constexpr double seconds_between_displays = 0.2;
+  double displayed_at = 0;
+  std::string_view limit;
+  Exploration found = explore(system, options, [&](const Exploration& so_far) {
+    watchdog.update([&] {
+      report.found = so_far;
+      if (watchdog.seconds() < displayed_at + seconds_between_displays) return;
+      displayed_at = watchdog.seconds();
+      display(so_far);
+    });
+    limit = watchdog.limit_reached();
+    return limit.empty();
+  });
+  if (limit == "memory") {
+    // The explorer attributes every stop by the callback to the time limit.
+    std::erase(found.bounds_hit, "time");
+    std::erase(found.bounds_hit, "memory");
+    found.bounds_hit.emplace_back("memory");
+  }
+  watchdog.update([&] { report.found = std::move(found); });
+}
 
-int explore_deployment(const ExploreRequest& request) {
+/// Fills in `report`, or returns the exit code of an error that it has printed.
+std::optional<int> open_and_search(const ExploreRequest& request, LimitWatchdog& watchdog,
+                                   SearchWatch& display, ExploreReport& report) {
   const auto opening = open_deployment(
       request.file, {.directories = {request.directories.begin(), request.directories.end()},
                      .exploration = true,
@@ -210,21 +238,41 @@ int explore_deployment(const ExploreRequest& request) {
     return fail(exit_code::usage, "--" + *fault, request.json);
   }
 
-  SearchWatch watch{request.time_limit};
+  watchdog.update([&] {
+    report.instance = instance.name;
+    if (system.program != nullptr) {
+      report.backend = "program";
+      report.left_out = system.program->left_out();
+    } else {
+      report.backend = (*tables)->deployment.objects[instance.id.value - 1u].backend.name;
+    }
+    report.clients = options->clients.size();
+    for (const auto& [principal, inputs] : options->inputs) report.clients += inputs.size();
+    report.symmetric = options->symmetric.size() > 1;
+  });
+  search(system, *options, watchdog, display, report);
+  return std::nullopt;
+}
+
+}  // namespace
+
+int explore_deployment(const ExploreRequest& request) {
   ExploreReport report;
-  report.instance = instance.name;
-  if (system.program != nullptr) {
-    report.backend = "program";
-    report.left_out = system.program->left_out();
-  } else {
-    report.backend = (*tables)->deployment.objects[instance.id.value - 1u].backend.name;
+  SearchWatch display{0};
+  {
+    const auto give_up = [&](std::string_view limit) {
+      display.end();
+      report.seconds = display.seconds();
+      report.found.bounds_hit = {std::string{limit}};
+      return deliver(request, report);
+    };
+    LimitWatchdog watchdog{{request.time_limit, request.memory_max}, give_up};
+    if (const std::optional<int> exit = open_and_search(request, watchdog, display, report)) {
+      return *exit;
+    }
   }
-  report.clients = options->clients.size();
-  for (const auto& [principal, inputs] : options->inputs) report.clients += inputs.size();
-  report.symmetric = options->symmetric.size() > 1;
-  report.found = explore(system, *options, [&](const Exploration& found) { return watch(found); });
-  report.seconds = watch.seconds();
-  watch.end();
+  display.end();
+  report.seconds = display.seconds();
   return deliver(request, report);
 }
 

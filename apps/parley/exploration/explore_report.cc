@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 
 #include "core/text/json_writer.h"
+#include "core/text/quantity.h"
 
 namespace parley {
 namespace {
@@ -21,7 +22,7 @@ std::string story_as_text(const Counterexample& story) {
     text += fmt::format("{:>4}  {} {}\n", number, step.principal, step.event);
     for (const std::string& effect : step.effects) text += fmt::format("        {}\n", effect);
   };
-  text += fmt::format("shortest counterexample, {} steps:\n", story.steps.size());
+  text += fmt::format("shortest counterexample, {}:\n", quantity(story.steps.size(), "step"));
   for (const Counterexample::Step& start : story.starts) tell("0", start);
   for (std::size_t i = 0; i < story.steps.size(); ++i) tell(std::to_string(i + 1), story.steps[i]);
   return text;
@@ -63,25 +64,36 @@ double ExploreReport::states_per_second() const {
 
 std::string as_text(const ExploreReport& report) {
   const Exploration& found = report.found;
-  const bool program = found.program_states > 0;
+  if (report.instance.empty()) {
+    return fmt::format("undecided: bounds were hit ({}) while the deployment was loaded\n",
+                       joined(found.bounds_hit));
+  }
+  const bool program = report.backend == "program";
   std::string text =
       fmt::format("explored {} ({}) with {} {}{}\n", report.instance, report.backend,
                   report.clients, program ? "input" : "client", report.clients == 1 ? "" : "s");
-  text += fmt::format("  {} distinct states, {} transitions, depth {}\n", found.states,
-                      found.transitions, found.depth);
-  if (report.symmetric) {
-    text += fmt::format("  representing {} states without symmetry\n", found.states_unreduced);
+  text += fmt::format("  {}, {}, depth {}\n", quantity(found.states, "distinct state"),
+                      quantity(found.transitions, "transition"), found.depth);
+  if (!found.asymmetric_step.empty()) {
+    text += fmt::format(
+        "  --symmetric was ignored, because exchanging the members changes what happens when {}\n",
+        found.asymmetric_step);
+  } else if (report.symmetric) {
+    text += fmt::format("  representing {} without symmetry\n",
+                        quantity(found.states_unreduced, "state"));
   }
   if (program) {
-    text += fmt::format("  {} distinct valuations of the variables\n", found.program_states);
+    text += fmt::format("  {} of the variables\n",
+                        quantity(found.program_states, "distinct valuation"));
   }
   if (!report.left_out.empty()) {
     text += fmt::format(
         "  not checked, because they read more than variables (use `parley check`): {}\n",
         joined(report.left_out));
   }
-  text += fmt::format("  {} local states, {} distinct messages, {} states unexplored\n",
-                      found.local_states, found.messages, found.frontier);
+  text +=
+      fmt::format("  {}, {}, {} unexplored\n", quantity(found.local_states, "local state"),
+                  quantity(found.messages, "distinct message"), quantity(found.frontier, "state"));
   text += fmt::format("  {:.2f} s, {:.0f} states per second, {} MiB\n", report.seconds,
                       report.states_per_second(), found.memory_bytes >> 20);
   if (found.counterexample) return text + story_as_text(*found.counterexample);
@@ -100,6 +112,8 @@ std::string as_json(const ExploreReport& report) {
   out.key("clients").number(report.clients);
   out.key("states").number(found.states);
   out.key("states_without_symmetry").number(found.states_unreduced);
+  out.key("asymmetric_step");
+  found.asymmetric_step.empty() ? out.null() : out.text(found.asymmetric_step);
   out.key("initial_states").number(found.initial_states);
   out.key("transitions").number(found.transitions);
   out.key("depth").number(found.depth);

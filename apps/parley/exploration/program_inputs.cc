@@ -2,6 +2,7 @@
 #include "apps/parley/exploration/program_inputs.h"
 
 #include "apps/lab/world/invented_inputs.h"
+#include "core/text/quantity.h"
 
 namespace parley {
 namespace {
@@ -31,8 +32,8 @@ Status choose_inputs(const Tables& tables, const System& system,
                  system.name_of(options.object) + '\'');
   }
   if (clients.size() != words.size()) {
-    return wrong("--methods: expected an input for each of " + std::to_string(clients.size()) +
-                 " clients, found " + std::to_string(words.size()));
+    return wrong("--methods: expected an input for each of " + quantity(clients.size(), "client") +
+                 ", found " + std::to_string(words.size()));
   }
   if (clients.empty()) invent(tables, options);
   for (std::size_t i = 0; i < clients.size(); ++i) {

@@ -39,7 +39,7 @@ TEST(SinglePaxosTest, AProposerMayCrashAnywhereAndTryAgain) {
   options.duplicates = true;
   const Exploration found = explore(deployed.system(), options);
   EXPECT_TRUE(found.exhausted());
-  EXPECT_EQ(found.states, 65'540u);
+  EXPECT_EQ(found.states, 65'828u);
 }
 
 // Forgetting does harm only where two proposers meet what one member forgot.

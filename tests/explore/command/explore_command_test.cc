@@ -132,6 +132,66 @@ TEST(ExploreCommandTest, AProgramIsExploredOnTheMachinesThatRunIt) {
   EXPECT_EQ(explore(commit + " --clients c").code, 2);
 }
 
+/// A deployment of one node, whose program has the given declarations.
+class ProgramDeployment {
+ public:
+  ProgramDeployment(const std::string& members, const std::string& invariants)
+      : folder_(fs::temp_directory_path() / ("parley_explored_" + std::to_string(getpid()))) {
+    fs::create_directories(folder_);
+    std::ofstream{folder_ / "p.mommie"}
+        << "PROGRAM P;\nCONSTANT Set<Principal> N;\nROLE Node : N {\n"
+        << members << "\n}\n"
+        << invariants;
+    std::ofstream{folder_ / "p.toml"} << R"(schema = 1
+deployment = { name = "p", data_dir = "var" }
+principals = { n1 = { address = "127.0.0.1:1" } }
+authentication = [{ between = "* <-> *", mechanisms = ["hmac_sha256"] }]
+program = [{ name = "p", source = "p.mommie", constants = { N = "*" }, store = "memory" }]
+)";
+  }
+  ~ProgramDeployment() { fs::remove_all(folder_); }
+  ProgramDeployment(const ProgramDeployment&) = delete;
+
+  Ran run(const std::string& options) const {
+    return explore((folder_ / "p.toml").string() + " --clients n1 --methods 'go()' " + options);
+  }
+
+ private:
+  fs::path folder_;
+};
+
+const std::string counter =
+    "VAR Nat x = 0; INPUT go(); TRANSITION Go WHEN INPUT go() @@{ x <- x + 1; @@}";
+
+TEST(ExploreCommandTest, EveryInvariantThatAStateViolatesIsNamed) {
+  const Ran ran = ProgramDeployment{counter,
+                                    "INVARIANT A == FORALL n IN N : Node[n].x == 0;\n"
+                                    "INVARIANT B == FORALL n IN N : Node[n].x < 2;\n"
+                                    "INVARIANT C == FORALL n IN N : Node[n].x < 1;\n"}
+                      .run("");
+  EXPECT_EQ(ran.code, 1) << ran.out;
+  EXPECT_TRUE(contains(ran.out, "violated: A\n")) << ran.out;
+  EXPECT_TRUE(contains(ran.out, "also violated: C")) << ran.out;
+  EXPECT_FALSE(contains(ran.out, "violated: B")) << ran.out;
+}
+
+TEST(ExploreCommandTest, TheTimeLimitInterruptsOneEndlessExpression) {
+  const Ran ran = ProgramDeployment{counter,
+                                    "INVARIANT A == FORALL a IN 1..99999 : FORALL b IN 1..99999 : "
+                                    "FORALL c IN 1..100000 : a + b + c > 0;"}
+                      .run("--time-limit 1");
+  EXPECT_EQ(ran.code, 3) << ran.out;
+  EXPECT_TRUE(contains(ran.out, "undecided: bounds were hit (time)")) << ran.out;
+}
+
+TEST(ExploreCommandTest, TheMemoryLimitInterruptsOneHugeValue) {
+  const Ran ran =
+      ProgramDeployment{counter, "INVARIANT A == CARD({ a..(a + 500000) : a IN 1..100000 }) > 0;"}
+          .run("--memory-max 64MiB --json");
+  EXPECT_EQ(ran.code, 3) << ran.out;
+  EXPECT_TRUE(contains(ran.out, "\"memory\"")) << ran.out;
+}
+
 TEST(ExploreCommandTest, WrongArgumentsAndFilesAreToldApart) {
   EXPECT_EQ(explore(deployed + " --clients r1,r9").code, 2);
   EXPECT_EQ(explore(deployed + " --clients r1,r1").code, 2);

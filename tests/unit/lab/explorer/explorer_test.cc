@@ -85,6 +85,17 @@ TEST(ExplorerTest, ATimerOfNoTimeFiresWhateverIsAskedFor) {
   EXPECT_EQ(explore(system, options).states, 2u);
 }
 
+TEST(ExplorerTest, ATimerThatCannotFireStillReplacesAZeroDelayTimer) {
+  const System system = toy_system(1, [](const Input& input, ToyMemory& memory, Effects& effects) {
+    if (!starts_at(input, memory, 0)) return;
+    effects.push_back(SetTimer{TimerId{1}, Duration{0}, Duration{0}});
+    effects.push_back(timer(1));
+  });
+  ExploreOptions options = toy_options();
+  options.timers = 0;
+  EXPECT_EQ(explore(system, options).transitions, 0u);
+}
+
 TEST(ExplorerTest, AWaitNeverEndsBeforeALiveHoldOfItsLease) {
   const auto pair = [](std::uint64_t waited_for) {
     return toy_system(2, [=](const Input& input, ToyMemory& memory, Effects& effects) {

@@ -17,8 +17,19 @@ namespace parley::testing {
 
 class NaiveExplorer {
  public:
+  /// What a state holds although it cannot influence any behaviour. The real explorer drops both.
+  struct Kept {
+    bool logs = false;    ///< Although no node crashes.
+    bool timers = false;  ///< Although they may not fire.
+  };
+
   NaiveExplorer(const System& system, const ExploreOptions& options)
-      : system_(system), route_(system.instances.front()), options_(options) {}
+      : NaiveExplorer(system, options, Kept{}) {}
+  NaiveExplorer(const System& system, const ExploreOptions& options, Kept kept)
+      : system_(system),
+        route_(system.instances.front()),
+        options_(options),
+        kept_{kept.logs || options.crashes > 0, kept.timers || options.timers > 0} {}
 
   struct Count {
     std::uint64_t states = 0;
@@ -28,7 +39,7 @@ class NaiveExplorer {
   };
 
   Count run() {
-    begin(State{{}, {}, {}, options_.crashes, false}, 0);
+    begin(State{{}, {}, {}, options_.crashes, options_.timers, false}, 0);
     Count count;
     while (!queue_.empty() && !broken_at_) {
       const auto [state, depth] = std::move(queue_.front());
@@ -46,7 +57,7 @@ class NaiveExplorer {
  private:
   struct Node {
     std::shared_ptr<const Machine> machine;
-    std::map<TimerId, LeaseTag> timers;
+    std::map<TimerId, SetTimer> timers;
     std::vector<Bytes> log;
     std::uint64_t decides_next = 0;
   };
@@ -56,6 +67,7 @@ class NaiveExplorer {
     std::multiset<Flying> flying;
     std::map<std::uint64_t, Bytes> decided;
     std::uint32_t crashes_left;
+    std::uint32_t timers_left;
     bool broken;
   };
 
@@ -112,7 +124,8 @@ class NaiveExplorer {
       const Flying message{self, send->to.value, send->type.value, to_bytes(send->record.view())};
       if (!options_.duplicates || !state.flying.contains(message)) state.flying.insert(message);
     } else if (const SetTimer* set = std::get_if<SetTimer>(&effect)) {
-      if (options_.timers > 0) node.timers[set->timer] = set->lease;
+      node.timers.erase(set->timer);
+      if (kept_.timers || set->max == Duration{0}) node.timers.emplace(set->timer, *set);
     } else if (const CancelTimer* cancel = std::get_if<CancelTimer>(&effect)) {
       node.timers.erase(cancel->timer);
     } else if (const Persist* persist = std::get_if<Persist>(&effect)) {
@@ -137,8 +150,8 @@ class NaiveExplorer {
 
   bool held(const State& state, std::uint64_t lease) const {
     for (const Node& node : state.nodes) {
-      for (const auto& [id, tag] : node.timers) {
-        if (tag.side == LeaseTag::Side::Hold && tag.lease == lease) return true;
+      for (const auto& [id, set] : node.timers) {
+        if (set.lease.side == LeaseTag::Side::Hold && set.lease.lease == lease) return true;
       }
     }
     return false;
@@ -157,9 +170,12 @@ class NaiveExplorer {
       step(without, to, Deliver{PrincipalId{from}, StatementType{type}, record}, {}, next);
     }
     for (std::uint32_t self = 0; self < state.nodes.size(); ++self) {
-      for (const auto& [id, lease] : state.nodes[self].timers) {
-        if (lease.side == LeaseTag::Side::Wait && held(state, lease.lease)) continue;
+      for (const auto& [id, set] : state.nodes[self].timers) {
+        if (set.lease.side == LeaseTag::Side::Wait && held(state, set.lease.lease)) continue;
+        const bool counted = set.max > Duration{0} && options_.timers != ExploreOptions::any_number;
+        if (counted && state.timers_left == 0) continue;
         State without = state;
+        if (counted) --without.timers_left;
         without.nodes[self].timers.erase(id);
         step(without, self, TimerFired{id}, {}, next);
       }
@@ -187,14 +203,15 @@ class NaiveExplorer {
       node.machine->encode(machine_out);
       out.bytes(machine);
       out.varint(node.timers.size());
-      for (const auto& [id, lease] : node.timers) {
+      for (const auto& [id, set] : node.timers) {
         out.varint(id.value);
-        out.u8(static_cast<std::uint8_t>(lease.side));
-        out.varint(lease.lease);
+        out.u8(static_cast<std::uint8_t>(set.lease.side));
+        out.varint(set.lease.lease);
+        out.flag(set.max == Duration{0});
       }
       out.varint(node.decides_next);
-      out.varint(options_.crashes == 0 ? 0 : node.log.size());
-      if (options_.crashes == 0) continue;
+      out.varint(kept_.logs ? node.log.size() : 0);
+      if (!kept_.logs) continue;
       for (const Bytes& record : node.log) out.bytes(record);
     }
     out.varint(state.flying.size());
@@ -210,12 +227,14 @@ class NaiveExplorer {
       out.bytes(value);
     }
     out.varint(state.crashes_left);
+    out.varint(state.timers_left);
     return bytes;
   }
 
   const System& system_;
   const InstanceRoute& route_;
   const ExploreOptions& options_;
+  Kept kept_;
   std::set<Bytes> seen_;
   std::deque<std::pair<State, std::uint64_t>> queue_;
   std::uint64_t transitions_ = 0;

@@ -92,6 +92,25 @@ TEST(SymmetryTest, ACounterexampleIsAsShortAsWithoutSymmetry) {
   EXPECT_EQ(deliveries, 3u);
 }
 
+TEST(SymmetryTest, AViolationAtOnlyOneMemberOfTheGroupIsFound) {
+  for (const std::uint32_t odd_one : {1u, 2u}) {
+    const System system = toy_system(3, [=](const Input& input, ToyMemory& memory, Effects& out) {
+      const bool asks = memory.self == PrincipalId{0};
+      if (std::holds_alternative<Start>(input) && asks) {
+        out.push_back(Decide{1, record_of(0)});
+        out.push_back(Draw{2});
+      }
+      if (const Drawn* drawn = std::get_if<Drawn>(&input)) {
+        out.push_back(send_to(drawn->value == 0 ? 1 : 2, 0));
+      }
+      if (std::holds_alternative<Deliver>(input) && memory.self == PrincipalId{odd_one}) {
+        out.push_back(Decide{1, record_of(1)});
+      }
+    });
+    EXPECT_TRUE(explore(system, options_with(others(3))).counterexample) << odd_one;
+  }
+}
+
 TEST(SymmetryTest, WhatCannotBeRenamedIsRefused) {
   const System system = questionnaire(4, false);
   ExploreOptions options = options_with(others(4));
