@@ -45,10 +45,11 @@ enum class EventType : std::uint8_t {
   Info,    ///< Nobody knows: it took effect, will, or never does.
 };
 
-/// Where in its line a field's value is; columns count code points from 1.
+/// Where a field's value is; columns count code points from 1.
 struct Field {
   std::uint32_t begin = 0;
   std::uint32_t end = 0;
+  std::uint32_t line = 0;
 };
 
 struct Event {

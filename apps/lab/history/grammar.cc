@@ -5,6 +5,7 @@
 #include <numeric>
 
 #include "apps/lab/history/model.h"
+#include "core/text/quantity.h"
 #include "core/text/suggestion.h"
 
 namespace parley::history {
@@ -225,7 +226,7 @@ class Translation {
     }
     const std::vector<Value>* read = answer_ == nullptr ? nullptr : answer_->list();
     if (answered_ && (read == nullptr || read->size() != list->size())) {
-      return refuse(true, "a list of " + std::to_string(list->size()) + " values", answer_);
+      return refuse(true, "a list of " + quantity(list->size(), "value"), answer_);
     }
     for (std::size_t i = 0; i < list->size(); ++i) {
       Action action;
@@ -330,16 +331,13 @@ void complain(const Operation& operation, const Complaint& complaint, Diagnostic
   const Event& event = complaint.about_answer ? *operation.answer : operation.invoke;
   Field at = complaint.about_key ? event.key_at : event.value_at;
   if (at.begin == 0) at = event.f_at;
-  const std::uint32_t line = event.line;
-  faults.error(code::operation, {0, {line, at.begin}, {line, std::max(at.end, at.begin + 1)}},
-               complaint.message);
+  faults.error(code::operation, span_of(at), complaint.message);
 }
 
 void complain_of_name(const Event& invoke, Model model, Diagnostics& faults) {
   const std::vector<std::string> names = operations_of(model);
-  Diagnostic& fault = faults.error(
-      code::operation, {0, {invoke.line, invoke.f_at.begin}, {invoke.line, invoke.f_at.end}},
-      "f: expected " + listed(names) + ", found '" + invoke.f + "'");
+  Diagnostic& fault = faults.error(code::operation, span_of(invoke.f_at),
+                                   "f: expected " + listed(names) + ", found '" + invoke.f + "'");
   fault.suggest(did_you_mean(invoke.f, names));
   for (const Named& other : models) {
     const auto theirs = operations_of(other.model);

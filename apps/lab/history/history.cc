@@ -5,6 +5,7 @@
 #include <array>
 #include <utility>
 
+#include "apps/lab/history/jepsen.h"
 #include "core/text/suggestion.h"
 
 namespace parley::history {
@@ -13,19 +14,17 @@ namespace {
 constexpr std::array<std::string_view, 6> member_names = {"process", "type",  "f",
                                                           "key",     "value", "time"};
 
-SourceSpan span_of(std::uint32_t line, Field at) {
-  return {0, {line, at.begin}, {line, std::max(at.end, at.begin + 1)}};
-}
+constexpr std::size_t unknown_names_max = 100;
 
-const JsonMember* member(const std::vector<JsonMember>& members, std::string_view name) {
+const RecordMember* member(const std::vector<RecordMember>& members, std::string_view name) {
   const auto found = std::find_if(members.begin(), members.end(),
-                                  [&](const JsonMember& one) { return one.name == name; });
+                                  [&](const RecordMember& one) { return one.name == name; });
   return found == members.end() ? nullptr : &*found;
 }
 
 /// The scalar of this type, or null.
 template <class T>
-const T* scalar_of(const JsonMember& member) {
+const T* scalar_of(const RecordMember& member) {
   return member.value.scalar() == nullptr ? nullptr : std::get_if<T>(member.value.scalar());
 }
 
@@ -41,16 +40,33 @@ std::string shown(const Event& event) {
   return "'" + event.f + "'" + (event.key ? " of key " + as_json(*event.key) : "");
 }
 
+bool is_known(std::string_view name) {
+  return std::find(member_names.begin(), member_names.end(), name) != member_names.end();
+}
+
+bool has_text(const std::vector<RecordMember>& members, std::string_view name,
+              std::string_view text) {
+  const RecordMember* found = member(members, name);
+  const std::string* value = found == nullptr ? nullptr : scalar_of<std::string>(*found);
+  return value != nullptr && *value == text;
+}
+
+std::optional<std::int64_t> index_of(const std::vector<RecordMember>& members) {
+  const RecordMember* found = member(members, "index");
+  const std::int64_t* index = found == nullptr ? nullptr : scalar_of<std::int64_t>(*found);
+  return index == nullptr ? std::nullopt : std::optional{*index};
+}
+
 /// Makes an event of an object's members.
 class EventMaker {
  public:
-  EventMaker(const std::vector<JsonMember>& members, std::uint32_t line, Diagnostics& faults)
-      : members_(members), line_(line), faults_(faults) {}
+  EventMaker(const std::vector<RecordMember>& members, Field begin, Diagnostics& faults)
+      : members_(members), begin_(begin), faults_(faults) {}
 
   std::optional<Event> make() {
     Event event;
-    event.line = line_;
-    check_names();
+    event.line = begin_.line;
+    if (!check_members()) return std::nullopt;
     if (const auto* process = required<std::int64_t>("process", "an integer")) {
       event.process = *process;
     }
@@ -59,11 +75,12 @@ class EventMaker {
       event.f = *f;
       event.f_at = member(members_, "f")->value_at;
     }
-    if (const JsonMember* key = member(members_, "key")) {
+    if (const RecordMember* key = member(members_, "key")) {
       event.key = key->value;
       event.key_at = key->value_at;
     }
-    if (const JsonMember* value = member(members_, "value")) {
+    if (const RecordMember* value = member(members_, "value");
+        value != nullptr && !value->unsupported) {
       event.value = value->value;
       event.value_at = value->value_at;
     }
@@ -74,30 +91,31 @@ class EventMaker {
  private:
   Diagnostic& refuse(Field at, std::string message) {
     good_ = false;
-    return faults_.error(code::field, span_of(line_, at), std::move(message));
+    return faults_.error(code::field, span_of(at), std::move(message));
   }
 
-  void check_names() {
-    for (std::size_t i = 0; i < members_.size(); ++i) {
-      const std::string& name = members_[i].name;
-      if (std::find(member_names.begin(), member_names.end(), name) == member_names.end()) {
-        const std::vector<std::string> names(member_names.begin(), member_names.end());
-        // Jepsen writes an index, and recorders add what they like: no harm, unless misspelt.
-        const std::string meant = did_you_mean(name, names);
-        if (meant.empty()) continue;
-        refuse(members_[i].name_at, "expected " + listed(names) + ", found '" + name + "'")
-            .suggest(meant);
-      } else if (member(members_, name) != &members_[i]) {
-        refuse(members_[i].name_at, "expected one '" + name + "', found a second");
+  /// Unknown members are ignored, whatever they hold.
+  bool check_members() {
+    // Jepsen often puts an exception in the value of an operation that did not succeed.
+    const bool needs_value =
+        !has_text(members_, "type", "info") && !has_text(members_, "type", "fail");
+    for (const RecordMember& one : members_) {
+      if (!is_known(one.name)) continue;
+      if (member(members_, one.name) != &one) {
+        refuse(one.name_at, "expected one '" + one.name + "', found a second");
+      } else if (one.unsupported && (needs_value || one.name != "value")) {
+        good_ = false;
+        faults_.error(code::syntax, span_of(one.unsupported->at), one.unsupported->message);
       }
     }
+    return good_;
   }
 
   template <class T>
   const T* required(std::string_view name, std::string_view expected) {
-    const JsonMember* found = member(members_, name);
+    const RecordMember* found = member(members_, name);
     if (found == nullptr) {
-      refuse({1, 2}, "expected a member '" + std::string{name} + "', found none");
+      refuse(begin_, "expected a member '" + std::string{name} + "', found none");
       return nullptr;
     }
     const T* value = scalar_of<T>(*found);
@@ -120,7 +138,7 @@ class EventMaker {
   }
 
   void take_time(Event& event) {
-    const JsonMember* time = member(members_, "time");
+    const RecordMember* time = member(members_, "time");
     if (time == nullptr) return;
     if (const auto* nanoseconds = scalar_of<std::int64_t>(*time); nanoseconds != nullptr) {
       event.time = *nanoseconds;
@@ -129,79 +147,80 @@ class EventMaker {
     }
   }
 
-  const std::vector<JsonMember>& members_;
-  std::uint32_t line_;
+  const std::vector<RecordMember>& members_;
+  Field begin_;
   Diagnostics& faults_;
   bool good_ = true;
 };
 
 }  // namespace
 
-SourceSpan Reader::place(Field at) const {
-  return span_of(line_number_, at);
+SourceSpan span_of(Field at) {
+  return {0, {at.line, at.begin}, {at.line, std::max(at.end, at.begin + 1)}};
 }
 
 void Reader::feed(std::string_view text) {
   bytes_ += text.size();
-  while (!stopped_ && !text.empty()) {
-    const std::size_t end = text.find('\n');
-    const std::string_view piece = text.substr(0, end);
-    if (line_.size() + piece.size() > line_size_max) {
-      line_too_long_ = true;
-    } else {
-      line_ += piece;
-    }
-    if (end == std::string_view::npos) break;
-    end_line();
-    text.remove_prefix(end + 1);
-  }
+  splitter_.feed(text);
 }
 
-void Reader::end_line() {
-  ++line_number_;
-  std::string line;
-  line.swap(line_);
-  if (std::exchange(line_too_long_, false)) {
-    faults_.error(code::limit, place({1, 2}),
-                  "expected a line of at most " + std::to_string(line_size_max) +
-                      " bytes, found a longer one");
+void Reader::read(const RecordText& record) {
+  const Field begin{record.begin.column, record.begin.column + 1, record.begin.line};
+  if (over_limit(begin)) return splitter_.stop();
+  const ParsedRecord parsed = parse_record(record);
+  if (const auto* fault = std::get_if<RecordFault>(&parsed)) {
+    faults_.error(code::syntax, span_of(fault->at), fault->message);
     return;
   }
-  if (over_limit()) return;
-  if (!line.empty() && line.back() == '\r') line.pop_back();
-  if (line.find_first_not_of(" \t") == std::string::npos) return;
-  JsonLine parsed = parse_json_line(line);
-  if (const auto* fault = std::get_if<JsonFault>(&parsed)) {
-    faults_.error(code::syntax, place(fault->at), fault->message);
-  } else {
-    take_members(std::get<std::vector<JsonMember>>(parsed));
+  const auto& members = std::get<std::vector<RecordMember>>(parsed);
+  // Jepsen records the faults that it injects as operations of this process.
+  if (has_text(members, "process", "nemesis")) return;
+  warn_of_misspellings(members);
+  std::optional<Event> event = EventMaker{members, begin, faults_}.make();
+  const std::optional<std::int64_t> index = index_of(members);
+  const bool has_own_order = record.syntax != Syntax::Json || (index && index > last_index_);
+  last_index_ = index;
+  if (event && check_time(*event, has_own_order)) take(*std::move(event));
+}
+
+/// Warns once for each unknown member that resembles a missing one on which the verdict depends.
+void Reader::warn_of_misspellings(const std::vector<RecordMember>& members) {
+  for (const RecordMember& one : members) {
+    if (is_known(one.name) || unknown_names_.size() == unknown_names_max) continue;
+    if (!unknown_names_.insert(one.name).second) continue;
+    std::vector<std::string> missing;
+    for (const std::string_view name : member_names) {
+      if (name != "time" && member(members, name) == nullptr) missing.emplace_back(name);
+    }
+    const std::string meant = did_you_mean(one.name, missing);
+    if (meant.empty()) continue;
+    faults_.warning(code::field, span_of(one.name_at), "the member '" + one.name + "' is ignored")
+        .suggest(meant);
   }
 }
 
-bool Reader::over_limit() {
+bool Reader::over_limit(Field at) {
   const auto refuse = [&](const std::string& limit) {
-    faults_.error(code::limit, place({1, 2}), "expected a history of at most " + limit)
+    faults_.error(code::limit, span_of(at), "expected a history of at most " + limit)
         .suggest("split the history by key: each key is checked independently");
-    stopped_ = true;
+    return true;
   };
-  if (history_.events >= events_count_max) {
-    refuse(std::to_string(events_count_max) + " events, found more");
-  } else if (bytes_ > history_bytes_max) {
-    refuse(std::to_string(history_bytes_max >> 30) + " GiB, found more");
+  if (++records_ > events_count_max) {
+    return refuse(std::to_string(events_count_max) + " events, found more");
   }
-  return stopped_;
+  if (bytes_ > history_bytes_max) {
+    return refuse(std::to_string(history_bytes_max >> 30) + " GiB, found more");
+  }
+  return faults_.has_errors() && faults_.size() >= diagnostics_kept_max;
 }
 
-void Reader::take_members(const std::vector<JsonMember>& members) {
-  std::optional<Event> event = EventMaker{members, line_number_, faults_}.make();
-  if (event && check_time(*event)) take(*std::move(event));
-}
-
-bool Reader::check_time(const Event& event) {
+/// Jepsen's threads read the clock before their events are put in order, so its times may decrease.
+bool Reader::check_time(Event& event, bool has_own_order) {
   if (!event.time) return true;
+  if (has_own_order) event.time = std::max(event.time, last_time_);
   if (last_time_ && *event.time < *last_time_) {
     faults_
-        .error(code::order, place({1, 2}),
+        .error(code::order, span_of({1, 2, event.line}),
                "time: expected at least " + std::to_string(*last_time_) +
                    ", the time of an earlier line, found " + std::to_string(*event.time))
         .suggest("write events in the order in which they happened; sort merged files by time");
@@ -218,16 +237,18 @@ void Reader::take(Event event) {
   if (open != open_.end() && !open->second.given_up) {
     const Event& earlier = history_.operations[open->second.operation].invoke;
     faults_
-        .error(code::pairing, place(event.f_at),
+        .error(code::pairing, span_of(event.f_at),
                "expected a response to " + shown(earlier) + " of process " +
                    std::to_string(event.process) + ", found another invoke")
-        .relate(span_of(earlier.line, earlier.f_at), "invoked here")
+        .relate(span_of(earlier.f_at), "invoked here")
         .suggest(
             "if a process stops waiting for a response, write an 'info' event before its next "
             "invoke");
     return;
   }
-  open_[event.process] = {history_.operations.size()};
+  const bool key_in_value = jepsen::has_key_in_value(event);
+  if (key_in_value) jepsen::extract_key(event);
+  open_[event.process] = {history_.operations.size(), key_in_value};
   history_.operations.push_back({std::move(event), std::nullopt, position, never, std::nullopt});
   failed_.push_back(false);
 }
@@ -236,18 +257,19 @@ void Reader::take_answer(Event event) {
   const std::size_t position = history_.events - 1;
   const auto open = open_.find(event.process);
   if (open == open_.end() || open->second.given_up) {
-    faults_.error(code::pairing, place(event.f_at),
+    faults_.error(code::pairing, span_of(event.f_at),
                   "expected a pending invoke of process " + std::to_string(event.process) +
                       ", found none before this '" + std::string{name_of(event.type)} + "'");
     return;
   }
   Operation& operation = history_.operations[open->second.operation];
   const Event& invoke = operation.invoke;
+  if (open->second.key_in_value && event.type == EventType::Ok) jepsen::extract_key(event);
   if (event.f != invoke.f || (event.key && event.key != invoke.key)) {
     faults_
-        .error(code::pairing, place(event.f != invoke.f ? event.f_at : event.key_at),
+        .error(code::pairing, span_of(event.f != invoke.f ? event.f_at : event.key_at),
                "expected a response to " + shown(invoke) + ", found one to " + shown(event))
-        .relate(span_of(invoke.line, invoke.f_at), "invoked here");
+        .relate(span_of(invoke.f_at), "invoked here");
   }
   if (event.type == EventType::Info) {
     operation.given_up = event.time;
@@ -264,10 +286,11 @@ void Reader::take_answer(Event event) {
 }
 
 History Reader::finish() {
-  if (!stopped_ && (!line_.empty() || line_too_long_)) end_line();
+  splitter_.finish();
   std::size_t kept = 0;
   for (std::size_t i = 0; i < history_.operations.size(); ++i) {
     if (failed_[i]) continue;
+    jepsen::translate_transaction(history_.operations[i]);
     if (kept != i) history_.operations[kept] = std::move(history_.operations[i]);
     ++kept;
   }

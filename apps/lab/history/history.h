@@ -7,17 +7,17 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "apps/lab/history/event.h"
-#include "apps/lab/history/json_line.h"
+#include "apps/lab/history/record_parser.h"
 #include "core/text/diagnostics.h"
 
 namespace parley::history {
 
-inline constexpr std::size_t line_size_max = std::size_t{1} << 20;
 inline constexpr std::size_t events_count_max = 10'000'000;
 inline constexpr std::size_t history_bytes_max = std::size_t{4} << 30;
 
@@ -50,40 +50,47 @@ struct History {
   std::size_t failed = 0;
 };
 
+SourceSpan span_of(Field at);
+
 /// The operations of the events, whose lines count from 1. Faults go to `faults`.
 class Reader {
  public:
-  explicit Reader(Diagnostics& faults) : faults_(faults) {}
+  explicit Reader(Diagnostics& faults)
+      : faults_(faults), splitter_(faults, [this](const RecordText& record) { read(record); }) {}
+  Reader(const Reader&) = delete;
+  Reader& operator=(const Reader&) = delete;
 
   /// The next piece of the text.
   void feed(std::string_view text);
+  /// Whether a limit was hit, so that the rest of the text would be ignored.
+  bool stopped() const { return splitter_.stopped(); }
   /// After the last piece. What is answered wrongly is left out of the result.
   History finish();
 
  private:
   struct Open {
     std::size_t operation;
-    bool given_up = false;  ///< By an Info: the process may go on.
+    bool key_in_value = false;  ///< The values of its events are Jepsen's [key, value] pairs.
+    bool given_up = false;      ///< By an Info: the process may go on.
   };
 
-  void end_line();
-  void take_members(const std::vector<JsonMember>& members);
+  void read(const RecordText& record);
+  void warn_of_misspellings(const std::vector<RecordMember>& members);
   void take(Event event);
   void take_answer(Event event);
-  bool check_time(const Event& event);
-  bool over_limit();
-  SourceSpan place(Field at) const;
+  bool check_time(Event& event, bool has_own_order);
+  bool over_limit(Field at);
 
   Diagnostics& faults_;
+  RecordSplitter splitter_;
   History history_;
   std::map<std::int64_t, Open> open_;  ///< By process.
   std::vector<bool> failed_;           ///< By operation.
-  std::string line_;
-  bool line_too_long_ = false;
-  bool stopped_ = false;  ///< A limit was hit.
   std::size_t bytes_ = 0;
-  std::uint32_t line_number_ = 0;
+  std::size_t records_ = 0;
   std::optional<std::int64_t> last_time_;
+  std::optional<std::int64_t> last_index_;
+  std::set<std::string> unknown_names_;  ///< Of the members that were checked for misspelling.
 };
 
 }  // namespace parley::history

@@ -10,6 +10,7 @@
 #include "apps/parley/history/verify_report.h"
 #include "apps/parley/script_data.h"
 #include "core/text/json_writer.h"
+#include "core/text/quantity.h"
 
 namespace parley {
 namespace {
@@ -207,11 +208,11 @@ std::string as_html(const VerifyReport& report) {
       "<div class=\"controls\"><span class=\"key\" style=\"--colour:var(--ok)\">answered</span>\n"
       "<span class=\"key\" style=\"--colour:var(--unknown)\">outcome unknown</span>\n"
       "<span class=\"key\" style=\"--colour:var(--blocked)\">cannot be linearized</span>\n"
-      "<label><input type=\"checkbox\" id=\"all\"{}> all {} operations{}</label>\n"
+      "<label><input type=\"checkbox\" id=\"all\"{}> all {}{}</label>\n"
       "<label><input type=\"checkbox\" id=\"even\" checked> evenly spaced events</label>\n"
       "<label>zoom <input type=\"range\" id=\"zoom\" min=\"1\" max=\"8\" step=\"0.5\" "
       "value=\"1\"></label></div>\n",
-      violated ? "" : " checked disabled", operations.size(),
+      violated ? "" : " checked disabled", quantity(operations.size(), "operation"),
       operations.size() < of ? fmt::format(" drawn, of {}", of) : "");
   page += "<div id=\"scroll\"><svg id=\"timeline\"></svg></div>\n<p id=\"detail\"></p>\n";
   page += fmt::format("<pre>{}</pre>\n", escaped(as_text(report)));

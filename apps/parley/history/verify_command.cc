@@ -3,14 +3,18 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <fstream>
+#include <limits>
 #include <optional>
 #include <set>
 
 #include "apps/lab/history/check.h"
 #include "apps/parley/failure.h"
 #include "apps/parley/history/verify_report.h"
+#include "apps/parley/limit_watchdog.h"
 #include "core/text/suggestion.h"
 
 namespace parley {
@@ -24,11 +28,12 @@ std::optional<history::History> read(const std::string& file, Diagnostics& fault
   std::ifstream in{file, std::ios::binary};
   history::Reader reader{faults};
   std::string piece(piece_size, '\0');
-  while (in) {
+  while (in && !reader.stopped()) {
     in.read(piece.data(), static_cast<std::streamsize>(piece.size()));
     reader.feed(std::string_view{piece}.substr(0, static_cast<std::size_t>(in.gcount())));
   }
-  if (!in.eof()) return std::nullopt;  // Not opened, a directory, or broken on the way.
+  // The file was not opened, is a directory, or failed on the way.
+  if (!in.eof() && !reader.stopped()) return std::nullopt;
   return reader.finish();
 }
 
@@ -41,13 +46,22 @@ SourceText lines_with_faults(const std::string& file, const std::vector<Diagnost
     for (const SourceLabel& label : fault.related) wanted.insert(label.span.begin.line);
   }
   SourceText source{file, {}};
+  // A pipe or a device cannot be read a second time.
+  std::error_code ignored;
+  if (wanted.empty() || !std::filesystem::is_regular_file(file, ignored)) return source;
   std::ifstream in{file, std::ios::binary};
-  std::string line;
-  for (std::uint32_t number = 1; !wanted.empty() && number <= *wanted.rbegin(); ++number) {
-    if (!std::getline(in, line)) break;
-    if (wanted.count(number) > 0) source.text += line.substr(0, history::line_size_max);
+  std::string line(history::line_size_max + 1, '\0');
+  for (std::uint32_t number = 1; number <= *wanted.rbegin() && in.good(); ++number) {
+    in.getline(line.data(), static_cast<std::streamsize>(line.size()));
+    const auto size = static_cast<std::size_t>(in.gcount()) - (in.good() ? 1 : 0);
+    if (wanted.contains(number)) source.text.append(line, 0, size);
     source.text += '\n';
+    if (in.fail() && !in.eof() && number < *wanted.rbegin()) {  // The rest of a long line.
+      in.clear();
+      in.ignore(std::numeric_limits<std::streamsize>::max(), '\n');
+    }
   }
+  if (source.text.starts_with("\xEF\xBB\xBF")) source.text.erase(0, 3);
   return source;
 }
 
@@ -62,15 +76,51 @@ int refuse(const VerifyRequest& request, const Diagnostics& faults) {
   return exit_code::bad_source;
 }
 
-history::Budget budget_of(const VerifyRequest& request) {
-  history::Budget budget;
-  budget.configurations_max = request.states_max;
-  budget.memory_max = request.memory_max;
-  if (request.time_limit > 0) {
-    const auto end = Clock::now() + std::chrono::seconds{request.time_limit};
-    budget.go_on = [end] { return Clock::now() < end; };
+void warn(const VerifyRequest& request, const Diagnostics& warnings) {
+  const std::vector<Diagnostic> sorted = warnings.sorted();
+  const SourceText source = lines_with_faults(request.file, sorted);
+  fmt::print(stderr, "{}", render_diagnostics(sorted, {&source, 1}));
+}
+
+bool has_completed_operation(const history::History& history) {
+  return std::any_of(
+      history.operations.begin(), history.operations.end(),
+      [](const history::Operation& operation) { return operation.answer.has_value(); });
+}
+
+history::Judgement judgement_of(const VerifyRequest& request, const history::History& history,
+                                history::Problem& problem, const LimitWatchdog& watchdog) {
+  history::Judgement judgement;
+  if (!has_completed_operation(history)) {
+    // Such a history is trivially linearizable, but it usually means that the test did not run.
+    judgement.verdict = history::Verdict::Undecided;
+    judgement.stopped_by = stopped_by_empty_history;
+    return judgement;
   }
-  return budget;
+  judgement = history::check(problem, {request.states_max, request.memory_max,
+                                       [&] { return watchdog.limit_reached().empty(); }});
+  // The search attributes every stop by the callback to the time limit.
+  if (judgement.stopped_by == "time") judgement.stopped_by = watchdog.limit_reached();
+  return judgement;
+}
+
+/// Prints the report for a limit that was reached outside the search, such as while reading.
+int give_up(const VerifyRequest& request, history::Model model, std::string_view limit,
+            Clock::time_point start) {
+  if (!request.json) {
+    fmt::print("{}: undecided: limit reached ({}) before the check finished\n", request.file,
+               limit);
+    return exit_code::undecided;
+  }
+  const history::History nothing;
+  history::Problem problem;
+  problem.model = model;
+  VerifyReport report{request.file, nothing, problem, {}};
+  report.judgement.verdict = history::Verdict::Undecided;
+  report.judgement.stopped_by = limit;
+  report.seconds = std::chrono::duration<double>(Clock::now() - start).count();
+  fmt::print("{}", as_json(report));
+  return exit_code::undecided;
 }
 
 bool write_file(const std::string& file, const std::string& content) {
@@ -106,13 +156,21 @@ int verify_history(const VerifyRequest& request) {
                 request.json);
   }
   const auto start = Clock::now();
+  std::optional<LimitWatchdog> watchdog;
+  watchdog.emplace(ResourceLimits{request.time_limit, request.memory_max},
+                   [&](std::string_view limit) { return give_up(request, *model, limit, start); });
   Diagnostics faults;
   const std::optional<history::History> history = read(request.file, faults);
   if (!history) return fail(exit_code::io, request.file + ": cannot be read", request.json);
   history::Problem problem = history::understand(*history, *model, faults);
-  if (faults.has_errors()) return refuse(request, faults);
+  if (faults.has_errors()) {
+    watchdog.reset();
+    return refuse(request, faults);
+  }
+  warn(request, faults);
   VerifyReport report{request.file, *history, problem, {}};
-  report.judgement = history::check(problem, budget_of(request));
+  report.judgement = judgement_of(request, *history, problem, *watchdog);
+  watchdog.reset();
   report.seconds = std::chrono::duration<double>(Clock::now() - start).count();
   if (!request.html.empty() && !write_file(request.html, as_html(report))) {
     return fail(exit_code::io, request.html + ": cannot be written", request.json);

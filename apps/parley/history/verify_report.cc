@@ -7,6 +7,7 @@
 #include <set>
 
 #include "core/text/json_writer.h"
+#include "core/text/quantity.h"
 
 namespace parley {
 namespace {
@@ -15,10 +16,6 @@ using history::Counterexample;
 using history::DeadEnd;
 using history::Operation;
 using history::Verdict;
-
-std::string counted(std::size_t count, const std::string& noun) {
-  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
-}
 
 std::string as_word(const history::Value& value) {
   if (value.scalar() != nullptr) {
@@ -77,7 +74,7 @@ std::string rows_of(const VerifyReport& report, const std::vector<std::size_t>& 
 
 std::string as_text(const VerifyReport& report, const DeadEnd& end) {
   std::string text =
-      fmt::format("longest linearizable prefix: {}", counted(end.order.size(), "operation"));
+      fmt::format("longest linearizable prefix: {}", quantity(end.order.size(), "operation"));
   if (!end.order.empty()) text += ", in this order:";
   text += '\n';
   const std::size_t first =
@@ -104,11 +101,11 @@ std::string as_text(const VerifyReport& report, const Counterexample& found) {
       "  first at line {}: {} -> {}, by process {}\n",
       place_of(found), blocked.answer->line, words_of(blocked), answer_of(blocked),
       blocked.invoke.process);
-  text += fmt::format("{} not linearizable, with {} of the {} operations up to that line:\n",
+  text += fmt::format("{} not linearizable, with {} of the {} up to that line:\n",
                       found.minimal_is_final ? "a minimal history that is"
                                              : "a smaller history (the search for a minimal one "
                                                "ended early) that is",
-                      found.minimal.size(), found.prefix.size());
+                      found.minimal.size(), quantity(found.prefix.size(), "operation"));
   text += rows_of(report, found.minimal, found.minimal_blocked);
   for (const DeadEnd& end : found.dead_ends) text += as_text(report, end);
   return text;
@@ -210,7 +207,7 @@ std::string answer_of(const Operation& operation) {
   const std::string& f = operation.invoke.f;
   const bool null_is_an_answer = f == "get" || f == "read" || f == "dequeue";
   if (!value || (value->is_null() && !null_is_an_answer)) return "ok";
-  return value == operation.invoke.value ? "ok" : as_word(*value);
+  return value == operation.invoke.value && !null_is_an_answer ? "ok" : as_word(*value);
 }
 
 std::string_view result_of(const VerifyReport& report) {
@@ -230,21 +227,26 @@ std::string as_text(const VerifyReport& report) {
   const Counts counts = counts_of(report.history);
   std::string text = fmt::format(
       "{}: {} by {}, {} with unknown outcome, {} failed and left out\n", report.file,
-      counted(report.history.operations.size(), "operation"),
-      counts.processes == 1 ? "1 process" : fmt::format("{} processes", counts.processes),
-      counts.unknown, report.history.failed);
+      quantity(report.history.operations.size(), "operation"),
+      quantity(counts.processes, "process", "processes"), counts.unknown, report.history.failed);
+  if (judgement.stopped_by == stopped_by_empty_history) {
+    return text + (report.history.events == 0
+                       ? "undecided: the history is empty, so nothing was checked\n"
+                       : "undecided: no client operation completed with 'ok', so the history is as "
+                         "good as empty and nothing was checked\n");
+  }
   text += fmt::format("  model {}, {} checked independently, {}, {:.2f} s\n",
-                      name_of(report.problem.model), counted(judgement.partitions, "partition"),
-                      counted(judgement.configurations, "configuration"), report.seconds);
+                      name_of(report.problem.model), quantity(judgement.partitions, "partition"),
+                      quantity(judgement.configurations, "configuration"), report.seconds);
   if (judgement.partitions_violated > 1) {
     text += fmt::format("  {} partitions are violated; the earliest is shown\n",
                         judgement.partitions_violated);
   }
   if (judgement.counterexample) return text + as_text(report, *judgement.counterexample);
   if (judgement.verdict == Verdict::Undecided) {
-    return text + fmt::format(
-                      "undecided: limit reached ({}) in {} of {} partitions; no violation so far\n",
-                      judgement.stopped_by, judgement.partitions_undecided, judgement.partitions);
+    return text + fmt::format("undecided: limit reached ({}) in {} of {}; no violation so far\n",
+                              judgement.stopped_by, judgement.partitions_undecided,
+                              quantity(judgement.partitions, "partition"));
   }
   return text + "linearizable: an order was found for every partition\n";
 }

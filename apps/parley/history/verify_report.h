@@ -10,6 +10,9 @@
 
 namespace parley {
 
+/// The value of Judgement::stopped_by for a history without a completed operation.
+inline constexpr std::string_view stopped_by_empty_history = "empty";
+
 struct VerifyReport {
   std::string file;
   const history::History& history;

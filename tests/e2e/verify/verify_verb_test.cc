@@ -2,6 +2,7 @@
 //
 // `parley verify history` as a person meets it: exit codes, words, JSON, the page.
 #include <gtest/gtest.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -58,6 +59,32 @@ TEST_F(VerifyVerbTest, ExitCodesTellTheVerdictsApart) {
   EXPECT_EQ(run_parley("verify history " + write("{}\n") + " --model kv").status, 65);
   EXPECT_EQ(run_parley("verify history " + path("nothing") + " --model kv").status, 74);
   EXPECT_EQ(run_parley("verify").status, 2);
+}
+
+TEST_F(VerifyVerbTest, AHistoryWithoutACompletedOperationIsUndecided) {
+  const std::string invoke = R"({"process":1,"type":"invoke","f":"write","value":1})";
+  for (const std::string& text : {std::string{}, std::string{"[]"}, invoke,
+                                  invoke + R"({"process":1,"type":"fail","f":"write"})",
+                                  std::string{"{:process :nemesis, :type :info, :f :start}"}}) {
+    const Finished run = run_parley("verify history " + write(text) + " --model register");
+    EXPECT_EQ(run.status, 3) << text;
+    EXPECT_TRUE(contains(run.output, "empty")) << run.output;
+    EXPECT_FALSE(contains(run.output, "linearizable")) << run.output;
+  }
+}
+
+TEST_F(VerifyVerbTest, AnEndlessLineIsRefused) {
+  const Finished run = run_parley("verify history /dev/zero --model kv");
+  EXPECT_EQ(run.status, 65);
+  EXPECT_TRUE(contains(run.output, "expected a line of at most 1048576 bytes")) << run.output;
+}
+
+TEST_F(VerifyVerbTest, TheTimeLimitHoldsWhileTheHistoryIsRead) {
+  ASSERT_EQ(mkfifo(path("never_written").c_str(), 0600), 0);
+  const Finished run =
+      run_parley("verify history " + path("never_written") + " --model kv --time-limit 1");
+  EXPECT_EQ(run.status, 3);
+  EXPECT_TRUE(contains(run.output, "undecided: limit reached (time)")) << run.output;
 }
 
 TEST_F(VerifyVerbTest, AModelMustBeNamed) {

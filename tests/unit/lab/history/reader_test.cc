@@ -25,11 +25,17 @@ TEST(ReaderTest, EveryFaultHasItsPlaceAndWhatWasExpected) {
       {R"({"process":1,"type":"ok","f":"x})", {1, 33}, "'\"' at the end of the string"},
       {R"({"process":1,"type":"ok","f":"\q"})", {1, 31}, "expected one of"},
       {R"({"process":1,"type":"ok","f":"\ud800"})", {1, 37}, "surrogate pair"},
-      {R"({"process":1,"type":"ok","f":"x"} {})", {1, 35}, "the end of the line"},
+      {good + " x", {1, 70}, "expected an object"},
+      {'[' + good + ",\n", {2, 1}, "expected ']' after the last event"},
+      {"[{\n  \"process\": 1,\n  \"type\": 2,\"f\":\"x\"}]", {3, 11}, "type: expected a string"},
+      {R"({:process 1, :type :invoke, :f :write, :value #{1}})", {1, 47}, "expected null"},
+      {R"({"process":1,"type":"invoke","f":"set","value":{}})", {1, 48}, "expected null"},
+      {"{\"a\":" + std::string(500, '['), {1, 107}, "at most 100 deep"},
+      {"\xFF\xFE{", {1, 1}, "found UTF-16"},
       {R"({"type":"invoke","f":"set"})", {1, 1}, "expected a member 'process', found none"},
       {R"({"process":"a","type":"invoke","f":"set"})", {1, 12}, "process: expected an integer"},
       {R"({"process":1,"type":"invok","f":"set"})", {1, 21}, "type: expected 'invoke'"},
-      {R"({"process":1,"type":"invoke","f":"set","tim":3})", {1, 40}, "found 'tim'"},
+      {R"({"process":1,"type":"invoke","f":"set","vaule":3})", {1, 40}, "'vaule' is ignored"},
       {R"({"process":1,"type":"invoke","f":"set","f":"get"})", {1, 40}, "found a second"},
       {good + '\n' + good, {2, 34}, "found another invoke"},
       {answer, {1, 30}, "expected a pending invoke of process 1"},
@@ -55,6 +61,23 @@ TEST(ReaderTest, AllFaultsAreFoundInOneGo) {
   Diagnostics found;
   read_history("x\n" + good + "\ny\n{}\n", found);
   EXPECT_EQ(found.size(), 5U);  // The empty object lacks three members.
+}
+
+TEST(ReaderTest, ALineWithoutItsClosingBraceDoesNotHideTheNextOne) {
+  Diagnostics found;
+  EXPECT_EQ(read_history("{\"process\":1\n" + good, found).operations.size(), 1U);
+  EXPECT_EQ(found.size(), 1U);
+}
+
+TEST(ReaderTest, EndlessInputIsRefusedAfterABoundedAmount) {
+  using std::string_view_literals::operator""sv;
+  for (const std::string_view repeated : {"\0"sv, " "sv, "\n"sv, "{"sv, "y\n"sv, ";"sv}) {
+    Diagnostics found;
+    Reader reader{found};
+    for (std::size_t i = 0; i <= line_size_max && !reader.stopped(); ++i) reader.feed(repeated);
+    EXPECT_TRUE(reader.stopped()) << repeated;
+    EXPECT_TRUE(found.has_errors()) << repeated;
+  }
 }
 
 TEST(ReaderTest, OperationsThatTheModelDoesNotHaveAreRefused) {
