@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "core/api/configuration.h"
+#include "core/api/undefined_expression.h"
 #include "core/base/codec.h"
 #include "core/base/digest.h"
 #include "core/base/limits.h"
@@ -293,6 +294,7 @@ std::uint64_t digest_of(const NodeOutput& output) {
     sum.add(told.value);
   }
   for (const NodeOutput::Noted& noted : output.notes) {
+    if (noted.note.declaration == &undefined_condition_note) continue;
     sum.add(view_of(noted.note.declaration->name));
     for (const std::uint64_t value : noted.note.values) sum.add(value);
   }

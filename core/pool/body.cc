@@ -30,6 +30,7 @@ void Deeds::clear() {
   sum = {};
   draws_below = 0;
   undefined = false;
+  undefined_at = {};
 }
 
 void Body::publish(NewStatement statement) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/api/effects.h"
+#include "core/api/undefined_expression.h"
 #include "core/base/digest.h"
 #include "core/pool/known.h"
 
@@ -35,11 +36,12 @@ struct Deeds {
   Fingerprint sum{};              ///< Of all that others could tell from it, in its order.
   std::uint64_t draws_below = 0;  ///< Not 0: it needs another choice.
   bool undefined = false;
+  UndefinedExpression undefined_at{};
 
   void clear();
 };
 
-class Body final : public Actions {
+class Body final : public Actions, public UndefinedListener {
  public:
   /// All outlive it; `component` may be null. Outputs and timers go to `effects`.
   Body(const Known& known, Component* component, Answers& answers, Deeds& deeds, Effects& effects)
@@ -57,6 +59,9 @@ class Body final : public Actions {
   void stop_timer(TimerId timer) override;
   std::uint64_t choose(std::uint64_t bound) override;
   void mark_undefined() override { deeds_.undefined = true; }
+  void on_undefined(const UndefinedExpression& where) const override {
+    deeds_.undefined_at = where;
+  }
   Bytes external(const char* function, ByteView arguments) override;
   void forget(StatementType type, ByteView prefix, std::uint64_t below) override;
 

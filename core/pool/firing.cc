@@ -3,6 +3,7 @@
 // How transitions fire, one after the other, until none is enabled.
 #include "core/pool/notes.h"
 #include "core/pool/role_machine.h"
+#include "core/pool/undefined_note.h"
 
 namespace parley {
 
@@ -128,7 +129,8 @@ void RoleMachine::publish(NewStatement statement, Replay* replay, Effects& effec
 void RoleMachine::note_firing(Effects& effects) {
   const TransitionShape& shape = tables_->shape.transitions[firing_.ids.transition];
   if (deeds_.undefined) {
-    effects.push_back(Note{&program_notes::undefined, {firing_.ids.transition}});
+    deeds_.undefined_at.transition = firing_.ids.transition;
+    effects.push_back(undefined_note(program_notes::undefined, deeds_.undefined_at));
   }
   if (shape.fired == nullptr) return;
   Note note{shape.fired};

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "core/api/role.h"
+#include "core/api/undefined_expression.h"
 #include "core/pool/role_tables.h"
 #include "core/pool/slots.h"
 
@@ -78,7 +79,7 @@ struct BytesOrder {
   }
 };
 
-class Known final : public Pool {
+class Known final : public Pool, public UndefinedListener {
  public:
   explicit Known(std::shared_ptr<const RoleTables> tables)
       : tables_(std::move(tables)), indexes_(tables_->shape.indexes.size()) {}
@@ -144,6 +145,14 @@ class Known final : public Pool {
 
   /// How often a match has got another least record, so that its place in the order changed.
   std::uint64_t reordered() const { return reordered_; }
+
+  void on_undefined(const UndefinedExpression& where) const override {
+    if (!undefined_) undefined_ = where;
+  }
+  /// Returns the first condition that was undefined since the last call.
+  std::optional<UndefinedExpression> take_undefined() {
+    return std::exchange(undefined_, std::nullopt);
+  }
 
   std::size_t size() const { return by_record_.size(); }
   /// In canonical order.
@@ -219,6 +228,7 @@ class Known final : public Pool {
   std::uint64_t clock_ = 0;
   std::uint64_t dropped_ = 0;
   std::uint64_t reordered_ = 0;
+  mutable std::optional<UndefinedExpression> undefined_;
 };
 
 }  // namespace parley

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "core/api/note.h"
+#include "core/api/undefined_expression.h"
 
 namespace parley::program_notes {
 
@@ -33,8 +34,8 @@ inline constexpr NoteDeclaration membership_fixed{
     "A membership change was ignored: the program's constants fix the members.", "epoch"};
 
 inline constexpr const NoteDeclaration* all[] = {
-    &malformed,     &late,      &refused,   &input_malformed,
-    &input_refused, &undefined, &compacted, &membership_fixed,
+    &malformed, &late,      &refused,          &input_malformed,          &input_refused,
+    &undefined, &compacted, &membership_fixed, &undefined_condition_note,
 };
 
 }  // namespace parley::program_notes

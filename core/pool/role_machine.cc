@@ -6,6 +6,7 @@
 #include "core/api/program.h"
 #include "core/base/overloaded.h"
 #include "core/pool/notes.h"
+#include "core/pool/undefined_note.h"
 
 namespace parley {
 std::unique_ptr<Machine> run_role(RoleSpec spec) {
@@ -49,7 +50,11 @@ void RoleMachine::step(const Input& input, Effects& effects) {
              },
              input);
   settle(effects);
-  if (!drawing_) write_record(effects);
+  if (drawing_) return;  // The Draw must remain the last effect.
+  if (const std::optional<UndefinedExpression> where = known_.take_undefined()) {
+    effects.push_back(undefined_note(undefined_condition_note, *where));
+  }
+  write_record(effects);
 }
 
 void RoleMachine::on_start(const Start& start, Effects& effects) {

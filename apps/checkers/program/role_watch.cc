@@ -11,13 +11,15 @@ namespace parley {
 namespace {
 
 /// When a log is replaced depends on the size of snapshots, in which a component has a part.
-bool is_compaction(std::string_view name) {
-  return name == program_notes::compacted.name;
+/// Undefined conditions are missing from older traces and plugins.
+bool is_not_compared(std::string_view name) {
+  return name == program_notes::compacted.name || name == undefined_condition_note.name;
 }
 
 bool is_same(const Note& due, const NamedNote& found) {
+  // Only an interpreted role knows the position of an undefined expression.
   return found.name == due.declaration->name && found.values == due.values &&
-         equal(found.detail, due.detail);
+         (due.declaration == &program_notes::undefined || equal(found.detail, due.detail));
 }
 
 }  // namespace
@@ -77,7 +79,7 @@ std::optional<Divergence> RoleWatch::rest(std::span<const NamedNote> notes) {
 void RoleWatch::take(std::span<const NamedNote> notes) {
   notes_.clear();
   for (const NamedNote& note : notes) {
-    if (note.instance == spec_.instance && !is_compaction(note.name)) notes_.push_back(note);
+    if (note.instance == spec_.instance && !is_not_compared(note.name)) notes_.push_back(note);
   }
   answers_.begin(notes_);
 }
@@ -105,7 +107,7 @@ std::optional<Divergence> RoleWatch::compare() const {
   std::size_t next = 0;
   for (const Effect& effect : effects_) {
     const Note* due = std::get_if<Note>(&effect);
-    if (due == nullptr || is_compaction(due->declaration->name)) continue;
+    if (due == nullptr || is_not_compared(due->declaration->name)) continue;
     if (next == notes_.size()) return Divergence{&effect, nullptr};
     if (!is_same(*due, notes_[next])) return Divergence{&effect, &notes_[next]};
     ++next;

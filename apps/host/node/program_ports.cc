@@ -17,7 +17,10 @@
 #include "core/base/digest.h"
 #include "core/kernel/evidence.h"
 #include "core/kernel/upcall.h"
+#include "core/pool/notes.h"
+#include "core/pool/undefined_note.h"
 #include "core/text/json_writer.h"
+#include "core/text/quantity.h"
 #include "core/text/text.h"
 #include "oracle/hierarchy/hierarchy_route.h"
 #include "oracle/hierarchy/map.h"
@@ -113,6 +116,7 @@ void ProgramPorts::on_notes(const std::vector<NodeOutput::Noted>& notes) {
     Played* played = this->played(noted.instance);
     if (played == nullptr) continue;
     warn(*played, noted.note);
+    warn_of_undefined(*played, noted.note);
     const auto fired = played->transitions.find(std::string_view{noted.note.declaration->name});
     if (fired != played->transitions.end()) add_event(*played, "fired", fired->second);
   }
@@ -165,6 +169,31 @@ void ProgramPorts::warn(Played& played, const Note& note) {
                        note.declaration == &properties_notes::group_lost;
   if (what.empty() || (!is_loss && !worth_saying(++played.warnings[note.declaration]))) return;
   log_warning(principals_[self_.value], "component of '" + played.route->name + "' " + what);
+}
+
+/// Logs the 1st, 2nd, 4th, ... fault of each expression.
+void ProgramPorts::warn_of_undefined(Played& played, const Note& note) {
+  const bool in_condition = note.declaration == &undefined_condition_note;
+  if (!in_condition && note.declaration != &program_notes::undefined) return;
+  const UndefinedExpression where = undefined_expression_of(note);
+  const std::uint64_t count =
+      ++played.undefined[{where.transition, where.line, where.column, in_condition}];
+  if (!worth_saying(count)) return;
+  std::string place = "number " + std::to_string(where.transition + 1);
+  if (played.declared != nullptr && where.transition < played.declared->transitions.size()) {
+    const mommie::Transition& transition = played.declared->transitions[where.transition];
+    place = transition.name +
+            (where.line == 0
+                 ? ", which starts at line " + std::to_string(transition.name_span.begin.line) + ','
+                 : ", at line " + std::to_string(where.line) + ", column " +
+                       std::to_string(where.column) + ',');
+  }
+  log_warning(principals_[self_.value],
+              "program " + played.route->name + ": an expression in the " +
+                  (in_condition ? "condition" : "body") + " of transition " + place +
+                  " is undefined (overflow, a number outside its type, division by zero, a missing "
+                  "key, GET(NONE) or an empty collection); the least value of its type was used (" +
+                  quantity(count, "time") + " so far)");
 }
 
 void ProgramPorts::leave() {

@@ -15,6 +15,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "apps/host/http/http_listener.h"
@@ -66,12 +67,16 @@ class ProgramPorts final : public ProgramWatcher {
     std::vector<Waiting> waiting{};
     bool answering = false;  ///< Soon, with all that this wake-up brings.
     std::map<const NoteDeclaration*, std::uint64_t> warnings{};
+    /// How often each expression was undefined, by transition, line, column and note.
+    std::map<std::tuple<std::uint16_t, std::uint32_t, std::uint32_t, bool>, std::uint64_t>
+        undefined{};
   };
 
   const ProgramFactory& program_of(const InstanceRoute& route) const;
   Played play(const InstanceRoute& route) const;
   Played* played(InstanceId id);
   void warn(Played& played, const Note& note);
+  void warn_of_undefined(Played& played, const Note& note);
   void keep_evidence(const NodeOutput::Told& told);
   void submit_to_protocols(const Played& played, const std::string& words,
                            HttpListener::Respond respond);

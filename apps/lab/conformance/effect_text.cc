@@ -3,6 +3,7 @@
 
 #include "core/base/digest.h"
 #include "core/base/overloaded.h"
+#include "core/pool/notes.h"
 
 namespace parley {
 namespace {
@@ -52,7 +53,8 @@ std::string describe_change(const Persist& persist) {
 std::string describe_note(const Note& note) {
   std::string line = std::string("note ") + note.declaration->name;
   for (const std::uint64_t value : note.values) line += text(value);
-  return line + text(note.detail);
+  // Only an interpreted role knows the position of an undefined expression.
+  return note.declaration == &program_notes::undefined ? line : line + text(note.detail);
 }
 
 std::string describe_publish(const Publish& publish) {
@@ -100,7 +102,11 @@ std::string describe(const Effect& effect) {
 
 std::string describe(const Effects& effects) {
   std::string lines;
-  for (const Effect& effect : effects) lines += describe(effect) + "\n";
+  for (const Effect& effect : effects) {
+    const Note* note = std::get_if<Note>(&effect);
+    if (note != nullptr && note->declaration == &undefined_condition_note) continue;
+    lines += describe(effect) + "\n";
+  }
   return lines;
 }
 

@@ -7,6 +7,7 @@
 #include "apps/lang/mommie/encode.h"
 #include "apps/lang/mommie/evaluate.h"
 #include "apps/lang/mommie/execute.h"
+#include "core/api/undefined_expression.h"
 #include "core/text/text.h"
 
 namespace parley::mommie {
@@ -262,9 +263,11 @@ class Interpreter final : public parley::Role {
     const TransitionPlan& planned = plan_.transitions[transition];
     world_.attach(&pool, nullptr);
     bind(planned, binding);
+    // Keys are computed ahead of the conditions that guard them, so their faults may be spurious.
+    evaluator_.take_undefined();
     const bool holds =
         count_quorums(planned) && evaluator_.all_hold(planned.open) && !is_excluded(planned);
-    evaluator_.take_undefined();  // Conditions are looked at too often to tell.
+    if (evaluator_.take_undefined()) report_undefined(pool, last_undefined(transition));
     return holds;
   }
 
@@ -277,8 +280,15 @@ class Interpreter final : public parley::Role {
     EngineDeeds deeds{*planned_, number_, evaluator_, actions};
     const std::uint64_t changed =
         execute(planned.transition->body, number_, evaluator_, variables_, deeds);
-    if (evaluator_.take_undefined()) actions.mark_undefined();
+    if (evaluator_.take_undefined()) {
+      actions.mark_undefined();
+      report_undefined(actions, last_undefined(transition));
+    }
     return changed;
+  }
+  UndefinedExpression last_undefined(std::uint16_t transition) const {
+    const SourcePlace& place = evaluator_.undefined_at().begin;
+    return {transition, place.line, place.column};
   }
 
   void crash() override {

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "core/api/role.h"
+#include "core/api/undefined_expression.h"
 #include "plugins/kit/role/program_functions.h"
 
 namespace parley {
@@ -124,12 +125,15 @@ class CompiledRole : public Role, protected Program {
 
   bool enabled(std::uint16_t transition, Binding match, const Pool& pool) const override {
     pool_ = &pool;
-    return self().allows(transition, match);
+    this->take_undefined();
+    const bool holds = self().allows(transition, match);
+    if (this->take_undefined()) ::parley::report_undefined(pool, {transition});
+    return holds;
   }
   std::uint64_t fire(std::uint16_t transition, Binding match, Actions& actions) override {
     actions_ = &actions;
     pool_ = &actions.pool();
-    this->take_undefined();  // Conditions that have no value are no news.
+    this->take_undefined();
     const std::uint64_t changed = static_cast<Self&>(*this).run(transition, match);
     if (this->take_undefined()) actions.mark_undefined();
     return changed;

@@ -81,6 +81,41 @@ TEST_F(SurveyTest, ApplicationsAnswerOutputsWithInputs) {
   EXPECT_TRUE(hears("{\"output\":\"agreed(107)\"}", "n3")) << events("n3");
 }
 
+TEST_F(SurveyTest, UndefinedExpressionsAreCountedAndLoggedWithTheirPositions) {
+  std::ofstream{directory_ / "survey.mommie"} << R"(PROGRAM Survey;
+CONSTANT Set<Principal> N;
+ROLE Node : N {
+  INPUT ask(Nat number);
+  INPUT answer(Nat number);
+  OUTPUT question(Nat number);
+  OUTPUT agreed(Nat number);
+  FUNCTION Nat echo(Nat number) EXTERNAL;
+  TRANSITION Divide WHEN INPUT ask(number) @@{
+    OUTPUT agreed(12 DIV number);
+  @@}
+  TRANSITION Guarded WHEN INPUT answer(number)
+  WHERE 12 DIV number == 0 @@{ OUTPUT agreed(number); @@}
+})";
+  const Process all{{"run", file()}, directory_ / "all.log"};
+  for (const auto& [node, address] : metrics_) ASSERT_TRUE(is_ready(node)) << node;
+  for (const char* input : {"ask(3)", "ask(0)", "ask(0)", "ask(0)", "answer(0)"}) {
+    const Finished submitted = submit(input, "n1");
+    ASSERT_EQ(submitted.status, 0) << submitted.output;
+  }
+  const std::string metrics = http(metrics_["n1"], "GET", "/metrics").body;
+  EXPECT_TRUE(std::regex_search(metrics, std::regex{"parley_program_undefined_total\\{.*\\} 3\n"}));
+  EXPECT_TRUE(std::regex_search(metrics, std::regex{"_undefined_condition_total\\{.*\\} 1\n"}));
+  const auto logged = [&](const std::string& text) {
+    std::ifstream log{directory_ / "all.log"};
+    return std::string{std::istreambuf_iterator<char>{log}, {}}.find(text) != std::string::npos;
+  };
+  EXPECT_TRUE(
+      eventually([&] { return logged("condition of transition Guarded, at line 13, column 9"); }));
+  EXPECT_TRUE(logged("body of transition Divide, at line 10, column 19"));
+  EXPECT_TRUE(logged("(2 times so far)"));
+  EXPECT_FALSE(logged("(3 times so far)"));
+}
+
 TEST_F(ProgramTest, AWrongSourceIsShownWithItsLine) {
   std::ofstream{directory_ / "wrong.mommie"} << "PROGRAM Wrong;\nROLE Node : N { }\n";
   std::ofstream{file(), std::ios::app}
