@@ -14,6 +14,7 @@
 #include <sstream>
 #include <thread>
 
+#include "tests/support/faketime.h"
 #include "tests/torture/readiness.h"
 #include "tests/torture/resp_client.h"
 
@@ -29,14 +30,6 @@ constexpr int stop_patience_ms = 10'000;
 constexpr std::chrono::seconds serving_patience{60};
 constexpr int disk_failed = 74;
 constexpr const char* small_disk_options = "size=32m";
-
-std::string find_clock_library() {
-  for (const char* folder : {"/usr/lib/x86_64-linux-gnu", "/usr/lib/aarch64-linux-gnu"}) {
-    const std::string file = std::string{folder} + "/faketime/libfaketimeMT.so.1";
-    if (fs::exists(file)) return file;
-  }
-  return {};
-}
 
 /// Small logs, so that snapshots, transfers and new files are part of every minute.
 std::string backend_text(const std::string& name) {
@@ -88,7 +81,7 @@ Cluster::Cluster(const Options& options, fs::path folder, Network& network)
     node.resp = network.new_address(i);
     nodes_.push_back(std::move(node));
   }
-  if (options.has(FaultClass::ClockJump)) clock_library_ = find_clock_library();
+  if (options.has(FaultClass::ClockJump)) has_clocks_ = !faketime_library().empty();
 }
 
 Cluster::~Cluster() {
@@ -232,12 +225,8 @@ void Cluster::start(std::size_t node) {
       .network = network_.space_of(node)};
   if (has_clocks()) {
     if (!fs::exists(clock_of(node))) set_clock(node, 0);
-    // The allocator that the command is linked with asks for the time before libfaketime can
-    // tell it, and neither gets any further. So memory comes from the C library.
-    command.environment = {"LD_PRELOAD=" + clock_library_ + ":libstdc++.so.6:libc.so.6",
-                           "FAKETIME_TIMESTAMP_FILE=" + clock_of(node).string(),
-                           "FAKETIME_CACHE_DURATION=1", "FAKETIME_DONT_FAKE_MONOTONIC=1",
-                           "NO_FAKE_STAT=1"};
+    command.environment = faketime_environment(
+        {"FAKETIME_TIMESTAMP_FILE=" + clock_of(node).string(), "FAKETIME_CACHE_DURATION=1"});
   }
   one.process = Child{command};
 }

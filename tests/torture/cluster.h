@@ -77,7 +77,7 @@ class Cluster {
   void fill_small_disk() const;
   void empty_small_disk() const;
   /// Whether clocks can be moved, and by how many seconds one is.
-  bool has_clocks() const { return !clock_library_.empty(); }
+  bool has_clocks() const { return has_clocks_; }
   void set_clock(std::size_t node, long seconds) const;
 
   const std::vector<std::string>& unexpected() const { return unexpected_; }
@@ -107,7 +107,7 @@ class Cluster {
   std::vector<Node> nodes_;
   std::vector<std::string> unexpected_;
   std::string small_disk_why_not_ = "not requested";
-  std::string clock_library_;
+  bool has_clocks_ = false;
 };
 
 }  // namespace parley::torture

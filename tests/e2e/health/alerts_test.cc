@@ -4,6 +4,7 @@
 // stands for one minute, and promtool evaluates the rules over them.
 #include "tests/e2e/health/watched_cluster.h"
 #include "tests/support/directories.h"
+#include "tests/support/faketime.h"
 
 namespace parley::e2e {
 namespace {
@@ -184,17 +185,11 @@ TEST_F(AlertsTest, AFullStore) {
 }
 
 TEST_F(AlertsTest, OneWrongClock) {
-  std::filesystem::path library;
-  for (const auto& entry : std::filesystem::directory_iterator{"/usr/lib"}) {
-    const std::filesystem::path file = entry.path() / "faketime/libfaketimeMT.so.1";
-    if (std::error_code ignored; std::filesystem::exists(file, ignored)) library = file;
-  }
-  if (library.empty()) GTEST_SKIP() << "there is no libfaketime; apt-get install faketime";
+  if (faketime_library().empty())
+    GTEST_SKIP() << "there is no libfaketime; apt-get install faketime";
   WatchedCluster cluster{"kv.toml"};
   for (const std::string node : {"r1", "r2"}) cluster.start(node);
-  // With the C library's allocator, because jemalloc and libfaketime deadlock at the start.
-  cluster.start("r3", {"LD_PRELOAD=" + library.string() + ":libstdc++.so.6:libc.so.6",
-                       "FAKETIME=+1d", "FAKETIME_DONT_FAKE_MONOTONIC=1", "NO_FAKE_STAT=1"});
+  cluster.start("r3", faketime_environment({"FAKETIME=+1d"}));
   for (const std::string& node : replicas) ASSERT_TRUE(cluster.is_ready(node));
   await_all_members(cluster);
   ASSERT_TRUE(eventually(

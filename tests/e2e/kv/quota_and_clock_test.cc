@@ -2,6 +2,7 @@
 //
 // The memory quota, the agreed clock and the cluster version, on real processes.
 #include "tests/e2e/kv/kv_cluster.h"
+#include "tests/support/faketime.h"
 
 namespace parley::e2e {
 namespace {
@@ -13,19 +14,8 @@ class SmallQuotaTest : public KvCluster {
   bool exports(const std::string& node, const std::string& line) const {
     return http(metrics_.at(node), "GET", "/metrics").body.find(line + '\n') != std::string::npos;
   }
-  /// Empty if libfaketime is not installed.
-  static std::string faketime_library() {
-    for (const auto& entry : std::filesystem::directory_iterator{"/usr/lib"}) {
-      const std::filesystem::path library = entry.path() / "faketime/libfaketimeMT.so.1";
-      if (std::error_code ignored; std::filesystem::exists(library, ignored)) return library;
-    }
-    return {};
-  }
   void start_with_clock(const std::string& node, const std::string& offset) {
-    // jemalloc and libfaketime deadlock at the start, so the C library's allocator goes first.
-    const std::vector<std::string> environment{
-        "LD_PRELOAD=" + faketime_library() + ":libstdc++.so.6:libc.so.6", "FAKETIME=" + offset,
-        "FAKETIME_DONT_FAKE_MONOTONIC=1"};
+    const std::vector<std::string> environment = faketime_environment({"FAKETIME=" + offset});
     nodes_.insert_or_assign(
         node, Process{{"run", file(), "--node", node}, directory_ / (node + ".log"), environment});
   }
