@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lang/scanner.h"
 
+#include <algorithm>
+
 namespace parley {
 
 Scanner::Scanner(std::string_view text, Diagnostics& diagnostics, std::string_view code_too_long,
@@ -24,6 +26,10 @@ bool Scanner::take_blank() {
 }
 
 void Scanner::take_comment(std::size_t end) {
+  // Editors show a lone CR as the end of a line, so what follows it must not be dropped silently.
+  if (rest().starts_with("--") || rest().starts_with("//")) {
+    end = at_ + std::min(end - at_, rest().substr(0, end - at_).find('\r'));
+  }
   std::string words{text_.substr(at_, end - at_)};
   std::erase(words, '\r');  // Of lines that end as on Windows.
   words.erase(words.find_last_not_of(' ') + 1);

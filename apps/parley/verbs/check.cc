@@ -54,7 +54,7 @@ void add_check(CLI::App& app, Action& action) {
       ->check(CLI::IsMember({"paper"}));
   verb->callback([&action, request, replay, dialect] {
     action = [request, replay, dialect] {
-      if (request->file.ends_with(".pf")) {
+      if (CLI::detail::to_lower(request->file).ends_with(".pf")) {
         return check_protocols({request->file, !dialect->empty(), request->json});
       }
       return replay->empty() ? check_program(*request) : replay_counterexample(*replay);

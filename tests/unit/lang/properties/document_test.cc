@@ -123,6 +123,11 @@ TEST(PropertiesFormatTest, KeepsCommentsAndLabels) {
             "// Last.\n");
 }
 
+TEST(PropertiesFormatTest, ALoneCarriageReturnEndsALineComment) {
+  EXPECT_EQ(formatted({"x.pf", "// a\rprotocol P {\r}\r"}),
+            formatted({"x.pf", "// a\nprotocol P {\n}\n"}));
+}
+
 TEST(PropertiesFormatTest, LinesEndAsHere) {
   EXPECT_EQ(formatted({"x.pf", "\xEF\xBB\xBFprotocol P {\r\n\t/* a\r\n b */  // c\r\n}\r\n"}),
             "protocol P {\n  /* a\n b */\n  // c\n}\n");
