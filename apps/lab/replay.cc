@@ -6,6 +6,7 @@
 
 #include "apps/lab/recorded_components.h"
 #include "core/base/overloaded.h"
+#include "core/text/quantity.h"
 
 namespace parley {
 namespace {
@@ -76,7 +77,7 @@ std::string describe_input(const Tables& tables, const NodeInput& input) {
             std::string text = "boot";
             for (const auto& [instance, recovered] : boot.recovered) {
               text += ", " + instance_name(tables, instance) + " with " +
-                      std::to_string(recovered.records.size()) + " records" +
+                      quantity(recovered.records.size(), "record") +
                       (recovered.snapshot_index.value == 0 ? "" : " after a snapshot");
             }
             return text;

@@ -74,15 +74,15 @@ constexpr Misfit misfit_of(const HierarchyShape& own, const HierarchyShape& want
 constexpr std::string_view reason_of(Misfit misfit) {
   switch (misfit) {
     case Misfit::None:
-      return "it fits";
+      return "its configuration matches";
     case Misfit::OtherProtocols:
-      return "it runs other protocols";
+      return "it runs different protocols";
     case Misfit::OtherTopology:
-      return "its [[topology]] is another one";
+      return "its [[topology]] settings differ";
     case Misfit::OtherSize:
-      return "it knows another fanout, or other components";
+      return "its fanout or its list of components differs";
     case Misfit::OtherCapabilities:
-      return "it has a `component` plugin more or less";
+      return "its `component` plugin is missing, extra or has different capabilities";
   }
   return "";
 }

@@ -23,6 +23,7 @@ void write_report(Writer& out, const InstanceReport& report) {
       std::min(std::chrono::ceil<milliseconds>(report.quorum_age.value_or(0s)), quorum_age_max);
   out.varint(report.quorum_age ? static_cast<std::uint64_t>(age.count()) + 1 : 0);
   out.principals(report.members);
+  out.flag(report.recovering);
 }
 
 InstanceReport read_report(Reader& in, std::uint32_t principals_count) {
@@ -39,6 +40,7 @@ InstanceReport read_report(Reader& in, std::uint32_t principals_count) {
     report.quorum_age = milliseconds{static_cast<std::int64_t>(age - 1)};
   }
   report.members = in.principals(principals_count);
+  report.recovering = in.flag();
   return report;
 }
 

@@ -6,7 +6,7 @@
 //
 //   heartbeat = 0xFF to:varint stamp:u64 is_reply:flag count:varint report*
 //   report    = instance:u16 available:flag leads:flag term:varint committed:varint
-//               quorum_age_ms+1:varint members
+//               quorum_age_ms+1:varint members recovering:flag
 #pragma once
 
 #include <optional>
@@ -26,6 +26,7 @@ struct InstanceReport {
   /// How long ago the node itself last had an answer from a quorum. Whole milliseconds.
   std::optional<Duration> quorum_age{};
   PrincipalSet members{};
+  bool recovering = false;  ///< The node restores lost data from its peers, and does not vote yet.
   friend bool operator==(const InstanceReport&, const InstanceReport&) = default;
 };
 

@@ -121,7 +121,8 @@ InstanceReport InstanceHealth::report(Time now) const {
                       .available = view_.available,
                       .leads = replica.leads,
                       .term = replica.term,
-                      .committed = replica.committed};
+                      .committed = replica.committed,
+                      .recovering = view_.recovering};
   if (!view_.replica) return made;
   if (const std::optional<Time> confirmed = own_quorum(now)) made.quorum_age = now - *confirmed;
   made.members = view_.membership->members;
@@ -133,8 +134,12 @@ InstanceHealth::Verdict InstanceHealth::verdict(Time now) const {
   if (is_recent(now, leader_confirmed_at_)) result.leader = leader_;
   if (view_.available) result.available.insert(self_);
   for (const auto& [peer, reply] : replies_) {
-    if (reply.report.available && is_recent(now, reply.asked)) result.available.insert(peer);
+    if (!is_recent(now, reply.asked)) continue;
+    if (reply.report.available) result.available.insert(peer);
+    if (reply.report.recovering) result.recovering.insert(peer);
   }
+  if (view_.recovering) result.recovering.insert(self_);
+  result.recovering &= view_.membership->members;
   result.available &= view_.membership->members;
   if (!view_.replica) return result;
   result.is_leader = result.leader && result.leader->node == self_ && view_.replica->leads;

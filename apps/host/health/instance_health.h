@@ -33,6 +33,7 @@ class InstanceHealth {
     bool available = false;  ///< As InstanceReport::available.
     SharedMembership membership = std::make_shared<const Membership>();
     std::optional<ReplicaStatus> replica{};
+    bool recovering = false;  ///< As InstanceReport::recovering.
   };
 
   struct Leader {
@@ -45,9 +46,10 @@ class InstanceHealth {
     bool has_quorum = false;
     std::optional<Leader> leader{};  ///< It recently had a quorum.
     bool is_leader = false;
-    bool far_behind = false;   ///< It lacks what the leader had committed a whole window ago.
-    std::uint64_t lag = 0;     ///< Entries that the leader last reported and this node lacks.
-    PrincipalSet available{};  ///< Members that answer, this node included.
+    bool far_behind = false;    ///< It lacks what the leader had committed a whole window ago.
+    std::uint64_t lag = 0;      ///< Entries that the leader last reported and this node lacks.
+    PrincipalSet available{};   ///< Members that answer, this node included.
+    PrincipalSet recovering{};  ///< Members that answer, but are restoring lost data.
   };
 
   InstanceHealth(InstanceId instance, PrincipalId self) : instance_(instance), self_(self) {}

@@ -58,7 +58,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
     if (parser_.bad() != 0) {
       keep_alive_ = false;
       bodiless_ = false;
-      return send({.status = parser_.bad(), .body = "bad request\n"});
+      return send({.status = parser_.bad(), .body = "bad request: " + parser_.cause() + '\n'});
     }
     if (parser_.take_continue()) return send_continue();
     if (!request) return socket_.await_readable();

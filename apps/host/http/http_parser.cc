@@ -39,14 +39,24 @@ int status_of_head_error(const boost::beast::error_code& error, std::string_view
   return error == http::error::body_limit ? 413 : 400;
 }
 
-/// Rejects heads that Beast accepts but whose body a proxy might delimit differently, which would
-/// allow request smuggling (RFC 9112 §6.1, §6.3). Returns an error status or 0.
-int check_framing(const BeastRequest& head) {
+/// Names the part of the head that Beast rejected.
+std::string cause_of_head_error(const boost::beast::error_code& error) {
+  if (error == http::error::bad_field || error == http::error::bad_value ||
+      error == http::error::bad_obs_fold) {
+    return "expected headers of the form 'Name: value'";
+  }
+  if (error == http::error::bad_content_length || error == http::error::bad_transfer_encoding) {
+    return "expected either one Content-Length with a decimal number, or one Transfer-Encoding";
+  }
+  if (error == http::error::bad_line_ending) return "expected lines that end with CRLF";
+  return "expected a request line such as 'GET /readyz HTTP/1.1' (" + error.message() + ")";
+}
+
+/// Finds heads that Beast accepts but whose body a proxy might delimit differently, which would
+/// allow request smuggling (RFC 9112 §6.1, §6.3).
+bool has_ambiguous_length(const BeastRequest& head) {
   const std::size_t lengths = head.count(http::field::content_length);
-  if (lengths > 1 || (lengths == 1 && !is_decimal(head[http::field::content_length]))) return 400;
-  if (head.count(http::field::transfer_encoding) == 0) return 0;
-  if (!boost::beast::iequals(head[http::field::transfer_encoding], "chunked")) return 501;
-  return head.version() < 11 ? 400 : 0;
+  return lengths > 1 || (lengths == 1 && !is_decimal(head[http::field::content_length]));
 }
 
 HttpRequest request_of(const BeastParser& parser) {
@@ -86,6 +96,27 @@ std::optional<HttpRequest> HttpParser::next() {
   return std::move(message->request);
 }
 
+std::string HttpParser::cause() const {
+  switch (bad_) {
+    case 413:
+      return "the body exceeds the limit of " + std::to_string(http_body_size_max) + " bytes";
+    case 431:
+      return "the headers, or a chunk's size line, exceed the limit of " +
+             std::to_string(http_head_size_max) + " bytes";
+    case 501:
+      return "the only supported Transfer-Encoding is chunked";
+    case 505:
+      return "the supported versions are HTTP/1.0 and HTTP/1.1";
+    default:
+      return malformed_because_;
+  }
+}
+
+int HttpParser::malformed(std::string cause) {
+  malformed_because_ = std::move(cause);
+  return 400;
+}
+
 int HttpParser::read_head() {
   // Beast applies its header limit to each call, not to the total, so it gets the head at once.
   const std::size_t end = buffer_.find(end_of_head);
@@ -97,10 +128,19 @@ int HttpParser::read_head() {
   parser.header_limit(static_cast<std::uint32_t>(size));
   parser.body_limit(http_body_size_max);
   std::string_view input{buffer_.data(), size};
-  if (const auto error = feed(parser, input)) return status_of_head_error(error, input);
+  if (const auto error = feed(parser, input)) {
+    const int status = status_of_head_error(error, input);
+    return status == 400 ? malformed(cause_of_head_error(error)) : status;
+  }
   const BeastRequest& head = parser.get();
-  if (!head.target().starts_with('/')) return 400;
-  if (const int status = check_framing(head); status != 0) return status;
+  if (!head.target().starts_with('/')) return malformed("expected a path that starts with '/'");
+  if (has_ambiguous_length(head)) {
+    return malformed("expected at most one Content-Length, with a decimal number");
+  }
+  if (head.count(http::field::transfer_encoding) > 0) {
+    if (!boost::beast::iequals(head[http::field::transfer_encoding], "chunked")) return 501;
+    if (head.version() < 11) return malformed("a chunked body requires HTTP/1.1");
+  }
   // RFC 9110 §10.1.1: the expectation is ignored in an HTTP/1.0 request.
   continue_due_ =
       head.version() >= 11 && boost::beast::iequals(head[http::field::expect], "100-continue");
@@ -126,7 +166,8 @@ int HttpParser::read_body() {
       if (offered == http_head_size_max) return 431;
       break;
     }
-    if (error) return error == http::error::body_limit ? 413 : 400;
+    if (error == http::error::body_limit) return 413;
+    if (error) return malformed("the chunked body is malformed (" + error.message() + ")");
   }
   buffer_.erase(0, consumed);
   message_->encoded_body_size += consumed;

@@ -32,6 +32,8 @@ class HttpParser {
   std::optional<HttpRequest> next();
   /// The status to send before closing the connection, or 0 if the input is valid so far.
   int bad() const { return bad_; }
+  /// Explains the status of bad(). It never quotes the request, which may hold a password.
+  std::string cause() const;
   /// Returns true, once per request, if the client is waiting for "100 Continue".
   bool take_continue() { return std::exchange(continue_due_, false); }
 
@@ -41,10 +43,13 @@ class HttpParser {
   /// Both consume what they can of the buffer, and return an error status or 0.
   int read_head();
   int read_body();
+  /// Records why the request is malformed, and returns the status 400.
+  int malformed(std::string cause);
 
   std::string buffer_;
   std::unique_ptr<Message> message_;  ///< Set while the body of a request is being read.
   int bad_ = 0;
+  std::string malformed_because_;
   bool continue_due_ = false;
 };
 

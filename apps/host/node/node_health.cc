@@ -6,6 +6,7 @@
 
 #include "apps/host/os/log.h"
 #include "core/objects/engine.h"
+#include "core/text/quantity.h"
 #include "oracle/hierarchy/hierarchy_health.h"
 #include "oracle/hierarchy/hierarchy_route.h"
 
@@ -83,7 +84,8 @@ void NodeHealth::observe(Time now) {
   for (Watched& watched : watched_) {
     const Participation participation = node.participation(watched.route->id);
     InstanceHealth::View view{.available = works && participation == Participation::Voting,
-                              .membership = node.membership(watched.route->id)};
+                              .membership = node.membership(watched.route->id),
+                              .recovering = participation == Participation::Recovering};
     if (watched.replica != nullptr) view.replica = watched.replica->replica_status();
     watched.health.observe(now, std::move(view));
     if (!running_) continue;
@@ -191,8 +193,11 @@ std::string NodeHealth::quorum_fault(const Watched& watched,
   const PrincipalSet& members = view.membership->members;
   std::string reason = std::to_string(verdict.available.size()) + " of " +
                        std::to_string(members.size()) + " members are available";
-  if (const PrincipalSet missing = members - verdict.available; !missing.empty()) {
-    reason += " (not " + names(missing) + ")";
+  const PrincipalSet missing = members - verdict.available - verdict.recovering;
+  if (!missing.empty()) reason += " (not " + names(missing) + ")";
+  if (!verdict.recovering.empty()) {
+    reason += ", " + names(verdict.recovering) + (verdict.recovering.size() == 1 ? " is" : " are") +
+              " recovering lost data and cannot vote yet";
   }
   if (!view.replica) return reason + ", a majority is needed";
   if (view.replica->leads) return reason + ", and too few confirm this node's writes";
@@ -220,7 +225,7 @@ std::string NodeHealth::unready_because() {
     }
     if (verdict.far_behind) {
       return label_of(*watched.route) + "far behind the leader " + name(verdict.leader->node) +
-             ", by " + std::to_string(verdict.lag) + " entries";
+             ", by " + quantity(verdict.lag, "entry", "entries");
     }
   }
   for (const InstanceRoute& route : tables_.instances) {

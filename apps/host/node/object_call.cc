@@ -6,6 +6,7 @@
 
 #include "core/objects/session_object.h"
 #include "core/text/json_writer.h"
+#include "core/text/suggestion.h"
 
 namespace parley {
 namespace {
@@ -68,7 +69,18 @@ std::optional<Branch> read_branch(std::string_view query) {
 
 Result<Bytes> read_method(const Object& object, std::string_view words) {
   if (auto method = object.parse_method(words)) return *std::move(method);
-  return Error{ErrorCode::BadSource, "the object does not recognize the method"};
+  std::string message = "the object does not recognize the method";
+  std::vector<std::string> examples = object.examples();
+  for (std::string& example : examples) {
+    for (std::size_t at = 0; (at = example.find("{n}", at)) != std::string::npos;) {
+      example.replace(at, 3, "1");
+    }
+  }
+  // The method is not repeated, because it may be large or hold a secret.
+  message += examples.empty()
+                 ? "; check its name and arguments in the documentation of the object type"
+                 : "; expected a method such as " + listed(examples);
+  return Error{ErrorCode::BadSource, std::move(message)};
 }
 
 Result<ObjectCall> read_pull(const Object& object, std::string_view query, std::string_view words) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "apps/lang/properties/analyzer.h"
+#include "core/text/quantity.h"
 #include "core/text/suggestion.h"
 
 namespace parley::properties {
@@ -197,8 +198,8 @@ std::vector<Expr> Analyzer::call_arguments(const Method& method, const Tree& sou
   if (source.operands.size() != method.parameters.size()) {
     findings_
         .error("P0111", source.name_span,
-               "expected " + std::to_string(method.parameters.size()) + " values for '" +
-                   method.name + "', found " + std::to_string(source.operands.size()))
+               "expected " + quantity(method.parameters.size(), "value") + " for '" + method.name +
+                   "', found " + std::to_string(source.operands.size()))
         .relate(method.span, "declared here");
     return values;
   }

@@ -6,6 +6,7 @@
 
 #include "apps/lang/properties/analyzer.h"
 #include "apps/lang/properties/token.h"
+#include "core/text/quantity.h"
 #include "core/text/suggestion.h"
 
 namespace parley::properties {
@@ -250,7 +251,7 @@ Expr Analyzer::call(const Tree& tree, Scope& scope) {
   const std::size_t count = is_part || function->parameters[1] == TypeKind::Unknown ? 1 : 2;
   if (tree.operands.size() != count) {
     return fault(tree, "P0111",
-                 "expected " + std::to_string(count) + " values for '" + tree.text + "', found " +
+                 "expected " + quantity(count, "value") + " for '" + tree.text + "', found " +
                      std::to_string(tree.operands.size()));
   }
   if (is_part) {

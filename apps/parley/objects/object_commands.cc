@@ -13,6 +13,7 @@
 #include "apps/parley/objects/state_file.h"
 #include "core/base/digest.h"
 #include "core/objects/state_upload.h"
+#include "core/text/quantity.h"
 #include "core/text/suggestion.h"
 
 namespace parley {
@@ -108,9 +109,9 @@ HttpAnswer upload(HttpObjectClient& client, ByteView state) {
     const std::optional<UploadAnswer> taken = decode_upload_answer(view_of(answer.body));
     if (taken && taken->kind == UploadAnswer::Kind::OverQuota) {
       return {.status = 413,
-              .body = fmt::format("it exceeds the memory quota of {} bytes, and nothing was "
+              .body = fmt::format("it exceeds the memory quota of {}, and nothing was "
                                   "changed; raise [resp] memory_quota",
-                                  taken->have)};
+                                  quantity(taken->have, "byte"))};
     }
     if (!taken || taken->kind == UploadAnswer::Kind::Refused || taken->have > state.size()) {
       return {.status = 400, .body = "the file does not hold a valid state for this object"};
@@ -145,8 +146,8 @@ int export_object(const ObjectRequest& request, const std::string& file) {
                                                  .deployment = served.deployment().name,
                                                  .state = to_bytes(answer.body)});
   if (!written) return fail(written.error());
-  fmt::print("{}: object {} of deployment '{}', {} bytes\n", file, request.object,
-             served.deployment().name, answer.body.size());
+  fmt::print("{}: object {} of deployment '{}', {}\n", file, request.object,
+             served.deployment().name, quantity(answer.body.size(), "byte"));
   return exit_code::ok;
 }
 
@@ -173,9 +174,9 @@ int import_object(const ObjectRequest& request, const std::string& file, bool re
   }
   const HttpAnswer done = upload(served.client(), from->state);
   if (done.status != 200) return served.fail_with(done, "the import failed");
-  fmt::print("object {} of deployment '{}' now has the state of object {} of '{}', {} bytes\n",
+  fmt::print("object {} of deployment '{}' now has the state of object {} of '{}', {}\n",
              request.object, served.deployment().name, from->object, from->deployment,
-             from->state.size());
+             quantity(from->state.size(), "byte"));
   return exit_code::ok;
 }
 

@@ -9,6 +9,7 @@
 #include "apps/parley/deployment/opened_deployment.h"
 #include "apps/parley/deployment/replayed_trace.h"
 #include "apps/parley/failure.h"
+#include "core/text/quantity.h"
 
 namespace parley {
 namespace {
@@ -48,9 +49,9 @@ void add_term(std::string& out, const CacheTree& tree, const Deployment& deploym
 int report(const TreeHistory& history) {
   if (history.left_out() > 0 && !history.violation()) {
     fmt::print(stderr,
-               "{} events are omitted because no trace has their causes, as happens when a node is "
+               "omitted {} whose causes are in no trace, as happens when a node is "
                "killed\n",
-               history.left_out());
+               quantity(history.left_out(), "event"));
   }
   if (!history.violation()) return exit_code::ok;
   fmt::print("VIOLATION {}: {}\n", history.violation()->invariant, history.violation()->message);
@@ -106,9 +107,9 @@ int draw_tree(const TreeRequest& request) {
   }
   history.put_in_order();
   const Deployment& deployment = (*tables)->deployment;
-  fmt::print("object {}, {} events of {} traces; committed up to {}\n{}", instance->name,
-             history.steps().size(), traces->size(), in_words(history.tree().latest_committed()),
-             tree_text(history.tree(), deployment));
+  fmt::print("object {}, {} of {}; committed up to {}\n{}", instance->name,
+             quantity(history.steps().size(), "event"), quantity(traces->size(), "trace"),
+             in_words(history.tree().latest_committed()), tree_text(history.tree(), deployment));
   if (history.other_partitions() > 0) {
     fmt::print("({} other partitions are not shown)\n", history.other_partitions());
   }

@@ -12,6 +12,7 @@
 #include "apps/parley/objects/object_client.h"
 #include "apps/parley/oracle/map_drawing.h"
 #include "core/api/agents_program.h"
+#include "core/text/quantity.h"
 #include "core/text/suggestion.h"
 #include "oracle/hierarchy/state_loss.h"
 #include "oracle/oracle.h"
@@ -198,9 +199,9 @@ nlohmann::json status_as_json(const Reading& reading, InstanceId program) {
 
 std::string status_as_text(const Reading& reading, InstanceId program) {
   const oracle::Map& map = *reading.oracle.map(program);
-  std::string text =
-      fmt::format("program {}: map {}, {} of {} components, {} levels\n", reading.name_of(program),
-                  map.number(), map.present(), reading.components(program).size(), map.levels());
+  std::string text = fmt::format(
+      "program {}: map {}, {} of {}, {}\n", reading.name_of(program), map.number(), map.present(),
+      quantity(reading.components(program).size(), "component"), quantity(map.levels(), "level"));
   const Outsiders outsiders = outsiders_of(reading, program);
   for (const std::string& component : outsiders.candidates) {
     text += fmt::format("  {} is a candidate and has not caught up\n", component);
@@ -257,8 +258,8 @@ int oracle_map(const OracleRequest& request) {
   }
   const oracle::Map& map = *reading.oracle.map(*wanted);
   const std::string title =
-      fmt::format("program {}, map {}: {} of {} components", reading.name_of(*wanted), map.number(),
-                  map.present(), reading.components(*wanted).size());
+      fmt::format("program {}, map {}: {} of {}", reading.name_of(*wanted), map.number(),
+                  map.present(), quantity(reading.components(*wanted).size(), "component"));
   if (!request.svg.empty()) {
     std::ofstream out{request.svg, std::ios::binary};
     out << map_as_svg(map, reading.hosts(), title);

@@ -13,6 +13,7 @@
 #include "apps/parley/stores/node_directory.h"
 #include "apps/parley/stores/salvaged_state.h"
 #include "core/kernel/log_entry.h"
+#include "core/text/quantity.h"
 #include "core/text/suggestion.h"
 
 namespace parley {
@@ -178,8 +179,8 @@ int salvage_object(const SalvageRequest& request) {
                                       .deployment = deployment.name,
                                       .state = std::move(salvaged->state)});
   if (!written) return fail(written.error());
-  fmt::print("{}: object {} salvaged from {}, {} bytes\n", request.file.string(), *named,
-             request.directory.string(), size);
+  fmt::print("{}: object {} salvaged from {}, {}\n", request.file.string(), *named,
+             request.directory.string(), quantity(size, "byte"));
   for (const std::string& note : salvaged->notes) fmt::print("{}\n", note);
   print_limits(report);
   return exit_code::ok;

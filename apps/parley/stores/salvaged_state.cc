@@ -7,6 +7,7 @@
 
 #include "core/api/command.h"
 #include "core/objects/session_object.h"
+#include "core/text/quantity.h"
 #include "plugins/kit/backend/log_replica.h"
 
 namespace parley {
@@ -77,8 +78,8 @@ Result<SalvagedState> salvage_log(const Recovered& log, const Object& initial,
   if (!committed_only) replica.commit_to(last, effects, [](EntryIndex, const Bytes&) {});
   SalvagedState salvaged{replica.read(read_state_method()), {}};
   salvaged.notes.push_back(
-      fmt::format("It holds the log up to entry {}. The node knew {} entries to be committed.",
-                  replica.commit(), commit));
+      fmt::format("It holds the log up to entry {}. The node knew {} to be committed.",
+                  replica.commit(), quantity(commit, "entry", "entries")));
   if (last == commit) return salvaged;
   const std::string entries = fmt::format("entries {} to {}", commit + 1, last);
   salvaged.notes.push_back(
@@ -124,9 +125,9 @@ Result<SalvagedState> salvage_registers(const Recovered& log, const Object& init
   }
   return SalvagedState{
       merged->apply(read_state_method()),
-      {fmt::format("It holds {} keys, each with the value that this node accepted last, which is "
+      {fmt::format("It holds {}, each with the value that this node accepted last, which is "
                    "not known to be committed. The keys have new versions.",
-                   keys),
+                   quantity(keys, "key")),
        "Import it into a backend with a log, such as multi_paxos: caspaxos does not support "
        "import."}};
 }

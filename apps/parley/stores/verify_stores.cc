@@ -10,6 +10,7 @@
 #include "apps/parley/failure.h"
 #include "apps/parley/stores/node_directory.h"
 #include "core/loader/loader.h"
+#include "core/text/quantity.h"
 
 namespace parley {
 namespace {
@@ -58,7 +59,8 @@ const char* condition_name(Condition condition) {
 void print_reports(const StoreReports& reports) {
   for (const auto& [path, report] : reports) {
     fmt::print("{}: {}", path.string(), condition_name(report.condition));
-    if (report.files > 0) fmt::print(" ({} files, {} bytes)", report.files, report.bytes);
+    if (report.files > 0)
+      fmt::print(" ({}, {})", quantity(report.files, "file"), quantity(report.bytes, "byte"));
     fmt::print("\n");
     if (!report.detail.empty()) fmt::print("  {}\n", report.detail);
     if (report.condition == Condition::Unchecked) {

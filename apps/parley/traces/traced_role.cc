@@ -6,6 +6,7 @@
 
 #include "core/base/digest.h"
 #include "core/kernel/log_entry.h"
+#include "core/text/quantity.h"
 
 namespace parley {
 namespace {
@@ -56,9 +57,8 @@ std::optional<ProgramFinding> TracedRole::on_input(const NodeInput& input,
 /// Effect: goes on from a log that no trace tells the beginning of.
 bool TracedRole::adopt(const Recovered& found) {
   if (!trusts_logs_) {
-    lost_ = "it begins with " + std::to_string(last_of(found).value) +
-            " records in its log, but the traces account for " +
-            std::to_string(last_record().value);
+    lost_ = "it begins with " + quantity(last_of(found).value, "record") +
+            " in its log, but the traces account for " + std::to_string(last_record().value);
     return false;
   }
   if (!watch_->declared().functions.empty()) {

@@ -14,6 +14,7 @@
 #include "apps/parley/verbs/verb.h"
 #include "core/loader/loader.h"
 #include "core/text/json_writer.h"
+#include "core/text/quantity.h"
 #include "core/text/suggestion.h"
 
 namespace parley::verbs {
@@ -51,9 +52,10 @@ int check(const ConfigOptions& options) {
     fmt::print(stderr, "{}", reading.report());
     if (reading.ok()) {
       const Deployment& deployment = *reading.deployment;
-      fmt::print("{}: deployment '{}' is valid: {} principals, {} objects, {} programs\n",
-                 options.file, deployment.name, deployment.principals.size(),
-                 deployment.objects.size(), deployment.programs.size());
+      fmt::print("{}: deployment '{}' is valid: {}, {}, {}\n", options.file, deployment.name,
+                 quantity(deployment.principals.size(), "principal"),
+                 quantity(deployment.objects.size(), "object"),
+                 quantity(deployment.programs.size(), "program"));
     }
   }
   return reading.ok() ? exit_code::ok : exit_code_of(reading);

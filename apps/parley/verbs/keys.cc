@@ -17,6 +17,7 @@
 #include "apps/parley/verbs/verb.h"
 #include "core/loader/loader.h"
 #include "core/text/json_writer.h"
+#include "core/text/quantity.h"
 
 namespace parley::verbs {
 namespace {
@@ -77,8 +78,8 @@ int generate(const KeysOptions& options) {
       generate_keys(opened->deployment, opened->catalogue, opened->node);
   if (!keys) return fail(keys.error());
   for (const std::filesystem::path& file : keys->made) fmt::print("generated {}\n", file.string());
-  fmt::print(stderr, "{} files generated, {} keys already existed\n", keys->made.size(),
-             keys->kept);
+  fmt::print(stderr, "{} generated, {} already existed\n", quantity(keys->made.size(), "file"),
+             quantity(keys->kept, "key"));
   return exit_code::ok;
 }
 

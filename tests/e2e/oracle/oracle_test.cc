@@ -174,7 +174,7 @@ TEST_F(OracleTest, WhoRunsOtherProtocolsIsNotAdmitted) {
   start_with_cleanup("c9");
   EXPECT_TRUE(eventually([&] { return status()["not_admitted"].size() == 1; })) << status();
   const Finished told = run_parley("oracle status " + file());
-  EXPECT_NE(told.output.find("c9 is not admitted: it runs other protocols"), std::string::npos)
+  EXPECT_NE(told.output.find("c9 is not admitted: it runs different protocols"), std::string::npos)
       << told.output;
   EXPECT_GT(counted("c9", "parley_properties_not_admitted_total"), 0);
   EXPECT_TRUE(goes_on("c8"));

@@ -64,6 +64,17 @@ TEST(InstanceHealthTest, ALeaderNeedsARoundThatBeganLater) {
   EXPECT_FALSE(health.verdict(at(2500ms)).is_leader);
 }
 
+TEST(InstanceHealthTest, ARecoveringPeerIsToldApartFromAnUnreachableOne) {
+  const HealthMessage sent{.is_reply = true, .reports = {{.instance = object, .recovering = true}}};
+  const Frame frame = encode_heartbeat(sent);
+  InstanceHealth health{object, r1};
+  health.observe(at(0s), following(std::nullopt));
+  reply(health, 0s, r2, decode_heartbeat(frame.body, 3).value().reports.at(0));
+  EXPECT_EQ(health.verdict(at(1s)).available, PrincipalSet{r1});
+  EXPECT_EQ(health.verdict(at(1s)).recovering, PrincipalSet{r2});
+  EXPECT_TRUE(health.verdict(at(3s)).recovering.empty());
+}
+
 TEST(InstanceHealthTest, HeartbeatsDoNotCountWhileWritesAreStuck) {
   InstanceHealth health{object, r1};
   for (std::uint32_t i = 1; i <= 10; ++i) health.observe(at(i * 100ms), leading(i, i, 1, 2));

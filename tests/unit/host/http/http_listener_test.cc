@@ -72,7 +72,14 @@ TEST_F(HttpListenerTest, AnswersPipelinedRequestsInOrder) {
 
 TEST_F(HttpListenerTest, AnErrorAfterAHeadRequestKeepsItsBody) {
   send("HEAD / HTTP/1.1\r\n\r\nnonsense\r\n\r\n");
-  EXPECT_TRUE(receive(std::string::npos).ends_with("\r\n\r\nbad request\n"));
+  EXPECT_NE(receive(std::string::npos).find("\r\n\r\nbad request: expected a request line"),
+            std::string::npos);
+}
+
+TEST_F(HttpListenerTest, AMalformedHeaderIsNamedAsTheCauseButNotQuoted) {
+  send("GET / HTTP/1.1\r\nAuthorization Bearer secret\r\n\r\n");
+  EXPECT_TRUE(receive(std::string::npos)
+                  .ends_with("\r\n\r\nbad request: expected headers of the form 'Name: value'\n"));
 }
 
 }  // namespace

@@ -63,7 +63,9 @@ TEST(ObjectCallTest, APullAsksForTheStateUnlessToldNotTo) {
 TEST(ObjectCallTest, APullThatNamesTheMethodToComeIsOfItsPartition) {
   EXPECT_EQ(accepted(port_pull, "", "put apple\n"),
             encode_call(PullCall{.with_state = true, .partition = {'a'}}));
-  EXPECT_EQ(refusal(port_pull, "", "eat apple"), "the object does not recognize the method");
+  EXPECT_EQ(refusal(port_pull, "", "eat apple"),
+            "the object does not recognize the method; check its name and arguments in the "
+            "documentation of the object type");
 }
 
 TEST(ObjectCallTest, InvokeAndPushNameTheBranchOfTheirPull) {
