@@ -19,11 +19,12 @@ void add_history(CLI::App& verify, Action& action) {
       "  parley verify history run.jsonl --model queue --html timeline.html\n"
       "  parley verify history run.jsonl --model lock --time-limit 60 --json\n\n"
       "FILE has one JSON object per line, each an invocation by a process or its response.\n"
+      "Jepsen's history.edn, history.txt and JSON exports are read as they are.\n"
       "Models: kv, register, queue, lock. Exit codes: 0 linearizable, 1 a violation,\n"
-      "2 usage error, 3 a limit was reached before the search finished, 65 the file is\n"
+      "2 usage error, 3 a limit was reached or no operation completed, 65 the file is\n"
       "invalid, 74 it cannot be read. See docs/testing/verification.md.");
   auto request = std::make_shared<VerifyRequest>();
-  verb->add_option("file", request->file, "History, JSON lines")->required();
+  verb->add_option("file", request->file, "History, in JSON or EDN")->required();
   verb->add_option("-m,--model", request->model, "Sequential model to check the history against")
       ->type_name('{' + CLI::detail::join(history::model_names(), ",") + '}');
   verb->add_option("--time-limit", request->time_limit, "Stop after this many seconds");
