@@ -13,6 +13,7 @@
 #include "apps/parley/exit_codes.h"
 #include "apps/parley/traces/trace_check.h"
 #include "core/text/json_writer.h"
+#include "core/text/quantity.h"
 #include "core/text/text.h"
 
 namespace parley {
@@ -95,11 +96,14 @@ void print_words(const TraceReport& report, std::size_t files_count, double seco
   for (const TraceFinding& found : report.findings) print_finding(found);
   for (const std::string& why : report.unchecked) fmt::print("not checked: {}\n", printable(why));
   for (const std::string& file : report.torn) fmt::print("{}: the last event is truncated\n", file);
-  fmt::print("{} events of {} traces in {:.2f} s", report.events, files_count, seconds);
+  fmt::print("{} of {} in {:.2f} s", quantity(report.events, "event"),
+             quantity(files_count, "trace"), seconds);
   if (!report.programs.empty()) {
-    fmt::print("; {} firings of {}", report.firings, fmt::join(report.programs, ", "));
+    fmt::print("; {} of {}", quantity(report.firings, "firing"), fmt::join(report.programs, ", "));
   }
-  if (report.invariants > 0) fmt::print(", {} invariants after each", report.invariants);
+  if (report.invariants > 0) {
+    fmt::print(", {} after each", quantity(report.invariants, "invariant"));
+  }
   if (!report.objects.empty()) {
     fmt::print("; {} changes of {}", report.object_events, fmt::join(report.objects, ", "));
   }

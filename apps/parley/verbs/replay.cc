@@ -7,6 +7,7 @@
 #include "apps/parley/simulation/checks_report.h"
 #include "apps/parley/verbs/verb.h"
 #include "core/text/json_writer.h"
+#include "core/text/quantity.h"
 
 namespace parley::verbs {
 namespace {
@@ -66,26 +67,28 @@ void print_difference(const ReplayDifference& difference) {
 
 void print_words(const ReplayReport& report) {
   if (report.difference) {
-    fmt::print("{} steps as recorded; ", report.steps);
+    fmt::print("{} as recorded; ", quantity(report.steps, "step"));
     return print_difference(*report.difference);
   }
-  fmt::print("{} steps, each as recorded{}\n", report.steps,
+  fmt::print("{}, each as recorded{}\n", quantity(report.steps, "step"),
              report.torn ? "; the last event of the trace is truncated" : "");
 }
 
 void print_words(const TogetherReport& report) {
   if (report.difference) {
-    fmt::print("{} steps as recorded; {}: ", report.steps, report.node);
+    fmt::print("{} as recorded; {}: ", quantity(report.steps, "step"), report.node);
     return print_difference(*report.difference);
   }
   if (const auto& violation = report.violation) {
-    fmt::print("after {} steps an invariant is violated: {}: {}\n", report.steps,
+    fmt::print("after {} an invariant is violated: {}: {}\n", quantity(report.steps, "step"),
                violation->invariant, violation->message);
     return;
   }
-  fmt::print("{} steps in {} node incarnations, each as recorded\n", report.steps, report.lives);
+  fmt::print("{} in {}, each as recorded\n", quantity(report.steps, "step"),
+             quantity(report.lives, "node incarnation"));
   for (const auto& [program, calls] : report.calls) {
-    fmt::print("{}: {} calls to components satisfy its invariants\n", program, calls);
+    fmt::print("{}: checked {} to components, which satisfy its invariants\n", program,
+               quantity(calls, "call"));
   }
   for (const auto& [program, node] : report.unjudged) {
     fmt::print("{}: not checked, because there is no trace of {}\n", program, node);
