@@ -97,15 +97,17 @@ class ModelGenerator : RandomSource {
   ModelRole& role() { return roles_[role_]; }
 
   /// Partial-order reduction applies where a member waits for no active member and no fault is
-  /// left, so most programs have clients that feed the nodes, and few have crashes.
+  /// left, so some programs are pipelines, in which two clients feed the nodes and nobody crashes.
   void choose_shape() {
-    nodes_ = chance(35) ? 3 : 2;
+    pipeline_ = chance(30);
+    nodes_ = chance(pipeline_ ? 15 : 40) ? 3 : 2;
     roles_.push_back({"Node", "N"});
-    if (chance(60)) {
+    if (pipeline_ || chance(45)) {
       roles_.push_back({"Client", "C"});
-      clients_ = chance(nodes_ == 2 ? 80 : 30) ? 2 : 1;
+      clients_ = pipeline_ || chance(nodes_ == 2 ? 80 : 30) ? 2 : 1;
     }
-    crashes_ = chance(20);
+    crashes_ = !pipeline_ && chance(28);
+    stops_ = chance(12);
     byzantine_ = chance(15) && features_.byzantine;
     external_ = chance(12) && features_.external;
     undefined_ = chance(10) && features_.undefined;
@@ -206,7 +208,7 @@ class ModelGenerator : RandomSource {
     }
     if (number > 0 && crashes_ && chance(20)) return "ON RECOVER";
     if (number == 1 || (number > 0 && chance(80))) return statement_trigger();
-    if (chance(role_ == 1 ? 65 : 40)) return "ON START";
+    if ((pipeline_ && number == 0) || chance(45)) return "ON START";
     const std::string name = "go" + std::to_string(number);
     const bool has_value = chance(nodes_ == 2 || role_ == 1 ? 50 : 15);
     role().declarations.insert(
@@ -224,7 +226,7 @@ class ModelGenerator : RandomSource {
     const std::string& from = roles_[record.from].members;
     const bool is_quorum = chance(nodes_ == 3 ? 45 : 25);
     const bool is_any = is_quorum && !record.type.empty() && chance(50);
-    std::string text = chance(7) ? "ON START ANDWHEN [" : "WHEN [";
+    std::string text = chance(3) ? "ON START ANDWHEN [" : "WHEN [";
     if (!is_quorum) {
       text += "p: " + from + " == 1";
       bound_["Principal"].emplace_back("p");
@@ -252,7 +254,7 @@ class ModelGenerator : RandomSource {
       records_.push_back({.name = "R" + std::to_string(number),
                           .type = pick({"", "", data_, data_, data_, "Nat"}),
                           .from = role_,
-                          .to = role_ == 0 && has_clients() && chance(40) ? 1U : 0U,
+                          .to = role_ == 0 && has_clients() && !pipeline_ && chance(50) ? 1U : 0U,
                           .is_volatile = crashes_ && chance(30),
                           .is_audited = chance(12)});
     }
@@ -373,7 +375,7 @@ class ModelGenerator : RandomSource {
   // Properties.
 
   std::string correct(const ModelRole& role) const {
-    return byzantine_ ? role.members + " MINUS FAULTY" : role.members;
+    return byzantine_ || stops_ ? role.members + " MINUS FAULTY" : role.members;
   }
 
   /// A condition on the member `owner` that is false in the initial state.
@@ -404,8 +406,8 @@ class ModelGenerator : RandomSource {
     const ModelRole& first = observed();
     const ModelRole& second = first.members == "C" && clients_ == 1 ? roles_[0] : observed();
     std::string text = "u != v AND " + fact(first, "u", "v");
-    for (std::size_t i = 1 + below(3); i > 0; --i) {
-      text += chance(45) ? " AND NOT (" : " AND (";
+    for (std::size_t i = 1 + below(2); i > 0; --i) {
+      text += chance(50) ? " AND NOT (" : " AND (";
       text += chance(60) ? fact(second, "v", "u") : fact(first, "u", "v");
       text += ')';
     }
@@ -459,6 +461,7 @@ class ModelGenerator : RandomSource {
     for (const std::string& budget : budgets_) text += ' ' + budget;
     if (crashes_) text += " CRASH <= 1;";
     const std::string among = has_clients() ? pick({" IN N", " IN C", ""}) : "";
+    if (stops_) text += " STOP <= 1" + among + ';';
     if (byzantine_) text += " BYZANTINE <= 1" + among + ';';
     if (chance(12)) text += " BOUND " + quantified("EXISTS", "NOT ") + ';';
     if (nodes_ == 3 && chance(15)) {
@@ -475,7 +478,9 @@ class ModelGenerator : RandomSource {
   ModelFeatures features_;
   std::size_t nodes_ = 2;
   std::size_t clients_ = 0;
+  bool pipeline_ = false;
   bool crashes_ = false;
+  bool stops_ = false;
   bool byzantine_ = false;
   bool external_ = false;
   bool undefined_ = false;
