@@ -13,6 +13,7 @@
 #include <fstream>
 #include <string>
 
+#include "apps/host/os/memory_limits.h"
 #include "apps/parley/exit_codes.h"
 #include "core/base/assert.h"
 
@@ -50,17 +51,8 @@ std::size_t growth_the_machine_allows(std::size_t resident) {
     std::size_t kibibytes = 0;
     if (word == "MemAvailable:" && memory >> kibibytes) bytes = kibibytes << 10;
   }
-  std::vector<std::string> limits = {"/sys/fs/cgroup/memory.max",
-                                     "/sys/fs/cgroup/memory/memory.limit_in_bytes"};
-  std::ifstream groups{"/proc/self/cgroup"};
-  for (std::string line; std::getline(groups, line);) {
-    if (line.starts_with("0::"))
-      limits.push_back("/sys/fs/cgroup" + line.substr(3) + "/memory.max");
-  }
-  for (const std::string& path : limits) {
-    std::size_t limit = 0;
-    std::ifstream file{path};
-    if (file >> limit && limit > resident) bytes = std::min(bytes, limit - resident);
+  if (const auto cgroup = read_cgroup_memory_limit("/"); cgroup && *cgroup > resident) {
+    bytes = std::min<std::size_t>(bytes, *cgroup - resident);
   }
   return bytes / 10 * 9;
 }

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "apps/lab/check/renaming.h"
+#include "apps/lab/check/values_of.h"
 #include "apps/lang/mommie/walk.h"
 
 namespace parley::mommie::check {
@@ -62,9 +63,32 @@ class Suspicion {
       if (!changes(set, evaluator.evaluate_alone(domain.values))) continue;
       object(domain.values.span, "this contains only some of the symmetric principals");
     }
-    const auto& among = instance_.test->byzantine_among;
-    if (among && changes(among->type, evaluator.evaluate_alone(*among))) {
-      object(among->span, "only some of the symmetric principals can be Byzantine");
+    const auto check_among = [&](const std::optional<Expr>& among, const std::string& fault) {
+      if (!among || !changes(among->type, evaluator.evaluate_alone(*among))) return;
+      object(among->span, "only some of the symmetric principals can " + fault);
+    };
+    check_among(instance_.test->byzantine_among, "be Byzantine");
+    check_among(instance_.test->stops_among, "stop");
+  }
+
+  void check_function(const Signature& function) {
+    if (function.result.kind != TypeKind::Bytes) {
+      const Type set{.kind = TypeKind::Set, .arguments = {function.result}};
+      Value::List results = *values_of(instance_, function.result, {.least_if_unlisted = true});
+      if (results.empty()) results.push_back(least_value(program_, function.result));
+      if (!changes(set, Value::set(std::move(results)))) return;
+      return object(function.span, "this can return only some of the symmetric values");
+    }
+    // The Renamer finds the types of a digest's arguments by the function's name.
+    for (const Role& role : program_.roles) {
+      for (const Signature& other : role.functions) {
+        if (other.name != function.name || other.parameters.size() != function.parameters.size() ||
+            std::ranges::equal(other.parameters, function.parameters, {}, &Slot::type,
+                               &Slot::type)) {
+          continue;
+        }
+        object(function.span, "another role has a function of this name with other parameters");
+      }
     }
   }
 
@@ -76,6 +100,11 @@ class Suspicion {
       if (std::find(roles.begin(), roles.end(), number) != roles.end())
         me_.insert(PrincipalId{member});
     }
+    const Type principals{.kind = TypeKind::Set, .arguments = {{.kind = TypeKind::Principal}}};
+    if (changes(principals, Value::principals(me_))) {
+      object(role.members.span, "only some of the symmetric principals play this role");
+    }
+    for (const Signature& function : role.functions) check_function(function);
     for (const Definition& definition : role.definitions) look_at(definition.value);
     for (const Variable& variable : role.variables) look_at(variable.first);
     for (const Transition& transition : role.transitions) {
@@ -102,18 +131,66 @@ class Suspicion {
     }
   }
 
-  /// A loop that only publishes, or fills a map by its members, does the same in any order.
+  /// A loop has the same effect in any order if its iterations only publish, or each works on its
+  /// own entry of a map.
   void look_at_loop(const Statement& loop) {
     if (loop.kind != StatementKind::For || loop.values.front().type.kind != TypeKind::Set ||
         !may_mix(loop.values.front())) {
       return;
     }
     for_each_statement(loop.body, [&](const Statement& inner) {
-      const bool depends = inner.kind == StatementKind::Assign && inner.key.empty();
-      if (depends)
-        object(inner.span,
-               "this may depend on the order in which FOR visits the symmetric principals");
+      bool depends = false;
+      if (inner.kind == StatementKind::Assign) {
+        depends = inner.key.empty() || !is_loop_variable(inner.key.front(), loop) ||
+                  reads_other_entries(loop, inner.index);
+      } else if (inner.kind == StatementKind::Stop) {
+        for_each_statement(loop.body, [&](const Statement& other) {
+          depends |= other.kind == StatementKind::Start && other.index == inner.index;
+        });
+      }
+      if (!depends) return;
+      object(inner.span,
+             "this may depend on the order in which FOR visits the symmetric principals");
     });
+  }
+
+  static bool is_loop_variable(const Expr& expression, const Statement& loop) {
+    return expression.op == Op::Local && expression.index == loop.index;
+  }
+
+  /// Whether the loop's body reads the map anywhere but at the loop's variable.
+  bool reads_other_entries(const Statement& loop, std::uint32_t map) const {
+    const auto is_map = [&](const Expr& part) {
+      return part.op == Op::Variable && part.index == map;
+    };
+    int reads = 0;
+    for_each_statement(loop.body, [&](const Statement& statement) {
+      for_each_expression(statement, [&](const Expr& part) {
+        if (is_map(part) || definition_reads(part, map)) ++reads;
+        if (part.op == Op::At && is_map(part.operands[0]) &&
+            is_loop_variable(part.operands[1], loop)) {
+          --reads;
+        }
+      });
+    });
+    return reads > 0;
+  }
+
+  /// Whether the expression calls a definition of the role that reads the variable.
+  bool definition_reads(const Expr& call, std::uint32_t variable) const {
+    if (call.op != Op::Definition || call.role == nowhere) return false;
+    // A definition uses only those above it, so one pass finds the indirect reads too.
+    const std::vector<Definition>& definitions = program_.roles[call.role].definitions;
+    std::vector<bool> reads(definitions.size());
+    for (std::uint32_t i = 0; i <= call.index; ++i) {
+      for_each_expression(definitions[i].value, [&](const Expr& part) {
+        if ((part.op == Op::Variable && part.index == variable) ||
+            (part.op == Op::Definition && part.role != nowhere && reads[part.index])) {
+          reads[i] = true;
+        }
+      });
+    }
+    return reads[call.index];
   }
 
   // What a name stands for: no slot has two uses in a frame.
@@ -140,7 +217,23 @@ class Suspicion {
 
   /// Whether the set may have members that can be exchanged.
   bool may_mix(const Expr& set) const {
-    return mentions(set.type, false) || !(principals_in(set) & exchanged_).empty();
+    return mentions(set.type, false) || !(principals_in(set) & exchanged_).empty() ||
+           may_hold_digest(set.type);
+  }
+
+  /// A digest is ordered by its arguments, which may be symmetric.
+  bool may_hold_digest(const Type& type) const {
+    const auto hides_symmetric = [&](const Signature& function) {
+      return function.result.kind == TypeKind::Bytes &&
+             std::ranges::any_of(function.parameters, [&](const Slot& parameter) {
+               return mentions(parameter.type, false) ||
+                      (mentions(parameter.type, true) && !exchanged_.empty());
+             });
+    };
+    return contains_type(program_, type, {.kind = TypeKind::Bytes}) &&
+           std::ranges::any_of(program_.roles, [&](const Role& role) {
+             return std::ranges::any_of(role.functions, hides_symmetric);
+           });
   }
 
   /// Everybody who may be in the value.
@@ -190,6 +283,11 @@ class Suspicion {
 std::optional<Asymmetry> asymmetry_of(const Instance& instance,
                                       const std::vector<Renaming>& renamings) {
   if (renamings.size() == 1) return std::nullopt;
+  if (renamings.empty()) {
+    return Asymmetry{
+        "the symmetric sets have more than " + std::to_string(renamings_max) + " permutations",
+        instance.test->symmetric.back().span};
+  }
   return Suspicion{instance, renamings}.run();
 }
 

@@ -64,6 +64,7 @@ class Behaviour {
   const std::vector<Outcome>& perform(StateRow state, std::uint32_t member, const Act& act);
   /// The cells of others that decided that.
   std::span<const CellRead> reads() const { return view_.reads(); }
+  Evaluator& evaluator() { return evaluator_; }
 
  private:
   class Effects;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "apps/lang/mommie/undefined.h"
 #include "apps/lang/mommie/walk.h"
 
 namespace parley::mommie::check {
@@ -78,9 +79,17 @@ std::vector<Claim> ClaimTable::parts_of(const Expr& expression, const Frame& fra
                                         std::vector<Value> slots) {
   std::vector<Claim> parts;
   slots.resize(frame.size());
+  evaluator_.take_undefined();
   take_apart(expression, frame, all, slots, parts);
-  if (parts.size() <= parts_max) return parts;
+  // If a quantifier's set has no value, evaluating the whole expression reports that.
+  if (!evaluator_.take_undefined() && parts.size() <= parts_max) return parts;
   return {Claim{expression, frame, std::move(slots), memo_.ask()}};
+}
+
+std::vector<Claim> ClaimTable::independent_parts_of(const Expr& expression, const Frame& frame,
+                                                    bool all) {
+  if (!may_be_undefined(*instance_.program, expression)) return parts_of(expression, frame, all);
+  return {Claim{expression, frame, std::vector<Value>(frame.size()), memo_.ask()}};
 }
 
 void ClaimTable::take_apart(const Expr& expression, const Frame& frame, bool all,
@@ -106,6 +115,7 @@ void ClaimTable::for_each_value(const Expr& quantified, std::size_t binder, cons
   evaluator_.slots() = slots;
   const Value set = evaluator_.evaluate(binding.value.front());
   for (const Value& value : set.list()) {
+    if (parts.size() > parts_max) return;
     slots[binding.slot] = value;
     for_each_value(quantified, binder + 1, frame, all, slots, parts);
   }

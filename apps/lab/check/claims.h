@@ -42,6 +42,12 @@ class ClaimTable {
   std::vector<Claim> parts_of(const Expr& expression, const Frame& frame, bool all,
                               std::vector<Value> slots = {});
 
+  /// As parts_of, for a SOMETIMES or a BOUND. An expression that may have no value stays whole,
+  /// because the order of its parts decides whether it has one.
+  std::vector<Claim> independent_parts_of(const Expr& expression, const Frame& frame, bool all);
+
+  Evaluator& evaluator() { return evaluator_; }
+
   Truth holds(Claim& claim, StateRow state) {
     const std::uint32_t found = memo_.find(claim.question_, [&](Cell cell) {
       return states_.cell(cell.member, state[cell.member], cell.column);

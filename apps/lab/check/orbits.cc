@@ -41,7 +41,7 @@ std::uint32_t Orbits::reduce(const std::uint32_t* state, std::uint32_t* least) {
 }
 
 std::uint32_t Orbits::find_image(Way& way, std::uint32_t member, std::uint32_t state) {
-  renamer_.rename(states_.rows[member][state], way.renaming, states_.values, row_);
+  renamer_.rename(member, states_.rows[member][state], way.renaming, states_.values, row_);
   const std::uint32_t image = states_.rows[way.renaming.members[member]].insert(row_.data()).number;
   std::vector<std::uint32_t>& images = way.images[member];
   if (state >= images.size()) images.resize(states_.rows[member].size(), unknown);

@@ -23,6 +23,17 @@ std::uint64_t active_without(std::uint32_t idle, const StepTable& table, StateRo
 
 }  // namespace
 
+bool is_reducible(const Program& program) {
+  const auto start_waits = [](const Transition& transition) {
+    const TriggerForm form = transition.trigger;
+    return (form == TriggerForm::Start || form == TriggerForm::Recover) &&
+           !transition.clauses.empty();
+  };
+  return std::ranges::none_of(program.roles, [&](const Role& role) {
+    return std::ranges::any_of(role.transitions, start_waits);
+  });
+}
+
 bool reduce(const StepTable& table, StateRow state, std::uint32_t members_count,
             std::vector<StepNumber>& steps) {
   if (steps.empty() || table[steps.front()].member == table[steps.back()].member) return false;

@@ -12,7 +12,8 @@
 // way look the same to all properties. One of its steps must be fair: a behaviour that ends
 // without any of them would not be an end. Behaviours have no cycles in which a member could
 // be put off for ever. Crashes have one budget for all members, so as long as there may be
-// one, members are not independent.
+// one, members are not independent. A member that never runs out of invisible steps could still
+// postpone the others for ever, so the search takes all steps at regular depths.
 #pragma once
 
 #include <vector>
@@ -20,6 +21,13 @@
 #include "apps/lab/check/step_table.h"
 
 namespace parley::mommie::check {
+
+/// Whether the program meets the assumptions above. It does not if an ON START or ON RECOVER
+/// waits for a statement: publishing that statement disables the other steps of its verifier.
+bool is_reducible(const Program& program);
+
+/// The search takes all steps out of the states at every multiple of this depth.
+inline constexpr std::uint64_t full_expansion_period = 64;
 
 /// Effect: leaves the steps of one member, if that is enough. Returns whether it did.
 /// Precondition: these are all steps out of the state, by member.

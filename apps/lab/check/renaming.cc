@@ -11,8 +11,30 @@ Type one_principal() {
   return {.kind = TypeKind::Principal};
 }
 
-/// More ways than this cost more than they save.
-constexpr std::size_t renamings_max = 5'040;
+/// The sets whose members may be exchanged. Sets that overlap are joined, because exchanges within
+/// each of them combine to every permutation of their union.
+std::vector<Renaming::Exchange> symmetric_sets(const Instance& instance) {
+  std::vector<Renaming::Exchange> sets;
+  Evaluator evaluator{*instance.program, instance.constants};
+  for (const Expr& expression : instance.test->symmetric) {
+    Value members = evaluator.evaluate_alone(expression);
+    if (members.list().size() < 2) continue;
+    const Type& type = expression.type.arguments.front();
+    // The Renamer leaves values of other types as they are.
+    if (type.kind != TypeKind::Principal && type.kind != TypeKind::Bytes &&
+        type.kind != TypeKind::Enum) {
+      continue;
+    }
+    std::erase_if(sets, [&](const Renaming::Exchange& earlier) {
+      const Value others{earlier.from};
+      if (earlier.type != type || set_intersection(members, others).list().empty()) return false;
+      members = set_union(members, others);
+      return true;
+    });
+    sets.push_back({type, members.list(), {}});
+  }
+  return sets;
+}
 
 }  // namespace
 
@@ -21,30 +43,31 @@ std::vector<Renaming> renamings_of(const Instance& instance) {
   same.members.resize(instance.members_count());
   std::iota(same.members.begin(), same.members.end(), 0u);
   std::vector<Renaming> all{same};
-  Evaluator evaluator{*instance.program, instance.constants};
-  for (const Expr& expression : instance.test->symmetric) {
-    const Value::List from = evaluator.evaluate_alone(expression).list();
-    const Type& type = expression.type.arguments.front();
+  for (const Renaming::Exchange& set : symmetric_sets(instance)) {
+    const Value::List& from = set.from;
+    std::size_t count = all.size();
+    for (std::size_t factor = 2; factor <= from.size(); ++factor) {
+      count *= factor;
+      if (count > renamings_max) return {};
+    }
     std::vector<Renaming> longer;
     // Positions, not the values themselves: GCC 12 sees a swap of those as a misuse.
     std::vector<std::size_t> order(from.size());
     std::iota(order.begin(), order.end(), std::size_t{0});
-    while (longer.size() <= renamings_max) {
+    do {
       Value::List to;
       for (const std::size_t place : order) to.push_back(from[place]);
       for (Renaming renaming : all) {
-        if (type.kind == TypeKind::Principal) {
+        if (set.type.kind == TypeKind::Principal) {
           for (std::size_t i = 0; i < from.size(); ++i) {
             renaming.members[from[i].as_principal().value] = to[i].as_principal().value;
           }
         } else {
-          renaming.values.push_back({type, from, to});
+          renaming.values.push_back({set.type, from, to});
         }
         longer.push_back(std::move(renaming));
       }
-      if (!std::next_permutation(order.begin(), order.end())) break;
-    }
-    if (longer.size() > renamings_max) return {same};
+    } while (std::next_permutation(order.begin(), order.end()));
     all = std::move(longer);
   }
   return all;
@@ -73,6 +96,13 @@ Renamer::Renamer(const Instance& instance) : instance_(instance) {
     }
     for (std::uint32_t i = 0; i < role.outputs.size(); ++i) {
       columns_[columns.made + i] = arguments(role.outputs[i]);
+    }
+  }
+  for (const std::vector<std::uint32_t>& roles : instance.roles) {
+    std::vector<bool>& is_variable = is_variable_.emplace_back(places.count);
+    for (const std::uint32_t role : roles) {
+      std::fill_n(is_variable.begin() + places.roles[role].variables,
+                  program.roles[role].variables.size(), true);
     }
   }
   const Shape everybody{{.kind = TypeKind::Set, .arguments = {one_principal()}}};
@@ -195,11 +225,13 @@ Value Renamer::renamed(const Shape& shape, const Value& value, const Renaming& r
   return Value::set(std::move(members));
 }
 
-void Renamer::rename(const std::uint32_t* row, const Renaming& renaming, ValueTable& values,
-                     std::vector<std::uint32_t>& image) const {
+void Renamer::rename(std::uint32_t member, const std::uint32_t* row, const Renaming& renaming,
+                     ValueTable& values, std::vector<std::uint32_t>& image) const {
   image.assign(row, row + columns_.size());
   for (std::size_t column = 0; column < columns_.size(); ++column) {
-    if (row[column] == 0) continue;
+    // In a variable, 0 may be the first principal or the first member of an enumeration.
+    // Elsewhere it is an empty set, or belongs to a role that the member does not play.
+    if (row[column] == 0 && !is_variable_[member][column]) continue;
     const Value renamed = this->renamed(columns_[column], values[row[column]], renaming);
     image[column] = values.number_of(renamed);
   }

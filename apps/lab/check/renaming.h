@@ -23,7 +23,11 @@ struct Renaming {
   std::vector<Exchange> values{};
 };
 
+/// With more permutations than this, symmetry reduction costs more time than it saves.
+inline constexpr std::size_t renamings_max = 5'040;
+
 /// Every way to exchange the members of the TEST's SYMMETRIC sets; the first changes nothing.
+/// Returns none if there are more than `renamings_max`.
 std::vector<Renaming> renamings_of(const Instance& instance);
 
 /// Why the program would notice, so that its TEST's SYMMETRIC is of no use; with the place.
@@ -41,8 +45,8 @@ class Renamer {
 
   Value renamed(const Type& type, const Value& value, const Renaming& renaming) const;
   /// Effect: `image` is the row of the member that has this one's place.
-  void rename(const std::uint32_t* row, const Renaming& renaming, ValueTable& values,
-              std::vector<std::uint32_t>& image) const;
+  void rename(std::uint32_t member, const std::uint32_t* row, const Renaming& renaming,
+              ValueTable& values, std::vector<std::uint32_t>& image) const;
 
  private:
   /// What a column's values are made of. A tuple has no type of its own.
@@ -61,6 +65,7 @@ class Renamer {
 
   const Instance& instance_;
   std::vector<Shape> columns_;
+  std::vector<std::vector<bool>> is_variable_;  ///< By member and column.
 };
 
 }  // namespace parley::mommie::check

@@ -81,12 +81,21 @@ class Replay {
     const auto property = std::find_if(all.begin(), all.end(), [&](const Property& one) {
       return one.name == recording_.violates;
     });
-    if (property == all.end()) return undefined_;
+    if (property == all.end()) return undefined_ || is_bound_undefined();
     if (property->kind == PropertyKind::LeadsTo) return is_owed(*property);
     std::vector<Claim> claims = claims_.parts_of(property->parts.front(), property->frame, true);
     return std::any_of(now_.begin(), now_.end(), [&](std::uint32_t state) {
       return std::any_of(claims.begin(), claims.end(), [&](Claim& claim) {
         return claims_.holds(claim, states_[state]) != Truth::Yes;
+      });
+    });
+  }
+
+  bool is_bound_undefined() {
+    return std::ranges::any_of(instance_.test->bounds, [&](const Expr& bound) {
+      Claim claim = claims_.independent_parts_of(bound, instance_.test->frame, true).front();
+      return std::ranges::any_of(now_, [&](std::uint32_t state) {
+        return claims_.holds(claim, states_[state]) == Truth::Undefined;
       });
     });
   }

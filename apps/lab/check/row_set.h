@@ -83,6 +83,10 @@ class RowSet {
     __builtin_prefetch(compact_ ? static_cast<const void*>(&hashes_[number]) : (*this)[number]);
   }
 
+  /// The memory that the table will take in addition, if it grows within so many insertions.
+  std::size_t growth_within(std::size_t insertions) const {
+    return size_ + insertions > slots_.size() / 8 * 5 ? slots_.size() * sizeof(slots_[0]) : 0;
+  }
   std::uint32_t size() const { return size_; }
   std::uint32_t width() const { return width_; }
   std::size_t memory() const {
@@ -112,7 +116,7 @@ class RowSet {
 
   void grow() {
     const std::size_t slots_count = slots_.size() * 2;
-    slots_ = {};  // Given back before the larger one is asked for.
+    slots_ = std::vector<std::uint64_t>{};  // Given back before the larger one is asked for.
     slots_.resize(slots_count);
     for (std::uint32_t number = 0; number < size_; ++number) {
       const std::uint64_t hash = compact_ ? hashes_[number] : hash_of((*this)[number]);

@@ -8,6 +8,8 @@
 #include "apps/lab/check/orbits.h"
 #include "apps/lab/check/promises.h"
 #include "apps/lab/check/reduction.h"
+#include "apps/lang/mommie/undefined.h"
+#include "apps/lang/mommie/walk.h"
 
 namespace parley::mommie::check {
 namespace {
@@ -15,7 +17,8 @@ namespace {
 constexpr std::uint32_t batch_size = 256;
 /// Memory is asked for rows and slots so many insertions before they are needed.
 constexpr std::size_t ahead = 8;
-constexpr std::uint64_t progress_every = std::uint64_t{1} << 16;
+/// The search for a shorter counterexample may always visit this many states.
+constexpr std::uint64_t shortening_states_min = 200'000;
 constexpr std::uint32_t no_parent = UINT32_MAX;
 
 std::vector<Renaming> usable_renamings(const Instance& instance, const Options& options,
@@ -28,6 +31,22 @@ std::vector<Renaming> usable_renamings(const Instance& instance, const Options& 
   if (!options.symmetry || !report.asymmetry.empty()) all.resize(1);
   report.ways_to_exchange = all.size();
   return all;
+}
+
+bool is_range_at(const Instance& instance, const SourceSpan& place) {
+  bool found = false;
+  const auto visit = [&](const Expr& part) { found |= part.op == Op::Range && part.span == place; };
+  const Program& program = *instance.program;
+  for (const Definition& one : program.definitions) for_each_expression(one.value, visit);
+  for (const Role& role : program.roles) {
+    for (const Definition& one : role.definitions) for_each_expression(one.value, visit);
+    for (const Transition& transition : role.transitions) for_each_expression(transition, visit);
+  }
+  for (const Property& property : program.properties) {
+    for (const Expr& part : property.parts) for_each_expression(part, visit);
+  }
+  for (const Expr& bound : instance.test->bounds) for_each_expression(bound, visit);
+  return found;
 }
 
 class Search {
@@ -48,14 +67,20 @@ class Search {
         states_(instance.members_count(), options.compact && !has_promises_),
         successor_(instance.members_count()) {
     report_.reduces = options.reduction;
+    reduces_ = options.reduction && is_reducible(*instance.program);
+    if (!orbits_.trivial()) {
+      behaviour_.evaluator().detect_order_dependence(order_dependence_);
+      claims_.evaluator().detect_order_dependence(order_dependence_);
+    }
     name_actions();
     list_claims();
   }
 
   Report run() {
     if (begin()) search();
-    if (blame_) tell_violation();
     count();
+    if (order_dependence_) return std::move(report_);
+    if (blame_) tell_violation();
     if (report_.complete()) find_idle();
     if (report_.complete()) judge_promises();
     for (const std::uint32_t record : members_.byzantine.incomplete()) {
@@ -72,6 +97,8 @@ class Search {
 
   /// A LEADSTO can only be judged without symmetry and reduction.
   bool needs_all_ways() const { return needs_all_ways_; }
+  /// A quantifier that is defined in only some states of an orbit, which makes the report invalid.
+  const std::optional<SourceSpan>& order_dependence() const { return order_dependence_; }
 
  private:
   /// A step on its way into the table.
@@ -99,11 +126,13 @@ class Search {
     Fault fault = Fault::Property;
     const Property* property = nullptr;
     std::vector<std::uint32_t> way{};  ///< From an initial state.
+    bool in_bound = false;
   };
   struct Watched {
     const Property* property;
     std::vector<Claim> claims;
-    bool settled = false;  ///< SOMETIMES: it has happened.
+    bool is_partial = false;  ///< It may have no value, so it is evaluated even when settled.
+    bool settled = false;     ///< SOMETIMES: it has happened.
   };
 
   void name_actions();
@@ -118,7 +147,7 @@ class Search {
   void enter(Batch& batch);
   bool judge(const Batch& batch);
   bool judge(StateRow state, std::uint64_t changed);
-  bool is_beyond(StateRow state, std::uint64_t changed);
+  Truth within_bounds(StateRow state, std::uint64_t changed);
   void find_idle();
   void judge_promises();
   void count();
@@ -126,6 +155,7 @@ class Search {
   std::vector<std::uint32_t> way_to(std::uint32_t state) const;
   bool is_in_orbit(std::uint32_t number, const std::vector<std::uint32_t>& state);
   void tell_violation();
+  void name_invariants(Violation& violation);
   bool tell_step(std::uint32_t to, const Narrator& narrator, std::vector<StoryStep>& story);
 
   const Instance& instance_;
@@ -141,7 +171,9 @@ class Search {
   std::vector<Watched> watched_;
   std::vector<Claim> bounds_;
   bool has_promises_;
+  bool reduces_ = false;
   bool needs_all_ways_ = false;
+  std::optional<SourceSpan> order_dependence_;
 
   RowSet states_;                       ///< In the order in which they are looked at.
   std::vector<std::uint32_t> parents_;  ///< Of those that are judged.
@@ -149,7 +181,6 @@ class Search {
   std::vector<std::uint32_t> ends_;     ///< Kept only if there is a LEADSTO.
   std::uint32_t next_ = 0;
   std::uint32_t level_end_ = 0;  ///< Behind the last state of the depth that is looked at.
-  std::uint64_t progress_at_ = progress_every;
   std::vector<std::uint32_t> actions_of_roles_;
 
   std::vector<StepNumber> possible_;
@@ -178,11 +209,15 @@ ActionCount& Search::action_of(const Step& step) {
 void Search::list_claims() {
   for (const Property& property : instance_.properties) {
     if (property.kind == PropertyKind::LeadsTo) continue;
-    const bool all = property.kind == PropertyKind::Invariant;
-    watched_.push_back({&property, claims_.parts_of(property.parts.front(), property.frame, all)});
+    const Expr& whole = property.parts.front();
+    watched_.push_back({&property,
+                        property.kind == PropertyKind::Invariant
+                            ? claims_.parts_of(whole, property.frame, true)
+                            : claims_.independent_parts_of(whole, property.frame, false),
+                        may_be_undefined(*instance_.program, whole)});
   }
   for (const Expr& bound : instance_.test->bounds) {
-    for (Claim& claim : claims_.parts_of(bound, instance_.test->frame, true)) {
+    for (Claim& claim : claims_.independent_parts_of(bound, instance_.test->frame, true)) {
       bounds_.push_back(std::move(claim));
     }
   }
@@ -221,7 +256,7 @@ void Search::search() {
           other->clear();
           expand(*other, others_wait);
         });
-    if (blame_ || (entering->empty() && other->empty())) return;
+    if (blame_ || order_dependence_ || (entering->empty() && other->empty())) return;
     std::swap(entering, other);
   }
 }
@@ -229,11 +264,14 @@ void Search::search() {
 bool Search::within_limits() {
   if (parents_.size() >= std::min<std::uint64_t>(options_.states_max, RowSet::size_max / 2)) {
     report_.limits_hit.push_back("states");
-  } else if (next_ >= progress_at_) {
-    progress_at_ = next_ + progress_every;
+  } else if (next_ > 0) {
     count();
-    if (report_.memory_bytes > options_.memory_max) report_.limits_hit.push_back("memory");
-    if (progress_ && !progress_(report_)) report_.limits_hit.push_back("time");
+    const std::size_t growth = states_.growth_within(batch_size * std::size_t{64});
+    if (report_.memory_bytes + growth > options_.memory_max) {
+      report_.limits_hit.push_back("memory");
+    } else if (progress_ && !progress_(report_)) {
+      report_.limits_hit.push_back("time");
+    }
   }
   return report_.limits_hit.empty();
 }
@@ -263,7 +301,8 @@ void Search::expand(std::uint32_t number, Batch& batch) {
   if (has_promises_ && std::none_of(possible_.begin(), possible_.end(), is_fair)) {
     ends_.push_back(number);
   }
-  if (options_.reduction && reduce(steps_, state, states_.width(), possible_)) ++report_.reduced;
+  const bool reduces = reduces_ && (report_.depth + 1) % full_expansion_period != 0;
+  if (reduces && reduce(steps_, state, states_.width(), possible_)) ++report_.reduced;
   const std::uint64_t hash = orbits_.trivial() ? states_.hash_of(state) : 0;
   std::copy_n(state, states_.width(), successor_.begin());
   for (const StepNumber step : possible_) propose(number, hash, step, batch);
@@ -323,7 +362,10 @@ bool Search::judge(const Batch& batch) {
     // one in which everything held.
     std::copy_n(states_[candidate.parent], states_.width(), successor_.begin());
     successor_[step.member] = step.state;
-    if (!judge(successor_.data(), step.changed)) return false;
+    // With symmetry the parent is a renamed copy of the state that was judged. Its claims may read
+    // cells that they have never read before, so none of them can be skipped.
+    const bool is_renamed = step.changed != 0 && !orbits_.trivial();
+    if (!judge(successor_.data(), is_renamed ? ClaimTable::everything : step.changed)) return false;
   }
   return true;
 }
@@ -331,30 +373,38 @@ bool Search::judge(const Batch& batch) {
 /// Effect: the newest state is judged. False: it is wrong. `changed` are the cells in which it
 /// differs from one that was not.
 bool Search::judge(StateRow state, std::uint64_t changed) {
+  const auto newest = static_cast<std::uint32_t>(parents_.size() - 1);
   if (!bounds_.empty()) {
-    beyond_.push_back(is_beyond(state, changed));
+    const Truth within = within_bounds(state, changed);
+    beyond_.push_back(within == Truth::No);
     report_.beyond += beyond_.back();
+    if (within == Truth::Undefined) {
+      blame_ = Blame{Fault::Undefined, nullptr, way_to(newest), true};
+      return false;
+    }
   }
   for (Watched& watched : watched_) {
     const bool invariant = watched.property->kind == PropertyKind::Invariant;
     for (Claim& claim : watched.claims) {
-      if (watched.settled) break;
+      if (watched.settled && !watched.is_partial) break;
       if (!ClaimTable::concerns(claim, changed)) continue;
       const Truth truth = claims_.holds(claim, state);
-      if (!invariant) watched.settled = truth == Truth::Yes;
+      if (!invariant) watched.settled |= truth == Truth::Yes;
       if (truth == Truth::Yes || (truth == Truth::No && !invariant)) continue;
       blame_ = Blame{truth == Truth::No ? Fault::Property : Fault::Undefined, watched.property,
-                     way_to(static_cast<std::uint32_t>(parents_.size() - 1))};
+                     way_to(newest)};
       return false;
     }
   }
   return true;
 }
 
-bool Search::is_beyond(StateRow state, std::uint64_t changed) {
-  return std::any_of(bounds_.begin(), bounds_.end(), [&](Claim& bound) {
-    return ClaimTable::concerns(bound, changed) && claims_.holds(bound, state) != Truth::Yes;
-  });
+Truth Search::within_bounds(StateRow state, std::uint64_t changed) {
+  for (Claim& bound : bounds_) {
+    if (!ClaimTable::concerns(bound, changed)) continue;
+    if (const Truth truth = claims_.holds(bound, state); truth != Truth::Yes) return truth;
+  }
+  return Truth::Yes;
 }
 
 void Search::find_idle() {
@@ -397,6 +447,7 @@ void Search::judge_promises() {
       case Promises::Verdict::Broken: {
         std::vector<std::uint32_t> way = way_to(promises.way().front());
         way.insert(way.end(), promises.way().begin() + 1, promises.way().end());
+        if (order_dependence_) return;
         blame_ = Blame{Fault::Promise, &property, std::move(way)};
         tell_violation();
         break;
@@ -447,45 +498,96 @@ void Search::tell_violation() {
   for (std::size_t i = 1; i < way.size(); ++i) {
     PARLEY_ASSERT(tell_step(way[i], narrator, violation.story));
   }
-  if (blame_->property == nullptr) {
+  violation.in_bound = blame_->in_bound;
+  violation.is_shortest = report_.reduced == 0 || violation.story.empty();
+  if (blame_->property == nullptr && !blame_->in_bound) {
     PARLEY_ASSERT(tell_step(no_parent, narrator, violation.story));
     violation.undefined_at = violation.story.back().undefined_at;
   }
+  if (violation.fault == Fault::Undefined && is_range_at(instance_, violation.undefined_at)) {
+    report_.range_too_large = violation.undefined_at;
+    report_.limits_hit.push_back("range size");
+    return;
+  }
   report_.violation = std::move(violation);
+  if (blame_->property == nullptr || blame_->property->kind != PropertyKind::Invariant) return;
+  // The other invariants have not been evaluated in this state, and one may exceed a limit.
+  if (progress_) progress_(report_);
+  name_invariants(*report_.violation);
+}
+
+/// Evaluates the invariants in the last state of the story, which may be a renamed copy of the
+/// state that was judged.
+void Search::name_invariants(Violation& violation) {
+  violation.invariants = failed_invariants(instance_, members_, successor_.data());
+  const auto blamed =
+      std::ranges::find(violation.invariants, violation.property, &FailedInvariant::property);
+  if (blamed == violation.invariants.end()) {
+    // The evaluator does not foresee overflows, which may depend on the order of a quantifier too.
+    PARLEY_ASSERT(!orbits_.trivial());
+    order_dependence_ = violation.property->span;
+    return;
+  }
+  violation.fault = blamed->undefined ? Fault::Undefined : Fault::Property;
+  if (blamed->undefined) violation.undefined_at = blamed->part;
 }
 
 /// Effect: `successor_` becomes the state after the step that leads to that state of the table;
 /// no_parent: after one in which something has no value.
 bool Search::tell_step(std::uint32_t to, const Narrator& narrator, std::vector<StoryStep>& story) {
-  for (std::uint32_t member = 0; member < states_.width(); ++member) {
-    const std::uint32_t before = successor_[member];
-    for (const Act& act : behaviour_.acts(member).list) {
-      for (const Outcome& outcome : behaviour_.perform(successor_.data(), member, act)) {
-        bool found = outcome.undefined;
-        if (to != no_parent) {
-          successor_[member] = outcome.state;
-          found = is_in_orbit(to, successor_);
-        }
-        if (found) {
-          story.push_back(narrator.tell(member, before, act, outcome));
-          return true;
-        }
-        successor_[member] = before;
-      }
+  const std::vector<std::uint32_t> before = successor_;
+  possible_.clear();
+  steps_.for_each(before.data(), [&](StepNumber step) { possible_.push_back(step); });
+  for (const StepNumber number : possible_) {
+    const Step& step = steps_[number];
+    if (step.undefined != (to == no_parent)) continue;
+    successor_ = before;
+    successor_[step.member] = step.state;
+    if (to != no_parent && !is_in_orbit(to, successor_)) continue;
+    const Act& act = behaviour_.acts(step.member).list[step.act];
+    for (const Outcome& outcome : behaviour_.perform(before.data(), step.member, act)) {
+      if (outcome.state != step.state || outcome.undefined != step.undefined) continue;
+      story.push_back(narrator.tell(step.member, before[step.member], act, outcome));
+      return true;
     }
   }
   return false;
 }
 
+/// Repeats the search with fewer reductions for as long as they leave the verdict open.
+Report search_until_decided(const Instance& instance, Options options, const Progress& progress) {
+  std::string asymmetry;
+  for (;;) {
+    Search search{instance, options, progress};
+    Report report = search.run();
+    if (const std::optional<SourceSpan>& place = search.order_dependence()) {
+      asymmetry = "line " + std::to_string(place->begin.line) +
+                  ": the order of the symmetric values decides whether this is undefined";
+      options.symmetry = false;
+    } else if (search.needs_all_ways() && !report.violation) {
+      options.symmetry = options.reduction = false;
+    } else {
+      if (!asymmetry.empty()) report.asymmetry = asymmetry;
+      return report;
+    }
+  }
+}
+
 }  // namespace
 
 Report search(const Instance& instance, const Options& options, const Progress& progress) {
-  Search reduced{instance, options, progress};
-  Report report = reduced.run();
-  if (!reduced.needs_all_ways() || report.violation) return report;
-  Options all_ways = options;
-  all_ways.symmetry = all_ways.reduction = false;
-  return Search{instance, all_ways, progress}.run();
+  Report report = search_until_decided(instance, options, progress);
+  if (!options.shorten || !report.violation || report.violation->is_shortest) return report;
+  // Partial-order reduction takes invisible steps first, even if the violation does not need them.
+  Options every_order = options;
+  every_order.reduction = false;
+  every_order.states_max =
+      std::min(options.states_max, std::max(shortening_states_min, report.states));
+  const Progress keep_violation = [&](const Report&) { return !progress || progress(report); };
+  if (!keep_violation(report)) return report;
+  Report shorter = search_until_decided(instance, every_order, keep_violation);
+  if (shorter.violation) report.violation = std::move(shorter.violation);
+  return report;
 }
 
 }  // namespace parley::mommie::check

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/lab/check/failed_invariants.h"
 #include "apps/lab/check/story.h"
 
 namespace parley::mommie::check {
@@ -29,6 +30,8 @@ struct Options {
   /// Recognize states by 64 bits of hash: half the memory, and a small chance to miss some. Not
   /// where a LEADSTO has to be judged.
   bool compact = false;
+  /// After a violation, search again for a shortest counterexample if reduction hid it.
+  bool shorten = true;
   Together together = [](const auto& aside, const auto& here) {
     aside();
     here();
@@ -43,11 +46,14 @@ enum class Fault : std::uint8_t {
 
 struct Violation {
   Fault fault = Fault::Property;
-  const Property* property = nullptr;  ///< Null: a step is at fault.
+  const Property* property = nullptr;  ///< Null: a step or a BOUND is at fault.
   SourceSpan undefined_at{};           ///< What had no value.
   std::vector<std::string> faulty{};   ///< Who does not follow the program.
   std::vector<std::string> stopped{};  ///< Who stops for ever after its last step.
   std::vector<StoryStep> story{};      ///< From an initial state.
+  bool in_bound = false;               ///< A BOUND has no value in the last state.
+  bool is_shortest = true;  ///< False if partial-order reduction may have added needless steps.
+  std::vector<FailedInvariant> invariants{};  ///< All that fail in the last state.
 };
 
 struct ActionCount {
@@ -85,12 +91,15 @@ struct Report {
   /// Record types of which Byzantine members could send more statements than were tried. If there
   /// is one, `limits_hit` is not empty.
   std::vector<std::string> byzantine_incomplete{};
+  /// A range with more numbers than the evaluator lists. If there is one, `limits_hit` says so.
+  SourceSpan range_too_large{};
   std::optional<Violation> violation{};
 
   bool complete() const { return limits_hit.empty() && !violation; }
 };
 
-/// Called now and then with the counts so far; false stops the search.
+/// Called often with the counts so far, and with a violation as soon as there is one. Returning
+/// false stops the search.
 using Progress = std::function<bool(const Report& so_far)>;
 
 /// `instance` outlives the report.

@@ -194,11 +194,34 @@ bool Evaluator::logic(const Expr& expression) {
       return operand(0).number() < operand(1).number();
     case Op::AtMost:
       return operand(0).number() <= operand(1).number();
-    case Op::ForAll:
-      return for_each_binding(expression, 0, [&] { return operand(0).truth(); });
-    default:  // Exists
-      return !for_each_binding(expression, 0, [&] { return !operand(0).truth(); });
+    default:
+      return quantifier(expression);
   }
+}
+
+bool Evaluator::quantifier(const Expr& expression) {
+  const bool decisive = expression.op == Op::Exists;
+  const auto decides = [&] { return holds(expression.operands[0]) == decisive; };
+  const auto is_over_numbers = [](const Binding& binding) {
+    const std::vector<Type>& member = binding.value.front().type.arguments;
+    return !member.empty() && member.front().kind == TypeKind::Int;
+  };
+  if (order_dependence_ != nullptr && !undefined_ &&
+      !std::ranges::all_of(expression.binders, is_over_numbers) &&
+      may_be_undefined(program_, expression)) {
+    bool decided = false;
+    bool undefined = false;
+    for_each_binding(expression, 0, [&] {
+      const bool this_decides = decides();
+      decided |= this_decides && !undefined_;
+      undefined |= take_undefined();
+      return true;
+    });
+    undefined |= take_undefined();
+    if (!undefined) return decided == decisive;
+    if (decided) *order_dependence_ = expression.span;
+  }
+  return for_each_binding(expression, 0, [&] { return !decides(); }) != decisive;
 }
 
 Value Evaluator::record(const Expr& expression) {

@@ -94,8 +94,13 @@ class Evaluator {
   const SourceSpan& undefined_at() const { return undefined_at_; }
   const Program& program() const { return program_; }
 
+  /// A quantifier stops at the first value that decides it, so the order of its set can determine
+  /// whether it is undefined. From now on, such a quantifier's place is stored in `found`.
+  void detect_order_dependence(std::optional<SourceSpan>& found) { order_dependence_ = &found; }
+
  private:
   bool logic(const Expr& expression);
+  bool quantifier(const Expr& expression);
   Value record(const Expr& expression);
   Value arithmetic(const Expr& expression);
   Value collection(const Expr& expression);
@@ -116,6 +121,7 @@ class Evaluator {
   std::vector<Value> slots_;
   bool undefined_ = false;
   SourceSpan undefined_at_{};
+  std::optional<SourceSpan>* order_dependence_ = nullptr;
 };
 
 /// The record with least values in its ANY fields: what all merged issuers must agree on.

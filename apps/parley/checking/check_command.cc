@@ -18,6 +18,7 @@
 #include "apps/parley/exploration/search_watch.h"
 #include "apps/parley/failure.h"
 #include "apps/parley/language/source_file.h"
+#include "apps/parley/limit_watchdog.h"
 #include "core/text/suggestion.h"
 
 namespace parley {
@@ -29,24 +30,6 @@ using mommie::check::read_recording;
 using mommie::check::Recording;
 using mommie::check::Replayed;
 using mommie::check::Report;
-
-CheckReport run_test(const CheckRequest& request, const Instance& instance) {
-  SearchWatch watch{request.time_limit};
-  mommie::check::Options options = request.options;
-  std::optional<SecondThread> second;
-  if (std::thread::hardware_concurrency() > 1) {
-    options.together = [&](const auto& aside, const auto& here) { (*second)(aside, here); };
-    second.emplace();
-  }
-  CheckReport report{.program = instance.program->name,
-                     .test = instance.test->name,
-                     .bounds = bounds_text(instance),
-                     .assumptions = assumptions_of(instance)};
-  report.found = search(instance, options, [&](const Report& found) { return watch(found); });
-  report.seconds = watch.seconds();
-  watch.end();
-  return report;
-}
 
 int exit_code_of(const std::vector<CheckReport>& reports) {
   const auto any = [&](std::string_view verdict) {
@@ -62,6 +45,7 @@ struct Opened {
   int exit_code = exit_code::ok;
   std::unique_ptr<mommie::CompiledSource> compiled{};
   std::vector<Instance> instances{};
+  std::string source{};
 };
 
 /// Why there is nothing to check.
@@ -82,6 +66,7 @@ Opened open_program(const std::string& file, const std::string& test, bool json)
   Opened opened{
       .compiled = std::make_unique<mommie::CompiledSource>(mommie::compile(*source, diagnostics))};
   const mommie::Program& program = opened.compiled->analysis.program;
+  opened.source = source->text;
   bool found = false;
   for (const mommie::Test& one : program.tests) {
     if (!opened.compiled->ok || (!test.empty() && test != one.name)) continue;
@@ -119,27 +104,126 @@ std::optional<std::string> write_counterexample(const CheckRequest& request,
   return std::nullopt;
 }
 
+ResourceLimits limits_of(const CheckRequest& request) {
+  return {.seconds = request.time_limit, .memory_bytes = request.options.memory_max};
+}
+
+/// Checks the tests of one program, and keeps their reports ready for the watchdog.
+class CheckRun {
+ public:
+  explicit CheckRun(const CheckRequest& request) : request_(request) {}
+
+  int run() {
+    watchdog_.emplace(limits_of(request_),
+                      [this](std::string_view limit) { return abandon(limit); });
+    Opened opened = open_program(request_.file, request_.test, request_.json);
+    if (opened.exit_code != exit_code::ok) return opened.exit_code;
+    watchdog_->update([&] {
+      opened_ = std::move(opened);
+      reports_.clear();
+      for (const Instance& instance : opened_.instances) {
+        reports_.push_back({.program = instance.program->name,
+                            .test = instance.test->name,
+                            .source = opened_.source});
+      }
+    });
+    for (const Instance& instance : opened_.instances) {
+      if (finished_ > 0) watchdog_->restart();
+      run_test(instance);
+      if (unwritable_) break;
+    }
+    watchdog_.reset();
+    return conclude();
+  }
+
+ private:
+  void run_test(const Instance& instance) {
+    CheckReport& report = reports_[finished_];
+    std::vector<std::string> bounds = bounds_text(instance);
+    std::vector<std::string> assumptions = assumptions_of(instance);
+    watchdog_->update([&] {
+      report.bounds = std::move(bounds);
+      report.assumptions = std::move(assumptions);
+    });
+    mommie::check::Options options = request_.options;
+    // Like the watchdog, the search leaves an eighth for what its estimate does not cover.
+    options.memory_max -= options.memory_max / 8;
+    std::optional<SecondThread> second;
+    if (std::thread::hardware_concurrency() > 1) {
+      options.together = [&](const auto& aside, const auto& here) { (*second)(aside, here); };
+      second.emplace();
+    }
+    SearchWatch display{0};
+    double shown_at = 0;
+    Report found = search(instance, options, [&](const Report& so_far) {
+      watchdog_->update([&] { report.found = so_far; });
+      if (display.seconds() > shown_at + 0.1) {
+        shown_at = display.seconds();
+        display(so_far);
+      }
+      return watchdog_->limit_reached().empty();
+    });
+    display.end();
+    // The search calls every stop that its caller asks for "time".
+    for (std::string& limit : found.limits_hit) {
+      if (limit == "time") limit = watchdog_->limit_reached();
+    }
+    watchdog_->update([&] {
+      report.found = std::move(found);
+      report.seconds = display.seconds();
+      finish_test();
+    });
+  }
+
+  void finish_test() {
+    const CheckReport& report = reports_[finished_];
+    if (!request_.json) fmt::print("{}", as_text(report, request_.counts));
+    if (report.found.violation) {
+      unwritable_ = write_counterexample(request_, opened_.instances[finished_], report);
+    }
+    ++finished_;
+  }
+
+  /// Reports the running test as far as it has come, and the later ones as undecided.
+  int abandon(std::string_view limit) {
+    if (finished_ < reports_.size()) reports_[finished_].seconds = watchdog_->seconds();
+    while (finished_ < reports_.size() && !unwritable_) {
+      reports_[finished_].found.limits_hit.emplace_back(limit);
+      finish_test();
+    }
+    return conclude();
+  }
+
+  int conclude() const {
+    if (unwritable_)
+      return fail(exit_code::io, *unwritable_ + ": cannot be written", request_.json);
+    if (request_.json) fmt::print("{}", as_json(reports_));
+    return exit_code_of(reports_);
+  }
+
+  const CheckRequest& request_;
+  Opened opened_;
+  /// One for each test. During set-up, a single report stands for all of them.
+  std::vector<CheckReport> reports_{{.program = request_.file, .test = request_.test}};
+  std::size_t finished_ = 0;
+  std::optional<std::string> unwritable_;
+  std::optional<LimitWatchdog> watchdog_;
+};
+
 }  // namespace
 
 int check_program(const CheckRequest& request) {
   if (request.file.empty()) {
     return fail(exit_code::usage, "expected a program, or --replay with a file", request.json);
   }
-  const Opened opened = open_program(request.file, request.test, request.json);
-  if (opened.exit_code != exit_code::ok) return opened.exit_code;
-  std::vector<CheckReport> reports;
-  for (const Instance& instance : opened.instances) {
-    reports.push_back(run_test(request, instance));
-    if (!request.json) fmt::print("{}", as_text(reports.back(), request.counts));
-    if (const auto file = write_counterexample(request, instance, reports.back())) {
-      return fail(exit_code::io, *file + ": cannot be written", request.json);
-    }
-  }
-  if (request.json) fmt::print("{}", as_json(reports));
-  return exit_code_of(reports);
+  return CheckRun{request}.run();
 }
 
-int replay_counterexample(const std::string& file) {
+int replay_counterexample(const std::string& file, const CheckRequest& request) {
+  const LimitWatchdog watchdog{limits_of(request), [](std::string_view limit) {
+                                 fmt::print("undecided: limit reached ({})\n", limit);
+                                 return exit_code::undecided;
+                               }};
   const Result<SourceText> source = language::read_source(file);
   if (!source) return fail(source.error());
   const Result<Recording> recording = read_recording(source->text);

@@ -24,6 +24,7 @@ struct CheckRequest {
 /// Effect: prints the verdict. Returns the exit code.
 int check_program(const CheckRequest& request);
 /// Effect: prints whether the program still does what that file, of --emit-test, says.
-int replay_counterexample(const std::string& file);
+/// Of the request, only the limits apply.
+int replay_counterexample(const std::string& file, const CheckRequest& request);
 
 }  // namespace parley

@@ -11,6 +11,7 @@ namespace parley {
 namespace {
 
 using mommie::check::ActionCount;
+using mommie::check::FailedInvariant;
 using mommie::check::Fault;
 using mommie::check::Report;
 using mommie::check::StoryStatement;
@@ -30,7 +31,9 @@ std::string symmetry_text(const Report& found) {
 }
 
 std::string violation_text(const Violation& violation) {
-  const std::string name = violation.property == nullptr ? "a step" : violation.property->name;
+  const std::string name = violation.property != nullptr ? violation.property->name
+                           : violation.in_bound          ? "a BOUND"
+                                                         : "a step";
   switch (violation.fault) {
     case Fault::Property:
       return name + " does not hold in the last state";
@@ -42,6 +45,33 @@ std::string violation_text(const Violation& violation) {
       return name + " is still pending in a state where no further step has to happen";
   }
   return name;
+}
+
+/// The source text of a span, up to the end of its first line.
+std::string excerpt_of(std::string_view source, const SourceSpan& span) {
+  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
+  if (source.starts_with(byte_order_mark)) source.remove_prefix(byte_order_mark.size());
+  for (std::uint32_t line = 1; line < span.begin.line; ++line) {
+    source.remove_prefix(source.find('\n') + 1);
+  }
+  const bool is_one_line = span.end.line == span.begin.line;
+  std::string text;
+  std::uint32_t column = 0;
+  for (const char byte : source.substr(0, source.find_first_of("\r\n"))) {
+    if ((byte & 0xC0) != 0x80) ++column;
+    if (column >= span.begin.column && (!is_one_line || column < span.end.column)) text += byte;
+  }
+  return is_one_line ? text : text + " ...";
+}
+
+/// Names the part of an invariant that fails, and the values for which it does.
+std::string failure_text(const FailedInvariant& failure, std::string_view source) {
+  const std::string witness =
+      failure.witness.empty() ? "" : fmt::format(" for {}", fmt::join(failure.witness, ", "));
+  if (!failure.part.somewhere()) return fmt::format("  it fails{}\n", witness);
+  const char* value = failure.undefined ? "undefined" : failure.value ? "true" : "false";
+  return fmt::format("  line {}: `{}` is {}{}\n", failure.part.begin.line,
+                     excerpt_of(source, failure.part), value, witness);
 }
 
 std::string step_text(std::size_t number, const StoryStep& step) {
@@ -67,8 +97,15 @@ std::string step_text(std::size_t number, const StoryStep& step) {
   return text;
 }
 
-std::string story_text(const Violation& violation) {
-  std::string text = fmt::format("violated: {}\n", violation_text(violation));
+std::string story_text(const Violation& violation, std::string_view source) {
+  std::string text;
+  if (violation.invariants.empty()) text = fmt::format("violated: {}\n", violation_text(violation));
+  for (const FailedInvariant& failure : violation.invariants) {
+    const Violation one{.fault = failure.undefined ? Fault::Undefined : Fault::Property,
+                        .property = failure.property,
+                        .undefined_at = failure.part};
+    text += fmt::format("violated: {}\n{}", violation_text(one), failure_text(failure, source));
+  }
   if (!violation.faulty.empty()) {
     text +=
         fmt::format("  Byzantine (may publish anything): {}\n", fmt::join(violation.faulty, ", "));
@@ -78,7 +115,8 @@ std::string story_text(const Violation& violation) {
                         fmt::join(violation.stopped, ", "));
   }
   const std::size_t steps = violation.story.size();
-  text += fmt::format("shortest counterexample, {} step{}:\n", steps, steps == 1 ? "" : "s");
+  text += fmt::format("{}counterexample, {} step{}:\n", violation.is_shortest ? "shortest " : "",
+                      steps, steps == 1 ? "" : "s");
   for (std::size_t i = 0; i < violation.story.size(); ++i) {
     text += step_text(i + 1, violation.story[i]);
   }
@@ -97,11 +135,29 @@ void write_statements(JsonWriter& out, const std::vector<StoryStatement>& statem
   out.end_array();
 }
 
-void write_violation(JsonWriter& out, const Violation& violation) {
+void write_invariants(JsonWriter& out, const Violation& violation, std::string_view source) {
+  out.begin_array();
+  for (const FailedInvariant& failure : violation.invariants) {
+    out.begin_object();
+    out.key("name").text(failure.property->name);
+    out.key("line").number(failure.part.begin.line);
+    out.key("expression").text(failure.part.somewhere() ? excerpt_of(source, failure.part) : "");
+    out.key("value");
+    failure.undefined ? out.null() : out.boolean(failure.value);
+    out.key("witness").texts(failure.witness);
+    out.end_object();
+  }
+  out.end_array();
+}
+
+void write_violation(JsonWriter& out, const Violation& violation, std::string_view source) {
   out.begin_object();
   out.key("message").text(violation_text(violation));
   out.key("property");
   violation.property == nullptr ? out.null() : out.text(violation.property->name);
+  out.key("invariants");
+  write_invariants(out, violation, source);
+  out.key("shortest").boolean(violation.is_shortest);
   out.key("faulty").texts(violation.faulty);
   out.key("stopped").texts(violation.stopped);
   out.key("steps").begin_array();
@@ -160,7 +216,8 @@ void write_report(JsonWriter& out, const CheckReport& report) {
   }
   out.end_array();
   out.key("violation");
-  found.violation ? write_violation(out, *found.violation) : static_cast<void>(out.null());
+  found.violation ? write_violation(out, *found.violation, report.source)
+                  : static_cast<void>(out.null());
   out.end_object();
 }
 
@@ -176,6 +233,10 @@ const char* CheckReport::verdict() const {
 std::string as_text(const CheckReport& report, bool counts) {
   const Report& found = report.found;
   std::string text = fmt::format("test {} of {}\n", report.test, report.program);
+  if (found.initial_states == 0 && !found.limits_hit.empty()) {
+    return fmt::format("{}undecided: limit reached ({}) before the first state was explored\n",
+                       report.test.empty() ? "" : text, fmt::join(found.limits_hit, ", "));
+  }
   text += fmt::format("  bounds: {}\n", fmt::join(report.bounds, ", "));
   text +=
       fmt::format("  symmetry: {}; reduction: {}\n", symmetry_text(found),
@@ -199,13 +260,20 @@ std::string as_text(const CheckReport& report, bool counts) {
   if (!found.never_fired.empty()) {
     text += fmt::format("  never enabled: {}\n", fmt::join(found.never_fired, ", "));
   }
-  if (found.violation) return text + story_text(*found.violation);
+  if (found.violation) return text + story_text(*found.violation, report.source);
   for (const mommie::Property* property : found.never_happened) {
     text += fmt::format("{}: {} never happens\n", found.complete() ? "violated" : "not seen",
                         property->name);
   }
   for (const std::string& assumption : report.assumptions) {
     text += fmt::format("  assumes that {}\n", assumption);
+  }
+  if (found.range_too_large.somewhere()) {
+    return text + fmt::format(
+                      "undecided: the range `{}` on line {} has more than 2^20 numbers, which "
+                      "Parley cannot evaluate\n",
+                      excerpt_of(report.source, found.range_too_large),
+                      found.range_too_large.begin.line);
   }
   if (!found.byzantine_incomplete.empty()) {
     text += fmt::format(

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "apps/lab/check/search.h"
@@ -17,6 +18,7 @@ struct CheckReport {
   std::vector<std::string> assumptions{};
   mommie::check::Report found{};
   double seconds = 0;
+  std::string_view source{};  ///< The text of the program, which outlives the report.
 
   /// "holds", "violated" or "undecided".
   const char* verdict() const;

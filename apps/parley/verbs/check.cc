@@ -57,7 +57,7 @@ void add_check(CLI::App& app, Action& action) {
       if (CLI::detail::to_lower(request->file).ends_with(".pf")) {
         return check_protocols({request->file, !dialect->empty(), request->json});
       }
-      return replay->empty() ? check_program(*request) : replay_counterexample(*replay);
+      return replay->empty() ? check_program(*request) : replay_counterexample(*replay, *request);
     };
   });
 }
