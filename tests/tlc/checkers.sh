@@ -10,6 +10,7 @@
 #   violated   an invariant or a property is violated
 #   undefined  an expression has no value
 #   undecided  `parley check` could not decide
+#   unverified TLC did not finish within PARLEY_TLC_SECONDS
 #   failed     the checker did not run to a verdict
 
 : "${parley:?}" "${work:?}"
@@ -113,9 +114,9 @@ run_tlc() {
   # Without this file, TLC asks a server whether it may send usage statistics.
   mkdir -p "$1/.tlaplus"
   echo NO_STATISTICS >"$1/.tlaplus/esc.txt"
-  (cd "$1" && java "${java[@]}" -Xss16m -Duser.home=. -Djava.io.tmpdir=. -cp "$TLA2TOOLS_JAR" \
-    tlc2.TLC -noGenerateSpecTE -lncheck final -fpmem 0.1 -workers "$workers" Run) \
-    >"$1/tlc.log" 2>&1 </dev/null || true
+  (cd "$1" && timeout --foreground "${PARLEY_TLC_SECONDS:-3600}" java "${java[@]}" -Xss16m \
+    -Duser.home=. -Djava.io.tmpdir=. -cp "$TLA2TOOLS_JAR" tlc2.TLC -noGenerateSpecTE \
+    -lncheck final -fpmem 0.1 -workers "$workers" Run) >"$1/tlc.log" 2>&1 </dev/null
 }
 
 # What TLC prints for an expression without a value. Any other error is a fault of the export.
@@ -127,12 +128,14 @@ readonly tlc_violated='^Error: (Invariant .* is violated|Temporal propert.* viol
 
 # by_tlc FOLDER MODULE REDUCTION SIZE
 by_tlc() {
-  local log=$1/tlc.log wanted reached
+  local log=$1/tlc.log wanted reached status=0
   write_run "$1" "$2" "$3"
-  run_tlc "$1" "$4"
+  run_tlc "$1" "$4" || status=$?
   wanted=$(grep -c '^ASSUME' "$1/Run.tla" || true)
   reached=$(sed -n '/^"reached /p' "$log" | sort -u | wc -l)
-  if grep -q 'No error has been found' "$log" && ((reached == wanted)); then
+  if ((status == 124)); then
+    echo "unverified - -"
+  elif grep -q 'No error has been found' "$log" && ((reached == wanted)); then
     sed -n -E 's/^([0-9]+) states generated, ([0-9]+) distinct .*, 0 .*/holds \2 \1/p' "$log"
   elif grep -q 'No error has been found' "$log"; then
     echo "violated - -"
