@@ -230,6 +230,11 @@ target_link_libraries(write_models PRIVATE parley_random_models)
 parley_set_optimization(write_models ${PARLEY_UNOPTIMIZED})
 # The programs of apps/examples, and known mistakes in them.
 parley_add_test(explore programs parley_lab parley_random_models)
+# `parley check` against TLC's recorded results, and the script that compares them.
+parley_add_command_test(explore_tlc_table explore 900
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tlc/table.sh compare $<TARGET_FILE:parley> NEEDS parley)
+parley_add_command_test(explore_tlc_script explore 300
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tlc/table_test.sh $<TARGET_FILE:parley> NEEDS parley)
 parley_add_test(explore command)
 if(TARGET explore_command_test)
   add_dependencies(explore_command_test parley backend_single_paxos_SmallerQuorum ${plugins})
