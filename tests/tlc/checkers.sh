@@ -8,7 +8,7 @@
 # The verdict is one of:
 #   holds      every invariant and property holds; only this verdict has numbers
 #   violated   an invariant or a property is violated
-#   undefined  an expression has no value
+#   undefined  an expression has no value, or a range is too large to evaluate
 #   undecided  `parley check` could not decide
 #   unverified TLC did not finish within PARLEY_TLC_SECONDS
 #   failed     the checker did not run to a verdict
@@ -69,6 +69,7 @@ by_check() {
   "$parley" check "${options[@]}" "$1" >"$work/check.json" 2>"$work/check.log" || true
   jq -r -s '.[0][0] // {verdict: "failed"} |
     if .verdict == "holds" then "holds \(.states) \(.initial_states + .steps)"
+    elif .limits_hit == ["range size"] then "undefined - -"
     elif .verdict == "violated" and (.violation.message // "" | test("is undefined"))
     then "undefined - -"
     else "\(.verdict) - -" end' "$work/check.json"
