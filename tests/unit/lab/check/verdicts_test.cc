@@ -317,6 +317,23 @@ TEST(CheckVerdictsTest, AMisspeltPrincipalIsAStranger) {
   EXPECT_NE(said.find("did you mean 'node1'?"), std::string::npos) << said;
 }
 
+TEST(CheckVerdictsTest, ConstantsAndInitialValuesMustHaveValuesOfTheirTypes) {
+  const auto is_refused = [](const std::string& first, const std::string& constant) {
+    const CheckedProgram program{
+        "PROGRAM First; CONSTANT Set<Principal> N; CONSTANT Nat K;\n"
+        "ROLE Node : N { VAR Nat x = " +
+        first +
+        "; TRANSITION Go ON START @@{ x <- x + K; @@} }\n"
+        "TEST t { N = {a}; K = " +
+        constant + "; }"};
+    return program.diagnostics().find("M0201") != std::string::npos;
+  };
+  EXPECT_FALSE(is_refused("K - 1", "1"));
+  EXPECT_TRUE(is_refused("K - 1", "0"));
+  EXPECT_TRUE(is_refused("4 DIV K", "0"));
+  EXPECT_TRUE(is_refused("0", "1 - 2"));
+}
+
 TEST(CheckVerdictsTest, ATestMustSayWhatInputsDrawFrom) {
   const CheckedProgram program{hearsay("TEST t { N = {a}; leader = a; INPUT say <= 1; }")};
   EXPECT_NE(program.diagnostics().find("M0202"), std::string::npos) << program.diagnostics();

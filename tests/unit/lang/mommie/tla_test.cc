@@ -64,6 +64,30 @@ TEST(TlaTest, EveryProgramGivesItsFiles) {
   EXPECT_GE(programs, 4u);
 }
 
+TEST(TlaTest, ReservedNamesChangeAndStayDifferent) {
+  EXPECT_EQ(tla::tla_field("view"), "view");
+  EXPECT_EQ(tla::tla_field("VIEW"), "VIEW_");
+  EXPECT_EQ(tla::tla_field("VIEW_"), "VIEW__");
+  EXPECT_EQ(tla::tla_field("WF_queue"), "0xWF_queue");
+  EXPECT_EQ(tla::tla_module("Paxos"), "Paxos");
+  EXPECT_EQ(tla::tla_module("Sequences"), "Sequences_");
+  EXPECT_EQ(tla::tla_module("naturals"), "naturals_");
+}
+
+TEST(TlaTest, TestsNeverShareAFileAndAFileNameStaysInItsComment) {
+  Files files = files_of({"a\nASSUME FALSE (*.mommie", R"(
+PROGRAM P;
+CONSTANT Set<Principal> N;
+ROLE Node : N { VAR Bool done = FALSE; TRANSITION Go ON START @@{ done <- TRUE; @@} }
+PROPERTY Ends == TRUE LEADSTO FORALL n IN N : Node[n].done;
+TEST t { N = {a}; }
+TEST t_live { N = {a, b}; }
+)"});
+  EXPECT_EQ(files.size(), 7u);
+  EXPECT_EQ(files["P.tla"].find("\nASSUME"), std::string::npos);
+  EXPECT_EQ(files["P.tla"].find("(*"), std::string::npos);
+}
+
 TEST(TlaTest, ACounterexampleIsASpecificationOfItsSteps) {
   const SourceText source{"faults.mommie", content(folder / "faults.mommie")};
   Diagnostics diagnostics;
