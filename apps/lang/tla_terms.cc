@@ -146,6 +146,13 @@ Term tuple(const Terms& members) {
   return enclosed("<<", layouts(members), ">>", true);
 }
 
+Term record_set(const NamedTerms& fields) {
+  if (fields.empty()) return set({"<<>>"});
+  std::vector<Layout> parts;
+  for (const auto& [name, values] : fields) parts.push_back(name + " : " + values.layout);
+  return ("[" + joined(parts, Layout{","} + Layout::line()).aligned() + "]").grouped();
+}
+
 Term record(const NamedTerms& fields) {
   if (fields.empty()) return "<<>>";  // TLA+ has no record without fields.
   return enclosed("[", pairs(fields, " |-> "), "]");

@@ -60,6 +60,8 @@ Term field(const Term& record, const std::string& name);
 Term set(const Terms& members);
 Term tuple(const Terms& members);
 Term record(const NamedTerms& fields);
+/// [name : set, ...]
+Term record_set(const NamedTerms& fields);
 /// [name \in domain |-> value]
 Term function(const std::string& name, const Term& domain, const Term& value);
 /// [name \in domain, ... |-> value]

@@ -33,6 +33,7 @@ using tla::number;
 using tla::prefixed;
 using tla::quantified;
 using tla::record;
+using tla::record_set;
 using tla::set;
 using tla::tuple;
 using tla::united;

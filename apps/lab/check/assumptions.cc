@@ -136,7 +136,7 @@ Sentences assumptions_of(const Instance& instance) {
   add_byzantine_assumptions(instance, all);
   const bool may_stop = instance.test->stops.has_value();
   if (instance.shape.has_leads_to && instance.crashes > 0 && !may_stop) {
-    all.emplace_back("a crashed member always restarts; STOP <= 1; also checks permanent failure");
+    all.emplace_back("a crashed member always restarts (add 'STOP <= 1;' for permanent failures)");
   }
   if (instance.test->mentions_loss) {
     all.emplace_back(

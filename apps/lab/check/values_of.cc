@@ -75,7 +75,7 @@ std::optional<Value::List> default_values(const Instance& instance, const Type& 
       return numbers(static_cast<std::int64_t>(members.size()));
     }
     case TypeKind::Int: {
-      if (type.is_endless() || range_size(type) > 2 * values_max + 1) return std::nullopt;
+      if (!is_enumerable_range(type)) return std::nullopt;
       Value::List range;
       for (std::int64_t number = type.low; number <= type.high; ++number)
         range.emplace_back(number);

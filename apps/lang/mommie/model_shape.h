@@ -51,6 +51,13 @@ struct ModelShape {
 /// that, they try the empty set and the full set.
 inline constexpr std::size_t unread_elements_max = 4;
 
+/// Whether the model tries every number of this range where the TEST lists none.
+inline bool is_enumerable_range(const Type& type) {
+  constexpr double width_max = 1 << 17;
+  return !type.is_endless() &&
+         static_cast<double>(type.high) - static_cast<double>(type.low) <= width_max;
+}
+
 /// The line of the TEST that lists the values of this type, or null.
 const Test::Domain* listed_domain(const Test& test, const Type& type);
 

@@ -88,6 +88,9 @@ TlaWriter::TlaWriter(const Program& program, std::string_view source, const TlaW
   if (needs_.events || needs_.timers) state_.emplace_back("counts");
   if (needs_.crashes) state_.emplace_back("lives");
   if (needs_.lies) state_.emplace_back("byzantine");
+  if (needs_.stops) state_.emplace_back("stopping");
+  if (needs_.forgets) state_.emplace_back("forgotten");
+  if (!needs_.shape.sites.empty()) state_.emplace_back("publications");
 }
 
 std::string TlaWriter::place_of(const SourceSpan& span) const {
@@ -113,6 +116,10 @@ std::string TlaWriter::constants() {
   for (std::size_t role = 0; role < program_.roles.size(); ++role) {
     const auto& functions = program_.roles[role].functions;
     for (std::size_t i = 0; i < functions.size(); ++i) {
+      if (functions[i].result.kind != TypeKind::Bytes) {
+        list.emplace_back(names_.roles[role].functions[i], "EXTERNAL: the possible results");
+        continue;
+      }
       std::string places;
       for (std::size_t j = 0; j < functions[i].parameters.size(); ++j) {
         places += places.empty() ? "(_" : ", _";
@@ -129,6 +136,7 @@ std::string TlaWriter::constants() {
     list.emplace_back("Budget", "limits on inputs and timeouts per node, and on faults");
   }
   if (needs_.lies) list.emplace_back("MayLie", "nodes that may be Byzantine");
+  if (needs_.stops) list.emplace_back("MayStop", "nodes that may stop for ever");
   if (list.empty()) return {};
   std::string text = "CONSTANTS\n";
   for (std::size_t i = 0; i < list.size(); ++i) {
@@ -158,6 +166,9 @@ std::string TlaWriter::variables() const {
     if (name == "counts") return "how often each input or timeout has occurred at a node";
     if (name == "lives") return "how often a node has crashed";
     if (name == "byzantine") return "the Byzantine nodes";
+    if (name == "stopping") return "the nodes that stop for ever at some point";
+    if (name == "forgotten") return "the bounds of the FORGETs that each node has run";
+    if (name == "publications") return "the PUBLISHes of types that are published with UNTIL";
     for (std::size_t i = 0; i < program_.roles.size(); ++i) {
       if (names_.roles[i].variable == name)
         return "the variables of each " + program_.roles[i].name;
@@ -276,7 +287,8 @@ std::string TlaWriter::in_range() {
 
 TlaFile TlaWriter::specification() {
   // What comes first in the module depends on what the rest uses.
-  std::string rest = initially();
+  std::string rest = forged();
+  rest += initially();
   for (std::uint32_t role = 0; role < program_.roles.size(); ++role) {
     for (std::uint32_t i = 0; i < program_.roles[role].transitions.size(); ++i) {
       rest += action(role, i);

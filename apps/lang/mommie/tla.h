@@ -25,6 +25,7 @@ struct TlaWay {
   std::string test{};
   std::string violates{};  ///< A property; empty: in the last step something has no value.
   std::vector<std::string> faulty{};
+  std::vector<std::string> stopped{};
   std::vector<std::string> steps{};  ///< `a Node.Say on say("x")`
 };
 

@@ -144,6 +144,7 @@ std::string TlaWriter::action(std::uint32_t role, std::uint32_t number) {
   place.changes = &changes;
   place.heads = &inner;
   place.body = &transition.body;
+  place.durable = transition.durable;
   if (transition.trigger == TriggerForm::Timeout) {
     set_timer(names.timers[transition.event], false, place);
   }
@@ -173,7 +174,7 @@ bool TlaWriter::hears(const Transition& transition) const {
   const auto& clauses = transition.clauses;
   return transition.trigger != TriggerForm::Input &&
          std::any_of(clauses.begin(), clauses.end(), [&](const Pattern& clause) {
-           return !needs_.watched[clause.record] && needs_.may_miss(clause.record);
+           return !needs_.shape.watched[clause.record] && needs_.may_miss(clause.record);
          });
 }
 
@@ -200,20 +201,27 @@ Terms TlaWriter::effects(const Transition& transition, const Terms& identity, Pl
     becomes(names.variable, except(names.variable, fields));
   }
   NamedTerms said;
-  NamedTerms heard;
+  std::map<std::uint32_t, Term> watched;
   for (const auto& [record, added] : changes.published) {
     const std::string type = tla_field(program_.records[record].name);
     Term all = added.set();
-    if (needs_.watched[record]) {
+    if (needs_.shape.watched[record]) {
       // What a node says to itself, too, it knows at once.
       const std::string name = bind("new" + type, place);
       place.heads->push_back({name, all});
       all = name;
-      heard.emplace_back("![self]." + type, infix("@", "\\cup", call(uses("For"), {"self", all})));
+      watched[record] = all;
     }
     said.emplace_back("!." + type, infix("@", "\\cup", all));
   }
-  if (!said.empty()) becomes("pool", except("pool", said));
+  if (!said.empty()) {
+    const Term larger = except("pool", said);
+    becomes("pool", needs_.lies ? call("WithLies", {larger}) : larger);
+  }
+  for (const auto& [variable, added] : changes.logged) {
+    becomes(variable, infix(variable, "\\cup", added.set()));
+  }
+  const NamedTerms heard = known_changes(transition, watched, place);
   if (!heard.empty()) becomes("known", except("known", heard));
   if (!identity.empty()) becomes("fired", infix("fired", "\\cup", set({tuple(identity)})));
   if (changes.timers)

@@ -40,6 +40,7 @@ struct Carried {
       if (statement.kind == StatementKind::Assign) variables.insert(statement.index);
       timers |= statement.kind == StatementKind::Start || statement.kind == StatementKind::Stop;
       for (const Expr& value : statement.values) chooses |= value.op == Op::Choose;
+      for_each_expression(statement, [&](const Expr& part) { chooses |= is_chosen_call(part); });
     });
   }
   bool nothing() const { return variables.empty() && !timers && !chooses; }
@@ -73,6 +74,7 @@ void TlaWriter::block(const std::vector<Statement>& statements, Place& place) {
 
 void TlaWriter::statement(const Statement& statement, Place& place) {
   Changes& changes = *place.changes;
+  choose_results(statement, place);
   switch (statement.kind) {
     case StatementKind::Let: {
       const Expr& value = statement.values.front();
@@ -114,9 +116,7 @@ void TlaWriter::statement(const Statement& statement, Place& place) {
       loop(statement, place);
       break;
     case StatementKind::Forget:
-      // `fired` keeps what a node may drop.
-      for (const Expr& value : statement.values) must_have_value(value, place);
-      must_have_value(statement.patterns.front().issuers, place);
+      forget(statement, place);
       break;
   }
 }
@@ -185,8 +185,9 @@ void TlaWriter::publish(const Statement& statement, Place& place) {
   const Term record = expression(statement.values.front(), place);
   const Term verifiers = statement.verifiers ? expression(*statement.verifiers, place) : set({});
   if (statement.auditors) must_have_value(*statement.auditors, place);
-  place.changes->published[statement.index].members.push_back(
-      call(uses("Statement"), {place.self, verifiers, record}));
+  const Term said = call(uses("Statement"), {place.self, verifiers, record});
+  place.changes->published[statement.index].members.push_back(said);
+  note_publication(statement, said, place);
 }
 
 /// Effect: what the statements inside read of this body has its name outside of them.
@@ -258,6 +259,11 @@ void TlaWriter::merge(const Term& condition, const Changes& yes, const Changes& 
     };
     add(said(yes), said(no), changes.published[record]);
   }
+  std::map<std::string, std::pair<Additions, Additions>> logged;
+  for (const auto& [variable, added] : yes.logged) logged[variable].first = added;
+  for (const auto& [variable, added] : no.logged) logged[variable].second = added;
+  for (const auto& [variable, both] : logged)
+    add(both.first, both.second, changes.logged[variable]);
   add(yes.happened, no.happened, changes.happened);
   add(yes.evaluated, no.evaluated, changes.evaluated);
 }
@@ -297,6 +303,9 @@ void TlaWriter::loop(const Statement& statement, Place& place) {
   heads.insert(heads.begin(), {name, members, true});
   for (const auto& [record, added] : inner.published) {
     place.changes->published[record].sets.push_back(added_under(heads, added));
+  }
+  for (const auto& [variable, added] : inner.logged) {
+    place.changes->logged[variable].sets.push_back(added_under(heads, added));
   }
   if (!inner.happened.empty()) {
     place.changes->happened.sets.push_back(added_under(heads, inner.happened));
@@ -339,6 +348,9 @@ void TlaWriter::fold(const Rounds& rounds, const Changes& inner, const std::vect
   };
   for (const auto& [record, added] : inner.published) {
     gather("0new" + program_.records[record].name, added, changes.published[record]);
+  }
+  for (const auto& [variable, added] : inner.logged) {
+    gather('0' + variable, added, changes.logged[variable]);
   }
   if (!inner.happened.empty()) gather("0happened", inner.happened, changes.happened);
   if (!inner.evaluated.empty()) gather("0evaluated", inner.evaluated, changes.evaluated);

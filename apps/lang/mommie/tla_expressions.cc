@@ -179,8 +179,10 @@ Term TlaWriter::expression(const Expr& whole, Place& place) {
       return of_node(whole, place);
     case Op::External: {
       const Terms arguments = expressions(whole.operands, place);
-      return after_evaluating(partial_ones(whole.operands, arguments),
-                              call(names_.roles[whole.role].functions[whole.index], arguments));
+      return after_evaluating(
+          partial_ones(whole.operands, arguments),
+          is_chosen_call(whole) ? place.results.at(whole.span.begin)
+                                : call(names_.roles[whole.role].functions[whole.index], arguments));
     }
     case Op::RecordOf:
     case Op::Field:
@@ -210,7 +212,7 @@ Term TlaWriter::expression(const Expr& whole, Place& place) {
     case Op::PublishedSet:
       return records(whole.patterns.front(), place);
     case Op::Faulty:
-      return needs_.lies ? "byzantine" : "{}";
+      return faulty();
     case Op::Happened:
       return happened(whole, place);
     default:

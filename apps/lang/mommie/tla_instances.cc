@@ -9,17 +9,6 @@
 namespace parley::mommie {
 namespace {
 
-/// What the TEST gives for the type, or for one that differs in its range only.
-const Test::Domain* named_for(const Test& test, const Type& type) {
-  const auto found =
-      std::find_if(test.domains.begin(), test.domains.end(), [&](const Test::Domain& domain) {
-        const bool same_range = domain.type.low == type.low && domain.type.high == type.high;
-        return domain.type == type &&
-               (type.kind != TypeKind::Int || type.is_endless() || same_range);
-      });
-  return found == test.domains.end() ? nullptr : &*found;
-}
-
 std::string value_set_name(const std::string& type) {
   std::string name;
   for (const char c : type) {
@@ -42,7 +31,7 @@ Term TlaWriter::values(const Type& type) {
   if (known != value_sets_.end()) return known->second;
   const bool given =
       std::any_of(program_.tests.begin(), program_.tests.end(),
-                  [&](const Test& test) { return named_for(test, type) != nullptr; });
+                  [&](const Test& test) { return listed_domain(test, type) != nullptr; });
   if (!given) {
     if (std::optional<Term> usual = usual_values(type)) return *std::move(usual);
   }
@@ -68,12 +57,11 @@ std::optional<Term> TlaWriter::usual_values(const Type& type) {
       if (type.is_endless()) return std::nullopt;
       return numbers_of(type);
     case TypeKind::Record: {
-      std::vector<Layout> fields;
+      NamedTerms fields;
       for (const Slot& field : program_.records[type.index].fields) {
-        fields.push_back(tla_field(field.name) + " : " + values(field.type).layout);
+        fields.emplace_back(tla_field(field.name), values(field.type));
       }
-      if (fields.empty()) return set({"<<>>"});
-      return ("[" + joined(fields, Layout{","} + Layout::line()).aligned() + "]").grouped();
+      return record_set(fields);
     }
     case TypeKind::Set:
       return prefixed("SUBSET ", values(type.arguments.front()));
@@ -129,16 +117,18 @@ NamedTerms TlaWriter::given(const Test& test, Place& place) {
     const auto& functions = program_.roles[role].functions;
     for (std::size_t i = 0; i < functions.size(); ++i) {
       const std::string& name = names_.roles[role].functions[i];
+      if (functions[i].result.kind != TypeKind::Bytes) {
+        all.emplace_back(name, results(test, functions[i].result));
+        continue;
+      }
       Terms parameters;
       for (const Slot& parameter : functions[i].parameters) {
         parameters.emplace_back(bind(parameter.name, place));
       }
       Terms result = parameters;
-      result.insert(result.begin(), '"' + name + '"');
+      result.insert(result.begin(), '"' + functions[i].name + '"');
       // Bytes are strings, with which the result must be comparable.
-      const Term value = functions[i].result.kind == TypeKind::Bytes
-                             ? call("ToString", {tuple(result)})
-                             : least(functions[i].result);
+      const Term value = call("ToString", {tuple(result)});
       all.emplace_back(call(name, parameters).layout.text(columns), value);
     }
   }
@@ -149,7 +139,7 @@ NamedTerms TlaWriter::given_values(const Test& test, Place& place) {
   NamedTerms all;
   // A copy, because the usual values of a type may need further sets.
   for (const auto& [type, name] : std::vector{value_sets_}) {
-    const Test::Domain* domain = named_for(test, type);
+    const Test::Domain* domain = listed_domain(test, type);
     if (domain == nullptr) {
       all.emplace_back(name, usual_values(type).value_or(set({})));  // Nothing draws from {}.
       continue;
@@ -188,6 +178,7 @@ Term TlaWriter::budget(const Test& test, Place& place) {
   if (needs_.lies) {
     all.emplace_back("byzantine", test.byzantine ? expression(*test.byzantine, place) : "0");
   }
+  if (needs_.stops) all.emplace_back("stopping", test.stops ? expression(*test.stops, place) : "0");
   return record(all);
 }
 
@@ -231,12 +222,11 @@ std::vector<TlaFile> TlaWriter::instance(const Test& test) {
   NamedTerms values = given(test, place);
   for (auto& value : given_values(test, place)) values.push_back(std::move(value));
   if (has_budget()) values.emplace_back("Budget", budget(test, place));
-  if (needs_.lies) {
-    values.emplace_back("MayLie",
-                        test.byzantine_among
-                            ? infix(expression(*test.byzantine_among, place), "\\cap", "Nodes")
-                            : "Nodes");
-  }
+  const auto among = [&](const std::optional<Expr>& some) {
+    return some ? infix(expression(*some, place), "\\cap", "Nodes") : "Nodes";
+  };
+  if (needs_.lies) values.emplace_back("MayLie", among(test.byzantine_among));
+  if (needs_.stops) values.emplace_back("MayStop", among(test.stops_among));
   if (operators_.contains("Ordered")) values.emplace_back("InOrder", tuple(principals));
 
   const std::string& module = names_.module;

@@ -10,10 +10,11 @@ namespace {
 
 /// What the exported modules call their own things, besides the operators.
 constexpr std::string_view ours[] = {
-    "self",     "pool",      "known",  "fired",   "timers",  "happened", "counts",
-    "lives",    "byzantine", "vars",   "Init",    "Next",    "Spec",     "FairSpec",
-    "Fairness", "Nodes",     "Budget", "MayLie",  "InOrder", "Ready",    "Deliver",
-    "Crash",    "Symmetry",  "Bound",  "InRange", "Sincere", "arriving", "AllTexts"};
+    "self",     "pool",      "known",        "fired",   "timers",   "happened",    "counts",
+    "lives",    "byzantine", "vars",         "Init",    "Next",     "Spec",        "FairSpec",
+    "Fairness", "Nodes",     "Budget",       "MayLie",  "InOrder",  "Ready",       "Deliver",
+    "Crash",    "Symmetry",  "Bound",        "InRange", "Sincere",  "arriving",    "AllTexts",
+    "stopping", "forgotten", "publications", "MayStop", "WithLies", "MayHaveEnded"};
 /// What these bind: no name of the module may be the same.
 constexpr std::string_view bound_names[] = {
     "issuer", "issuers", "verifier", "verifiers", "record",  "records", "statement", "statements",
@@ -81,7 +82,7 @@ TlaNames::TlaNames(const Program& program) : module(tla_module(program.name)) {
       roles.back().transitions.push_back(global((taken ? role.name : "") + transition.name));
     }
   }
-  std::set<std::string> events{"crashes", "byzantine"};  // Fields of Budget, too.
+  std::set<std::string> events{"crashes", "byzantine", "stopping"};  // Fields of Budget, too.
   for (std::size_t i = 0; i < program.roles.size(); ++i) {
     const Role& role = program.roles[i];
     OfRole& names = roles[i];

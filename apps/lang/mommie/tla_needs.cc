@@ -7,41 +7,26 @@
 
 namespace parley::mommie {
 
-void TlaNeeds::look_at(const Pattern& pattern, bool absence) {
-  said[pattern.record] = true;
-  if (absence) watched[pattern.record] = true;
-  for_each_expression(pattern, [&](const Expr& part) { look_at(part); });
-}
-
-/// The expression alone, without its operands.
-void TlaNeeds::look_at(const Expr& expression) {
-  const bool by_node = expression.op == Op::Known || expression.op == Op::KnownSet;
-  for (const Pattern& pattern : expression.patterns) {
-    said[pattern.record] = true;
-    if (by_node) watched[pattern.record] = true;
-  }
-}
-
 void TlaNeeds::look_at(const Transition& transition) {
   begins |= transition.trigger == TriggerForm::Start || transition.trigger == TriggerForm::Recover;
   crashes |= transition.trigger == TriggerForm::Recover;
-  for (const Pattern& clause : transition.clauses) {
-    look_at(clause, clause.merges() && clause.names_issuers);
-  }
-  for (const Unless& unless : transition.unless) look_at(unless.pattern, true);
-  for_each_expression(transition, [&](const Expr& part) { look_at(part); });
   for_each_statement(transition.body, [&](const Statement& statement) {
-    if (statement.kind == StatementKind::Publish) said[statement.index] = true;
+    if (statement.kind == StatementKind::Publish)
+      said[statement.index] = published[statement.index] = true;
   });
 }
 
 TlaNeeds::TlaNeeds(const Program& program)
-    : said(program.records.size()), watched(program.records.size()), lost(program.records.size()) {
+    : shape(program),
+      published(program.records.size()),
+      said(shape.awaited),
+      lost(program.records.size()) {
   const auto look = [&](const Expr& whole) {
-    for_each_expression(whole, [&](const Expr& part) { look_at(part); });
+    for_each_expression(whole, [&](const Expr& part) {
+      for (const Pattern& pattern : part.patterns) said[pattern.record] = true;
+    });
   };
   for (const Role& role : program.roles) {
-    for (const Definition& definition : role.definitions) look(definition.value);
     for (const Transition& transition : role.transitions) look_at(transition);
     timers |= !role.timers.empty();
     events |= !role.inputs.empty() || !role.outputs.empty();
@@ -56,11 +41,14 @@ TlaNeeds::TlaNeeds(const Program& program)
   for (const Test& test : program.tests) {
     crashes |= test.crashes.has_value();
     lies |= test.byzantine.has_value();
+    stops |= test.stops.has_value();
+    for (const Expr& bound : test.bounds) look(bound);
     for (std::size_t record = 0; record < lost.size(); ++record) {
       if (test.crashes && program.records[record].is_volatile) lost[record] = true;
     }
   }
-  known = std::find(watched.begin(), watched.end(), true) != watched.end();
+  known = std::ranges::find(shape.watched, true) != shape.watched.end();
+  forgets = std::ranges::find(shape.forgotten, true) != shape.forgotten.end();
 }
 
 }  // namespace parley::mommie

@@ -5,30 +5,33 @@
 
 #include <vector>
 
-#include "apps/lang/mommie/ir.h"
+#include "apps/lang/mommie/model_shape.h"
 
 namespace parley::mommie {
 
 struct TlaNeeds {
   explicit TlaNeeds(const Program& program);
 
-  std::vector<bool> said{};     ///< By record: published, or waited for.
-  std::vector<bool> watched{};  ///< By record: a program can see that one is missing.
+  ModelShape shape;
+  std::vector<bool> published{};  ///< By record: some role publishes it.
+  std::vector<bool> said{};       ///< By record: published, or waited for.
   /// By record: it is VOLATILE, and some TEST has crashes.
   std::vector<bool> lost{};
   bool known = false;  ///< Some record is watched.
   bool timers = false;
   bool events = false;  ///< Inputs or outputs.
   bool crashes = false;
-  bool lies = false;    ///< Some TEST has Byzantine members.
-  bool begins = false;  ///< ON START or ON RECOVER.
+  bool lies = false;     ///< Some TEST has Byzantine members.
+  bool stops = false;    ///< Some TEST has members that stop for ever.
+  bool forgets = false;  ///< The state includes what nodes have forgotten.
+  bool begins = false;   ///< ON START or ON RECOVER.
 
   /// Whether a statement of this type need not arrive, although it was published.
-  bool may_miss(std::uint32_t record) const { return lies || lost[record]; }
+  bool may_miss(std::uint32_t record) const {
+    return lies || stops || lost[record] || shape.forgotten[record] || shape.has_sites(record);
+  }
 
  private:
-  void look_at(const Pattern& pattern, bool absence);
-  void look_at(const Expr& expression);
   void look_at(const Transition& transition);
 };
 

@@ -25,6 +25,21 @@ Statement(issuer, verifiers, record) ==
 \* Every statement that the Byzantine nodes `liars` can send, addressed to all nodes.
 Lies(liars, records) == [issuer : liars, verifiers : {Nodes}, record : records]
 )"},
+    {"SomeSubsets", "", R"(
+\* The values of a set that no node reads.
+SomeSubsets(members, total) ==
+  IF Cardinality(members) <= total THEN SUBSET members ELSE {{}, members}
+)"},
+    {"IsForgotten", "", R"(
+\* One of the node's FORGETs covers the statement whose key is `key` followed by `value`.
+IsForgotten(items, self, type, key, value) ==
+  \E one \in items : one[1] = self /\ one[2] = type /\ one[3] = key /\ value < one[4]
+)"},
+    {"Retained", "", R"(
+\* A node keeps a record until it has forgotten the statements of all its issuers.
+Retained(statements, step(_)) ==
+  {said \in statements : \E one \in statements : one.record = said.record /\ ~step(one)}
+)"},
     {"For", "", R"(
 \* The statements that are addressed to `verifier`.
 For(verifier, statements) == {said \in statements : verifier \in said.verifiers}

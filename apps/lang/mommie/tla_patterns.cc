@@ -41,7 +41,8 @@ bool is_fixed(const Expr& issuer) {
 Term TlaWriter::statements(const Pattern& pattern, Place& place) {
   const std::string type = tla_field(program_.records[pattern.record].name);
   if (place.role != nowhere) {
-    if (needs_.watched[pattern.record]) return field(applied("known", place.self), type);
+    if (needs_.shape.watched[pattern.record] && !place.ignores_known)
+      return field(applied("known", place.self), type);
     return call(uses("For"), {place.self, field(place.arriving, type)});
   }
   const Term all = field("pool", type);

@@ -25,14 +25,19 @@ std::string TlaWriter::initially() {
     const Term few = infix(call("Cardinality", {"liars"}), "<=", field("Budget", "byzantine"));
     all.push_back(infix("byzantine", "\\in", filtered("liars", "SUBSET MayLie", few)));
   }
+  if (needs_.stops) {
+    const Term few = infix(call("Cardinality", {"members"}), "<=", field("Budget", "stopping"));
+    const Term among = needs_.lies ? infix("MayStop", "\\", "byzantine") : "MayStop";
+    all.push_back(infix("stopping", "\\in", filtered("members", prefixed("SUBSET ", among), few)));
+  }
   NamedTerms pool;
   NamedTerms known;
   for (std::uint32_t number = 0; number < program_.records.size(); ++number) {
     const std::string type = tla_field(program_.records[number].name);
-    if (needs_.said[number]) pool.emplace_back(type, needs_.lies ? lies(number) : set({}));
-    if (needs_.watched[number]) known.emplace_back(type, set({}));
+    if (needs_.said[number]) pool.emplace_back(type, set({}));
+    if (needs_.shape.watched[number]) known.emplace_back(type, set({}));
   }
-  is("pool", record(pool));
+  is("pool", needs_.lies ? call("WithLies", {record(pool)}) : record(pool));
   if (needs_.known) is("known", for_nodes(record(known)));
   is("fired", set({}));
   if (needs_.timers) is("timers", for_nodes(set({})));
@@ -45,15 +50,11 @@ std::string TlaWriter::initially() {
   }
   if (needs_.events || needs_.timers) is("counts", record(counts));
   if (needs_.crashes) is("lives", for_nodes("0"));
+  if (needs_.forgets) is("forgotten", set({}));
+  if (!needs_.shape.sites.empty()) is("publications", set({}));
   const std::string ready = this->ready();
   return ("Init ==" + (Layout::new_line() + bullets(all)).indented()).text(columns) + "\n\n" +
          ready;
-}
-
-/// All that the liars can say of one type, to everybody.
-Term TlaWriter::lies(std::uint32_t record_number) {
-  const Term records = values({.kind = TypeKind::Record, .index = record_number});
-  return call(uses("Lies"), {"byzantine", records});
 }
 
 /// Whatever else a node does waits for these.
@@ -83,11 +84,13 @@ std::string TlaWriter::deliveries() {
   if (!needs_.known) return {};
   Terms any;
   for (std::uint32_t number = 0; number < program_.records.size(); ++number) {
-    if (!needs_.watched[number]) continue;
+    if (!needs_.shape.watched[number]) continue;
     const std::string type = tla_field(program_.records[number].name);
     const Term known = field(applied("known", "self"), type);
     const std::string arriving = deliveries_hear() ? "arriving" : "pool";
-    const Term missing = infix(call(uses("For"), {"self", field(arriving, type)}), "\\", known);
+    Place place;
+    const Term addressed = call(uses("For"), {"self", field(arriving, type)});
+    const Term missing = infix(unforgotten(number, addressed, place), "\\", known);
     const Term received =
         except("known", {{"![self]." + type, infix("@", "\\cup", set({"statement"}))}});
     any.push_back(quantified("\\E", {{"statement", missing}}, infix("known'", "=", received)));
@@ -102,31 +105,9 @@ std::string TlaWriter::deliveries() {
 
 bool TlaWriter::deliveries_hear() const {
   for (std::uint32_t number = 0; number < program_.records.size(); ++number) {
-    if (needs_.watched[number] && needs_.may_miss(number)) return true;
+    if (needs_.shape.watched[number] && needs_.may_miss(number)) return true;
   }
   return false;
-}
-
-/// What is sure to arrive, for the fairness of those who wait for it.
-std::string TlaWriter::sincere() const {
-  Terms lost;
-  for (std::uint32_t number = 0; number < program_.records.size(); ++number) {
-    if (!needs_.said[number] || !needs_.lost[number]) continue;
-    lost.emplace_back('"' + tla_field(program_.records[number].name) + '"');
-  }
-  std::string why;
-  Terms sure;
-  if (needs_.lies) {
-    why += "\\* Statements of Byzantine nodes need not be delivered.\n";
-    sure.push_back(infix("said.issuer", "\\notin", "byzantine"));
-  }
-  if (!lost.empty()) {
-    why += "\\* A crash may lose published or received statements of these types.\n";
-    sure.push_back(infix(infix(field("Budget", "crashes"), "=", "0"), "\\/",
-                         infix("type", "\\notin", set(lost))));
-  }
-  const Term arriving = filtered("said", "pool[type]", conjunction(sure));
-  return why + defined("Sincere", function("type", "DOMAIN pool", arriving)) + "\n";
 }
 
 std::string TlaWriter::crash() {
@@ -174,10 +155,15 @@ std::string TlaWriter::crash() {
   }
   NamedTerms lost;
   for (std::uint32_t number = 0; number < program_.records.size(); ++number) {
-    if (!needs_.watched[number] || !program_.records[number].is_volatile) continue;
+    if (!needs_.shape.watched[number] || !program_.records[number].is_volatile) continue;
     lost.emplace_back("![self]." + tla_field(program_.records[number].name), set({}));
   }
   if (!lost.empty()) becomes("known", lost);
+  if (needs_.forgets) {
+    changed.insert("forgotten");
+    const Term kept = infix(infix("event[1]", "#", "self"), "\\/", "event[5]");
+    all.push_back(infix("forgotten'", "=", filtered("event", "forgotten", kept)));
+  }
   if (needs_.timers) becomes("timers", {{"![self]", set({})}});
   if (changed.size() < state_.size()) all.push_back(unchanged(changed));
   return "\\* A crash resets whatever the node has not made durable to its initial value.\n" +
@@ -224,7 +210,9 @@ std::string TlaWriter::next() {
       possible.emplace_back(hearing("pool"));
       if (!action.is_fair) continue;
       some_hear |= action.hears;
-      sure.emplace_back("WF_vars(" + hearing("Sincere") + ')');
+      sure.emplace_back(std::string{"WF_vars("} +
+                        (needs_.stops ? "self \\notin stopping /\\ " : "") +
+                        hearing("Sincere(self)") + ')');
     }
     if (!possible.empty()) steps.push_back(for_each("\\E", nodes, possible, "\\/ "));
     if (!sure.empty()) fair.push_back(for_each("\\A", nodes, sure, "/\\ "));

@@ -50,6 +50,8 @@ std::vector<TlaFile> TlaWriter::way(const Test& test, const std::string& module,
   const std::string unfinished = bind("Unfinished", place);
   Terms faulty;
   for (const std::string& name : way_->faulty) faulty.emplace_back(members[name]);
+  Terms stopped;
+  for (const std::string& name : way_->stopped) stopped.emplace_back(members[name]);
   std::string text = "---- MODULE " + module + "_way ----\n" +
                      "\\* The steps of a counterexample, for TLC to replay.\nEXTENDS " + module +
                      "\n\nVARIABLE " + taken + "  \\* the number of steps taken\n\n" + follow +
@@ -60,8 +62,9 @@ std::vector<TlaFile> TlaWriter::way(const Test& test, const std::string& module,
             step_taken(way_->steps[i], members) + "\n";
   }
   text += "\n" + way + " == Init /\\ " + taken + " = 0" +
-          (needs_.lies ? " /\\ byzantine = " + set(faulty).layout.text(columns) : "") + " /\\ [][" +
-          follow + "]_<<vars, " + taken +
+          (needs_.lies ? " /\\ byzantine = " + set(faulty).layout.text(columns) : "") +
+          (needs_.stops ? " /\\ stopping = " + set(stopped).layout.text(columns) : "") +
+          " /\\ [][" + follow + "]_<<vars, " + taken +
           ">>\n\n"
           "\\* TLC reports a violation of this once it has taken all the steps.\n" +
           unfinished + " == " + taken + " < " + std::to_string(way_->steps.size()) + "\n\n====\n";

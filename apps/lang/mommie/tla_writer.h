@@ -47,6 +47,7 @@ struct Changes {
   std::optional<ChangedTimers> timers{};
   std::map<std::uint32_t, Additions> published{};  ///< By record: statements.
   Additions happened{};
+  std::map<std::string, Additions> logged{};  ///< By variable: `forgotten` and `publications`.
   Additions evaluated{};  ///< HasValue() of values that no variable would depend on.
 };
 
@@ -68,6 +69,10 @@ struct Place {
   Changes* changes = nullptr;          ///< In a body.
   std::vector<Head>* heads = nullptr;  ///< In a body.
   Terms branch{};                      ///< In a body: the conditions of the IFs around.
+  bool durable = false;                ///< In a body: whether its transition is.
+  bool ignores_known = false;          ///< Patterns look at `arriving` for every type.
+  /// In a body: the chosen results of EXTERNAL calls, by the call's place in the source.
+  std::map<SourcePlace, Term> results{};
   /// Slots whose values are members of a constant, each with that constant.
   std::set<std::pair<std::uint32_t, std::uint32_t>> drawn_from{};
   const std::vector<Statement>* body = nullptr;  ///< In a body: all of it.
@@ -132,9 +137,33 @@ class TlaWriter {
   /// Whether what it waits for need not arrive.
   bool hears(const Transition& transition) const;
   bool deliveries_hear() const;
-  std::string sincere() const;
   std::string next();
-  Term lies(std::uint32_t record_number);
+
+  // Delivery.
+  void forget(const Statement& statement, Place& place);
+  Term is_forgotten(std::uint32_t number, const Term& said, const Term& bounds);
+  Term unforgotten(std::uint32_t number, const Term& statements, Place& place);
+  NamedTerms known_changes(const Transition& transition,
+                           const std::map<std::uint32_t, Term>& published, Place& place);
+  void note_publication(const Statement& statement, const Term& said, Place& place);
+  std::string publication_ends();
+  Terms certain_to_arrive(std::uint32_t number);
+  Term faulty() const;
+  std::string sincere();
+
+  // Statements of Byzantine nodes.
+  std::string forged();
+  Term forged_records(std::uint32_t number, Place& place);
+  Term forged_values(const Type& type, bool all_bytes, Place& place);
+  Terms digests(Place& place);
+  Term published_values(const Type& type, Place& place);
+  void add_parts(const Term& all, const Type& whole, const Type& part, Place& place, Terms& found);
+
+  // Results of EXTERNAL functions.
+  Term results(const Test& test, const Type& type);
+  void choose_results(const Statement& statement, Place& place);
+  void choose_results(const Pattern& pattern, const std::vector<Head>& around, Place& place);
+  void choose_results(const Expr& whole, std::vector<Head> around, Place& place);
 
   // TESTs.
   struct Questions {
@@ -154,7 +183,7 @@ class TlaWriter {
   Term symmetry(const Test& test, Place& place);
   Term least(const Type& type);
   bool has_budget() const {
-    return needs_.events || needs_.timers || needs_.crashes || needs_.lies;
+    return needs_.events || needs_.timers || needs_.crashes || needs_.lies || needs_.stops;
   }
 
   // Transitions.
@@ -271,6 +300,11 @@ class TlaWriter {
 
 /// What is added under names: `\E` means that it is added for each value of the name.
 Term added_under(std::vector<Head> heads, const Additions& additions);
+
+/// Whether the expression is a call of an EXTERNAL function whose result the model chooses.
+bool is_chosen_call(const Expr& expression);
+/// Whether the expression contains such a call.
+bool chooses_result(const Expr& expression);
 
 /// Where terms are made of heads: innermost the value, as a value.
 Term under(const std::vector<Head>& heads, const Term& value);

@@ -36,6 +36,7 @@ Result<mommie::TlaWay> read_way(const std::string& file) {
   return mommie::TlaWay{.test = std::move(recording->test),
                         .violates = std::move(recording->violates),
                         .faulty = std::move(recording->faulty),
+                        .stopped = std::move(recording->stopped),
                         .steps = std::move(recording->steps)};
 }
 
