@@ -9,16 +9,23 @@
 namespace parley {
 namespace {
 
+/// A running node has an event at least at every heartbeat, which is 200 ms by default.
+constexpr Duration quiet_max = 250ms;
+
 class Together {
  public:
-  Together(const Tables& tables, const std::function<const Keys&(PrincipalId)>& keys)
+  Together(const Tables& tables, const std::function<const Keys&(PrincipalId)>& keys,
+           bool is_simulated)
       : tables_(tables),
         keys_(keys),
+        is_simulated_(is_simulated),
+        down_at_(tables.deployment.principals.size(), UINT64_MAX),
         up_(tables.deployment.principals.size()),
         trials_(tables,
                 {.machine = [this](PrincipalId node, InstanceId instance) -> const Machine* {
                   const ReplayedLife* life = up_[node.value];
-                  return life == nullptr ? nullptr : life->node().machine(instance);
+                  const bool is_down = life == nullptr || now_ > down_at_[node.value];
+                  return is_down ? nullptr : life->node().machine(instance);
                 }},
                 0) {
     for (const ProgramEntry& entry : tables.deployment.programs) {
@@ -39,6 +46,7 @@ class Together {
     while (!next_.empty() && !report_.difference && !report_.violation) {
       std::pop_heap(next_.begin(), next_.end(), later);
       ReplayedLife& life = *next_.back().life;
+      now_ = next_.back().at;
       next_.pop_back();
       step(life);
       if (Status read = look(life); !read) return read.error();
@@ -86,9 +94,21 @@ class Together {
       next_.push_back({life.header().life + static_cast<std::uint64_t>(life.at().count()), &life});
       std::push_heap(next_.begin(), next_.end(), later);
     } else if (const ReplayedLife*& up = up_[life.header().principal.value]; up == &life) {
-      up = nullptr;
+      if (is_simulated_ && is_last(life)) {
+        down_at_[life.header().principal.value] =
+            now_ + static_cast<std::uint64_t>(quiet_max.count());
+      } else {
+        up = nullptr;
+      }
     }
     return {};
+  }
+
+  bool is_last(const ReplayedLife& life) const {
+    return std::ranges::none_of(lives_, [&](const auto& other) {
+      return other->header().principal == life.header().principal &&
+             other->header().life > life.header().life;
+    });
   }
 
   void step(ReplayedLife& life) {
@@ -127,6 +147,9 @@ class Together {
 
   const Tables& tables_;
   const std::function<const Keys&(PrincipalId)>& keys_;
+  bool is_simulated_;
+  std::uint64_t now_ = 0;
+  std::vector<std::uint64_t> down_at_;  ///< By node.
   std::vector<std::unique_ptr<ReplayedLife>> lives_{};
   std::vector<const ReplayedLife*> up_;  ///< By node; null: it is down.
   ProgramTrials trials_;
@@ -138,8 +161,8 @@ class Together {
 
 Result<TogetherReport> replay_together(const Tables& tables,
                                        const std::function<const Keys&(PrincipalId)>& keys,
-                                       const std::vector<TraceReader>& traces) {
-  return Together{tables, keys}.run(traces);
+                                       const std::vector<TraceReader>& traces, bool is_simulated) {
+  return Together{tables, keys, is_simulated}.run(traces);
 }
 
 }  // namespace parley

@@ -4,7 +4,8 @@
 // in which it happened. So what no node can say of itself is judged: the invariants in the
 // sources of .pf programs, as in simulation.
 //
-// Where a trace ends, because its process was killed, its node is taken to be down.
+// Where a trace ends, because its process was killed, its node is taken to be down. The traces of a
+// simulation all end when it stops, so there a node stays up for a moment after its last event.
 #pragma once
 
 #include <map>
@@ -32,6 +33,7 @@ struct TogetherReport {
 /// not one of this deployment.
 Result<TogetherReport> replay_together(const Tables& tables,
                                        const std::function<const Keys&(PrincipalId)>& keys,
-                                       const std::vector<TraceReader>& traces);
+                                       const std::vector<TraceReader>& traces,
+                                       bool is_simulated = false);
 
 }  // namespace parley

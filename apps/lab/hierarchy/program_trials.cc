@@ -8,12 +8,40 @@
 #include "oracle/hierarchy/state_loss.h"
 
 namespace parley {
+namespace {
+
+/// An upcall that returns bool and whose history the checks read; null if there is none.
+const checks::Method* upcall_with_read_answers(const checks::Checks& checks) {
+  const auto found = std::ranges::find_if(checks.methods, [&](const checks::Method& method) {
+    return std::ranges::count(checks.cells, method.refused, &checks::Cell::history) > 0;
+  });
+  return found == checks.methods.end() ? nullptr : &*found;
+}
+
+/// Without a component, a node takes every answer to be false and does not report the question.
+void omit_unanswered(const ProgramEntry& program, const Protocols& protocols,
+                     checks::ProtocolChecks& all, std::vector<CheckTally>* omitted) {
+  for (std::size_t i = 0; i < all.size() && program.component.name.empty(); ++i) {
+    const checks::Method* asked = all[i] == nullptr ? nullptr : upcall_with_read_answers(*all[i]);
+    if (asked == nullptr) continue;
+    if (omitted != nullptr) {
+      omitted->push_back({.instance = program.name,
+                          .name = all.size() > 1 ? protocols[i]->name() : "",
+                          .why_not = "its checks read the answers to " + asked->name +
+                                     ", but the program has no `component` that could answer"});
+    }
+    all[i] = nullptr;
+  }
+}
+
+}  // namespace
 
 checks::ProtocolChecks deployed_checks(const Tables& tables, const ProgramEntry& program,
                                        std::vector<CheckTally>* omitted) {
   const ProgramFactory& factory = *tables.catalogue->program(program.program.name);
   const Protocols protocols = factory.protocols();
   checks::ProtocolChecks all = checks::of_protocols(protocols, factory.source());
+  omit_unanswered(program, protocols, all, omitted);
   const MethodPorts inputs = AgentPorts{protocols}.inputs;
   for (const Feed& feed : tables.feeds_into(tables.instance(program.name)->id)) {
     if (feed.input.value >= inputs.size()) continue;
@@ -55,6 +83,7 @@ ProgramTrials::ProgramTrials(const Tables& tables, TrialNodes nodes, std::uint64
                                        protocols, all, stage(instance, *topology), prng.next()));
       continue;
     }
+    if (!omitted_.empty() && omitted_.back().instance == entry.name) continue;
     const std::string cause = factory.source().empty() ? "its plugin does not carry a .pf source"
                                                        : "its source has no checks section";
     omitted_.push_back(
@@ -106,7 +135,7 @@ void ProgramTrials::on_notes(PrincipalId node, const std::vector<NodeOutput::Not
     const NoteDeclaration* note = noted.note.declaration;
     if (note == &properties_notes::removed) trial->second->on_excluded(node.value);
     if (note == &properties_notes::anew) trial->second->on_begun(node.value);
-    if (note == &properties_notes::promoted) trial->second->on_promoted();
+    if (note == &properties_notes::promoted) trial->second->unsettle();
   }
 }
 
@@ -127,6 +156,12 @@ void ProgramTrials::on_outputs(PrincipalId node, const NodeOutput& output) {
     const auto trial = trials_.find(told.instance);
     if (trial == trials_.end() || loss_upcall_name(told.port) != nullptr) continue;
     trial->second->on_output(node.value, told.port, told.value);
+  }
+  // The step that promotes a member may also have the outputs with which it catches up.
+  for (const NodeOutput::Noted& noted : output.notes) {
+    if (noted.note.declaration != &properties_notes::promoted) continue;
+    const auto trial = trials_.find(noted.instance);
+    if (trial != trials_.end()) trial->second->on_promoted();
   }
 }
 

@@ -78,7 +78,7 @@ Result<TogetherReport> replay_files(const Tables& tables,
   const auto keys = [&](PrincipalId node) -> const Keys& {
     return simulated ? of_simulations.of(node) : *loaded.at(node);
   };
-  return replay_together(tables, keys, readers);
+  return replay_together(tables, keys, readers, simulated);
 }
 
 Result<std::vector<std::filesystem::path>> by_life(std::vector<std::filesystem::path> traces) {

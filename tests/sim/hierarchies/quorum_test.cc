@@ -13,6 +13,14 @@
 namespace parley::quorum_test {
 namespace {
 
+std::string to_text(const IntegerSet& numbers) {
+  std::string text;
+  for (const IntegerSet::Range& range : numbers.ranges()) {
+    text += std::to_string(range.first) + ".." + std::to_string(range.last) + ' ';
+  }
+  return text;
+}
+
 constexpr std::uint32_t nine = 9;
 
 constexpr const char* storing = R"(protocol Storing {

@@ -75,7 +75,7 @@ TEST_F(ProtocolChecksTest, AnHeirIsHeldToTheChecksOfItsBase) {
 }
 
 TEST_F(ProtocolChecksTest, RandomInputsAreCheckedWithoutAWorkload) {
-  EXPECT_EQ(verdict(simulate(replaced(hasty_, "WORKLOAD INPUT Arrive AT ALL;", ""))),
+  EXPECT_EQ(verdict(simulate(replaced(hasty_, "WORKLOAD INPUT Arrive AT ALL;", ""), 10)),
             "all_arrived");
 }
 
@@ -96,6 +96,15 @@ TEST_F(ProtocolChecksTest, AProtocolWithoutChecksIsNotJudgedByItsName) {
   EXPECT_EQ(verdict(report), "none");
   EXPECT_NE(tally(report, "").why_not.find("nothing about its outputs was checked"),
             std::string::npos);
+}
+
+TEST_F(ProtocolChecksTest, AnswersAreNotCheckedWhereNoComponentGivesThem) {
+  const CampaignReport report =
+      simulate(mommie::file_content(source_root() + "/apps/examples/two_phase_commit_tokens/"
+                                                    "two_phase_commit_tokens.pf"),
+               1);
+  EXPECT_EQ(verdict(report), "none");
+  EXPECT_NE(tally(report, "").why_not.find("no `component`"), std::string::npos);
 }
 
 TEST_F(ProtocolChecksTest, ACallThatIsTooLargeLeavesTheRunUndecided) {
