@@ -1,6 +1,6 @@
 ---- MODULE Collections ----
 \* collections.mommie as a specification, made by `parley tla`.
-EXTENDS Integers, Sequences, FiniteSets
+EXTENDS Integers, Sequences, FiniteSets, TLC
 
 CONSTANTS
   N,          \* Set<Principal>
@@ -8,8 +8,6 @@ CONSTANTS
   SHARE,      \* Map<Principal, Nat>
   InOrder,    \* all nodes, as a sequence
   Budget      \* limits on inputs and timeouts per node, and on faults
-
-ASSUME Cardinality(N) = 2 /\ LIMIT > 0
 
 VARIABLES
   node,       \* the variables of each Node
@@ -19,8 +17,6 @@ VARIABLES
   counts      \* how often each input or timeout has occurred at a node
 
 vars == <<node, pool, fired, happened, counts>>
-
-Nodes == N
 
 \* `issuer` publishes `record` to `verifiers`.
 Statement(issuer, verifiers, record) ==
@@ -46,6 +42,26 @@ Ascending(numbers) ==
         IF rest = {} THEN <<>> ELSE <<Min(rest)>> \o sorted[rest \ {Min(rest)}]
   IN  sorted[numbers]
 
+\* Tests the items in order, up to the first one that fails.
+ForAllIn(items, step(_)) == \A place \in 1..Len(items) : step(items[place])
+
+\* Always true, but TLC must evaluate the argument and reports an error if it is undefined.
+HasValue(value) == \A one \in {value} : one = one
+
+\* The value `second`, which is undefined if `first` is.
+Strictly(first, second) == CASE HasValue(first) -> second
+
+\* The same set or function, which TLC must evaluate completely.
+Evaluated(value) == CHOOSE one \in {value} : one = one
+
+\* The value, which is undefined outside of `numbers`.
+InType(value, numbers) ==
+  IF value \in numbers THEN value ELSE Assert(FALSE, <<"out of range", value>>)
+
+\* The value, which is undefined unless it passes the test.
+Satisfying(value, step(_)) ==
+  IF step(value) THEN value ELSE Assert(FALSE, <<"out of range", value>>)
+
 Members(items) == {items[place] : place \in DOMAIN items}
 
 \* Folds `step` over the items, starting from `first`.
@@ -60,8 +76,12 @@ With(map, key, value) ==
 
 TWICE(n) == n * 2
 OTHERS(p) == {q \in N : q # p}
-NEXT(self) == IF node[self].steps = 7 THEN 0 ELSE node[self].steps + 1
+NEXT_(self) == IF node[self].steps = 7 THEN 0 ELSE node[self].steps + 1
 ADDED(self, n) == node[self].steps + n
+
+ASSUME Cardinality(N) = 2 /\ LIMIT > 0
+
+Nodes == N
 
 Init ==
   /\ node = [self \in N |->
@@ -69,7 +89,8 @@ Init ==
         low |-> -3,
         colour |-> "Red",
         seen |-> <<>>,
-        points |-> [x \in 0..1 |-> [x |-> x, colour |-> "Blue"]],
+        points |-> Satisfying(Evaluated([x \in 0..1 |-> [x |-> InType(x, 0..7), colour |-> "Blue"]]),
+                              LAMBDA whole : \A part \in DOMAIN whole : part \in Nat),
         list |-> <<4, 2>>,
         numbers |-> {},
         friend |-> <<>>,
@@ -90,22 +111,27 @@ Count(self) ==
               newNumbers == IF how = "Red"
                             THEN node[self].numbers
                             ELSE IF by = 0
-                                 THEN ((node[self].numbers \cup {newLow + 10, by}) \ {1}) \cap 0..20
+                                 THEN Satisfying(((node[self].numbers \cup {newLow + 10, by}) \ {1}) \cap
+                                                   0..20,
+                                                 LAMBDA whole__ :
+                                                   \A part__ \in whole__ : part__ \in Nat)
                                  ELSE node[self].numbers
               all == {TWICE(n) : n \in {n \in newNumbers : n > 1}} \cup
                        (UNION {{a + b : b \in a..by} : a \in 0..by})
-              newPoints == With(node[self].points, by,
+              newPoints == With(node[self].points, InType(by, Nat),
                                 LET p == node[self].points[0]
-                                    q == [x |-> by, colour |-> how]
-                                IN  IF p.colour = q.colour THEN p ELSE q)
+                                    q == [x |-> InType(by, 0..7), colour |-> how]
+                                IN  Strictly(<<p, q>>, IF p.colour = q.colour THEN p ELSE q))
               newList == IF how = "Red"
-                         THEN IF NEXT(self) % 2 = 1
-                              THEN Append(node[self].list, NEXT(self) + by)
+                         THEN IF NEXT_(self) % 2 = 1
+                              THEN Satisfying(Append(node[self].list, NEXT_(self) + by),
+                                              LAMBDA whole :
+                                                \A part \in DOMAIN whole : whole[part] \in Nat)
                               ELSE Tail(node[self].list)
                          ELSE node[self].list
           IN
             /\ node' = [node EXCEPT
-                 ![self].steps = NEXT(self),
+                 ![self].steps = NEXT_(self),
                  ![self].low = newLow,
                  ![self].colour = IF how = "Red" THEN "Green" ELSE @,
                  ![self].points = newPoints,
@@ -114,35 +140,50 @@ Count(self) ==
                  ![self].friend = IF how = "Red"
                                   THEN @
                                   ELSE IF by = 0 THEN <<Ordered(OTHERS(self))[1]>> ELSE @,
-                 ![self].odd = NEXT(self) % 2 = 1]
+                 ![self].odd = NEXT_(self) % 2 = 1]
             /\ pool' = [pool EXCEPT
                  !.Note = @ \cup {Statement(self, OTHERS(self),
                                             [point |-> newPoints[by],
-                                             text |-> IF NEXT(self) % 2 = 1
+                                             text |-> IF NEXT_(self) % 2 = 1
                                                       THEN <<"odd  one">>
                                                       ELSE <<>>,
                                              numbers |-> newList])}]
             /\ happened' =
-                 happened \cup {<<self, "count", how, by>>, <<self, "counted", all, newLow>>}
+                 happened \cup {<<self, "count", how, by>>,
+                                <<self, "counted",
+                                  Satisfying(all,
+                                             LAMBDA whole____ :
+                                               \A part____ \in whole____ : part____ \in Nat), newLow>>}
             /\ counts' = [counts EXCEPT !.count[self] = @ + 1]
             /\ UNCHANGED fired
 
 \* collections.mommie:54
 Visit(self) ==
   /\ counts.visit[self] < Budget.visit
-  /\ LET round(after, p) == LET newSeen == With(after.seen, p, Len(after.list) + SHARE[p])
+  /\ LET round(after, p) == LET newSeen == With(after.seen, p,
+                                                InType(Len(after.list) + SHARE[p], Nat))
                             IN  [seen |-> newSeen,
-                                 list |-> Append(after.list, Cardinality(DOMAIN newSeen))]
-         done == Fold(round, [seen |-> node[self].seen, list |-> node[self].list], Ordered(N))
-         round_(after_, n) == [steps |-> IF n \in node[self].numbers THEN 0 ELSE n]
-         done_ == Fold(round_, [steps |-> node[self].steps], Ascending({i \in 1..3 : i # 2}))
+                                 list |-> Append(after.list, Cardinality(DOMAIN newSeen)),
+                                 0evaluated |-> after.0evaluated \cup {HasValue(newSeen)}]
+         done == Fold(round, [seen |-> node[self].seen, list |-> node[self].list, 0evaluated |-> {}],
+                      Ordered(N))
+         round_(after_, n) == [steps |-> IF n \in node[self].numbers THEN 0 ELSE InType(n, 0..7),
+                               0evaluated |-> after_.0evaluated \cup
+                                 (IF n \in node[self].numbers
+                                  THEN {}
+                                  ELSE {HasValue(InType(n, 0..7))})]
+         done_ == Fold(round_, [steps |-> node[self].steps, 0evaluated |-> {}],
+                       Ascending({i \in 1..3 : i # 2}))
      IN
+       /\ FALSE \notin done.0evaluated \cup done_.0evaluated
        /\ node' = [node EXCEPT
             ![self].steps = done_.steps,
             ![self].seen = done.seen,
             ![self].list = done.list]
        /\ pool' = [pool EXCEPT
-            !.Point = @ \cup {Statement(self, N, [x |-> Min({n_2, 7}), colour |-> node[self].colour]) :
+            !.Point = @ \cup {Statement(self, N,
+                                        [x |-> InType(Min({n_2, 7}), 0..7),
+                                         colour |-> node[self].colour]) :
               n_2 \in Members(done.list)}]
        /\ happened' = happened \cup {<<self, "visit">>}
        /\ counts' = [counts EXCEPT !.visit[self] = @ + 1]
@@ -154,10 +195,12 @@ Read(self) ==
   \E note \in From(n, For(self, pool.Note)) :
     /\ note.text = <<"odd  one">>
     /\ Len(note.numbers) > 0
-    /\ \A i \in DOMAIN node[self].points :
-         \A j \in {i} :
-           /\ node[self].points[i].x <= Max({note.numbers[1], 7})
-           /\ {j} \subseteq DOMAIN node[self].points
+    /\ ForAllIn(Ascending(DOMAIN node[self].points),
+                LAMBDA i :
+                  ForAllIn(Ascending({i}),
+                           LAMBDA j :
+                             /\ node[self].points[i].x <= Max({note.numbers[1], 7})
+                             /\ {j} \subseteq DOMAIN node[self].points))
     /\ <<self, "Read", n, note>> \notin fired
     /\ node' = [node EXCEPT ![self].friend = <<n>>]
     /\ fired' = fired \cup {<<self, "Read", n, note>>}

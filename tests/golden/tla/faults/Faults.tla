@@ -21,14 +21,9 @@ VARIABLES
 
 vars == <<node, pool, known, fired, timers, counts, lives, byzantine>>
 
-Nodes == N
-
 \* `issuer` publishes `record` to `verifiers`.
 Statement(issuer, verifiers, record) ==
   [issuer |-> issuer, verifiers |-> verifiers, record |-> record]
-
-\* Every statement that the Byzantine nodes `liars` can send, addressed to all nodes.
-Lies(liars, records) == [issuer : liars, verifiers : {Nodes}, record : records]
 
 \* The statements that are addressed to `verifier`.
 For(verifier, statements) == {said \in statements : verifier \in said.verifiers}
@@ -36,6 +31,10 @@ For(verifier, statements) == {said \in statements : verifier \in said.verifiers}
 \* The records that `issuer` vouches for.
 From(issuer, statements) ==
   {said.record : said \in {statement \in statements : statement.issuer = issuer}}
+
+\* The records that one of `issuers` vouches for.
+FromAny(issuers, statements) ==
+  {said.record : said \in {statement \in statements : statement.issuer \in issuers}}
 
 \* The sum of the values of `members`.
 Sum(members, values) ==
@@ -45,11 +44,24 @@ Sum(members, values) ==
              IN  values[first] + total[rest \ {first}]
   IN  total[members]
 
+Nodes == N
+
+\* Every statement that the Byzantine nodes `liars` can send, addressed to all nodes.
+Lies(liars, records) == [issuer : liars, verifiers : {Nodes}, record : records]
+
+\* Adds every statement that the Byzantine nodes can send after seeing these.
+WithLies(statements) ==
+  [statements EXCEPT
+    !.Hello = @ \cup Lies(byzantine,
+                          [life : SomeNat \cup {one \in {whole.life :
+                               whole \in FromAny(Nodes \ byzantine, statements.Hello)} :
+                             one \in Nat}]),
+    !.Ping = @ \cup Lies(byzantine, [again : BOOLEAN])]
+
 Init ==
   /\ node = [self \in N |-> [lives |-> 1, cached |-> 0, near |-> {self}]]
   /\ byzantine \in {liars \in SUBSET MayLie : Cardinality(liars) <= Budget.byzantine}
-  /\ pool = [Hello |-> Lies(byzantine, [life : SomeNat]),
-             Ping |-> Lies(byzantine, [again : BOOLEAN])]
+  /\ pool = WithLies([Hello |-> {}, Ping |-> {}])
   /\ known = [self \in Nodes |-> [Ping |-> {}]]
   /\ fired = {}
   /\ timers = [self \in Nodes |-> {}]
@@ -68,7 +80,8 @@ Boot(self) ==
   /\ lives[self] = 0
   /\ self = leader
   /\ <<self, "Boot">> \notin fired
-  /\ pool' = [pool EXCEPT !.Hello = @ \cup {Statement(self, N, [life |-> node[self].lives])}]
+  /\ pool' = WithLies([pool EXCEPT
+                        !.Hello = @ \cup {Statement(self, N, [life |-> node[self].lives])}])
   /\ fired' = fired \cup {<<self, "Boot">>}
   /\ timers' = [timers EXCEPT ![self] = @ \cup {"tick"}]
   /\ UNCHANGED <<node, known, counts, lives, byzantine>>
@@ -91,7 +104,7 @@ Tick(self) ==
   /\ LET newPing == {Statement(self, N, [again |-> node[self].cached + 1 > 1])}
      IN
        /\ node' = [node EXCEPT ![self].cached = @ + 1]
-       /\ pool' = [pool EXCEPT !.Ping = @ \cup newPing]
+       /\ pool' = WithLies([pool EXCEPT !.Ping = @ \cup newPing])
        /\ known' = [known EXCEPT ![self].Ping = @ \cup For(self, newPing)]
        /\ timers' = [timers EXCEPT
             ![self] = IF node[self].cached + 1 < 2
@@ -152,12 +165,11 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
-\* Statements of Byzantine nodes need not be delivered.
-\* A crash may lose published or received statements of these types.
-Sincere ==
-  [type \in DOMAIN pool |->
-    {said \in pool[type] :
-      said.issuer \notin byzantine /\ (Budget.crashes = 0 \/ type \notin {"Ping"})}]
+\* The statements that are certain to reach a node. A statement need not arrive if its
+\* issuer is faulty, if a crash may lose it, or after its FORGET or UNTIL.
+Sincere(self) ==
+  [Hello |-> {said \in pool.Hello : said.issuer \notin byzantine},
+   Ping |-> {said \in pool.Ping : said.issuer \notin byzantine /\ Budget.crashes = 0}]
 
 \* A step that stays enabled eventually happens; inputs and faults never have to.
 Fairness ==
@@ -165,9 +177,9 @@ Fairness ==
        /\ WF_vars(Boot(self))
        /\ WF_vars(Again(self))
        /\ WF_vars(Tick(self))
-       /\ WF_vars(Greet(self, Sincere))
+       /\ WF_vars(Greet(self, Sincere(self)))
        /\ WF_vars(Alarm(self))
-  /\ \A self \in Nodes : WF_vars(Deliver(self, Sincere))
+  /\ \A self \in Nodes : WF_vars(Deliver(self, Sincere(self)))
 
 FairSpec == Spec /\ Fairness
 

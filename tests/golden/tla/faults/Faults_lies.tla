@@ -8,6 +8,6 @@ MC_N == {n1, n2}
 MC_leader == n1
 MC_SomeNat == {1, 2}
 MC_Budget == [tick |-> 1, alarm |-> 0, crashes |-> 0, byzantine |-> 1]
-MC_MayLie == {n2}
+MC_MayLie == {n2} \cap Nodes
 
 ====

@@ -1,12 +1,12 @@
 ---- MODULE Names ----
 \* names.mommie as a specification, made by `parley tla`.
-EXTENDS Integers, Sequences, FiniteSets
+EXTENDS Integers, Sequences, FiniteSets, TLC
 
 CONSTANTS
   Nodes_,     \* Set<Principal>
   C,          \* Set<Principal>
   answer(_, _), \* EXTERNAL: equal arguments, equal results
-  price(_),   \* EXTERNAL: equal arguments, equal results
+  price,      \* EXTERNAL: the possible results
   Bytes,      \* the values of Bytes
   InOrder,    \* all nodes, as a sequence
   Budget      \* limits on inputs and timeouts per node, and on faults
@@ -20,8 +20,6 @@ VARIABLES
   counts      \* how often each input or timeout has occurred at a node
 
 vars == <<client, server, pool, fired, happened, counts>>
-
-Nodes == C \cup Nodes_
 
 \* `issuer` publishes `record` to `verifiers`.
 Statement(issuer, verifiers, record) ==
@@ -37,6 +35,13 @@ From(issuer, statements) ==
 \* The nodes of a set as a sequence.
 Ordered(members) == SelectSeq(InOrder, LAMBDA one : one \in members)
 
+\* Always true, but TLC must evaluate the argument and reports an error if it is undefined.
+HasValue(value) == \A one \in {value} : one = one
+
+\* The value, which is undefined outside of `numbers`.
+InType(value, numbers) ==
+  IF value \in numbers THEN value ELSE Assert(FALSE, <<"out of range", value>>)
+
 \* Folds `step` over the items, starting from `first`.
 Fold(step(_, _), first, items) ==
   LET after[place \in 0..Len(items)] ==
@@ -46,6 +51,8 @@ Fold(step(_, _), first, items) ==
 \* The map with this value for the key.
 With(map, key, value) ==
   [place \in DOMAIN map \cup {key} |-> IF place = key THEN value ELSE map[place]]
+
+Nodes == C \cup Nodes_
 
 Init ==
   /\ client = [self \in C |-> [fired |-> "", all |-> <<>>]]
@@ -82,13 +89,21 @@ ServerAsk(self) ==
     /\ init.pool = client_
     /\ <<self, "ServerAsk", client_, init>> \notin fired
     /\ LET self_ == answer(init.LAMBDA_, {client_})
-           newSum == server[self].sum + price(self_) + 1
-           round(all, node) == UNION {{[client |-> With(after.client, node, after.sum + some),
-                                        sum |-> after.sum + some] :
+       IN
+       \E result \in price :
+       LET newSum == InType(server[self].sum + result + 1, Nat)
+           round(all, node) == UNION {{[client |-> With(after.client, node,
+                                                        InType(after.sum + some, Nat)),
+                                        sum |-> InType(after.sum + some, Nat),
+                                        0evaluated |-> after.0evaluated \cup {HasValue(InType(after.sum +
+                                                                                                some,
+                                                                                              Nat))}] :
                                    some \in 0..1} :
                                  after \in all}
        IN
-       \E done \in Fold(round, {[client |-> server[self].client, sum |-> newSum]}, Ordered(Nodes_)) :
+       \E done \in Fold(round, {[client |-> server[self].client, sum |-> newSum, 0evaluated |-> {}]},
+                        Ordered(Nodes_)) :
+         /\ FALSE \notin {HasValue(newSum)} \cup done.0evaluated
          /\ server' = [server EXCEPT ![self].client = done.client, ![self].sum = done.sum]
          /\ pool' = [pool EXCEPT
               !.Next = @ \cup {Statement(self, {client_}, [init |-> init, SUBSET_ |-> self_])},

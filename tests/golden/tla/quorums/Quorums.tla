@@ -1,6 +1,6 @@
 ---- MODULE Quorums ----
 \* quorums.mommie as a specification, made by `parley tla`.
-EXTENDS Integers, Sequences, FiniteSets
+EXTENDS Integers, Sequences, FiniteSets, TLC
 
 CONSTANTS
   V,          \* Set<Principal>
@@ -19,8 +19,6 @@ VARIABLES
   counts      \* how often each input or timeout has occurred at a node
 
 vars == <<voter, teller, pool, known, fired, happened, counts>>
-
-Nodes == V \cup T
 
 \* `issuer` publishes `record` to `verifiers`.
 Statement(issuer, verifiers, record) ==
@@ -50,7 +48,13 @@ Sum(members, values) ==
              IN  values[first] + total[rest \ {first}]
   IN  total[members]
 
+\* The value, which is undefined unless it passes the test.
+Satisfying(value, step(_)) ==
+  IF step(value) THEN value ELSE Assert(FALSE, <<"out of range", value>>)
+
 OBJECTION(self) == \E v \in V : From(v, known[self].Veto) # {}
+
+Nodes == V \cup T
 
 Init ==
   /\ voter = [self \in V |-> [voted |-> 0]]
@@ -119,9 +123,9 @@ Accept(self) ==
        /\ teller' = [teller EXCEPT
             ![self].accepted = TRUE,
             ![self].heard = Cardinality({ballot_3 \in FromAny(V, known[self].Ballot) :
+                                          /\ ballot_3.yes
                                           /\ Cardinality(Vouching(ballot_3, V, known[self].Ballot)) >=
-                                               1
-                                          /\ ballot_3.yes})]
+                                               1})]
        /\ pool' = [pool EXCEPT
             !.Tally = @ \cup {Statement(self, V,
                                         [voters |-> q, reasons |-> FromAny(q, known[self].Ballot)])}]
@@ -133,8 +137,8 @@ Accept(self) ==
 Weigh(self) ==
   /\ Ready(self)
   /\ \E ballot \in FromAny(DOMAIN WEIGHTS, known[self].Ballot) :
-       /\ Sum(Vouching(ballot, DOMAIN WEIGHTS, known[self].Ballot), WEIGHTS) > 2
        /\ ballot.reason = "a"
+       /\ Sum(Vouching(ballot, DOMAIN WEIGHTS, known[self].Ballot), WEIGHTS) > 2
        /\ <<self, "Weigh", ballot>> \notin fired
        /\ teller' = [teller EXCEPT ![self].heavy = TRUE]
        /\ fired' = fired \cup {<<self, "Weigh", ballot>>}

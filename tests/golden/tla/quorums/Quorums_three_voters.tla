@@ -6,8 +6,10 @@ CONSTANTS v1, v2, v3, t1
 
 MC_V == {v1, v2, v3}
 MC_T == {t1}
-MC_WEIGHTS == [v \in V |-> IF v = v1 THEN 2 ELSE 1]
-MC_SomeNat == 0..3
+MC_WEIGHTS ==
+  Satisfying([v \in V |-> IF v = v1 THEN 2 ELSE 1],
+             LAMBDA whole : \A part \in DOMAIN whole : whole[part] \in Nat)
+MC_SomeNat == {one \in 0..3 : one \in Nat}
 MC_Budget == [object |-> 1]
 
 Symmetry == Permutations({v2, v3})
