@@ -66,10 +66,11 @@ TEST(InstanceHealthTest, ALeaderNeedsARoundThatBeganLater) {
 
 TEST(InstanceHealthTest, ARecoveringPeerIsToldApartFromAnUnreachableOne) {
   const HealthMessage sent{.is_reply = true, .reports = {{.instance = object, .recovering = true}}};
-  const Frame frame = encode_heartbeat(sent);
+  Bytes frame = to_bytes(encode_heartbeat(sent).body.view());
+  Writer{frame}.bytes(ByteView{});  // The links append the evidence, which is empty.
   InstanceHealth health{object, r1};
   health.observe(at(0s), following(std::nullopt));
-  reply(health, 0s, r2, decode_heartbeat(frame.body, 3).value().reports.at(0));
+  reply(health, 0s, r2, decode_heartbeat(frame, 3).value().reports.at(0));
   EXPECT_EQ(health.verdict(at(1s)).available, PrincipalSet{r1});
   EXPECT_EQ(health.verdict(at(1s)).recovering, PrincipalSet{r2});
   EXPECT_TRUE(health.verdict(at(3s)).recovering.empty());
