@@ -68,7 +68,8 @@ PrincipalState::PrincipalState(const PrincipalState& other)
       self_(other.self_),
       timers_(other.timers_),
       client_(other.client_),
-      inputs_given_(other.inputs_given_) {
+      inputs_given_(other.inputs_given_),
+      branch_predates_crash_(other.branch_predates_crash_) {
   hosted_.reserve(other.hosted_.size());
   for (const Hosted& from : other.hosted_) {
     hosted_.push_back(Hosted{.route = from.route,
@@ -158,6 +159,7 @@ void PrincipalState::crash(Choices& choices, Performed& done) {
     client_->on_lost();
     judge_client(done);
   }
+  branch_predates_crash_ = client_ && !client_->pulling() && !client_->done();
   start(choices, done);
 }
 
@@ -299,6 +301,7 @@ void PrincipalState::reply(const Hosted& from, const Reply& replied, Run& run) {
 
 void PrincipalState::answer_client(ByteView bytes, Performed& done) {
   client_->on_reply(bytes);
+  if (client_->pulling() || client_->done()) branch_predates_crash_ = false;
   done.answered = decode_outcome(bytes);
   judge_client(done);
 }
@@ -349,6 +352,7 @@ void PrincipalState::encode(Bytes& out, const Renaming* renaming) const {
   if (!client_) return;
   client_->encode(writer);
   writer.u8(client_->ended_push_may_commit() ? 1 : 0);  // Decides what its end will claim.
+  writer.flag(branch_predates_crash_);
 }
 
 void PrincipalState::encode_hosted(const Hosted& each, StateWriter& out,

@@ -174,6 +174,9 @@ class PrincipalState {
   std::vector<RunningTimer> timers_;  ///< Sorted by instance and timer.
   std::optional<ObjectClient> client_;
   std::size_t inputs_given_ = 0;
+  /// The client holds a branch from before the last crash. The engine then answers its push with
+  /// Unknown instead of Stale, but leaves that knowledge out of its encoding (push_history.h).
+  bool branch_predates_crash_ = false;
 };
 
 }  // namespace parley

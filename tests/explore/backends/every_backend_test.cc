@@ -22,7 +22,7 @@ struct Row {
 };
 
 constexpr Row rows[] = {
-    {"single_paxos", 2, 2, 2, 1, 2'315, 5'267},
+    {"single_paxos", 2, 2, 2, 1, 2'363, 5'363},
     {"single_paxos", 3, 1, 1, 1, 959, 3'294},
     {"caspaxos", 2, 2, 2, 1, 3'047, 6'422},
     {"caspaxos", 3, 2, 0, 0, 431'844, 1'797'800},

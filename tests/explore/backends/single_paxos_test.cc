@@ -49,7 +49,7 @@ TEST(SinglePaxosTest, ProposersAgreeWhoeverCrashesOnce) {
   options.crashes = 1;
   const Exploration found = explore(deployed.system(), options);
   EXPECT_TRUE(found.exhausted());
-  EXPECT_EQ(found.states, 3'972'672u);
+  EXPECT_EQ(found.states, 3'983'688u);
   EXPECT_EQ(found.depth, 26u);
 }
 
