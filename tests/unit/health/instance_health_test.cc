@@ -67,7 +67,7 @@ TEST(InstanceHealthTest, ALeaderNeedsARoundThatBeganLater) {
 TEST(InstanceHealthTest, ARecoveringPeerIsToldApartFromAnUnreachableOne) {
   const HealthMessage sent{.is_reply = true, .reports = {{.instance = object, .recovering = true}}};
   Bytes frame = to_bytes(encode_heartbeat(sent).body.view());
-  Writer{frame}.bytes(ByteView{});  // The links append the evidence, which is empty.
+  frame.push_back(0);  // The links append the length of the evidence, which is empty.
   InstanceHealth health{object, r1};
   health.observe(at(0s), following(std::nullopt));
   reply(health, 0s, r2, decode_heartbeat(frame, 3).value().reports.at(0));
