@@ -42,12 +42,12 @@ module_of() {
     sed -n -E '1s/^[0-9]+ (.*)\.cfg$/\1/p'
 }
 
-# modules_under FOLDER MODULE: the file of the module, and those of the modules that it extends.
+# modules_under FOLDER MODULE: the file of the module, and those of the modules that it uses.
 modules_under() {
   [[ -f $1/$2.tla ]] || return 0
   echo "$1/$2.tla"
   local other
-  sed -n 's/^EXTENDS //p' "$1/$2.tla" | tr -s ', ' '\n' | while read -r other; do
+  sed -n -E 's/^EXTENDS //p; s/.* INSTANCE (\w+) WITH$/\1/p' "$1/$2.tla" | tr -s ', ' '\n' | while read -r other; do
     modules_under "$1" "$other"
   done
 }

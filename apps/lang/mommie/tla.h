@@ -34,4 +34,19 @@ struct TlaWay {
 std::vector<TlaFile> to_tla(const Program& program, std::string_view source,
                             const TlaWay* way = nullptr);
 
+/// The definitions and properties of a program without transitions, as a module for another one to
+/// instantiate. Its parameters are `InOrder`, `happened`, the constants, and a variable for each
+/// role that has VARs. The lists hold the module's names, in the program's order.
+struct TlaLibrary {
+  TlaFile file{};
+  std::vector<std::string> constants{};
+  std::vector<std::string> variables{};  ///< By role.
+  std::vector<std::string> definitions{};
+  /// An operator for each part of each property. Its parameters are the property's binders.
+  std::vector<std::vector<std::string>> properties{};
+  std::vector<std::string> events{};  ///< The inputs and then the outputs of each role.
+};
+TlaLibrary to_tla_library(const Program& program, const std::string& module,
+                          std::string_view source);
+
 }  // namespace parley::mommie

@@ -110,6 +110,7 @@ class TlaWriter {
   TlaWriter(const Program& program, std::string_view source, const TlaWay* way);
 
   std::vector<TlaFile> files();
+  TlaLibrary library(const std::string& module);
 
  private:
   // The module.
@@ -122,6 +123,7 @@ class TlaWriter {
   std::string definition(const Definition& source, const std::string& name, std::uint32_t role,
                          bool reads_node);
   std::string property(std::uint32_t number);
+  std::string parts_of(std::uint32_t number, const std::vector<std::string>& names);
   std::string audit(std::uint32_t number);
   std::string in_range();
   std::string defined(const std::string& head, const Term& value) const;

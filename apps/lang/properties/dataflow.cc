@@ -179,4 +179,14 @@ void check_dataflow(Protocol& protocol, Findings& findings) {
   }
 }
 
+bool reads_now(const Protocol& protocol) {
+  bool found = false;
+  const auto look = [&](const Expr& one) {
+    found |= one.op == Op::Surrounding && one.index == static_cast<std::uint32_t>(Surrounding::Now);
+  };
+  for (const Rule& rule : protocol.rules) for_each_expr(rule.value, look);
+  for (const Condition& condition : protocol.conditions) for_each_expr(condition.value, look);
+  return found;
+}
+
 }  // namespace parley::properties

@@ -45,4 +45,7 @@ void for_each_update(const Protocol& protocol, Visit&& visit) {
   for (const Binding& binding : protocol.bindings) walk(walk, binding, binding.body);
 }
 
+/// Whether a rule or a condition reads `Now`.
+bool reads_now(const Protocol& protocol);
+
 }  // namespace parley::properties

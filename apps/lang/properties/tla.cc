@@ -5,7 +5,7 @@
 
 #include "apps/lang/properties/analyzer.h"
 #include "apps/lang/properties/dataflow.h"
-#include "apps/lang/properties/tla_module.h"
+#include "apps/lang/properties/tla_checks.h"
 
 namespace parley::properties {
 namespace {
@@ -72,14 +72,14 @@ Crash(self) ==
                       IF entity \in led THEN announced[entity].heard ELSE heard[entity]]
   /\ UNCHANGED <<said, announced, yes>>
 
-\* A component restarts without its state, as a candidate.
+\* A component restarts as a candidate, with its [durable] properties only.
 Join(self) ==
   /\ self \notin up
   /\ up' = up \cup {self}
   /\ epoch' = epoch + 1
   /\ heard' = [heard EXCEPT ![self] = Nothing]
-  /\ has' = [has EXCEPT ![self] = Begun(self)]
-  /\ said' = [said EXCEPT ![self] = Begun(self)]
+  /\ has' = [has EXCEPT ![self] = Begun(self, Kept(self))]
+  /\ said' = [said EXCEPT ![self] = has'[self]]
   /\ UNCHANGED <<announced, full, yes>>
 
 \* A candidate becomes a full member once it is up to date and no aggregate would regress.
@@ -145,6 +145,17 @@ vars == <<has, heard, said, announced, full, up, epoch, yes>>
 )";
 }
 
+/// The properties with which a component restarts.
+Term TlaModule::kept() const {
+  NamedTerms changes;
+  for (std::size_t i = 0; i < protocol_.properties.size(); ++i) {
+    const std::string& name = fields_.properties[i];
+    if (protocol_.properties[i].durable)
+      changes.emplace_back("!." + name, field("has[self]", name));
+  }
+  return changes.empty() ? Term{"First(self)"} : except("First(self)", changes);
+}
+
 /// How entities begin.
 std::string TlaModule::first() {
   values_.begin_operator();
@@ -157,14 +168,15 @@ std::string TlaModule::first() {
                           begins ? values_.value(*property.first, {}) : empty_entries(property));
     }
     fields.emplace_back("happened", set({}));
+    if (protocol_.checks != nullptr) fields.emplace_back("calls", "<<>>");
     return record(fields);
   };
-  Term begun = "First(self)";
+  Term begun = "own";
   for (std::size_t i = 0; i < protocol_.bindings.size(); ++i) {
     if (protocol_.bindings[i].trigger != TriggerKind::Initialization) continue;
     begun = call(binding_names_[i], {"self", "Nothing", begun});
   }
-  if (begun.op == "(") begun = if_else("self \\in Components", begun, "First(self)");
+  if (begun.op == "(") begun = if_else("self \\in Components", begun, "own");
   // What components are asked, and what they answer.
   std::set<std::uint32_t> asked;
   for (const Binding& binding : protocol_.bindings) {
@@ -196,13 +208,29 @@ std::string TlaModule::first() {
   const Term answers = infix("yes", "\\in", prefixed("SUBSET ", united(questions)));
   return defined("First(self)",
                  if_else("self \\in Components", properties(true), properties(false))) +
-         '\n' + defined("Begun(self)", call("Settled", {"self", "Nothing", "First(self)", begun})) +
+         '\n' + defined("Kept(self)", kept()) + '\n' +
+         defined("Begun(self, own)", call("Settled", {"self", "Nothing", "own", begun})) +
          "\nInit ==\n  /\\ full = Entities\n  /\\ up = Components\n  /\\ epoch = 1\n  /\\ " +
          answers.layout.text(1'000) +
          "\n  /\\ heard = [self \\in Entities |-> Nothing]\n"
-         "  /\\ has = [self \\in Entities |-> Begun(self)]\n"
+         "  /\\ has = [self \\in Entities |-> Begun(self, First(self))]\n"
          "  /\\ said = has\n"
          "  /\\ announced = [self \\in DOMAIN Members |-> Announcement(self)]\n\n";
+}
+
+Terms TlaModule::given(std::uint32_t callback, const Terms& arguments, const Term& event) {
+  Term own =
+      logged(except("has[self]", {{"!.happened", infix("@", "\\cup", set({event}))}}), event);
+  for (std::size_t i = 0; i < protocol_.bindings.size(); ++i) {
+    const Binding& one = protocol_.bindings[i];
+    if (one.trigger != TriggerKind::Callback || one.index != callback) continue;
+    Terms all = {"self", "heard[self]", own};
+    all.insert(all.end(), arguments.begin(), arguments.end());
+    own = call(binding_names_[i], all);
+  }
+  const Term settled = call("Settled", {"self", "heard[self]", "has[self]", own});
+  return {infix("has'", "=", except("has", {{"![self]", settled}})),
+          "UNCHANGED <<heard, said, announced, full, up, epoch, yes>>"};
 }
 
 std::string TlaModule::input(std::uint32_t callback) {
@@ -215,18 +243,9 @@ std::string TlaModule::input(std::uint32_t callback) {
     parameters.emplace_back(name, domain(parameter.type));
     event.emplace_back(name);
   }
-  Term own = except("has[self]", {{"!.happened", "@ \\cup {event}"}});
-  for (std::size_t i = 0; i < protocol_.bindings.size(); ++i) {
-    const Binding& one = protocol_.bindings[i];
-    if (one.trigger != TriggerKind::Callback || one.index != callback) continue;
-    Terms arguments = {"self", "heard[self]", own};
-    for (const auto& [name, values] : parameters) arguments.emplace_back(name);
-    own = call(binding_names_[i], arguments);
-  }
-  const Term settled = call("Settled", {"self", "heard[self]", "has[self]", own});
-  const Term does = bullets({"event \\notin has[self].happened",
-                             infix("has'", "=", except("has", {{"![self]", settled}})),
-                             "UNCHANGED <<heard, said, announced, full, up, epoch, yes>>"});
+  Terms conjuncts = given(callback, {event.begin() + 1, event.end()}, "event");
+  conjuncts.insert(conjuncts.begin(), "event \\notin has[self].happened");
+  const Term does = bullets(conjuncts);
   const Term said = let({{"event", tuple(event)}}, does);
   return remark("", method.span) +
          defined(input_names_[callback] + "(self)",
@@ -281,25 +300,31 @@ std::string TlaModule::caught_up() {
   return defined("CaughtUp(self, from, own)", conjunction(conditions)) + '\n';
 }
 
-std::string TlaModule::next() const {
-  std::string text = "Next ==\n";
-  if (!input_names_.empty()) {
-    text += "  \\/ \\E self \\in Components :\n";
-    for (const std::string& input : input_names_) text += "       \\/ " + input + "(self)\n";
-  }
-  text +=
-      "  \\/ \\E self \\in Entities \\ {Root} :\n       \\/ Contribute(self)\n       \\/ "
-      "Learn(self)\n";
+std::string TlaModule::rounds() const {
+  std::string text =
+      "  \\/ \\E self \\in Entities \\ {Root} :\n"
+      "       \\/ Contribute(self)\n"
+      "       \\/ Learn(self)\n";
   for (const std::string& claim : claim_names_) {
     if (!claim.empty()) text += "       \\/ " + claim + "(self)\n";
   }
   text +=
       "  \\/ \\E self \\in DOMAIN Members :\n"
       "       \\/ Announce(self)\n"
-      "       \\/ \\E who \\in SUBSET Present(self) : Take(self, who)\n"
-      "  \\/ \\E self \\in Components : Crash(self) \\/ Join(self) \\/ Promote(self)\n";
+      "       \\/ \\E who \\in SUBSET Present(self) : Take(self, who)\n";
   if (!protocol_.delays.empty()) text += "  \\/ \\E self \\in Entities : Tick(self)\n";
-  return text + "\nSpec == Init /\\ [][Next]_vars\n";
+  return text;
+}
+
+std::string TlaModule::next() const {
+  std::string text = "Next ==\n";
+  if (!input_names_.empty()) {
+    text += "  \\/ \\E self \\in Components :\n";
+    for (const std::string& input : input_names_) text += "       \\/ " + input + "(self)\n";
+  }
+  return text + rounds() +
+         "  \\/ \\E self \\in Components : Crash(self) \\/ Join(self) \\/ Promote(self)\n"
+         "\nSpec == Init /\\ [][Next]_vars\n";
 }
 
 std::string TlaModule::bound_of_numbers() const {
@@ -345,6 +370,7 @@ std::vector<tla::File> TlaModule::files() {
     if (protocol_.flows[i].erase) rest += claim(i);
   }
   rest += next();
+  if (protocol_.checks != nullptr) values_.uses("Logged");
   const std::string module = tla_module(protocol_.name);
   std::vector<tla::File> all = {
       {module + ".tla",
@@ -355,6 +381,11 @@ std::vector<tla::File> TlaModule::files() {
   const auto add = [&](std::vector<tla::File> files) {
     for (tla::File& file : files) all.push_back(std::move(file));
   };
+  if (protocol_.checks != nullptr) {
+    TlaChecks checks{*this};
+    add(checks.modules());
+    add(checks.instances());
+  }
   add(instance("group", "root :> <<c1, c2, c3>>", "root, c1, c2, c3"));
   add(instance("hierarchy", "root :> <<left, right>> @@ left :> <<c1, c2>> @@ right :> <<c3, c4>>",
                "root, left, right, c1, c2, c3, c4"));

@@ -18,13 +18,20 @@ class TlaModule {
   std::vector<tla::File> files();
 
  private:
+  friend class TlaChecks;
+
   // The module (tla.cc).
   std::string variables() const;
+  Term kept() const;
   std::string first();
   std::string actions();
   std::string input(std::uint32_t callback);
+  /// The conjuncts of the step in which a component is given the call `event`.
+  Terms given(std::uint32_t callback, const Terms& arguments, const Term& event);
   std::string tick();
   std::string caught_up();
+  /// The disjuncts of Next by which values travel and time passes.
+  std::string rounds() const;
   std::string next() const;
   std::vector<tla::File> instance(const std::string& name, const std::string& members,
                                   const std::string& entities) const;
@@ -49,6 +56,10 @@ class TlaModule {
   /// What the actions make of the properties called `place.own`.
   Term acted(const std::vector<Action>& actions, TlaPlace place);
   Term acted(const Action& action, const TlaPlace& place);
+  /// Adds a call to those that the checks have yet to see, if the protocol has checks.
+  Term logged(const Term& own, const Term& event);
+  /// The same for the questions that the expression asks the application.
+  Term asked(const Expr& expression, const TlaPlace& place, Term own);
   Term act_for_each(const Action& action, const TlaPlace& place);
 
   // What travels (tla_flows.cc).

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "apps/lang/properties/analyzer.h"
+#include "apps/lang/properties/dataflow.h"
 #include "apps/lang/properties/tla_module.h"
 
 namespace parley::properties {
@@ -144,10 +145,41 @@ std::string TlaModule::rule(std::uint32_t number) {
          '\n';
 }
 
+Term TlaModule::logged(const Term& own, const Term& event) {
+  return protocol_.checks == nullptr ? own : call(values_.uses("Logged"), {own, event});
+}
+
+Term TlaModule::asked(const Expr& expression, const TlaPlace& place, Term own) {
+  bool asks = false;
+  for_each_expr(expression, [&](const Expr& part) { asks = asks || part.op == Op::Ask; });
+  if (!asks || protocol_.checks == nullptr) return own;
+  const std::vector<Expr>& operands = expression.operands;
+  if (expression.op == Op::If) {
+    own = asked(operands[0], place, own);
+    return values_.with({operands[0]}, place, own, [&](const Terms& condition) {
+      return if_else(condition[0], asked(operands[1], place, own), asked(operands[2], place, own));
+    });
+  }
+  for (const Expr& operand : operands) own = asked(operand, place, own);
+  if (expression.op != Op::Ask) return own;
+  std::vector<Expr> parts = operands;
+  parts.push_back(expression);
+  return values_.with(parts, place, own, [&](Terms event) {
+    event.insert(event.begin(), tla_string(protocol_.upcalls[expression.index].name));
+    return logged(own, tuple(event));
+  });
+}
+
 Term TlaModule::acted(const std::vector<Action>& actions, TlaPlace place) {
   if (actions.empty()) return place.own;
   NamedTerms steps;
   for (const Action& action : actions) {
+    Term questioned = place.own;
+    for (const Expr& value : action.values) questioned = asked(value, place, questioned);
+    if (questioned.binds != Binds::Whole || !questioned.op.empty()) {
+      place.own = values_.bound("own");
+      steps.emplace_back(place.own, questioned);
+    }
     const Term next = acted(action, place);
     if (&action == &actions.back()) return let(steps, next);
     place.own = values_.bound("own");
@@ -177,12 +209,19 @@ Term TlaModule::acted(const Action& action, const TlaPlace& place) {
       return values_.with(action.values, place, own, [&](const Terms& arguments) {
         Terms event = {tla_string(protocol_.upcalls[action.index].name)};
         event.insert(event.end(), arguments.begin(), arguments.end());
-        return happens(set({tuple(event)}));
+        return logged(happens(set({tuple(event)})), tuple(event));
       });
     case ActionKind::CallEach:
       return values_.with(action.values, place, own, [&](const Terms& numbers) {
         const std::string name = tla_string(protocol_.upcalls[action.index].name);
-        return happens(image(tuple({name, "n"}), {{"n", numbers.front()}}));
+        const Term after = happens(image(tuple({name, "n"}), {{"n", numbers.front()}}));
+        if (protocol_.checks == nullptr) return after;
+        const TlaPlace then{.own = values_.bound("own")};
+        const std::string number = values_.bound("number");
+        return let({{then.own, after}},
+                   for_each(true, numbers.front(), number, then, [&](const TlaPlace& inside) {
+                     return logged(inside.own, tuple({name, number}));
+                   }));
       });
     case ActionKind::If:
       return values_.with(action.values, place, own, [&](const Terms& condition) {

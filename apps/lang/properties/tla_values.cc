@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "apps/lang/properties/analyzer.h"
+#include "apps/lang/properties/dataflow.h"
 #include "apps/lang/properties/tables.h"
 
 namespace parley::properties {
@@ -20,6 +21,9 @@ constexpr std::pair<std::string_view, std::string_view> tla_operators[] = {
      "  IF value = Undefined\n"
      "  THEN table\n"
      "  ELSE [n \\in DOMAIN table \\cup {key} |-> IF n = key THEN value ELSE table[n]]"},
+    {"Logged",
+     "\\* The module of the checks replaces this, to see each call of a component.\n"
+     "Logged(own, event) == own"},
     {"Less", "Less(a, b) == IF a > b THEN a - b ELSE 0"},
     {"Least", "Least(numbers) == CHOOSE a \\in numbers : \\A b \\in numbers : a <= b"},
     {"Greatest", "Greatest(numbers) == CHOOSE a \\in numbers : \\A b \\in numbers : b <= a"},
@@ -93,20 +97,11 @@ std::string field_prefix(const Flow& flow) {
   return words[static_cast<std::size_t>(flow.kind)];
 }
 
-bool reads_now(const Protocol& protocol) {
-  bool found = false;
-  const auto look = [&](const Expr& one) {
-    found |= one.op == Op::Surrounding && one.index == static_cast<std::uint32_t>(Surrounding::Now);
-  };
-  for (const Rule& rule : protocol.rules) for_each_expr(rule.value, look);
-  for (const Condition& condition : protocol.conditions) for_each_expr(condition.value, look);
-  return found;
-}
-
 }  // namespace
 
 TlaFields::TlaFields(const Protocol& protocol) {
   std::set<std::string> taken = {"happened"};
+  if (protocol.checks != nullptr) taken.insert("calls");
   const auto claim = [&](const std::string& wanted) {
     std::string name = tla::tla_field(wanted);
     while (!taken.insert(name).second) name += '_';
@@ -189,7 +184,8 @@ TlaValues::TlaValues(const Protocol& protocol, const TlaFields& fields)
                            "value",      "otherwise",
                            "begin",      "sum",
                            "all",        "IsLess",
-                           "Listed",     "offered"}) {
+                           "Listed",     "offered",
+                           "Kept"}) {
     global_.emplace(name);
   }
 }

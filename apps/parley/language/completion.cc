@@ -154,7 +154,9 @@ void complete_checks(Items& items, const properties::CompiledSource& compiled,
             {"Components", "Up", "Full", "Fresh", "Highest", "Component", "Ever", "Member",
              "Latest", "Anywhere"},
             function_item);
-  add_words(items, {"HISTORY", "WORKLOAD", "COMPONENTS", "FANOUT", "RESTART", "EXCLUDE"},
+  add_words(items,
+            {"HISTORY", "WORKLOAD", "COMPONENTS", "FANOUT", "RESTART", "EXCLUDE", "JOIN", "BACKLOG",
+             "SKIP"},
             keyword_item);
   add_words(items, mommie::keywords(), keyword_item);
   add_words(items, mommie::builtin_functions(), function_item);

@@ -69,7 +69,10 @@ int export_protocols(const TlaRequest& request, SourceText source) {
   for (const properties::Protocol& protocol : compiled.analysis.unit.protocols) {
     if (protocol.is_base) continue;
     std::vector<tla::File> made = properties::to_tla(protocol, sources);
-    if (request.directory.empty()) fmt::print("{}", made.front().text);
+    const std::size_t modules = protocol.checks == nullptr ? 1 : 3;
+    for (std::size_t i = 0; i < modules && request.directory.empty(); ++i) {
+      fmt::print("{}", made[i].text);
+    }
     for (tla::File& file : made) files.push_back(std::move(file));
   }
   return request.directory.empty() ? exit_code::ok : write_files(files, request.directory);
@@ -107,9 +110,8 @@ void add_tla(CLI::App& app, Action& action) {
       "  parley tla apps/examples/paxos/paxos.mommie\n"
       "  parley tla apps/examples/paxos/paxos.mommie -o /tmp/paxos\n"
       "  parley tla apps/examples/cleanup/cleanup.pf -o /tmp/cleanup\n\n"
-      "Prints the specification. With -o, writes it together with a TLC model for each TEST (for "
-      "a\n"
-      ".pf program, a model of a small hierarchy). To check a model, run:\n"
+      "Prints the specification. With -o, writes it together with a TLC model for each TEST.\n"
+      "A .pf program also gets two models of small hierarchies. To check a model, run:\n"
       "  java -cp tla2tools.jar tlc2.TLC Paxos_two_proposers\n"
       "With --way, also writes a specification that replays a counterexample, "
       "Paxos_two_proposers_way.\n"

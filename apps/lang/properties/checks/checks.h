@@ -8,6 +8,7 @@
 // program. A Monitor (monitor.h) keeps the variables and evaluates the expressions.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -94,6 +95,10 @@ struct Feed {
   std::uint32_t method = 0;
   Reach reach = Reach::All;
   std::uint32_t after = 0;  ///< In periods of the topology.
+
+  /// Whether a component always gets a number from this line after it got it from `earlier`. A
+  /// simulation delays an input by AFTER to 2 * (AFTER + 1) periods.
+  bool follows(const Feed& earlier) const { return after > 2 * (std::uint64_t{earlier.after} + 1); }
 };
 
 /// `WORKLOAD WHEN OUTPUT ... : INPUT M(...) AT x`. The clause's value is a record of the
@@ -119,9 +124,20 @@ struct Test {
   std::uint32_t crashes = 0;     ///< CRASH <= n
   std::uint32_t restarts = 0;    ///< RESTART <= n
   std::uint32_t exclusions = 0;  ///< EXCLUDE <= n: a running component is falsely suspected.
+  std::uint32_t joins = 0;       ///< JOIN <= n: components that start after the others.
+  std::uint32_t backlog = 4;     ///< BACKLOG <= n: different values in flight from one sender.
   std::vector<Input> inputs{};
   std::vector<std::uint32_t> bounds{};  ///< Definitions.
+  std::vector<std::string> skipped{};   ///< SKIP name: properties that the test does not check.
+
+  bool skips(std::string_view property) const {
+    return std::ranges::find(skipped, property) != skipped.end();
+  }
 };
+
+/// The implicit property that every running component becomes a full member, which a TEST checks
+/// if the protocol has a LEADSTO.
+inline constexpr std::string_view admission_property = "admission";
 
 struct Checks {
   /// Constant 0 is `Components`. Its properties are the LEADSTO and SOMETIMES properties.

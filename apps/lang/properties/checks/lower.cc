@@ -22,7 +22,8 @@ struct TestSetting {
 constexpr TestSetting test_settings[] = {
     {"COMPONENTS", &Test::components, 1, 64}, {"FANOUT", &Test::fanout, 2, 64},
     {"CRASH", &Test::crashes, 0, 100},        {"RESTART", &Test::restarts, 0, 100},
-    {"EXCLUDE", &Test::exclusions, 0, 100},
+    {"EXCLUDE", &Test::exclusions, 0, 100},   {"JOIN", &Test::joins, 0, 100},
+    {"BACKLOG", &Test::backlog, 1, 8},
 };
 
 class Lowering {
@@ -249,6 +250,10 @@ class Lowering {
         result.bounds.push_back(condition("bound", *line.value));
         continue;
       }
+      if (line.word.text == "SKIP") {
+        test_skip(line.method, result);
+        continue;
+      }
       const auto [first, is_new] =
           settings.emplace(line.word.text + line.method.text, line.word.span);
       if (!is_new) {
@@ -258,6 +263,16 @@ class Lowering {
       line.word.text == "INPUT" ? test_input(line, result) : test_setting(line, result);
     }
     checks_.tests.push_back(std::move(result));
+  }
+
+  void test_skip(const Name& name, Test& test) {
+    std::vector<std::string> names = {std::string{admission_property}};
+    for (const auto& property : tree_.properties) names.push_back(property.name.text);
+    if (std::ranges::find(names, name.text) == names.end()) {
+      error(name.span, "expected the name of a PROPERTY, found '" + name.text + "'")
+          .suggest(did_you_mean(name.text, names));
+    }
+    test.skipped.push_back(name.text);
   }
 
   void test_input(const TestLineSource& line, Test& test) {
@@ -277,7 +292,7 @@ class Lowering {
   void test_setting(const TestLineSource& line, Test& test) {
     const auto* setting = std::ranges::find(test_settings, line.word.text, &TestSetting::word);
     if (setting == std::end(test_settings)) {
-      std::vector<std::string> words = {"INPUT", "BOUND"};
+      std::vector<std::string> words = {"INPUT", "BOUND", "SKIP"};
       for (const TestSetting& known : test_settings) words.emplace_back(known.word);
       error(line.word.span, "expected " + listed(words, "or") + ", found '" + line.word.text + "'");
       return;

@@ -163,6 +163,8 @@ class SectionParser : mommie::syntax::Parser {
     take();
     if (line.word.text == "BOUND") {
       line.value = expression();
+    } else if (line.word.text == "SKIP") {
+      line.method = name("the name of a property");
     } else if (line.word.text == "INPUT") {
       constexpr std::size_t set_level = 4;  // Binds more tightly than the '<=' that may follow.
       line.method = name("the name of a callback");

@@ -52,8 +52,8 @@ struct ReactionSource {
 };
 
 struct TestLineSource {
-  Name word{};    ///< INPUT, BOUND, or the name of a setting.
-  Name method{};  ///< Of INPUT.
+  Name word{};    ///< INPUT, BOUND, SKIP, or the name of a setting.
+  Name method{};  ///< Of INPUT, or the property of SKIP.
   std::optional<std::uint32_t> number{};
   std::optional<Tree> value{};
 };
