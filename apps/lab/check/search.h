@@ -54,6 +54,8 @@ struct Violation {
   bool in_bound = false;               ///< A BOUND has no value in the last state.
   bool is_shortest = true;  ///< False if partial-order reduction may have added needless steps.
   std::vector<FailedInvariant> invariants{};  ///< All that fail in the last state.
+  /// Of a .pf protocol: the name of each violated check, and a message that begins with it.
+  std::vector<std::pair<std::string, std::string>> described{};
 };
 
 struct ActionCount {
@@ -94,6 +96,9 @@ struct Report {
   /// A range with more numbers than the evaluator lists. If there is one, `limits_hit` says so.
   SourceSpan range_too_large{};
   std::optional<Violation> violation{};
+  /// Of a .pf protocol, and empty otherwise: what the model does not cover, as one line.
+  std::string left_out{};
+  std::uint64_t excused = 0;  ///< The outputs of all steps that UNLESS LOSS excused.
 
   bool complete() const { return limits_hit.empty() && !violation; }
 };

@@ -30,7 +30,20 @@ std::string symmetry_text(const Report& found) {
   return found.asymmetry.empty() ? "none" : "none, because of " + found.asymmetry;
 }
 
+/// The reductions of a .mommie program's model, or the gaps in that of a .pf protocol.
+std::string model_text(const Report& found) {
+  if (found.left_out.empty()) {
+    return fmt::format(
+        "  symmetry: {}; reduction: {}\n", symmetry_text(found),
+        found.reduces ? fmt::format("on, applied in {} states", found.reduced) : "off");
+  }
+  const std::string text = fmt::format("  left out: {}\n", found.left_out);
+  if (found.excused == 0) return text;
+  return text + fmt::format("  excused by UNLESS LOSS: {} outputs\n", found.excused);
+}
+
 std::string violation_text(const Violation& violation) {
+  if (!violation.described.empty()) return violation.described.front().second;
   const std::string name = violation.property != nullptr ? violation.property->name
                            : violation.in_bound          ? "a BOUND"
                                                          : "a step";
@@ -106,6 +119,9 @@ std::string story_text(const Violation& violation, std::string_view source) {
                         .undefined_at = failure.part};
     text += fmt::format("violated: {}\n{}", violation_text(one), failure_text(failure, source));
   }
+  for (std::size_t i = 1; i < violation.described.size(); ++i) {
+    text += fmt::format("violated: {}\n", violation.described[i].second);
+  }
   if (!violation.faulty.empty()) {
     text +=
         fmt::format("  Byzantine (may publish anything): {}\n", fmt::join(violation.faulty, ", "));
@@ -137,6 +153,13 @@ void write_statements(JsonWriter& out, const std::vector<StoryStatement>& statem
 
 void write_invariants(JsonWriter& out, const Violation& violation, std::string_view source) {
   out.begin_array();
+  for (const auto& [name, message] : violation.described) {
+    if (violation.fault == Fault::Promise) break;
+    out.begin_object();
+    out.key("name").text(name);
+    out.key("message").text(message);
+    out.end_object();
+  }
   for (const FailedInvariant& failure : violation.invariants) {
     out.begin_object();
     out.key("name").text(failure.property->name);
@@ -154,7 +177,11 @@ void write_violation(JsonWriter& out, const Violation& violation, std::string_vi
   out.begin_object();
   out.key("message").text(violation_text(violation));
   out.key("property");
-  violation.property == nullptr ? out.null() : out.text(violation.property->name);
+  if (!violation.described.empty()) {
+    out.text(violation.described.front().first);
+  } else {
+    violation.property == nullptr ? out.null() : out.text(violation.property->name);
+  }
   out.key("invariants");
   write_invariants(out, violation, source);
   out.key("shortest").boolean(violation.is_shortest);
@@ -186,6 +213,11 @@ void write_report(JsonWriter& out, const CheckReport& report) {
   out.key("verdict").text(report.verdict());
   out.key("bounds").texts(report.bounds);
   out.key("assumptions").texts(report.assumptions);
+  if (!found.left_out.empty()) {
+    out.key("protocol").text(report.program);
+    out.key("left_out").text(found.left_out);
+    out.key("excused").number(found.excused);
+  }
   out.key("states").number(found.states);
   out.key("states_without_symmetry").number(found.states_unreduced);
   out.key("states_reduced").number(found.reduced);
@@ -238,9 +270,7 @@ std::string as_text(const CheckReport& report, bool counts) {
                        report.test.empty() ? "" : text, fmt::join(found.limits_hit, ", "));
   }
   text += fmt::format("  bounds: {}\n", fmt::join(report.bounds, ", "));
-  text +=
-      fmt::format("  symmetry: {}; reduction: {}\n", symmetry_text(found),
-                  found.reduces ? fmt::format("on, applied in {} states", found.reduced) : "off");
+  text += model_text(found);
   text += fmt::format("  {} distinct states, {} steps, diameter {}, {} terminal states\n",
                       found.states, found.steps, found.depth, found.ends);
   text += fmt::format("  {:.2f} s, {} states per second, {} MiB; {} member states, {} runs\n",

@@ -1,19 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// `parley check` for .pf sources: what the compiler says of them.
+// `parley check` for .pf sources: prints the compiler's errors and warnings, and then explores the
+// hierarchies of the TESTs (apps/lab/hierarchy_check).
 #pragma once
 
-#include <string>
+#include "apps/parley/checking/check_command.h"
 
 namespace parley {
 
-struct ProtocolCheckRequest {
-  std::string file{};
-  bool paper = false;  ///< A callback of nearly that name is meant, as in the paper's Figure 7.
-  bool json = false;
-};
-
-/// Effect: prints errors and warnings. Returns the exit code.
-int check_protocols(const ProtocolCheckRequest& request);
+/// Prints the verdicts and returns the exit code. With `paper`, a binding may misspell the name of
+/// its callback, as the paper's Figure 7 does.
+int check_protocols(const CheckRequest& request, bool paper);
 
 }  // namespace parley

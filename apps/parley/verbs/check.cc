@@ -8,8 +8,7 @@
 namespace parley::verbs {
 
 void add_check(CLI::App& app, Action& action) {
-  CLI::App* verb = app.add_subcommand(
-      "check", "Model-check a .mommie program, or check a .pf protocol for errors");
+  CLI::App* verb = app.add_subcommand("check", "Model-check a .mommie program or a .pf protocol");
   verb->footer(
       "Examples:\n"
       "  parley check apps/examples/paxos/paxos.mommie\n"
@@ -19,8 +18,8 @@ void add_check(CLI::App& app, Action& action) {
       "violated,\n"
       "2 usage error, 3 a limit was reached before the search finished, 65 the program is "
       "invalid.\n"
-      "For a .pf protocol, errors and warnings are printed, and only -f and --json apply.\n"
-      "See docs/testing/checking.md.");
+      "For a .pf source without a TEST, only errors and warnings are printed.\n"
+      "See docs/testing/checking.md and docs/testing/checking-hierarchies.md.");
   auto request = std::make_shared<CheckRequest>();
   auto replay = std::make_shared<std::string>();
   CLI::Option* file = verb->add_option("file", request->file, "Program");
@@ -55,7 +54,7 @@ void add_check(CLI::App& app, Action& action) {
   verb->callback([&action, request, replay, dialect] {
     action = [request, replay, dialect] {
       if (CLI::detail::to_lower(request->file).ends_with(".pf")) {
-        return check_protocols({request->file, !dialect->empty(), request->json});
+        return check_protocols(*request, !dialect->empty());
       }
       return replay->empty() ? check_program(*request) : replay_counterexample(*replay, *request);
     };
