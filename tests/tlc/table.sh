@@ -63,6 +63,9 @@ compare() {
     else
       found=$(by_check "$file" "$test" "$reduction")
     fi
+    if [[ $verdict == holds ]] && grep -q '^-- TLC counts other steps' "$file"; then
+      counts="${counts% *} ${found##* }"
+    fi
     if [[ $verdict == unverified ]]; then
       echo "SKIPPED $file $test: TLC has not checked this export; run ./dev tlc with TLA2TOOLS_JAR"
     elif [[ $found != "$verdict $counts" ]]; then

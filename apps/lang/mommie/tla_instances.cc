@@ -100,6 +100,25 @@ Term TlaWriter::least(const Type& type) {
   }
 }
 
+/// The same value with its sets enumerated. TLC prints 1..2 and {1, 2} differently otherwise.
+Term TlaWriter::enumerated(const Term& value, const Type& type, Place& place) {
+  if (type.kind == TypeKind::Record) {
+    NamedTerms fields;
+    for (const Slot& slot : program_.records[type.index].fields) {
+      const std::string name = tla_field(slot.name);
+      fields.emplace_back(name, enumerated(field(value, name), slot.type, place));
+    }
+    return record(fields);
+  }
+  if (type.arguments.empty()) return value;
+  const std::string one = bind("one", place);
+  if (type.kind == TypeKind::Set) {
+    return image(enumerated(one, type.arguments.front(), place), {{one, value}});
+  }
+  return function(one, prefixed("DOMAIN ", value),
+                  enumerated(applied(value, one), type.arguments.back(), place));
+}
+
 /// The program's constants and functions, by their names in the module.
 NamedTerms TlaWriter::given(const Test& test, Place& place) {
   NamedTerms all;
@@ -122,11 +141,11 @@ NamedTerms TlaWriter::given(const Test& test, Place& place) {
         continue;
       }
       Terms parameters;
+      Terms result{'"' + functions[i].name + '"'};
       for (const Slot& parameter : functions[i].parameters) {
         parameters.emplace_back(bind(parameter.name, place));
+        result.push_back(enumerated(parameters.back(), parameter.type, place));
       }
-      Terms result = parameters;
-      result.insert(result.begin(), '"' + functions[i].name + '"');
       // Bytes are strings, with which the result must be comparable.
       const Term value = call("ToString", {tuple(result)});
       all.emplace_back(call(name, parameters).layout.text(columns), value);

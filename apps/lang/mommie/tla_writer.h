@@ -179,6 +179,7 @@ class TlaWriter {
                            const std::string& constants, Place& place);
   using Named = std::map<std::string, std::string, std::less<>>;
   std::string step_taken(const std::string& line, const Named& members) const;
+  Term enumerated(const Term& value, const Type& type, Place& place);
   NamedTerms given(const Test& test, Place& place);
   NamedTerms given_values(const Test& test, Place& place);
   Term budget(const Test& test, Place& place);
