@@ -84,7 +84,7 @@ set(traces_sources ${parley_sources})
 list(FILTER traces_sources INCLUDE REGEX "/parley/traces/")
 list(REMOVE_ITEM parley_sources ${traces_sources})
 add_library(parley_traces STATIC ${traces_sources})
-target_link_libraries(parley_traces PUBLIC parley_host)
+target_link_libraries(parley_traces PUBLIC parley_host parley_lab)
 
 # What editors ask about programs.
 set(language_sources ${parley_sources})

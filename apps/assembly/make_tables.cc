@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "apps/assembly/object_role.h"
+#include "apps/assembly/role_engines.h"
 #include "core/api/configuration.h"
 #include "core/base/digest.h"
 #include "core/kernel/clock_drift.h"
@@ -42,8 +43,10 @@ std::optional<PortId> port_named(const std::vector<const char*>& ports, std::str
 class TablesBuilder {
  public:
   TablesBuilder(const Deployment& deployment, const Catalogue& catalogue, HashFunction hash,
-                bool checks_bodies)
-      : tables_(std::make_shared<Tables>()), checks_bodies_(checks_bodies) {
+                bool checks_bodies, RoleEngines engines = {})
+      : tables_(std::make_shared<Tables>()),
+        checks_bodies_(checks_bodies),
+        engines_(std::move(engines)) {
     tables_->deployment = deployment;
     tables_->catalogue = &catalogue;
     tables_->hash = hash;
@@ -168,13 +171,15 @@ class TablesBuilder {
                             .partitions = (promises & PARLEY_GUARANTEE_PARTITIONS) != 0,
                             .hosts = entry.hosts(),
                             .caretaker = caretaker_of(entry)};
+    const RoleBackend serve =
+        engines_.instances.contains(entry.name) ? engines_.backend : &serve_object;
     InstanceRoute route{
         .id = object_instance(tables_->instances.size()),
         .name = entry.name,
         .membership = std::make_shared<const Membership>(entry.membership),
         .hosts = entry.hosts(),
         .create =
-            [backend, engine, id = object_instance(tables_->instances.size()),
+            [backend, engine, serve, id = object_instance(tables_->instances.size()),
              config = entry.backend.config, drift = clock_drift_max_ppm(tables_->deployment),
              hash = tables_->hash, members = entry.membership.members,
              checks = checks_bodies_](PrincipalId self, Component*) {
@@ -186,7 +191,7 @@ class TablesBuilder {
                                                                      .instance = id,
                                                                      .self = self,
                                                                      .members = members,
-                                                                     .role_backend = &serve_object,
+                                                                     .role_backend = serve,
                                                                      .checks_bodies = checks}));
             },
         .store = entry.store,
@@ -239,26 +244,28 @@ class TablesBuilder {
     }
     Result<TopologyUse> topology = topology_of(entry, user);
     if (!topology) return topology.error();
-    InstanceRoute route{
-        .id = object_instance(tables_->instances.size()),
-        .name = entry.name,
-        .create =
-            [program, config = entry.program.config, hash = tables_->hash, checks = checks_bodies_,
-             topology = *topology](PrincipalId self, Component* application) {
-              return program->create(
-                  {.self = self,
-                   .config = config,
-                   .component = application,
-                   .hash = hash,
-                   .engine = &run_role,
-                   .checks_bodies = checks,
-                   .agents = &run_agents,
-                   .topology = topology.factory == nullptr ? nullptr : &topology});
-            },
-        .store = entry.store,
-        .wires = entry.wires,
-        .layout = entry.layout,
-        .roles = program->roles(entry.program.config)};
+    const RoleEngine engine =
+        engines_.instances.contains(entry.name) ? engines_.program : &run_role;
+    InstanceRoute route{.id = object_instance(tables_->instances.size()),
+                        .name = entry.name,
+                        .create =
+                            [program, engine, config = entry.program.config, hash = tables_->hash,
+                             checks = checks_bodies_,
+                             topology = *topology](PrincipalId self, Component* application) {
+                              return program->create(
+                                  {.self = self,
+                                   .config = config,
+                                   .component = application,
+                                   .hash = hash,
+                                   .engine = engine,
+                                   .checks_bodies = checks,
+                                   .agents = &run_agents,
+                                   .topology = topology.factory == nullptr ? nullptr : &topology});
+                            },
+                        .store = entry.store,
+                        .wires = entry.wires,
+                        .layout = entry.layout,
+                        .roles = program->roles(entry.program.config)};
     Membership membership{.epoch = Epoch{1}};
     for (const RoleMembers& role : route.roles) {
       if (!(membership.members & role.members).empty()) {
@@ -306,6 +313,7 @@ class TablesBuilder {
 
   std::shared_ptr<Tables> tables_;
   bool checks_bodies_;
+  RoleEngines engines_;
 };
 
 }  // namespace
@@ -314,6 +322,12 @@ Result<std::shared_ptr<const Tables>> make_tables(const Deployment& deployment,
                                                   const Catalogue& catalogue, HashFunction hash,
                                                   bool checks_bodies) {
   return TablesBuilder{deployment, catalogue, hash, checks_bodies}.build();
+}
+
+Result<std::shared_ptr<const Tables>> make_lab_tables(const Deployment& deployment,
+                                                      const Catalogue& catalogue, HashFunction hash,
+                                                      const RoleEngines& engines) {
+  return TablesBuilder{deployment, catalogue, hash, true, engines}.build();
 }
 
 }  // namespace parley

@@ -5,6 +5,8 @@
 #include <array>
 #include <utility>
 
+#include "core/text/quantity.h"
+
 namespace parley {
 
 void add_tally(std::vector<CheckTally>& tallies, CheckTally tally) {
@@ -32,10 +34,10 @@ std::string title_of(const CheckTally& tally) {
 }
 
 std::string count_text(std::uint64_t count, const std::string& singular) {
-  const std::string number = std::to_string(count) + ' ';
-  if (count == 1) return number + singular;
-  if (singular.ends_with("ry")) return number + singular.substr(0, singular.size() - 1) + "ies";
-  return number + singular + (singular.ends_with('s') || singular.ends_with("sh") ? "es" : "s");
+  if (singular.ends_with("ry"))
+    return quantity(count, singular, singular.substr(0, singular.size() - 1) + "ies");
+  const bool takes_es = singular.ends_with('s') || singular.ends_with("sh");
+  return quantity(count, singular, takes_es ? singular + "es" : "");
 }
 
 }  // namespace parley

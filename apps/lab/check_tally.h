@@ -40,7 +40,7 @@ const char* name_of(CheckKind kind);
 /// "paxos: INVARIANT Agreement", or the bare name of a built-in check.
 std::string title_of(const CheckTally& tally);
 
-/// "1 state", "2 states".
+/// As `quantity`, for a unit whose plural is regular: "2 pushes", "2 histories".
 std::string count_text(std::uint64_t count, const std::string& singular);
 
 }  // namespace parley

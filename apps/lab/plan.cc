@@ -20,6 +20,7 @@ Plan default_plan() {
     if (fault != FaultClass::DriftBeyondBound) plan.faults.push_back({.fault = fault});
   }
   plan.workloads.emplace_back();
+  plan.varies_inputs = true;
   return plan;
 }
 

@@ -123,6 +123,8 @@ struct Plan {
   std::vector<FaultPlan> faults;
   std::vector<WorkloadPlan> workloads;
   std::uint32_t inputs = 3;  ///< How often each INPUT of a program comes at each of its members.
+  /// Half of the runs offer only a few of the inputs of programs that declare properties.
+  bool varies_inputs = false;
   bool expect_agreement = true;
   bool expect_progress = true;
   std::vector<std::string> notes_expected;  ///< Reached by some seed of the campaign.

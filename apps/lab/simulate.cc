@@ -10,6 +10,7 @@
 #include "apps/lab/world/injector.h"
 #include "apps/lab/world/member_changes.h"
 #include "apps/lab/world/processes.h"
+#include "apps/lab/world/program_checks.h"
 #include "apps/lab/world/simulated_hosts.h"
 #include "apps/lab/world/storage_faults.h"
 #include "apps/lab/world/trials.h"
@@ -86,6 +87,7 @@ class Run final : public WorldObserver {
         processes_(world_, *simulator.tables_, plan_, seed),
         trials_(world_, *simulator.tables_, seed),
         upcalls_(world_, *simulator.tables_, &trials_.programs()),
+        programs_(world_, *simulator.tables_, *simulator.programs_, disabled_checks()),
         invention_(seed ^ 0x696E7075) {
     report_.seed = seed;
     for (const FaultPlan& fault : plan_.faults) {
@@ -102,6 +104,7 @@ class Run final : public WorldObserver {
       set_alarm(at, What::Boot, node);
     }
     inputs_ = simulator_.inputs_.draw(invention_, plan_.inputs);
+    if (plan_.varies_inputs) programs_.thin_out(inputs_, report_.seed);
     for (std::uint32_t i = 0; i < inputs_.size(); ++i) {
       set_alarm(Duration{invention_.between(0, ticks(plan_.hurt_ticks).count())}, What::Ask, i);
     }
@@ -117,7 +120,14 @@ class Run final : public WorldObserver {
 
   void on_step(PrincipalId node, const NodeInput& input, const std::vector<std::uint64_t>& chosen,
                const NodeOutput& output) override {
-    listener_->on_step(node, world_.now(), input, chosen, output);
+    if (listener_ != nullptr) listener_->on_step(node, world_.now(), input, chosen, output);
+    if (checks_programs(simulator_)) programs_.on_step(node, storage_.must_refuse(node));
+  }
+
+  void on_step_durable(PrincipalId node) override {
+    if (!checks_programs(simulator_)) return;
+    programs_.on_step_durable(node);
+    violate(programs_.violation());
   }
 
   void on_notes(PrincipalId node, const std::vector<NodeOutput::Noted>& notes) override {
@@ -191,6 +201,8 @@ class Run final : public WorldObserver {
     hierarchies_.on_restart(node);
     callers_.on_crashed(node);
     processes_.on_crashed(node);
+    programs_.on_crashed(node);
+    violate(programs_.violation());
   }
   void on_booted(PrincipalId node) override {
     // Callers are checked against the bytes that are decided, to which settings would be added.
@@ -225,7 +237,7 @@ class Run final : public WorldObserver {
                               const StepListener* listener) {
     WorldSetting drawn = draw_world(seed, simulator.tables_->deployment.principals.size());
     drawn.digest = simulator.options_.digest;
-    drawn.observe_steps = listener != nullptr;
+    drawn.observe_steps = listener != nullptr || checks_programs(simulator);
     drawn.evidence_detects_damage = simulator.evidence_detects_damage_;
     drawn.reports_loss = !simulator.options_.trusts_stores;
     drawn.keeps_disk_history = simulator.loses_data_ && has_fault(plan, is_storage_fault);
@@ -237,6 +249,15 @@ class Run final : public WorldObserver {
       return std::make_unique<KernelNode>(*simulator.tables_, self, simulator.keys_.of(self),
                                           chooser);
     };
+  }
+
+  static bool checks_programs(const Simulator& simulator) {
+    return simulator.options_.invariants && !simulator.programs_->programs.empty();
+  }
+  ProgramChecks::Disabled disabled_checks() const {
+    const std::string safety = why_safety_is_off(simulator_.options_, plan_);
+    if (!simulator_.options_.invariants) return {safety, safety};
+    return {safety, plan_.expect_progress ? "" : "disabled by progress = false in the plan"};
   }
 
   bool judged() const { return simulator_.options_.invariants && plan_.expect_agreement; }
@@ -261,12 +282,13 @@ class Run final : public WorldObserver {
         injector_.heal();
         healed_ = true;
         processes_.on_healed();
+        programs_.on_healed(ticks(plan_.progress_ticks));
         if (all_done()) end_soon();
         ask_on();
         return;
       case What::Deadline:
-        if (plan_.expect_progress) violate(trials_.programs().unmet());
-        if (plan_.expect_progress && !all_done()) {
+        if (plan_.expect_progress && !is_extended_) violate(trials_.programs().unmet());
+        if (plan_.expect_progress && !is_extended_ && !all_done()) {
           violate(Violation{
               "progress_after_heal",
               "expected every caller to finish within " + std::to_string(plan_.progress_ticks) +
@@ -274,11 +296,14 @@ class Run final : public WorldObserver {
                   callers_.unfinished() + processes_.unfinished() + trials_.unfinished() +
                   hierarchies_.unfinished() + storage_.not_voting()});
         }
+        if (!report_.violation) programs_.on_deadline();
+        violate(programs_.violation());
         world_.stop();
         return;
       case What::End:
-        world_.stop();
-        return;
+        if (programs_.may_end()) return world_.stop();
+        is_extended_ = true;
+        return set_alarm(world_.now() + ticks(grace_ticks), What::End);
       case What::Ask:
         return give_input(detail);
       case What::AskOn:
@@ -335,6 +360,7 @@ class Run final : public WorldObserver {
   }
 
   RunReport finish() {
+    violate(programs_.violation());
     if (judged()) {
       Processes::Judged told = processes_.judge();
       violate(std::move(told.violation));
@@ -357,6 +383,7 @@ class Run final : public WorldObserver {
     covered_.is_healed = healed_;
     report_.checks = built_in_checks(simulator_, plan_, report_, covered_);
     trials_.add_tallies(why_safety_is_off(simulator_.options_, plan_), report_.checks);
+    programs_.add_tallies(report_.checks);
     return std::move(report_);
   }
 
@@ -378,10 +405,12 @@ class Run final : public WorldObserver {
   Processes processes_;
   Trials trials_;
   Upcalls upcalls_;
+  ProgramChecks programs_;
   Prng invention_;
   std::vector<ProgramInput> inputs_;
   bool healed_ = false;
   bool ending_ = false;
+  bool is_extended_ = false;  ///< All callers finished, and the run continues for the programs.
 };
 
 RunReport Simulator::run(const Plan& plan, std::uint64_t seed, StepListener* listener) const {

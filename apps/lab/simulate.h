@@ -26,6 +26,8 @@
 
 namespace parley {
 
+struct CheckedPrograms;
+
 struct SimulateOptions {
   bool ideal = false;  ///< Seal and check with `ideal` whatever the deployment says.
   bool invariants = true;
@@ -34,6 +36,8 @@ struct SimulateOptions {
   /// Nodes run without their recovery guard, to show that the checks notice what it prevents.
   bool trusts_stores = false;
   ClockMutation clock_mutation = ClockMutation::None;  ///< For the same purpose.
+  /// The .mommie sources of compiled backends, by plugin name, for checking their properties.
+  std::map<std::string, std::string> backend_sources{};
 };
 
 /// Hears every step of a run, for traces. `at` counts from the start of the run.
@@ -78,7 +82,8 @@ class Simulator {
   /// One run. Precondition: check(plan) was fine. Any thread.
   RunReport run(const Plan& plan, std::uint64_t seed, StepListener* listener = nullptr) const;
 
-  const Tables& tables() const { return *tables_; }
+  /// For tools that run nodes themselves. Unlike those of a run, their roles record nothing.
+  const Tables& tables() const { return *plain_tables_; }
   const SimulateOptions& options() const { return options_; }
   /// Names of all notes that the deployment's plugins and the kernel declare.
   const std::vector<std::string>& declared_notes() const { return declared_notes_; }
@@ -94,10 +99,12 @@ class Simulator {
 
  private:
   friend class Run;
-  Simulator(std::shared_ptr<const Tables> tables, const SimulateOptions& options);
+  Simulator(std::shared_ptr<const Tables> tables, SimulateOptions options,
+            std::shared_ptr<const CheckedPrograms> programs);
   Status check(const WorkloadPlan& workload) const;
 
   std::shared_ptr<const Tables> tables_;
+  std::shared_ptr<const Tables> plain_tables_ = tables_;
   SimulateOptions options_;
   SimulatedKeys keys_;
   std::vector<std::string> declared_notes_;
@@ -107,6 +114,7 @@ class Simulator {
   bool has_clocks_ = false;       ///< Some object uses the time of day.
   bool evidence_detects_damage_ = false;
   InventedInputs inputs_;
+  std::shared_ptr<const CheckedPrograms> programs_;
 };
 
 /// A smaller plan under which the seed still breaks the same invariant: fewer

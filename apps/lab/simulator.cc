@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "apps/assembly/engine_of_program.h"
-#include "apps/assembly/make_tables.h"
 #include "apps/lab/conformance/default_config.h"
 #include "apps/lab/history/dialect.h"
 #include "apps/lab/simulate.h"
 #include "apps/lab/world/member_changes.h"
+#include "apps/lab/world/program_checks.h"
 #include "apps/lab/world/simulated_hosts.h"
 #include "apps/lab/world/storage_faults.h"
 #include "apps/lab/world/workload.h"
@@ -105,9 +105,10 @@ bool asked_both_ways(const Plan& plan, const Deployment& deployment) {
 
 }  // namespace
 
-Simulator::Simulator(std::shared_ptr<const Tables> tables, const SimulateOptions& options)
+Simulator::Simulator(std::shared_ptr<const Tables> tables, SimulateOptions options,
+                     std::shared_ptr<const CheckedPrograms> programs)
     : tables_(std::move(tables)),
-      options_(options),
+      options_(std::move(options)),
       keys_(*tables_),
       declared_notes_(find_declared_notes(*tables_)),
       crashable_(find_crashable(*tables_)),
@@ -115,7 +116,8 @@ Simulator::Simulator(std::shared_ptr<const Tables> tables, const SimulateOptions
       loses_data_(!StorageFaults::candidates(*tables_).empty()),
       has_clocks_(SimulatedHosts::timed_object(*tables_) != nullptr),
       evidence_detects_damage_(all_detect_damage(*tables_)),
-      inputs_(*tables_) {}
+      inputs_(*tables_),
+      programs_(std::move(programs)) {}
 
 Result<std::shared_ptr<const Simulator>> Simulator::make(const Deployment& deployment,
                                                          const Catalogue& catalogue,
@@ -123,9 +125,22 @@ Result<std::shared_ptr<const Simulator>> Simulator::make(const Deployment& deplo
                                                          const SimulateOptions& options) {
   Result<Deployment> simulated = options.ideal ? with_ideal(deployment, catalogue) : deployment;
   if (!simulated) return simulated.error();
-  Result<std::shared_ptr<const Tables>> tables = make_tables(*simulated, catalogue, hash, true);
+  auto programs =
+      std::make_shared<const CheckedPrograms>(deployment, catalogue, options.backend_sources);
+  std::set<std::string> recorded;
+  for (const auto& program : programs->programs) {
+    if (options.invariants) recorded.insert(program->instance());
+  }
+  const Result<std::shared_ptr<const Tables>> plain =
+      make_lab_tables(*simulated, catalogue, hash, {});
+  if (!plain) return plain.error();
+  const Result<std::shared_ptr<const Tables>> tables =
+      recorded.empty() ? plain
+                       : make_lab_tables(*simulated, catalogue, hash, recording_engines(recorded));
   if (!tables) return tables.error();
-  return std::shared_ptr<const Simulator>{new Simulator(std::move(*tables), options)};
+  const std::shared_ptr<Simulator> simulator{new Simulator(*tables, options, std::move(programs))};
+  simulator->plain_tables_ = *plain;
+  return std::shared_ptr<const Simulator>{simulator};
 }
 
 Status Simulator::check(const WorkloadPlan& workload) const {

@@ -30,8 +30,10 @@ RoleWatch::RoleWatch(const Spec& spec) : spec_(spec) {
 
 std::optional<Divergence> RoleWatch::on_boot(const Recovered& recovered,
                                              std::span<const NamedNote> notes) {
-  machine_ = spec_.program.create(
-      {.self = spec_.self, .config = spec_.constants, .component = &answers_, .engine = &run_role});
+  machine_ = spec_.program.create({.self = spec_.self,
+                                   .config = spec_.constants,
+                                   .component = &answers_,
+                                   .engine = spec_.engine});
   return step(Start{spec_.self, std::make_shared<const Membership>(), recovered}, notes);
 }
 

@@ -34,6 +34,7 @@ class RoleWatch {
     const Config& constants;
     PrincipalId self;
     InstanceId instance;
+    RoleEngine engine = &run_role;  ///< Must make a RoleMachine.
   };
   explicit RoleWatch(const Spec& spec);
 

@@ -17,7 +17,8 @@ Error unfit(const TraceHeader::Instance& instance, const std::string& why) {
 }  // namespace
 
 Result<std::unique_ptr<ProgramWatch>> ProgramWatch::open(const TraceHeader& header,
-                                                         const TraceHeader::Instance& instance) {
+                                                         const TraceHeader::Instance& instance,
+                                                         RoleEngine engine) {
   SourceText source{instance.what, instance.source};
   if (source.text.empty()) return unfit(instance, "expected its source, found none");
   Diagnostics diagnostics;
@@ -31,8 +32,8 @@ Result<std::unique_ptr<ProgramWatch>> ProgramWatch::open(const TraceHeader& head
     return unfit(instance, "expected a value for its constant " + missing->name +
                                ", found none of that type; is this the source of another program?");
   }
-  std::unique_ptr<ProgramWatch> watch{
-      new ProgramWatch{header, instance, std::move(source), std::move(compiled.analysis.program)}};
+  std::unique_ptr<ProgramWatch> watch{new ProgramWatch{
+      header, instance, std::move(source), std::move(compiled.analysis.program), engine}};
   if (watch->role_ == watch->program().roles.size()) {
     return unfit(instance, "expected a role that " +
                                printable(header.principals[header.principal.value]) +
@@ -42,7 +43,7 @@ Result<std::unique_ptr<ProgramWatch>> ProgramWatch::open(const TraceHeader& head
 }
 
 ProgramWatch::ProgramWatch(const TraceHeader& header, const TraceHeader::Instance& instance,
-                           SourceText source, mommie::Program program)
+                           SourceText source, mommie::Program program, RoleEngine engine)
     : principals_(header.principals),
       program_(std::move(source), std::move(program)),
       constants_(instance.constants),
@@ -51,7 +52,8 @@ ProgramWatch::ProgramWatch(const TraceHeader& header, const TraceHeader::Instanc
       watch_({.program = program_,
               .constants = constants_,
               .self = header.principal,
-              .instance = instance.id}) {
+              .instance = instance.id,
+              .engine = engine}) {
   const std::vector<RoleMembers> roles = program_.roles(constants_);
   const auto played = std::find_if(roles.begin(), roles.end(), [&](const RoleMembers& role) {
     return role.members.contains(header.principal);

@@ -30,7 +30,8 @@ class ProgramWatch {
  public:
   /// The error: there is no source, or it does not fit what else the header says.
   static Result<std::unique_ptr<ProgramWatch>> open(const TraceHeader& header,
-                                                    const TraceHeader::Instance& instance);
+                                                    const TraceHeader::Instance& instance,
+                                                    RoleEngine engine = &run_role);
 
   /// These as RoleWatch has them.
   std::optional<ProgramFinding> on_boot(const Recovered& recovered,
@@ -41,6 +42,8 @@ class ProgramWatch {
   /// nothing was found.
   std::optional<ProgramFinding> compare_variables(const Role& running) const;
 
+  const std::string& file() const { return program_.file(); }
+  std::string_view source() const { return program_.source(); }
   /// FILE:LINE
   std::string place_of(const SourceSpan& span) const {
     return program_.file() + ':' + std::to_string(span.begin.line);
@@ -60,7 +63,7 @@ class ProgramWatch {
 
  private:
   ProgramWatch(const TraceHeader& header, const TraceHeader::Instance& instance, SourceText source,
-               mommie::Program program);
+               mommie::Program program, RoleEngine engine);
 
   // In words (program_finding.cc).
   std::optional<std::uint16_t> transition_of(std::string_view note) const;

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "apps/lab/world/workload.h"
+
 namespace parley {
 
 std::string why_safety_is_off(const SimulateOptions& options, const Plan& plan) {
@@ -25,6 +27,11 @@ std::vector<CheckTally> built_in_checks(const Simulator& simulator, const Plan& 
     for (const char* name : {"agreement", "decide_order"}) {
       add(name, covered.decisions, "decision", "no node decided anything");
     }
+  }
+  const bool has_callers = std::any_of(
+      plan.workloads.begin(), plan.workloads.end(),
+      [&](const WorkloadPlan& workload) { return !objects_of(workload, deployment).empty(); });
+  if (has_callers) {
     for (const char* name : {"push_decided", "push_result"}) {
       add(name, covered.pushes, "push", "no caller of the 'submit' workload completed a push");
     }
@@ -33,6 +40,8 @@ std::vector<CheckTally> built_in_checks(const Simulator& simulator, const Plan& 
     if (run.histories_undecided > 0) {
       checks.back().remarks["a history was too hard to decide and was skipped"] = 1;
     }
+  }
+  if (!deployment.objects.empty()) {
     add("ado_refinement", covered.backend_events, "event",
         simulator.options().refinement ? "no backend reported an event of the ADO model"
                                        : "disabled by --no-refinement");

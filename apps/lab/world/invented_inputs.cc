@@ -2,6 +2,8 @@
 #include "apps/lab/world/invented_inputs.h"
 
 #include <algorithm>
+#include <array>
+#include <iterator>
 #include <string>
 #include <utility>
 
@@ -10,6 +12,7 @@
 #include "apps/lang/mommie/compile.h"
 #include "apps/lang/mommie/encode.h"
 #include "apps/lang/mommie/evaluate.h"
+#include "apps/lang/mommie/walk.h"
 #include "apps/lang/properties/checks/of_protocols.h"
 
 namespace parley {
@@ -20,17 +23,42 @@ using mommie::Value;
 
 constexpr std::int64_t number_max = 9;
 
+bool has_principals(const mommie::Program& program, const mommie::Type& type) {
+  const auto in_type = [&](const mommie::Type& part) { return has_principals(program, part); };
+  if (type.kind != TypeKind::Record) {
+    return type.kind == TypeKind::Principal ||
+           std::any_of(type.arguments.begin(), type.arguments.end(), in_type);
+  }
+  const std::vector<mommie::Slot>& fields = program.records[type.index].fields;
+  return std::any_of(fields.begin(), fields.end(),
+                     [&](const mommie::Slot& field) { return in_type(field.type); });
+}
+
+/// Whether the expression has a value without the constants and the state of a TEST.
+bool is_closed(const mommie::Expr& whole) {
+  using mommie::Op;
+  constexpr std::array open = {Op::Constant,  Op::Definition,   Op::DefinitionOf, Op::VariableOf,
+                               Op::Published, Op::PublishedSet, Op::Faulty,       Op::Happened};
+  bool closed = true;
+  mommie::for_each_expression(whole, [&](const mommie::Expr& part) {
+    closed = closed && std::find(open.begin(), open.end(), part.op) == open.end();
+  });
+  return closed;
+}
+
 class Inventor {
  public:
   Inventor(const mommie::Program& program, const PrincipalSet& principals, Prng& prng)
       : program_(program), principals_(principals.members()), prng_(prng) {}
 
   Value value(const mommie::Type& type) {
+    const Value::List listed = listed_values(type);
+    if (!listed.empty() && prng_.below(2) == 0) return listed[prng_.below(listed.size())];
     switch (type.kind) {
       case TypeKind::Bool:
         return Value::boolean(prng_.below(2) == 1);
       case TypeKind::Int:
-        return Value{prng_.between(std::max(type.low, -number_max),
+        return Value{prng_.between(std::max(type.low, std::min(type.high, -number_max)),
                                    std::max(type.low, std::min(type.high, number_max)))};
       case TypeKind::Bytes:
         return Value::text('v' + std::to_string(prng_.below(number_max)));
@@ -59,6 +87,22 @@ class Inventor {
   }
 
  private:
+  /// The values that the program's TESTs list for the type. Its properties often name them. A
+  /// TEST's principals are not those of the deployment.
+  Value::List listed_values(const mommie::Type& type) const {
+    Value::List listed;
+    for (const mommie::Test& test : program_.tests) {
+      for (const mommie::Test::Domain& domain : test.domains) {
+        if (domain.type != type || has_principals(program_, type) || !is_closed(domain.values))
+          continue;
+        const Value values = mommie::Evaluator{program_, {}}.evaluate_alone(domain.values);
+        std::copy_if(values.list().begin(), values.list().end(), std::back_inserter(listed),
+                     [&](const Value& one) { return !mommie::clamped(type, one); });
+      }
+    }
+    return listed;
+  }
+
   const mommie::Program& program_;
   std::vector<PrincipalId> principals_;
   Prng& prng_;

@@ -81,8 +81,8 @@ std::variant<OpenedDeployment, int> open_deployment(const std::filesystem::path&
                                                     const OpenOptions& options) {
   const PluginScan scan = scan_plugins(plugin_directories(
       options.directories.empty() ? configured_plugin_directories(file) : options.directories));
-  DeploymentReading reading =
-      read_deployment(file, schemas_of(scan), {.exploration = options.exploration});
+  const PluginSchemas schemas = schemas_of(scan);
+  DeploymentReading reading = read_deployment(file, schemas, {.exploration = options.exploration});
   say_what_is_wrong(reading.diagnostics, reading.sources, options.json && !reading.ok());
   if (!reading.ok()) return exit_code_of(reading);
 
@@ -97,12 +97,20 @@ std::variant<OpenedDeployment, int> open_deployment(const std::filesystem::path&
     if (program) plugins.catalogue.add(*std::move(program));
   }
 
+  std::map<std::string, std::string> backend_sources;
+  for (const ObjectEntry& object : reading.deployment->objects) {
+    const PluginSchema* backend = schemas.find(PARLEY_KIND_BACKEND, object.backend.name);
+    if (backend == nullptr || backend->program.text.empty()) continue;
+    backend_sources.emplace(backend->name, backend->program.text);
+  }
+
   const Digest digest = sha256(view_of(reading.sources.front().text));
   return OpenedDeployment{
       .catalogue = std::make_unique<const Catalogue>(std::move(plugins.catalogue)),
       .deployment = *std::move(reading.deployment),
       .config_hash = to_hex(ByteView{digest.bytes}.first(8)),
-      .exploration = options.exploration};
+      .exploration = options.exploration,
+      .backend_sources = std::move(backend_sources)};
 }
 
 }  // namespace parley

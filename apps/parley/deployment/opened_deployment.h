@@ -5,6 +5,7 @@
 #pragma once
 
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <span>
 #include <string>
@@ -43,6 +44,8 @@ struct OpenedDeployment {
   Deployment deployment;
   std::string config_hash;   ///< Of the file's text.
   bool exploration = false;  ///< As it was asked for.
+  /// The .mommie sources of the objects' backends that were compiled from one, by plugin name.
+  std::map<std::string, std::string> backend_sources{};
 
   Result<std::shared_ptr<const Tables>> tables() const;
 };

@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "apps/lab/example_methods.h"
+#include "apps/lab/world/program_checks.h"
 #include "apps/parley/deployment/opened_deployment.h"
 #include "apps/parley/exploration/explore_report.h"
 #include "apps/parley/exploration/program_inputs.h"
@@ -217,6 +218,21 @@ void search(const System& system, const ExploreOptions& options, LimitWatchdog& 
   watchdog.update([&] { report.found = std::move(found); });
 }
 
+/// What the instance's source declares and the explorer never evaluates.
+std::vector<std::string> unexplored_properties(const OpenedDeployment& opened,
+                                               const std::string& instance, bool is_program) {
+  std::vector<std::string> names;
+  const CheckedPrograms all{opened.deployment, *opened.catalogue, opened.backend_sources};
+  for (const auto& program : all.programs) {
+    if (program->instance() != instance) continue;
+    for (const CheckedProperty& checked : program->properties()) {
+      if (!is_program || checked.kind != CheckKind::Invariant)
+        names.push_back(checked.property.name);
+    }
+  }
+  return names;
+}
+
 /// Fills in `report`, or returns the exit code of an error that it has printed.
 std::optional<int> open_and_search(const ExploreRequest& request, LimitWatchdog& watchdog,
                                    SearchWatch& display, ExploreReport& report) {
@@ -238,8 +254,11 @@ std::optional<int> open_and_search(const ExploreRequest& request, LimitWatchdog&
     return fail(exit_code::usage, "--" + *fault, request.json);
   }
 
+  std::vector<std::string> unexplored = unexplored_properties(
+      std::get<OpenedDeployment>(opening), instance.name, system.program != nullptr);
   watchdog.update([&] {
     report.instance = instance.name;
+    report.properties_left_out = std::move(unexplored);
     if (system.program != nullptr) {
       report.backend = "program";
       report.left_out = system.program->left_out();

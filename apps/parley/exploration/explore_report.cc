@@ -91,6 +91,10 @@ std::string as_text(const ExploreReport& report) {
         "  not checked, because they read more than variables (use `parley check`): {}\n",
         joined(report.left_out));
   }
+  if (!report.properties_left_out.empty()) {
+    text += fmt::format("  not checked by this command (use `parley check` or `simulate`): {}\n",
+                        joined(report.properties_left_out));
+  }
   text +=
       fmt::format("  {}, {}, {} unexplored\n", quantity(found.local_states, "local state"),
                   quantity(found.messages, "distinct message"), quantity(found.frontier, "state"));
@@ -122,6 +126,7 @@ std::string as_json(const ExploreReport& report) {
   out.key("messages").number(found.messages);
   out.key("variable_states").number(found.program_states);
   out.key("invariants_left_out").texts(report.left_out);
+  out.key("properties_left_out").texts(report.properties_left_out);
   out.key("memory_bytes").number(found.memory_bytes);
   out.key("microseconds").number(static_cast<std::int64_t>(report.seconds * 1e6));
   out.key("states_per_second").number(static_cast<std::int64_t>(report.states_per_second()));

@@ -16,6 +16,8 @@ struct ExploreReport {
   std::size_t clients = 0;  ///< Of a program: inputs.
   bool symmetric = false;
   std::vector<std::string> left_out{};  ///< INVARIANTs that are not looked at.
+  /// AUDITs and PROPERTYs, and also the INVARIANTs of a program that implements an object.
+  std::vector<std::string> properties_left_out{};
   Exploration found;
   double seconds = 0;
 

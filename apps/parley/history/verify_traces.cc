@@ -9,6 +9,7 @@
 #include <fstream>
 #include <optional>
 #include <thread>
+#include <utility>
 
 #include "apps/parley/exit_codes.h"
 #include "apps/parley/traces/trace_check.h"
@@ -95,6 +96,9 @@ void print_finding(const TraceFinding& found) {
 void print_words(const TraceReport& report, std::size_t files_count, double seconds) {
   for (const TraceFinding& found : report.findings) print_finding(found);
   for (const std::string& why : report.unchecked) fmt::print("not checked: {}\n", printable(why));
+  for (const std::string& why : report.invariants_unchecked) {
+    fmt::print("not checked: {}\n", printable(why));
+  }
   for (const std::string& file : report.torn) fmt::print("{}: the last event is truncated\n", file);
   fmt::print("{} of {} in {:.2f} s", quantity(report.events, "event"),
              quantity(files_count, "trace"), seconds);
@@ -123,6 +127,7 @@ void print_json(const TraceReport& report, double seconds) {
   out.key("milliseconds").number(static_cast<std::int64_t>(seconds * 1e3));
   out.key("programs").texts(report.programs).key("objects").texts(report.objects);
   out.key("unchecked").texts(report.unchecked).key("torn").texts(report.torn);
+  out.key("invariants_unchecked").texts(report.invariants_unchecked);
   out.key("findings").begin_array();
   for (const TraceFinding& found : report.findings) {
     out.begin_object().key("file").text(found.file).key("event").number(found.event);
@@ -147,11 +152,17 @@ int verify_traces(const VerifyTracesRequest& request) {
   }
   TraceCheckOptions options;
   options.trusts_logs = request.trusts_logs;
-  options.invariants = request.invariants;
+  options.invariants = !request.skips_invariants;
+  if (!request.invariants) options.invariants_time_limit = default_invariants_time_limit;
   options.threads = std::thread::hardware_concurrency();
   if (const auto exit = read_sources(request, files, options)) return *exit;
-  const Result<TraceReport> report = check_traces(files, options);
+  Result<TraceReport> report = check_traces(files, options);
   if (!report) return fail(exit_code::of(report.error().code), report.error().message);
+  if (request.invariants) {
+    for (std::string& why : std::exchange(report->invariants_unchecked, {})) {
+      report->unchecked.push_back(std::move(why));
+    }
+  }
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - start;
   if (request.json) {
     print_json(*report, took.count());

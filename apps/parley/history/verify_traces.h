@@ -11,7 +11,8 @@ namespace parley {
 struct VerifyTracesRequest {
   std::vector<std::string> files{};
   std::vector<std::string> programs{};  ///< FILE, or NAME=FILE: sources to hold traces against.
-  bool invariants = false;
+  bool invariants = false;  ///< They must be checked completely, or the result is undecided.
+  bool skips_invariants = false;
   bool trusts_logs = false;
   bool json = false;
 };

@@ -194,7 +194,8 @@ int simulate(const SimulateRequest& request) {
                       {.ideal = request.ideal,
                        .invariants = request.invariants,
                        .refinement = request.refinement,
-                       .digest = request.digest});
+                       .digest = request.digest,
+                       .backend_sources = opened.backend_sources});
   if (!made) return fail(made.error(), request.json);
   const Simulator& simulator = **made;
   if (Status fits = simulator.check(plan); !fits) {

@@ -7,7 +7,8 @@
 #include <thread>
 #include <utility>
 
-#include "apps/parley/traces/run_state.h"
+#include "apps/checkers/program/recording_role.h"
+#include "apps/parley/traces/traced_invariants.h"
 #include "core/text/text.h"
 
 namespace parley {
@@ -89,74 +90,55 @@ TracedRole::Said asked(const Nodes& nodes, const TracedNode& node, const TracedN
   return role->has_said(heard.publication, heard.digest);
 }
 
-/// All nodes, one step after another, so that whoever hears something does so after it was
-/// said. INVARIANTs are looked at after each.
-class InOrder {
- public:
-  explicit InOrder(Nodes& nodes) : nodes_(nodes) {
-    for (const auto& node : nodes) {
-      for (std::size_t i = 0; i < node->roles().size(); ++i) {
-        states_.try_emplace(node->program(i), node->roles()[i]->program());
-      }
+/// The state of a member can be decoded only with the source that the member ran.
+bool have_one_source(const Nodes& nodes, const std::string& program) {
+  const ProgramWatch* first = nullptr;
+  return std::all_of(nodes.begin(), nodes.end(), [&](const auto& node) {
+    const TracedRole* role = node->role(program);
+    if (role == nullptr) return true;
+    if (first == nullptr) first = &role->program();
+    return first->source() == role->program().source() &&
+           first->constants() == role->program().constants();
+  });
+}
+
+/// Reads the traces again for each program that has invariants, this time in one order for all
+/// nodes.
+Status report_invariants(const std::vector<TraceFile>& files, const TraceCheckOptions& options,
+                         const Nodes& nodes, TraceReport& report) {
+  std::map<std::string, const ProgramWatch*> watches;
+  for (const auto& node : nodes) {
+    for (std::size_t i = 0; i < node->roles().size(); ++i) {
+      watches.try_emplace(node->program(i), &node->roles()[i]->program());
     }
   }
-
-  Status go_through() {
-    for (bool moved = true; moved;) {
-      moved = false;
-      for (const auto& node : nodes_) {
-        for (;;) {
-          const Result<bool> next = node->look();
-          if (!next) return next.error();
-          if (!*next || waits(*node)) break;
-          step(*node);
-          moved = true;
-        }
-      }
+  // The statements, inputs and outputs behind a trusted log are unknown.
+  const TraceOptions recorded{.sources = options.sources, .engine = &run_recorded_role};
+  for (const auto& [name, watch] : watches) {
+    const std::unique_ptr<const CheckedProgram> program = program_with_invariants(name, *watch);
+    if (program == nullptr) continue;
+    if (!report.findings.empty() || !have_one_source(nodes, name)) {
+      report.invariants_unchecked.push_back(
+          "program " + name + ": its invariants: " +
+          (report.findings.empty()
+               ? "its members ran different sources or constants"
+               : "the traces have another fault, which `parley verify trace` shows"));
+      continue;
     }
-    // Whoever still waits heard what nobody has said; it is told of that later.
-    return parley::go_through(nodes_, 1);
+    const Result<Nodes> again = open_nodes(files, recorded);
+    if (!again) return again.error();
+    Result<TracedInvariants> found =
+        check_traced_invariants(*program, *again, options.invariants_time_limit);
+    if (!found) return found.error();
+    report.invariants += found->checked;
+    std::move(found->unchecked.begin(), found->unchecked.end(),
+              std::back_inserter(report.invariants_unchecked));
+    if (!found->finding) continue;
+    report.findings.push_back(*found->finding);
+    report.violated = found->violated;
   }
-
-  std::size_t invariants() const {
-    std::size_t count = 0;
-    for (const auto& [program, state] : states_) count += state.invariants();
-    return count;
-  }
-  const std::optional<TraceFinding>& found() const { return found_; }
-
- private:
-  bool waits(const TracedNode& node) const {
-    const auto heard = node.hears();
-    if (!heard) return false;
-    const TracedNode* issuer = node_of(nodes_, heard->issuer);
-    if (issuer == nullptr || issuer->role(node.program(heard->role)) == nullptr) return false;
-    return asked(nodes_, node, *heard) == TracedRole::Said::Unknown && !issuer->is_over();
-  }
-
-  void step(TracedNode& node) {
-    node.step();
-    if (found_ || node.finding()) return;
-    for (std::size_t i = 0; i < node.roles().size(); ++i) {
-      const TracedRole& role = *node.roles()[i];
-      if (!role.lost().empty() || node.is_undone(i)) continue;
-      RunState& state = states_.at(node.program(i));
-      if (!state.on_step(role.program(), node.input())) continue;
-      if (const mommie::Property* broken = state.violated()) {
-        found_ =
-            node.after(i, {.what = "INVARIANT " + broken->name + " does not hold",
-                           .place = role.program().place_of(broken->span),
-                           .expected = "it holds after every step",
-                           .found = "it does not hold after this step",
-                           .help = "run parley check to search for a shortest counterexample"});
-      }
-    }
-  }
-
-  Nodes& nodes_;
-  std::map<std::string, RunState, std::less<>> states_;  ///< By program.
-  std::optional<TraceFinding> found_;
-};
+  return {};
+}
 
 /// Effect: adds the first statement of each node that its issuer did not say.
 void compare_statements(const Nodes& nodes, TraceReport& report) {
@@ -241,18 +223,14 @@ Result<TraceReport> check_traces(const std::vector<TraceFile>& files,
   Result<Nodes> nodes = open_nodes(files, options);
   if (!nodes) return nodes.error();
   TraceReport report;
-  if (options.invariants) {
-    InOrder order{*nodes};
-    if (Status gone = order.go_through(); !gone) return gone.error();
-    report.invariants = order.invariants();
-    if (order.found()) report.findings.push_back(*order.found());
-  } else if (Status gone = go_through(*nodes, options.threads); !gone) {
-    return gone.error();
-  }
+  if (Status gone = go_through(*nodes, options.threads); !gone) return gone.error();
   report_programs(*nodes, report);
   report_protocols(*nodes, report);
   compare_statements(*nodes, report);
   report_objects(*nodes, report);
+  if (options.invariants) {
+    if (Status made = report_invariants(files, options, *nodes, report); !made) return made.error();
+  }
   return report;
 }
 

@@ -7,9 +7,11 @@
 //              a node heard is what its issuer said, where the issuer's traces are there too
 //   objects    what backends note in the words of the ADO model is a behaviour of it
 //
-// INVARIANTs are looked at if asked, in one order of all steps that causes allow.
+// On request it also checks INVARIANTs and AUDITs (traced_invariants.h).
 #pragma once
 
+#include <chrono>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,8 +24,12 @@ struct TraceFile {
   std::string bytes{};
 };
 
+/// For commands that check invariants unasked: their cost can grow with the square of a trace.
+inline constexpr std::chrono::seconds default_invariants_time_limit{10};
+
 struct TraceCheckOptions : TraceOptions {
   bool invariants = false;
+  std::optional<std::chrono::seconds> invariants_time_limit{};  ///< For each program.
   unsigned threads = 1;
 };
 
@@ -37,6 +43,8 @@ struct TraceReport {
   std::vector<TraceFinding> findings{};  ///< The first of each node.
   /// What the traces do not say enough to check, and why.
   std::vector<std::string> unchecked{};
+  std::vector<std::string> invariants_unchecked{};  ///< The same for invariants.
+  std::string violated{};  ///< The invariant of the last finding; empty if none was violated.
   std::vector<std::string> torn{};  ///< Files that end in the middle of an event.
 };
 

@@ -41,7 +41,8 @@ Status TracedNode::begin_programs() {
       protocols_.push_back(instance.name);
       continue;
     }
-    Result<std::unique_ptr<ProgramWatch>> watch = ProgramWatch::open(header(), instance);
+    Result<std::unique_ptr<ProgramWatch>> watch =
+        ProgramWatch::open(header(), instance, options_.engine);
     if (!watch) return Error{watch.error().code, lives_[life_].file + ": " + watch.error().message};
     roles_.push_back(std::make_unique<TracedRole>(std::move(*watch), options_.trusts_logs));
     programs_.push_back(instance.name);

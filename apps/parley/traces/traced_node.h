@@ -38,6 +38,7 @@ struct TraceOptions {
   bool trusts_logs = false;  ///< Whose beginning is in no trace.
   /// Sources to take in place of those in the traces, by the deployment's name of the program.
   std::map<std::string, SourceText, std::less<>> sources{};
+  RoleEngine engine = &run_role;  ///< Runs the sources.
 };
 
 class TracedNode {
@@ -53,6 +54,10 @@ class TracedNode {
   void step();
   /// The latest that was read.
   const NodeInput& input() const { return *input_; }
+  /// Its time by the node's clock, in nanoseconds.
+  std::uint64_t time() const {
+    return header().life + static_cast<std::uint64_t>(read_.at.count());
+  }
   const std::optional<TraceFinding>& finding() const { return finding_; }
 
   /// A statement that the node heard.

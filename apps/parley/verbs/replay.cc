@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include "apps/parley/deployment/opened_deployment.h"
+#include "apps/parley/deployment/replayed_invariants.h"
 #include "apps/parley/deployment/replayed_trace.h"
 #include "apps/parley/failure.h"
 #include "apps/parley/simulation/checks_report.h"
@@ -17,6 +18,7 @@ struct ReplayOptions {
   std::vector<std::string> traces;
   std::vector<std::string> directories;
   bool simulated = false;
+  bool skips_invariants = false;
   bool json = false;
 };
 
@@ -29,17 +31,14 @@ void write_difference(const std::optional<ReplayDifference>& difference, JsonWri
   out.key("replayed").texts(difference->replayed).end_object();
 }
 
-void print_json(const ReplayReport& report) {
-  JsonWriter out;
-  out.begin_object().key("equal").boolean(!report.difference);
+void write_report(const ReplayReport& report, JsonWriter& out) {
+  out.key("equal").boolean(!report.difference);
   out.key("steps").number(report.steps).key("torn").boolean(report.torn);
   write_difference(report.difference, out);
-  fmt::print("{}", out.end_object().take());
 }
 
-void print_json(const TogetherReport& report) {
-  JsonWriter out;
-  out.begin_object().key("equal").boolean(!report.difference);
+void write_report(const TogetherReport& report, JsonWriter& out) {
+  out.key("equal").boolean(!report.difference);
   out.key("steps").number(report.steps).key("lives").number(report.lives);
   out.key("judged").begin_object();
   for (const auto& [program, calls] : report.calls) out.key(program).number(calls);
@@ -54,7 +53,6 @@ void print_json(const TogetherReport& report) {
   }
   if (report.difference) out.key("node").text(report.node);
   write_difference(report.difference, out);
-  fmt::print("{}", out.end_object().take());
 }
 
 void print_difference(const ReplayDifference& difference) {
@@ -97,10 +95,23 @@ void print_words(const TogetherReport& report) {
 }
 
 template <class Report>
-int print(const Result<Report>& report, bool json) {
-  if (!report) return fail(report.error(), json);
-  json ? print_json(*report) : print_words(*report);
-  return report->difference ? exit_code::check_failed : exit_code::ok;
+int print(const Result<Report>& report, const OpenedDeployment& opened,
+          const ReplayOptions& options) {
+  if (!report) return fail(report.error(), options.json);
+  TracedInvariants invariants;
+  if (!report->difference && !options.skips_invariants) {
+    invariants = check_replayed_invariants(opened, options.traces);
+  }
+  if (options.json) {
+    JsonWriter out;
+    write_report(*report, out.begin_object());
+    write_invariants(out, invariants);
+    fmt::print("{}", out.end_object().take());
+  } else {
+    print_words(*report);
+    fmt::print("{}", invariants_text(invariants));
+  }
+  return report->difference || invariants.finding ? exit_code::check_failed : exit_code::ok;
 }
 
 int run_replay(const ReplayOptions& options) {
@@ -109,14 +120,15 @@ int run_replay(const ReplayOptions& options) {
                            .exploration = options.simulated,
                            .json = options.json});
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
-  const auto tables = tables_for_replay(std::get<OpenedDeployment>(opening));
+  OpenedDeployment& opened = std::get<OpenedDeployment>(opening);
+  const auto tables = tables_for_replay(opened);
   if (!tables) return fail(tables.error(), options.json);
   if (options.traces.size() == 1) {
-    return print(replay_file(**tables, options.traces.front(), options.simulated), options.json);
+    return print(replay_file(**tables, options.traces.front(), options.simulated), opened, options);
   }
   const auto report =
       replay_files(**tables, {options.traces.begin(), options.traces.end()}, options.simulated);
-  const int exit = print(report, options.json);
+  const int exit = print(report, opened, options);
   if (!report || exit != exit_code::ok) return exit;
   if (report->violation) return exit_code::check_failed;
   const auto is_undecided = [](const CheckTally& check) { return check.runs_undecided > 0; };
@@ -131,7 +143,8 @@ void add_replay(CLI::App& app, Action& action) {
   verb->footer(
       "Example:\n"
       "  parley replay configs/register.toml var/register.r1.trace\n\n"
-      "Given several traces from one machine, it also checks the invariants of .pf programs.");
+      "Given several traces from one machine, it also checks the invariants of .pf programs.\n"
+      "Given the traces of all members of a .mommie program, it checks its INVARIANTs and AUDITs.");
   auto options = std::make_shared<ReplayOptions>();
   verb->add_option("deployment", options->deployment, "Deployment file (TOML)")->required();
   verb->add_option("trace", options->traces, "Trace files, one for each incarnation of a node")
@@ -139,6 +152,8 @@ void add_replay(CLI::App& app, Action& action) {
   add_directories(*verb, options->directories);
   verb->add_flag("--simulated", options->simulated,
                  "The trace was recorded by `parley simulate --trace`");
+  verb->add_flag("--no-invariants", options->skips_invariants,
+                 "Do not check the INVARIANTs and AUDITs of .mommie programs");
   verb->add_flag("--json", options->json, "Print JSON");
   verb->callback([&action, options] { action = [options] { return run_replay(*options); }; });
 }

@@ -90,7 +90,10 @@ void add_verified_trace(CLI::App& verify, Action& action) {
           "Check a program against this source: FILE, or NAME=FILE if there are several programs")
       ->allow_extra_args(false);
   verb->add_flag("--invariants", request->invariants,
-                 "Check the programs' INVARIANTs after every step");
+                 "Require a complete check of the programs' INVARIANTs and AUDITs");
+  verb->add_flag("--no-invariants", request->skips_invariants,
+                 "Do not check the programs' INVARIANTs and AUDITs")
+      ->excludes("--invariants");
   verb->add_flag("--trust-logs", request->trusts_logs,
                  "Trust a recovered log whose beginning is not in any trace");
   verb->add_flag("--json", request->json, "Print JSON");

@@ -58,7 +58,8 @@ json measure_traces(const MommieSetting& setting) {
   if (made.status != 0) fmt::print("{}", made.output);
   for (int round = 0; round < setting.rounds && made.status == 0; ++round) {
     const auto began = Clock::now();
-    const e2e::Finished run = e2e::run_parley("verify trace --json " + folder + "/run.*");
+    const e2e::Finished run =
+        e2e::run_parley("verify trace --no-invariants --json " + folder + "/run.*");
     const Seconds took = Clock::now() - began;
     if (run.status != 0) {
       fmt::print("{}", run.output);

@@ -39,8 +39,15 @@ class CompileTest : public testing::Test {
 };
 
 TEST_F(CompileTest, MakesAPluginThatPassesItsSuite) {
-  const Finished compiled = run_parley("compile " + seats + " -o " + in("seats.so"));
+  std::string text = read(seats);
+  text.insert(text.find("  TRANSITION Give"),
+              "INPUT come(Nat number);\nTRANSITION Come WHEN INPUT come(number)\n"
+              "@@{ PUBLISH [ME, N, NOONE] Ask(number); @@}\n");
+  std::ofstream{in("seats.mommie")}
+      << text << "INVARIANT Roomy == FORALL n IN N : CARD(Usher[n].taken) < 2;\n";
+  const Finished compiled = run_parley("compile " + in("seats.mommie") + " -o " + in("seats.so"));
   ASSERT_EQ(compiled.status, 0) << compiled.output;
+  fs::remove(in("seats.mommie"));
   const Finished valid = run_parley("plugins validate " + in("seats.so"));
   EXPECT_EQ(valid.status, 0) << valid.output;
   EXPECT_EQ(std::distance(fs::directory_iterator{directory_}, {}), 1) << "something was left over";
@@ -58,6 +65,14 @@ TEST_F(CompileTest, MakesAPluginThatPassesItsSuite) {
   const Finished judged = run_parley("config check " + in("seats.toml"));
   EXPECT_EQ(judged.status, 78) << judged.output;
   EXPECT_NE(judged.output.find("D0040"), std::string::npos) << judged.output;
+
+  // The simulator reads its invariants from it too.
+  std::ofstream{in("seats.toml"), std::ios::app}
+      << "[[authentication]]\nbetween = \"* <-> *\"\nmechanisms = [\"hmac_sha256\"]\n";
+  const Finished simulated = run_parley("simulate " + in("seats.toml") + " --seeds 1");
+  EXPECT_EQ(simulated.status, 1) << simulated.output;
+  EXPECT_NE(simulated.output.find("INVARIANT Roomy does not hold"), std::string::npos)
+      << simulated.output;
 }
 
 TEST_F(CompileTest, WritesTheSameCppEveryTime) {

@@ -18,7 +18,16 @@ namespace fs = std::filesystem;
 using Json = nlohmann::json;
 
 /// Of two_phase_commit: a participant votes yes, so that it hears of the decision, too.
-constexpr const char* seed_with_a_yes = "8";
+std::string seed_with_a_yes() {
+  const std::string simulate =
+      "simulate " + source_root() + "/configs/two_phase_commit.toml --seed ";
+  for (int seed = 1; seed <= 100; ++seed) {
+    const Finished run = run_parley(simulate + std::to_string(seed));
+    if (run.output.find("states, reached in 1 run") != std::string::npos)
+      return std::to_string(seed);
+  }
+  return "none";
+}
 
 class TraceVerbTest : public testing::Test {
  protected:
@@ -39,7 +48,7 @@ class TraceVerbTest : public testing::Test {
 };
 
 TEST_F(TraceVerbTest, ASimulatedProgramIsAsSpecified) {
-  simulate("configs/two_phase_commit.toml", seed_with_a_yes);
+  simulate("configs/two_phase_commit.toml", seed_with_a_yes());
   const Finished verified = run_parley("verify trace --invariants --json " + traces() + ".*");
   ASSERT_EQ(verified.status, 0) << verified.output;
   const Json report = Json::parse(verified.output);
@@ -67,7 +76,7 @@ TEST_F(TraceVerbTest, AnObjectWithoutAllItsTracesIsUndecided) {
 }
 
 TEST_F(TraceVerbTest, AnotherProgramsSourceIsNotWhatHappened) {
-  simulate("configs/two_phase_commit.toml", seed_with_a_yes);
+  simulate("configs/two_phase_commit.toml", seed_with_a_yes());
   const fs::path source = directory_ / "other.mommie";
   std::ifstream in{source_root() + "/apps/examples/two_phase_commit/two_phase_commit.mommie"};
   std::string text{std::istreambuf_iterator<char>{in}, {}};

@@ -43,8 +43,13 @@ TEST(StatementsSimulation, LiarsAreConvictedAndNobodyElse) {
   ASSERT_NE(lab.simulator, nullptr);
   Judge judge{lab.simulator->tables()};
   std::uint64_t demanded = 0;
+  // The input `lie` violates an AUDIT on purpose, which would end the run.
+  Plan plan = default_plan();
+  plan.varies_inputs = false;
+  EXPECT_EQ(lab.simulator->run(plan, 1).violation.value_or(Violation{}).invariant, "OneClaim");
+  plan.expect_agreement = false;
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    const RunReport run = lab.simulator->run(default_plan(), seed, &judge);
+    const RunReport run = lab.simulator->run(plan, seed, &judge);
     EXPECT_FALSE(run.violation.has_value()) << seed << ": " << run.violation->message;
     const auto found = run.notes.find(kernel_notes::demanded.name);
     if (found != run.notes.end()) demanded += found->second;

@@ -39,7 +39,9 @@ std::vector<TraceFile> traces_of(const SimulatedDeployment& lab, std::uint64_t s
 }
 
 TraceReport check(const std::vector<TraceFile>& files) {
-  Result<TraceReport> report = check_traces(files, {});
+  TraceCheckOptions options;
+  options.invariants = true;
+  Result<TraceReport> report = check_traces(files, options);
   EXPECT_TRUE(report.ok()) << report.error().message;
   return report.ok() ? std::move(*report) : TraceReport{};
 }
@@ -63,6 +65,7 @@ TEST_P(TracesSimulation, SayThatAllIsAsSpecified) {
                     << found.finding.found;
     }
     for (const std::string& why : report.unchecked) ADD_FAILURE() << "seed " << seed << ": " << why;
+    EXPECT_EQ(report.invariants_unchecked, std::vector<std::string>{}) << "seed " << seed;
     events += report.firings + report.object_events;
     if (HasFailure()) return;
   }

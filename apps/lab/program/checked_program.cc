@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/lab/program/checked_program.h"
+
+#include <utility>
+
+#include "apps/lab/check/instance.h"
+#include "apps/lang/mommie/walk.h"
+
+namespace parley {
+namespace {
+
+/// Whether the expression, or a definition that it uses, contains the operator.
+bool uses_operator(const mommie::Program& program, const mommie::Expr& whole, mommie::Op op) {
+  bool found = false;
+  mommie::for_each_expression(whole, [&](const mommie::Expr& part) {
+    found = found || part.op == op;
+    if (found || (part.op != mommie::Op::Definition && part.op != mommie::Op::DefinitionOf)) return;
+    const std::vector<mommie::Definition>& definitions =
+        part.role == mommie::nowhere ? program.definitions : program.roles[part.role].definitions;
+    found = uses_operator(program, definitions[part.index].value, op);
+  });
+  return found;
+}
+
+CheckKind check_kind_of(mommie::PropertyKind kind) {
+  if (kind == mommie::PropertyKind::Invariant) return CheckKind::Invariant;
+  return kind == mommie::PropertyKind::LeadsTo ? CheckKind::LeadsTo : CheckKind::Sometimes;
+}
+
+}  // namespace
+
+CheckedProgram::CheckedProgram(Spec spec)
+    : spec_(std::move(spec)), roles_(spec_.principals.size(), mommie::nowhere) {
+  // No simulated or traced member is Byzantine, so an AUDIT covers all of them.
+  mommie::check::Instance model{.program = &spec_.program,
+                                .shape = mommie::ModelShape{spec_.program}};
+  model.roles.resize(roles_.size());
+  mommie::Evaluator evaluator{spec_.program, spec_.constants};
+  for (std::uint32_t number = 0; number < spec_.program.roles.size(); ++number) {
+    const mommie::Value players = evaluator.evaluate_alone(spec_.program.roles[number].members);
+    players.as_principals().for_each([&](PrincipalId member) {
+      // The constants in a trace's header are not validated like those of a deployment.
+      if (member.value >= roles_.size() || members_.contains(member)) return;
+      members_.insert(member);
+      roles_[member.value] = number;
+      model.roles[member.value] = {number};
+    });
+  }
+  for (const mommie::Property& property : spec_.program.properties) {
+    add(property, check_kind_of(property.kind));
+  }
+  std::size_t audit = 0;
+  for (mommie::Property& property : mommie::check::audit_properties(model)) {
+    add(std::move(property), CheckKind::Audit);
+    properties_.back().audit = spec_.program.audits[audit++];
+  }
+}
+
+void CheckedProgram::add(mommie::Property property, CheckKind kind) {
+  CheckedProperty checked{.property = std::move(property), .kind = kind};
+  for (const mommie::Expr& part : checked.property.parts) {
+    checked.reads_faulty |= uses_operator(spec_.program, part, mommie::Op::Faulty);
+    if (uses_operator(spec_.program, part, mommie::Op::External)) {
+      checked.why_not = "it calls an EXTERNAL function, which could change the component";
+    }
+  }
+  properties_.push_back(std::move(checked));
+}
+
+std::string CheckedProgram::place_of(const SourceSpan& span) const {
+  return spec_.file + ':' + std::to_string(span.begin.line);
+}
+
+}  // namespace parley

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/lab/world/durable_events.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "apps/assembly/object_role.h"
+#include "core/objects/engine.h"
+
+namespace parley {
+namespace {
+
+std::unique_ptr<Machine> serve_recorded_object(std::unique_ptr<Role> role,
+                                               const BackendSpec& spec) {
+  return serve_object(record_role(std::move(role)), spec);
+}
+
+/// Null if the machine runs no role, as with a plugin that was written by hand.
+const Role* role_in(const Machine* machine) {
+  if (const auto* program = dynamic_cast<const RoleMachine*>(machine)) return &program->role();
+  const auto* engine = dynamic_cast<const ObjectEngine*>(machine);
+  if (engine == nullptr) return nullptr;
+  const auto* backend = dynamic_cast<const ObjectRole*>(&engine->backend());
+  return backend == nullptr ? nullptr : &backend->role();
+}
+
+}  // namespace
+
+RoleEngines recording_engines(std::set<std::string> instances) {
+  return {std::move(instances), &run_recorded_role, &serve_recorded_object};
+}
+
+void DurableEvents::on_step(const World& world, PrincipalId node, bool is_ignored) {
+  const Role* role = role_in(world.machine(node, instance_));
+  std::vector<RoleEvent> events;
+  if (role != nullptr) events = take_role_events(*role);
+  if (is_ignored) events.clear();
+  waiting_[node.value].push_back(std::move(events));
+}
+
+std::vector<RoleEvent> DurableEvents::on_step_durable(PrincipalId node) {
+  std::vector<RoleEvent> events = std::move(waiting_[node.value].front());
+  waiting_[node.value].pop_front();
+  return events;
+}
+
+std::size_t DurableEvents::on_crashed(PrincipalId node) {
+  std::size_t undone = 0;
+  for (const auto& events : std::exchange(waiting_[node.value], {})) undone += events.size();
+  return undone;
+}
+
+bool DurableEvents::is_busy(const World& world) const {
+  const auto is_of_role = [&](const TimerKey& key) {
+    return key.instance == instance_ && key.owner == TimerKey::Owner::Machine &&
+           (key.timer < timer_engine_tick.value || key.timer == RoleMachine::timer_continue.value);
+  };
+  for (std::uint32_t node = 0; node < waiting_.size(); ++node) {
+    const bool has_events = std::any_of(waiting_[node].begin(), waiting_[node].end(),
+                                        [](const auto& events) { return !events.empty(); });
+    if (has_events || world.has_timer(PrincipalId{node}, is_of_role)) return true;
+  }
+  return false;
+}
+
+bool DurableEvents::is_sending(const World& world) const {
+  const auto is_repetition = [&](const TimerKey& key) {
+    return key.instance == instance_ && key.owner == TimerKey::Owner::Publication;
+  };
+  for (std::uint32_t node = 0; node < waiting_.size(); ++node) {
+    if (world.has_timer(PrincipalId{node}, is_repetition)) return true;
+  }
+  return false;
+}
+
+}  // namespace parley
