@@ -424,6 +424,13 @@ class ModelGenerator : RandomSource {
       const ModelRole& role = observed();
       return join({"CARD({u IN ", correct(role), " : ", fact(role, "u", "u"), "}) <= 1"});
     }
+    if (!has_clients() && chance(35)) {
+      // The second condition is read only after an earlier step of another member.
+      const std::string nodes = correct(roles_[0]);
+      return join({"FORALL u IN ", nodes, ", v IN ", nodes,
+                   " : u != v AND (PUBLISHED [u] R0) AND NOT (PUBLISHED [v] R0) => NOT (",
+                   fact(roles_[0], "v", "u"), ")"});
+    }
     const auto [binders, text] = situation();
     return chance(65) ? "FORALL " + binders + " : NOT (" + text + ')'
                       : "NOT EXISTS " + binders + " : " + text;
