@@ -39,6 +39,7 @@ class SectionParser : mommie::syntax::Parser {
     if (accept_word("WORKLOAD")) return at("WHEN") ? reaction() : feed();
     if (accept("TEST")) return test_block();
     fault("a check (INVARIANT, PROPERTY, TEST, WORKLOAD, HISTORY, DEFINE, RECORD or TYPE)");
+    take();  // Recovery would stop at once at a keyword of MOMMIE, such as ROLE.
   }
 
   void expect_equals(std::string_view where) {
