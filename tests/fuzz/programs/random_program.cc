@@ -230,8 +230,9 @@ class Generator : RandomSource {
     if (!named.empty() && (depth <= 0 || chance(35))) return any_of(named);
     if (depth <= 0) return literal(type, scope);
     if (chance(8)) {
-      return "(IF " + condition(scope, depth - 1) + " THEN " + expression(type, scope, depth - 1) +
-             " ELSE " + expression(type, scope, depth - 1) + ')';
+      return join({"(IF ", condition(scope, depth - 1), " THEN ",
+                   expression(type, scope, depth - 1), " ELSE ", expression(type, scope, depth - 1),
+                   ")"});
     }
     if (chance(5)) {
       const Type bound = this->type(1);
@@ -308,16 +309,16 @@ class Generator : RandomSource {
     const Type number = simple(Kind::Int);
     switch (below(5)) {
       case 0:
-        return "NTH(" + part(set_of(type)) + ", " + part(number) + ')';
+        return join({"NTH(", part(set_of(type)), ", ", part(number), ")"});
       case 1:
         return "GET(" + part(of(Kind::Option, "Option", {type})) + ')';
       case 2:
         return "HEAD(" + part(of(Kind::Seq, "Seq", {type})) + ')';
       case 3:
-        return '(' + part(of(Kind::Seq, "Seq", {type})) + ")[" + part(number) + ']';
+        return join({"(", part(of(Kind::Seq, "Seq", {type})), ")[", part(number), "]"});
       default: {
         const Type key = this->type(0);
-        return '(' + part(of(Kind::Map, "Map", {key, type})) + ")[" + part(key) + ']';
+        return join({"(", part(of(Kind::Map, "Map", {key, type})), ")[", part(key), "]"});
       }
     }
   }
@@ -342,11 +343,11 @@ class Generator : RandomSource {
           case 0:
             return "TAIL(" + untyped(type, scope, depth - 1) + ')';
           case 1:
-            return "<<" + part(type.arguments[0]) + ", " + part(type.arguments[0]) + ">>";
+            return join({"<<", part(type.arguments[0]), ", ", part(type.arguments[0]), ">>"});
           case 2:
             return typed_ ? "<<>>" : literal(type, scope);
           default:
-            return "APPEND(" + part(type) + ", " + part(type.arguments[0]) + ')';
+            return join({"APPEND(", part(type), ", ", part(type.arguments[0]), ")"});
         }
       default:
         return literal(type, scope);
@@ -359,13 +360,13 @@ class Generator : RandomSource {
     const auto part = [&] { return expression(any, scope, depth - 1); };
     switch (below(9)) {
       case 0:
-        return '(' + part() + " - " + part() + ')';
+        return join({"(", part(), " - ", part(), ")"});
       case 1:
-        return '(' + part() + " * " + part() + ')';
+        return join({"(", part(), " * ", part(), ")"});
       case 2:
-        return '(' + part() + " DIV " + part() + ')';
+        return join({"(", part(), " DIV ", part(), ")"});
       case 3:
-        return '(' + part() + " MOD " + part() + ')';
+        return join({"(", part(), " MOD ", part(), ")"});
       case 4:
         return "(-" + part() + ')';
       case 5:
@@ -373,10 +374,10 @@ class Generator : RandomSource {
       case 6:
         return "LEN(" + expression(of(Kind::Seq, "Seq", {type(0)}), scope, depth - 1) + ')';
       case 7:
-        return any_of<std::string>({"MIN(", "MAX("}) + expression(set_of(any), scope, depth - 1) +
-               ')';
+        return join({any_of<std::string>({"MIN(", "MAX("}),
+                     expression(set_of(any), scope, depth - 1), ")"});
       default:
-        return '(' + part() + " + " + part() + ')';
+        return join({"(", part(), " + ", part(), ")"});
     }
   }
 
@@ -385,14 +386,14 @@ class Generator : RandomSource {
     const auto part = [&](const Type& of) { return expression(of, scope, depth - 1); };
     switch (below(7)) {
       case 0:
-        return '(' + part(type) + " UNION " + part(type) + ')';
+        return join({"(", part(type), " UNION ", part(type), ")"});
       case 1:
-        return '(' + part(type) + any_of<std::string>({" MINUS ", " INTERSECT "}) + part(type) +
-               ')';
+        return join(
+            {"(", part(type), any_of<std::string>({" MINUS ", " INTERSECT "}), part(type), ")"});
       case 2:
         return typed_ ? "{}" : literal(type, scope);
       case 3:
-        return '{' + part(member) + ", " + part(member) + '}';
+        return join({"{", part(member), ", ", part(member), "}"});
       case 4: {
         const std::string from = untyped(type, scope, depth - 1);
         return with(scope, {fresh("m"), member}, [&](const std::string& name) {
@@ -403,13 +404,13 @@ class Generator : RandomSource {
         const Type other = this->type(0);
         const std::string from = untyped(set_of(other), scope, depth - 1);
         return with(scope, {fresh("e"), other}, [&](const std::string& name) {
-          return '{' + expression(member, scope, depth - 1) + " : " + name + " IN " + from +
-                 (chance(50) ? " : " + condition(scope, depth - 1) : "") + '}';
+          return join({"{", expression(member, scope, depth - 1), " : ", name, " IN ", from,
+                       (chance(50) ? " : " + condition(scope, depth - 1) : ""), "}"});
         });
       }
       default:
         if (member.kind != Kind::Int) return '{' + part(member) + '}';
-        return '(' + std::to_string(below(3)) + " .. " + std::to_string(below(7)) + ')';
+        return join({"(", std::to_string(below(3)), " .. ", std::to_string(below(7)), ")"});
     }
   }
 
@@ -425,14 +426,16 @@ class Generator : RandomSource {
       case 0:
         return "(NOT " + part() + ')';
       case 1:
-        return '(' + part() + " AND " + part() + ')';
+        return join({"(", part(), " AND ", part(), ")"});
       case 2:
-        return '(' + part() + " OR " + part() + ')';
+        return join({"(", part(), " OR ", part(), ")"});
       case 3:
-        return '(' + part() + " => " + part() + ')';
+        return join({"(", part(), " => ", part(), ")"});
       case 4:
-      case 5:
-        return two(type(1), chance(50) ? " == " : " != ");
+      case 5: {
+        const Type of = type(1);
+        return two(of, chance(50) ? " == " : " != ");
+      }
       case 6:
         return two(simple(Kind::Int), any_of<std::string>({" < ", " <= ", " > ", " >= "}));
       case 7: {
@@ -449,8 +452,8 @@ class Generator : RandomSource {
         const Type member = type(0);
         const std::string from = expression(set_of(member), scope, depth - 1);
         return with(scope, {fresh("q"), member}, [&](const std::string& name) {
-          return '(' + any_of<std::string>({"FORALL ", "EXISTS "}) + name + " IN " + from + " : " +
-                 condition(scope, depth - 1) + ')';
+          return join({"(", any_of<std::string>({"FORALL ", "EXISTS "}), name, " IN ", from, " : ",
+                       condition(scope, depth - 1), ")"});
         });
       }
     }
@@ -530,8 +533,8 @@ class Generator : RandomSource {
       const std::string variable = fresh("v");
       Scope first = globals_;
       first.has_me = true;
-      line((chance(20) ? "VOLATILE VAR " : "VAR ") + of.name + ' ' + variable + " = " +
-           expression(of, first, 1) + ';');
+      line(join({(chance(20) ? "VOLATILE VAR " : "VAR "), of.name, " ", variable, " = ",
+                 expression(of, first, 1), ";"}));
       variables_.push_back({variable, of});
     }
     scope.values.insert(scope.values.end(), variables_.begin(), variables_.end());
@@ -668,14 +671,15 @@ class Generator : RandomSource {
     const Named& variable = any_of(variables_);
     const Type& of = variable.type;
     if (of.kind == Kind::Map && chance(70)) {
-      line(variable.name + '[' + expression(of.arguments[0], scope, 2) + "] <- " +
-           expression(of.arguments[1], scope, 2) + ';');
+      line(join({variable.name, "[", expression(of.arguments[0], scope, 2), "] <- ",
+                 expression(of.arguments[1], scope, 2), ";"}));
     } else if (of.kind == Kind::Seq && chance(40)) {
       line(variable.name + " <- APPEND(" + variable.name + ", " +
            expression(of.arguments[0], scope, 2) + ");");
     } else if (of.kind == Kind::Set && chance(40)) {
-      line(variable.name + " <- " + variable.name + any_of<std::string>({" UNION {", " MINUS {"}) +
-           expression(of.arguments[0], scope, 2) + "};");
+      line(
+          join({variable.name, " <- ", variable.name, any_of<std::string>({" UNION {", " MINUS {"}),
+                expression(of.arguments[0], scope, 2), "};"}));
     } else {
       line(variable.name + " <- " + expression(of, scope, 3) + ';');
     }
@@ -684,8 +688,8 @@ class Generator : RandomSource {
   void publish(Scope& scope) {
     const std::size_t number = below(records_.size());
     const std::string audience = any_of<std::string>({"R", "C", "boss", "{ME, boss}"});
-    std::string text = "PUBLISH [ME, " + audience + ", " + (chance(80) ? "NOONE" : "C") + "] " +
-                       record(record_type(number), scope, 2);
+    std::string text = join({"PUBLISH [ME, ", audience, ", ", (chance(80) ? "NOONE" : "C"), "] ",
+                             record(record_type(number), scope, 2)});
     if (chance(25)) {
       const Record& answer = any_of(records_);
       text += " UNTIL [R >= 2, ME, NOONE] " + answer.name;
@@ -700,9 +704,9 @@ class Generator : RandomSource {
   void forget(Scope& scope) {
     for (const Record& record : records_) {
       if (record.key.empty()) continue;
-      line("FORGET [" + any_of<std::string>({"f: R == 1", "boss", "ME"}) + ", ME, NOONE] " +
-           record.name + " {{ " + record.key.back() + " < " +
-           expression({Kind::Int, "Nat"}, scope, 2) + "; }};");
+      line(join({"FORGET [", any_of<std::string>({"f: R == 1", "boss", "ME"}), ", ME, NOONE] ",
+                 record.name, " {{ ", record.key.back(), " < ",
+                 expression({Kind::Int, "Nat"}, scope, 2), "; }};"}));
       return;
     }
   }

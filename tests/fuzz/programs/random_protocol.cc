@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/fuzz/programs/random_protocol.h"
 
+#include <set>
+
 #include "tests/fuzz/programs/random_source.h"
 
 namespace parley::fuzz {
@@ -178,13 +180,13 @@ class ProtocolGenerator : RandomSource {
       case ValueType::Bool:
         return chance(50) ? "true" : "false";
       case ValueType::IntSet:
-        return chance(30) ? "∅" : '{' + number() + ", 2 .. " + number() + '}';
+        return chance(30) ? "∅" : join({"{", number(), ", 2 .. ", number(), "}"});
       case ValueType::AddressSet:
         return "∅";
       case ValueType::String:
         return chance(50) ? "\"a?\"" : "\"xy\"";
       case ValueType::Pair:
-        return '(' + number() + ", " + constant(ValueType::Bool) + ')';
+        return join({"(", number(), ", ", constant(ValueType::Bool), ")"});
       case ValueType::Int:
       case ValueType::Address:
         break;
@@ -232,11 +234,12 @@ class ProtocolGenerator : RandomSource {
       if (i < scope.own) found.push_back(property.name + index);
       if (scope.has_parent && chance(40)) found.push_back("parent." + property.name + index);
       if (scope.has_parent && chance(15)) {
-        found.push_back(attributes() + any_of<std::string>({"group(", "peers("}) + fold_for(kind) +
-                        ")." + property.name + index);
+        found.push_back(join({attributes(), any_of<std::string>({"group(", "peers("}),
+                              fold_for(kind), ").", property.name, index}));
       }
       if (scope.has_members && chance(40)) {
-        found.push_back(attributes() + "children(" + fold_for(kind) + ")." + property.name + index);
+        found.push_back(
+            join({attributes(), "children(", fold_for(kind), ").", property.name, index}));
       }
     }
     return found.empty() ? std::string{} : any_of(found);
@@ -262,16 +265,16 @@ class ProtocolGenerator : RandomSource {
   }
 
   std::string both(ValueType kind, const std::string& op, const Scope& scope, int depth) {
-    return '(' + expression(kind, scope, depth - 1) + ' ' + op + ' ' +
-           expression(kind, scope, depth - 1) + ')';
+    return join({"(", expression(kind, scope, depth - 1), " ", op, " ",
+                 expression(kind, scope, depth - 1), ")"});
   }
 
   std::string expression(ValueType kind, const Scope& scope, int depth) {
     if (depth <= 0 || chance(25)) return leaf(kind, scope);
     if (chance(12)) {
       const std::string otherwise = chance(40) ? "undefined" : expression(kind, scope, depth - 1);
-      return '(' + expression(ValueType::Bool, scope, depth - 1) + " ? " +
-             expression(kind, scope, depth - 1) + " : " + otherwise + ')';
+      return join({"(", expression(ValueType::Bool, scope, depth - 1), " ? ",
+                   expression(kind, scope, depth - 1), " : ", otherwise, ")"});
     }
     switch (kind) {
       case ValueType::Bool:
@@ -285,8 +288,8 @@ class ProtocolGenerator : RandomSource {
         if (chance(25)) return '{' + expression(ValueType::Address, scope, depth - 1) + '}';
         return both(kind, any_of<std::string>({"∪", "∩", "∖"}), scope, depth);
       case ValueType::Pair:
-        return '(' + expression(ValueType::Int, scope, depth - 1) + ", " +
-               expression(ValueType::Bool, scope, depth - 1) + ')';
+        return join({"(", expression(ValueType::Int, scope, depth - 1), ", ",
+                     expression(ValueType::Bool, scope, depth - 1), ")"});
       case ValueType::Address:
       case ValueType::String:
         break;
@@ -296,24 +299,25 @@ class ProtocolGenerator : RandomSource {
 
   std::string truth(const Scope& scope, int depth) {
     const auto some = [&](ValueType kind) { return expression(kind, scope, depth - 1); };
+    const auto compared = [&](ValueType kind, const std::vector<std::string>& signs) {
+      return both(kind, any_of(signs), scope, depth);
+    };
     switch (below(9)) {
       case 0:
         return "¬" + some(ValueType::Bool);
       case 1:
         return both(ValueType::Bool, any_of<std::string>({"∧", "∨"}), scope, depth);
       case 2:
-        return both(any_of<ValueType>({ValueType::Int, ValueType::Pair}),
-                    any_of<std::string>({"<", "≤", ">", "≥"}), scope, depth);
+        return compared(any_of<ValueType>({ValueType::Int, ValueType::Pair}), {"<", "≤", ">", "≥"});
       case 3:
-        return both(kind(), any_of<std::string>({"==", "≠"}), scope, depth);
+        return compared(kind(), {"==", "≠"});
       case 4:
-        return '(' + some(ValueType::Int) + any_of<std::string>({" ∈ ", " ∉ "}) +
-               some(ValueType::IntSet) + ')';
+        return join({"(", some(ValueType::Int), any_of<std::string>({" ∈ ", " ∉ "}),
+                     some(ValueType::IntSet), ")"});
       case 5:
-        return '(' + some(ValueType::Address) + " ∈ " + some(ValueType::AddressSet) + ')';
+        return join({"(", some(ValueType::Address), " ∈ ", some(ValueType::AddressSet), ")"});
       case 6:
-        return both(any_of<ValueType>({ValueType::IntSet, ValueType::AddressSet}),
-                    any_of<std::string>({"⊆", "⊇"}), scope, depth);
+        return compared(any_of<ValueType>({ValueType::IntSet, ValueType::AddressSet}), {"⊆", "⊇"});
       case 7:
         if (scope.is_binding) {
           const Method& upcall = upcalls_.front();
@@ -321,7 +325,7 @@ class ProtocolGenerator : RandomSource {
         }
         return "snd(" + some(ValueType::Pair) + ')';
       default:
-        return '(' + some(kind()) + any_of<std::string>({" ≠ ", " == "}) + "undefined)";
+        return join({"(", some(kind()), any_of<std::string>({" ≠ ", " == "}), "undefined)"});
     }
   }
 
@@ -331,7 +335,7 @@ class ProtocolGenerator : RandomSource {
       case 0:
         return "card(" + some(any_of<ValueType>({ValueType::IntSet, ValueType::AddressSet})) + ')';
       case 1:
-        return "maxcontig(" + some(ValueType::IntSet) + ", " + some(ValueType::Int) + ')';
+        return join({"maxcontig(", some(ValueType::IntSet), ", ", some(ValueType::Int), ")"});
       case 2:
         return "fst(" + some(ValueType::Pair) + ')';
       default:
@@ -344,9 +348,9 @@ class ProtocolGenerator : RandomSource {
     const auto some = [&](ValueType kind) { return expression(kind, scope, depth - 1); };
     switch (below(4)) {
       case 0:
-        return "{" + some(ValueType::Int) + ", " + number() + " .. " + number() + '}';
+        return join({"{", some(ValueType::Int), ", ", number(), " .. ", number(), "}"});
       case 1:
-        return "above(" + some(ValueType::IntSet) + ", " + some(ValueType::Int) + ')';
+        return join({"above(", some(ValueType::IntSet), ", ", some(ValueType::Int), ")"});
       case 2:
         return "below(" + number() + ')';
       default:
@@ -395,15 +399,15 @@ class ProtocolGenerator : RandomSource {
              (property.way == Way::Computed ? std::string{":="} : op) + ' ' +
              indexed(property, scope, "local") + ';');
       }
-      line(property.name + index + mono + ' ' + op + ' ' + attributes() + "children(" +
-           fold_for(property.kind) + ')' + of);
+      line(join({property.name, index, mono, " ", op, " ", attributes(), "children(",
+                 fold_for(property.kind), ")", of}));
     }
     if (is_set(property.kind) && chance(20)) {
       Scope scope{.own = number};
       const std::string name = target(property, scope);
       const std::string when = any_of<std::string>({"", "[strict] ", "[bootstrap] "});
-      line(when + name + any_of<std::string>({" ∖= ", " ∩= "}) + indexed(property, scope, "") +
-           ';');
+      line(join(
+          {when, name, any_of<std::string>({" ∖= ", " ∩= "}), indexed(property, scope, ""), ";"}));
     }
   }
 
@@ -427,7 +431,7 @@ class ProtocolGenerator : RandomSource {
   // Bindings.
 
   void bindings() {
-    if (chance(30)) line("on initialization: " + actions({.is_binding = true}, 0, 2));
+    std::string initialization = chance(30) ? actions({.is_binding = true}, 0, 2) + ' ' : "";
     for (const Method& callback : callbacks_) {
       if (chance(10)) continue;
       Scope scope{.own = properties_.size(), .is_binding = true};
@@ -442,6 +446,23 @@ class ProtocolGenerator : RandomSource {
     for (std::size_t i = 0; i < properties_.size(); ++i) {
       if (chance(60)) on_update(i);
     }
+    // A property without an initial value must be written somewhere, or reading it is an error.
+    for (const Property& property : properties_) {
+      const bool begins = property.index.empty() && property.kind != ValueType::Address;
+      if (property.way != Way::Told || begins || written_.contains(property.name)) continue;
+      initialization += first_assignment(property) + ' ';
+    }
+    if (!initialization.empty()) line("on initialization: { " + initialization + '}');
+  }
+
+  static std::string first_assignment(const Property& property) {
+    static const std::vector<std::string> values = {"true",  "1",      "{1}",      "Self",
+                                                    "Peers", "\"xy\"", "(1, true)"};
+    const std::string index = property.index.empty()        ? ""
+                              : property.index == "address" ? "[Self]"
+                              : property.index == "string"  ? "[\"xy\"]"
+                                                            : "[1]";
+    return property.name + index + " := " + values[static_cast<std::size_t>(property.kind)] + ';';
   }
 
   void on_update(std::size_t number) {
@@ -483,8 +504,8 @@ class ProtocolGenerator : RandomSource {
     if (what < 7) {
       const std::string otherwise =
           chance(50) ? " else " + action(scope, first, depth - 1) : std::string{};
-      return "if (" + expression(ValueType::Bool, scope, 2) + ") " +
-             actions(scope, first, depth - 1) + otherwise;
+      return join({"if (", expression(ValueType::Bool, scope, 2), ") ",
+                   actions(scope, first, depth - 1), otherwise});
     }
     const bool of_addresses = chance(30);
     Scope inside = scope;
@@ -504,6 +525,7 @@ class ProtocolGenerator : RandomSource {
     }
     if (fitting.empty()) return ";";
     const Property& property = *any_of(fitting);
+    written_.insert(property.name);
     const std::string index = property.index.empty() ? "" : '[' + index_for(property, scope) + ']';
     const std::string name = property.name + index + ' ';
     if (is_set(property.kind) && chance(50)) {
@@ -518,6 +540,7 @@ class ProtocolGenerator : RandomSource {
   }
 
   std::vector<Property> properties_;
+  std::set<std::string> written_;  ///< The properties that a binding writes.
   std::vector<Method> callbacks_;
   std::vector<Method> upcalls_;
 };
