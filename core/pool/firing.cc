@@ -95,6 +95,10 @@ void RoleMachine::perform(Replay* replay, Effects& effects) {
   }
   for (const Deeds::Forget& past : deeds_.forgets) {
     known_.forget(*role_, past.type, past.prefix, past.below);
+    // A condition on KNOWN may have changed in either direction.
+    for (const std::uint16_t pattern : tables_->patterns_of(past.type)) {
+      agenda_.pool_changed(pattern);
+    }
   }
 }
 

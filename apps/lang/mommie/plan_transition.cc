@@ -234,6 +234,10 @@ class TransitionPlanner {
     result_.reads |= uses.variables;
     std::set<std::uint16_t> watches;
     for (const std::uint32_t known : uses.known) watches.insert(plan_.numbers[known]);
+    for (const Unless& unless : transition_.unless) {
+      // A FORGET can make the pattern absent again.
+      if (plan_.forgets[unless.pattern.record]) watches.insert(plan_.number_of(unless.pattern));
+    }
     for (const std::uint16_t clause : result_.quorums) {
       watches.insert(plan_.number_of(*pattern_of(clause).pattern));
     }
