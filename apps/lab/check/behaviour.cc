@@ -6,6 +6,7 @@
 #include "apps/lab/check/forgetting.h"
 #include "apps/lab/check/values_of.h"
 #include "apps/lang/mommie/execute.h"
+#include "apps/lang/mommie/start_priority.h"
 
 namespace parley::mommie::check {
 
@@ -107,8 +108,8 @@ Behaviour::Behaviour(const Instance& instance, MemberStates& states)
 void Behaviour::list_acts(std::uint32_t member) {
   const auto begins = [&](const Act& act) {
     if (act.kind != ActKind::Fire) return false;
-    const TriggerForm form = transition(act).trigger;
-    return form == TriggerForm::Start || form == TriggerForm::Recover;
+    const Program& program = *instance_.program;
+    return has_start_priority(program, instance_.shape, program.roles[act.role], transition(act));
   };
   Acts& acts = acts_[member];
   const auto for_each_issuer = [&](std::uint32_t record, Act act) {

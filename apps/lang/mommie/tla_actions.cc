@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/lang/mommie/start_priority.h"
 #include "apps/lang/mommie/tla_writer.h"
 #include "apps/lang/mommie/walk.h"
 
@@ -38,10 +39,6 @@ bool uses_names(const Expr& guard) {
 
 bool is_event(const Transition& transition) {
   return transition.trigger == TriggerForm::Input || transition.trigger == TriggerForm::Timeout;
-}
-
-bool begins(const Transition& transition) {
-  return transition.trigger == TriggerForm::Start || transition.trigger == TriggerForm::Recover;
 }
 
 }  // namespace
@@ -132,9 +129,10 @@ std::string TlaWriter::action(std::uint32_t role, std::uint32_t number) {
   if (hears) place.arriving = "arriving";
   Trigger trigger = this->trigger(transition, number, place);
   if (needs_.lies || needs_.begins) {
-    const Term ready =
-        begins(transition) ? infix("self", "\\notin", "byzantine") : call("Ready", {place.self});
-    if (needs_.lies || !begins(transition)) {
+    const bool begins =
+        has_start_priority(program_, needs_.shape, program_.roles[role], transition);
+    const Term ready = begins ? infix("self", "\\notin", "byzantine") : call("Ready", {place.self});
+    if (needs_.lies || !begins) {
       trigger.of_state.insert(trigger.of_state.begin(), ready);
     }
   }

@@ -3,6 +3,7 @@
 // Where behaviours begin, the steps that no transition describes, and the whole of them.
 #include <algorithm>
 
+#include "apps/lang/mommie/start_priority.h"
 #include "apps/lang/mommie/tla_writer.h"
 
 namespace parley::mommie {
@@ -65,8 +66,8 @@ std::string TlaWriter::ready() {
   for (std::uint32_t role = 0; role < program_.roles.size(); ++role) {
     const auto& transitions = program_.roles[role].transitions;
     for (std::uint32_t i = 0; i < transitions.size(); ++i) {
-      const TriggerForm form = transitions[i].trigger;
-      if (form != TriggerForm::Start && form != TriggerForm::Recover) continue;
+      if (!has_start_priority(program_, needs_.shape, program_.roles[role], transitions[i]))
+        continue;
       Place place = this->place(transitions[i].frame, role);
       const Trigger trigger = this->trigger(transitions[i], i, place);
       Terms conditions{infix("self", "\\in", members(role))};
