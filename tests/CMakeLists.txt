@@ -221,7 +221,8 @@ parley_add_test(explore oracle parley_kernel object_oracle_objects)
 # The ADO model itself, within bounds.
 parley_add_test(explore models OPTIMIZED parley_models)
 # Small random programs with properties and a TEST, for the model checkers.
-add_library(parley_random_models STATIC fuzz/programs/random_model.cc)
+add_library(parley_random_models STATIC fuzz/programs/random_model.cc
+  fuzz/programs/random_program.cc)
 target_link_libraries(parley_random_models PUBLIC parley_base)
 parley_set_optimization(parley_random_models ${PARLEY_UNOPTIMIZED})
 set_target_properties(parley_random_models PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
@@ -313,9 +314,8 @@ set(PARLEY_RANDOM_PROGRAMS 12 CACHE STRING "How many random programs are compile
 set(PARLEY_RANDOM_SEED 1 CACHE STRING "The first one's seed")
 option(PARLEY_OPTIMIZE_PROGRAMS "Compile the random programs at -O2, as `parley compile` does" OFF)
 parley_glob(programs ${PARLEY_EXAMPLES}/*/*.mommie fixtures/programs/*.mommie)
-add_executable(write_programs fuzz/programs/write_programs.cc fuzz/programs/random_program.cc
-  fuzz/programs/random_protocol.cc)
-target_link_libraries(write_programs PRIVATE parley_lang parley_directories)
+add_executable(write_programs fuzz/programs/write_programs.cc fuzz/programs/random_protocol.cc)
+target_link_libraries(write_programs PRIVATE parley_random_models parley_lang parley_directories)
 parley_set_optimization(write_programs ${PARLEY_UNOPTIMIZED})
 function(parley_write_programs output language)
   add_custom_command(OUTPUT ${output} VERBATIM

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// One simulated run of a deployed program on real nodes, within the budgets and the values of its
+// model. Frames are lost, duplicated and reordered, and nodes crash with unsynced or torn writes.
+// The result is the sequence of durable events, cut before the first timeout beyond the budget.
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include "apps/lab/check/values_of.h"
+#include "apps/lab/world/durable_events.h"
+#include "apps/lang/mommie/encode.h"
+#include "tests/fixtures/deployed_program.h"
+
+namespace parley::testing {
+
+struct RunStep {
+  PrincipalId node{};
+  std::optional<RoleEvent> event{};  ///< nullopt: a crash.
+};
+
+class BudgetedRun final : private WorldObserver {
+ public:
+  /// `loses_logs` is a mutation: a restarted node finds an empty disk.
+  BudgetedRun(const DeployedProgram& deployed, std::uint64_t seed, bool loses_logs)
+      : model_(*deployed.model),
+        loses_logs_(loses_logs),
+        prng_(seed),
+        tables_(tables_of(deployed, prng_.below(2) == 0)),
+        instance_(tables_->instances.front().id),
+        events_(instance_, model_.members_count()),
+        is_up_(model_.members_count()),
+        world_(
+            {.nodes_count = model_.members_count(),
+             .seed = prng_.next(),
+             .network = {.loss = share(), .duplicate = share(), .reorder = share()},
+             .digest = false,
+             .observe_steps = true},
+            [this](PrincipalId self, Chooser& chooser) {
+              return std::make_unique<KernelNode>(*tables_, self, keys_, chooser);
+            },
+            *this) {
+    run();
+  }
+
+  std::vector<RunStep> steps;
+  bool is_quiet = false;     ///< The run was not cut, and nothing more will happen.
+  std::uint64_t undone = 0;  ///< Firings that a crash undid.
+
+ private:
+  static constexpr std::size_t steps_max = 120;
+
+  /// With `compacts`, nodes replace their logs with snapshots all the time.
+  static std::shared_ptr<const Tables> tables_of(const DeployedProgram& deployed, bool compacts) {
+    RoleEngines engines = recording_engines({DeployedProgram::instance_name});
+    if (compacts) {
+      engines.program = [](RoleSpec spec) {
+        spec.snapshot_after = 1;
+        return run_recorded_role(std::move(spec));
+      };
+    }
+    return make_lab_tables(deployed.deployment, deployed.catalogue, &stand_in_hash, engines)
+        .value();
+  }
+  std::uint32_t share() { return static_cast<std::uint32_t>(prng_.below(3)) * 150'000; }
+
+  void run() {
+    // Syncs and deliveries take about a millisecond, and retransmissions and timers a hundred.
+    const Duration period = 4ms * (std::int64_t{1} << prng_.below(7));
+    const auto some_time = [&] { return Duration{prng_.between(0, period.count())}; };
+    for (std::uint32_t member = 0; member < model_.members_count(); ++member) {
+      world_.boot(PrincipalId{member});
+      for (const std::uint32_t role : model_.roles[member]) {
+        for (std::uint16_t port = 0; port < model_.inputs[role].size(); ++port) {
+          for (std::int64_t i = 0; i < model_.inputs[role][port]; ++i) {
+            at(some_time(), [=, this] { offer(PrincipalId{member}, role, port); });
+          }
+        }
+      }
+    }
+    for (std::int64_t i = 0; i < model_.crashes; ++i) {
+      const PrincipalId node{static_cast<std::uint32_t>(prng_.below(model_.members_count()))};
+      const Duration down = some_time();
+      at(some_time(), [=, this] { crash(node, down); });
+    }
+    world_.run(period * 2);
+    world_.network().setting.loss = 0;
+    if (!is_cut_) world_.run(world_.now() + 8s);
+    is_quiet = !is_cut_ && !events_.is_busy(world_) && world_.now() - last_event_ > 4s;
+  }
+
+  void at(Duration time, std::function<void()> action) {
+    world_.alarm(time, actions_.size());
+    actions_.push_back(std::move(action));
+  }
+  void on_alarm(std::uint64_t token) override { actions_[token](); }
+
+  void offer(PrincipalId node, std::uint32_t role, std::uint16_t port) {
+    if (!world_.alive(node)) return;
+    const std::vector<mommie::Slot>& parameters =
+        model_.program->roles[role].inputs[port].parameters;
+    mommie::Value::List arguments;
+    for (const mommie::Slot& parameter : parameters) {
+      const mommie::Value::List values = mommie::check::values_of(model_, parameter.type).value();
+      arguments.push_back(values[prng_.below(values.size())]);
+    }
+    world_.submit(node, instance_, RequestId{++requests_}, PortId{port},
+                  SharedBytes{mommie::encode_values(*model_.program, parameters, arguments)});
+  }
+  void crash(PrincipalId node, Duration down) {
+    if (!world_.alive(node)) return;
+    world_.crash(node, prng_.below(2) == 0);
+    if (loses_logs_) world_.disk(node) = Disk{};
+    at(world_.now() + down, [node, this] { world_.restart(node); });
+  }
+
+  void on_step(PrincipalId node, const NodeInput& /*input*/,
+               const std::vector<std::uint64_t>& /*chosen*/,
+               const NodeOutput& /*output*/) override {
+    events_.on_step(world_, node);
+  }
+  void on_step_durable(PrincipalId node) override {
+    for (RoleEvent& event : events_.on_step_durable(node)) {
+      is_up_[node.value] = true;
+      last_event_ = world_.now();
+      if (steps.size() == steps_max || exceeds_timeouts(node, event)) {
+        is_cut_ = true;
+        world_.stop();
+      }
+      if (!is_cut_) steps.push_back({node, std::move(event)});
+    }
+  }
+  /// An incarnation whose start was undone never existed.
+  void on_crashed(PrincipalId node) override {
+    undone += events_.on_crashed(node);
+    if (is_up_[node.value] && !is_cut_) steps.push_back({node, std::nullopt});
+    is_up_[node.value] = false;
+  }
+
+  bool exceeds_timeouts(PrincipalId node, const RoleEvent& event) {
+    if (!event.transition) return false;
+    const std::uint32_t role = model_.roles[node.value].front();
+    const mommie::Transition& fired = model_.program->roles[role].transitions[*event.transition];
+    return fired.trigger == mommie::TriggerForm::Timeout &&
+           ++timeouts_[{node, fired.event}] > model_.timeouts[role][fired.event];
+  }
+
+  const mommie::check::Instance& model_;
+  bool loses_logs_;
+  Prng prng_;
+  std::shared_ptr<const Tables> tables_;
+  InstanceId instance_;
+  NoKeys keys_;
+  DurableEvents events_;
+  std::vector<bool> is_up_;
+  World world_;
+  std::deque<std::function<void()>> actions_;  ///< By the token of their alarm.
+  std::map<std::pair<PrincipalId, std::uint32_t>, std::int64_t> timeouts_;
+  std::uint64_t requests_ = 0;
+  Duration last_event_{};
+  bool is_cut_ = false;
+};
+
+}  // namespace parley::testing
