@@ -115,6 +115,7 @@ TEST_F(CheckHierarchyTest, ARightBarrierHoldsInAnExactNumberOfStates) {
       {pair, 41},
       {"COMPONENTS = 3; FANOUT = 3; INPUT Arrive <= 2;", 4360},
       {"COMPONENTS = 4; FANOUT = 2; INPUT Arrive <= 1;", 95468},
+      {"COMPONENTS = 2; INPUT Arrive <= 1; CRASH <= 1; RESTART <= 1;", 3758},
       {"COMPONENTS = 2; INPUT Arrive <= 1; EXCLUDE <= 1;", 4182},
       {"COMPONENTS = 2; INPUT Arrive <= 1; JOIN <= 1;", 1285},
   };
