@@ -6,7 +6,7 @@ CONSTANTS n1, n2, init
 
 MC_Nodes_ == {n1, n2}
 MC_C == {init}
-MC_answer(question, known_) == ToString(<<"answer", question, known_>>)
+MC_answer(question, known_) == ToString(<<"answer", question, {one : one \in known_}>>)
 MC_price == {0}
 MC_Bytes == {"", "a", "tab\\x09\"quoted\""}
 MC_Budget == [ask |-> 1]
