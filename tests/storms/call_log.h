@@ -4,9 +4,11 @@
 // particular outputs. It records the first argument of each upcall that starts with an int.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/api/agent_ports.h"
 
@@ -35,6 +37,19 @@ class CallLog {
   }
   /// At any component, in the whole run.
   const IntegerSet& ever(std::string_view upcall) const { return ever_[std::string{upcall}]; }
+  /// How far the slowest component is behind the fastest, summed over the upcalls.
+  std::uint64_t lag(const std::vector<std::uint32_t>& components) const {
+    const auto highest = [](const IntegerSet& set) {
+      return set.empty() ? std::uint64_t{0} : set.ranges().back().last;
+    };
+    std::uint64_t sum = 0;
+    for (const auto& [upcall, numbers] : ever_) {
+      std::uint64_t least = highest(numbers);
+      for (const std::uint32_t one : components) least = std::min(least, highest(had(one, upcall)));
+      sum += highest(numbers) - least;
+    }
+    return sum;
+  }
 
  private:
   using ByUpcall = std::map<std::string, IntegerSet>;

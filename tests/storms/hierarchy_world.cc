@@ -150,12 +150,20 @@ void HierarchyWorld::run_until(std::uint64_t time) {
 
 bool HierarchyWorld::settle(std::uint64_t time_max) {
   trial_.unsettle();
+  std::vector<std::uint32_t> running;
+  for (std::uint32_t node = 0; node < options_.nodes; ++node) {
+    if (is_up(node)) running.push_back(node);
+  }
+  std::uint64_t lag_min = calls_.lag(running);
   for (std::uint64_t end = now_ + time_max; now_ < end && !trial_.violation();) {
     if (trial_.is_settled()) return true;
     const std::uint64_t backlog = trial_.backlog();
     run_until(now_ + settling_step);
     const std::uint64_t left = trial_.backlog();
-    if (left != 0 && left < backlog) end = now_ + time_max;
+    // The others may need many steps to reach the few outputs that one component had alone.
+    const std::uint64_t lag = calls_.lag(running);
+    if (left != 0 && (left < backlog || lag < lag_min)) end = now_ + time_max;
+    lag_min = std::min(lag_min, lag);
   }
   return false;
 }

@@ -51,7 +51,7 @@ class HierarchyWorld {
   void run_until(std::uint64_t time);
   void step();
   /// Effect: goes on until the trial is settled, or that much time has passed in which its backlog
-  /// did not shrink. Whether it is.
+  /// did not shrink and the slowest component did not catch up. Whether it is.
   bool settle(std::uint64_t time_max);
 
   /// Whoever acts in the step with this number crashes with it, when `sends` of its tokens left.
