@@ -21,6 +21,15 @@ bool is_for(std::uint32_t node, std::uint64_t message, std::uint64_t groups) {
   return groups == 1 || (message % groups + node) % 10 == 0;
 }
 
+/// The protocol's checks, with the invariant that compares all components limited to every 37th
+/// message. It would otherwise be evaluated for 12 million pairs in each run. The storms of
+/// programs_test.cc evaluate it for every message.
+checks::ProtocolChecks sampled_checks() {
+  SourceText source = program_source("reliable_groups");
+  source.text.insert(source.text.find("FORALL d IN Full"), "m MOD 37 != 0 OR ");
+  return checks::of_protocols(interpret(source));
+}
+
 struct Traffic {
   std::uint64_t tokens = 0;
   std::uint64_t bytes = 0;
@@ -32,7 +41,8 @@ class GroupsTest : public testing::Test {
  protected:
   /// `loses`: so much of a hundred does not come, neither the message nor that it is for others.
   Traffic run(std::uint64_t groups, std::uint64_t loses) const {
-    HierarchyWorld world{protocols_, ring_, config_, {.nodes = nodes, .fanout = 8}};
+    HierarchyWorld world{
+        protocols_, ring_, config_, {.nodes = nodes, .fanout = 8, .checks = checks_}};
     world.begin();
     world.run_until(5'000);
     for (std::uint64_t first = 1; first <= batch * batches; first += batch) {
@@ -71,6 +81,7 @@ class GroupsTest : public testing::Test {
   }
 
   const Protocols protocols_ = interpret(program_source("reliable_groups"));
+  const checks::ProtocolChecks checks_ = sampled_checks();
   const AgentPorts ports_{protocols_};
   const ShapeFactory ring_{shapes()[3]};
   const Config config_{};
