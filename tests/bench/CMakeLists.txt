@@ -9,6 +9,10 @@ find_package(benchmark CONFIG REQUIRED)
 link_libraries(parley_support parley_directories)
 add_compile_definitions(PARLEY_BUILD_TYPE="${CMAKE_BUILD_TYPE} ${CMAKE_CXX_FLAGS_RELEASE}")
 
+# Child processes and the description of the machine, which several programs need.
+add_library(bench_support STATIC EXCLUDE_FROM_ALL kv/child.cc kv/machine.cc)
+target_link_libraries(bench_support PUBLIC nlohmann_json::nlohmann_json fmt::fmt Threads::Threads)
+
 add_custom_target(benchmarks)
 foreach(prefix core link)
   file(GLOB sources CONFIGURE_DEPENDS ${prefix}_*.cc)
@@ -35,8 +39,8 @@ parley_add_program(compiled_paxos ${PARLEY_EXAMPLES}/multi_paxos/multi_paxos.mom
 set_target_properties(backend_compiled_paxos PROPERTIES EXCLUDE_FROM_ALL ON)
 file(GLOB sources CONFIGURE_DEPENDS mommie_*.cc mommie/*.cc)
 add_executable(bench_mommie EXCLUDE_FROM_ALL ${sources} processes.cc core_setting.cc
-  propose/parley_cluster.cc kv/child.cc kv/machine.cc ../e2e/process.cc)
-target_link_libraries(bench_mommie PRIVATE parley_host parley_lab
+  propose/parley_cluster.cc)
+target_link_libraries(bench_mommie PRIVATE parley_host parley_lab parley_processes bench_support
   nlohmann_json::nlohmann_json fmt::fmt PkgConfig::jemalloc Threads::Threads)
 add_dependencies(bench_mommie backend_compiled_paxos parley)
 
@@ -54,13 +58,15 @@ target_link_libraries(compiled_apps PRIVATE parley_lab)
 # Hierarchies of many components in virtual time: what they cost, and what the paper ran.
 add_executable(bench_hierarchy EXCLUDE_FROM_ALL hierarchy_main.cc)
 add_executable(bench_experiments EXCLUDE_FROM_ALL experiments_main.cc experiment_results.cc
-  chart.cc kv/machine.cc)
+  chart.cc)
 target_link_libraries(bench_experiments PRIVATE compiled_apps topology_sst_objects
-  topology_tree_objects nlohmann_json::nlohmann_json)
+  topology_tree_objects bench_support)
 foreach(program bench_hierarchy bench_experiments)
   target_link_libraries(${program} PRIVATE parley_experiments topology_token_ring_objects fmt::fmt
     PkgConfig::jemalloc Threads::Threads)
 endforeach()
+# It reports virtual time, and the simulations run in libraries.
+parley_set_optimization(bench_experiments ${PARLEY_UNOPTIMIZED})
 
 # In random schedules, the programs of apps/examples/*/*.pf: compiled, several times as many in an hour.
 add_executable(bench_storms EXCLUDE_FROM_ALL storms_main.cc)
@@ -75,12 +81,14 @@ target_link_libraries(bench_tokens PRIVATE parley_host topology_token_ring_objec
 add_dependencies(bench_tokens program_compiled_phases)
 
 # The same as real processes over loopback, and what processes hold under steady load.
-add_executable(bench_components EXCLUDE_FROM_ALL components_main.cc components/cluster.cc
-  components/rounds.cc kv/child.cc)
-add_executable(bench_steady EXCLUDE_FROM_ALL steady_main.cc kv/child.cc)
+add_executable(bench_components EXCLUDE_FROM_ALL components/cluster.cc components/rounds.cc
+  components_main.cc)
+add_executable(bench_steady EXCLUDE_FROM_ALL steady_main.cc)
+# These two parse the command line and wait for other processes.
+set_property(SOURCE components_main.cc steady_main.cc PROPERTY COMPILE_OPTIONS
+  ${PARLEY_UNOPTIMIZED})
 foreach(program bench_components bench_steady)
-  target_link_libraries(${program} PRIVATE parley_host nlohmann_json::nlohmann_json fmt::fmt
-    CLI11::CLI11 Threads::Threads)
+  target_link_libraries(${program} PRIVATE parley_host bench_support CLI11::CLI11)
 endforeach()
 add_dependencies(bench_steady parley)
 add_dependencies(bench_components parley component_obliging program_cleanup_by_hand
@@ -90,8 +98,8 @@ add_dependencies(bench_components parley component_obliging program_cleanup_by_h
 pkg_check_modules(nghttp2 IMPORTED_TARGET libnghttp2)
 if(nghttp2_FOUND)
   file(GLOB sources CONFIGURE_DEPENDS kv_*.cc kv/*.cc)
-  add_executable(bench_kv EXCLUDE_FROM_ALL ${sources} chart.cc ../e2e/process.cc)
-  target_link_libraries(bench_kv PRIVATE parley_flags parley_base nlohmann_json::nlohmann_json
+  add_executable(bench_kv EXCLUDE_FROM_ALL ${sources} chart.cc)
+  target_link_libraries(bench_kv PRIVATE parley_processes nlohmann_json::nlohmann_json
     fmt::fmt PkgConfig::nghttp2 Threads::Threads)
 endif()
 
