@@ -5,6 +5,7 @@
 
 #include "core/base/digest.h"
 #include "tests/fuzz/mutation.h"
+#include "tests/support/repetitions.h"
 
 namespace parley::fuzz {
 
@@ -19,7 +20,9 @@ constexpr std::uint64_t seed = 20'26;
 class FuzzerTest : public testing::TestWithParam<Fuzzer> {};
 
 TEST_P(FuzzerTest, HoldsUnderMutation) {
-  const auto broken = run_mutated(GetParam(), seed);
+  Fuzzer fuzzer = GetParam();
+  fuzzer.mutants = repetitions(fuzzer.mutants);
+  const auto broken = run_mutated(fuzzer, seed);
   EXPECT_FALSE(broken) << "property " << broken->property << " at iteration " << broken->iteration
                        << ": " << to_hex(broken->input);
 }

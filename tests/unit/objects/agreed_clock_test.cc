@@ -10,6 +10,7 @@
 
 #include "core/api/membership.h"
 #include "core/base/prng.h"
+#include "tests/support/repetitions.h"
 
 namespace parley::agreed_clock_test {
 namespace {
@@ -134,7 +135,7 @@ std::string run_faults(std::uint64_t seed, ClockMutation mutation) {
 }
 
 TEST(AgreedClockTest, WrongClocksNeitherHastenNorFreezeTheTime) {
-  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+  for (std::uint64_t seed = 1; seed <= repetitions(300); ++seed) {
     ASSERT_EQ(run_faults(seed, ClockMutation::None), "") << "seed " << seed;
   }
 }

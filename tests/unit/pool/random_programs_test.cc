@@ -6,6 +6,7 @@
 #include <map>
 
 #include "core/pool/role_machine.h"
+#include "tests/support/repetitions.h"
 #include "tests/unit/pool/naive_engine.h"
 #include "tests/unit/pool/one_machine.h"
 
@@ -18,7 +19,7 @@ using testing::RandomProgram;
 using testing::RandomRole;
 using testing::Told;
 
-constexpr std::uint64_t programs_count = 400;
+constexpr std::uint64_t programs_count = repetitions(400);
 constexpr int inputs_count = 40;
 
 /// Random inputs for a program, and the machine that takes them.

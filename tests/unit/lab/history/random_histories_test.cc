@@ -6,6 +6,7 @@
 
 #include "apps/lab/history/check.h"
 #include "apps/lab/history/droppable.h"
+#include "tests/support/repetitions.h"
 #include "tests/unit/lab/history/random_history.h"
 
 namespace parley::history::testing::random_histories_test {
@@ -59,7 +60,7 @@ class AgainstPermutations : public ::testing::TestWithParam<Model> {};
 
 TEST_P(AgainstPermutations, TheCheckerAgreesOnThousandsOfTinyHistories) {
   std::size_t violated = 0;
-  constexpr std::uint64_t cases = 6'000;
+  constexpr std::uint64_t cases = repetitions(6'000);
   for (std::uint64_t seed = 0; seed < cases; ++seed) {
     Prng random{seed * 7 + 1};
     RandomShape shape{.model = GetParam(), .operations = 2 + random.below(5)};
@@ -78,7 +79,7 @@ TEST_P(AgainstPermutations, TheCheckerAgreesOnThousandsOfTinyHistories) {
 
 TEST_P(AgainstPermutations, AMinimalHistoryIsAViolationToo) {
   std::size_t violated = 0;
-  for (std::uint64_t seed = 0; seed < 3'000; ++seed) {
+  for (std::uint64_t seed = 0; seed < repetitions(3'000); ++seed) {
     Prng random{seed * 11 + 5};
     RandomShape shape{.model = GetParam(), .operations = 7};
     shape.texts = seed % 3 == 0;
@@ -97,13 +98,13 @@ TEST_P(AgainstPermutations, AMinimalHistoryIsAViolationToo) {
     EXPECT_FALSE(NaiveJudge{kept}.linearizable()) << as_text(events);
     for (const Operation& operation : kept) EXPECT_LT(operation.begin, end);
   }
-  EXPECT_GT(violated, 100U);
+  EXPECT_GT(violated, repetitions(100));
 }
 
 /// Goal: leaving out what may be left out never makes a violation.
 TEST_P(AgainstPermutations, ADroppableGroupIsNotMissed) {
   std::size_t dropped = 0;
-  for (std::uint64_t seed = 0; seed < 1'500; ++seed) {
+  for (std::uint64_t seed = 0; seed < repetitions(1'500); ++seed) {
     RandomShape shape{.model = GetParam(), .operations = 7};
     const std::vector<Event> events = RandomHistory{shape, seed + 50'000}.make();
     Diagnostics faults;
@@ -126,11 +127,11 @@ TEST_P(AgainstPermutations, ADroppableGroupIsNotMissed) {
           << as_text(events);
     }
   }
-  EXPECT_GT(dropped, 1'000U);
+  EXPECT_GT(dropped, repetitions(1'000));
 }
 
 TEST_P(AgainstPermutations, WhatASequentialObjectAnsweredIsAccepted) {
-  for (std::uint64_t seed = 0; seed < 60; ++seed) {
+  for (std::uint64_t seed = 0; seed < repetitions(60); ++seed) {
     RandomShape shape{.model = GetParam(), .operations = 400, .processes = 5, .keys = 5};
     shape.unknown_per_million = 20'000;
     shape.distinct_values = seed % 2 == 0;
@@ -150,7 +151,7 @@ TEST_P(AgainstPermutations, WhatASequentialObjectAnsweredIsAccepted) {
 }
 
 TEST_P(AgainstPermutations, AWitnessIsAnOrderThatTheObjectAllows) {
-  for (std::uint64_t seed = 0; seed < 200; ++seed) {
+  for (std::uint64_t seed = 0; seed < repetitions(200); ++seed) {
     RandomShape shape{.model = GetParam(), .operations = 30, .processes = 4};
     shape.texts = seed % 3 == 0;
     Diagnostics faults;

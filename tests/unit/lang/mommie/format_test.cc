@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "core/base/prng.h"
+#include "tests/support/repetitions.h"
 #include "tests/unit/lang/mommie/ebnf.h"
 #include "tests/unit/lang/mommie/sources.h"
 
@@ -140,7 +141,7 @@ TEST(FormatTest, DependsOnTokensAlone) {
 TEST(FormatTest, IsStableForWhateverFollowsTheGrammar) {
   const Ebnf grammar{documented("protocols/mommie-grammar.md", "ebnf").at(0)};
   Prng prng{2};
-  for (int i = 0; i < 2'000 && !HasFailure(); ++i) {
+  for (std::uint64_t i = 0; i < repetitions(2'000) && !HasFailure(); ++i) {
     const std::string text = grammar.sentence(prng, 14);
     expect_stable(text);
     Diagnostics diagnostics;

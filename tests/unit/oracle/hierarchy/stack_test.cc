@@ -9,6 +9,7 @@
 #include "tests/fixtures/properties/interpreted.h"
 #include "tests/fixtures/properties/shapes.h"
 #include "tests/storms/storm.h"
+#include "tests/support/repetitions.h"
 #include "tests/unit/oracle/hierarchy/witness.h"
 
 namespace parley {
@@ -88,7 +89,7 @@ TEST_P(StackTest, AnEntityWhoseRoundsDoNotEndSaysSo) {
 
 // Goal: a crash before, between and after all that a node sends, in every step of two periods.
 TEST_P(StackTest, ACrashAtAnyPointOfARoundIsSurvived) {
-  for (std::uint64_t step = 0; step < 60; ++step) {
+  for (std::uint64_t step = 0; step < 60; step += 60 / repetitions(60)) {
     for (const std::uint32_t sends : {0u, 1u, 100u}) {
       HierarchyWorld world = make_world({.nodes = 9, .fanout = 3, .seed = 7});
       world.begin();
@@ -140,7 +141,7 @@ TEST_P(StackTest, WhoWasTakenForDeadComesBack) {
 }
 
 TEST_P(StackTest, RandomCrashesAndJoinsBreakNothing) {
-  for (std::uint64_t seed = 1; seed <= 40 && !HasFailure(); ++seed) {
+  for (std::uint64_t seed = 1; seed <= repetitions(40) && !HasFailure(); ++seed) {
     witness_ = {};
     const StormReport report = run_storm(protocols_, factory_, config_, seed, {.checks = checks_});
     EXPECT_FALSE(report.violation) << "seed " << seed << ": " << report.violation->invariant << ": "

@@ -10,6 +10,7 @@
 #include "core/base/prng.h"
 #include "plugins/backend/single_paxos/single_paxos.h"
 #include "plugins/object/register/register.h"
+#include "tests/support/repetitions.h"
 
 namespace parley::single_paxos::single_paxos_network_test {
 namespace {
@@ -198,7 +199,7 @@ class RandomSchedule {
 TEST_F(SinglePaxosNetworkTest, AgreesOnAnySchedule) {
   std::uint32_t decided_count = 0;
   std::size_t results_count = 0;
-  for (std::uint64_t seed = 1; seed <= 3'000; ++seed) {
+  for (std::uint64_t seed = 1; seed <= repetitions(3'000); ++seed) {
     RandomSchedule schedule{network(3), seed, {method("put zero"), method("put one")}};
     schedule.run(600);
     ASSERT_EQ(schedule.net().disagreement(), "") << "seed " << seed;
@@ -212,8 +213,8 @@ TEST_F(SinglePaxosNetworkTest, AgreesOnAnySchedule) {
     }
   }
   // The schedules reach what they are meant to try.
-  EXPECT_GT(decided_count, 2'700u);
-  EXPECT_GT(results_count, 9'000u);
+  EXPECT_GT(decided_count, repetitions(2'700));
+  EXPECT_GT(results_count, repetitions(9'000));
 }
 
 }  // namespace

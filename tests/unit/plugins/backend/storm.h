@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "tests/support/repetitions.h"
 #include "tests/unit/plugins/backend/cluster.h"
 
 namespace parley::testing {
@@ -17,7 +18,7 @@ using OwnTrouble = std::function<void(Cluster&, Prng&)>;
 /// PARLEY_SEEDS in the environment asks for more, or for fewer.
 inline std::uint64_t seeds_count(std::uint64_t usual) {
   const char* asked = std::getenv("PARLEY_SEEDS");
-  return asked == nullptr ? usual : std::strtoull(asked, nullptr, 10);
+  return asked == nullptr ? repetitions(usual) : std::strtoull(asked, nullptr, 10);
 }
 
 class Storm {
