@@ -34,9 +34,16 @@ set_source_files_properties(${suites} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 add_library(parley_store_suite STATIC ${store_suite})
 target_link_libraries(parley_store_suite PUBLIC parley_kernel parley_lab)
 
+# Replay is a library of its own, so that the host's tests do not have to build the whole lab.
+set(replay_sources ${lab_sources})
+list(FILTER replay_sources INCLUDE REGEX "/lab/(replay|recorded_components)[.]cc$")
+list(REMOVE_ITEM lab_sources ${replay_sources})
+add_library(parley_replay STATIC ${replay_sources})
+target_link_libraries(parley_replay PUBLIC parley_kernel parley_hierarchy)
+
 add_library(parley_lab STATIC ${lab_sources})
 target_link_libraries(parley_lab
-  PUBLIC parley_assembly parley_checkers parley_lang parley_store_suite)
+  PUBLIC parley_assembly parley_checkers parley_lang parley_replay parley_store_suite)
 
 # The Redis port: what is said on a connection, and the sockets around it.
 parley_glob(resp_sources kv/*.cc)
@@ -44,7 +51,7 @@ add_library(parley_resp STATIC ${resp_sources})
 target_link_libraries(parley_resp PUBLIC parley_objects)
 parley_add_library(parley_resp_port kv/port LIBRARIES parley_resp parley_host)
 target_link_libraries(parley_resp_port PRIVATE OpenSSL::SSL)
-set_property(GLOBAL APPEND PROPERTY PARLEY_PURE_LIBRARIES parley_lab parley_resp)
+set_property(GLOBAL APPEND PROPERTY PARLEY_PURE_LIBRARIES parley_lab parley_replay parley_resp)
 
 configure_file(parley/parley_version.h.in ${CMAKE_BINARY_DIR}/generated/parley_version.h @ONLY)
 
@@ -92,6 +99,9 @@ list(FILTER language_sources INCLUDE REGEX "/parley/language/")
 list(REMOVE_ITEM parley_sources ${language_sources})
 add_library(parley_language STATIC ${language_sources})
 target_link_libraries(parley_language PUBLIC parley_host nlohmann_json::nlohmann_json)
+
+parley_sanitize_unoptimized(parley_host parley_lang parley_lab parley_replay parley_store_suite
+  parley_language parley_traces parley_simulation parley_resp_port)
 
 add_library(parley_command OBJECT ${command_sources})
 target_link_libraries(parley_command PUBLIC parley_host parley_resp_port CLI11::CLI11 fmt::fmt)

@@ -16,12 +16,12 @@ parley_add_test(unit kernel parley_lab)
 parley_add_test(unit objects parley_lab)
 parley_add_test(unit pool parley_lab)
 parley_add_test(unit text parley_text nlohmann_json::nlohmann_json)
-parley_add_test(unit loader parley_host parley_lab)
+parley_add_test(unit loader parley_host)
 parley_add_test(unit assembly parley_lab)
 parley_add_test(unit checkers parley_lab)
 parley_add_test(unit plugins/kit parley_lab)
 parley_add_test(unit lang parley_lang nlohmann_json::nlohmann_json)
-parley_add_test(unit host parley_host parley_lab parley_language)
+parley_add_test(unit host parley_host parley_replay parley_language)
 parley_add_test(unit health parley_host)
 parley_add_test(unit lab parley_lab parley_host)
 parley_add_test(unit parley/language parley_language)
@@ -40,16 +40,17 @@ parley_add_test(unit plugins/backend OPTIMIZED
 parley_add_test(unit plugins/disseminator parley_kernel disseminator_optimistic_quorum_objects)
 parley_add_test(unit plugins/object parley_kernel parley_objects object_register_objects object_kv_objects
   object_queue_objects object_lock_objects)
-parley_add_test(unit oracle parley_storms object_oracle_objects topology_token_ring_objects
-  topology_tree_objects topology_sst_objects topology_gossip_objects)
+parley_add_test(unit oracle OPTIMIZED parley_storms object_oracle_objects
+  topology_token_ring_objects topology_tree_objects topology_sst_objects topology_gossip_objects)
 parley_add_test(unit plugins/topology parley_lab topology_token_ring_objects
   topology_tree_objects topology_sst_objects topology_gossip_objects)
 parley_add_test(unit plugins/store parley_lab store_memory_objects store_rocksdb_objects
   store_journal_objects store_faulty_objects)
 get_property(plugins GLOBAL PROPERTY PARLEY_PLUGINS)
-if(TARGET unit_host_test)
-  add_dependencies(unit_host_test plugin_fixtures ${plugins})
-  add_dependencies(unit_loader_test plugin_fixtures ${plugins})
+add_dependencies(unit_loader_test plugin_fixtures ${plugins})
+# The only test of the host that needs the plugins starts no thread, and skips itself under TSan.
+if(NOT PARLEY_SANITIZE STREQUAL thread)
+  add_dependencies(unit_host_test ${plugins})
 endif()
 
 # Every built plugin against the suite of its kind.
@@ -362,6 +363,7 @@ add_library(parley_fuzz STATIC ${fuzz_sources})
 target_link_libraries(parley_fuzz PUBLIC parley_host parley_resp parley_language parley_traces
   parley_directories object_kv_objects)
 parley_set_optimization(parley_fuzz ${PARLEY_LESS_OPTIMIZED})
+parley_sanitize_unoptimized(parley_fuzz)
 parley_add_test(fuzz mutated parley_fuzz)
 if(PARLEY_FUZZ)
   add_subdirectory(fuzz)
@@ -370,7 +372,10 @@ endif()
 # Approximate seconds of the longest tests, so that a first run starts them first.
 foreach(entry sim_smoke_test=180 e2e_objects_test=160 explore_models_test=140 e2e_documents=140
     e2e_stores_test=130 templates_out_of_tree_plugins=120 sim_mutations_test=110
-    sim_hierarchies_test=80 sim_experiments_test=70 e2e_oracle_test=60)
+    sim_hierarchies_test=80 conformance_plugins_test=75 sim_experiments_test=70
+    e2e_oracle_test=60 e2e_health_test=60 unit_lab_test=55
+    templates_source_compatibility=50 e2e_compile_test=50 unit_oracle_test=45
+    unit_plugins_store_test=40 fuzz_mutated_test=40 unit_plugins_backend_test=30 e2e_run_test=30)
   string(REPLACE "=" ";" entry ${entry})
   list(POP_FRONT entry test seconds)
   set_tests_properties(${test} PROPERTIES COST ${seconds})

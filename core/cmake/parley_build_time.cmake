@@ -56,10 +56,32 @@ endfunction()
 set(PARLEY_STANDARD_HEADERS <algorithm> <array> <atomic> <charconv> <chrono> <cstdint> <cstring>
   <deque> <functional> <map> <memory> <optional> <set> <span> <string> <string_view> <utility>
   <variant> <vector>)
+# Unlike GCC, clang also instantiates the templates that a precompiled header uses, so it gains much
+# from having the plugin interface there. The GCC build still reports a missing #include.
+# Not store.h: through <filesystem> it declares std::quoted, which would capture calls to our own.
+if(CMAKE_BUILD_TYPE STREQUAL Sanitize AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+  list(APPEND PARLEY_STANDARD_HEADERS <core/base/codec.h> <core/base/digest.h> <core/base/result.h>)
+  foreach(name authenticator backend component disseminator object program role)
+    list(APPEND PARLEY_STANDARD_HEADERS <core/api/${name}.h>)
+  endforeach()
+endif()
+
 file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/empty.cc CONTENT "")
-add_library(parley_standard_headers OBJECT ${CMAKE_BINARY_DIR}/generated/empty.cc)
-target_link_libraries(parley_standard_headers PRIVATE parley_flags)
-target_precompile_headers(parley_standard_headers PRIVATE ${PARLEY_STANDARD_HEADERS})
+# A header that was precompiled with optimization cannot be used without, so there are two.
+foreach(target parley_standard_headers parley_standard_headers_unoptimized)
+  add_library(${target} OBJECT EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/generated/empty.cc)
+  target_link_libraries(${target} PRIVATE parley_flags)
+  target_precompile_headers(${target} PRIVATE ${PARLEY_STANDARD_HEADERS})
+endforeach()
+target_compile_options(parley_standard_headers_unoptimized PRIVATE -O0)
+
+# parley_sanitize_unoptimized(LIBRARY...): in a Sanitize build, compiles these libraries at -O0,
+# because optimizing them would take longer than it saves in the tests.
+function(parley_sanitize_unoptimized)
+  if(CMAKE_BUILD_TYPE STREQUAL Sanitize)
+    set_property(TARGET ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O0)
+  endif()
+endfunction()
 
 # parley_skip_standard_headers(SOURCE...): compiles these files alone, without that header.
 #
@@ -80,7 +102,12 @@ function(parley_reuse_standard_headers directory)
     get_target_property(own ${target} PRECOMPILE_HEADERS)
     get_target_property(disabled ${target} DISABLE_PRECOMPILE_HEADERS)
     if(type MATCHES "^(STATIC|OBJECT|MODULE)_LIBRARY$" AND NOT own AND NOT disabled)
-      target_precompile_headers(${target} REUSE_FROM parley_standard_headers)
+      get_property(options TARGET ${target} PROPERTY COMPILE_OPTIONS)
+      if(-O0 IN_LIST options)
+        target_precompile_headers(${target} REUSE_FROM parley_standard_headers_unoptimized)
+      else()
+        target_precompile_headers(${target} REUSE_FROM parley_standard_headers)
+      endif()
     endif()
   endforeach()
   get_property(children DIRECTORY ${directory} PROPERTY SUBDIRECTORIES)

@@ -20,8 +20,9 @@ if(PARLEY_SANITIZE)
   add_link_options(-fsanitize=${PARLEY_SANITIZE})
   if(PARLEY_SANITIZE MATCHES "undefined")
     add_compile_options(-fno-sanitize-recover=undefined)
-    # These two checks take about a quarter of the compile time, and ASan finds the overflows and
-    # dangling objects that they would report. A wrong downcast within bounds goes undetected.
-    add_compile_options(-fno-sanitize=object-size,vptr)
+    # These checks guard nearly every use of a pointer and would double the compile time. ASan
+    # reports the null pointers, overflows and dangling objects that they would find. A misaligned
+    # access, or a wrong downcast within bounds, goes undetected.
+    add_compile_options(-fno-sanitize=null,alignment,pointer-overflow,object-size,vptr)
   endif()
 endif()

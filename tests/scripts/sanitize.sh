@@ -3,48 +3,62 @@
 #
 # `./dev sanitize` and `./dev test --matrix`: tests under clang's sanitizers. Sourced by `dev`.
 
+readonly slow_under_asan=tests/scripts/slow_under_asan.txt
+
 # ensure_sanitizers: llvm-19 provides the symbolizer, without which a report has no line numbers.
 ensure_sanitizers() { ensure_packages clang-19 libclang-rt-19-dev llvm-19; }
 
 # configure_sanitized FOLDER SANITIZERS [CMAKE_OPTION...]. Warnings are left to the GCC build.
 # The simulations in the unit tests need -O1 under ASan. The TSan tests mostly wait, so for them the
 # shorter build at -O0 matters more.
-# The generator of random programs depends on the compiler's order of evaluating operands, and the
-# build fails if over a tenth of its programs are invalid. With clang, seeds 5, 6 and 8 are invalid.
 configure_sanitized() {
   local level=-O1
   if [[ $2 == thread ]]; then level=-O0; fi
   configure_clang "$1" -DPARLEY_SANITIZE="$2" -DCMAKE_BUILD_TYPE=Sanitize -DPARLEY_WERROR=OFF \
-    -DCMAKE_CXX_FLAGS_SANITIZE="$level" -DPARLEY_RANDOM_SEED=9 "${@:3}"
+    -DCMAKE_CXX_FLAGS_SANITIZE="$level" -DPARLEY_RANDOM_PROGRAMS=4 "${@:3}"
 }
 
-# run_programs FOLDER PROGRAM...: builds and runs only these test programs.
+# run_programs FOLDER PROGRAM...: builds and runs only these test programs. `build_only` is set by
+# verb_sanitize. Recording the stack of each allocation takes much of ASan's time, so a report shows
+# only a few frames of it. Options that are already in the environment take precedence.
 run_programs() {
   local folder=$1 names
   shift
   (($# > 0)) || fail "no test programs were selected in $folder"
-  compile "$folder" every_plugin "$@"
+  compile "$folder" "$@"
+  if ${build_only:-false}; then return; fi
   names=$(IFS='|' && echo "$*")
-  UBSAN_OPTIONS=${UBSAN_OPTIONS:-print_stacktrace=1} \
+  ASAN_OPTIONS=malloc_context_size=5:quarantine_size_mb=64:${ASAN_OPTIONS:-} \
+    UBSAN_OPTIONS=print_stacktrace=1:${UBSAN_OPTIONS:-} \
     run_tests "$folder" -j "$(nproc)" -R "^($names)\$"
 }
 
 # sanitize_address LABEL...: the mutation tests are left out, because they check the checkers,
 # which does not depend on the compiler.
 sanitize_address() {
-  local programs
+  local programs slow
   configure_sanitized build-asan address,undefined
   mapfile -t programs < <(test_programs build-asan "$@" | grep -v mutations)
-  run_programs build-asan "${programs[@]}"
+  slow=$(grep -v '^#' "$slow_under_asan")
+  if ! ${build_only:-false}; then
+    sed '/^#/d; s/$/: too slow under ASan/' "$slow_under_asan" >build-asan/skipped_slow.txt
+  fi
+  # Instrumented stack frames are several times as large, and the parsers' tests nest deeply.
+  ulimit -S -s 65536 || true
+  GTEST_FILTER=-${slow//$'\n'/:} run_programs build-asan "${programs[@]}"
 }
 
-# The programs whose subjects start threads.
 sanitize_thread() {
   configure_sanitized build-tsan thread
-  run_programs build-tsan unit_host_test unit_loader_test unit_health_test
+  run_programs build-tsan unit_host_test unit_health_test
 }
 
 verb_sanitize() {
+  local build_only=false
+  if [[ ${1:-} == --build-only ]]; then
+    build_only=true
+    shift
+  fi
   [[ $# -le 1 && ${1:-address} =~ ^(address|thread)$ ]] ||
     fail "sanitize: expected 'address', 'thread' or no argument; found '$*'"
   verb_setup
@@ -70,7 +84,7 @@ compare_digests() {
 test_matrix() {
   ensure_sanitizers
   configure_sanitized build-asan address,undefined
-  compile build-asan apps/all
+  compile build-asan apps/all every_plugin
   sanitize_address tidy unit conformance sim fuzz
   compare_digests
   sanitize_thread

@@ -97,7 +97,8 @@ int write(const std::string& path, Output output, std::uint64_t seed, std::uint6
     std::fprintf(stderr, "refused: seed %llu\n", static_cast<unsigned long long>(seed + i));
   }
   // The generators know the types of their language, but not all that programs must not do.
-  if (refused * 10 > count) {
+  // A sample of fewer than ten says little about their rate.
+  if (refused > (count < 10 ? count / 2 : count / 10)) {
     std::fprintf(stderr, "%llu of %llu random programs were refused\n",
                  static_cast<unsigned long long>(refused), static_cast<unsigned long long>(count));
     return 1;

@@ -13,6 +13,7 @@
 
 #include "apps/host/deployment/codes.h"
 #include "apps/parley/language/explanation.h"
+#include "core/api/toolchain.h"
 #include "core/loader/loader.h"
 #include "tests/support/directories.h"
 #include "tests/unit/host/deployment/deployment_fixture.h"
@@ -116,6 +117,9 @@ TEST(ConfigGoldenTest, EveryCodeIsExplained) {
 }
 
 TEST(ConfigsTest, EveryShippedDeploymentIsRight) {
+#if defined(__SANITIZE_THREAD__) || defined(PARLEY_THREAD_SANITIZER)
+  GTEST_SKIP() << "it starts no thread, and the TSan build has no plugins";
+#endif
   const fs::path built{build_root() + "/plugins"};
   const PluginSchemas schemas = schemas_of(scan_plugins(std::span{&built, 1}));
   std::size_t count = 0;
