@@ -81,7 +81,7 @@ list(FILTER command_sources INCLUDE REGEX
   "/(main|failure|verbs/(completion|config|keys|run|version)|deployment/(local_nodes|opened_deployment))[.]cc$")
 list(REMOVE_ITEM parley_sources ${command_sources} ${CMAKE_CURRENT_SOURCE_DIR}/parley/node_verbs.cc)
 set(simulation_sources ${parley_sources})
-list(FILTER simulation_sources INCLUDE REGEX "/simulation/(campaign|plan_toml|trace_files)[.]cc$")
+list(FILTER simulation_sources INCLUDE REGEX "/simulation/(campaign|checks_report|plan_toml|trace_files)[.]cc$")
 list(REMOVE_ITEM parley_sources ${simulation_sources})
 add_library(parley_simulation STATIC ${simulation_sources})
 target_link_libraries(parley_simulation PUBLIC parley_host parley_lab)
