@@ -39,6 +39,8 @@ for ((seed = ${4:-1}; holding + failing + disagreements < count; ++seed)); do
     echo "seed $seed: parley check finds '$ours', and TLC '$theirs';" \
       "to see the program, run: $write_models . $seed 1"
   fi
+  compared=$((holding + failing + disagreements))
+  if ((compared % 25 == 0)); then echo "$compared of $count programs, up to seed $seed" >&2; fi
 done
 echo "$count programs: $holding hold with equal state counts, $failing fail in both checkers," \
   "$disagreements disagree; $undecided more were undecided or had over $states_max states"
