@@ -97,8 +97,8 @@ std::vector<Bytes> events_of(const TraceHeader& header) {
 }  // namespace
 
 int fuzz_trace_check(ByteView bytes) {
-  const Result<TraceReport> report =
-      check_traces({{"trace", std::string{text_of(mended_trace(bytes))}}}, {{}, true, std::nullopt, 1});
+  const Result<TraceReport> report = check_traces(
+      {{"trace", std::string{text_of(mended_trace(bytes))}}}, {{}, true, std::nullopt, 1});
   if (!report) return report.error().message.empty() ? 1 : refused;
   for (const TraceFinding& found : report->findings) {
     if (found.finding.what.empty()) return 2;

@@ -47,9 +47,8 @@ modules_under() {
   [[ -f $1/$2.tla ]] || return 0
   echo "$1/$2.tla"
   local other
-  sed -n -E 's/^EXTENDS //p; s/.* INSTANCE (\w+) WITH$/\1/p' "$1/$2.tla" | tr -s ', ' '\n' | while read -r other; do
-    modules_under "$1" "$other"
-  done
+  sed -n -E 's/^EXTENDS //p; s/.* INSTANCE (\w+) WITH$/\1/p' "$1/$2.tla" |
+    tr -s ', ' '\n' | while read -r other; do modules_under "$1" "$other"; done
 }
 
 # digest_of FOLDER MODULE: a digest of everything that TLC reads for the module. Lines that are

@@ -87,7 +87,8 @@ compare() {
 # write_table [ROW]: replaces the row of that test, and drops stale rows.
 write_table() {
   {
-    echo "# TLC's results for the exported specifications. Written by ./dev tlc; see docs/testing/tlc.md."
+    echo "# TLC's results for the exported specifications." \
+      "Written by ./dev tlc; see docs/testing/tlc.md."
     echo "# file test reduction digest verdict states steps"
     { list_rows && echo "$*"; } |
       awk 'NR == FNR { tests[$0]; next } ($1 " " $2) in tests { rows[$1 " " $2] = $0 }

@@ -172,7 +172,7 @@ void Parser::pattern_head(Pattern& pattern, bool may_omit_verifier) {
   } else {
     expect(",", "between verifier and auditor");
   }
-  if (at("NONE")) {
+  if (at("NONE") && peek(1).is("]")) {
     // So does [PRIMARY, ME, NONE].
     diagnostics_.warning("M0021", peek().span, "the empty set of auditors is written NOONE");
     pattern.auditor = Expression{.form = Form::Word, .span = take().span, .text = "NOONE"};

@@ -19,7 +19,7 @@ std::string TlaWriter::parts_of(std::uint32_t number, const std::vector<std::str
   return text;
 }
 
-TlaLibrary TlaWriter::library(const std::string& module) {
+TlaLibrary TlaWriter::as_library(const std::string& module) {
   TlaLibrary library{.constants = names_.constants, .definitions = names_.definitions};
   for (std::size_t i = 0; i < program_.properties.size(); ++i) {
     const std::string& name = names_.properties[i];
@@ -53,7 +53,7 @@ TlaLibrary TlaWriter::library(const std::string& module) {
 
 TlaLibrary to_tla_library(const Program& program, const std::string& module,
                           std::string_view source) {
-  return TlaWriter{program, source, nullptr}.library(module);
+  return TlaWriter{program, source, nullptr}.as_library(module);
 }
 
 }  // namespace parley::mommie

@@ -110,7 +110,7 @@ class TlaWriter {
   TlaWriter(const Program& program, std::string_view source, const TlaWay* way);
 
   std::vector<TlaFile> files();
-  TlaLibrary library(const std::string& module);
+  TlaLibrary as_library(const std::string& module);
 
  private:
   // The module.

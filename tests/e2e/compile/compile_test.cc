@@ -69,7 +69,7 @@ TEST_F(CompileTest, MakesAPluginThatPassesItsSuite) {
   // The simulator reads its invariants from it too.
   std::ofstream{in("seats.toml"), std::ios::app}
       << "[[authentication]]\nbetween = \"* <-> *\"\nmechanisms = [\"hmac_sha256\"]\n";
-  const Finished simulated = run_parley("simulate " + in("seats.toml") + " --seeds 1");
+  const Finished simulated = run_parley("simulate " + in("seats.toml") + " --seeds 10");
   EXPECT_EQ(simulated.status, 1) << simulated.output;
   EXPECT_NE(simulated.output.find("INVARIANT Roomy does not hold"), std::string::npos)
       << simulated.output;

@@ -353,7 +353,19 @@ class Lowering {
       const std::uint32_t method = checks_.method(symbol.name);
       if (may_be_method && method != nowhere && symbol.role != hierarchy_role) {
         use_method(use.span, method);
+      } else if (symbol.kind == Kind::Variable) {
+        adopt_refusals(symbol.name, use.span);
       }
+    }
+  }
+
+  /// `Ok_false` begins with the name of the method `Ok`, so renaming the method changes that part.
+  void adopt_refusals(const std::string& history, SourceSpan span) {
+    for (std::uint32_t method = 0; method < checks_.methods.size(); ++method) {
+      const Method& one = checks_.methods[method];
+      if (one.refused == nowhere || checks_.histories[one.refused].name != history) continue;
+      span.end.column = span.begin.column + static_cast<std::uint32_t>(one.name.size());
+      use_method(span, method);
     }
   }
 

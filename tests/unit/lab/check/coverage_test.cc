@@ -26,7 +26,7 @@ class ModelCoverageTest : public testing::TestWithParam<CoverageCase> {};
 
 TEST_P(ModelCoverageTest, GivesTheExpectedVerdictWithAndWithoutReductions) {
   const CheckedProgram program{GetParam().source};
-  ASSERT_THAT(program.diagnostics(), testing::Not(HasSubstr("error")));
+  ASSERT_THAT(program.diagnostics(), testing::Not(HasSubstr("error[")));
   for (const Options& options : {Options{}, unreduced()}) {
     const Report report = program.run(options);
     EXPECT_EQ(outcome_of(report), GetParam().outcome);

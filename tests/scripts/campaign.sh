@@ -1,0 +1,160 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# `./dev campaign`: the test runs that are too long for CI. Sourced by `dev`.
+
+readonly simulated=(
+  tests/sim/{register,kv_{multi_paxos,caspaxos,chain,primary_backup,vertical_paxos}}.toml)
+
+verb_campaign() {
+  (($# == 1)) || [[ ${1:-} =~ ^(experiments|steady|storms|tlc)$ ]] ||
+    fail "campaign takes one name; see ./dev help"
+  verb_setup
+  case $1 in
+    simulate | storage | explore)
+      configure_gcc
+      compile build parley every_plugin
+      "campaign_$1"
+      ;;
+    fuzz) campaign_fuzz ;;
+    programs) campaign_programs ;;
+    models) campaign_models ;;
+    steady) campaign_steady "${@:2}" ;;
+    experiments) campaign_experiments "${@:2}" ;;
+    storms) campaign_storms "${@:2}" ;;
+    tlc) campaign_tlc "${@:2}" ;;
+    *) fail "unknown campaign '$1'; see ./dev help" ;;
+  esac
+}
+
+# Prints a row per backend, followed by any violations and the commands that reproduce them.
+campaign_simulate() {
+  local seeds=${PARLEY_SIMULATE_SEEDS:-10000} report file status=0
+  report=$(mktemp)
+  say "$seeds seeds of every backend under all fault classes"
+  printf '%-34s %8s %10s %12s %8s %10s\n' deployment seeds callers steps seconds violations
+  for file in "${simulated[@]}"; do
+    build/bin/parley simulate "$file" --seeds "$seeds" --jobs "$(nproc)" --json >"$report" ||
+      status=1
+    printf '%-34s %8s %10s %12s %8s %10s\n' "$file" "$(number_in "$report" runs)" \
+      "$(number_in "$report" callers_done)" "$(number_in "$report" machine_steps)" \
+      "$(($(number_in "$report" elapsed_ms) / 1000))" "$(grep -c '"command"' "$report" || true)"
+    grep -E '"(invariant|message|command)"' "$report" || true
+  done
+  rm -f "$report"
+  return "$status"
+}
+
+# Runs the storage fault plan against every backend of the key-value store.
+campaign_storage() {
+  local seeds=${PARLEY_SIMULATE_SEEDS:-10000} plan=build/storage_faults.toml backend status=0
+  for backend in multi_paxos multi_paxos_3 caspaxos chain primary_backup vertical_paxos; do
+    say "$seeds seeds of storage faults: $backend"
+    sed "s|^deployment = .*|deployment = \"../tests/sim/kv_$backend.toml\"|" \
+      tests/sim/storage_faults.toml >"$plan"
+    build/bin/parley simulate "$plan" --seeds "$seeds" --jobs "$(nproc)" || status=1
+  done
+  return "$status"
+}
+
+# number_in FILE KEY: prints a number from a JSON report that has one key per line.
+number_in() { sed -n -E "s/^ *\"$2\": ([0-9]+),?\$/\1/p" "$1" | head -n 1; }
+
+campaign_explore() {
+  say "exploring every state of configs/register.toml"
+  build/bin/parley explore configs/register.toml
+  say "comparing the explorer's reductions on random protocols"
+  compile build unit_lab_test
+  PARLEY_EXPLORE_SYSTEMS=${PARLEY_EXPLORE_SYSTEMS:-10000} build/bin/unit_lab_test \
+    --gtest_filter='ExplorerReductionsTest.*'
+  say "following runs of real nodes in the model of parley check"
+  compile build explore_programs_test
+  PARLEY_COVERAGE_PROGRAMS=${PARLEY_COVERAGE_PROGRAMS:-5000} build/bin/explore_programs_test \
+    --gtest_filter='ModelCoverageTest.*'
+}
+
+# Compares interpreted and compiled programs step by step, in a separate build folder.
+campaign_programs() {
+  local count=${PARLEY_PROGRAMS:-1000} batch=50 seed
+  for ((seed = 1; seed <= count; seed += batch)); do
+    say "random programs $seed to $((seed + batch - 1)) of $count"
+    cmake -S . -B build-programs -G Ninja -DPARLEY_RANDOM_SEED="$seed" \
+      -DPARLEY_RANDOM_PROGRAMS="$batch" -DPARLEY_OPTIMIZE_PROGRAMS=ON >/dev/null
+    compile build-programs fuzz_programs_test fuzz_protocols_test
+    build-programs/bin/fuzz_programs_test --gtest_brief=1
+    build-programs/bin/fuzz_protocols_test --gtest_brief=1
+  done
+}
+
+# Checks random programs with every combination of the model checker's options.
+campaign_models() {
+  configure_gcc
+  compile build explore_programs_test
+  PARLEY_MODELS=${PARLEY_MODELS:-20000} build/bin/explore_programs_test \
+    --gtest_filter='RandomModelsTest.*'
+}
+
+# Ten minutes of the same load on real processes, whose memory must not grow.
+campaign_steady() {
+  configure_gcc
+  compile build every_plugin bench_steady
+  build/bin/bench_steady "$@"
+}
+
+campaign_experiments() {
+  local out=build/bench/experiments before='' option picture status=0
+  for option in "$@"; do
+    if [[ $before == --out ]]; then out=$option; fi
+    before=$option
+  done
+  ensure_packages librsvg2-bin fonts-dejavu-core
+  configure_gcc
+  compile build bench_experiments
+  build/bin/bench_experiments --revision "$(git describe --always --dirty || echo unknown)" "$@" ||
+    status=$?
+  for picture in "$out"/*.svg; do
+    if [[ -e $picture ]]; then rsvg-convert -b white "$picture" -o "${picture%.svg}.png"; fi
+  done
+  return "$status"
+}
+
+campaign_storms() {
+  configure_gcc
+  compile build bench_storms
+  build/bin/bench_storms "$@"
+}
+
+campaign_tlc() {
+  [[ -f ${TLA2TOOLS_JAR:-} ]] ||
+    fail "campaign tlc needs the path of tla2tools.jar in TLA2TOOLS_JAR"
+  ensure_java
+  configure_gcc
+  compile build parley write_models
+  tests/tlc/random.sh build/bin/parley build/bin/write_models "${1:-500}" "${2:-1}"
+}
+
+campaign_fuzz() {
+  local seconds=${PARLEY_FUZZ_SECONDS:-300} name
+  ensure_sanitizers
+  configure_sanitized build-fuzz address,undefined -DPARLEY_FUZZ=ON \
+    -DCMAKE_CXX_FLAGS=-fsanitize=fuzzer-no-link
+  compile build-fuzz fuzzers
+  for name in build-fuzz/bin/fuzz_*; do
+    name=$(basename "$name")
+    if [[ $name == *_test ]]; then continue; fi
+    mkdir -p "build-fuzz/corpus/$name"
+    say "$name for $seconds seconds"
+    campaign_fuzz_one "$name" "$seconds"
+  done
+}
+
+# The canary has a planted bug: it must crash, and no other fuzzer may.
+campaign_fuzz_one() {
+  local command=("build-fuzz/bin/$1" -max_total_time="$2" -print_final_stats=1
+    -artifact_prefix="build-fuzz/$1-" "build-fuzz/corpus/$1")
+  if [[ $1 != fuzz_canary ]]; then
+    "${command[@]}"
+  elif "${command[@]}" >build-fuzz/canary.log 2>&1; then
+    fail "the canary's planted bug was not found; see build-fuzz/canary.log"
+  fi
+}
