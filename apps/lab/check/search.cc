@@ -256,7 +256,9 @@ void Search::search() {
           other->clear();
           expand(*other, others_wait);
         });
-    if (blame_ || order_dependence_ || (entering->empty() && other->empty())) return;
+    // Both batches are also empty after a long run of states without successors.
+    const bool done = entering->empty() && other->empty() && next_ == parents_.size();
+    if (blame_ || order_dependence_ || done) return;
     std::swap(entering, other);
   }
 }

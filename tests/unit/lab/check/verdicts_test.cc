@@ -64,6 +64,24 @@ TEST(CheckVerdictsTest, AByzantineMemberSaysDifferentThings) {
   EXPECT_EQ(report.violation->story.size(), 2u);
 }
 
+TEST(CheckVerdictsTest, TheSearchGoesOnAfterManyTerminalStates) {
+  const CheckedProgram program{R"(
+PROGRAM Needle;
+CONSTANT Set<Principal> N;
+ROLE Node : N {
+  VAR Nat picked = 0;
+  VAR Bool found = FALSE;
+  INPUT pick(1..2000 number);
+  INPUT look();
+  TRANSITION Pick WHEN INPUT pick(number) @@{ picked <- number; @@}
+  TRANSITION Look WHEN INPUT look() WHERE picked == 2000 @@{ found <- TRUE; @@}
+}
+INVARIANT Hidden == FORALL n IN N : NOT Node[n].found;
+TEST t { N = {a}; INPUT pick <= 1; INPUT look <= 1; }
+)"};
+  EXPECT_TRUE(program.run().violation.has_value()) << program.diagnostics();
+}
+
 TEST(CheckVerdictsTest, WhatNeverHappensIsReported) {
   const std::string setting = "N = {a, b}; leader = a; Bytes = {\"x\"}; INPUT say <= 1; }";
   const CheckedProgram program{
