@@ -257,7 +257,7 @@ void write_report(JsonWriter& out, const CheckReport& report) {
 
 const char* CheckReport::verdict() const {
   if (found.violation) return "violated";
-  if (!found.limits_hit.empty()) return "undecided";
+  if (!found.limits_hit.empty() || found.states == 0) return "undecided";
   if (!found.never_happened.empty()) return "violated";
   return found.cut_by_bound.empty() ? "holds" : "undecided";
 }
@@ -289,6 +289,9 @@ std::string as_text(const CheckReport& report, bool counts) {
   }
   if (!found.never_fired.empty()) {
     text += fmt::format("  never enabled: {}\n", fmt::join(found.never_fired, ", "));
+  }
+  if (found.complete() && found.states == 0) {
+    return text + "undecided: a BOUND excludes every initial state, so no step was explored\n";
   }
   if (found.violation) return text + story_text(*found.violation, report.source);
   for (const mommie::Property* property : found.never_happened) {
@@ -324,7 +327,8 @@ std::string as_text(const CheckReport& report, bool counts) {
                         property->name);
   }
   if (!found.cut_by_bound.empty()) return text;
-  return text + "holds within these bounds\n";
+  return text + "holds within these bounds" +
+         (report.assumptions.empty() ? "\n" : " and assumptions\n");
 }
 
 std::string as_json(const CheckReport& report) {

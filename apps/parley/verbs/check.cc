@@ -31,7 +31,8 @@ void add_check(CLI::App& app, Action& action) {
   verb->add_option("--memory-max", request->options.memory_max,
                    "Stop at this memory usage (default: 8GiB)")
       ->transform(CLI::AsSizeValue(false));
-  verb->add_option("--time-limit", request->time_limit, "Stop each test after this many seconds");
+  verb->add_option("--time-limit", request->time_limit,
+                   "Stop each test after this many seconds (default: 0, no limit)");
   verb->add_flag_callback(
       "--no-symmetry", [request] { request->options.symmetry = false; },
       "Disable symmetry reduction: ignore SYMMETRIC");

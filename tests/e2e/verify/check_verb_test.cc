@@ -64,6 +64,13 @@ bool contains(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
 }
 
+TEST_F(CheckVerbTest, ABoundThatExcludesTheInitialStateDecidesNothing) {
+  write(std::string{hearsay} + "TEST none { N = {a, b}; leader = a; BOUND FALSE; }");
+  const Finished run = run_parley("check " + program() + " --test none");
+  EXPECT_EQ(run.status, 3);
+  EXPECT_TRUE(contains(run.output, "excludes every initial state")) << run.output;
+}
+
 TEST_F(CheckVerbTest, ExitCodesTellTheVerdictsApart) {
   const std::string check = "check " + program();
   const Finished holds = run_parley(check + " --test once");

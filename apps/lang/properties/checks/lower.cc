@@ -267,7 +267,11 @@ class Lowering {
 
   void test_skip(const Name& name, Test& test) {
     std::vector<std::string> names = {std::string{admission_property}};
-    for (const auto& property : tree_.properties) names.push_back(property.name.text);
+    for (const auto& property : tree_.properties) {
+      names.push_back(property.name.text);
+      if (property.name.text != name.text) continue;
+      symbols_.use(name.span, symbols_.declare({.span = property.name.span}));
+    }
     if (std::ranges::find(names, name.text) == names.end()) {
       error(name.span, "expected the name of a PROPERTY, found '" + name.text + "'")
           .suggest(did_you_mean(name.text, names));
