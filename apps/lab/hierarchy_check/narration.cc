@@ -58,6 +58,7 @@ class StepNarrator {
     mommie::check::StoryStep told{.member = is_oracle ? "Oracle" : component_name(step_.component)};
     const checks::Checks& checks = *model_.protocol().checks;
     std::vector<std::string> names;
+    names.reserve(model_.test().components);
     for (std::uint32_t i = 0; i < model_.test().components; ++i) names.push_back(component_name(i));
     told.title = title();
     for (const checks::Call& call : components_.calls(step_.calls)) {

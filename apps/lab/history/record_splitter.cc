@@ -111,8 +111,9 @@ void RecordSplitter::take_in_map(char byte) {
     in_string_ = !in_string_;
   } else if (!in_string_ && byte == '{') {
     ++depth_;
-  } else if (!in_string_ && byte == '}' && depth_ > 0 && --depth_ == 0) {
-    end_record();
+  } else if (!in_string_ && byte == '}' && depth_ > 0) {
+    --depth_;
+    if (depth_ == 0) end_record();
   }
 }
 

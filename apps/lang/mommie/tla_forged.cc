@@ -51,7 +51,7 @@ Term TlaWriter::published_values(const Type& type, Place& place) {
                                field("statements", tla_field(program_.records[number].name))});
     add_parts(records, {.kind = TypeKind::Record, .index = number}, type, place, found);
   }
-  const Term all = united(found);
+  Term all = united(found);
   if (found.empty() || !has_range(type)) return all;
   const std::string one = bind("one", place);
   return filtered(one, all, is_in_range(one, type, place));

@@ -73,6 +73,7 @@ void TriggerOrder::order_clauses(const Transition& transition) {
     unbound.insert({clause.record_slot, clause.issuers_slot});
   }
   std::vector<const Pattern*> left;
+  left.reserve(transition.clauses.size());
   for (const Pattern& clause : transition.clauses) left.push_back(&clause);
   while (!left.empty()) {
     auto next = std::find_if(left.begin(), left.end(), [&](const Pattern* clause) {

@@ -72,7 +72,8 @@ class BudgetedRun final : private WorldObserver {
     for (std::uint32_t member = 0; member < model_.members_count(); ++member) {
       world_.boot(PrincipalId{member});
       for (const std::uint32_t role : model_.roles[member]) {
-        for (std::uint16_t port = 0; port < model_.inputs[role].size(); ++port) {
+        const auto ports = static_cast<std::uint16_t>(model_.inputs[role].size());
+        for (std::uint16_t port = 0; port < ports; ++port) {
           for (std::int64_t i = 0; i < model_.inputs[role][port]; ++i) {
             at(some_time(), [=, this] { offer(PrincipalId{member}, role, port); });
           }
