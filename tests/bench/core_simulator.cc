@@ -22,7 +22,7 @@ struct Variant {
 
 constexpr std::uint32_t clients_of_a_long_run = 200;
 
-constexpr Variant variants[] = {
+const Variant variants[] = {
     {"simulator/bare", "ideal", {.invariants = false, .digest = false}, false},
     {"simulator/swarm", "ideal", {.invariants = false, .digest = false}, true},
     {"simulator/digest", "ideal", {.invariants = false, .digest = true}, false},

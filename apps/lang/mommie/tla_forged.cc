@@ -4,8 +4,8 @@
 // export keeps them in `pool`, and adds to them whenever a correct member publishes.
 #include <algorithm>
 
-#include "apps/lang/mommie/evaluate.h"
 #include "apps/lang/mommie/tla_writer.h"
+#include "apps/lang/mommie/undefined.h"
 
 namespace parley::mommie {
 namespace {
