@@ -69,7 +69,7 @@ smoke_tokens() { run_briefly tokens 0.3 && expect_rows tokens '^ *(plain|hmac_sh
 smoke_components() {
   run_briefly components --components 8 --processes 4 --program cleanup --seconds 1 --every 0 \
     --batch 10 &&
-    sed -i -E 's/^.* nothing /nothing /' "$smoke_folder/components.txt" &&
+    sed -i -E 's/^[^ ].*  nothing /nothing /' "$smoke_folder/components.txt" &&
     expect_rows components '^nothing ' 2
 }
 
