@@ -30,12 +30,8 @@ void PrintTo(const Count& count, std::ostream* out) {
 
 // With all reductions. tests/tlc/table.sh checks every test of the examples, also the large ones.
 const Count counts[] = {
-    {"paxos", 0, 18197},
-    {"two_phase_commit", 0, 280},
-    {"reliable_broadcast", 0, 9509},
-    {"chain", 0, 1535},
-    {"primary_backup", 0, 29157},
-    {"multi_paxos", 1, 68871},
+    {"paxos", 0, 18197}, {"two_phase_commit", 0, 280}, {"reliable_broadcast", 0, 9509},
+    {"chain", 0, 1535},  {"primary_backup", 0, 29157}, {"multi_paxos", 1, 68871},
 };
 
 class ProgramCountsTest : public ::testing::TestWithParam<Count> {};
