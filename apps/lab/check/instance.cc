@@ -135,9 +135,10 @@ class Preparation {
   }
 
   void failures() {
-    const std::vector<PrincipalSet> liars = member_sets(test_.byzantine, test_.byzantine_among);
+    const std::vector<PrincipalSet> byzantine_sets =
+        member_sets(test_.byzantine, test_.byzantine_among);
     for (const PrincipalSet& stopping : member_sets(test_.stops, test_.stops_among)) {
-      for (const PrincipalSet& byzantine : liars) {
+      for (const PrincipalSet& byzantine : byzantine_sets) {
         if ((byzantine & stopping).empty()) instance_.faulty.push_back({byzantine, stopping});
         instance_.may_lie |= byzantine;
       }

@@ -364,7 +364,7 @@ bool Search::judge(const Batch& batch) {
     // one in which everything held.
     std::copy_n(states_[candidate.parent], states_.width(), successor_.begin());
     successor_[step.member] = step.state;
-    // With symmetry the parent is a renamed copy of the state that was judged. Its claims may read
+    // With symmetry the parent is a renamed copy of the state that was checked. Its claims may read
     // cells that they have never read before, so none of them can be skipped.
     const bool is_renamed = step.changed != 0 && !orbits_.trivial();
     if (!judge(successor_.data(), is_renamed ? ClaimTable::everything : step.changed)) return false;
@@ -519,7 +519,7 @@ void Search::tell_violation() {
 }
 
 /// Evaluates the invariants in the last state of the story, which may be a renamed copy of the
-/// state that was judged.
+/// state that was checked.
 void Search::name_invariants(Violation& violation) {
   violation.invariants = failed_invariants(instance_, members_, successor_.data());
   const auto blamed =

@@ -177,8 +177,8 @@ void Model::complete(State& next, Step& step, const Visit& visit) {
     event.kind = Event::Kind::Excluded;
   }
   if (step.calls != 0 || event.is_fault || event.kind != Event::Kind::None) {
-    step.judgement = &observer_.judge(next, event, step.calls);
-    next.monitor = step.judgement->monitor;
+    step.checked = &observer_.check_step(next, event, step.calls);
+    next.monitor = step.checked->monitor;
   }
   if (event.is_fault) next.counts_fresh = false;
   if (protocol_.checks->reads_fresh && !next.counts_fresh) {
@@ -192,10 +192,10 @@ void Model::complete(State& next, Step& step, const Visit& visit) {
 /// Visits a state for each choice among the inputs of the step's reactions from `first` on.
 void Model::add_reactions(const State& next, const Step& step, std::size_t first,
                           const Visit& visit) {
-  if (step.judgement == nullptr || first == step.judgement->reactions.size()) {
+  if (step.checked == nullptr || first == step.checked->reactions.size()) {
     return visit(step, next);
   }
-  for (const Number input : step.judgement->reactions[first]) {
+  for (const Number input : step.checked->reactions[first]) {
     State chosen = next;
     const std::uint32_t to = destination_of(input);
     if (local(next, to).is_up() || !local(next, to).has_run) insert_sorted(chosen.reactions, input);

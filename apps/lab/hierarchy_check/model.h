@@ -40,13 +40,13 @@ struct Step {
   Seats absent = 0;     ///< Finish: the seats whose contributions are missing.
   Seats outdated = 0;   ///< Finish, Learn: the seats whose sender has a newer value.
   Number calls = 0;
-  const Judgement* judgement = nullptr;  ///< Null if the monitor had nothing to do.
+  const CheckedStep* checked = nullptr;  ///< Null if the monitor had nothing to do.
 
   bool is_fault() const {
     return kind == Kind::Crash || kind == Kind::Restart || kind == Kind::Start ||
            kind == Kind::Exclude;
   }
-  bool violates() const { return judgement != nullptr && !judgement->outcome.violated.empty(); }
+  bool violates() const { return checked != nullptr && !checked->outcome.violated.empty(); }
 };
 
 /// The state is valid during the call only.

@@ -72,23 +72,23 @@ Number Observer::membership_of(const State& state) {
   return memberships_by_state_[memberships_by_state_.number(write_key, compute)];
 }
 
-const Judgement& Observer::judge(const State& after, const Event& event, Number calls) {
+const CheckedStep& Observer::check_step(const State& after, const Event& event, Number calls) {
   const Number membership = membership_of(after);
-  return judgements_[judgements_.number(
+  return checked_steps_[checked_steps_.number(
       {after.monitor, membership, calls, static_cast<std::uint64_t>(event.kind), event.component,
        event.is_fault},
-      [&] { return judged(after.monitor, event, calls, memberships_[membership]); })];
+      [&] { return run_monitor(after.monitor, event, calls, memberships_[membership]); })];
 }
 
-Judgement Observer::judged(Number monitor, const Event& event, Number calls,
-                           const Membership& membership) {
+CheckedStep Observer::run_monitor(Number monitor, const Event& event, Number calls,
+                                  const Membership& membership) {
   checks::Monitor next = monitors_[monitor];
   if (event.is_fault) next.end_fresh();
   if (event.kind == Event::Kind::Started) next.on_started(event.component);
   if (event.kind == Event::Kind::Excluded) next.on_excluded(event.component);
   // No check can read what the next start drops, so dropping it now makes more states equal.
   if (event.kind == Event::Kind::Crashed && !checks_.reads_joins) next.on_started(event.component);
-  Judgement judgement{.outcome = next.on_calls(components_.calls(calls), membership)};
+  CheckedStep checked{.outcome = next.on_calls(components_.calls(calls), membership)};
   for (const checks::Call& call : components_.calls(calls)) {
     is_called_[call.method] = true;
     for (const checks::Reaction& reaction : checks_.reactions) {
@@ -98,11 +98,11 @@ Judgement Observer::judged(Number monitor, const Event& event, Number calls,
         if (input.component >= test_.components) continue;
         inputs.push_back(components_.number_of(std::vector{input}));
       }
-      if (!inputs.empty()) judgement.reactions.push_back(std::move(inputs));
+      if (!inputs.empty()) checked.reactions.push_back(std::move(inputs));
     }
   }
-  judgement.monitor = number_of(std::move(next));
-  return judgement;
+  checked.monitor = number_of(std::move(next));
+  return checked;
 }
 
 Number Observer::with_fresh(Number monitor) {
@@ -141,8 +141,8 @@ Observation Observer::observed(Number monitor, Number membership) const {
 
 std::size_t Observer::memory() const {
   const std::size_t monitor_bytes = (test_.components + 1) * (96 + 96 * checks_.cells.size());
-  return monitors_.memory(monitor_bytes) + memberships_by_state_.memory(0) + judgements_.memory(0) +
-         observations_.memory(64) + freshened_.memory(0);
+  return monitors_.memory(monitor_bytes) + memberships_by_state_.memory(0) +
+         checked_steps_.memory(0) + observations_.memory(64) + freshened_.memory(0);
 }
 
 }  // namespace parley::hierarchy_check

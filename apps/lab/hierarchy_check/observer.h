@@ -56,7 +56,7 @@ struct Event {
 };
 
 /// The monitor's result for one step.
-struct Judgement {
+struct CheckedStep {
   Number monitor = 0;
   checks::Outcome outcome{};
   /// For each reaction of an application, the inputs of which it will give one.
@@ -81,7 +81,7 @@ class Observer {
            Components& components, const OracleStates& oracles);
 
   /// `after` is the state after the step, with the monitor from before it.
-  const Judgement& judge(const State& after, const Event& event, Number calls);
+  const CheckedStep& check_step(const State& after, const Event& event, Number calls);
   Number observe(const State& state);
   /// Returns the monitor that adds new numbers to `Fresh` from now on.
   Number with_fresh(Number monitor);
@@ -91,13 +91,14 @@ class Observer {
   const checks::Monitor& monitor(Number number) const { return monitors_[number]; }
   const Membership& membership(Number number) const { return memberships_[number]; }
   Number membership_of(const State& state);
-  /// Whether some judged step has called the method.
+  /// Whether some checked step has called the method.
   bool is_called(std::size_t method) const { return is_called_[method]; }
   std::size_t memory() const;
 
  private:
   Number number_of(checks::Monitor monitor);
-  Judgement judged(Number monitor, const Event& event, Number calls, const Membership& membership);
+  CheckedStep run_monitor(Number monitor, const Event& event, Number calls,
+                          const Membership& membership);
   Observation observed(Number monitor, Number membership) const;
 
   const checks::Checks& checks_;
@@ -108,7 +109,7 @@ class Observer {
   Catalog<checks::Monitor> monitors_;
   Catalog<Membership> memberships_;
   Catalog<Number> memberships_by_state_;
-  Catalog<Judgement> judgements_;
+  Catalog<CheckedStep> checked_steps_;
   Catalog<Observation> observations_;
   Catalog<Number> freshened_;
 };

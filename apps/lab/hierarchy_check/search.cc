@@ -102,10 +102,10 @@ class HierarchySearch {
   void on_step(const Step& step, const State& next) {
     if (failure_) return;
     if (step.violates()) {
-      failure_ = {current_, step, next, step.judgement->outcome.violated};
+      failure_ = {current_, step, next, step.checked->outcome.violated};
       return;
     }
-    if (step.judgement != nullptr) report_.excused += step.judgement->outcome.excused.size();
+    if (step.checked != nullptr) report_.excused += step.checked->outcome.excused.size();
     const auto [node, is_new] = states_.intern(encoded(next));
     if (is_new) add_state(step, next);
     if (node == current_ || current_ == no_number) return;
