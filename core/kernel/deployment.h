@@ -29,9 +29,10 @@ struct FileLine {
 
 struct PrincipalEntry {
   std::string name;
-  std::string address;  ///< "host:port" of the node's link listener.
-  std::string metrics;  ///< "host:port" of its HTTP listener; empty: none.
-  std::string resp;     ///< "host:port" of its Redis port; empty: none.
+  std::string address;   ///< "host:port" at which other nodes reach its link listener.
+  std::string metrics;   ///< "host:port" of its HTTP listener; empty: none.
+  std::string resp;      ///< "host:port" of its Redis port; empty: none.
+  std::string listen{};  ///< "host:port" that its link listener binds; empty: `address`.
 };
 
 /// `use = "name"` and the keys beside it.
@@ -40,7 +41,7 @@ struct PluginUse {
   Config config;
 };
 
-enum class LinkKind : std::uint8_t { Tcp, Udp, Multicast };
+enum class LinkKind : std::uint8_t { Tcp, Udp, Multicast, Tls };
 
 /// Who is meant by a rule: statements from `from` to `to`, of these instances or
 /// statement types (empty: all). First rule that matches wins.
@@ -160,6 +161,13 @@ struct Deployment {
     std::string file;  ///< Empty: no trace.
   } trace;
   std::string log_level = "info";
+  std::string log_format = "text";
+  /// The user's PEM files for TLS links. If they are empty, the key directory has the files.
+  struct Tls {
+    std::string ca_file;
+    std::string certificate_file;
+    std::string key_file;
+  } tls;
   struct Check {
     bool refinement = false;  ///< Every step of every object, while it runs.
     bool programs = false;    ///< Every firing of every program, likewise.

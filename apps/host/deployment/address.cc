@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "core/kernel/deployment.h"
+
 namespace parley {
 namespace {
 
@@ -16,7 +18,8 @@ bool is_digit(char c) {
 }
 
 bool is_host_character(char c) {
-  return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '.' || c == '-';
+  return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '.' ||
+         c == '-' || c == '_';
 }
 
 std::string port_fault(std::string_view text) {
@@ -51,7 +54,37 @@ std::string host_fault(std::string_view host) {
   return {};
 }
 
+bool is_ipv6(std::string_view host, const in6_addr& wanted) {
+  if (host.size() < 3 || host.front() != '[') return false;
+  const std::string inner{host.substr(1, host.size() - 2)};
+  in6_addr parsed{};
+  return inet_pton(AF_INET6, inner.c_str(), &parsed) == 1 && IN6_ARE_ADDR_EQUAL(&parsed, &wanted);
+}
+
 }  // namespace
+
+std::string_view host_of(std::string_view address) {
+  return address.substr(0, address.rfind(':'));
+}
+
+bool has_wildcard_host(std::string_view address) {
+  const std::string_view host = host_of(address);
+  return host == "0.0.0.0" || is_ipv6(host, in6addr_any);
+}
+
+bool has_loopback_host(std::string_view address) {
+  const std::string host{host_of(address)};
+  in_addr parsed{};
+  if (inet_pton(AF_INET, host.c_str(), &parsed) == 1) return host.starts_with("127.");
+  return host == "localhost" || is_ipv6(host, in6addr_loopback);
+}
+
+std::string reachable_address(const PrincipalEntry& principal, std::string_view listener) {
+  if (!has_wildcard_host(listener)) return std::string{listener};
+  const std::string_view port = listener.substr(listener.rfind(':'));
+  if (has_wildcard_host(principal.address)) return "127.0.0.1" + std::string{port};
+  return std::string{host_of(principal.address)} + std::string{port};
+}
 
 std::string address_fault(std::string_view address) {
   const std::size_t colon = address.rfind(':');
