@@ -151,6 +151,7 @@ struct Deployment {
   std::vector<ObjectEntry> objects;
   std::vector<ProgramEntry> programs;
   std::uint64_t key_epoch = 1;
+  std::string key_directory{};  ///< Empty: `keys` in the data directory.
 
   struct Limits {
     std::size_t frame_bytes = limits::frame_size_max;
@@ -167,6 +168,7 @@ struct Deployment {
     std::string ca_file;
     std::string certificate_file;
     std::string key_file;
+    bool accept_both = false;  ///< Connections are accepted with and without TLS.
   } tls;
   struct Check {
     bool refinement = false;  ///< Every step of every object, while it runs.

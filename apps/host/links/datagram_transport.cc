@@ -54,13 +54,13 @@ class DatagramTransport final : public Transport {
         beat_(context.loop, [this] { on_beat(); }) {}
 
   Status listen() override {
-    const Result<SocketAddress> own = resolve_own_address(context_.address(context_.self));
+    const Result<SocketAddress> own = resolve_own_address(context_.listen_address());
     if (!own) return own.error();
     family_ = own->family();
     Result<int> fd = -1;
     if (multicast_) {
       group_ = group_address();
-      fd = bind_multicast(group_, *own);
+      fd = join_group(*own);
     } else {
       fd = bind_udp(*own);
     }
@@ -150,6 +150,15 @@ class DatagramTransport final : public Transport {
                              std::to_string((number >> 8) & 0xFF) + ":" +
                              std::to_string(20'000 + (number >> 16) % 10'000);
     return resolve_address(text, true).value();
+  }
+
+  /// Peers expect datagrams from the advertised address, so its interface is preferred.
+  Result<int> join_group(const SocketAddress& listener) const {
+    const Result<SocketAddress> advertised = resolve_own_address(context_.address(context_.self));
+    if (advertised) {
+      if (Result<int> fd = bind_multicast(group_, *advertised)) return fd;
+    }
+    return bind_multicast(group_, listener);
   }
 
   void transmit(PrincipalId to, Bytes& packet) {

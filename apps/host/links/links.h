@@ -105,6 +105,11 @@ struct LinkContext {
   const std::string& address(PrincipalId principal) const {
     return deployment.principals[principal.value].address;
   }
+  /// What this node's listeners bind.
+  const std::string& listen_address() const {
+    const PrincipalEntry& own = deployment.principals[self.value];
+    return own.listen.empty() ? own.address : own.listen;
+  }
   const std::string& self_name() const { return name(self); }
   LinkCounters& counters(PrincipalId peer) const { return statistics.peers[peer.value]; }
   /// Effect: the peer is in this life, as a hello has proven; a new one is reported.

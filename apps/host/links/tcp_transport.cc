@@ -41,9 +41,7 @@ class TcpTransport final : public Transport {
                   [this](int fd, const SocketAddress& peer) { on_connection(fd, peer); }),
         outgoing_(context.deployment.principals.size()) {}
 
-  Status listen() override {
-    return acceptor_.listen(context_.deployment.principals[context_.self.value].address);
-  }
+  Status listen() override { return acceptor_.listen(context_.listen_address()); }
 
   void dial(PrincipalId peer) override { outgoing(peer); }
 
