@@ -53,12 +53,12 @@ parley_add_library(parley_resp_port kv/port LIBRARIES parley_resp parley_host)
 target_link_libraries(parley_resp_port PRIVATE OpenSSL::SSL)
 set_property(GLOBAL APPEND PROPERTY PARLEY_PURE_LIBRARIES parley_lab parley_replay parley_resp)
 
-configure_file(parley/parley_version.h.in ${CMAKE_BINARY_DIR}/generated/parley_version.h @ONLY)
+configure_file(parley/parley_version.h.in ${PROJECT_BINARY_DIR}/generated/parley_version.h @ONLY)
 
 # Files that the command carries as strings: the templates of `parley plugins new`, and what
 # `parley explain` prints.
 function(parley_embed name root ending)
-  set(output ${CMAKE_BINARY_DIR}/generated/parley_${name}.h)
+  set(output ${PROJECT_BINARY_DIR}/generated/parley_${name}.h)
   file(GLOB_RECURSE files CONFIGURE_DEPENDS ${root}/*.${ending})
   add_custom_command(
     OUTPUT ${output}
@@ -69,8 +69,8 @@ function(parley_embed name root ending)
 endfunction()
 parley_embed(templates ${CMAKE_CURRENT_SOURCE_DIR}/parley/template in)
 parley_embed(codes ${PROJECT_SOURCE_DIR}/docs/codes md)
-set(embedded ${CMAKE_BINARY_DIR}/generated/parley_templates.h
-             ${CMAKE_BINARY_DIR}/generated/parley_codes.h)
+set(embedded ${PROJECT_BINARY_DIR}/generated/parley_templates.h
+             ${PROJECT_BINARY_DIR}/generated/parley_codes.h)
 add_custom_target(generated_headers DEPENDS ${embedded})
 add_dependencies(generated_headers parley_api_digest)
 

@@ -2,7 +2,7 @@
 parley_glob(api_headers RECURSE base/*.h api/*.h ${PROJECT_SOURCE_DIR}/plugins/kit/*.h)
 include(cmake/forwarding_headers.cmake)
 
-set(generated ${CMAKE_BINARY_DIR}/generated)
+set(generated ${PROJECT_BINARY_DIR}/generated)
 add_custom_command(
   OUTPUT ${generated}/parley_api_digest.h
   COMMAND ${CMAKE_COMMAND} -D ROOT=${PROJECT_SOURCE_DIR} -D OUTPUT=${generated}/parley_api_digest.h

@@ -13,7 +13,7 @@ set(moved_headers
   agent/set_record.h)
 foreach(header ${moved_headers})
   cmake_path(GET header FILENAME name)
-  file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/core/api/${name} CONTENT
+  file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/core/api/${name} CONTENT
 "// The path of this header in release 0.1.0. New code includes the path below.
 #pragma once
 #include \"plugins/kit/${header}\"

@@ -7,7 +7,7 @@
 # (they would pin the library), every symbol resolved at link time. The sources
 # other than plugin.cc are also an object library, <kind>_<name>_objects, so
 # that unit tests and fuzzers can link the machine without the descriptor.
-get_filename_component(PARLEY_CMAKE_DIRECTORY ${CMAKE_CURRENT_LIST_FILE} DIRECTORY)
+set(PARLEY_CMAKE_DIRECTORY ${CMAKE_CURRENT_LIST_DIR} CACHE INTERNAL "")
 
 function(parley_add_plugin kind name)
   cmake_parse_arguments(PARSE_ARGV 2 plugin "" "" "LIBRARIES")
@@ -16,6 +16,10 @@ function(parley_add_plugin kind name)
   list(FILTER descriptor INCLUDE REGEX "plugin\\.cc$")
   list(FILTER sources EXCLUDE REGEX "plugin\\.cc$")
 
+  # Set only where Parley is a subproject. An installed parley::api carries these options itself.
+  get_property(options GLOBAL PROPERTY PARLEY_PLUGIN_OPTIONS)
+  list(APPEND options $<$<CXX_COMPILER_ID:GNU>:-fno-gnu-unique>)
+
   set(module ${kind}_${name})
   add_library(${module} MODULE ${descriptor})
   if(sources)
@@ -23,7 +27,7 @@ function(parley_add_plugin kind name)
     set_target_properties(${module}_objects PROPERTIES
       CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON POSITION_INDEPENDENT_CODE ON)
     target_link_libraries(${module}_objects PUBLIC parley::api ${plugin_LIBRARIES})
-    target_compile_options(${module}_objects PRIVATE $<$<CXX_COMPILER_ID:GNU>:-fno-gnu-unique>)
+    target_compile_options(${module}_objects PRIVATE ${options})
     target_link_libraries(${module} PRIVATE ${module}_objects)
   endif()
   target_link_libraries(${module} PRIVATE parley::api ${plugin_LIBRARIES})
@@ -37,12 +41,15 @@ function(parley_add_plugin kind name)
     COMMAND ${CMAKE_COMMAND} -DFILE=$<TARGET_FILE:${module}>
             -P ${PARLEY_CMAKE_DIRECTORY}/append_digest.cmake)
   if(NOT CMAKE_LIBRARY_OUTPUT_DIRECTORY)
-    set_target_properties(${module} PROPERTIES
-      LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/plugins/${kind})
+    set(root ${CMAKE_BINARY_DIR})
+    if(PROJECT_NAME STREQUAL "parley")
+      set(root ${PROJECT_BINARY_DIR})
+    endif()
+    set_target_properties(${module} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${root}/plugins/${kind})
     # Test fixtures set a directory of their own and are not listed.
     set_property(GLOBAL APPEND PROPERTY PARLEY_PLUGINS ${module})
   endif()
-  target_compile_options(${module} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-fno-gnu-unique>)
+  target_compile_options(${module} PRIVATE ${options})
   target_link_options(${module} PRIVATE
     -Wl,--version-script=${PARLEY_CMAKE_DIRECTORY}/plugin.map -Wl,-z,now -Wl,-z,relro
     -Wl,--gc-sections)

@@ -66,10 +66,10 @@ if(CMAKE_BUILD_TYPE STREQUAL Sanitize AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   endforeach()
 endif()
 
-file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/empty.cc CONTENT "")
+file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/empty.cc CONTENT "")
 # A header that was precompiled with optimization cannot be used without, so there are two.
 foreach(target parley_standard_headers parley_standard_headers_unoptimized)
-  add_library(${target} OBJECT EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/generated/empty.cc)
+  add_library(${target} OBJECT EXCLUDE_FROM_ALL ${PROJECT_BINARY_DIR}/generated/empty.cc)
   target_link_libraries(${target} PRIVATE parley_flags)
   target_precompile_headers(${target} PRIVATE ${PARLEY_STANDARD_HEADERS})
 endforeach()

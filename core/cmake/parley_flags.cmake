@@ -2,7 +2,8 @@
 #
 # parley_flags: how every target of this project is compiled and linked.
 add_library(parley_flags INTERFACE)
-target_compile_options(parley_flags INTERFACE
+target_compile_features(parley_flags INTERFACE cxx_std_20)
+set(warnings
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wnon-virtual-dtor
   # Asio's operator new/delete pairs trip it under -O2 and sanitizers.
   $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>
@@ -10,9 +11,13 @@ target_compile_options(parley_flags INTERFACE
   # libstdc++ 12's own stable_sort, as clang 19 sees it.
   $<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations>
   # Designated initialisers rely on member defaults.
-  -Wno-missing-field-initializers)
-if(PARLEY_WERROR)
-  target_compile_options(parley_flags INTERFACE -Werror)
+  -Wno-missing-field-initializers
+  $<$<BOOL:${PARLEY_WERROR}>:-Werror>)
+if(PROJECT_IS_TOP_LEVEL)
+  target_compile_options(parley_flags INTERFACE ${warnings})
+else()
+  # Options of this directory do not reach the targets of a project that links parley::api.
+  add_compile_options(${warnings} -UNDEBUG)
 endif()
 target_include_directories(parley_flags INTERFACE ${PROJECT_SOURCE_DIR})
 if(PARLEY_SANITIZE)
@@ -25,4 +30,19 @@ if(PARLEY_SANITIZE)
     # access, or a wrong downcast within bounds, goes undetected.
     add_compile_options(-fno-sanitize=null,alignment,pointer-overflow,object-size,vptr)
   endif()
+endif()
+
+# C++ objects cross into a plugin only between equal toolchains (core/api/toolchain.h). These
+# options make a plugin match this build, whatever the build type of the plugin's own project.
+string(TOUPPER "${CMAKE_BUILD_TYPE}" build_type)
+set(PARLEY_INTERFACE_OPTIONS -UNDEBUG)
+if(PROJECT_IS_TOP_LEVEL AND
+   "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${build_type}}" MATCHES "-DNDEBUG")
+  set(PARLEY_INTERFACE_OPTIONS -DNDEBUG)
+endif()
+if(PARLEY_SANITIZE)
+  list(APPEND PARLEY_INTERFACE_OPTIONS -fsanitize=${PARLEY_SANITIZE})
+endif()
+if(NOT PROJECT_IS_TOP_LEVEL)
+  set_property(GLOBAL PROPERTY PARLEY_PLUGIN_OPTIONS ${PARLEY_INTERFACE_OPTIONS})
 endif()

@@ -7,7 +7,11 @@
 #
 # The unity files are written here, because those of CMake 3.25 hold absolute paths, which make
 # ccache miss in every other clone.
-set(CMAKE_UNITY_BUILD ON CACHE BOOL "Compile the files of a folder together")
+if(PROJECT_IS_TOP_LEVEL)
+  set(CMAKE_UNITY_BUILD ON CACHE BOOL "Compile the files of a folder together")
+else()
+  set(CMAKE_UNITY_BUILD ON)
+endif()
 
 # Replaces MEMBERS, which are paths from the project's root, with unity files named NAME_N.cc.
 # Appends the files to compile to the list `grouped`.
@@ -21,7 +25,7 @@ function(parley_write_unity_files target name members options)
         string(APPEND text "#include \"${member}\"\n")
       endif()
     endforeach()
-    set(file ${CMAKE_BINARY_DIR}/unity/${target}/${name}_${index}.cc)
+    set(file ${PROJECT_BINARY_DIR}/unity/${target}/${name}_${index}.cc)
     file(CONFIGURE OUTPUT ${file} CONTENT "${text}")
     set_property(SOURCE ${file} TARGET_DIRECTORY ${target} PROPERTY COMPILE_OPTIONS ${options})
     list(APPEND grouped ${file})
@@ -38,7 +42,7 @@ function(parley_group_sources target)
   set(groups)
   foreach(source ${sources})
     cmake_path(ABSOLUTE_PATH source BASE_DIRECTORY ${base} NORMALIZE OUTPUT_VARIABLE path)
-    cmake_path(IS_PREFIX CMAKE_BINARY_DIR ${path} generated)
+    cmake_path(IS_PREFIX PROJECT_BINARY_DIR ${path} generated)
     set(alone TRUE)
     if(source MATCHES "[.]cc$" AND NOT generated)
       get_property(alone SOURCE ${path} TARGET_DIRECTORY ${target}

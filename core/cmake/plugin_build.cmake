@@ -20,11 +20,10 @@ function(parley_write_plugin_build file)
   file(GENERATE OUTPUT ${file} CONTENT "${text}")
 endfunction()
 
-parley_write_plugin_build(${CMAKE_BINARY_DIR}/lib/parley/plugin_build.txt
-  -I${PROJECT_SOURCE_DIR} -I${CMAKE_BINARY_DIR}/generated
+parley_write_plugin_build(${PROJECT_BINARY_DIR}/lib/parley/plugin_build.txt
+  -I${PROJECT_SOURCE_DIR} -I${PROJECT_BINARY_DIR}/generated
   -Wl,--version-script=${PROJECT_SOURCE_DIR}/core/cmake/plugin.map $<TARGET_FILE:parley_base>)
-set(installed ${CMAKE_BINARY_DIR}/generated/plugin_build.txt)
+set(installed ${PROJECT_BINARY_DIR}/generated/plugin_build.txt)
 parley_write_plugin_build(${installed}
   -I@here@/../../include/parley
   -Wl,--version-script=@here@/../cmake/Parley/plugin.map @here@/../libparley_base.a)
-install(FILES ${installed} DESTINATION lib/parley COMPONENT development)
