@@ -106,6 +106,7 @@ std::string describe_input(const Tables& tables, const NodeInput& input) {
             return "membership of " + instance_name(tables, change.instance) + " becomes epoch " +
                    std::to_string(change.membership->epoch.value);
           },
+          [&](const Reload&) { return std::string{"reload of the deployment"}; },
       },
       input);
 }

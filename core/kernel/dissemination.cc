@@ -19,6 +19,15 @@ Spread jittered(PrincipalSet targets, Duration wait) {
 
 }  // namespace
 
+std::vector<PublicationKey> Dissemination::reload(const Tables& tables) {
+  tables_ = &tables;
+  learners_.clear();
+  std::vector<PublicationKey> keys;
+  keys.reserve(publications_.size());
+  for (const auto& [key, publication] : publications_) keys.push_back(key);
+  return keys;
+}
+
 Publication* Dissemination::find(PublicationKey key) {
   const auto found = publications_.find(key);
   return found == publications_.end() ? nullptr : &found->second;

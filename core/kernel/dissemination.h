@@ -60,7 +60,10 @@ struct Spread {
 class Dissemination {
  public:
   /// `tables` outlives it.
-  Dissemination(const Tables& tables, PrincipalId self) : tables_(tables), self_(self) {}
+  Dissemination(const Tables& tables, PrincipalId self) : tables_(&tables), self_(self) {}
+
+  /// Follows the rules of other tables from now on. Returns all unfinished publications.
+  std::vector<PublicationKey> reload(const Tables& tables);
 
   std::size_t size() const { return publications_.size(); }
   Publication* find(PublicationKey key);
@@ -90,12 +93,12 @@ class Dissemination {
   Spread spread(Publication& publication, PublicationKey key);
   Disseminator& disseminator(InstanceId instance, const StageRoute& stage);
   const DisseminationRoute& route(const Publication& publication) const {
-    return tables_.dissemination(self_, publication.statement.instance,
-                                 publication.statement.verifiers);
+    return tables_->dissemination(self_, publication.statement.instance,
+                                  publication.statement.verifiers);
   }
   std::uint64_t heard_count(InstanceId instance) const;
 
-  const Tables& tables_;
+  const Tables* tables_;
   PrincipalId self_;
   std::map<PublicationKey, Publication> publications_;
   /// One per instance and stage, shared by its publications so that it can learn.

@@ -20,25 +20,40 @@ Judgement undecided(std::string reason) {
   return {.verdict = Verdict::Undecided, .reason = std::move(reason)};
 }
 
-/// Why the frame does not show that its issuer said so; nullopt: it does.
-std::optional<Judgement> doubt(const FrameView& frame, const Tables& tables, const Keys& keys) {
+/// Why the frame does not show under this mechanism that its issuer said so; nullopt: it does.
+std::optional<Judgement> doubt(const FrameView& frame, std::uint8_t index, const Tables& tables,
+                               const Keys& keys) {
   const std::string& issuer = tables.deployment.principals[frame.issuer.value].name;
-  if (frame.mechanism >= tables.mechanisms.size()) {
-    return refuted("its mechanism is not used in this deployment");
-  }
-  const Mechanism& mechanism = tables.mechanisms[frame.mechanism];
+  const Mechanism& mechanism = tables.mechanisms[index];
   if (!mechanism.convinces_auditors()) {
     return undecided("'" + mechanism.name + "' cannot be verified by third parties");
   }
-  const KeyRing& ring = keys.ring(frame.mechanism);
-  const bool has_key = mechanism.factory->key_material() != KeyMaterial::KeyPair ||
-                       !ring.public_key(frame.issuer).empty();
-  if (!has_key) return undecided("the public key of '" + issuer + "' is missing");
+  std::vector<Keys::OtherEpoch> epochs = keys.other_epochs();
+  epochs.push_back({tables.deployment.key_epoch, index, &keys.ring(index)});
+  std::erase_if(epochs, [&](const Keys::OtherEpoch& each) {
+    return each.mechanism != index || (mechanism.factory->key_material() == KeyMaterial::KeyPair &&
+                                       each.ring->public_key(frame.issuer).empty());
+  });
+  if (epochs.empty()) return undecided("the public key of '" + issuer + "' is missing");
   Bytes message;
-  tables.seal_domain.message(frame.body, message);
-  const auto authenticator = mechanism.factory->create(frame.issuer, ring, mechanism.config);
-  if (authenticator->check(frame.issuer, message, frame.evidence)) return std::nullopt;
+  for (const Keys::OtherEpoch& each : epochs) {
+    SealDomain{tables.deployment.name, each.epoch}.message(frame.body, message);
+    const auto authenticator =
+        mechanism.factory->create(frame.issuer, *each.ring, mechanism.config);
+    if (authenticator->check(frame.issuer, message, frame.evidence)) return std::nullopt;
+  }
   return refuted("the signature of '" + issuer + "' on a statement is not valid");
+}
+
+/// The same under any mechanism, because a reload may have renumbered them since.
+std::optional<Judgement> doubt(const FrameView& frame, const Tables& tables, const Keys& keys) {
+  Judgement found = refuted("its mechanism is not used in this deployment");
+  for (std::size_t i = 0; i < tables.mechanisms.size(); ++i) {
+    std::optional<Judgement> doubted = doubt(frame, static_cast<std::uint8_t>(i), tables, keys);
+    if (!doubted) return std::nullopt;
+    if (i == frame.mechanism) found = *std::move(doubted);
+  }
+  return found;
 }
 
 /// Whether the two are what the rule forbids.

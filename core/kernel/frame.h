@@ -37,7 +37,7 @@ struct Frame {
 
 /// A decoded frame; views point into the received bytes.
 struct FrameView {
-  std::uint8_t mechanism = 0;  ///< Index into the deployment's mechanisms.
+  std::uint8_t mechanism = 0;  ///< Index into the issuer's mechanisms; a hint (sealer.h).
   InstanceId instance{};
   StatementType type{};
   bool acknowledge = false;  ///< The issuer wants an acknowledgement.

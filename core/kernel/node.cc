@@ -27,9 +27,14 @@ bool NodeOutput::empty() const {
          decides.empty() && outputs.empty() && notes.empty();
 }
 
-bool CheckJob::run(const SealDomain& domain, Bytes& scratch) const {
-  domain.message(frame.body, scratch);
-  return authenticator->check(frame.issuer, scratch, frame.evidence);
+bool CheckJob::run(Bytes& scratch) const {
+  return sealer->check(*route,
+                       {.issuer = frame.issuer,
+                        .body = frame.body,
+                        .evidence = frame.evidence,
+                        .hint = frame.mechanism,
+                        .relayed = relayed},
+                       scratch);
 }
 
 Node::Node(const Tables& tables, PrincipalId self, const Keys& keys, Chooser& chooser)
@@ -39,6 +44,14 @@ Node::Node(Node&&) noexcept = default;
 
 PrincipalId Node::self() const {
   return state_->self;
+}
+
+const Tables& Node::tables() const {
+  return *state_->tables;
+}
+
+const std::shared_ptr<const Sealer>& Node::sealer() const {
+  return state_->sealer;
 }
 
 const Machine* Node::machine(InstanceId instance) const {
@@ -57,32 +70,29 @@ SharedMembership Node::membership(InstanceId instance) const {
 }
 
 std::variant<CheckJob, Refusal> Node::inspect(PrincipalId from, ByteView bytes) const {
-  const Tables& tables = state_->tables;
+  const Tables& tables = *state_->tables;
   Result<FrameView> frame =
       decode_frame(bytes, static_cast<std::uint32_t>(tables.deployment.principals.size()));
   if (!frame) return Refusal{&kernel_notes::frame_malformed, frame.error().message};
-  if (frame->mechanism >= tables.mechanisms.size()) {
-    return Refusal{&kernel_notes::frame_malformed, "frame: unknown mechanism"};
-  }
-  const Mechanism& mechanism = tables.mechanisms[frame->mechanism];
+  const AuthenticationRoute* route =
+      tables.authentication(frame->issuer, state_->self, frame->instance, !frame->auditors.empty());
   // An auditor is told nothing, but anybody may show it the statement (MOMMIE §4).
-  const bool audits = frame->auditors.contains(state_->self) && mechanism.convinces_auditors();
+  const bool audits = frame->auditors.contains(state_->self) && tables.convinces_auditors(route);
   if (!frame->verifiers.contains(state_->self) && !audits) {
     return Refusal{&kernel_notes::not_a_verifier, "frame: this node is not among its verifiers"};
   }
-  const AuthenticationRoute* route =
-      tables.authentication(frame->issuer, state_->self, frame->instance, !frame->auditors.empty());
-  const bool accepted = route != nullptr && std::find(route->accepts.begin(), route->accepts.end(),
-                                                      frame->mechanism) != route->accepts.end();
-  // Without evidence a statement is as good as the link it came over, and no further.
-  const bool relayed_bare = mechanism.needs_private_link() && from != frame->issuer;
-  if (!accepted || relayed_bare) {
-    return Refusal{&kernel_notes::frame_refused,
-                   "frame: mechanism " + mechanism.name + " is not accepted from its issuer"};
+  const bool relayed = from != frame->issuer;
+  const std::optional<std::uint8_t> first =
+      route == nullptr ? std::nullopt
+                       : state_->sealer->first_try(*route, frame->mechanism, relayed);
+  if (!first) {
+    return Refusal{&kernel_notes::frame_refused, "frame: no mechanism is accepted from its issuer"};
   }
-  return CheckJob{.authenticator = &state_->sealer.authenticator(frame->mechanism),
+  return CheckJob{.sealer = state_->sealer.get(),
+                  .route = route,
                   .frame = *frame,
-                  .costly = mechanism.factory->check_is_costly()};
+                  .relayed = relayed,
+                  .costly = tables.mechanisms[*first].factory->check_is_costly()};
 }
 
 void Node::step(const NodeInput& input, NodeOutput& out) {
@@ -97,6 +107,7 @@ void Node::step(const NodeInput& input, NodeOutput& out) {
           [&](const NodeTimerFired& fired) { state_->timer_fired(fired); },
           [&](const PeerRestarted& restarted) { state_->peer_restarted(restarted); },
           [&](const NodeMembershipChanged& change) { state_->membership_changed(change); },
+          [&](const Reload& reload) { state_->reload(reload); },
       },
       input);
   state_->drain_locals();
@@ -106,16 +117,15 @@ void Node::step(const NodeInput& input, NodeOutput& out) {
 
 Node::State::State(const Tables& deployment_tables, PrincipalId principal, const Keys& key_rings,
                    Chooser& draw_chooser)
-    : tables(deployment_tables),
+    : tables(&deployment_tables),
       self(principal),
-      keys(key_rings),
       chooser(draw_chooser),
-      sealer(deployment_tables, principal, key_rings),
+      sealer(std::make_shared<const Sealer>(deployment_tables, principal, key_rings)),
       dissemination(deployment_tables, principal),
       referents(deployment_tables.hash),
       witness(deployment_tables.hash),
       has_digests(deployment_tables.has_digests()) {
-  for (const InstanceRoute& route : tables.instances) {
+  for (const InstanceRoute& route : tables->instances) {
     if (!route.hosts.contains(self)) continue;
     std::unique_ptr<Component> component;
     if (route.create_component) component = route.create_component(self);
@@ -123,12 +133,12 @@ Node::State::State(const Tables& deployment_tables, PrincipalId principal, const
     instances.push_back(
         {route.id, &route, std::move(component), std::move(machine), route.membership});
   }
-  for (std::size_t i = 0; i < tables.mechanisms.size(); ++i) {
+  for (std::size_t i = 0; i < tables->mechanisms.size(); ++i) {
     const auto index = static_cast<std::uint8_t>(i);
-    std::unique_ptr<Machine> machine = sealer.authenticator(index).machine();
+    std::unique_ptr<Machine> machine = sealer->authenticator(index).machine();
     if (machine == nullptr) continue;
     Membership everybody;
-    for (std::uint32_t p = 0; p < tables.deployment.principals.size(); ++p) {
+    for (std::uint32_t p = 0; p < tables->deployment.principals.size(); ++p) {
       everybody.members.insert(PrincipalId{p});
     }
     everybody.order = everybody.members.members();
@@ -175,7 +185,7 @@ void Node::State::start(Hosted& hosted, const Boot& boot, std::vector<Publicatio
   const auto found = boot.recovered.find(hosted.id);
   Unwrapped unwrapped =
       unwrap(found == boot.recovered.end() ? nothing : found->second, hosted.id, self,
-             static_cast<std::uint32_t>(tables.deployment.principals.size()));
+             static_cast<std::uint32_t>(tables->deployment.principals.size()));
   for (auto& [key, publication] : unwrapped.publications) {
     dissemination.add(key, std::move(publication));
     resumed.push_back(key);

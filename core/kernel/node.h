@@ -27,7 +27,9 @@
 
 namespace parley {
 
+class Keys;
 class RecoveryGuard;
+class Sealer;
 
 /// How much of what a node has written may be missing from its stores. Ordered by severity.
 enum class DataLoss : std::uint8_t {
@@ -96,8 +98,16 @@ struct NodeMembershipChanged {
   SharedMembership membership;
 };
 
+/// The node continues under another version of its deployment. Its machines keep running.
+/// Precondition: the new version differs only as apps/assembly/reload_rules.h permits.
+struct Reload {
+  SharedBytes settings;  ///< encode_settings of the new deployment. A trace records only these.
+  std::shared_ptr<const Tables> tables{};  ///< Null in an input that was decoded from a trace.
+  std::shared_ptr<const Keys> keys{};      ///< For `tables`.
+};
+
 using NodeInput = std::variant<Boot, Arrived, Dropped, Request, NodeTimerFired, PeerRestarted,
-                               NodeMembershipChanged>;
+                               NodeMembershipChanged, Reload>;
 
 struct NodeOutput {
   struct Outgoing {
@@ -157,6 +167,14 @@ class Keys {
  public:
   virtual ~Keys() = default;
   virtual const KeyRing& ring(std::uint8_t mechanism) const = 0;
+
+  struct OtherEpoch {
+    std::uint64_t epoch;
+    std::uint8_t mechanism;
+    const KeyRing* ring;
+  };
+  /// The keys that the node accepts during a key rotation, but does not seal with.
+  virtual std::vector<OtherEpoch> other_epochs() const { return {}; }
 };
 
 /// Why a frame is not even worth checking.
@@ -167,12 +185,14 @@ struct Refusal {
 
 /// What must be computed to believe a frame: pure, for any thread.
 struct CheckJob {
-  const Authenticator* authenticator;
+  const Sealer* sealer;  ///< To run the job after a Reload, hold on to Node::sealer.
+  const AuthenticationRoute* route;
   FrameView frame;
+  bool relayed;  ///< It did not come over the link from its issuer.
   bool costly;
 
   /// Whether the evidence convinces. Allocates only inside `scratch`.
-  bool run(const SealDomain& domain, Bytes& scratch) const;
+  bool run(Bytes& scratch) const;
 };
 
 class Node {
@@ -183,13 +203,16 @@ class Node {
   Node(Node&&) noexcept;
 
   /// Decodes a received frame and finds who could check it. Does not change the
-  /// node; any thread, while it lives. `from` is the claimed other end of the link.
+  /// node. `from` is the claimed other end of the link.
   std::variant<CheckJob, Refusal> inspect(PrincipalId from, ByteView frame) const;
 
   /// Effect: moves the node; `out` is overwritten with what is to be done.
   void step(const NodeInput& input, NodeOutput& out);
 
   PrincipalId self() const;
+  /// Those of the latest Reload, or of the constructor.
+  const Tables& tables() const;
+  const std::shared_ptr<const Sealer>& sealer() const;
   /// The machine of an instance, for checkers; null when not hosted here.
   const Machine* machine(InstanceId instance) const;
   /// The application side of a program; null when it has none, or is not hosted here.

@@ -117,7 +117,7 @@ LogHead Node::State::take_head(Hosted& hosted) {
 void Node::State::publish(Hosted& hosted, Publish& effect) {
   const PublicationKey key{hosted.id, effect.id};
   if (dissemination.find(key) == nullptr &&
-      dissemination.size() >= tables.deployment.limits.publications) {
+      dissemination.size() >= tables->deployment.limits.publications) {
     return note(kernel_notes::publication_refused, {hosted.id.value, effect.id.value});
   }
   Publication publication;
@@ -164,9 +164,9 @@ void Node::State::send_publication(Publication& publication, const PrincipalSet&
       if (!may_exchange(publication.statement.instance, to)) return;
       if (sealed.evidence) {
         out->sends.push_back({to, {sealed.body, *sealed.evidence}});
-      } else if (sealer.seals_per_verifier(sealed.mechanism)) {
+      } else if (sealer->seals_per_verifier(sealed.mechanism)) {
         const std::optional<SharedBytes> evidence =
-            sealer.seal(sealed.mechanism, sealed.body, PrincipalSet{to});
+            sealer->seal(sealed.mechanism, sealed.body, PrincipalSet{to});
         PARLEY_ASSERT(evidence.has_value());
         out->sends.push_back({to, {sealed.body, *evidence}});
       }
@@ -182,7 +182,7 @@ bool Node::State::seal_publication(PublicationKey key, Publication& publication)
   publication.sealed.clear();
   statement.verifiers.for_each([&](PrincipalId to) {
     const auto mechanism =
-        sealer.mechanism_for(to, statement.instance, !statement.auditors.empty());
+        sealer->mechanism_for(to, statement.instance, !statement.auditors.empty());
     if (!mechanism) return note(kernel_notes::no_route, {to.value});
     const auto same =
         std::find_if(publication.sealed.begin(), publication.sealed.end(),
@@ -197,11 +197,11 @@ bool Node::State::seal_publication(PublicationKey key, Publication& publication)
   });
   bool sendable = publication.sealed.empty();
   for (SealedBody& sealed : publication.sealed) {
-    if (sealer.seals_per_verifier(sealed.mechanism)) {
+    if (sealer->seals_per_verifier(sealed.mechanism)) {
       sendable = true;
       continue;
     }
-    sealed.evidence = sealer.seal(sealed.mechanism, sealed.body, sealed.verifiers);
+    sealed.evidence = sealer->seal(sealed.mechanism, sealed.body, sealed.verifiers);
     if (sealed.evidence) {
       sendable = true;
     } else {
@@ -252,23 +252,23 @@ void Node::State::send(Hosted& hosted, Send& effect) {
 void Node::State::seal_and_send(const Statement& statement, PrincipalId to, FrameHeader header) {
   if (!may_exchange(statement.instance, to)) return;
   if (guard != nullptr) header.records = guard->stamp(statement.instance);
-  const auto mechanism = sealer.mechanism_for(to, statement.instance, false);
+  const auto mechanism = sealer->mechanism_for(to, statement.instance, false);
   if (!mechanism) return note(kernel_notes::no_route, {to.value});
   header.mechanism = *mechanism;
   SharedBytes body = encode_body(statement, header);
-  const std::optional<SharedBytes> evidence = sealer.seal(*mechanism, body, statement.verifiers);
+  const std::optional<SharedBytes> evidence = sealer->seal(*mechanism, body, statement.verifiers);
   if (!evidence) return ask_machine_part(*mechanism, body, statement.verifiers, std::nullopt);
   out->sends.push_back({to, {std::move(body), *evidence}});
 }
 
 void Node::State::ask_machine_part(std::uint8_t mechanism, SharedBytes body, PrincipalSet verifiers,
                                    std::optional<PublicationKey> key) {
-  if (!key && awaited.size() >= tables.deployment.limits.publications) {
+  if (!key && awaited.size() >= tables->deployment.limits.publications) {
     return note(kernel_notes::publication_refused, {0, 0});  // A send may be lost.
   }
   const std::uint64_t number = next_awaited++;
   SealCall call{.message = {}, .verifiers = verifiers};
-  tables.seal_domain.message(body, call.message);
+  tables->seal_domain.message(body, call.message);
   locals.push_back({mechanism_instance(mechanism), local_request({}, RequestId{number}), port_seal,
                     SharedBytes{encode_seal(call)}});
   awaited.emplace(number, AwaitedEvidence{mechanism, std::move(body), std::move(verifiers), key});

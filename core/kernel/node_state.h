@@ -46,6 +46,7 @@ struct Node::State {
   void timer_fired(const NodeTimerFired& fired);
   void peer_restarted(const PeerRestarted& restarted);
   void membership_changed(const NodeMembershipChanged& change);
+  void reload(const Reload& reload);  // node_reload.cc
 
   /// Steps the machine, and then whatever its Local effects reach.
   void drive(Hosted& first, const Input& input);
@@ -98,11 +99,12 @@ struct Node::State {
   Hosted* hosted(InstanceId id);
   void note(const NoteDeclaration& declaration, std::initializer_list<std::uint64_t> values);
 
-  const Tables& tables;
+  const Tables* tables;  ///< After a Reload, `sealer` owns them.
   PrincipalId self;
-  const Keys& keys;
   Chooser& chooser;
-  Sealer sealer;
+  std::shared_ptr<const Sealer> sealer;
+  /// Its authenticators made the Machine parts of the mechanisms, which outlive a Reload.
+  std::shared_ptr<const Sealer> first_sealer = sealer;
   Dissemination dissemination;
   Referents referents;
   Witness witness;

@@ -12,15 +12,15 @@ namespace parley {
 
 /// The statement as its dissemination rule has it go.
 SharedBytes Node::State::body_of(const Statement& statement, FrameHeader header) const {
-  const InstanceRoute* route = has_digests ? tables.instance(statement.instance) : nullptr;
+  const InstanceRoute* route = has_digests ? tables->instance(statement.instance) : nullptr;
   // What is to convince others stands for itself, whoever shows it.
   if (route == nullptr || route->layout == nullptr || !statement.auditors.empty()) {
     return encode_body(statement, header);
   }
   const std::size_t size_min =
-      tables.dissemination(self, statement.instance, statement.verifiers).nested_below;
+      tables->dissemination(self, statement.instance, statement.verifiers).nested_below;
   std::optional<SharedBytes> pieces =
-      in_pieces(*route->layout, statement.type, statement.record, size_min, tables.hash);
+      in_pieces(*route->layout, statement.type, statement.record, size_min, tables->hash);
   if (!pieces) return encode_body(statement, header);
   Statement lighter = statement;
   lighter.record = *std::move(pieces);
@@ -65,7 +65,8 @@ void Node::State::take_demand(const FrameView& frame) {
 
 void Node::State::audit(const InstanceRoute* route, const Arrived& arrived) {
   const FrameView& frame = arrived.frame;
-  const bool convinces = tables.mechanisms[frame.mechanism].convinces_auditors();
+  const bool convinces =
+      tables->convinces_auditors(tables->authentication(frame.issuer, self, frame.instance, true));
   if (!convinces || route == nullptr || route->layout == nullptr) return;
   const Witness::Heard heard = witness.hear(*route->layout, frame);
   if (heard.contradiction) {

@@ -58,6 +58,12 @@ const AuthenticationRoute* Tables::authentication(PrincipalId issuer, PrincipalI
   return stronger;
 }
 
+bool Tables::convinces_auditors(const AuthenticationRoute* route) const {
+  return route != nullptr && std::ranges::all_of(route->accepts, [&](std::uint8_t index) {
+           return mechanisms[index].convinces_auditors();
+         });
+}
+
 const DisseminationRoute& Tables::dissemination(PrincipalId issuer, InstanceId id,
                                                 const PrincipalSet& verifiers) const {
   const InstanceRoute* route = instance(id);

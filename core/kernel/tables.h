@@ -117,7 +117,7 @@ struct Tables {
   SealDomain seal_domain{"", 0};
   std::vector<Mechanism> mechanisms;
   std::vector<InstanceRoute> instances;  ///< Sorted by id.
-  std::vector<std::unique_ptr<const Object>> objects;
+  std::vector<std::shared_ptr<const Object>> objects;
 
   const InstanceRoute* instance(InstanceId id) const;
   const InstanceRoute* instance(std::string_view name) const;
@@ -126,6 +126,8 @@ struct Tables {
   /// First matching rule; null when no rule covers the pair.
   const AuthenticationRoute* authentication(PrincipalId issuer, PrincipalId verifier,
                                             InstanceId instance, bool auditable) const;
+  /// Whether every mechanism that the route accepts does. False for null.
+  bool convinces_auditors(const AuthenticationRoute* route) const;
   /// First rule that covers the issuer and all verifiers; none: no stage, so
   /// unicast to all at once.
   const DisseminationRoute& dissemination(PrincipalId issuer, InstanceId instance,

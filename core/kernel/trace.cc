@@ -12,19 +12,31 @@
 #include "core/base/overloaded.h"
 #include "core/kernel/config_codec.h"
 #include "core/kernel/kernel_notes.h"
+#include "core/kernel/settings.h"
 #include "core/kernel/wires.h"
 
 namespace parley {
 namespace {
 
 constexpr std::string_view magic = "PARLEYTR";
-constexpr std::uint8_t trace_version = 6;
+constexpr std::uint8_t trace_version = 7;
+/// The first with reloads, and with settings in its header.
+constexpr std::uint8_t trace_version_settings = 7;
 /// Written by 0.1.0. Its Boot has no `loss`, and its frames no count of records.
 constexpr std::uint8_t trace_version_min = 5;
 constexpr std::size_t part_size_max = limits::frame_size_max * 4;
 
 // Tags of inputs in the order of the variant; numbers are for ever.
-enum class Tag : std::uint8_t { Boot, Arrived, Dropped, Request, Timer, Restarted, Membership };
+enum class Tag : std::uint8_t {
+  Boot,
+  Arrived,
+  Dropped,
+  Request,
+  Timer,
+  Restarted,
+  Membership,
+  Reload
+};
 
 void write_recovered(Writer& out, const Recovered& recovered) {
   out.varint(recovered.snapshot_index.value);
@@ -156,6 +168,8 @@ std::optional<NodeInput> read_input(Tag tag, Reader& in, std::uint32_t principal
       const InstanceId instance{in.u16()};
       return NodeMembershipChanged{instance, read_membership(in, principals_count)};
     }
+    case Tag::Reload:
+      return Reload{SharedBytes{in.bytes()}};
   }
   return std::nullopt;
 }
@@ -206,6 +220,16 @@ TraceHeader::Instance read_instance(Reader& in, std::uint32_t principals_count) 
   return instance;
 }
 
+/// If the input is a reload, adds the principals that it appends to the header.
+void follow_reload(ByteView input, TraceHeader& header) {
+  Reader in{input};
+  if (in.u8() != static_cast<std::uint8_t>(Tag::Reload)) return;
+  const std::optional<Deployment> next = with_settings({}, in.bytes());
+  for (std::size_t i = header.principals.size(); next && i < next->principals.size(); ++i) {
+    header.principals.push_back(next->principals[i].name);
+  }
+}
+
 }  // namespace
 
 Bytes encode_input(const NodeInput& input) {
@@ -247,6 +271,7 @@ Bytes encode_input(const NodeInput& input) {
                    out.u16(change.instance.value);
                    write_membership(out, *change.membership);
                  },
+                 [&](const Reload& reload) { out.bytes(reload.settings); },
              },
              input);
   return bytes;
@@ -255,7 +280,7 @@ Bytes encode_input(const NodeInput& input) {
 std::optional<NodeInput> decode_input(ByteView bytes, std::uint32_t principals_count) {
   Reader in{bytes};
   const std::uint8_t tag = in.u8();
-  if (tag > static_cast<std::uint8_t>(Tag::Membership)) return std::nullopt;
+  if (tag > static_cast<std::uint8_t>(Tag::Reload)) return std::nullopt;
   std::optional<NodeInput> input = read_input(static_cast<Tag>(tag), in, principals_count);
   if (!in.finished()) return std::nullopt;
   return input;
@@ -323,7 +348,9 @@ TraceEvent trace_event(Duration at, ByteView input, std::vector<std::uint64_t> c
 
 TraceHeader trace_header(const Tables& tables, PrincipalId node) {
   const Deployment& deployment = tables.deployment;
-  TraceHeader header{.principal = node, .deployment = deployment.name};
+  TraceHeader header{.principal = node,
+                     .deployment = deployment.name,
+                     .settings = to_bytes(encode_settings(deployment).view())};
   for (const PrincipalEntry& principal : deployment.principals) {
     header.principals.push_back(principal.name);
   }
@@ -364,6 +391,7 @@ void append_header(Bytes& bytes, const TraceHeader& header) {
   for (const std::string& name : header.principals) out.text(name);
   out.varint(header.instances.size());
   for (const TraceHeader::Instance& instance : header.instances) write_instance(out, instance);
+  out.bytes(header.settings);
   append_part(bytes, payload);
 }
 
@@ -417,6 +445,7 @@ Result<TraceReader> TraceReader::open(ByteView bytes) {
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
     header.instances.push_back(read_instance(in, principals_count));
   }
+  if (version >= trace_version_settings) header.settings = to_bytes(in.bytes());
   if (!in.finished() || principal >= principals_count ||
       principals_count > limits::principals_count_max) {
     return Error{ErrorCode::BadSource, "trace: the header is malformed"};
@@ -463,6 +492,7 @@ Result<std::optional<TraceEvent>> TraceReader::next() {
     event.appended.emplace_back(instance, in.varint());
   }
   if (!in.finished()) return bad("an event whose length does not match its fields");
+  follow_reload(event.input, header_);
   offset_ += rest_.size() - file.remaining();
   rest_ = file.rest();
   return std::optional<TraceEvent>{std::move(event)};

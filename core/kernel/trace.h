@@ -71,6 +71,7 @@ struct TraceHeader {
   std::string deployment{};
   std::vector<std::string> principals{};  ///< What they are called, by id.
   std::vector<Instance> instances{};
+  Bytes settings{};  ///< At the beginning (settings.h). Empty before version 7.
 };
 
 /// Without a life.
@@ -90,6 +91,7 @@ class TraceReader {
  public:
   /// `bytes` outlives the reader.
   static Result<TraceReader> open(ByteView bytes);
+  /// Its principals include those that the reloads read so far have appended.
   const TraceHeader& header() const { return header_; }
   /// The next event, a view of the bytes; nullopt at the end. A torn last event is an end with
   /// torn() set; damage before it is an error that names the offset.

@@ -14,13 +14,11 @@ constexpr std::size_t bytes_per_peer_max = std::size_t{32} << 20;
 
 }  // namespace
 
-CheckQueue::CheckQueue(EventLoop& loop, Workers& workers, const Node& node,
-                       const SealDomain& domain, std::size_t peers_count, Deliver deliver,
-                       Finished finished)
+CheckQueue::CheckQueue(EventLoop& loop, Workers& workers, const Node& node, std::size_t peers_count,
+                       Deliver deliver, Finished finished)
     : loop_(loop),
       workers_(workers),
       node_(node),
-      domain_(domain),
       peers_(peers_count),
       deliver_(std::move(deliver)),
       finished_(std::move(finished)) {}
@@ -36,19 +34,20 @@ void CheckQueue::submit(PrincipalId from, ByteView frame, bool costly) {
   auto inspected = node_.inspect(from, bytes);
   CheckJob* job = std::get_if<CheckJob>(&inspected);
   PARLEY_ASSERT(job != nullptr);
-  const auto item = std::make_shared<Item>(Item{.bytes = {}, .job = *job});
+  const auto item =
+      std::make_shared<Item>(Item{.bytes = {}, .job = *job, .sealer = node_.sealer()});
   item->bytes = std::move(bytes);  // Moving a vector keeps its bytes in place.
   peers_[from.value].waiting.push_back(item);
   peers_[from.value].bytes += item->bytes.size();
   ++unfinished_;
   if (!costly) {
-    item->convinced = item->job.run(domain_, scratch_);
+    item->convinced = item->job.run(scratch_);
     item->done = true;
     return;
   }
-  workers_.submit([this, from, item, loop = &loop_, domain = &domain_] {
+  workers_.submit([this, from, item, loop = &loop_] {
     Bytes scratch;
-    item->convinced = item->job.run(*domain, scratch);
+    item->convinced = item->job.run(scratch);
     loop->post([this, from, item] {
       item->done = true;
       hand_on(from);

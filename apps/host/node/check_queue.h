@@ -24,8 +24,8 @@ class CheckQueue {
   /// That was all for now; `relieved`: the peer is no longer congested.
   using Finished = std::function<void(PrincipalId from, bool relieved)>;
 
-  CheckQueue(EventLoop& loop, Workers& workers, const Node& node, const SealDomain& domain,
-             std::size_t peers_count, Deliver deliver, Finished finished);
+  CheckQueue(EventLoop& loop, Workers& workers, const Node& node, std::size_t peers_count,
+             Deliver deliver, Finished finished);
 
   /// Whether frames of this peer are under way, so that later ones must queue.
   bool busy(PrincipalId from) const { return !peers_[from.value].waiting.empty(); }
@@ -41,6 +41,7 @@ class CheckQueue {
   struct Item {
     Bytes bytes;
     CheckJob job;
+    std::shared_ptr<const Sealer> sealer;  ///< Keeps the job valid across a reload.
     bool done = false;
     bool convinced = false;
   };
@@ -54,7 +55,6 @@ class CheckQueue {
   EventLoop& loop_;
   Workers& workers_;
   const Node& node_;
-  const SealDomain& domain_;
   std::vector<Peer> peers_;
   Deliver deliver_;
   Finished finished_;

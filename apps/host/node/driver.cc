@@ -54,8 +54,7 @@ Driver::Driver(Parts parts)
       prng_(random_number()),
       node_(parts_.tables, parts_.self, parts_.keys, *this),
       checks_(
-          parts_.loop, parts_.workers, node_, parts_.tables.seal_domain,
-          parts_.tables.deployment.principals.size(),
+          parts_.loop, parts_.workers, node_, parts_.tables.deployment.principals.size(),
           [this](PrincipalId from, const FrameView& frame, bool convinced) {
             if (convinced) {
               step(Arrived{from, frame});
@@ -96,7 +95,7 @@ void Driver::on_frame(PrincipalId from, ByteView frame) {
   }
   const CheckJob& job = std::get<CheckJob>(inspected);
   if (job.costly || checks_.busy(from)) return checks_.submit(from, frame, job.costly);
-  if (job.run(parts_.tables.seal_domain, scratch_)) {
+  if (job.run(scratch_)) {
     step(Arrived{from, job.frame});
   } else {
     step(Dropped{from, &kernel_notes::evidence_rejected});

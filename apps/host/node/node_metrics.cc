@@ -22,7 +22,8 @@ namespace {
 constexpr std::size_t labelled_peers_max = 64;
 
 constexpr std::array<const char*, std::variant_size_v<NodeInput>> input_words = {
-    "boot", "arrived", "dropped", "request", "timer", "peer_restarted", "membership_changed"};
+    "boot",  "arrived", "dropped", "request", "timer", "peer_restarted", "membership_changed",
+    "reload"};
 
 double number(std::uint64_t value) {
   return static_cast<double>(value);

@@ -12,7 +12,7 @@ NodeInput KernelNode::admit(PrincipalId from, ByteView bytes) {
     return Dropped{from, refusal->reason};
   }
   CheckJob& job = *std::get_if<CheckJob>(&found);
-  if (!job.run(domain_, scratch_)) return Dropped{from, &kernel_notes::evidence_rejected};
+  if (!job.run(scratch_)) return Dropped{from, &kernel_notes::evidence_rejected};
   return Arrived{from, std::move(job.frame)};
 }
 
@@ -63,6 +63,7 @@ void BareNode::step(const NodeInput& input, NodeOutput& out) {
             run(TimerFired{TimerId{static_cast<std::uint32_t>(fired.key.timer)}});
           },
           [&](const PeerRestarted&) {},
+          [&](const Reload&) {},
           [&](const NodeMembershipChanged& changed) { run(MembershipChanged{changed.membership}); },
       },
       input);

@@ -30,7 +30,7 @@ class SimulatedNode {
 class KernelNode final : public SimulatedNode {
  public:
   KernelNode(const Tables& tables, PrincipalId self, const Keys& keys, Chooser& chooser)
-      : domain_(tables.seal_domain), node_(tables, self, keys, chooser) {}
+      : node_(tables, self, keys, chooser) {}
 
   NodeInput admit(PrincipalId from, ByteView bytes) override;
   void step(const NodeInput& input, NodeOutput& out) override { node_.step(input, out); }
@@ -40,7 +40,6 @@ class KernelNode final : public SimulatedNode {
   const Node& node() const { return node_; }
 
  private:
-  const SealDomain& domain_;
   Node node_;
   Bytes scratch_;
 };

@@ -257,6 +257,7 @@ void World::digest_step(PrincipalId node, const NodeInput& input, const NodeOutp
                                static_cast<std::uint64_t>(fired.key.owner));
                  },
                  [&](const PeerRestarted& restarted) { digest_.add(restarted.peer.value); },
+                 [&](const Reload& reload) { digest_.add(reload.settings); },
                  [&](const Boot& boot) { digest_.add(boot.recovered.size()); },
                  [&](const NodeMembershipChanged& changed) {
                    digest_.add(changed.membership->epoch.value);
@@ -338,6 +339,12 @@ void World::submit(PrincipalId node, InstanceId instance, RequestId request, Por
   const std::uint32_t incarnation = slots_[node.value].incarnation;
   queue_.push(now_ + after, EventKind::Request,
               requests_.add({node, incarnation, instance, port, request, std::move(value)}));
+}
+
+bool World::reload(PrincipalId node, const Reload& next) {
+  if (!alive(node) || slots_[node.value].paused_until >= now_) return false;
+  step(node, next);
+  return true;
 }
 
 void World::alarm(Duration at, std::uint64_t token) {

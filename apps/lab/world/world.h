@@ -83,6 +83,8 @@ class World {
   void submit(PrincipalId node, InstanceId instance, RequestId request, PortId port,
               SharedBytes value, Duration after = {});
   void alarm(Duration at, std::uint64_t token);
+  /// The node takes the input now. False: it is down or paused.
+  bool reload(PrincipalId node, const Reload& next);
 
   /// Faults, and their ends. A crashed node loses memory, timers, callers and,
   /// as Disk::crash says, what was not synced.

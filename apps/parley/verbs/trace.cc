@@ -55,6 +55,9 @@ class InputFacts {
     json_.key("input").text("membership_changed").key("instance").number(change.instance.value);
     json_.key("epoch").number(change.membership->epoch.value);
   }
+  void operator()(const Reload& reload) const {
+    json_.key("input").text("reload").key("settings").text(to_hex(reload.settings));
+  }
 
  private:
   JsonWriter& json_;

@@ -70,7 +70,7 @@ bool arrive(Node& node, PrincipalId from, const Frame& frame, NodeOutput& out) {
   if (!std::holds_alternative<CheckJob>(inspected)) return false;
   const CheckJob& job = std::get<CheckJob>(inspected);
   Bytes scratch;
-  if (!job.run(SealDomain{"fake", 1}, scratch)) return false;
+  if (!job.run(scratch)) return false;
   node.step(Arrived{from, job.frame}, out);
   return true;
 }

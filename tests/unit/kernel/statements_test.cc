@@ -231,7 +231,7 @@ class StatementsTest : public ::testing::Test {
     EXPECT_TRUE(std::holds_alternative<CheckJob>(found));
     if (!std::holds_alternative<CheckJob>(found)) return {};
     Bytes scratch;
-    EXPECT_TRUE(std::get<CheckJob>(found).run(fake_.tables->seal_domain, scratch));
+    EXPECT_TRUE(std::get<CheckJob>(found).run(scratch));
     nodes_[sent.to.value].step(Arrived{from, std::get<CheckJob>(found).frame}, out_);
     return out_.sends;
   }

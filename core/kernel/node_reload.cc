@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// How a node changes to the tables and keys of a Reload.
+#include <utility>
+
+#include "core/kernel/node_state.h"
+
+namespace parley {
+
+void Node::State::reload(const Reload& reload) {
+  PARLEY_ASSERT(reload.tables != nullptr && reload.keys != nullptr);
+  // The previous tables and their plugins stay alive until nothing refers to them.
+  const auto previous = std::exchange(sealer, std::make_shared<const Sealer>(reload, self));
+  tables = reload.tables.get();
+  has_digests = tables->has_digests();
+  for (Hosted& each : instances) {
+    if (each.route != nullptr) each.route = tables->instance(each.id);
+  }
+  // An unfinished publication is repeated until it is acknowledged. Under a seal that its
+  // verifiers stop accepting, it would never finish.
+  for (const PublicationKey& key : dissemination.reload(*tables)) begin(key);
+}
+
+}  // namespace parley
