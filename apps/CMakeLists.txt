@@ -114,6 +114,9 @@ target_link_libraries(parley PRIVATE parley_simulation parley_traces parley_lang
   object_oracle_objects nlohmann_json::nlohmann_json)
 target_precompile_headers(parley PRIVATE <CLI/CLI.hpp> ${PARLEY_STANDARD_HEADERS})
 add_executable(parley::command ALIAS parley)
+add_custom_command(TARGET parley POST_BUILD VERBATIM
+  COMMAND ${CMAKE_COMMAND} -D PARLEY=$<TARGET_FILE:parley> -D OUTPUT=${PROJECT_BINARY_DIR}/share
+          -P ${PROJECT_SOURCE_DIR}/core/cmake/write_command_help.cmake)
 foreach(program parley parley_node)
   target_link_libraries(${program} PRIVATE parley_command)
   # A quarter of a step's time goes to malloc; this one halves that. Sanitizers have their own.

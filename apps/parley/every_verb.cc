@@ -28,6 +28,7 @@ void add_verbs(CLI::App& app, Action& action) {
   add_compile(app, action);
   add_version(app, action);
   add_completion(app, action);
+  add_manual(app, action);
 }
 
 }  // namespace parley::verbs

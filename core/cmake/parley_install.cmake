@@ -13,6 +13,13 @@ get_property(plugins GLOBAL PROPERTY PARLEY_PLUGINS)
 foreach(plugin ${plugins})
   string(REGEX MATCH "^[a-z]+" kind ${plugin})
   install(TARGETS ${plugin} LIBRARY DESTINATION ${plugin_destination}/${kind} COMPONENT runtime)
+  # `--strip` removes the digest at the end of the file, so the stripped file gets a new one.
+  install(CODE "
+    if(CMAKE_INSTALL_DO_STRIP)
+      set(FILE \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${plugin_destination}/${kind}\")
+      string(APPEND FILE /$<TARGET_FILE_NAME:${plugin}>)
+      include([[${PROJECT_SOURCE_DIR}/core/cmake/append_digest.cmake]])
+    endif()" COMPONENT runtime)
 endforeach()
 
 install(DIRECTORY core/base core/api ${PROJECT_BINARY_DIR}/generated/core/api

@@ -30,7 +30,11 @@ _parley() {
   compadd -- $candidates
   _files
 }
-compdef _parley parley
+if [[ $funcstack[1] == _parley ]]; then
+  _parley "$@"  # zsh has loaded this file from $fpath for the first completion.
+else
+  compdef _parley parley
+fi
 )sh";
 
 constexpr std::string_view fish_script =

@@ -40,5 +40,6 @@ void add_explain(CLI::App& app, Action& action);
 void add_compile(CLI::App& app, Action& action);
 void add_version(CLI::App& app, Action& action);
 void add_completion(CLI::App& app, Action& action);
+void add_manual(CLI::App& app, Action& action);
 
 }  // namespace parley::verbs
