@@ -8,6 +8,7 @@ add_custom_command(
   COMMAND ${CMAKE_COMMAND} -D ROOT=${PROJECT_SOURCE_DIR} -D OUTPUT=${generated}/parley_api_digest.h
           -P ${PROJECT_SOURCE_DIR}/core/cmake/api_digest.cmake
   DEPENDS ${api_headers} ${PROJECT_SOURCE_DIR}/core/cmake/api_digest.cmake
+          ${PROJECT_SOURCE_DIR}/core/cmake/header_tokens.cmake
   COMMENT "Digest of the plugin interface")
 add_custom_target(parley_api_digest DEPENDS ${generated}/parley_api_digest.h)
 

@@ -131,6 +131,9 @@ parley_add_command_test(templates_out_of_tree_plugins templates 900
           store:log program:parley object:object component:own_component
   NEEDS ${installed})
 
+parley_add_command_test(unit_api_digest unit 300
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/unit/loader/api_digest.sh ${PROJECT_SOURCE_DIR})
+
 # Plugin sources written against release 0.1.0 still compile against an installed prefix.
 parley_add_command_test(templates_source_compatibility templates 300
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/source_compatibility.sh ${CMAKE_BINARY_DIR}

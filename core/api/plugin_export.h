@@ -67,7 +67,7 @@ constexpr void write(const PluginDescription& description, Sink& sink) {
   sink.line("maturity", description.maturity);
   sink.line("fault_model", description.fault_model);
   sink.line("guarantees", static_cast<std::int64_t>(description.guarantees));
-  sink.line("api_digest", PARLEY_API_DIGEST);
+  sink.line("api_digest", parley_api_digest_of(description.kind));
   sink.line("toolchain", PARLEY_TOOLCHAIN);
   sink.line("summary", description.summary);
   for (std::uint32_t i = 0; i < description.fields_count; ++i) {
@@ -176,7 +176,7 @@ consteval ElfNote<TextSize> make(const PluginDescription& description) {
       (description).version,                                                                       \
       (description).maturity,                                                                      \
       (description).fault_model,                                                                   \
-      PARLEY_API_DIGEST,                                                                           \
+      parley_api_digest_of((description).kind),                                                    \
       PARLEY_TOOLCHAIN,                                                                            \
       (description).fields,                                                                        \
       (description).fields_count,                                                                  \

@@ -107,9 +107,11 @@ std::optional<RefusalGrounds> judge(const PluginFacts& facts) {
                           "a kind from 1 (authenticator) to 8 (component)", kind_words(facts.kind),
                           "correct the kind in its PluginDescription"};
   }
-  if (facts.api_digest != PARLEY_API_DIGEST) {
-    return RefusalGrounds{RefusalReason::ApiDigestDiffers, "api digest " PARLEY_API_DIGEST,
-                          facts.api_digest, "build the plugin against this Parley's headers"};
+  if (const std::string digest = parley_api_digest_of(facts.kind); facts.api_digest != digest) {
+    return RefusalGrounds{RefusalReason::ApiDigestDiffers, "api digest " + digest, facts.api_digest,
+                          "the C++ interface of " + kind_words(facts.kind) +
+                              " plugins has changed: rebuild the plugin from its unchanged source "
+                              "against this Parley's headers"};
   }
   if (facts.toolchain != PARLEY_TOOLCHAIN) {
     return RefusalGrounds{RefusalReason::ToolchainDiffers, "toolchain '" PARLEY_TOOLCHAIN "'",

@@ -30,7 +30,7 @@ struct SourcePlugin {
                            .version = "source",
                            .maturity = PARLEY_MATURITY_EXPERIMENTAL,
                            .fault_model = PARLEY_FAULT_MODEL_ANY,
-                           .api_digest = PARLEY_API_DIGEST,
+                           .api_digest = parley_api_digest_of(PARLEY_KIND_PROGRAM),
                            .toolchain = PARLEY_TOOLCHAIN,
                            .summary = "Interpreted from its source."};
 };

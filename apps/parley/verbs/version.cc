@@ -5,6 +5,7 @@
 #include "apps/parley/verbs/verb.h"
 #include "core/api/plugin.h"
 #include "core/api/toolchain.h"
+#include "core/loader/facts.h"
 #include "core/text/json_writer.h"
 #include "parley_api_digest.h"
 #include "parley_version.h"
@@ -18,7 +19,11 @@ int print_version(bool json) {
     facts.begin_object().key("version").text(PARLEY_VERSION);
     facts.key("abi_major").number(parley_abi_major).key("abi_minor").number(parley_abi_minor);
     facts.key("api_digest").text(PARLEY_API_DIGEST).key("toolchain").text(PARLEY_TOOLCHAIN);
-    fmt::print("{}", facts.end_object().take());
+    facts.key("api_digests").begin_object();
+    for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_COMPONENT; ++kind) {
+      facts.key(kind_words(kind)).text(parley_api_digest_of(kind));
+    }
+    fmt::print("{}", facts.end_object().end_object().take());
     return exit_code::ok;
   }
   fmt::print("parley {}\nplugin ABI {}.{}\napi digest {}\ntoolchain {}\n", PARLEY_VERSION,

@@ -48,7 +48,7 @@ TEST(ElfNoteTest, ReadsEveryFactOfAPlugin) {
   EXPECT_EQ(facts.version, "1.2.3");
   EXPECT_EQ(facts.maturity, PARLEY_MATURITY_BETA);
   EXPECT_EQ(facts.fault_model, PARLEY_FAULT_MODEL_ANY);
-  EXPECT_EQ(facts.api_digest, PARLEY_API_DIGEST);
+  EXPECT_EQ(facts.api_digest, std::string{parley_api_digest_of(PARLEY_KIND_COMPONENT)});
   EXPECT_EQ(facts.summary, "A fixture.");
   const PluginField words{"words", PARLEY_FIELD_INT, false, "8", 1, 64, "Words it repeats."};
   const PluginField audience{"audience", PARLEY_FIELD_GROUP, true, "", 0, 0, "Who listens."};

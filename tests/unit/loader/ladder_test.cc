@@ -177,9 +177,10 @@ TEST(PluginLadderTest, RefusesANewerMinorAbi) {
 
 TEST(PluginLadderTest, RefusesAStaleDigest) {
   EXPECT_EQ(static_reason(fixture("stale_digest")),
-            "expected api digest " PARLEY_API_DIGEST
-            ", found 0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef; build the "
-            "plugin against this Parley's headers");
+            "expected api digest " + std::string{parley_api_digest_of(PARLEY_KIND_COMPONENT)} +
+                ", found 0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef; the C++ "
+                "interface of component plugins has changed: rebuild the plugin from its unchanged "
+                "source against this Parley's headers");
 }
 
 TEST(PluginLadderTest, RefusesAnotherToolchain) {
