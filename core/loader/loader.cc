@@ -139,6 +139,7 @@ LoadedPlugins load_plugins(const PluginScan& scan, std::span<const PluginKey> wa
       loaded.refusals.push_back(std::move(*refusal));
     } else {
       loaded.catalogue.add(std::get<Plugin>(std::move(result)));
+      if (!file.warning.empty()) loaded.warnings.push_back(file.warning);
     }
   }
   return loaded;

@@ -25,6 +25,8 @@ struct PluginFile {
   std::optional<PluginFacts> facts{};       ///< Also of files refused later on the ladder.
   std::optional<RefusalGrounds> refusal{};  ///< Empty: may be loaded.
   std::string program{};                    ///< As find_program_text.
+  std::filesystem::path overrides{};        ///< The built-in plugin that it replaces, if any.
+  std::string warning{};                    ///< To be shown when the plugin is loaded.
 
   bool usable() const { return !refusal.has_value(); }
 };
@@ -41,16 +43,25 @@ struct PluginScan {
   std::string why_not(parley_kind kind, std::string_view name) const;
 };
 
-/// `plugins.directories` as given, or when there are none the directory that
-/// belongs to this executable (`../plugins` beside it, `../lib/parley/plugins`
-/// when installed); then those of PARLEY_PLUGIN_PATH.
-std::vector<std::filesystem::path> plugin_directories(
-    std::span<const std::filesystem::path> configured);
+struct PluginSearchPath {
+  std::vector<std::filesystem::path> directories;  ///< The user's, which take precedence.
+  std::filesystem::path built_in{};                ///< Empty: there are no built-in plugins.
+};
+
+/// `configured` and the directories of PARLEY_PLUGIN_PATH, and then the directory that belongs to
+/// this executable (`../plugins` beside it, `../lib/parley/plugins` when installed).
+PluginSearchPath plugin_directories(std::span<const std::filesystem::path> configured);
 
 /// Judges every `.so` in the directories and one level below them. The same file
 /// seen twice is one, and so are equal copies; two different files with one
 /// (kind, name) refuse each other.
 PluginScan scan_plugins(std::span<const std::filesystem::path> directories);
+
+/// Also scans the built-in plugins, and leaves out each one whose kind and name a user's file has.
+/// A refused file hides the built-in plugin too, so that a broken override is an error. The
+/// exception is a C++ plugin of another release or toolchain, which is usually an old copy of the
+/// built-in one: the built-in plugin then stays, with a warning.
+PluginScan scan_plugins(const PluginSearchPath& path);
 
 /// Judges one file.
 PluginFile scan_plugin(const std::filesystem::path& file);
@@ -62,6 +73,7 @@ std::variant<Plugin, PluginRefusal> load_plugin(const PluginFile& file);
 struct LoadedPlugins {
   Catalogue catalogue;
   std::vector<PluginRefusal> refusals;
+  std::vector<std::string> warnings{};
 };
 
 /// A plugin that a deployment names.

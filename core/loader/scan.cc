@@ -127,13 +127,44 @@ class Scanner {
   std::set<fs::path> seen_;
 };
 
+/// Whether the file is, or was meant to be, the plugin of that kind and name.
+bool claims(const PluginFile& file, std::uint32_t kind, std::string_view name) {
+  if (file.facts) return file.facts->kind == kind && file.facts->name == name;
+  return file.path.stem() == name;  // The file is too broken to state its name.
+}
+
+/// Returns whether a file of the user takes the place of the built-in plugin.
+bool override_built_in(std::vector<PluginFile>& user_files, PluginFile& built_in) {
+  if (!built_in.facts) return false;
+  bool overridden = false;
+  for (PluginFile& file : user_files) {
+    if (!claims(file, built_in.facts->kind, built_in.facts->name)) continue;
+    if (file.refusal && file.refusal->reason == RefusalReason::NoNote) continue;  // Any library.
+    if (file.refusal && (file.refusal->reason == RefusalReason::ApiDigestDiffers ||
+                         file.refusal->reason == RefusalReason::ToolchainDiffers)) {
+      built_in.warning = file.path.string() +
+                         " was built for another release or toolchain, so the built-in " +
+                         kind_words(built_in.facts->kind) + " '" + built_in.facts->name +
+                         "' is used; delete the file if it is a copy, or rebuild it if it is yours";
+      continue;
+    }
+    file.overrides = built_in.path;
+    overridden = true;
+  }
+  return overridden;
+}
+
 }  // namespace
 
-std::vector<fs::path> plugin_directories(std::span<const fs::path> configured) {
-  std::vector<fs::path> directories{configured.begin(), configured.end()};
-  if (directories.empty()) directories.push_back(own_directory());
-  for (fs::path& directory : listed_in_environment()) directories.push_back(std::move(directory));
-  return directories;
+PluginSearchPath plugin_directories(std::span<const fs::path> configured) {
+  PluginSearchPath path{{configured.begin(), configured.end()}, own_directory()};
+  for (fs::path& directory : listed_in_environment()) {
+    path.directories.push_back(std::move(directory));
+  }
+  // A command that was copied without its plugins needs only the configured ones.
+  std::error_code error;
+  if (!configured.empty() && !fs::exists(path.built_in, error)) path.built_in.clear();
+  return path;
 }
 
 PluginFile scan_plugin(const fs::path& file) {
@@ -163,6 +194,25 @@ PluginScan scan_plugins(std::span<const fs::path> directories) {
   return scanner.finish();
 }
 
+PluginScan scan_plugins(const PluginSearchPath& path) {
+  if (path.built_in.empty()) return scan_plugins(path.directories);
+  std::vector<fs::path> directories = path.directories;
+  std::erase_if(directories, [&](const fs::path& directory) {
+    std::error_code error;
+    return fs::equivalent(directory, path.built_in, error);
+  });
+  PluginScan scan = scan_plugins(directories);
+  PluginScan built_in = scan_plugins(std::span{&path.built_in, 1});
+  std::vector<PluginFile> kept;
+  for (PluginFile& file : built_in.files) {
+    if (!override_built_in(scan.files, file)) kept.push_back(std::move(file));
+  }
+  scan.files.insert(scan.files.end(), kept.begin(), kept.end());
+  scan.directories.insert(scan.directories.end(), built_in.directories.begin(),
+                          built_in.directories.end());
+  return scan;
+}
+
 const PluginFile* PluginScan::find(parley_kind kind, std::string_view name) const {
   for (const PluginFile& file : files) {
     if (file.usable() && file.facts->kind == kind && file.facts->name == name) return &file;
@@ -172,10 +222,7 @@ const PluginFile* PluginScan::find(parley_kind kind, std::string_view name) cons
 
 std::string PluginScan::why_not(parley_kind kind, std::string_view name) const {
   for (const PluginFile& file : files) {
-    if (file.usable()) continue;
-    const bool named_inside = file.facts && file.facts->kind == kind && file.facts->name == name;
-    // A file too broken to say its name may still be called by it.
-    if (named_inside || (!file.facts && file.path.stem() == name)) {
+    if (file.refusal && claims(file, kind, name)) {
       return PluginRefusal{file.path, *file.refusal}.message();
     }
   }

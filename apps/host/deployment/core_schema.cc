@@ -21,7 +21,7 @@ constexpr parley_field deployment_fields[] = {
 
 constexpr parley_field plugins_fields[] = {
     {"directories", type_paths, 0, "[]", 0, 0,
-     "Directories to search for plugins; if empty, the plugins installed with parley are used."},
+     "Directories of additional plugins, which take precedence over the built-in ones."},
 };
 
 constexpr parley_field principal_fields[] = {

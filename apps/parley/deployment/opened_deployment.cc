@@ -8,6 +8,7 @@
 #include "apps/assembly/make_tables.h"
 #include "apps/parley/failure.h"
 #include "core/loader/sha256.h"
+#include "core/text/text.h"
 
 namespace parley {
 namespace {
@@ -62,6 +63,9 @@ void say_what_is_wrong(std::span<const Diagnostic> diagnostics, std::span<const 
 }
 
 void say_what_is_wrong(const LoadedPlugins& plugins, bool json) {
+  for (const std::string& warning : plugins.warnings) {
+    fmt::print(stderr, "parley: warning: {}\n", printable(warning));
+  }
   std::string all;
   for (const PluginRefusal& refusal : plugins.refusals) {
     all += (all.empty() ? "" : "\n") + refusal.message();

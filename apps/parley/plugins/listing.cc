@@ -49,6 +49,7 @@ void write_file(JsonWriter& json, const PluginFile& file) {
     json.key("reason").text(reason_name(file.refusal->reason));
     json.key("message").text(PluginRefusal{file.path, *file.refusal}.reason());
   }
+  if (!file.overrides.empty()) json.key("overrides").text(file.overrides.string());
   if (file.facts) write_facts(json, *file.facts);
 }
 
@@ -106,6 +107,9 @@ void print_table(const PluginScan& scan) {
     print_row(rows[i + 1], widths);
     const PluginFile& file = scan.files[i];
     if (file.refusal) fmt::print("    {}\n", words_of(file));
+    if (!file.overrides.empty()) {
+      fmt::print("    {} overrides the built-in plugin\n", printable(file.path.string()));
+    }
   }
 }
 
@@ -181,7 +185,9 @@ void print_inspection(const PluginFile& file) {
 }  // namespace
 
 int list_plugins(const std::vector<std::filesystem::path>& directories, bool json) {
-  const PluginScan scan = scan_plugins(plugin_directories(directories));
+  PluginSearchPath path = plugin_directories(directories);
+  if (!directories.empty()) path.built_in.clear();
+  const PluginScan scan = scan_plugins(path);
   if (json) {
     print_json(scan);
   } else {

@@ -48,9 +48,9 @@ const BackendFactory& interpreted() {
 }
 
 Catalogue* with_all_forms() {
-  std::vector<std::filesystem::path> directories = plugin_directories({});
-  directories.emplace_back(build_root() + "/bench_plugins");
-  auto* catalogue = new Catalogue(load_plugins(scan_plugins(directories)).catalogue);
+  PluginSearchPath path = plugin_directories({});
+  path.directories.emplace_back(build_root() + "/bench_plugins");
+  auto* catalogue = new Catalogue(load_plugins(scan_plugins(path)).catalogue);
   const Plugin* compiled = catalogue->find(PARLEY_KIND_BACKEND, plugin_name);
   PARLEY_ASSERT(compiled != nullptr);
   const auto add = [&](const char* name, const BackendFactory& program) {

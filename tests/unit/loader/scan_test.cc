@@ -106,12 +106,75 @@ TEST(PluginScanTest, SaysWhyANameCannotBeUsed) {
 
 TEST(PluginScanTest, TheEnvironmentAddsToTheConfiguredDirectories) {
   ::setenv("PARLEY_PLUGIN_PATH", "/one::/two", 1);
-  EXPECT_EQ(plugin_directories(Paths{"/configured"}), (Paths{"/configured", "/one", "/two"}));
-  const Paths own = plugin_directories({});
-  ASSERT_EQ(own.size(), 3u);
-  EXPECT_EQ(own[1], "/one");
+  EXPECT_EQ(plugin_directories(Paths{"/configured"}).directories,
+            (Paths{"/configured", "/one", "/two"}));
+  EXPECT_EQ(plugin_directories({}).directories, (Paths{"/one", "/two"}));
   ::unsetenv("PARLEY_PLUGIN_PATH");
-  EXPECT_EQ(plugin_directories(Paths{"/configured"}), Paths{"/configured"});
+  EXPECT_EQ(plugin_directories(Paths{"/configured"}).directories, Paths{"/configured"});
+  EXPECT_FALSE(plugin_directories({}).built_in.empty());
+}
+
+class BuiltInPluginsTest : public testing::Test {
+ protected:
+  PluginScan scan() const { return scan_plugins(PluginSearchPath{{own.path()}, built_in.path()}); }
+  static std::filesystem::path used(const PluginScan& scan) {
+    const PluginFile* file = scan.find(PARLEY_KIND_COMPONENT, "well_made");
+    return file == nullptr ? "" : file->path;
+  }
+  /// The built-in plugin with one more byte, which makes it a different file.
+  std::filesystem::path write_variant(const std::string& name, std::uint8_t extra) const {
+    Bytes bytes = plugin_files::contents(original);
+    bytes.push_back(extra);
+    return own.write(name, bytes);
+  }
+
+  TemporaryDirectory own;
+  TemporaryDirectory built_in;
+  std::filesystem::path original = built_in.copy("component/well_made.so", fixture("well_made"));
+};
+
+TEST_F(BuiltInPluginsTest, ADirectoryAddsToThem) {
+  own.copy("forgetful.so", fixture("forgetful"));
+  EXPECT_EQ(names(scan()), (std::vector<std::string>{"forgetful.so", "well_made.so"}));
+  EXPECT_EQ(used(scan()), original);
+}
+
+TEST_F(BuiltInPluginsTest, AFileWithTheSameNameTakesPrecedence) {
+  const auto mine = write_variant("mine.so", 1);
+  const PluginScan found = scan();
+  ASSERT_EQ(found.files.size(), 1u);
+  EXPECT_EQ(used(found), mine);
+  EXPECT_EQ(found.files[0].overrides, original);
+}
+
+TEST_F(BuiltInPluginsTest, TheirDirectoryMayBeListed) {
+  const auto mine = write_variant("mine.so", 1);
+  const PluginSearchPath path{{built_in.path() / ".", own.path()}, built_in.path()};
+  EXPECT_EQ(used(scan_plugins(path)), mine);
+}
+
+TEST_F(BuiltInPluginsTest, ACopyFromAnotherReleaseIsSkippedWithAWarning) {
+  std::string text{text_of(plugin_files::contents(original))};
+  text.at(text.find("\napi_digest=") + 12) = 'x';
+  const auto copy = own.write("well_made.so", view_of(text));
+  const PluginScan found = scan();
+  EXPECT_EQ(used(found), original);
+  const LoadedPlugins loaded = load_plugins(found);
+  ASSERT_EQ(loaded.warnings.size(), 1u);
+  EXPECT_TRUE(loaded.warnings[0].starts_with(copy.string() + " was built for another release"));
+}
+
+TEST_F(BuiltInPluginsTest, ABrokenOverrideIsAnError) {
+  const auto half =
+      own.write("well_made.so", ByteView{plugin_files::contents(original)}.first(999));
+  EXPECT_EQ(used(scan()), "");
+  EXPECT_TRUE(scan().why_not(PARLEY_KIND_COMPONENT, "well_made").starts_with(half.string()));
+}
+
+TEST_F(BuiltInPluginsTest, TwoOverridesAreAnError) {
+  write_variant("first.so", 1);
+  write_variant("second.so", 2);
+  EXPECT_EQ(used(scan()), "");
 }
 
 }  // namespace
