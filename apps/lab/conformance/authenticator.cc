@@ -26,6 +26,21 @@ constexpr PrincipalId third_party{3};
 constexpr const char* rule_unfit_check = "without valid keys nothing verifies and nothing crashes";
 constexpr const char* rule_unfit_seal = "evidence made without valid keys does not verify";
 constexpr const char* rule_unfit_both = "the same invalid key on both sides does not verify";
+constexpr const char* rule_pairs = "the same entropy produces the same key pair";
+constexpr const char* rule_entropy = "entropy of an unexpected size does not crash it";
+constexpr const char* rule_seals = "evidence can be produced for every message";
+constexpr const char* rule_verifies = "evidence from the issuer verifies";
+constexpr const char* rule_deterministic = "producing evidence is deterministic";
+constexpr const char* rule_machine =
+    "it has a Machine part if and only if it is declared interactive";
+constexpr const char* rule_lost = "evidence is produced even if messages of the exchange are lost";
+constexpr const char* rule_third_party =
+    "a third party can verify evidence if and only if that is declared";
+constexpr const char* rule_message = "a message with any bit flipped does not verify";
+constexpr const char* rule_damaged =
+    "evidence with any bit flipped, or a byte more or less, does not verify";
+constexpr const char* rule_random = "random bytes do not verify as evidence";
+constexpr const char* rule_issuer = "evidence does not verify under another issuer's name";
 
 Bytes random_bytes(Prng& prng, std::size_t size) {
   Bytes bytes(size);
@@ -211,19 +226,25 @@ std::optional<Bytes> Principals::ask_machines(PrincipalId from, ByteView message
 
 class AuthenticatorSuite {
  public:
-  explicit AuthenticatorSuite(const Plugin& plugin)
+  AuthenticatorSuite(const Plugin& plugin, const SuiteObserver* observer)
       : factory_(*static_cast<const AuthenticatorFactory*>(plugin.factory.get())),
         config_(default_config(*plugin.descriptor)),
         guarantees_(plugin.descriptor->guarantees),
-        honest_(factory_, config_, 1) {}
+        honest_(factory_, config_, 1),
+        findings_(observer) {}
 
   Findings run() {
     check_declarations();
+    begin_rule(findings_, rule_pairs);
     check_key_pairs();
     if (!check_issued()) return std::move(findings_);
+    begin_rule(findings_, rule_machine);
     check_parts();
+    begin_rule(findings_, rule_third_party);
     check_third_party();
+    begin_rule(findings_, rule_message);
     check_tampering();
+    begin_rule(findings_, rule_issuer);
     check_names();
     check_foreign_keys();
     check_unfit_keys();
@@ -269,14 +290,15 @@ class AuthenticatorSuite {
     const KeyPair second = factory_.make_key_pair(entropy);
     const KeyPair other = factory_.make_key_pair(Bytes(32, 8));
     const bool has_pairs = factory_.key_material() == KeyMaterial::KeyPair;
-    expect(findings_, "the same entropy produces the same key pair",
+    expect(findings_, rule_pairs,
            first.private_key == second.private_key && first.public_key == second.public_key);
     expect(findings_, "a mechanism generates key pairs if and only if it uses them",
            has_pairs == !first.private_key.empty() && has_pairs == !first.public_key.empty());
     expect(findings_, "different entropy produces different key pairs",
            !has_pairs ||
                (first.public_key != other.public_key && first.private_key != other.private_key));
-    expect(findings_, "entropy of an unexpected size does not crash it",
+    begin_rule(findings_, rule_entropy);
+    expect(findings_, rule_entropy,
            (static_cast<void>(factory_.make_key_pair({})),
             static_cast<void>(factory_.make_key_pair(Bytes(31, 1))), true));
   }
@@ -286,16 +308,17 @@ class AuthenticatorSuite {
     Prng prng{2};
     for (const std::size_t size : {0u, 1u, 31u, 32u, 33u, 64u, 1'000u, 65'536u}) {
       const Bytes text = random_bytes(prng, size);
+      begin_rule(findings_, rule_seals);
       const std::optional<Bytes> evidence = honest_.seal(issuer, text, verifier);
       const std::string detail = "message of " + std::to_string(size) + " bytes";
-      if (!expect(findings_, "evidence can be produced for every message", evidence.has_value(),
-                  detail)) {
+      if (!expect(findings_, rule_seals, evidence.has_value(), detail)) {
         return false;
       }
-      expect(findings_, "evidence from the issuer verifies",
-             convinces(verifier, issuer, text, *evidence), detail);
-      expect(findings_, "producing evidence is deterministic",
-             honest_.seal(issuer, text, verifier) == evidence, detail);
+      begin_rule(findings_, rule_verifies);
+      expect(findings_, rule_verifies, convinces(verifier, issuer, text, *evidence), detail);
+      begin_rule(findings_, rule_deterministic);
+      expect(findings_, rule_deterministic, honest_.seal(issuer, text, verifier) == evidence,
+             detail);
       expect(findings_, "evidence fits within the size limit of a frame",
              evidence->size() <= limits::evidence_size_max, detail);
     }
@@ -306,11 +329,11 @@ class AuthenticatorSuite {
   void check_parts() {
     const bool pending = !honest_[issuer].seal(message_, {verifier}).has_value();
     const bool has_machine = honest_[issuer].machine() != nullptr;
-    expect(findings_, "it has a Machine part if and only if it is declared interactive",
-           has_machine == declares(PARLEY_GUARANTEE_INTERACTIVE));
+    expect(findings_, rule_machine, has_machine == declares(PARLEY_GUARANTEE_INTERACTIVE));
     expect(findings_, "evidence is pending only if there is a Machine part",
            !pending || has_machine);
     if (!pending || !has_machine) return;
+    begin_rule(findings_, rule_lost);
     std::string missed;
     for (std::uint32_t from = 0; from < principals_count; ++from) {
       for (int lost = 1; lost <= 4; ++lost) {
@@ -319,14 +342,13 @@ class AuthenticatorSuite {
         missed = std::to_string(lost) + " lost, issuer " + std::to_string(from);
       }
     }
-    expect(findings_, "evidence is produced even if messages of the exchange are lost",
-           missed.empty(), missed);
+    expect(findings_, rule_lost, missed.empty(), missed);
   }
 
   void check_third_party() {
     const bool elsewhere = convinces(other_verifier, issuer, message_, evidence_);
     if (declares(PARLEY_GUARANTEE_NEEDS_PRIVATE_LINK)) {
-      expect(findings_, "a third party can verify evidence if and only if that is declared", true,
+      expect(findings_, rule_third_party, true,
              "not applicable: the link authenticates the sender");
       return;
     }
@@ -335,7 +357,7 @@ class AuthenticatorSuite {
     expect(findings_, "evidence for one verifier does not verify at another",
            !factory_.seals_per_verifier() || declares(PARLEY_GUARANTEE_CONVINCES_AUDITORS) ||
                !elsewhere);
-    expect(findings_, "a third party can verify evidence if and only if that is declared",
+    expect(findings_, rule_third_party,
            convinces(third_party, issuer, message_, evidence_) ==
                declares(PARLEY_GUARANTEE_CONVINCES_AUDITORS));
   }
@@ -349,16 +371,18 @@ class AuthenticatorSuite {
       if (convinces(verifier, issuer, text, evidence_)) accepted = "bit " + std::to_string(bit);
       text[bit / 8] ^= mask;
     }
-    expect_authentic("a message with any bit flipped does not verify", accepted.empty(), accepted);
+    expect_authentic(rule_message, accepted.empty(), accepted);
+    begin_rule(findings_, rule_damaged);
     check_damaged_evidence();
 
+    begin_rule(findings_, rule_random);
     Prng prng{3};
     accepted.clear();
     for (std::size_t size = 0; size < 200; ++size) {
       const Bytes guess = random_bytes(prng, size);
       if (convinces(verifier, issuer, message_, guess)) accepted = std::to_string(size) + " bytes";
     }
-    expect_authentic("random bytes do not verify as evidence", accepted.empty(), accepted);
+    expect_authentic(rule_random, accepted.empty(), accepted);
   }
 
   void check_damaged_evidence() {
@@ -379,14 +403,12 @@ class AuthenticatorSuite {
       damaged.resize(evidence_.size() - 1);
       if (convinces(verifier, issuer, message_, damaged)) accepted = "one byte less";
     }
-    expect_authentic("evidence with any bit flipped, or a byte more or less, does not verify",
-                     accepted.empty(), accepted);
+    expect_authentic(rule_damaged, accepted.empty(), accepted);
   }
 
   void check_names() {
-    expect_authentic("evidence does not verify under another issuer's name",
-                     !convinces(verifier, other_verifier, message_, evidence_) &&
-                         !convinces(verifier, third_party, message_, evidence_));
+    expect_authentic(rule_issuer, !convinces(verifier, other_verifier, message_, evidence_) &&
+                                      !convinces(verifier, third_party, message_, evidence_));
     expect_authentic("evidence does not verify when it is reflected back to its issuer",
                      !convinces(issuer, verifier, message_, evidence_));
     static_cast<void>(convinces(verifier, PrincipalId{UINT32_MAX}, message_, evidence_));
@@ -401,6 +423,7 @@ class AuthenticatorSuite {
       expect(findings_, rule, true, "not applicable: it has no keys");
       return;
     }
+    begin_rule(findings_, rule);
     const Principals foreign{factory_, config_, 99};
     const std::optional<Bytes> forged = foreign.seal(issuer, message_, verifier);
     expect_authentic(rule, forged && !convinces(verifier, issuer, message_, *forged));
@@ -424,12 +447,14 @@ class AuthenticatorSuite {
 
   void check_unfit_key(const Bytes& key, std::size_t size, const std::string& detail) {
     constexpr std::size_t secret_size = 32;
+    begin_rule(findings_, rule_unfit_check);
     const Ring ring = Ring::filled_with(key);
     const std::unique_ptr<Authenticator> deaf = factory_.create(verifier, ring, config_);
     const std::unique_ptr<Authenticator> mute = factory_.create(issuer, ring, config_);
     expect_authentic(
         rule_unfit_check,
         !deaf->check(issuer, message_, evidence_) && !deaf->check(issuer, message_, {}), detail);
+    begin_rule(findings_, rule_unfit_seal);
     const std::optional<Bytes> sealed = mute->seal(message_, PrincipalSet{verifier});
     expect_authentic(rule_unfit_seal, !sealed || !convinces(verifier, issuer, message_, *sealed),
                      detail);
@@ -451,8 +476,9 @@ class AuthenticatorSuite {
 
 }  // namespace
 
-Findings check_authenticator(const Plugin& plugin) {
-  return AuthenticatorSuite{plugin}.run();
+Findings check_authenticator(const Plugin& plugin, const SuiteObserver* observer) {
+  begin_rule(Findings{observer}, "the factory creates keys and authenticators");
+  return AuthenticatorSuite{plugin, observer}.run();
 }
 
 }  // namespace parley

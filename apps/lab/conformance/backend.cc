@@ -27,6 +27,20 @@ constexpr std::uint32_t steps_per_seed = 400;
 constexpr std::uint32_t heal_rounds_max = 200;
 constexpr std::uint32_t attempts_max = 1'000'000;
 
+constexpr const char* rule_creates = "the factory creates a machine";
+constexpr const char* rule_no_pull = "invoke without a pull is answered Stale";
+constexpr const char* rule_push_alone = "push without a pull is answered Stale";
+constexpr const char* rule_pull = "a pull with a healthy quorum is Ok and returns the state";
+constexpr const char* rule_invoke = "invoke returns the speculative result";
+constexpr const char* rule_push = "push commits at a position after the base that was pulled";
+constexpr const char* rule_later = "a pull that began at another member sees what was committed";
+constexpr const char* rule_recovery = "committed values survive a crash of all members";
+constexpr const char* rule_mangled =
+    "corrupted statements from members are dropped or accepted, and never fatal";
+constexpr const char* rule_agreement =
+    "members never decide differently, despite message loss, duplication, "
+    "reordering and crashes";
+
 struct Subject {
   const BackendFactory& factory;
   Config config;
@@ -49,23 +63,24 @@ void check_calls(const Subject& subject, Findings& findings) {
   MachineNetwork network = subject.network();
   network.deliver_all();
   HandCaller first{network, PrincipalId{0}};
-  expect(findings, "invoke without a pull is answered Stale", is_stale(first.invoke("x")));
-  expect(findings, "push without a pull is answered Stale", is_stale(first.push()));
+  expect(findings, rule_no_pull, is_stale(first.invoke("x")));
+  begin_rule(findings, rule_push_alone);
+  expect(findings, rule_push_alone, is_stale(first.push()));
 
+  begin_rule(findings, rule_pull);
   const auto pulled = first.pull();
-  expect(findings, "a pull with a healthy quorum is Ok and returns the state",
-         is_ok(pulled) && pulled->value.empty());
+  expect(findings, rule_pull, is_ok(pulled) && pulled->value.empty());
+  begin_rule(findings, rule_invoke);
   const auto invoked = first.invoke("x");
-  expect(findings, "invoke returns the speculative result",
-         is_ok(invoked) && invoked->value == to_bytes("x"));
+  expect(findings, rule_invoke, is_ok(invoked) && invoked->value == to_bytes("x"));
+  begin_rule(findings, rule_push);
   const auto pushed = first.push();
-  expect(findings, "push commits at a position after the base that was pulled",
-         is_ok(pushed) && pulled && pushed->position > pulled->position);
+  expect(findings, rule_push, is_ok(pushed) && pulled && pushed->position > pulled->position);
 
+  begin_rule(findings, rule_later);
   HandCaller other{network, PrincipalId{1}};
   const auto later = other.pull();
-  expect(findings, "a pull that began at another member sees what was committed",
-         is_ok(later) && later->value == to_bytes("x"));
+  expect(findings, rule_later, is_ok(later) && later->value == to_bytes("x"));
   const auto without = other.call(port_pull, encode_call(PullCall{}));
   expect(findings, "a pull that does not request the state returns none",
          is_ok(without) && without->value.empty());
@@ -267,9 +282,7 @@ void check_schedules(const Subject& subject, Findings& findings) {
     outcomes.check(schedule.bad_outcome().empty(), seed, schedule.bad_outcome());
     liveness.check(committed, seed, "a caller is still waiting");
   }
-  agreement.report(findings,
-                   "members never decide differently, despite message loss, duplication, "
-                   "reordering and crashes");
+  agreement.report(findings, rule_agreement);
   results.report(findings, "a push that is Ok returns what was decided");
   outcomes.report(findings, "every call is answered with an outcome that is valid for its port");
   liveness.report(findings, "once the network heals, calls succeed");
@@ -282,8 +295,7 @@ void check_recovery(const Subject& subject, Findings& findings) {
   for (std::uint32_t i = 0; i < members_count; ++i) network.restart(PrincipalId{i});
   network.deliver_all();
   const auto pulled = HandCaller{network, PrincipalId{2}}.pull();
-  expect(findings, "committed values survive a crash of all members",
-         committed && is_ok(pulled) && pulled->value == to_bytes("kept"));
+  expect(findings, rule_recovery, committed && is_ok(pulled) && pulled->value == to_bytes("kept"));
   expect(findings, "a restarted member decides again what it had decided",
          network.decided(PrincipalId{0}).size() == 1 && network.disagreement().empty(),
          network.disagreement());
@@ -327,23 +339,27 @@ void check_mangled_records(const Subject& subject, Findings& findings) {
   for (std::uint32_t i = 0; i < members_count; ++i) {
     HandCaller{network, PrincipalId{i}, drain}.run("v");
   }
-  expect(findings, "corrupted statements from members are dropped or accepted, and never fatal",
-         network.disagreement().empty(), std::to_string(mangled) + " corrupted statements");
+  expect(findings, rule_mangled, network.disagreement().empty(),
+         std::to_string(mangled) + " corrupted statements");
 }
 
 }  // namespace
 
-Findings check_backend(const Plugin& plugin) {
+Findings check_backend(const Plugin& plugin, const SuiteObserver* observer) {
   const auto& factory = *static_cast<const BackendFactory*>(plugin.factory.get());
   const Subject subject{factory, default_config(*plugin.descriptor)};
-  Findings findings;
+  Findings findings{observer};
   const auto make = [&](PrincipalId self) { return subject.make(self); };
-  if (!expect(findings, "the factory creates a machine", make(PrincipalId{0}) != nullptr))
-    return findings;
+  begin_rule(findings, rule_creates);
+  if (!expect(findings, rule_creates, make(PrincipalId{0}) != nullptr)) return findings;
+  begin_rule(findings, rule_no_pull);
   check_calls(subject, findings);
+  begin_rule(findings, rule_recovery);
   check_recovery(subject, findings);
+  begin_rule(findings, rule_mangled);
   check_mangled_records(subject, findings);
   rehearse(make, *plugin.descriptor, {}, findings);
+  begin_rule(findings, rule_agreement);
   check_schedules(subject, findings);
   check_contention(make, findings);
   check_branches(make, factory.invokes_per_pull_max(), findings);

@@ -309,10 +309,14 @@ void check_malformed(const MakeMember& make, Rules& broken) {
 
 void check_branches(const MakeMember& make, std::uint32_t invokes_max, Findings& findings) {
   Rules broken;
+  begin_rule(findings, rule_own);
   check_orders(make, broken);
   for (std::uint64_t seed = 1; seed <= seeds_count; ++seed) SharedMember{make, seed, broken}.run();
+  begin_rule(findings, rule_unopened);
   check_unopened(make, broken);
+  begin_rule(findings, rule_limit);
   check_limit(make, invokes_max, broken);
+  begin_rule(findings, rule_malformed);
   check_malformed(make, broken);
   for (const char* rule : {rule_own, rule_base, rule_refused, rule_new, rule_life, rule_unopened,
                            rule_limit, rule_malformed}) {

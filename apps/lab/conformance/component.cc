@@ -15,6 +15,8 @@ namespace {
 
 constexpr std::uint32_t calls_count = 200;
 
+constexpr const char* rule_creates = "the factory creates a component for every principal";
+
 Bytes some_bytes(Prng& random) {
   Bytes bytes(static_cast<std::size_t>(random.below(40)));
   for (std::uint8_t& byte : bytes) byte = static_cast<std::uint8_t>(random.next());
@@ -56,6 +58,7 @@ Bytes one_event(Component& component, Prng& random) {
 
 void check_totality(const ComponentFactory& factory, const Config& config, Findings& findings) {
   constexpr const char* rule = "an unknown function returns empty bytes";
+  begin_rule(findings, rule);
   const auto component = factory.create(PrincipalId{0}, config);
   Prng random{1};
   for (std::uint32_t i = 0; i < calls_count; ++i) {
@@ -69,6 +72,7 @@ void check_totality(const ComponentFactory& factory, const Config& config, Findi
 void check_determinism(const ComponentFactory& factory, const Config& config, Findings& findings) {
   constexpr const char* rule =
       "the same calls return the same results, regardless of other instances";
+  begin_rule(findings, rule);
   const auto first = factory.create(PrincipalId{0}, config);
   const auto second = factory.create(PrincipalId{0}, config);
   const auto other = factory.create(PrincipalId{1}, config);
@@ -89,6 +93,7 @@ void check_determinism(const ComponentFactory& factory, const Config& config, Fi
 
 void check_snapshots(const ComponentFactory& factory, const Config& config, Findings& findings) {
   constexpr const char* rule = "a component resumes from its snapshot";
+  begin_rule(findings, rule);
   const auto first = factory.create(PrincipalId{0}, config);
   Prng random{9};
   for (std::uint32_t i = 0; i < calls_count; ++i) one_call(*first, random);
@@ -106,13 +111,13 @@ void check_snapshots(const ComponentFactory& factory, const Config& config, Find
 
 }  // namespace
 
-Findings check_component(const Plugin& plugin) {
+Findings check_component(const Plugin& plugin, const SuiteObserver* observer) {
   const auto& factory = *static_cast<const ComponentFactory*>(plugin.factory.get());
   const Config config = default_config(*plugin.descriptor);
-  Findings findings;
+  Findings findings{observer};
+  begin_rule(findings, rule_creates);
   for (std::uint32_t self = 0; self < 3; ++self) {
-    if (!expect(findings, "the factory creates a component for every principal",
-                factory.create(PrincipalId{self}, config) != nullptr)) {
+    if (!expect(findings, rule_creates, factory.create(PrincipalId{self}, config) != nullptr)) {
       return findings;
     }
   }

@@ -47,34 +47,36 @@ void check_descriptor(const parley_plugin& plugin, Findings& findings) {
   }
 }
 
-Findings check_kind(const Plugin& plugin) {
+Findings check_kind(const Plugin& plugin, const SuiteObserver* observer) {
   switch (plugin.descriptor->kind) {
     case PARLEY_KIND_AUTHENTICATOR:
-      return check_authenticator(plugin);
+      return check_authenticator(plugin, observer);
     case PARLEY_KIND_DISSEMINATOR:
-      return check_disseminator(plugin);
+      return check_disseminator(plugin, observer);
     case PARLEY_KIND_TOPOLOGY:
-      return check_topology(plugin);
+      return check_topology(plugin, observer);
     case PARLEY_KIND_BACKEND:
-      return check_backend(plugin);
+      return check_backend(plugin, observer);
     case PARLEY_KIND_STORE:
-      return check_store(plugin);
+      return check_store(plugin, observer);
     case PARLEY_KIND_PROGRAM:
-      return check_program(plugin);
+      return check_program(plugin, observer);
     case PARLEY_KIND_OBJECT:
-      return check_object(plugin);
+      return check_object(plugin, observer);
     case PARLEY_KIND_COMPONENT:
-      return check_component(plugin);
+      return check_component(plugin, observer);
   }
-  return {{"the kind is known", false, std::to_string(plugin.descriptor->kind)}};
+  Findings findings{observer};
+  expect(findings, "the kind is known", false, std::to_string(plugin.descriptor->kind));
+  return findings;
 }
 
 }  // namespace
 
-Findings run_conformance(const Plugin& plugin) {
-  Findings findings;
+Findings run_conformance(const Plugin& plugin, const SuiteObserver* observer) {
+  Findings findings{observer};
   check_descriptor(*plugin.descriptor, findings);
-  for (Finding& finding : check_kind(plugin)) findings.push_back(std::move(finding));
+  for (Finding& finding : check_kind(plugin, observer)) findings.push_back(std::move(finding));
   return findings;
 }
 

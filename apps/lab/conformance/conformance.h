@@ -7,7 +7,9 @@
 // default_config of the plugin's own fields (default_config.h).
 #pragma once
 
+#include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/kernel/catalogue.h"
@@ -20,27 +22,44 @@ struct Finding {
   bool passed;
   std::string detail;  ///< Why it failed or was not applicable; may be empty.
 };
-using Findings = std::vector<Finding>;
+
+/// Follows a suite while it runs, so that a crash of the plugin can be attributed to a rule.
+struct SuiteObserver {
+  std::function<void(std::string_view rule)> on_rule;
+  std::function<void(const Finding&)> on_finding;
+};
+
+struct Findings : std::vector<Finding> {
+  explicit Findings(const SuiteObserver* watching = nullptr) : observer(watching) {}
+  const SuiteObserver* observer;
+};
+
+/// Announces the rule that the following calls into the plugin belong to. A run that checks several
+/// rules at once announces the main one.
+inline void begin_rule(const Findings& findings, std::string_view rule) {
+  if (findings.observer != nullptr) findings.observer->on_rule(rule);
+}
 
 /// Effect: records whether `rule` held; `detail` says what was seen.
 inline bool expect(Findings& findings, std::string rule, bool passed, std::string detail = {}) {
   findings.push_back({std::move(rule), passed, std::move(detail)});
+  if (findings.observer != nullptr) findings.observer->on_finding(findings.back());
   return passed;
 }
 
 /// Runs the suite of the plugin's kind. Always finds something.
-Findings run_conformance(const Plugin& plugin);
+Findings run_conformance(const Plugin& plugin, const SuiteObserver* observer = nullptr);
 
 /// One suite per kind, each in the file of its name. Precondition: the plugin is
 /// of that kind.
-Findings check_authenticator(const Plugin& plugin);
-Findings check_disseminator(const Plugin& plugin);
-Findings check_topology(const Plugin& plugin);
-Findings check_backend(const Plugin& plugin);
-Findings check_store(const Plugin& plugin);
-Findings check_program(const Plugin& plugin);
-Findings check_object(const Plugin& plugin);
-Findings check_component(const Plugin& plugin);
+Findings check_authenticator(const Plugin& plugin, const SuiteObserver* observer = nullptr);
+Findings check_disseminator(const Plugin& plugin, const SuiteObserver* observer = nullptr);
+Findings check_topology(const Plugin& plugin, const SuiteObserver* observer = nullptr);
+Findings check_backend(const Plugin& plugin, const SuiteObserver* observer = nullptr);
+Findings check_store(const Plugin& plugin, const SuiteObserver* observer = nullptr);
+Findings check_program(const Plugin& plugin, const SuiteObserver* observer = nullptr);
+Findings check_object(const Plugin& plugin, const SuiteObserver* observer = nullptr);
+Findings check_component(const Plugin& plugin, const SuiteObserver* observer = nullptr);
 
 /// Of a program that is made of protocols over properties: what each of them must do.
 void check_protocols(const Protocols& protocols, Findings& findings);

@@ -234,6 +234,7 @@ void check_read_behind_a_write(const MakeMember& make, Rules& broken) {
 
 void check_contention(const MakeMember& make, Findings& findings) {
   Rules broken;
+  begin_rule(findings, rule_agreement);
   PrincipalSet all;
   for (std::uint32_t i = 0; i < members_count; ++i) all.insert(PrincipalId{i});
   for (std::uint64_t seed = 1; seed <= seeds_count; ++seed) {
@@ -244,7 +245,9 @@ void check_contention(const MakeMember& make, Findings& findings) {
       Contention{make, seed, broken}.run({step, all});
     }
   }
+  begin_rule(findings, rule_long);
   check_long_life(make, broken);
+  begin_rule(findings, rule_order);
   check_read_behind_a_write(make, broken);
   for (const char* rule : {rule_agreement, rule_kept, rule_result, rule_order, rule_refused,
                            rule_position, rule_long}) {

@@ -13,6 +13,11 @@ constexpr std::uint32_t calls_count = 3'000;
 constexpr std::uint32_t principals_count = 100;  // More than one word of a set.
 constexpr PrincipalId self{3};
 
+constexpr const char* rule_creates = "the factory creates a disseminator";
+constexpr const char* rule_same = "equal calls give equal targets";
+constexpr const char* rule_canonical = "equal states encode to equal bytes";
+constexpr const char* rule_deep = "a clone is a deep copy";
+
 Bytes encoded(const Disseminator& disseminator) {
   Bytes out;
   StateWriter writer{out};
@@ -47,14 +52,14 @@ PrincipalSet some_principals(Prng& random) {
 
 }  // namespace
 
-Findings check_disseminator(const Plugin& plugin) {
+Findings check_disseminator(const Plugin& plugin, const SuiteObserver* observer) {
   const auto& factory = *static_cast<const DisseminatorFactory*>(plugin.factory.get());
   const Config config = default_config(*plugin.descriptor);
-  Findings findings;
+  Findings findings{observer};
+  begin_rule(findings, rule_creates);
   const auto first = factory.create(self, config);
   const auto twin = factory.create(self, config);
-  if (!expect(findings, "the factory creates a disseminator",
-              first != nullptr && twin != nullptr)) {
+  if (!expect(findings, rule_creates, first != nullptr && twin != nullptr)) {
     return findings;
   }
 
@@ -69,6 +74,7 @@ Findings check_disseminator(const Plugin& plugin) {
     const PrincipalSet set = some_principals(random);
     const PrincipalId peer{static_cast<std::uint32_t>(random.below(principals_count))};
     const std::uint64_t dice = random.below(4);
+    begin_rule(findings, rule_same);
     if (dice == 0) {
       first->on_answer(peer);
       twin->on_answer(peer);
@@ -84,15 +90,17 @@ Findings check_disseminator(const Plugin& plugin) {
       somebody = somebody && (others.empty() || !targets.empty());
       same = same && twin->targets(set) == targets;
     }
+    begin_rule(findings, rule_canonical);
     canonical = canonical && encoded(*first) == encoded(*twin);
+    begin_rule(findings, rule_deep);
     deep = deep && clones_deeply(*first, set, peer);
   }
   expect(findings, "targets are a subset of the verifiers", subset);
   expect(findings, "the sender is not a target", without_self);
   expect(findings, "there is a target whenever there is a verifier", somebody);
-  expect(findings, "equal calls give equal targets", same);
-  expect(findings, "equal states encode to equal bytes", canonical);
-  expect(findings, "a clone is a deep copy", deep);
+  expect(findings, rule_same, same);
+  expect(findings, rule_canonical, canonical);
+  expect(findings, rule_deep, deep);
   return findings;
 }
 

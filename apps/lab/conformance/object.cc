@@ -17,6 +17,21 @@ namespace {
 constexpr std::uint32_t methods_count = 400;
 constexpr std::size_t method_bytes_max = 40;
 
+constexpr const char* rule_creates = "the factory creates an object";
+constexpr const char* rule_examples = "the object can parse its own examples";
+constexpr const char* rule_results = "equal methods give equal results";
+constexpr const char* rule_snapshots = "equal methods lead to equal snapshots";
+constexpr const char* rule_parts = "the parts of a snapshot add up to the whole snapshot";
+constexpr const char* rule_restores = "a restored snapshot gives the same snapshot again";
+constexpr const char* rule_goes_on = "a restored object behaves like the original";
+constexpr const char* rule_reads = "a read-only method changes nothing";
+constexpr const char* rule_partitions =
+    "a method on one partition returns the same result regardless of other partitions";
+constexpr const char* rule_clone = "a clone has the state of its original";
+constexpr const char* rule_independent = "methods of a clone do not touch the original";
+constexpr const char* rule_refused = "a snapshot that is refused changes nothing";
+constexpr const char* rule_words = "arbitrary method text and results are handled without a crash";
+
 Bytes snapshot_of(const Object& object) {
   Bytes out;
   object.snapshot(out);
@@ -78,8 +93,7 @@ class Methods {
 
 void check_examples(const Object& object, Findings& findings) {
   const ExampleMethods examples = examples_of(object);
-  expect(findings, "the object can parse its own examples", examples.not_understood.empty(),
-         listed(examples.not_understood));
+  expect(findings, rule_examples, examples.not_understood.empty(), listed(examples.not_understood));
   expect(findings, "the object's examples include a write and a read-only method",
          !examples.writes.empty() && !examples.reads.empty(),
          "writing: " + listed(examples.writes) + "; reading: " + listed(examples.reads) +
@@ -97,23 +111,29 @@ void check_methods(const ObjectFactory& factory, const Config& config, Findings&
   bool goes_on = true;
   for (std::uint32_t i = 0; i < methods_count; ++i) {
     const Bytes method = methods.next();
+    begin_rule(findings, rule_snapshots);
     const Bytes before = snapshot_of(*object);
+    begin_rule(findings, rule_results);
     const Bytes result = object->apply(method);
     same_results = same_results && result == twin->apply(method);
+    begin_rule(findings, rule_snapshots);
     const Bytes state = snapshot_of(*object);
     same_states = same_states && state == snapshot_of(*twin);
+    begin_rule(findings, rule_parts);
     in_parts = in_parts && parts_match(*object, state);
 
+    begin_rule(findings, rule_restores);
     const auto restored = factory.create(config);
     const bool taken = restored->restore(before) && snapshot_of(*restored) == before;
     restores = restores && taken;
+    begin_rule(findings, rule_goes_on);
     goes_on = goes_on && restored->apply(method) == result && snapshot_of(*restored) == state;
   }
-  expect(findings, "equal methods give equal results", same_results);
-  expect(findings, "equal methods lead to equal snapshots", same_states);
-  expect(findings, "the parts of a snapshot add up to the whole snapshot", in_parts);
-  expect(findings, "a restored snapshot gives the same snapshot again", restores);
-  expect(findings, "a restored object behaves like the original", goes_on);
+  expect(findings, rule_results, same_results);
+  expect(findings, rule_snapshots, same_states);
+  expect(findings, rule_parts, in_parts);
+  expect(findings, rule_restores, restores);
+  expect(findings, rule_goes_on, goes_on);
 }
 
 /// What a method says of itself before it is applied: that it only reads, and which
@@ -127,21 +147,21 @@ void check_promises(const ObjectFactory& factory, const Config& config, Findings
   std::string mixed;
   for (std::uint32_t i = 0; i < methods_count; ++i) {
     const Bytes method = methods.next();
+    begin_rule(findings, rule_reads);
     const bool reads = object->reads_only(method);
-    const std::optional<Bytes> part = object->partition(method);
     const Bytes before = reads ? snapshot_of(*whole) : Bytes{};
     whole->apply(method);
     if (reads && snapshot_of(*whole) != before) written = to_hex(method);
+    begin_rule(findings, rule_partitions);
+    const std::optional<Bytes> part = object->partition(method);
     if (!part) continue;  // It could change every part.
     const Bytes result = object->apply(method);
     auto& alone = parts[*part];
     if (alone == nullptr) alone = factory.create(config);
     if (alone->apply(method) != result) mixed = to_hex(method);
   }
-  expect(findings, "a read-only method changes nothing", written.empty(), written);
-  expect(findings,
-         "a method on one partition returns the same result regardless of other partitions",
-         mixed.empty(), mixed);
+  expect(findings, rule_reads, written.empty(), written);
+  expect(findings, rule_partitions, mixed.empty(), mixed);
 }
 
 void check_clone(const ObjectFactory& factory, const Config& config, Findings& findings) {
@@ -150,16 +170,18 @@ void check_clone(const ObjectFactory& factory, const Config& config, Findings& f
   bool equal_at_first = true;
   bool independent = true;
   for (std::uint32_t i = 0; i < methods_count; ++i) {
+    begin_rule(findings, rule_clone);
     const auto copy = object->clone();
     const Bytes before = snapshot_of(*object);
     equal_at_first = equal_at_first && copy != nullptr && snapshot_of(*copy) == before;
     if (copy == nullptr) break;
+    begin_rule(findings, rule_independent);
     copy->apply(methods.next());
     independent = independent && snapshot_of(*object) == before;
     if (i % 8 == 0) object->apply(methods.next());
   }
-  expect(findings, "a clone has the state of its original", equal_at_first);
-  expect(findings, "methods of a clone do not touch the original", independent);
+  expect(findings, rule_clone, equal_at_first);
+  expect(findings, rule_independent, independent);
 }
 
 /// Bytes that are no snapshot leave the object as it was; bytes that are one are
@@ -186,7 +208,7 @@ void check_snapshots(const ObjectFactory& factory, const Config& config, Finding
     if (!canonical && detail.empty()) detail = to_hex(bytes) + " became " + to_hex(after);
     object->describe(bytes);
   }
-  expect(findings, "a snapshot that is refused changes nothing", unharmed);
+  expect(findings, rule_refused, unharmed);
   expect(findings, "an accepted snapshot is the canonical encoding of its state", canonical,
          detail);
 }
@@ -199,22 +221,28 @@ void check_words(const ObjectFactory& factory, const Config& config, Findings& f
     if (const auto method = object->parse_method(text_of(bytes))) object->apply(*method);
     object->describe(bytes);
   }
-  expect(findings, "arbitrary method text and results are handled without a crash", true);
+  expect(findings, rule_words, true);
 }
 
 }  // namespace
 
-Findings check_object(const Plugin& plugin) {
+Findings check_object(const Plugin& plugin, const SuiteObserver* observer) {
   const auto& factory = *static_cast<const ObjectFactory*>(plugin.factory.get());
   const Config config = default_config(*plugin.descriptor);
-  Findings findings;
-  if (!expect(findings, "the factory creates an object", factory.create(config) != nullptr))
-    return findings;
+  Findings findings{observer};
+  begin_rule(findings, rule_creates);
+  if (!expect(findings, rule_creates, factory.create(config) != nullptr)) return findings;
+  begin_rule(findings, rule_examples);
   check_examples(*factory.create(config), findings);
+  begin_rule(findings, rule_results);
   check_methods(factory, config, findings);
+  begin_rule(findings, rule_reads);
   check_promises(factory, config, findings);
+  begin_rule(findings, rule_clone);
   check_clone(factory, config, findings);
+  begin_rule(findings, rule_refused);
   check_snapshots(factory, config, findings);
+  begin_rule(findings, rule_words);
   check_words(factory, config, findings);
   return findings;
 }

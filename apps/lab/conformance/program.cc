@@ -17,13 +17,16 @@ namespace {
 
 constexpr std::uint32_t members_count = 3;
 
+constexpr const char* rule_needs =
+    "every statement type has a name and a reason for its authentication requirement";
+constexpr const char* rule_roles = "its groups assign exactly one role to each member";
+constexpr const char* rule_creates = "the factory creates a machine for every member";
+
 void check_needs(const ProgramFactory& factory, Findings& findings) {
   std::set<StatementType> types;
   for (const StatementNeed& need : factory.needs()) {
     const bool explained = *need.name != '\0' && *need.reason != '\0';
-    expect(findings,
-           "every statement type has a name and a reason for its authentication requirement",
-           explained, need.name);
+    expect(findings, rule_needs, explained, need.name);
     expect(findings, "statement types are listed once", types.insert(need.type).second, need.name);
   }
 }
@@ -89,28 +92,29 @@ bool check_roles(const ProgramFactory& factory, const Config& config, Findings& 
     players |= role.members;
   }
   expect(findings, "a program has a role", !names.empty());
-  return expect(findings, "its groups assign exactly one role to each member",
-                distinct && players.size() >= members_count);
+  return expect(findings, rule_roles, distinct && players.size() >= members_count);
 }
 
 }  // namespace
 
-Findings check_program(const Plugin& plugin) {
+Findings check_program(const Plugin& plugin, const SuiteObserver* observer) {
   const auto& factory = *static_cast<const ProgramFactory*>(plugin.factory.get());
-  Findings findings;
+  Findings findings{observer};
+  begin_rule(findings, rule_needs);
   check_needs(factory, findings);
+  begin_rule(findings, rule_roles);
   for (const Config& config : casts(factory, *plugin.descriptor)) {
     if (!check_roles(factory, config, findings)) return findings;
     if (const Protocols protocols = factory.protocols(); !protocols.empty()) {
       check_protocols(protocols, findings);
       return findings;
     }
+    begin_rule(findings, rule_creates);
     const auto make = [&](PrincipalId self) {
       return factory.create(
           {.self = self, .config = config, .hash = stand_in_hash, .engine = &run_role});
     };
-    if (!expect(findings, "the factory creates a machine for every member",
-                make(PrincipalId{0}) != nullptr)) {
+    if (!expect(findings, rule_creates, make(PrincipalId{0}) != nullptr)) {
       return findings;
     }
     rehearse(make, *plugin.descriptor, declared_types(factory), findings);

@@ -153,6 +153,7 @@ class ProtocolSuite {
 }  // namespace
 
 void check_protocols(const Protocols& protocols, Findings& findings) {
+  begin_rule(findings, rule_order);
   for (const auto& protocol : protocols) ProtocolSuite{*protocol}.run(findings);
 }
 

@@ -139,8 +139,8 @@ struct Member {
 class Rehearsal {
  public:
   Rehearsal(const MakeMember& make, const parley_plugin& plugin,
-            const std::set<StatementType>& types)
-      : make_(make), types_(types) {
+            const std::set<StatementType>& types, const Findings& findings)
+      : findings_(findings), make_(make), types_(types) {
     for (std::uint32_t i = 0; i < plugin.notes_count; ++i) notes_.insert(plugin.notes[i]->name);
     // Those of the engine that runs roles.
     for (const NoteDeclaration* note : program_notes::all) notes_.insert(note->name);
@@ -149,6 +149,7 @@ class Rehearsal {
   }
 
   void run() {
+    begin_rule(findings_, rule_twin);
     for (Member& member : members_) start(member);
     for (std::uint32_t i = 0; i < steps_count; ++i) one_step();
   }
@@ -168,6 +169,7 @@ class Rehearsal {
   void one_step() {
     Member& member = members_[random_.below(members_count)];
     const std::uint64_t dice = random_.below(100);
+    begin_rule(findings_, dice < 95 ? rule_twin : dice < 98 ? rule_clone : rule_recover);
     if (dice < 45) {
       deliver_something(member);
     } else if (dice < 62) {
@@ -402,6 +404,7 @@ class Rehearsal {
     });
   }
 
+  const Findings& findings_;
   const MakeMember& make_;
   const std::set<StatementType>& types_;
   std::set<std::string> notes_;
@@ -418,7 +421,7 @@ class Rehearsal {
 
 void rehearse(const MakeMember& make, const parley_plugin& plugin,
               const std::set<StatementType>& types, Findings& findings) {
-  Rehearsal rehearsal{make, plugin, types};
+  Rehearsal rehearsal{make, plugin, types, findings};
   rehearsal.run();
   rehearsal.breaches().report(findings);
 }

@@ -21,6 +21,11 @@ namespace {
 
 constexpr std::size_t instances_count = 5;
 
+constexpr const char* rule_append = "append succeeds";
+constexpr const char* rule_sync = "sync succeeds";
+constexpr const char* rule_empty_append = "an empty append succeeds";
+constexpr const char* rule_empty_sync = "a sync with nothing to write succeeds";
+
 InstanceId instance(std::size_t number) {
   // Far apart, so that one's keys cannot run into the next's by one digit.
   return InstanceId{static_cast<std::uint16_t>(1 + number * 0x3FF1)};
@@ -160,10 +165,11 @@ Persist random_change(Prng& prng, const ModelLog& log) {
 /// One store and the model of what it must hold.
 class StoreSuite {
  public:
-  explicit StoreSuite(const Plugin& plugin)
+  StoreSuite(const Plugin& plugin, const SuiteObserver* observer)
       : factory_(*static_cast<const StoreFactory*>(plugin.factory.get())),
         config_(default_config(*plugin.descriptor)),
-        declared_durable_((plugin.descriptor->guarantees & PARLEY_GUARANTEE_DURABLE) != 0) {}
+        declared_durable_((plugin.descriptor->guarantees & PARLEY_GUARANTEE_DURABLE) != 0),
+        findings_(observer) {}
 
   Findings run() {
     expect(findings_, "the guarantee `durable` and the factory agree",
@@ -185,6 +191,7 @@ class StoreSuite {
       "recover gives the snapshot and, without gaps, the records after it";
 
   bool open(const std::filesystem::path& directory, const char* rule) {
+    begin_rule(findings_, rule);
     store_.reset();
     std::error_code failure;
     std::filesystem::create_directories(directory, failure);
@@ -212,6 +219,7 @@ class StoreSuite {
   }
 
   bool expect_model(const char* rule) {
+    begin_rule(findings_, rule);
     std::string why;
     const bool held = holds(model_, why);
     return expect(findings_, rule, held, why);
@@ -219,14 +227,16 @@ class StoreSuite {
 
   bool append(const std::vector<StoreChange>& changes) {
     for (const StoreChange& change : changes) model_[change.instance].apply(change.persist);
+    begin_rule(findings_, rule_append);
     const Status appended = store_->append(changes);
-    if (!appended) expect(findings_, "append succeeds", false, appended.error().message);
+    if (!appended) expect(findings_, rule_append, false, appended.error().message);
     return appended.ok();
   }
 
   bool sync() {
+    begin_rule(findings_, rule_sync);
     const Status synced = store_->sync();
-    if (!synced) expect(findings_, "sync succeeds", false, synced.error().message);
+    if (!synced) expect(findings_, rule_sync, false, synced.error().message);
     return synced.ok();
   }
 
@@ -243,9 +253,11 @@ class StoreSuite {
 
   void check_empty() {
     expect_model("an instance never written is empty");
+    begin_rule(findings_, rule_empty_append);
     const Status appended = store_->append({});
-    expect(findings_, "an empty append succeeds", appended.ok());
-    expect(findings_, "a sync with nothing to write succeeds", store_->sync().ok());
+    expect(findings_, rule_empty_append, appended.ok());
+    begin_rule(findings_, rule_empty_sync);
+    expect(findings_, rule_empty_sync, store_->sync().ok());
   }
 
   void check_sizes() {
@@ -267,7 +279,9 @@ class StoreSuite {
         if (!append(random_batch())) return;
       }
       std::string why;
-      if (!sync() || !holds(model_, why)) {
+      const bool synced = sync();
+      begin_rule(findings_, rule_model);
+      if (!synced || !holds(model_, why)) {
         expect(findings_, rule_model, false, "round " + std::to_string(round) + ": " + why);
         return;
       }
@@ -319,6 +333,7 @@ class StoreSuite {
       return expect(findings_, rule, false, "the directory kept changing while it was copied");
     }
     if (!open(image, "the directory of a crashed store can be opened")) return false;
+    begin_rule(findings_, rule);
     std::string why;
     const bool kept = std::any_of(prefixes.begin(), prefixes.end(),
                                   [&](const Model& prefix) { return holds(prefix, why); });
@@ -330,6 +345,7 @@ class StoreSuite {
 
   /// Effect: the model becomes the prefix that the store holds.
   bool settle(const std::vector<Model>& prefixes, const char* rule) {
+    begin_rule(findings_, rule);
     std::string why;
     const auto held = std::find_if(prefixes.rbegin(), prefixes.rend(),
                                    [&](const Model& prefix) { return holds(prefix, why); });
@@ -350,8 +366,8 @@ class StoreSuite {
 
 }  // namespace
 
-Findings check_store(const Plugin& plugin) {
-  return StoreSuite{plugin}.run();
+Findings check_store(const Plugin& plugin, const SuiteObserver* observer) {
+  return StoreSuite{plugin, observer}.run();
 }
 
 }  // namespace parley

@@ -22,7 +22,8 @@ constexpr std::uint32_t steps_per_seed = 500;
 constexpr std::uint32_t heal_rounds = 60;
 
 struct Breaches {
-  std::map<std::string, std::string> first;
+  const Findings& findings;
+  std::map<std::string, std::string> first{};
   void check(const char* rule, bool kept, const std::string& detail) {
     if (!kept) first.try_emplace(rule, detail);
   }
@@ -40,6 +41,7 @@ constexpr const char* rule_complete = "once the network heals, every member lear
 constexpr const char* rule_encode = "equal histories encode to equal bytes";
 constexpr const char* rule_epochs = "tokens of an older epoch change nothing";
 constexpr const char* rule_clone = "a clone is a deep copy";
+constexpr const char* rule_creates = "the factory creates an aggregation";
 
 /// What a member said: who, at which of its instants, knowing which round.
 struct Said {
@@ -269,7 +271,11 @@ class Rehearsal {
       return void(act(
           node, [](Aggregation& at, Seat& seat, TokenSink& tokens) { at.hurry(seat, tokens); }));
     }
-    if (dice < 18) return check_clone(members_[node]);
+    if (dice < 18) {
+      begin_rule(breaches_.findings, rule_clone);
+      check_clone(members_[node]);
+      return begin_rule(breaches_.findings, rule_fold);
+    }
     if (dice < 22 && !sent_first_.empty()) {
       return receive(sent_first_[random_.below(sent_first_.size())]);
     }
@@ -382,19 +388,21 @@ class Rehearsal {
 
 }  // namespace
 
-Findings check_topology(const Plugin& plugin) {
+Findings check_topology(const Plugin& plugin, const SuiteObserver* observer) {
   const auto& factory = *static_cast<const TopologyFactory*>(plugin.factory.get());
   const Config config = default_config(*plugin.descriptor);
-  Findings findings;
-  if (!expect(findings, "the factory creates an aggregation", factory.create(config) != nullptr)) {
+  Findings findings{observer};
+  begin_rule(findings, rule_creates);
+  if (!expect(findings, rule_creates, factory.create(config) != nullptr)) {
     return findings;
   }
   const bool once = (plugin.descriptor->guarantees & PARLEY_GUARANTEE_FOLDS_ONCE) != 0;
   expect(findings, "the descriptor and the factory agree on whether contributions are folded once",
          once == !factory.folds_repeatedly());
 
-  Breaches breaches;
+  Breaches breaches{findings};
   for (std::uint64_t seed = 1; seed <= seeds_count; ++seed) {
+    begin_rule(findings, rule_fold);
     Rehearsal{factory, config, true, seed, breaches}.run();
     if (!factory.folds_repeatedly()) Rehearsal{factory, config, false, seed, breaches}.run();
   }

@@ -29,10 +29,11 @@ constexpr const char* rule_load = "the plugin loads and agrees with its note";
 constexpr const char* rule_ends = "the plugin's process ends by itself";
 
 /// The child's report: findings one after the other, each `1 passed rule detail`, and last
-/// `0 nonce`. A plugin that ends the process early, with whatever exit status, does not come
-/// to that.
+/// `0 nonce`. Between them, `2 rule` announces the rule that runs next. A plugin that ends the
+/// process early, with whatever exit status, does not come to that.
 constexpr std::uint8_t tag_end = 0;
 constexpr std::uint8_t tag_finding = 1;
+constexpr std::uint8_t tag_rule = 2;
 
 Bytes encoded(const Finding& finding) {
   Bytes out;
@@ -44,16 +45,17 @@ Bytes encoded(const Finding& finding) {
   return out;
 }
 
-Bytes encoded_end(std::string_view nonce) {
+Bytes encoded(std::uint8_t tag, std::string_view text) {
   Bytes out;
   Writer writer{out};
-  writer.u8(tag_end);
-  writer.text(nonce);
+  writer.u8(tag);
+  writer.text(text);
   return out;
 }
 
 struct ChildFindings {
-  Findings findings{};
+  Findings findings;
+  std::string running;    ///< The rule that was announced last.
   bool complete = false;  ///< Up to the nonce, with the rule that every plugin is put to.
 };
 
@@ -61,7 +63,12 @@ struct ChildFindings {
 ChildFindings read_findings(const std::string& output, const std::string& nonce) {
   ChildFindings read;
   Reader reader{view_of(output)};
-  while (reader.u8() == tag_finding) {
+  for (std::uint8_t tag = reader.u8(); tag == tag_finding || tag == tag_rule; tag = reader.u8()) {
+    if (tag == tag_rule) {
+      const std::string_view rule = reader.text();
+      if (reader.ok()) read.running = rule;
+      continue;
+    }
     const bool passed = reader.u8() == 1;
     Finding finding{std::string{reader.text()}, passed, std::string{reader.text()}};
     if (!reader.ok()) return read;
@@ -97,7 +104,10 @@ Findings validate_file(const PluginFile& file, std::chrono::seconds time_limit) 
       run_self({"plugins", "validate", "--child", word, file.path.string()}, time_limit);
   ChildFindings read = read_findings(child.output, word);
   std::move(read.findings.begin(), read.findings.end(), std::back_inserter(findings));
-  const std::string how = how_it_ended(child, read.complete);
+  std::string how = how_it_ended(child, read.complete);
+  if (!read.complete && !read.running.empty()) {
+    how += " while checking the rule \"" + read.running + "\"";
+  }
   expect(findings, rule_ends, how.empty(), how);
   return findings;
 }
@@ -176,17 +186,20 @@ int validate_in_child(const std::filesystem::path& path, const std::string& nonc
     std::fflush(report);
   };
   const auto say = [&](const Finding& finding) { write(encoded(finding)); };
+  const auto announce = [&](std::string_view rule) { write(encoded(tag_rule, rule)); };
+  const SuiteObserver observer{announce, say};
 
   const PluginFile file = scan_plugin(path);
   if (!file.usable()) return exit_code::configuration;
+  announce(rule_load);
   const auto loaded = load_plugin(file);
   if (const auto* refusal = std::get_if<PluginRefusal>(&loaded)) {
     say({rule_load, false, refusal->reason()});
   } else {
     say({rule_load, true, {}});
-    for (const Finding& finding : run_conformance(std::get<Plugin>(loaded))) say(finding);
+    run_conformance(std::get<Plugin>(loaded), &observer);
   }
-  write(encoded_end(nonce));
+  write(encoded(tag_end, nonce));
   return exit_code::ok;
 }
 

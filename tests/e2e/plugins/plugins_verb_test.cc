@@ -21,6 +21,8 @@ using Json = nlohmann::json;
 using e2e::Finished;
 
 const fs::path build_directory = build_root();
+const std::string while_loading =
+    " while checking the rule \"the plugin loads and agrees with its note\"";
 
 Finished plugins(const std::string& arguments) {
   return e2e::run_parley("plugins " + arguments, "2>/dev/null");
@@ -108,13 +110,14 @@ TEST(PluginsVerbTest, ValidateNamesTheSignalThatAPluginDiedOf) {
   EXPECT_EQ(run.status, 1);
   const Json failure = only_failure(Json::parse(run.output));
   EXPECT_EQ(failure.value("rule", ""), "the plugin's process ends by itself");
-  EXPECT_EQ(failure.value("detail", ""), "was killed by SIGABRT");
+  EXPECT_EQ(failure.value("detail", ""), "was killed by SIGABRT" + while_loading);
 }
 
 TEST(PluginsVerbTest, ValidateStopsAPluginThatHangs) {
   const Finished run = plugins("validate --json --time-limit 1 " + fixture("hanging_library"));
   EXPECT_EQ(run.status, 1);
-  EXPECT_EQ(only_failure(Json::parse(run.output)).value("detail", ""), "ran for more than 1 s");
+  EXPECT_EQ(only_failure(Json::parse(run.output)).value("detail", ""),
+            "ran for more than 1 s" + while_loading);
 }
 
 TEST(PluginsVerbTest, ValidateFailsAPluginThatLeavesBeforeItsSuite) {
@@ -122,7 +125,7 @@ TEST(PluginsVerbTest, ValidateFailsAPluginThatLeavesBeforeItsSuite) {
   EXPECT_EQ(run.status, 1);
   const Json failure = only_failure(Json::parse(run.output));
   EXPECT_EQ(failure.value("rule", ""), "the plugin's process ends by itself");
-  EXPECT_EQ(failure.value("detail", ""), "ended before its suite did");
+  EXPECT_EQ(failure.value("detail", ""), "ended before its suite did" + while_loading);
 }
 
 TEST(PluginsVerbTest, ValidateLeavesNoProcessBehind) {
@@ -132,7 +135,8 @@ TEST(PluginsVerbTest, ValidateLeavesNoProcessBehind) {
   const Finished run = plugins("validate --json --time-limit 2 " + fixture("forking_library"));
   ::unsetenv("PARLEY_FORKED_ID");
   EXPECT_EQ(run.status, 1);
-  EXPECT_EQ(only_failure(Json::parse(run.output)).value("detail", ""), "ran for more than 2 s");
+  EXPECT_EQ(only_failure(Json::parse(run.output)).value("detail", ""),
+            "ran for more than 2 s" + while_loading);
   pid_t forked = 0;
   ASSERT_TRUE(std::ifstream{id_file} >> forked);
   fs::remove(id_file);
