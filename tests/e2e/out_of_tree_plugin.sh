@@ -30,10 +30,13 @@ for plugin in "$@"; do
   kind=${plugin%%:*}
   name=${plugin#*:}
   "$parley" plugins new --kind "$kind" "$name" --directory "$work/$name" > "$work/new.log"
-  # A Release of CMake's own making: it defines NDEBUG, the package undoes it.
+  # The template's default build type defines NDEBUG, and the package undoes that.
   cmake -S "$work/$name" -B "$work/$name/build" -D CMAKE_PREFIX_PATH="$prefix" \
-    -D CMAKE_CXX_COMPILER="$compiler" -D CMAKE_BUILD_TYPE=Release > "$work/configure.log" 2>&1 ||
+    -D CMAKE_CXX_COMPILER="$compiler" -D CMAKE_EXPORT_COMPILE_COMMANDS=ON \
+    > "$work/configure.log" 2>&1 ||
     { cat "$work/configure.log"; fail "the $kind template does not configure"; }
+  grep -q -e ' -O2 ' "$work/$name/build/compile_commands.json" ||
+    fail "the $kind template is not optimized"
   cmake --build "$work/$name/build" > "$work/build.log" 2>&1 ||
     { cat "$work/build.log"; fail "the $kind template does not build"; }
   file=$work/$name/build/$name.so
