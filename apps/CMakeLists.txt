@@ -68,8 +68,12 @@ function(parley_embed name root ending)
     COMMENT "Embedded ${name}")
 endfunction()
 parley_embed(templates ${CMAKE_CURRENT_SOURCE_DIR}/parley/template in)
+set(c_header ${PROJECT_BINARY_DIR}/generated/c_header)
+configure_file(${PROJECT_SOURCE_DIR}/core/api/parley_c_plugin.h ${c_header}/parley_c_plugin.h COPYONLY)
+parley_embed(c_header ${c_header} h)
 parley_embed(codes ${PROJECT_SOURCE_DIR}/docs/codes md)
 set(embedded ${PROJECT_BINARY_DIR}/generated/parley_templates.h
+             ${PROJECT_BINARY_DIR}/generated/parley_c_header.h
              ${PROJECT_BINARY_DIR}/generated/parley_codes.h)
 add_custom_target(generated_headers DEPENDS ${embedded})
 add_dependencies(generated_headers parley_api_digest)

@@ -131,6 +131,10 @@ parley_add_command_test(templates_out_of_tree_plugins templates 900
           store:log program:parley object:object component:own_component
   NEEDS ${installed})
 
+parley_add_command_test(e2e_c_plugins e2e 600
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/plugins/c_plugins.sh ${PROJECT_SOURCE_DIR}
+          ${CMAKE_BINARY_DIR}
+  NEEDS parley every_plugin)
 parley_add_command_test(unit_api_digest unit 300
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/unit/loader/api_digest.sh ${PROJECT_SOURCE_DIR})
 

@@ -24,6 +24,7 @@ endforeach()
 
 install(DIRECTORY core/base core/api ${PROJECT_BINARY_DIR}/generated/core/api
         DESTINATION include/parley/core COMPONENT development FILES_MATCHING PATTERN "*.h")
+install(FILES core/api/parley_c_plugin.h DESTINATION include COMPONENT development)
 install(DIRECTORY plugins/kit DESTINATION include/parley/plugins COMPONENT development
         FILES_MATCHING PATTERN "*.h")
 install(FILES ${PROJECT_BINARY_DIR}/generated/parley_api_digest.h DESTINATION include/parley

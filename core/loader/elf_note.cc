@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "core/base/digest.h"
+#include "core/loader/c_manifest.h"
 
 namespace parley {
 namespace {
@@ -189,6 +190,36 @@ Grounds collect_notes(ByteView range, std::uint64_t alignment,
   return std::nullopt;
 }
 
+/// The initial bytes of an exported constant, or nullopt if there is none of that name.
+/// Precondition: check_sections passed.
+std::optional<ByteView> find_exported_data(ByteView file, std::string_view name) {
+  const Elf64_Ehdr header = *read_at<Elf64_Ehdr>(file, 0);
+  const auto section_at = [&](std::uint64_t index) {
+    if (index >= header.e_shnum) return Elf64_Shdr{};
+    return *read_at<Elf64_Shdr>(file, header.e_shoff + index * sizeof(Elf64_Shdr));
+  };
+  const auto content_of = [&](const Elf64_Shdr& section) {
+    if (section.sh_type == SHT_NOBITS || section.sh_type == SHT_NULL) return ByteView{};
+    return file.subspan(section.sh_offset, section.sh_size);
+  };
+  Elf64_Shdr table{};
+  for (std::uint64_t i = 0; i < header.e_shnum; ++i) {
+    if (section_at(i).sh_type == SHT_DYNSYM) table = section_at(i);
+  }
+  const std::string_view names = text_of(content_of(section_at(table.sh_link)));
+  const std::string wanted = std::string{name} + '\0';
+  for (std::uint64_t at = 0; const auto entry = read_at<Elf64_Sym>(content_of(table), at);
+       at += sizeof(Elf64_Sym)) {
+    if (entry->st_shndx == SHN_UNDEF || entry->st_name > names.size()) continue;
+    if (!names.substr(entry->st_name).starts_with(wanted)) continue;
+    const Elf64_Shdr section = section_at(entry->st_shndx);
+    const std::uint64_t offset = entry->st_value - section.sh_addr;
+    if (!inside(content_of(section), offset, entry->st_size)) return ByteView{};
+    return content_of(section).subspan(offset, entry->st_size);
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::variant<std::string_view, RefusalGrounds> find_plugin_note(ByteView file) {
@@ -209,7 +240,8 @@ std::variant<std::string_view, RefusalGrounds> find_plugin_note(ByteView file) {
   }
   if (texts.empty()) {
     return RefusalGrounds{RefusalReason::NoNote, "an ELF note 'PARLEY' of type 1", "none",
-                          not_a_plugin};
+                          "build it with parley_add_plugin, export parley_c_manifest if it uses "
+                          "the C interface, or move it elsewhere"};
   }
   if (texts.size() > 1) return bad_note("one PARLEY note", number(texts.size()) + " of them");
   return texts.front();
@@ -243,8 +275,13 @@ std::string_view find_program_text(ByteView file) {
 
 std::variant<PluginFacts, RefusalGrounds> read_plugin_facts(ByteView file) {
   const auto note = find_plugin_note(file);
-  if (const auto* refusal = std::get_if<RefusalGrounds>(&note)) return *refusal;
-  return parse_plugin_note(std::get<std::string_view>(note));
+  const auto* refusal = std::get_if<RefusalGrounds>(&note);
+  if (refusal == nullptr) return parse_plugin_note(std::get<std::string_view>(note));
+  if (refusal->reason != RefusalReason::NoNote) return *refusal;
+  const std::optional<ByteView> manifest = find_exported_data(file, "parley_c_manifest");
+  if (!manifest) return *refusal;
+  const std::string_view text = text_of(*manifest);
+  return parse_c_manifest(text.substr(0, text.find('\0')));
 }
 
 }  // namespace parley

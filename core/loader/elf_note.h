@@ -15,7 +15,7 @@
 namespace parley {
 
 /// Total: any bytes may come. Facts of a plugin that this Parley may not load
-/// (judge) are facts all the same.
+/// (judge) are facts all the same. A file without a note may be a C plugin with a manifest.
 std::variant<PluginFacts, RefusalGrounds> read_plugin_facts(ByteView file);
 
 /// The text that a program was compiled from, which `parley compile` leaves in the plugin; a view

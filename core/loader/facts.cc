@@ -92,6 +92,7 @@ PluginFacts facts_of(const parley_plugin& descriptor) {
 }
 
 std::optional<RefusalGrounds> judge(const PluginFacts& facts) {
+  if (facts.c_abi != 0) return std::nullopt;  // Parsing the manifest checked all there is to check.
   const std::string ours = abi_words(parley_abi_major, parley_abi_minor);
   const std::string theirs = abi_words(facts.abi_major, facts.abi_minor);
   if (facts.abi_major != parley_abi_major) {

@@ -49,6 +49,9 @@ struct PluginFacts {
   std::string summary{};
   std::vector<PluginField> fields{};
   std::vector<PluginNote> notes{};
+  /// The version of the C interface that it uses, or 0 for a C++ plugin. A C plugin has no api
+  /// digest, toolchain or notes.
+  std::uint16_t c_abi = 0;
   friend bool operator==(const PluginFacts&, const PluginFacts&) = default;
 };
 

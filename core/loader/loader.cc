@@ -6,6 +6,9 @@
 #include <algorithm>
 #include <boost/dll/shared_library.hpp>
 
+#include "core/loader/c_adapters.h"
+#include "core/loader/private_copy.h"
+
 namespace parley {
 namespace {
 
@@ -30,19 +33,39 @@ std::string linker_words(const boost::dll::fs::system_error& error) {
   return words.substr(0, words.rfind("): "));
 }
 
-std::variant<Library, PluginRefusal> map_library(const PluginFile& file) {
+std::variant<Library, PluginRefusal> map_path(const PluginFile& file,
+                                              const std::filesystem::path& path) {
   // Never unmapped: notes, vtables and function pointers of a plugin may outlive
   // whatever made them.
   const auto never_unload = static_cast<boost::dll::load_mode::type>(RTLD_NODELETE);
   try {
     return std::make_shared<boost::dll::shared_library>(
-        file.path,
-        boost::dll::load_mode::rtld_now | boost::dll::load_mode::rtld_local | never_unload);
+        path, boost::dll::load_mode::rtld_now | boost::dll::load_mode::rtld_local | never_unload);
   } catch (const boost::dll::fs::system_error& error) {
     return refuse(file, RefusalReason::LoadFailed, "a library that the dynamic linker can load",
                   linker_words(error),
                   "install the libraries that it needs, or link them into the plugin");
   }
+}
+
+std::variant<Library, PluginRefusal> map_library(const PluginFile& file) {
+  if (const auto copy = file.load_copy ? private_copy(file.path) : ""; !copy.empty()) {
+    // This fails for a plugin that finds its own libraries relative to its path.
+    auto mapped = map_path(file, copy);
+    if (std::holds_alternative<Library>(mapped)) return mapped;
+  }
+  return map_path(file, file.path);
+}
+
+std::variant<Plugin, PluginRefusal> load_c_plugin(const PluginFile& file, const Library& library) {
+  const std::string table = c_table_symbol(*file.facts);
+  if (!library->has(table)) {
+    return refuse(file, RefusalReason::SymbolMissing, "the exported symbol '" + table + "'", "none",
+                  "define the function table of the kind that the manifest declares");
+  }
+  auto adapted = adapt_c_plugin(*file.facts, &library->get<const char>(table));
+  if (auto* plugin = std::get_if<Plugin>(&adapted)) return std::move(*plugin);
+  return PluginRefusal{file.path, std::get<RefusalGrounds>(adapted)};
 }
 
 std::variant<const parley_plugin*, PluginRefusal> find_descriptor(const PluginFile& file,
@@ -100,6 +123,7 @@ std::variant<Plugin, PluginRefusal> load_plugin(const PluginFile& file) {
   auto mapped = map_library(file);
   if (const auto* refusal = std::get_if<PluginRefusal>(&mapped)) return *refusal;
   const Library library = std::get<Library>(std::move(mapped));
+  if (file.facts->c_abi != 0) return load_c_plugin(file, library);
 
   const auto found = find_descriptor(file, library);
   if (const auto* refusal = std::get_if<PluginRefusal>(&found)) return *refusal;

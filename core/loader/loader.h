@@ -27,6 +27,7 @@ struct PluginFile {
   std::string program{};                    ///< As find_program_text.
   std::filesystem::path overrides{};        ///< The built-in plugin that it replaces, if any.
   std::string warning{};                    ///< To be shown when the plugin is loaded.
+  bool load_copy = false;                   ///< Whether to map a copy (private_copy.h).
 
   bool usable() const { return !refusal.has_value(); }
 };

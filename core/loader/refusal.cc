@@ -51,6 +51,12 @@ const char* reason_name(RefusalReason reason) {
       return "descriptor_disagrees";
     case RefusalReason::FactoryMissing:
       return "factory_missing";
+    case RefusalReason::ManifestMalformed:
+      return "manifest_malformed";
+    case RefusalReason::CAbiNewer:
+      return "c_abi_newer";
+    case RefusalReason::TableInvalid:
+      return "table_invalid";
   }
   return "unknown";
 }

@@ -34,6 +34,9 @@ enum class RefusalReason {
   SymbolMissing,
   DescriptorDisagrees,
   FactoryMissing,
+  ManifestMalformed,
+  CAbiNewer,
+  TableInvalid,
 };
 
 /// snake_case, for JSON.

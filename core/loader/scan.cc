@@ -195,13 +195,14 @@ PluginScan scan_plugins(std::span<const fs::path> directories) {
 }
 
 PluginScan scan_plugins(const PluginSearchPath& path) {
-  if (path.built_in.empty()) return scan_plugins(path.directories);
   std::vector<fs::path> directories = path.directories;
   std::erase_if(directories, [&](const fs::path& directory) {
     std::error_code error;
     return fs::equivalent(directory, path.built_in, error);
   });
   PluginScan scan = scan_plugins(directories);
+  for (PluginFile& file : scan.files) file.load_copy = true;
+  if (path.built_in.empty()) return scan;
   PluginScan built_in = scan_plugins(std::span{&path.built_in, 1});
   std::vector<PluginFile> kept;
   for (PluginFile& file : built_in.files) {

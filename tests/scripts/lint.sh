@@ -14,7 +14,8 @@ find_sources() {
     -o -path ./var \) -prune -o -type f \( "$@" \) -printf '%P\n' | LC_ALL=C sort
 }
 
-cpp_sources() { find_sources -name '*.cc' -o -name '*.h'; }
+# Includes the C sources, and the templates of C plugins, which are valid C as they are.
+cpp_sources() { find_sources -name '*.cc' -o -name '*.h' -o -name '*.c' -o -name '*.c.in'; }
 
 shell_scripts() {
   {
@@ -73,15 +74,22 @@ run_clang_tidy() {
     sed -E '/^[0-9]+ warnings? generated\.$/d'
 }
 
+# run_clang_tidy_on_c FILE...: C sources are plugins, which need one header and no build folder.
+run_clang_tidy_on_c() {
+  say "clang-tidy on $# C files"
+  "$clang_tidy" --quiet "$@" -- -x c -std=c99 -I core/api 2>&1 |
+    sed -E '/^[0-9]+ warnings? generated\.$/d'
+}
+
 # lint [FILE...]: checks all sources that are not exempt, or the given ones.
 verb_lint() {
-  local sources scripts failed=()
+  local sources c_sources scripts failed=()
   verb_setup
   ensure_packages clang-format shellcheck clang-19 "$clang_tidy"
   check_exempt_list || failed+=("the exempt list")
   if (($# > 0)); then
-    mapfile -t sources < <(printf '%s\n' "$@" | grep -E '\.(cc|h)$')
-    mapfile -t scripts < <(printf '%s\n' "$@" | grep -v -E '\.(cc|h)$')
+    mapfile -t sources < <(printf '%s\n' "$@" | grep -E '\.(cc|h|c|c\.in)$')
+    mapfile -t scripts < <(printf '%s\n' "$@" | grep -v -E '\.(cc|h|c|c\.in)$')
   else
     mapfile -t sources < <(cpp_sources | without_exempt)
     mapfile -t scripts < <(shell_scripts | without_exempt)
@@ -94,7 +102,10 @@ verb_lint() {
   if ((${#sources[@]} > 0)); then
     say "clang-format on ${#sources[@]} files"
     clang-format --dry-run --Werror "${sources[@]}" || failed+=("clang-format (run ./dev format)")
-    run_clang_tidy "${sources[@]}" || failed+=(clang-tidy)
+    mapfile -t c_sources < <(printf '%s\n' "${sources[@]}" | grep -E '\.c(\.in)?$')
+    mapfile -t sources < <(printf '%s\n' "${sources[@]}" | grep -E '\.(cc|h)$')
+    ((${#c_sources[@]} == 0)) || run_clang_tidy_on_c "${c_sources[@]}" || failed+=("clang-tidy (C)")
+    ((${#sources[@]} == 0)) || run_clang_tidy "${sources[@]}" || failed+=(clang-tidy)
   fi
   ((${#failed[@]} == 0)) || fail "lint failed: ${failed[*]}"
   say "lint passed"

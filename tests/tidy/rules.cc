@@ -34,6 +34,7 @@ void check_line_length(const Source& source, Findings& findings) {
 
 void check_header_guard(const Source& source, Findings& findings) {
   if (!source.is_header()) return;
+  if (source.path.ends_with("/parley_c_plugin.h")) return;  // Standard C99 has no #pragma once.
   const auto& code = source.code;
   if (std::find(code.begin(), code.end(), "#pragma once") != code.end()) return;
   findings.push_back({source.path, 1, "a header needs '#pragma once'"});

@@ -107,7 +107,7 @@ bool Source::is_header() const {
   return path.ends_with(".h");
 }
 bool Source::is_cpp() const {
-  return is_header() || path.ends_with(".cc");
+  return is_header() || path.ends_with(".cc") || path.ends_with(".c");
 }
 bool Source::is_script() const {
   return path.ends_with(".sh") || path == "dev" || path == ".ci/run";

@@ -39,6 +39,7 @@ void write_facts(JsonWriter& json, const PluginFacts& facts) {
   json.key("fault_model").text(fault_model_word(facts.fault_model));
   json.key("guarantees").texts(guarantee_words(facts.guarantees));
   json.key("summary").text(facts.summary);
+  json.key("interface").text(facts.c_abi != 0 ? "c" : "c++");
 }
 
 /// Effect: adds what is known of the file to the object that is open.
@@ -175,9 +176,13 @@ void print_inspection(const PluginFile& file) {
   line("maturity", maturity_word(facts.maturity));
   line("fault model", fault_model_word(facts.fault_model));
   line("guarantees", joined(guarantee_words(facts.guarantees)));
-  line("abi", fmt::format("{}.{}", facts.abi_major, facts.abi_minor));
-  line("api digest", facts.api_digest);
-  line("toolchain", facts.toolchain);
+  if (facts.c_abi != 0) {
+    line("abi", fmt::format("C {}", facts.c_abi));
+  } else {
+    line("abi", fmt::format("{}.{}", facts.abi_major, facts.abi_minor));
+    line("api digest", facts.api_digest);
+    line("toolchain", facts.toolchain);
+  }
   line("summary", facts.summary);
   print_tables(facts);
 }

@@ -9,6 +9,7 @@
 #include "apps/parley/failure.h"
 #include "core/kernel/catalogue.h"
 #include "core/text/text.h"
+#include "parley_c_header.h"
 #include "parley_templates.h"
 #include "parley_version.h"
 
@@ -36,16 +37,31 @@ std::string replaced(std::string text, std::string_view mark, std::string_view v
   return text;
 }
 
-/// The embedded files of one kind: those in its own folder and those for all.
-bool belongs_to(const EmbeddedFile& file, std::string_view kind) {
-  const std::string_view path = file.path;
-  return path.find('/') == std::string_view::npos || path.substr(0, path.find('/')) == kind;
+/// The templates of one kind are those in its own folder and those one level up. The templates for
+/// C are arranged in the same way under c/.
+bool belongs_to(const EmbeddedFile& file, const PluginTemplate& request) {
+  const std::string folder = fs::path(file.path).parent_path();
+  if (request.language == "c") return folder == "c" || folder == "c/" + request.kind;
+  return folder.empty() || folder == request.kind;
 }
 
 /// "object/name.cc.in" becomes "counter.cc".
 std::string output_name(const EmbeddedFile& file, const PluginTemplate& request) {
   std::string name = fs::path(file.path).filename().replace_extension().string();
   return name.starts_with("name.") ? request.name + name.substr(4) : name;
+}
+
+/// The name and content of each file. A C plugin gets its own copy of the header, so that it builds
+/// where Parley is not installed.
+std::vector<std::pair<std::string, std::string>> files_of(const PluginTemplate& request) {
+  std::vector<std::pair<std::string, std::string>> files;
+  for (const EmbeddedFile& file : embedded_templates) {
+    if (!belongs_to(file, request)) continue;
+    files.emplace_back(output_name(file, request), filled(file.text, request));
+  }
+  if (request.language == "c")
+    files.emplace_back(embedded_c_header[0].path, embedded_c_header[0].text);
+  return files;
 }
 
 bool write_file(const fs::path& path, const std::string& text) {
@@ -78,7 +94,15 @@ int write_plugin_template(const PluginTemplate& request) {
     return fail(exit_code::usage, "name: expected a snake_case word, found '" + request.name +
                                       "'; for example 'first_vote'");
   }
-  if (request.name == "plugin") {
+  const bool in_c = request.language == "c";
+  if (in_c && request.kind != "authenticator" && request.kind != "disseminator" &&
+      request.kind != "object") {
+    return fail(exit_code::usage,
+                "--kind: expected authenticator, disseminator or object with "
+                "--language c, found '" +
+                    request.kind + "'; write the other kinds in C++");
+  }
+  if (!in_c && request.name == "plugin") {
     return fail(exit_code::usage,
                 "name: 'plugin' is reserved, because plugin.cc holds the plugin's description; "
                 "choose another name, for example 'first_vote'");
@@ -91,10 +115,9 @@ int write_plugin_template(const PluginTemplate& request) {
   }
   fs::create_directories(request.directory, error);
   if (error) return fail(exit_code::io, request.directory.string() + ": " + error.message());
-  for (const EmbeddedFile& file : embedded_templates) {
-    if (!belongs_to(file, request.kind)) continue;
-    const fs::path path = request.directory / output_name(file, request);
-    if (!write_file(path, filled(file.text, request))) {
+  for (const auto& [name, text] : files_of(request)) {
+    const fs::path path = request.directory / name;
+    if (!write_file(path, text)) {
       return fail(exit_code::io, path.string() + ": could not be written");
     }
     fmt::print("{}\n", path.string());

@@ -17,6 +17,7 @@ struct PluginTemplate {
   std::string kind;
   std::string name;
   std::filesystem::path directory{};
+  std::string language = "c++";  ///< Or "c".
 };
 
 std::vector<std::string> template_kinds();

@@ -18,7 +18,7 @@ void add_list(CLI::App& plugins, Action& action) {
   auto directories = std::make_shared<std::vector<std::string>>();
   auto json = std::make_shared<bool>(false);
   verb->add_option("-d,--directory", *directories,
-                   "Directory to search (repeatable; default: the plugins installed with parley)")
+                   "Directory to list in place of the built-in plugins (repeatable)")
       ->allow_extra_args(false);
   verb->add_flag("--json", *json, "Print JSON");
   verb->callback([&action, directories, json] {
@@ -71,12 +71,18 @@ void add_validate(CLI::App& plugins, Action& action) {
 
 void add_new(CLI::App& plugins, Action& action) {
   CLI::App* verb = plugins.add_subcommand("new", "Create a new plugin from a template");
-  verb->footer("Example:\n  parley plugins new --kind object counter --directory counter");
+  verb->footer(
+      "Example:\n  parley plugins new --kind object counter --directory counter\n"
+      "  parley plugins new --kind authenticator --language c my_mac");
   auto request = std::make_shared<PluginTemplate>();
   auto directory = std::make_shared<std::string>();
   verb->add_option("-k,--kind", request->kind, "Kind of the plugin")
       ->required()
       ->check(CLI::IsMember(template_kinds()));
+  verb->add_option("-l,--language", request->language,
+                   "c++, or c for the stable C interface (authenticator, disseminator, object)")
+      ->transform(CLI::IsMember({"c++", "c"}, CLI::ignore_case))
+      ->capture_default_str();
   verb->add_option("name", request->name, "Name of the plugin, in snake_case")->required();
   verb->add_option("-d,--directory", *directory, "Where to write it (default: ./NAME)");
   verb->callback([&action, request, directory] {

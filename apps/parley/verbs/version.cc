@@ -3,6 +3,7 @@
 
 #include "apps/parley/exit_codes.h"
 #include "apps/parley/verbs/verb.h"
+#include "core/api/parley_c_plugin.h"
 #include "core/api/plugin.h"
 #include "core/api/toolchain.h"
 #include "core/loader/facts.h"
@@ -19,6 +20,7 @@ int print_version(bool json) {
     facts.begin_object().key("version").text(PARLEY_VERSION);
     facts.key("abi_major").number(parley_abi_major).key("abi_minor").number(parley_abi_minor);
     facts.key("api_digest").text(PARLEY_API_DIGEST).key("toolchain").text(PARLEY_TOOLCHAIN);
+    facts.key("c_abi").number(PARLEY_C_ABI);
     facts.key("api_digests").begin_object();
     for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_COMPONENT; ++kind) {
       facts.key(kind_words(kind)).text(parley_api_digest_of(kind));
@@ -28,6 +30,7 @@ int print_version(bool json) {
   }
   fmt::print("parley {}\nplugin ABI {}.{}\napi digest {}\ntoolchain {}\n", PARLEY_VERSION,
              parley_abi_major, parley_abi_minor, PARLEY_API_DIGEST, PARLEY_TOOLCHAIN);
+  fmt::print("C plugin ABI {}\n", PARLEY_C_ABI);
   return exit_code::ok;
 }
 

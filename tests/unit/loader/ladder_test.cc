@@ -144,7 +144,8 @@ TEST(PluginLadderTest, RefusesAnObjectFile) {
 
 TEST(PluginLadderTest, RefusesALibraryThatIsNoPlugin) {
   EXPECT_EQ(static_reason("/proc/self/exe"),
-            std::string("expected an ELF note 'PARLEY' of type 1, found none") + not_a_plugin);
+            "expected an ELF note 'PARLEY' of type 1, found none; build it with parley_add_plugin, "
+            "export parley_c_manifest if it uses the C interface, or move it elsewhere");
 }
 
 TEST(PluginLadderTest, RefusesAMalformedNote) {

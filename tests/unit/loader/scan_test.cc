@@ -171,6 +171,15 @@ TEST_F(BuiltInPluginsTest, ABrokenOverrideIsAnError) {
   EXPECT_TRUE(scan().why_not(PARLEY_KIND_COMPONENT, "well_made").starts_with(half.string()));
 }
 
+TEST_F(BuiltInPluginsTest, OverwritingALoadedFileDoesNotHarmTheProcess) {
+  const auto mine = write_variant("mine.so", 1);
+  const LoadedPlugins loaded = load_plugins(scan());
+  std::filesystem::resize_file(mine, 0);
+  const Plugin* plugin = loaded.catalogue.find(PARLEY_KIND_COMPONENT, "well_made");
+  ASSERT_NE(plugin, nullptr);
+  EXPECT_STREQ(plugin->descriptor->summary, "A fixture.");
+}
+
 TEST_F(BuiltInPluginsTest, TwoOverridesAreAnError) {
   write_variant("first.so", 1);
   write_variant("second.so", 2);
