@@ -17,7 +17,7 @@
 
 namespace parley::resp {
 
-/// Equal for all sessions of a port, for as long as it lives.
+/// Equal for all sessions of a port. A reload changes the limits and the password in place.
 struct PortFacts {
   std::string node;
   std::string deployment;

@@ -7,6 +7,7 @@ namespace parley::verbs {
 
 void add_verbs(CLI::App& app, Action& action) {
   add_run(app, action);
+  add_reload(app, action);
   add_simulate(app, action);
   add_explore(app, action);
   add_check(app, action);

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/keys/load_keys.h"
 
+#include <list>
 #include <map>
 
+#include "apps/host/keys/key_epochs.h"
 #include "apps/host/keys/key_file.h"
 #include "apps/host/keys/key_plan.h"
+#include "apps/host/os/log.h"
 #include "core/base/assert.h"
 
 namespace parley {
@@ -36,9 +39,17 @@ class LoadedKeys final : public Keys {
     PARLEY_ASSERT(mechanism < rings_.size());
     return rings_[mechanism];
   }
+  std::vector<OtherEpoch> other_epochs() const override { return other_epochs_; }
+
+  void accept(std::uint64_t epoch, std::size_t mechanism, LoadedRing ring) {
+    other_rings_.push_back(std::move(ring));
+    other_epochs_.push_back({epoch, static_cast<std::uint8_t>(mechanism), &other_rings_.back()});
+  }
 
  private:
   std::vector<LoadedRing> rings_;
+  std::list<LoadedRing> other_rings_;
+  std::vector<OtherEpoch> other_epochs_;
 };
 
 class KeyLoader {
@@ -49,19 +60,50 @@ class KeyLoader {
   Result<std::unique_ptr<Keys>> load() {
     std::vector<LoadedRing> rings(tables_.mechanisms.size());
     for (std::size_t i = 0; i < rings.size(); ++i) {
-      if (Status loaded = load_ring(tables_.mechanisms[i], rings[i]); !loaded) {
+      if (Status loaded = load_ring(tables_.mechanisms[i], deployment_.key_epoch, rings[i]);
+          !loaded) {
         return loaded.error();
       }
     }
     if (missing_count_ > 0) return missing();
-    return std::unique_ptr<Keys>{std::make_unique<LoadedKeys>(std::move(rings))};
+    auto keys = std::make_unique<LoadedKeys>(std::move(rings));
+    for (std::size_t i = 0; i < tables_.mechanisms.size(); ++i) load_other_epochs(i, *keys);
+    return std::unique_ptr<Keys>{std::move(keys)};
   }
 
  private:
-  Status load_ring(const Mechanism& mechanism, LoadedRing& ring) {
-    const PrincipalSet peers = key_peers(deployment_, mechanism.name, self_);
+  KeyFolder folder_of(const Mechanism& mechanism, std::uint64_t epoch) const {
     KeyFolder folder = key_folder(deployment_, mechanism.name, self_);
     folder.data_dir = data_dir_;
+    folder.epoch = epoch;
+    return folder;
+  }
+
+  /// The node can run without these keys, which may still be on their way to this machine.
+  void load_other_epochs(std::size_t index, LoadedKeys& keys) {
+    const Mechanism& mechanism = tables_.mechanisms[index];
+    const std::uint64_t current = deployment_.key_epoch;
+    if (mechanism.factory->key_material() == KeyMaterial::None) {
+      // It has no keys to retire, but its evidence may cover the epoch.
+      for (const std::uint64_t epoch : {current - 1, current + 1}) keys.accept(epoch, index, {});
+      return;
+    }
+    for (const std::uint64_t epoch : other_key_epochs(folder_of(mechanism, current))) {
+      LoadedRing ring;
+      missing_count_ = 0;
+      if (const Status loaded = load_ring(mechanism, epoch, ring); !loaded) {
+        log_warning(
+            deployment_.principals[self_.value].name,
+            "key epoch " + std::to_string(epoch) + " is not accepted: " + loaded.error().message);
+      } else if (missing_count_ == 0) {
+        keys.accept(epoch, index, std::move(ring));
+      }
+    }
+  }
+
+  Status load_ring(const Mechanism& mechanism, std::uint64_t epoch, LoadedRing& ring) {
+    const PrincipalSet peers = key_peers(deployment_, mechanism.name, self_);
+    const KeyFolder folder = folder_of(mechanism, epoch);
     const KeyMaterial material = mechanism.factory->key_material();
     if (peers.empty() || material == KeyMaterial::None) return {};
     if (material == KeyMaterial::PairSecret) return load_pair_secrets(folder, peers, ring);

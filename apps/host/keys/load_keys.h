@@ -13,7 +13,8 @@
 namespace parley {
 
 /// The rings of every mechanism of `tables`, from data_dir/keys/<node>. When keys
-/// are missing, the error says which command makes them.
+/// are missing, the error says which command makes them. Other accepted epochs (key_epochs.h) are
+/// included if their keys are complete.
 Result<std::unique_ptr<Keys>> load_keys(const Tables& tables, PrincipalId self,
                                         const std::filesystem::path& data_dir);
 

@@ -71,7 +71,13 @@ Greeter::Greeter(const Tables& tables, const Keys& keys, PrincipalId self,
       deployment_(deployment_number(tables.deployment.name)),
       principals_(digests_of_principals(tables)),
       objects_(digests_of_objects(tables)),
-      sealer_(tables, self, keys) {}
+      sealer_(std::make_unique<const Sealer>(tables, self, keys)) {}
+
+void Greeter::reload(const Reload& next) {
+  principals_ = digests_of_principals(tables_);
+  objects_ = digests_of_objects(tables_);
+  sealer_ = std::make_unique<const Sealer>(next, self_);
+}
 
 Bytes Greeter::hello(HelloKind kind, PrincipalId to, std::uint64_t nonce,
                      std::uint64_t answered) const {
@@ -87,7 +93,7 @@ Bytes Greeter::hello(HelloKind kind, PrincipalId to, std::uint64_t nonce,
   SharedBytes evidence;
   const AuthenticationRoute* route = route_of(tables_, self_, to);
   if (answered != 0 && route != nullptr) {
-    evidence = sealer_.seal(route->seals, greeting, PrincipalSet{to}).value_or(SharedBytes{});
+    evidence = sealer_->seal(route->seals, greeting, PrincipalSet{to}).value_or(SharedBytes{});
   }
   Writer{greeting}.bytes(evidence);
   Bytes out;
@@ -140,11 +146,10 @@ bool Greeter::proves(const SealedHello& sealed, HelloKind kind, std::uint64_t no
   if (hello.kind != kind || hello.wanted != self_ || hello.answered != nonce || route == nullptr) {
     return false;
   }
-  Bytes message;
-  tables_.seal_domain.message(sealed.greeting, message);
-  return std::any_of(route->accepts.begin(), route->accepts.end(), [&](std::uint8_t mechanism) {
-    return sealer_.authenticator(mechanism).check(hello.principal, message, sealed.evidence);
-  });
+  Bytes scratch;
+  return sealer_->check(
+      *route, {.issuer = hello.principal, .body = sealed.greeting, .evidence = sealed.evidence},
+      scratch);
 }
 
 }  // namespace parley

@@ -23,6 +23,9 @@ class Greeter {
   /// `tables` and `keys` outlive it.
   Greeter(const Tables& tables, const Keys& keys, PrincipalId self, std::uint64_t incarnation);
 
+  /// Uses the new keys and rules. Precondition: `tables` has been updated to `next.tables`.
+  void reload(const Reload& next);
+
   /// A whole link message. It is sealed when it answers a nonce.
   Bytes hello(HelloKind kind, PrincipalId to, std::uint64_t nonce, std::uint64_t answered) const;
 
@@ -49,7 +52,7 @@ class Greeter {
   std::uint64_t deployment_;
   Digests principals_;
   Digests objects_;
-  Sealer sealer_;
+  std::unique_ptr<const Sealer> sealer_;
 };
 
 }  // namespace parley

@@ -168,6 +168,8 @@ class Links final : public FrameOutlet {
 
   /// Effect: listens on every kind of link that leads to this node.
   Status listen();
+  /// Open connections stay. Precondition: `tables` has been updated to `next.tables`.
+  void reload(const Reload& next) { greeter_.reload(next); }
   void dial(const PrincipalSet& peers);
   void send(PrincipalId to, const Frame& frame) override;
   void flush() override;

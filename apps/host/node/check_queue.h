@@ -35,6 +35,8 @@ class CheckQueue {
   void submit(PrincipalId from, ByteView frame, bool costly);
   /// Effect: what the peer sent so far is never delivered.
   void forget(PrincipalId from);
+  /// Precondition: the count does not fall.
+  void grow(std::size_t peers_count) { peers_.resize(peers_count); }
   bool idle() const { return unfinished_ == 0; }
 
  private:

@@ -30,6 +30,9 @@ class ClientPort {
   /// No call is being made and no answer waits to be sent.
   virtual bool idle() const = 0;
   virtual void add_metrics(MetricsText& out) const = 0;
+  /// Any thread. Reads the files that `next` names, and changes nothing. The returned task applies
+  /// the new settings on the node's thread.
+  virtual Result<Task> prepare_reload(const Deployment& next) = 0;
 };
 
 /// The parts of a node, all of which outlive its ports.

@@ -42,7 +42,7 @@ void DelayReporter::report_to(InstanceId instance, SharedMembership membership,
   instances_[instance] = std::move(membership);
   if (thread_.joinable()) return;
   outlet_ = &outlet;
-  sealer_.emplace(tables_, self_, keys_);
+  if (!sealer_) sealer_.emplace(tables_, self_, keys_);
   ticked_at_ = SteadyClock::now();
   thread_ = std::thread{[this] { watch_loop(); }};
 }

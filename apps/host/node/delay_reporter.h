@@ -39,6 +39,9 @@ class DelayReporter {
   void report_to(InstanceId instance, SharedMembership membership, FrameOutlet& outlet);
   const std::map<InstanceId, SharedMembership>& instances() const { return instances_; }
 
+  /// Seals with the new keys and rules from now on.
+  void reload(const Reload& next) { sealer_.emplace(next, self_); }
+
   void on_synced(Duration took, TimePoint now);
   /// The loop calls this once every DelayReport::period. Returns the report that it sent, if any.
   std::optional<DelayReport> on_tick(TimePoint now);

@@ -123,6 +123,13 @@ void Driver::change_membership(InstanceId instance, SharedMembership membership)
   settle();
 }
 
+void Driver::reload(const Reload& next) {
+  checks_.grow(next.tables->deployment.principals.size());
+  reporter_->reload(next);
+  step(next);
+  settle();
+}
+
 void Driver::request(InstanceId instance, PortId port, ByteView value, Duration deadline,
                      Answer answer) {
   const std::uint64_t id = next_request_;
@@ -311,7 +318,7 @@ void Driver::on_committed(const Status& status, Duration took) {
   syncing_.clear();
   settle();
   if (!was_stalled || stalled()) return;
-  for (std::uint32_t peer = 0; peer < parts_.tables.deployment.principals.size(); ++peer) {
+  for (std::uint32_t peer = 0; peer < node_.tables().deployment.principals.size(); ++peer) {
     outlet_->resume(PrincipalId{peer});
   }
 }

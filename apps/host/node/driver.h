@@ -115,6 +115,8 @@ class Driver final : public LinkReceiver, private Chooser {
 
   void request(InstanceId instance, PortId port, ByteView value, Duration deadline, Answer answer);
   void change_membership(InstanceId instance, SharedMembership membership);
+  /// The node steps with it. Parts::tables and Parts::keys stay those of its start.
+  void reload(const Reload& next);
 
   /// Nothing is being checked, synced or held back.
   bool idle() const {

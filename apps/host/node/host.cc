@@ -3,6 +3,7 @@
 
 #include <sys/resource.h>
 
+#include <chrono>
 #include <csignal>
 #include <cstdlib>
 #include <map>
@@ -29,7 +30,18 @@ void raise_descriptor_limit() {
   ::setrlimit(RLIMIT_NOFILE, &limit);
 }
 
+void mask_hangup(int how) {
+  sigset_t hangup;
+  sigemptyset(&hangup);
+  sigaddset(&hangup, SIGHUP);
+  pthread_sigmask(how, &hangup, nullptr);
+}
+
 }  // namespace
+
+void defer_reload_signal() {
+  mask_hangup(SIG_BLOCK);
+}
 
 struct Host::State {
   explicit State(HostOptions chosen) : options(std::move(chosen)) {}
@@ -46,7 +58,34 @@ struct Host::State {
     if (!result) stop_nodes();
   }
 
+  void reload(const ReloadRequest& request, Reloader::Done done) {
+    // Before the first READY, the service manager expects no notice of a reload.
+    const bool notifies = !request.keys_only && ready_count == nodes.size() && !stopping;
+    if (notifies) {
+      const auto now = std::chrono::steady_clock::now().time_since_epoch();
+      sd_notify("RELOADING=1\nMONOTONIC_USEC=" + std::to_string(now / 1us));
+    }
+    reloader.reload(
+        request, [this, notifies, done = std::move(done)](const ReloadOutcome& outcome) {
+          if (notifies && !stopping) {
+            sd_notify(outcome.applied ? "READY=1\nSTATUS="
+                                      : "READY=1\nSTATUS=The last reload was refused; see the log");
+          }
+          done(outcome);
+        });
+  }
+
+  /// For the nodes' threads. Empty if the process cannot reload.
+  std::function<void(ReloadRequest, Reloader::Done)> reload_from_nodes() {
+    if (!options.reload.reread) return {};
+    return [this](ReloadRequest request, Reloader::Done done) {
+      loop.post(
+          [this, request = std::move(request), done = std::move(done)] { reload(request, done); });
+    };
+  }
+
   void on_signal(int number) {
+    if (number == SIGHUP) return reload({}, [](const ReloadOutcome&) {});
     if (signalled) std::_Exit(128 + number);
     signalled = true;
     stop_nodes();
@@ -55,6 +94,7 @@ struct Host::State {
   void stop_nodes() {
     if (std::exchange(stopping, true)) return;
     sd_notify("STOPPING=1");
+    reloader.stop();
     for (auto& [id, node] : nodes) node->stop();
   }
 
@@ -62,6 +102,7 @@ struct Host::State {
   std::unique_ptr<RefinementGuard> guard;
   EventLoop loop;  // Of the thread that calls run: signals, and what nodes report.
   std::map<PrincipalId, std::unique_ptr<NodeRuntime>> nodes;
+  Reloader reloader{loop, nodes, options.tables, options.reload};
   Workers workers{workers_count};  // Gone before the nodes whose frames it checks.
   Status status;
   std::size_t ready_count = 0;
@@ -98,7 +139,8 @@ Result<std::unique_ptr<Host>> Host::open(HostOptions options) {
              [state](const Status& status) {
                state->loop.post([state, status] { state->on_stopped(status); });
              },
-         .nodes_in_process = state->options.nodes.size()});
+         .nodes_in_process = state->options.nodes.size(),
+         .reload = state->reload_from_nodes()});
     if (!runtime) return runtime.error();
     state->nodes.emplace(node, std::move(*runtime));
   }
@@ -108,11 +150,18 @@ Result<std::unique_ptr<Host>> Host::open(HostOptions options) {
 Status Host::run() {
   // A peer that went away is an error of the write, not a signal.
   std::signal(SIGPIPE, SIG_IGN);
+  const bool reloads = static_cast<bool>(state_->options.reload.reread);
   if (state_->options.handle_signals) {
-    state_->loop.handle_signals({SIGTERM, SIGINT},
+    std::vector<int> signals{SIGTERM, SIGINT};
+    if (reloads) signals.push_back(SIGHUP);
+    state_->loop.handle_signals(signals,
                                 [state = state_.get()](int number) { state->on_signal(number); });
   }
   for (auto& [id, node] : state_->nodes) node->start();
+  if (reloads) {
+    state_->reloader.watch_keys();
+    mask_hangup(SIG_UNBLOCK);
+  }
   if (!state_->nodes.empty()) state_->loop.run();
   for (auto& [id, node] : state_->nodes) node->join();
   return state_->status;

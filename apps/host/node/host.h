@@ -10,6 +10,7 @@
 
 #include "apps/host/node/driver.h"
 #include "apps/host/node/node_service.h"
+#include "apps/host/node/reloader.h"
 #include "core/base/result.h"
 #include "core/kernel/tables.h"
 
@@ -27,7 +28,12 @@ struct HostOptions {
   bool handle_signals = true;
   /// A node is up. Any thread.
   std::function<void(PrincipalId)> ready{};
+  /// For SIGHUP and the administration socket.
+  ReloadSource reload{};
 };
+
+/// Keeps a SIGHUP pending until Host::run can reload. Call it before any thread is started.
+void defer_reload_signal();
 
 class Host {
  public:

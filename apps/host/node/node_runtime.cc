@@ -37,9 +37,8 @@ Result<std::unique_ptr<NodeRuntime>> NodeRuntime::open(Setup setup) {
 }
 
 Status NodeRuntime::open_parts() {
-  const Deployment& deployment = setup_.tables.deployment;
-  Result<std::unique_ptr<Stores>> stores =
-      Stores::open(setup_.tables, setup_.self, std::filesystem::path{deployment.data_dir} / name());
+  const Deployment& deployment = tables_.deployment;
+  Result<std::unique_ptr<Stores>> stores = Stores::open(setup_.tables, setup_.self, directory());
   if (!stores) return stores.error();
   stores_ = std::move(*stores);
   Result<std::map<InstanceId, Recovered>> recovered = stores_->recover();
@@ -57,7 +56,7 @@ Status NodeRuntime::open_parts() {
     trace_ = std::move(*trace);
   }
   if (deployment.check.programs) {
-    guard_ = std::make_unique<ProgramGuard>(setup_.tables, setup_.self);
+    guard_ = std::make_unique<ProgramGuard>(tables_, setup_.self);
   }
   driver_ = std::make_unique<Driver>(Driver::Parts{
       .tables = setup_.tables,
@@ -71,20 +70,21 @@ Status NodeRuntime::open_parts() {
       .programs = guard_.get(),
       // From a task of its own: links are being read further up the stack.
       .failed = [this](const Error& error) { loop_.post([this, error] { finish(error); }); }});
-  links_ = std::make_unique<Links>(loop_, setup_.tables, *setup_.keys, setup_.self, random_number(),
-                                   *driver_);
+  links_ =
+      std::make_unique<Links>(loop_, tables_, *setup_.keys, setup_.self, random_number(), *driver_);
   driver_->attach(*links_);
-  health_ = std::make_unique<NodeHealth>(setup_.tables, setup_.self, loop_, *driver_, *links_);
+  health_ = std::make_unique<NodeHealth>(tables_, setup_.self, loop_, *driver_, *links_);
   driver_->attach_heartbeats(
       [this](PrincipalId from, ByteView frame) { health_->on_heartbeat(from, frame); });
-  service_ = std::make_unique<NodeService>(setup_.tables, setup_.self, *driver_, *links_, *health_,
-                                           setup_.process);
-  recovery_ = std::make_unique<RecoveryMonitor>(loop_, setup_.tables, *driver_, *stores_,
+  service_ =
+      std::make_unique<NodeService>(tables_, setup_.self, *driver_, *links_, *health_, process_);
+  recovery_ = std::make_unique<RecoveryMonitor>(loop_, tables_, *driver_, *stores_,
                                                 [this](const Error& error) { finish(error); });
   service_->tell_of(*recovery_);
-  programs_ = std::make_unique<ProgramPorts>(setup_.tables, setup_.self, *driver_, loop_);
+  service_->tell_of(reload_status_);
+  programs_ = std::make_unique<ProgramPorts>(tables_, setup_.self, *driver_, loop_);
   replicas_ = std::make_unique<ReplicaSupervisors>(
-      ReplicaSupervisor::Parts{loop_, setup_.tables, setup_.self, *driver_});
+      ReplicaSupervisor::Parts{loop_, tables_, setup_.self, *driver_});
   service_->tell_of(*replicas_);
   driver_->attach(*programs_);
   service_->serve(*programs_);
@@ -97,7 +97,7 @@ Status NodeRuntime::open_parts() {
 
 /// A node needs neither its socket nor the password to replicate, so it starts without them.
 Status NodeRuntime::open_http() {
-  const Deployment& deployment = setup_.tables.deployment;
+  const Deployment& deployment = tables_.deployment;
   http_ = std::make_unique<HttpListener>(
       loop_, name(),
       [this](const HttpRequest& request, bool loopback, HttpListener::Respond respond) {
@@ -105,6 +105,9 @@ Status NodeRuntime::open_http() {
       });
   admin_ = std::make_unique<HttpListener>(
       loop_, name(), [this](const HttpRequest& request, bool, HttpListener::Respond respond) {
+        if (setup_.reload && (request.path == "/reload" || request.path == "/reload/keys")) {
+          return serve_reload(request, std::move(respond));
+        }
         service_->handle_trusted(request, std::move(respond));
       });
   admin_socket_ = std::make_unique<AdminSocket>(admin_socket_path(deployment, setup_.self));
@@ -115,25 +118,28 @@ Status NodeRuntime::open_http() {
   }
   const std::string& address = deployment.principals[setup_.self.value].metrics;
   if (address.empty()) return {};
-  if (!deployment.resp.auth_file.empty()) {
-    const Result<std::string> password = read_password_file(deployment.resp.auth_file);
-    if (!password) {
-      log_warning(name(), "/objects and /programs at " + address +
-                              " refuse every caller: " + password.error().message);
-    }
-    service_->require_password(password ? *password : std::string{});
-  }
+  use_password(read_password_file(deployment.resp.auth_file));
   return http_->listen(address);
+}
+
+void NodeRuntime::use_password(const Result<std::string>& password) {
+  const std::string& address = tables_.deployment.principals[setup_.self.value].metrics;
+  if (tables_.deployment.resp.auth_file.empty()) return service_->require_password(std::nullopt);
+  if (!password && !address.empty()) {
+    log_warning(name(), "/objects and /programs at " + address +
+                            " refuse every caller: " + password.error().message);
+  }
+  service_->require_password(password ? *password : std::string{});
 }
 
 Status NodeRuntime::open_client_port() {
   if (!setup_.make_client_port) return {};
   Result<std::unique_ptr<ClientPort>> port = setup_.make_client_port({.loop = loop_,
-                                                                      .tables = setup_.tables,
+                                                                      .tables = tables_,
                                                                       .self = setup_.self,
                                                                       .driver = *driver_,
                                                                       .service = *service_,
-                                                                      .process = setup_.process,
+                                                                      .process = process_,
                                                                       .replicas = *replicas_});
   if (!port) return port.error();
   client_port_ = std::move(*port);
@@ -166,7 +172,7 @@ void NodeRuntime::boot(Boot boot) {
 /// components to neighbours of whom their Oracle tells.
 PrincipalSet NodeRuntime::companions() const {
   PrincipalSet peers;
-  for (const InstanceRoute& instance : setup_.tables.instances) {
+  for (const InstanceRoute& instance : tables_.instances) {
     if (!instance.hosts.contains(setup_.self) || follows_maps(instance)) continue;
     const PrincipalSet& members = driver_->node().membership(instance.id)->members;
     peers |= members.contains(setup_.self) ? instance.hosts : members;

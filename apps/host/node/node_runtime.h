@@ -18,6 +18,8 @@
 #include "apps/host/node/node_health.h"
 #include "apps/host/node/node_service.h"
 #include "apps/host/node/recovery_monitor.h"
+#include "apps/host/node/reload_status.h"
+#include "apps/host/node/reloader.h"
 #include "apps/host/storage/stores.h"
 #include "apps/host/storage/trace_writer.h"
 
@@ -39,6 +41,8 @@ class NodeRuntime {
     std::function<void()> ready;
     std::function<void(const Status&)> stopped;
     std::size_t nodes_in_process = 1;
+    /// From the node's thread: asks the process to reload. Empty: it cannot.
+    std::function<void(ReloadRequest, Reloader::Done)> reload{};
   };
 
   /// Opens stores, trace and listeners. The error says which cannot be had.
@@ -55,12 +59,25 @@ class NodeRuntime {
   /// Any thread. `answer` is called on the node's thread.
   void request(InstanceId instance, PortId port, Bytes value, Duration deadline,
                Driver::Answer answer);
+  /// Any thread. Runs the task on the node's thread.
+  void post(Task task) { loop_.post(std::move(task)); }
+
+  /// Any thread. Does all of a reload that can fail, and changes nothing. The returned task applies
+  /// the reload on the node's thread.
+  Result<Task> prepare_reload(const Reload& next, const std::string& config_hash);
+  /// On the node's thread. Gives the kernel and the links the tables and keys of `next`.
+  void use_keys(const Reload& next);
+  /// On the node's thread.
+  void count_refused_reload() { reload_status_.on_reload(false); }
 
  private:
   explicit NodeRuntime(Setup setup);
   Status open_parts();
   Status open_client_port();
   Status open_http();
+  void use_password(const Result<std::string>& password);
+  void after_reload();
+  void serve_reload(const HttpRequest& request, HttpListener::Respond respond);
   void boot(Boot boot);
   void begin_stop();
   void continue_stop();
@@ -73,7 +90,17 @@ class NodeRuntime {
     return setup_.tables.deployment.principals[setup_.self.value].name;
   }
 
+  std::filesystem::path directory() const {
+    return std::filesystem::path{setup_.tables.deployment.data_dir} / name();
+  }
+
   Setup setup_;
+  Reload current_;  // The latest one. It owns the plugins that `tables_` refers to.
+  /// Copies for the parts of this node, which a reload updates in place on the node's thread. The
+  /// kernel and the stores use the immutable originals.
+  Tables tables_{setup_.tables};
+  ProcessFacts process_{setup_.process};
+  ReloadStatus reload_status_{tables_, setup_.self, *setup_.keys};
   EventLoop loop_;  // Outlives all that is registered with it.
   std::unique_ptr<Stores> stores_;
   std::unique_ptr<Committer> committer_;

@@ -31,8 +31,9 @@ namespace parley {
 
 class NodeHealth;
 class RecoveryMonitor;
+class ReloadStatus;
 
-/// What does not change while the process runs.
+/// Only `config_hash` changes while the process runs, by a reload.
 struct ProcessFacts {
   std::string version;
   std::string build;
@@ -55,8 +56,8 @@ class NodeService {
   void handle(const HttpRequest& request, bool loopback, HttpListener::Respond respond);
   /// Answers a request of a caller that may do anything.
   void handle_trusted(const HttpRequest& request, HttpListener::Respond respond);
-  /// `handle` asks for this password from now on. An empty one admits no caller.
-  void require_password(std::string password) { password_ = std::move(password); }
+  /// `handle` asks for this password from now on. An empty one admits no caller, and nullopt all.
+  void require_password(std::optional<std::string> password) { password_ = std::move(password); }
   /// Effect: the node has booted, or is about to stop.
   void set_running(bool running) { running_ = running; }
   bool running() const { return running_; }
@@ -64,6 +65,7 @@ class NodeService {
   void tell_of(const ClientPort& port) { client_port_ = &port; }
   void tell_of(const ReplicaSupervisors& replicas) { replicas_ = &replicas; }
   void tell_of(const RecoveryMonitor& recovery) { recovery_ = &recovery; }
+  void tell_of(const ReloadStatus& reloads) { reloads_ = &reloads; }
 
   /// Effect: they are served, too. They outlive this.
   void serve(ProgramPorts& programs) { programs_ = &programs; }
@@ -97,6 +99,7 @@ class NodeService {
   const ClientPort* client_port_ = nullptr;
   const ReplicaSupervisors* replicas_ = nullptr;
   const RecoveryMonitor* recovery_ = nullptr;
+  const ReloadStatus* reloads_ = nullptr;
   ProgramPorts* programs_ = nullptr;
 };
 

@@ -77,6 +77,12 @@ class BufferBudget {
   /// `wait_max`: 0 lets clients wait without limit.
   BufferBudget(EventLoop& loop, BufferKind kind, std::size_t bytes_max, Duration wait_max);
 
+  void set_limits(std::size_t bytes_max, Duration wait_max) {
+    bytes_max_ = bytes_max;
+    wait_max_ = wait_max;
+    serve_soon();
+  }
+
   std::size_t used() const { return used_; }
   std::size_t bytes_max() const { return bytes_max_; }
   std::uint64_t evictions() const { return evictions_; }

@@ -33,6 +33,13 @@ ClientBuffers::ClientBuffers(EventLoop& loop, std::string node, const BufferLimi
       replies_(loop, BufferKind::Replies, limits.replies, request_timeout),
       transfers_(loop, BufferKind::Transfers, transfers_bytes_max, request_timeout) {}
 
+void ClientBuffers::set_limits(const BufferLimits& limits, Duration request_timeout) {
+  pipeline_max_ = limits.pipeline;
+  requests_.set_limits(limits.requests, {});
+  replies_.set_limits(limits.replies, request_timeout);
+  transfers_.set_limits(transfers_bytes_max, request_timeout);
+}
+
 std::string ClientBuffers::explain(Overflow overflow) const {
   if (overflow == Overflow::Pipeline) {
     return "pipeline too long: more than " + std::to_string(pipeline_max_) +

@@ -29,6 +29,8 @@ class ClientBuffers {
   ClientBuffers(EventLoop& loop, std::string node, const BufferLimits& limits,
                 Duration request_timeout);
 
+  void set_limits(const BufferLimits& limits, Duration request_timeout);
+
   std::size_t pipeline_max() const { return pipeline_max_; }
   BufferBudget& requests() { return requests_; }
   BufferBudget& replies() { return replies_; }

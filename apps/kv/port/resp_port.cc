@@ -63,22 +63,38 @@ double seconds(const timeval& time) {
   return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
 }
 
+/// What a port reads from files.
+struct PortSecrets {
+  std::string password;
+  std::shared_ptr<const TlsIdentity> tls{};  ///< Null: no TLS.
+};
+
+Result<PortSecrets> read_port_secrets(const Deployment::Resp& resp) {
+  Result<std::string> password = read_password_file(resp.auth_file);
+  if (!password) return password.error();
+  if (resp.tls_certificate_file.empty()) return PortSecrets{std::move(*password)};
+  Result<TlsIdentity> tls = TlsIdentity::read(resp.tls_certificate_file, resp.tls_key_file);
+  if (!tls) return tls.error();
+  return PortSecrets{std::move(*password), std::make_shared<const TlsIdentity>(std::move(*tls))};
+}
+
 class RespPort final : public ClientPort, public Connection::Owner, public SessionHost {
  public:
   RespPort(const ClientPortParts& parts, InstanceId instance, PortFacts facts,
-           std::optional<TlsIdentity> tls, std::unique_ptr<Object> commands_object)
+           const PortSecrets& secrets, std::unique_ptr<Object> commands_object)
       : parts_(parts),
         supervisor_(parts.replicas.find(instance)),
         commands_object_(std::move(commands_object)),
         instance_(instance),
-        tls_(std::move(tls)),
         facts_(std::move(facts)),
         metrics_(facts_.commands),
         buffers_(parts.loop, facts_.node,
                  buffer_limits(parts.tables.deployment.resp, lowest_memory_limit()),
-                 facts_.request_timeout),
+                 parts.tables.deployment.resp.request_timeout),
         acceptor_(parts.loop, facts_.node,
-                  [this](int fd, const SocketAddress& peer) { on_connection(fd, peer); }) {}
+                  [this](int fd, const SocketAddress& peer) { on_connection(fd, peer); }) {
+    configure(parts.tables.deployment.resp, secrets);
+  }
 
   Status listen() override {
     const std::string& address = parts_.tables.deployment.principals[parts_.self.value].resp;
@@ -99,7 +115,28 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
     buffers_.add_metrics(out);
   }
 
+  Result<Task> prepare_reload(const Deployment& next) override {
+    const Result<PortSecrets> secrets = read_port_secrets(next.resp);
+    if (!secrets) return secrets.error();
+    return Task{[this, resp = next.resp, read = *secrets] {
+      configure(resp, read);
+      buffers_.set_limits(buffer_limits(resp, lowest_memory_limit()), resp.request_timeout);
+    }};
+  }
+
  private:
+  /// Open connections stay logged in, and keep their certificate, timeouts and request size limit.
+  void configure(const Deployment::Resp& resp, const PortSecrets& secrets) {
+    facts_.request_timeout = resp.request_timeout;
+    facts_.limits = {.bulk_max = resp.bulk_bytes_max,
+                     .request_max = resp.bulk_bytes_max + request_bytes_beside};
+    facts_.clients_max = resp.clients_max;
+    facts_.idle_timeout = resp.idle_timeout;
+    facts_.login_timeout = resp.login_timeout;
+    facts_.password = secrets.password;
+    tls_ = secrets.tls;
+  }
+
   void on_connection(int fd, const SocketAddress& peer) {
     if (connections_.size() >= facts_.clients_max || is_one_too_many(fd)) {
       // Into the socket's empty buffer, so it is taken whole.
@@ -164,7 +201,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
   }
 
   void on_gone(const Connection& connection) override { connections_.erase(connection.id()); }
-  const TlsIdentity* tls() const override { return tls_ ? &*tls_ : nullptr; }
+  const TlsIdentity* tls() const override { return tls_.get(); }
   ClientBuffers& buffers() override { return buffers_; }
 
   std::uint64_t wall_clock_ms() override {
@@ -253,7 +290,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
   ReplicaSupervisor* supervisor_;            ///< Null: the backend keeps no log.
   std::unique_ptr<Object> commands_object_;  ///< What facts_.object refers to.
   InstanceId instance_;
-  std::optional<TlsIdentity> tls_;
+  std::shared_ptr<const TlsIdentity> tls_;
   PortFacts facts_;
   PortMetrics metrics_;
   ClientBuffers buffers_;
@@ -277,14 +314,8 @@ Result<std::unique_ptr<ClientPort>> make_resp_port(const ClientPortParts& parts)
     return Error{ErrorCode::Configuration, "[resp] object: expected an object that " + self.name +
                                                " hosts, found '" + resp.object + "'"};
   }
-  Result<std::string> password = read_password_file(resp.auth_file);
-  if (!password) return password.error();
-  std::optional<TlsIdentity> tls;
-  if (!resp.tls_certificate_file.empty()) {
-    Result<TlsIdentity> read = TlsIdentity::read(resp.tls_certificate_file, resp.tls_key_file);
-    if (!read) return read.error();
-    tls.emplace(std::move(read).value());
-  }
+  const Result<PortSecrets> secrets = read_port_secrets(resp);
+  if (!secrets) return secrets.error();
   const std::size_t position = instance->id.value - 1u;
   const ObjectEntry& entry = deployment.objects[position];
   const Object& replicated = *parts.tables.objects[position];
@@ -303,21 +334,14 @@ Result<std::unique_ptr<ClientPort>> make_resp_port(const ClientPortParts& parts)
                   .object = object,
                   .replicated = replicated,
                   .wrapped = remembering != nullptr,
-                  .commands = DataCommands{object},
-                  .request_timeout = resp.request_timeout,
-                  .limits = {.bulk_max = resp.bulk_bytes_max,
-                             .request_max = resp.bulk_bytes_max + request_bytes_beside},
-                  .clients_max = resp.clients_max,
-                  .idle_timeout = resp.idle_timeout,
-                  .login_timeout = resp.login_timeout,
-                  .password = *std::move(password)};
+                  .commands = DataCommands{object}};
   if (facts.commands.names().empty()) {
     return Error{ErrorCode::Configuration,
                  "[resp] object: expected an object that supports COMMAND, found '" + entry.name +
                      "' of type " + entry.object.name};
   }
   return std::unique_ptr<ClientPort>{std::make_unique<RespPort>(
-      parts, instance->id, std::move(facts), std::move(tls), std::move(empty))};
+      parts, instance->id, std::move(facts), *secrets, std::move(empty))};
 }
 
 }  // namespace parley::resp

@@ -13,7 +13,7 @@
 
 namespace parley::resp {
 
-/// The certificate and the key of a port. Outlives its channels.
+/// The certificate and the key of a port. Its channels keep working after it is destroyed.
 class TlsIdentity {
  public:
   /// Both are PEM. The error names the file and what is wrong with it.

@@ -87,13 +87,21 @@ std::variant<OpenedDeployment, int> open_deployment(const std::filesystem::path&
       options.directories.empty() ? configured_plugin_directories(file) : options.directories));
   const PluginSchemas schemas = schemas_of(scan);
   DeploymentReading reading = read_deployment(file, schemas, {.exploration = options.exploration});
-  say_what_is_wrong(reading.diagnostics, reading.sources, options.json && !reading.ok());
+  if (options.problems == nullptr) {
+    say_what_is_wrong(reading.diagnostics, reading.sources, options.json && !reading.ok());
+  } else if (!reading.ok()) {
+    *options.problems += reading.report();
+  }
   if (!reading.ok()) return exit_code_of(reading);
 
   std::vector<PluginKey> wanted = named_plugins(reading);
   if (options.exploration) wanted.emplace_back(PARLEY_KIND_AUTHENTICATOR, "ideal");
-  LoadedPlugins plugins = load_plugins(scan, wanted);
-  say_what_is_wrong(plugins, options.json);
+  LoadedPlugins plugins = options.load ? options.load(scan, wanted) : load_plugins(scan, wanted);
+  if (options.problems == nullptr) {
+    say_what_is_wrong(plugins, options.json);
+  } else {
+    for (const PluginRefusal& one : plugins.refusals) *options.problems += one.message() + '\n';
+  }
   if (!plugins.refusals.empty()) return exit_code::configuration;
 
   for (auto& program : reading.programs) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <memory>
 #include <span>
@@ -27,6 +28,10 @@ struct OpenOptions {
   bool exploration = false;
   /// The result will be JSON, and so is what is wrong with the file.
   bool json = false;
+  /// If set, errors are appended to it in place of being printed, and warnings are dropped.
+  std::string* problems = nullptr;
+  /// If set, it is called in place of load_plugins.
+  std::function<LoadedPlugins(const PluginScan&, std::vector<PluginKey>)> load{};
 };
 
 /// For people on stderr; with `json` on stdout as JSON, as `config check` has it.

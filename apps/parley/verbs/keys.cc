@@ -139,6 +139,8 @@ void add_keys(CLI::App& app, Action& action) {
   add_options(verb, options);
   verb->callback([&action, options] { action = [options] { return generate(*options); }; });
 
+  add_keys_rotate(*keys, action);
+
   verb = keys->add_subcommand("show", "List the existing keys with their fingerprints");
   verb->footer("Example:\n  parley keys show configs/register.toml --json");
   add_options(verb, options);

@@ -5,10 +5,13 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "apps/host/keys/generate_keys.h"
+#include "apps/host/keys/key_epochs.h"
 #include "apps/host/keys/load_keys.h"
 #include "apps/host/os/log.h"
 #include "apps/kv/port/resp_port.h"
 #include "apps/parley/deployment/local_nodes.h"
+#include "apps/parley/deployment/reloadable_deployment.h"
 #include "apps/parley/failure.h"
 #include "apps/parley/verbs/verb.h"
 #include "core/api/toolchain.h"
@@ -38,11 +41,28 @@ void end_on_signals() {
   }
 }
 
+/// A process that runs all nodes generates missing keys at a reload, as it does at its start.
+ReloadSource reload_source(const RunOptions& options, ReloadableDeployment& file) {
+  ReloadSource source{.file = options.deployment, .reread = [&file] { return file.reread(); }};
+  if (!options.nodes.empty()) return source;
+  source.make_keys = [](const Tables& next) -> Status {
+    const auto generated = generate_keys(next.deployment, *next.catalogue, std::nullopt);
+    return generated ? Status{} : generated.error();
+  };
+  return source;
+}
+
+Result<std::unique_ptr<Keys>> keys_to_start(const Tables& tables, PrincipalId node) {
+  if (Status live = check_epoch_not_retired(tables.deployment, node); !live) return live.error();
+  return load_keys(tables, node, tables.deployment.data_dir);
+}
+
 int run(const RunOptions& options) {
   end_on_signals();
-  const auto opening =
-      open_deployment(options.deployment,
-                      {.directories = {options.directories.begin(), options.directories.end()}});
+  defer_reload_signal();
+  ReloadableDeployment file{options.deployment,
+                            {options.directories.begin(), options.directories.end()}};
+  const auto opening = file.open();
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   const OpenedDeployment& opened = std::get<OpenedDeployment>(opening);
   const Deployment& deployment = opened.deployment;
@@ -57,15 +77,16 @@ int run(const RunOptions& options) {
   if (options.nodes.empty()) {
     if (const Status made = make_missing_keys(opened); !made) return fail(made.error());
   }
-  Result<std::unique_ptr<Host>> host = Host::open(
-      {.tables = *tables,
-       .nodes = *nodes,
-       .keys = [&](PrincipalId node) { return load_keys(**tables, node, deployment.data_dir); },
-       .process = {.version = PARLEY_VERSION,
-                   .build = PARLEY_TOOLCHAIN,
-                   .config_hash = opened.config_hash},
-       .make_client_port = resp::make_resp_port,
-       .ready = [&](PrincipalId node) { announce(deployment.principals[node.value]); }});
+  Result<std::unique_ptr<Host>> host =
+      Host::open({.tables = *tables,
+                  .nodes = *nodes,
+                  .keys = [&](PrincipalId node) { return keys_to_start(**tables, node); },
+                  .process = {.version = PARLEY_VERSION,
+                              .build = PARLEY_TOOLCHAIN,
+                              .config_hash = opened.config_hash},
+                  .make_client_port = resp::make_resp_port,
+                  .ready = [&](PrincipalId node) { announce(deployment.principals[node.value]); },
+                  .reload = reload_source(options, file)});
   if (!host) return fail(host.error());
   if (const Status done = (*host)->run(); !done) {
     const int code = fail(done.error());

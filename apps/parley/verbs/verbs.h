@@ -19,6 +19,7 @@ using Action = std::function<int()>;
 void add_verbs(CLI::App& app, Action& action);
 
 void add_run(CLI::App& app, Action& action);
+void add_reload(CLI::App& app, Action& action);
 void add_simulate(CLI::App& app, Action& action);
 void add_explore(CLI::App& app, Action& action);
 void add_check(CLI::App& app, Action& action);
@@ -27,6 +28,7 @@ void add_replay(CLI::App& app, Action& action);
 void add_plugins(CLI::App& app, Action& action);
 void add_config(CLI::App& app, Action& action);
 void add_keys(CLI::App& app, Action& action);
+void add_keys_rotate(CLI::App& keys, Action& action);
 void add_trace(CLI::App& app, Action& action);
 void add_objects(CLI::App& app, Action& action);
 void add_store(CLI::App& app, Action& action);

@@ -1,0 +1,297 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/assembly/reload_rules.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "core/kernel/clock_drift.h"
+
+namespace parley {
+namespace {
+
+bool same_use(const PluginUse& a, const PluginUse& b) {
+  return a.name == b.name && a.config == b.config;
+}
+
+bool same_scope(const RuleScope& a, const RuleScope& b) {
+  return a.from == b.from && a.to == b.to && a.both_ways == b.both_ways && a.types == b.types;
+}
+
+bool same_wires(const std::vector<Wire>& a, const std::vector<Wire>& b) {
+  return std::ranges::equal(a, b, [](const Wire& x, const Wire& y) {
+    return x.from == y.from && x.to == y.to && x.port == y.port;
+  });
+}
+
+bool same_authentication(const AuthenticationRule& a, const AuthenticationRule& b) {
+  return same_scope(a.scope, b.scope) && std::ranges::equal(a.mechanisms, b.mechanisms, same_use);
+}
+
+bool same_dissemination(const DisseminationRule& a, const DisseminationRule& b) {
+  const auto same_stage = [](const DisseminationStage& x, const DisseminationStage& y) {
+    return same_use(x.disseminator, y.disseminator) && x.escalate_after == y.escalate_after;
+  };
+  return same_scope(a.scope, b.scope) && a.nested_below == b.nested_below &&
+         std::ranges::equal(a.stages, b.stages, same_stage);
+}
+
+bool same_mechanism(const Mechanism& a, const Mechanism& b) {
+  return a.name == b.name && a.config == b.config;
+}
+
+bool route_accepts(const Tables& tables, const AuthenticationRoute& route, const Mechanism& one) {
+  return std::ranges::any_of(route.accepts, [&](std::uint8_t index) {
+    return same_mechanism(tables.mechanisms[index], one);
+  });
+}
+
+/// TLS links use the TCP listener, so these two kinds count as one transport.
+LinkKind transport_between(const Deployment& deployment, PrincipalId from, PrincipalId to) {
+  for (const LinkRule& rule : deployment.links) {
+    if (rule.scope.covers(from, to)) return rule.kind == LinkKind::Tls ? LinkKind::Tcp : rule.kind;
+  }
+  return LinkKind::Tcp;
+}
+
+class ReloadCheck {
+ public:
+  ReloadCheck(const Tables& running, const Tables& next, PrincipalId self)
+      : running_(running),
+        next_(next),
+        was_(running.deployment),
+        now_(next.deployment),
+        self_(self) {}
+
+  Status run() {
+    check_process();
+    check_principals();
+    check_objects();
+    check_programs();
+    // These compare by number, which is meaningful only if the checks above passed.
+    if (reasons_.empty()) {
+      check_links();
+      check_interactive_mechanisms();
+      check_routes();
+    }
+    if (reasons_.empty()) return {};
+    std::string message;
+    for (const std::string& reason : reasons_) message += (message.empty() ? "" : "\n") + reason;
+    return Error{ErrorCode::Configuration, message};
+  }
+
+ private:
+  void refuse(std::string reason) {
+    if (std::ranges::find(reasons_, reason) == reasons_.end())
+      reasons_.push_back(std::move(reason));
+  }
+
+  void require(bool unchanged, const std::string& what) {
+    if (!unchanged) refuse(what + " has changed, which needs a restart");
+  }
+
+  void check_process() {
+    require(was_.name == now_.name, "[deployment] name");
+    require(was_.data_dir == now_.data_dir, "[deployment] data_dir");
+    require(was_.trace.file == now_.trace.file, "[trace] file");
+    require(was_.check.refinement == now_.check.refinement, "[check] refinement");
+    require(was_.check.programs == now_.check.programs, "[check] programs");
+    require(was_.resp.object == now_.resp.object, "[resp] object");
+    require(was_.resp.clock_skew_max == now_.resp.clock_skew_max, "[resp] clock_skew_max");
+  }
+
+  template <class Entry>
+  bool require_same_names(const std::vector<Entry>& was, const std::vector<Entry>& now,
+                          const std::string& table) {
+    const bool same = std::ranges::equal(was, now, {}, &Entry::name, &Entry::name);
+    require(same, "the list of " + table);
+    return same;
+  }
+
+  void check_principals() {
+    if (!require_same_names(was_.principals, now_.principals, "[principals]")) return;
+    for (std::size_t i = 0; i < was_.principals.size(); ++i) {
+      const PrincipalEntry& was = was_.principals[i];
+      const PrincipalEntry& now = now_.principals[i];
+      const std::string place = "[principals] " + was.name + ": ";
+      require(was.address == now.address, place + "address");
+      require(was.listen == now.listen, place + "listen");
+      require(was.metrics == now.metrics, place + "metrics");
+      require(was.resp == now.resp, place + "resp");
+    }
+  }
+
+  void check_objects() {
+    if (!require_same_names(was_.objects, now_.objects, "[[object]] tables")) return;
+    for (std::size_t i = 0; i < was_.objects.size(); ++i) {
+      const ObjectEntry& was = was_.objects[i];
+      const ObjectEntry& now = now_.objects[i];
+      const std::string place = "[[object]] " + was.name + ": ";
+      require(same_use(was.object, now.object), place + "type");
+      require(same_use(was.backend, now.backend), place + "backend");
+      require(same_use(was.store, now.store), place + "store");
+      require(same_wires(was.wires, now.wires), place + "the master or the Oracle");
+      require(was.membership.learners == now.membership.learners, place + "learners");
+      require(was.standby == now.standby, place + "standby");
+      if (was.membership.order != now.membership.order) {
+        refuse(place + "members lists the initial members and cannot change; restore it, and use " +
+               "`parley objects members`");
+      }
+    }
+  }
+
+  void check_programs() {
+    const auto same_topology = [](const TopologyEntry& a, const TopologyEntry& b) {
+      return a.name == b.name && same_use(a.topology, b.topology) && a.fanout == b.fanout &&
+             a.period == b.period && a.token_bytes_max == b.token_bytes_max;
+    };
+    const auto same_feed = [](const FeedEntry& a, const FeedEntry& b) {
+      return a.output == b.output && a.program == b.program && a.input == b.input;
+    };
+    require(std::ranges::equal(was_.topologies, now_.topologies, same_topology), "[[topology]]");
+    if (!require_same_names(was_.programs, now_.programs, "[[program]] tables")) return;
+    for (std::size_t i = 0; i < was_.programs.size(); ++i) {
+      const ProgramEntry& was = was_.programs[i];
+      const ProgramEntry& now = now_.programs[i];
+      const std::string place = "[[program]] " + was.name + ": ";
+      require(same_use(was.program, now.program), place + "the program or one of its constants");
+      require(running_.catalogue->program(was.program.name)->source() ==
+                  next_.catalogue->program(now.program.name)->source(),
+              place + "the text of its source");
+      require(same_use(was.component, now.component), place + "component");
+      require(same_use(was.store, now.store), place + "store");
+      require(was.topology == now.topology && same_wires(was.wires, now.wires), place + "topology");
+      require(std::ranges::equal(was.feeds, now.feeds, same_feed), place + "feeds");
+    }
+  }
+
+  void check_links() {
+    require(clock_drift_max_ppm(was_) == clock_drift_max_ppm(now_), "[[link]] clock_drift_max");
+    for (std::uint32_t i = 0; i < was_.principals.size(); ++i) {
+      const PrincipalId peer{i};
+      require(transport_between(was_, self_, peer) == transport_between(now_, self_, peer) &&
+                  transport_between(was_, peer, self_) == transport_between(now_, peer, self_),
+              "[[link]] kind (to or from udp or multicast)");
+    }
+  }
+
+  /// The Machine part of such a mechanism is known to its log and its peers by its number.
+  void check_interactive_mechanisms() {
+    for (const auto& [one, other] : {std::pair{&running_, &next_}, std::pair{&next_, &running_}}) {
+      for (std::size_t i = 0; i < one->mechanisms.size(); ++i) {
+        const Mechanism& mechanism = one->mechanisms[i];
+        if (!mechanism.interactive()) continue;
+        require(i < other->mechanisms.size() && same_mechanism(mechanism, other->mechanisms[i]) &&
+                    was_.key_epoch == now_.key_epoch,
+                "the use, position or key epoch of interactive mechanism " + mechanism.name);
+      }
+    }
+  }
+
+  void check_routes() {
+    std::vector<InstanceId> instances{guard_instance};
+    for (const InstanceRoute& route : running_.instances) instances.push_back(route.id);
+    for (std::uint32_t i = 0; i < was_.principals.size(); ++i) {
+      if (PrincipalId{i} == self_) continue;
+      for (const InstanceId instance : instances) {
+        for (const bool auditable : {false, true}) {
+          check_route(self_, PrincipalId{i}, instance, auditable);
+          check_route(PrincipalId{i}, self_, instance, auditable);
+        }
+      }
+    }
+  }
+
+  /// Either end may reload first, so each version must accept what the other seals with.
+  void check_route(PrincipalId issuer, PrincipalId verifier, InstanceId instance, bool auditable) {
+    const AuthenticationRoute* was = running_.authentication(issuer, verifier, instance, auditable);
+    const AuthenticationRoute* now = next_.authentication(issuer, verifier, instance, auditable);
+    if (was == nullptr || now == nullptr) return;
+    const Mechanism& old_seal = running_.mechanisms[was->seals];
+    const Mechanism& new_seal = next_.mechanisms[now->seals];
+    const std::string place = "the rule in line " + std::to_string(now->line.line);
+    const auto list = [](const Mechanism& first, const Mechanism& second) {
+      return "mechanisms = [\"" + first.name + "\", \"" + second.name + "\"]";
+    };
+    if (!route_accepts(running_, *was, new_seal)) {
+      refuse(place + " switches to " + new_seal.name +
+             (new_seal.name == old_seal.name ? " with other settings" : "") +
+             ", which the running nodes do not accept yet. Changing a mechanism takes two " +
+             "reloads: first reload all nodes with " + list(old_seal, new_seal) + ", then switch");
+    } else if (!route_accepts(next_, *now, old_seal)) {
+      refuse(place + " drops " + old_seal.name + ", which the running nodes still use. First " +
+             "reload all nodes with " + list(new_seal, old_seal));
+    }
+  }
+
+  const Tables& running_;
+  const Tables& next_;
+  const Deployment& was_;
+  const Deployment& now_;
+  PrincipalId self_;
+  std::vector<std::string> reasons_;
+};
+
+}  // namespace
+
+Status check_reload(const Tables& running, const Tables& next, PrincipalId self) {
+  return ReloadCheck{running, next, self}.run();
+}
+
+std::vector<std::string> keep_outgoing_mechanisms(const Deployment& running, Deployment& next) {
+  std::vector<std::string> kept;
+  for (const auto rules : {&Deployment::authentication, &Deployment::non_repudiation}) {
+    // With other scopes, the mechanism would be accepted from pairs that never used it.
+    const auto scope = &AuthenticationRule::scope;
+    if (!std::ranges::equal(running.*rules, next.*rules, same_scope, scope, scope)) continue;
+    for (std::size_t i = 0; i < (next.*rules).size(); ++i) {
+      const PluginUse& outgoing = (running.*rules)[i].mechanisms.front();
+      std::vector<PluginUse>& listed = (next.*rules)[i].mechanisms;
+      const auto is_outgoing = [&](const PluginUse& use) { return same_use(use, outgoing); };
+      if (std::ranges::any_of(listed, is_outgoing)) continue;
+      listed.push_back(outgoing);
+      if (std::ranges::find(kept, outgoing.name) == kept.end()) kept.push_back(outgoing.name);
+    }
+  }
+  return kept;
+}
+
+std::vector<std::string> changed_tables(const Deployment& running, const Deployment& next) {
+  std::vector<std::string> names;
+  const auto compare = [&](const char* name, auto&& fields) {
+    if (fields(running) != fields(next)) names.emplace_back(name);
+  };
+  const auto compare_lists = [&](const char* name, auto list, auto&& same) {
+    if (!std::ranges::equal(running.*list, next.*list, same)) names.emplace_back(name);
+  };
+  using D = const Deployment&;
+  compare("plugins", [](D d) { return d.plugin_directories; });
+  compare_lists("principals", &Deployment::principals, [](const auto& a, const auto& b) {
+    return a.address == b.address && a.metrics == b.metrics && a.resp == b.resp;
+  });
+  compare("groups", [](D d) { return d.groups; });
+  compare_lists("link", &Deployment::links, [](const LinkRule& a, const LinkRule& b) {
+    return same_scope(a.scope, b.scope) && a.kind == b.kind && a.is_private == b.is_private;
+  });
+  compare_lists("authentication", &Deployment::authentication, same_authentication);
+  compare_lists("non_repudiation", &Deployment::non_repudiation, same_authentication);
+  compare_lists("dissemination", &Deployment::dissemination, same_dissemination);
+  compare_lists("object", &Deployment::objects,
+                [](const ObjectEntry& a, const ObjectEntry& b) { return a.hosts() == b.hosts(); });
+  compare("keys", [](D d) { return std::tie(d.key_epoch, d.key_directory); });
+  compare("tls", [](D d) {
+    return std::tie(d.tls.ca_file, d.tls.certificate_file, d.tls.key_file, d.tls.accept_both);
+  });
+  compare("limits", [](D d) {
+    return std::tie(d.limits.frame_bytes, d.limits.link_queue_bytes, d.limits.publications);
+  });
+  compare("log", [](D d) { return std::tie(d.log_level, d.log_format); });
+  compare("resp", [](D d) {
+    const Deployment::Resp& r = d.resp;
+    return std::tie(r.request_timeout, r.clients_max, r.bulk_bytes_max, r.idle_timeout,
+                    r.login_timeout, r.auth_file, r.tls_certificate_file, r.tls_key_file,
+                    r.memory_quota, r.pipeline_bytes_max, r.replies_bytes_max);
+  });
+  return names;
+}
+
+}  // namespace parley

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/node/reloader.h"
+
+#include <utility>
+
+#include "apps/assembly/make_tables.h"
+#include "apps/assembly/reload_rules.h"
+#include "apps/host/keys/key_epochs.h"
+#include "apps/host/keys/load_keys.h"
+#include "apps/host/node/node_runtime.h"
+#include "apps/host/os/log.h"
+#include "core/kernel/settings.h"
+
+namespace parley {
+namespace {
+
+constexpr Duration key_poll_interval = 500ms;
+
+std::string comma_separated(const std::vector<std::string>& words) {
+  std::string text;
+  for (const std::string& word : words) text += (text.empty() ? "" : ", ") + word;
+  return text;
+}
+
+/// Joins the lines of a report, and drops the indentation of each.
+std::string as_one_line(const std::string& report) {
+  std::string line;
+  for (std::size_t at = 0; (at = report.find_first_not_of(" \n", at)) != std::string::npos;) {
+    const std::size_t end = std::min(report.find('\n', at), report.size());
+    line += (line.empty() ? "" : "; ") + report.substr(at, end - at);
+    at = end;
+  }
+  return line;
+}
+
+/// Tables that keep their catalogue alive.
+Result<std::shared_ptr<const Tables>> owning_tables(const RereadDeployment& read,
+                                                    HashFunction hash) {
+  const auto tables = make_tables(read.deployment, *read.catalogue, hash);
+  if (!tables) return tables.error();
+  struct Owner {
+    std::shared_ptr<const Catalogue> catalogue;
+    std::shared_ptr<const Tables> tables;
+  };
+  return std::shared_ptr<const Tables>{std::make_shared<Owner>(Owner{read.catalogue, *tables}),
+                                       tables->get()};
+}
+
+Result<Reload> with_keys(const std::shared_ptr<const Tables>& tables, PrincipalId node) {
+  Result<std::unique_ptr<Keys>> keys = load_keys(*tables, node, tables->deployment.data_dir);
+  if (!keys) return keys.error();
+  return Reload{encode_settings(tables->deployment), tables, std::move(*keys)};
+}
+
+}  // namespace
+
+Reloader::Reloader(EventLoop& loop, const Nodes& nodes, std::shared_ptr<const Tables> tables,
+                   ReloadSource source)
+    : loop_(loop),
+      nodes_(nodes),
+      tables_(std::move(tables)),
+      source_(std::move(source)),
+      key_timer_(loop, [this] { on_key_timer(); }) {}
+
+void Reloader::watch_keys() {
+  key_timer_.start_after(key_poll_interval);
+}
+
+std::string Reloader::keys_stamp() const {
+  std::string stamp;
+  for (const auto& [id, node] : nodes_) stamp += other_epochs_stamp(tables_->deployment, id);
+  return stamp;
+}
+
+void Reloader::on_key_timer() {
+  if (stopped_) return;
+  key_timer_.start_after(key_poll_interval);
+  if (keys_stamp() != keys_stamp_) reload_keys([](const ReloadOutcome&) {});
+}
+
+ReloadOutcome Reloader::outcome(bool applied, std::string message) const {
+  std::string names;
+  for (const auto& [id, node] : nodes_) {
+    names += (names.empty() ? "" : " ") + tables_->deployment.principals[id.value].name;
+  }
+  return {.applied = applied, .nodes = std::move(names), .message = std::move(message)};
+}
+
+void Reloader::reload(const ReloadRequest& request, Done done) {
+  if (stopped_) return done(outcome(false, "the node is stopping"));
+  if (request.keys_only) return reload_keys(std::move(done));
+  reload_file(request.expected_hash, std::move(done));
+}
+
+void Reloader::reload_keys(Done done) {
+  keys_stamp_ = keys_stamp();
+  Tasks tasks;
+  for (const auto& [id, node] : nodes_) {
+    const Result<Reload> next = with_keys(tables_, id);
+    if (!next) {
+      const ReloadOutcome refused = outcome(false, next.error().message);
+      log_error(refused.nodes, "the keys were not reloaded: " + refused.message);
+      return done(refused);
+    }
+    tasks[id] = [runtime = node.get(), reload = *next] { runtime->use_keys(reload); };
+  }
+  run_on_nodes(std::move(tasks), [this, done = std::move(done)] { done(outcome(true, "")); });
+}
+
+Result<Reloader::Prepared> Reloader::prepare(const std::string& expected_hash) const {
+  Result<RereadDeployment> read = source_.reread();
+  if (!read) return read.error();
+  if (!expected_hash.empty() && expected_hash != read->config_hash) {
+    return Error{ErrorCode::Configuration,
+                 "the node runs from " + source_.file +
+                     ", whose content differs from the given file; put the changes there"};
+  }
+  const std::vector<std::string> kept =
+      keep_outgoing_mechanisms(tables_->deployment, read->deployment);
+  const auto tables = owning_tables(*read, tables_->hash);
+  if (!tables) return tables.error();
+  const Tables& next = **tables;
+  for (const auto& [id, node] : nodes_) {
+    if (Status fits = check_reload(*tables_, next, id); !fits) return fits.error();
+    if (Status live = check_epoch_not_retired(next.deployment, id); !live) return live.error();
+  }
+  if (source_.make_keys) {
+    if (Status made = source_.make_keys(next); !made) return made.error();
+  }
+  const std::vector<std::string> changed = changed_tables(tables_->deployment, next.deployment);
+  Prepared prepared{*tables, "configuration " + read->config_hash + ", "};
+  prepared.message +=
+      changed.empty() ? "no setting changed" : "changed " + comma_separated(changed);
+  if (!kept.empty()) {
+    prepared.message += "; " + comma_separated(kept) +
+                        " stays accepted until the next reload, for nodes that have not switched";
+  }
+  for (const auto& [id, node] : nodes_) {
+    const Result<Reload> reload = with_keys(*tables, id);
+    if (!reload) return reload.error();
+    Result<Task> apply = node->prepare_reload(*reload, read->config_hash);
+    if (!apply) return apply.error();
+    prepared.tasks[id] = std::move(*apply);
+  }
+  return prepared;
+}
+
+void Reloader::reload_file(const std::string& expected_hash, Done done) {
+  Result<Prepared> prepared = prepare(expected_hash);
+  if (!prepared) return refuse(prepared.error(), std::move(done));
+  tables_ = prepared->tables;
+  run_on_nodes(std::move(prepared->tasks), [this, tables = tables_, done = std::move(done),
+                                            applied = outcome(true, prepared->message)] {
+    set_log_level(tables->deployment.log_level);
+    log_info(applied.nodes, "reloaded " + source_.file + ": " + applied.message);
+    done(applied);
+  });
+}
+
+void Reloader::refuse(const Error& error, Done done) {
+  const ReloadOutcome refused = outcome(false, error.message);
+  log_error(refused.nodes,
+            "refused to reload " + source_.file +
+                " and kept the running configuration: " + as_one_line(error.message));
+  Tasks tasks;
+  for (const auto& [id, node] : nodes_) {
+    tasks[id] = [runtime = node.get()] { runtime->count_refused_reload(); };
+  }
+  run_on_nodes(std::move(tasks), [refused, done = std::move(done)] { done(refused); });
+}
+
+void Reloader::run_on_nodes(Tasks tasks, Task done) {
+  const auto count_down =
+      std::make_shared<Task>([left = tasks.size(), done = std::move(done)]() mutable {
+        if (--left == 0) done();
+      });
+  for (auto& entry : tasks) {
+    nodes_.at(entry.first)->post([this, task = std::move(entry.second), count_down] {
+      task();
+      loop_.post([count_down] { (*count_down)(); });
+    });
+  }
+}
+
+}  // namespace parley

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Reloads the nodes of a process. A reload first prepares everything that can fail, for all nodes,
+// and only then applies it on each node's thread. A refused reload therefore changes nothing.
+//
+// The reloader also watches the key directories, so that a node accepts the keys of a later epoch
+// as soon as they are there, and stops accepting retired ones. It runs on the host's own thread.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "apps/host/os/event_loop.h"
+#include "core/base/result.h"
+#include "core/kernel/tables.h"
+
+namespace parley {
+
+class NodeRuntime;
+
+/// The deployment file and its plugins as they are now.
+struct RereadDeployment {
+  Deployment deployment;
+  std::shared_ptr<const Catalogue> catalogue;  ///< Includes every plugin that was loaded before.
+  std::string config_hash;
+};
+
+struct ReloadSource {
+  std::string file;  ///< For messages.
+  /// Empty: the process cannot reload.
+  std::function<Result<RereadDeployment>()> reread{};
+  /// Called for a new version that passed its checks, before its keys are read. May be empty.
+  std::function<Status(const Tables& next)> make_keys{};
+};
+
+struct ReloadRequest {
+  bool keys_only = false;       ///< Read the key directories again, but not the file.
+  std::string expected_hash{};  ///< Refuse a file with another digest. Empty: accept any.
+};
+
+struct ReloadOutcome {
+  bool applied = false;
+  std::string nodes;    ///< The names of all nodes in the process, separated by spaces.
+  std::string message;  ///< What changed, or why the reload was refused.
+};
+
+class Reloader {
+ public:
+  using Nodes = std::map<PrincipalId, std::unique_ptr<NodeRuntime>>;
+  using Done = std::function<void(const ReloadOutcome& outcome)>;
+
+  /// `loop` and `nodes` outlive it.
+  Reloader(EventLoop& loop, const Nodes& nodes, std::shared_ptr<const Tables> tables,
+           ReloadSource source);
+
+  void watch_keys();
+  /// Calls `done` on the loop once every node has taken the result.
+  void reload(const ReloadRequest& request, Done done);
+  /// Refuses all later reloads.
+  void stop() { stopped_ = true; }
+
+ private:
+  using Tasks = std::map<PrincipalId, Task>;
+  struct Prepared {
+    std::shared_ptr<const Tables> tables;
+    std::string message;
+    Tasks tasks{};
+  };
+
+  void reload_file(const std::string& expected_hash, Done done);
+  void reload_keys(Done done);
+  Result<Prepared> prepare(const std::string& expected_hash) const;
+  void refuse(const Error& error, Done done);
+  /// Runs each task on its node's thread, and then `done` on the loop.
+  void run_on_nodes(Tasks tasks, Task done);
+  void on_key_timer();
+  std::string keys_stamp() const;
+  ReloadOutcome outcome(bool applied, std::string message) const;
+
+  EventLoop& loop_;
+  const Nodes& nodes_;
+  std::shared_ptr<const Tables> tables_;  ///< The latest that were applied.
+  ReloadSource source_;
+  std::string keys_stamp_;
+  LoopTimer key_timer_;
+  bool stopped_ = false;
+};
+
+}  // namespace parley
