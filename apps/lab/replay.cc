@@ -162,7 +162,8 @@ std::uint64_t ReplayedLife::RecordedChooser::choose(InstanceId /*instance*/, std
 }
 
 Result<std::unique_ptr<ReplayedLife>> ReplayedLife::open(const Tables& tables, const Keys& keys,
-                                                         TraceReader reader) {
+                                                         TraceReader reader,
+                                                         ResolveSettings resolve) {
   const TraceHeader& header = reader.header();
   if (header.deployment != tables.deployment.name ||
       header.principal.value >= tables.deployment.principals.size()) {
@@ -182,7 +183,11 @@ Result<std::unique_ptr<ReplayedLife>> ReplayedLife::open(const Tables& tables, c
                      ", which this deployment does not have; replay it with the deployment file "
                      "that it was recorded with"};
   }
-  return std::unique_ptr<ReplayedLife>{new ReplayedLife{tables, keys, std::move(reader)}};
+  Result<Reload> first = Reload{};
+  if (resolve && !header.settings.empty()) first = resolve(header.principal, header.settings);
+  if (!first) return first.error();
+  return std::unique_ptr<ReplayedLife>{
+      new ReplayedLife{tables, keys, std::move(reader), std::move(*first), std::move(resolve)}};
 }
 
 Result<bool> ReplayedLife::look() {
@@ -190,14 +195,21 @@ Result<bool> ReplayedLife::look() {
   if (!next) return next.error();
   if (!*next) return false;
   event_ = std::move(**next);
-  const auto principals_count = static_cast<std::uint32_t>(tables_.deployment.principals.size());
+  const Tables& tables = node_.tables();
+  const auto principals_count = static_cast<std::uint32_t>(tables.deployment.principals.size());
   input_ = decode_input(event_.input, principals_count);
   const std::uint64_t step = steps_ + 1;
   if (!input_) return unfit_trace(step, "its input cannot be decoded");
   if ((step == 1) != std::holds_alternative<Boot>(*input_)) {
     return unfit_trace(step, "expected a boot event at the beginning and nowhere else");
   }
-  if (!fits(tables_, node_, *input_)) {
+  if (Reload* reload = std::get_if<Reload>(&*input_)) {
+    if (!resolve_) return unfit_trace(step, "it is a reload, which this command cannot replay");
+    Result<Reload> resolved = resolve_(header().principal, reload->settings);
+    if (!resolved) return unfit_trace(step, resolved.error().message);
+    *reload = std::move(*resolved);
+  }
+  if (!fits(tables, node_, *input_)) {
     return unfit_trace(step, "it names an instance that this deployment does not have");
   }
   return true;
@@ -214,10 +226,10 @@ bool ReplayedLife::step() {
   }
   difference_ = {.step = steps_ + 1,
                  .at = event_.at,
-                 .input = describe_input(tables_, *input_),
+                 .input = describe_input(node_.tables(), *input_),
                  .what = chooser_.followed() ? "the output has a different digest"
                                              : "its random choices differ from the recorded ones",
-                 .replayed = describe_output(tables_, output_)};
+                 .replayed = describe_output(node_.tables(), output_)};
   for (const NamedNote& note : event_.notes) {
     difference_->recorded.push_back("note " + describe_note(note));
   }
@@ -225,9 +237,9 @@ bool ReplayedLife::step() {
 }
 
 Result<ReplayReport> replay(const Tables& tables, const Keys& keys, TraceReader reader,
-                            const ReplayListener& listener) {
+                            const ReplayListener& listener, const ResolveSettings& resolve) {
   const Result<std::unique_ptr<ReplayedLife>> opened =
-      ReplayedLife::open(tables, keys, std::move(reader));
+      ReplayedLife::open(tables, keys, std::move(reader), resolve);
   if (!opened) return opened.error();
   ReplayedLife& life = **opened;
   while (true) {

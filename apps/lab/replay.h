@@ -34,13 +34,18 @@ struct ReplayReport {
   std::optional<ReplayDifference> difference{};
 };
 
+/// Makes the tables and keys for the settings that a trace recorded (core/kernel/settings.h).
+using ResolveSettings = std::function<Result<Reload>(PrincipalId node, ByteView settings)>;
+
 /// One life of one node, lived again step by step.
 class ReplayedLife {
  public:
   /// The error: the trace is not one of this deployment. `tables` and `keys` are those of the
-  /// recorded run; these and the trace's bytes outlive it.
+  /// recorded run; these and the trace's bytes outlive it. Without `resolve`, a reload is an error.
+  /// With it, the node also starts from the recorded settings in place of those of `tables`.
   static Result<std::unique_ptr<ReplayedLife>> open(const Tables& tables, const Keys& keys,
-                                                    TraceReader reader);
+                                                    TraceReader reader,
+                                                    ResolveSettings resolve = {});
 
   /// Effect: reads the next event. False: there is none. The error: the trace is damaged.
   Result<bool> look();
@@ -72,12 +77,16 @@ class ReplayedLife {
     bool unfit_ = false;
   };
 
-  ReplayedLife(const Tables& tables, const Keys& keys, TraceReader reader)
-      : tables_(tables),
+  ReplayedLife(const Tables& tables, const Keys& keys, TraceReader reader, Reload first,
+               ResolveSettings resolve)
+      : first_(std::move(first)),
+        resolve_(std::move(resolve)),
         reader_(std::move(reader)),
-        node_(tables, reader_.header().principal, keys, chooser_) {}
+        node_(first_.tables ? *first_.tables : tables, reader_.header().principal,
+              first_.keys ? *first_.keys : keys, chooser_) {}
 
-  const Tables& tables_;
+  Reload first_;  ///< The settings of the header. Empty: they are not used.
+  ResolveSettings resolve_;
   TraceReader reader_;
   RecordedChooser chooser_{};
   Node node_;
@@ -94,7 +103,8 @@ using ReplayListener =
 
 /// Replays a life from its beginning to its end, or to where it differs.
 Result<ReplayReport> replay(const Tables& tables, const Keys& keys, TraceReader reader,
-                            const ReplayListener& listener = {});
+                            const ReplayListener& listener = {},
+                            const ResolveSettings& resolve = {});
 
 /// An input, output and note in the words of the deployment, for people.
 std::string describe_input(const Tables& tables, const NodeInput& input);

@@ -33,10 +33,11 @@ class Together {
     }
   }
 
-  Result<TogetherReport> run(const std::vector<TraceReader>& traces) {
+  Result<TogetherReport> run(const std::vector<TraceReader>& traces,
+                             const ResolveSettings& resolve) {
     for (const TraceReader& trace : traces) {
       Result<std::unique_ptr<ReplayedLife>> life =
-          ReplayedLife::open(tables_, keys_(trace.header().principal), trace);
+          ReplayedLife::open(tables_, keys_(trace.header().principal), trace, resolve);
       if (!life) return life.error();
       lives_.push_back(std::move(*life));
       if (Status read = look(*lives_.back()); !read) return read.error();
@@ -161,8 +162,9 @@ class Together {
 
 Result<TogetherReport> replay_together(const Tables& tables,
                                        const std::function<const Keys&(PrincipalId)>& keys,
-                                       const std::vector<TraceReader>& traces, bool is_simulated) {
-  return Together{tables, keys, is_simulated}.run(traces);
+                                       const std::vector<TraceReader>& traces, bool is_simulated,
+                                       const ResolveSettings& resolve) {
+  return Together{tables, keys, is_simulated}.run(traces, resolve);
 }
 
 }  // namespace parley

@@ -34,6 +34,7 @@ struct TogetherReport {
 Result<TogetherReport> replay_together(const Tables& tables,
                                        const std::function<const Keys&(PrincipalId)>& keys,
                                        const std::vector<TraceReader>& traces,
-                                       bool is_simulated = false);
+                                       bool is_simulated = false,
+                                       const ResolveSettings& resolve = {});
 
 }  // namespace parley

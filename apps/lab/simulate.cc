@@ -63,7 +63,8 @@ class Run final : public WorldObserver {
         listener_(listener),
         refinement_(*simulator.tables_),
         hierarchies_(*simulator.tables_),
-        world_(setting(simulator, plan_, seed, listener), node_maker(simulator), *this),
+        rollout_(simulator.versions_, seed, ticks(plan_.hurt_ticks)),
+        world_(setting(simulator, plan_, seed, listener), node_maker(rollout_), *this),
         members_(world_, *simulator.tables_),
         storage_(
             world_, *simulator.tables_,
@@ -110,6 +111,7 @@ class Run final : public WorldObserver {
     }
     if (simulator_.loses_data_) set_alarm(ticks(storage_poll_ticks), What::PollStorage);
     if (simulator_.has_clocks_) set_alarm(ticks(clock_poll_ticks), What::PollClocks);
+    if (!rollout_.done()) set_alarm(rollout_.draw_pause(), What::Reload);
     injector_.begin();
     callers_.begin();
     processes_.begin();
@@ -231,7 +233,17 @@ class Run final : public WorldObserver {
   }
 
  private:
-  enum class What : std::uint8_t { Boot, Heal, Deadline, End, Ask, AskOn, PollStorage, PollClocks };
+  enum class What : std::uint8_t {
+    Boot,
+    Heal,
+    Deadline,
+    End,
+    Ask,
+    AskOn,
+    PollStorage,
+    PollClocks,
+    Reload
+  };
 
   static WorldSetting setting(const Simulator& simulator, const Plan& plan, std::uint64_t seed,
                               const StepListener* listener) {
@@ -244,10 +256,10 @@ class Run final : public WorldObserver {
     return drawn;
   }
 
-  static World::MakeNode node_maker(const Simulator& simulator) {
-    return [&simulator](PrincipalId self, Chooser& chooser) -> std::unique_ptr<SimulatedNode> {
-      return std::make_unique<KernelNode>(*simulator.tables_, self, simulator.keys_.of(self),
-                                          chooser);
+  static World::MakeNode node_maker(const Rollout& rollout) {
+    return [&rollout](PrincipalId self, Chooser& chooser) -> std::unique_ptr<SimulatedNode> {
+      const DeploymentVersion& version = rollout.version_of(self);
+      return std::make_unique<KernelNode>(*version.tables, self, version.keys->of(self), chooser);
     };
   }
 
@@ -263,7 +275,7 @@ class Run final : public WorldObserver {
   bool judged() const { return simulator_.options_.invariants && plan_.expect_agreement; }
   bool all_done() const {
     return callers_.all_done() && processes_.all_done() && trials_.all_done() &&
-           hierarchies_.is_whole() && storage_.not_voting().empty();
+           hierarchies_.is_whole() && storage_.not_voting().empty() && rollout_.done();
   }
   Duration ticks(std::uint32_t count) const { return plan_.tick * std::int64_t{count}; }
 
@@ -308,6 +320,8 @@ class Run final : public WorldObserver {
         return give_input(detail);
       case What::AskOn:
         return ask_on();
+      case What::Reload:
+        return roll_on();
       case What::PollClocks:
         violate_if_judged(hosts_.poll());
         return set_alarm(world_.now() + ticks(clock_poll_ticks), What::PollClocks);
@@ -316,6 +330,15 @@ class Run final : public WorldObserver {
         if (healed_ && all_done()) end_soon();
         return set_alarm(world_.now() + ticks(storage_poll_ticks), What::PollStorage);
     }
+  }
+
+  void roll_on() {
+    const std::optional<PrincipalId> node = rollout_.advance(world_);
+    if (node && listener_ != nullptr) {
+      listener_->on_deployed(*node, rollout_.version_of(*node).tables->deployment);
+    }
+    if (!rollout_.done()) return set_alarm(world_.now() + rollout_.draw_pause(), What::Reload);
+    if (healed_ && all_done()) end_soon();
   }
 
   /// Effect: components say something now and then until all are full members. Who joins may catch
@@ -396,6 +419,7 @@ class Run final : public WorldObserver {
   Invariants invariants_;
   RefinementWatch refinement_;
   HierarchyWatch hierarchies_;
+  Rollout rollout_;
   World world_;
   MemberChanges members_;
   StorageFaults storage_;

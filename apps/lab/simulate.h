@@ -19,6 +19,7 @@
 #include "apps/lab/plan.h"
 #include "apps/lab/world/invented_inputs.h"
 #include "apps/lab/world/keys.h"
+#include "apps/lab/world/rollout.h"
 #include "core/base/result.h"
 #include "core/kernel/node.h"
 #include "core/kernel/tables.h"
@@ -38,6 +39,8 @@ struct SimulateOptions {
   ClockMutation clock_mutation = ClockMutation::None;  ///< For the same purpose.
   /// The .mommie sources of compiled backends, by plugin name, for checking their properties.
   std::map<std::string, std::string> backend_sources{};
+  /// Later versions of the deployment, which every run rolls through its nodes by reloads.
+  std::vector<Deployment> reloads{};
 };
 
 /// Hears every step of a run, for traces. `at` counts from the start of the run.
@@ -46,6 +49,8 @@ class StepListener {
   virtual ~StepListener() = default;
   virtual void on_step(PrincipalId node, Duration at, const NodeInput& input,
                        const std::vector<std::uint64_t>& chosen, const NodeOutput& output) = 0;
+  /// From now on, the node starts with this version of the deployment.
+  virtual void on_deployed(PrincipalId /*node*/, const Deployment& /*deployment*/) {}
 };
 
 struct RunReport {
@@ -106,7 +111,7 @@ class Simulator {
   std::shared_ptr<const Tables> tables_;
   std::shared_ptr<const Tables> plain_tables_ = tables_;
   SimulateOptions options_;
-  SimulatedKeys keys_;
+  std::vector<DeploymentVersion> versions_;  ///< The first has `tables_`.
   std::vector<std::string> declared_notes_;
   PrincipalSet crashable_;
   bool changes_members_ = false;  ///< Some backend changes its own.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "apps/assembly/engine_of_program.h"
+#include "apps/assembly/reload_rules.h"
 #include "apps/lab/conformance/default_config.h"
 #include "apps/lab/history/dialect.h"
 #include "apps/lab/simulate.h"
@@ -109,7 +110,6 @@ Simulator::Simulator(std::shared_ptr<const Tables> tables, SimulateOptions optio
                      std::shared_ptr<const CheckedPrograms> programs)
     : tables_(std::move(tables)),
       options_(std::move(options)),
-      keys_(*tables_),
       declared_notes_(find_declared_notes(*tables_)),
       crashable_(find_crashable(*tables_)),
       changes_members_(MemberChanges::possible(*tables_)),
@@ -140,6 +140,19 @@ Result<std::shared_ptr<const Simulator>> Simulator::make(const Deployment& deplo
   if (!tables) return tables.error();
   const std::shared_ptr<Simulator> simulator{new Simulator(*tables, options, std::move(programs))};
   simulator->plain_tables_ = *plain;
+  std::vector<std::shared_ptr<const Tables>> all{*tables};
+  for (const Deployment& written : options.reloads) {
+    Result<Deployment> next = options.ideal ? with_ideal(written, catalogue) : written;
+    if (!next) return next.error();
+    keep_outgoing_mechanisms(all.back()->deployment, *next);
+    const auto made = make_lab_tables(*next, catalogue, hash, recording_engines(recorded));
+    if (!made) return made.error();
+    all.push_back(*made);
+    if (!all_detect_damage(**made)) simulator->evidence_detects_damage_ = false;
+  }
+  Result<std::vector<DeploymentVersion>> versions = make_versions(all);
+  if (!versions) return versions.error();
+  simulator->versions_ = std::move(*versions);
   return std::shared_ptr<const Simulator>{simulator};
 }
 

@@ -35,7 +35,8 @@ bool is_retired(const KeyFolder& folder) {
   return std::filesystem::exists(folder.path() / retired_file, ignored);
 }
 
-/// All epochs that have a folder beside this one, ascending.
+}  // namespace
+
 std::vector<std::uint64_t> epochs_beside(const KeyFolder& folder) {
   std::vector<std::uint64_t> epochs;
   for (const std::filesystem::path& entry : entries_of(folder.path().parent_path())) {
@@ -47,8 +48,6 @@ std::vector<std::uint64_t> epochs_beside(const KeyFolder& folder) {
   std::ranges::sort(epochs);
   return epochs;
 }
-
-}  // namespace
 
 std::vector<std::uint64_t> other_key_epochs(const KeyFolder& current) {
   std::vector<std::uint64_t> epochs = epochs_beside(current);

@@ -15,6 +15,9 @@
 
 namespace parley {
 
+/// All other epochs that have a folder beside this one, retired or not, ascending.
+std::vector<std::uint64_t> epochs_beside(const KeyFolder& folder);
+
 /// The epochs besides `current.epoch` that are accepted for its node and mechanism, ascending.
 std::vector<std::uint64_t> other_key_epochs(const KeyFolder& current);
 

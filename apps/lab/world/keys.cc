@@ -82,19 +82,30 @@ class SimulatedKeys::Ring final : public KeyRing {
 class SimulatedKeys::NodeKeys final : public Keys {
  public:
   const KeyRing& ring(std::uint8_t mechanism) const override { return rings[mechanism]; }
-  std::vector<Ring> rings;
+  std::vector<OtherEpoch> other_epochs() const override { return others; }
+  std::vector<Ring> rings;  ///< By mechanism, first for the deployment's epoch and then the others.
+  std::vector<OtherEpoch> others;
 };
 
-SimulatedKeys::SimulatedKeys(const Tables& tables, std::uint64_t seed) {
+SimulatedKeys::SimulatedKeys(const Tables& tables, std::uint64_t seed,
+                             const std::set<std::uint64_t>& other_epochs) {
   const auto nodes_count = static_cast<std::uint32_t>(tables.deployment.principals.size());
-  Prng prng{seed};
+  std::vector<std::uint64_t> epochs{tables.deployment.key_epoch};
+  epochs.insert(epochs.end(), other_epochs.begin(), other_epochs.end());
   std::vector<std::shared_ptr<const SharedKeys>> shared;
-  for (const Mechanism& mechanism : tables.mechanisms) {
-    shared.push_back(make_shared_keys(mechanism, nodes_count, prng.fork()));
+  for (const std::uint64_t epoch : epochs) {
+    for (const Mechanism& mechanism : tables.mechanisms) {
+      shared.push_back(make_shared_keys(mechanism, nodes_count, Prng{seed + epoch - 1}.fork()));
+    }
   }
+  const std::size_t count = tables.mechanisms.size();
   for (std::uint32_t node = 0; node < nodes_count; ++node) {
-    nodes_.push_back(std::make_unique<NodeKeys>());
-    for (const auto& keys : shared) nodes_.back()->rings.emplace_back(PrincipalId{node}, keys);
+    NodeKeys& own = *nodes_.emplace_back(std::make_unique<NodeKeys>());
+    for (const auto& keys : shared) own.rings.emplace_back(PrincipalId{node}, keys);
+    for (std::size_t i = count; i < shared.size(); ++i) {
+      own.others.push_back(
+          {epochs[i / count], static_cast<std::uint8_t>(i % count), &own.rings[i]});
+    }
   }
 }
 

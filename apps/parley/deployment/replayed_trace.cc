@@ -11,6 +11,7 @@
 #include "apps/host/keys/load_keys.h"
 #include "apps/lab/recorded_components.h"
 #include "apps/lab/world/keys.h"
+#include "apps/parley/deployment/recorded_settings.h"
 
 namespace parley {
 namespace {
@@ -42,13 +43,14 @@ Result<ReplayReport> replay_file(const Tables& tables, const std::filesystem::pa
     return Error{ErrorCode::Configuration, "trace: its node is not in this deployment"};
   }
   if (began) began(node);
+  const ResolveSettings resolve = recorded_settings(tables, {*reader}, simulated);
   if (simulated) {
     const SimulatedKeys keys{tables};
-    return replay(tables, keys.of(node), *reader, listener);
+    return replay(tables, keys.of(node), *reader, listener, resolve);
   }
   const Result<std::unique_ptr<Keys>> keys = load_keys(tables, node, tables.deployment.data_dir);
   if (!keys) return keys.error();
-  return replay(tables, **keys, *reader, listener);
+  return replay(tables, **keys, *reader, listener, resolve);
 }
 
 Result<TogetherReport> replay_files(const Tables& tables,
@@ -78,7 +80,8 @@ Result<TogetherReport> replay_files(const Tables& tables,
   const auto keys = [&](PrincipalId node) -> const Keys& {
     return simulated ? of_simulations.of(node) : *loaded.at(node);
   };
-  return replay_together(tables, keys, readers, simulated);
+  return replay_together(tables, keys, readers, simulated,
+                         recorded_settings(tables, readers, simulated));
 }
 
 Result<std::vector<std::filesystem::path>> by_life(std::vector<std::filesystem::path> traces) {

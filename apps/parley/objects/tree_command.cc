@@ -7,6 +7,7 @@
 #include <regex>
 
 #include "apps/parley/deployment/opened_deployment.h"
+#include "apps/parley/deployment/recorded_settings.h"
 #include "apps/parley/deployment/replayed_trace.h"
 #include "apps/parley/failure.h"
 #include "core/text/quantity.h"
@@ -21,6 +22,23 @@ std::vector<std::filesystem::path> traces_for(const TreeRequest& request, const 
   instance.hosts.for_each([&](PrincipalId node) {
     for (auto& life : traces_of(tables.deployment, node)) traces.push_back(std::move(life));
   });
+  return traces;
+}
+
+/// A superset of traces_for, which is known before the plugins that the traces name are loaded.
+std::vector<std::filesystem::path> candidate_traces(const TreeRequest& request,
+                                                    OpenOptions options) {
+  std::vector<std::filesystem::path> traces{request.traces.begin(), request.traces.end()};
+  if (!traces.empty()) return traces;
+  std::string reported_later;
+  options.problems = &reported_later;
+  const auto opening = open_deployment(request.object.deployment, options);
+  const OpenedDeployment* opened = std::get_if<OpenedDeployment>(&opening);
+  if (opened == nullptr || opened->deployment.trace.file.empty()) return traces;
+  for (std::uint32_t node = 0; node < opened->deployment.principals.size(); ++node) {
+    for (auto& life : traces_of(opened->deployment, PrincipalId{node}))
+      traces.push_back(std::move(life));
+  }
   return traces;
 }
 
@@ -81,9 +99,11 @@ std::string tree_text(const CacheTree& tree, const Deployment& deployment) {
 }
 
 int draw_tree(const TreeRequest& request) {
-  auto opening = open_deployment(
-      request.object.deployment,
-      {.directories = request.object.directories, .exploration = request.simulated});
+  const OpenOptions options{.directories = request.object.directories,
+                            .exploration = request.simulated};
+  auto opening =
+      open_deployment(request.object.deployment,
+                      with_recorded_plugins(options, candidate_traces(request, options)));
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   const auto tables = tables_for_replay(std::get<OpenedDeployment>(opening));
   if (!tables) return fail(tables.error());

@@ -3,9 +3,11 @@
 
 #include <fmt/core.h>
 
+#include <deque>
 #include <fstream>
 #include <map>
 #include <optional>
+#include <set>
 #include <sstream>
 
 #include "apps/host/keys/key_plan.h"
@@ -23,8 +25,12 @@ namespace {
 /// One mechanism's public keys, each read when it is asked for.
 class PublicRing final : public KeyRing {
  public:
-  PublicRing(const Deployment& deployment, std::string mechanism, std::filesystem::path folder)
-      : deployment_(deployment), mechanism_(std::move(mechanism)), folder_(std::move(folder)) {}
+  PublicRing(const Deployment& deployment, std::string mechanism, std::uint64_t epoch,
+             std::filesystem::path folder)
+      : deployment_(deployment),
+        mechanism_(std::move(mechanism)),
+        epoch_(epoch),
+        folder_(std::move(folder)) {}
 
   ByteView pair_secret(PrincipalId /*peer*/) const override { return {}; }
   ByteView private_key() const override { return {}; }
@@ -46,6 +52,7 @@ class PublicRing final : public KeyRing {
     for (std::uint32_t node = 0; node < deployment_.principals.size(); ++node) {
       KeyFolder folder = key_folder(deployment_, mechanism_, PrincipalId{node});
       folder.data_dir = deployment_.data_dir;
+      folder.epoch = epoch_;
       SecretBytes key = found(read_key(folder, name, KeyPrivacy::Public));
       if (!key.view().empty()) return key;
     }
@@ -54,22 +61,53 @@ class PublicRing final : public KeyRing {
 
   const Deployment& deployment_;
   std::string mechanism_;
+  std::uint64_t epoch_;
   std::filesystem::path folder_;
   mutable std::map<PrincipalId, SecretBytes> keys_;
 };
 
 class PublicKeys final : public Keys {
  public:
-  PublicKeys(const Tables& tables, const std::filesystem::path& folder) {
+  /// `epochs_of` lists the other epochs to try beside a folder of the deployment's epoch.
+  PublicKeys(const Tables& tables, const std::filesystem::path& folder,
+             std::vector<std::uint64_t> (*epochs_of)(const KeyFolder&)) {
+    const Deployment& deployment = tables.deployment;
     for (const Mechanism& mechanism : tables.mechanisms) {
-      rings_.emplace_back(tables.deployment, mechanism.name, folder);
+      rings_.emplace_back(deployment, mechanism.name, deployment.key_epoch, folder);
+    }
+    for (std::size_t i = 0; i < tables.mechanisms.size() && folder.empty(); ++i) {
+      const std::string& name = tables.mechanisms[i].name;
+      std::set<std::uint64_t> epochs;
+      for (std::uint32_t node = 0; node < deployment.principals.size(); ++node) {
+        const auto found = epochs_of(key_folder(deployment, name, PrincipalId{node}));
+        epochs.insert(found.begin(), found.end());
+      }
+      for (const std::uint64_t epoch : epochs) {
+        others_.push_back({epoch, static_cast<std::uint8_t>(i),
+                           &rings_.emplace_back(deployment, name, epoch, folder)});
+      }
     }
   }
   const KeyRing& ring(std::uint8_t mechanism) const override { return rings_[mechanism]; }
+  std::vector<OtherEpoch> other_epochs() const override { return others_; }
 
  private:
-  std::vector<PublicRing> rings_;
+  std::deque<PublicRing> rings_;
+  std::vector<OtherEpoch> others_;
 };
+
+/// Retired keys may have leaked, so signatures made with them neither convict nor count as forged.
+Judgement judge_in_any_epoch(const Evidence& evidence, const Tables& tables,
+                             const std::filesystem::path& folder) {
+  Judgement judgement = judge(evidence, tables, PublicKeys{tables, folder, &other_key_epochs});
+  if (judgement.verdict != Judgement::Verdict::Refuted) return judgement;
+  const Judgement earlier = judge(evidence, tables, PublicKeys{tables, folder, &epochs_beside});
+  if (earlier.verdict != Judgement::Verdict::Convicts) return judgement;
+  return {.verdict = Judgement::Verdict::Undecided,
+          .reason =
+              "it was signed with retired keys; if you still trust them, verify it with a "
+              "copy of the deployment file that has their [keys] epoch"};
+}
 
 /// The record in the words of its program, if that is known.
 std::string words_of(const Tables& tables, const std::string& instance,
@@ -163,7 +201,7 @@ int verify_evidence(const EvidenceRequest& request) {
   if (!tables)
     return fail(exit_code::configuration,
                 request.deployment.string() + ": " + tables.error().message);
-  const Judgement judgement = judge(*evidence, **tables, PublicKeys{**tables, request.keys});
+  const Judgement judgement = judge_in_any_epoch(*evidence, **tables, request.keys);
   print(request, *evidence, judgement, **tables);
   switch (judgement.verdict) {
     case Judgement::Verdict::Convicts:

@@ -134,6 +134,7 @@ std::string options_of(const SimulateRequest& request) {
   if (request.faults) options += " --faults " + shell_word(*request.faults);
   if (request.clients) options += " --clients " + std::to_string(*request.clients);
   if (request.ticks) options += " --ticks " + std::to_string(*request.ticks);
+  for (const std::string& file : request.reloads) options += " --reload " + shell_word(file);
   if (request.ideal) options += " --ideal";
   if (!request.invariants) options += " --no-invariants";
   if (!request.refinement) options += " --no-refinement";
@@ -169,6 +170,29 @@ int exit_code_of(const SimulateOutcome& outcome) {
   return is_open || outcome.report.runs < outcome.plan.seeds ? exit_code::undecided : exit_code::ok;
 }
 
+/// Reads the files of --reload, and adds their plugins to `opened`. Returns an exit code on
+/// failure.
+std::variant<std::vector<Deployment>, int> open_reloads(const SimulateRequest& request,
+                                                        OpenedDeployment& opened) {
+  std::vector<Deployment> versions;
+  auto catalogue = std::make_unique<Catalogue>(*opened.catalogue);
+  for (const std::string& file : request.reloads) {
+    const auto opening = open_deployment(
+        file, {.directories = {request.directories.begin(), request.directories.end()},
+               .exploration = true,
+               .json = request.json});
+    if (const int* exit = std::get_if<int>(&opening)) return *exit;
+    const OpenedDeployment& next = std::get<OpenedDeployment>(opening);
+    for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_COMPONENT; ++kind) {
+      for (const Plugin* plugin : next.catalogue->of_kind(parley_kind{kind}))
+        catalogue->add(*plugin);
+    }
+    versions.push_back(next.deployment);
+  }
+  opened.catalogue = std::move(catalogue);
+  return versions;
+}
+
 }  // namespace
 
 int simulate(const SimulateRequest& request) {
@@ -176,12 +200,14 @@ int simulate(const SimulateRequest& request) {
   if (const int* exit = std::get_if<int>(&planned)) return *exit;
   const auto& written = std::get<std::optional<Plan>>(planned);
   const std::string& file = written ? written->deployment : request.file;
-  const auto opening = open_deployment(
+  auto opening = open_deployment(
       file, {.directories = {request.directories.begin(), request.directories.end()},
              .exploration = true,
              .json = request.json});
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
-  const OpenedDeployment& opened = std::get<OpenedDeployment>(opening);
+  OpenedDeployment& opened = std::get<OpenedDeployment>(opening);
+  const auto reloads = open_reloads(request, opened);
+  if (const int* exit = std::get_if<int>(&reloads)) return *exit;
   const bool has_hierarchy = !opened.deployment.topologies.empty();
   Plan plan = written.value_or(has_hierarchy ? hierarchy_plan() : default_plan());
   plan.deployment = file;
@@ -195,7 +221,8 @@ int simulate(const SimulateRequest& request) {
                        .invariants = request.invariants,
                        .refinement = request.refinement,
                        .digest = request.digest,
-                       .backend_sources = opened.backend_sources});
+                       .backend_sources = opened.backend_sources,
+                       .reloads = std::get<std::vector<Deployment>>(reloads)});
   if (!made) return fail(made.error(), request.json);
   const Simulator& simulator = **made;
   if (Status fits = simulator.check(plan); !fits) {

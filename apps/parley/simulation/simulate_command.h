@@ -13,6 +13,7 @@ namespace parley {
 struct SimulateRequest {
   std::string file;                      ///< A deployment or a plan.
   std::vector<std::string> directories;  ///< Of plugins; empty: as the deployment says.
+  std::vector<std::string> reloads;      ///< Later versions of the deployment.
   std::optional<std::uint64_t> seeds;
   std::optional<std::uint64_t> first;
   std::optional<std::uint64_t> seed;     ///< This one only.

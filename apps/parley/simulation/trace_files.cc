@@ -3,6 +3,7 @@
 
 #include <fstream>
 
+#include "core/kernel/settings.h"
 #include "core/kernel/trace.h"
 
 namespace parley {
@@ -19,11 +20,16 @@ void TraceFiles::on_step(PrincipalId node, Duration at, const NodeInput& input,
     lives_.push_back({node, ++boots_[node.value], at, {}});
     TraceHeader header = trace_header(tables_, node);
     header.life = static_cast<std::uint64_t>(at.count()) + 1;
+    if (settings_.contains(node)) header.settings = to_bytes(settings_.at(node).view());
     append_header(lives_.back().trace, header);
   }
   Life& life = lives_[latest_[node.value]];
   const Bytes taken = encode_input(input);
   append_event(life.trace, trace_event(at - life.began, taken, chosen, output));
+}
+
+void TraceFiles::on_deployed(PrincipalId node, const Deployment& deployment) {
+  settings_[node] = encode_settings(deployment);
 }
 
 Result<std::vector<std::filesystem::path>> TraceFiles::write(

@@ -20,6 +20,7 @@ class TraceFiles final : public StepListener {
 
   void on_step(PrincipalId node, Duration at, const NodeInput& input,
                const std::vector<std::uint64_t>& chosen, const NodeOutput& output) override;
+  void on_deployed(PrincipalId node, const Deployment& deployment) override;
 
   struct Life {
     PrincipalId node;
@@ -40,6 +41,7 @@ class TraceFiles final : public StepListener {
   std::vector<Life> lives_;
   std::vector<std::size_t> latest_;  ///< Each node's life under way.
   std::vector<std::uint32_t> boots_;
+  std::map<PrincipalId, SharedBytes> settings_;  ///< Of nodes that have a later version.
 };
 
 }  // namespace parley

@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include "apps/parley/deployment/opened_deployment.h"
+#include "apps/parley/deployment/recorded_settings.h"
 #include "apps/parley/deployment/replayed_invariants.h"
 #include "apps/parley/deployment/replayed_trace.h"
 #include "apps/parley/failure.h"
@@ -115,10 +116,13 @@ int print(const Result<Report>& report, const OpenedDeployment& opened,
 }
 
 int run_replay(const ReplayOptions& options) {
-  auto opening = open_deployment(
-      options.deployment, {.directories = {options.directories.begin(), options.directories.end()},
+  auto opening =
+      open_deployment(options.deployment,
+                      with_recorded_plugins(
+                          {.directories = {options.directories.begin(), options.directories.end()},
                            .exploration = options.simulated,
-                           .json = options.json});
+                           .json = options.json},
+                          {options.traces.begin(), options.traces.end()}));
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   OpenedDeployment& opened = std::get<OpenedDeployment>(opening);
   const auto tables = tables_for_replay(opened);

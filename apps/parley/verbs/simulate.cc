@@ -43,6 +43,9 @@ void add_simulate(CLI::App& app, Action& action) {
       ->check(CLI::Range(1, 100'000));
   verb->add_option("--ticks", request->ticks, "Number of ticks during which faults are injected")
       ->check(CLI::Range(1, 100'000'000));
+  verb->add_option("--reload", request->reloads,
+                   "Reload the nodes one by one with this version of the deployment (repeatable)")
+      ->allow_extra_args(false);
   verb->add_option("--trace", request->trace,
                    "Write the seed's traces to PREFIX.<node>.<incarnation>");
   verb->add_option("--time-limit", request->time_limit,
