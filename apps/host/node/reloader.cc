@@ -33,17 +33,21 @@ std::string as_one_line(const std::string& report) {
   return line;
 }
 
-/// Tables that keep their catalogue alive.
-Result<std::shared_ptr<const Tables>> owning_tables(const RereadDeployment& read,
-                                                    HashFunction hash) {
-  const auto tables = make_tables(read.deployment, *read.catalogue, hash);
-  if (!tables) return tables.error();
+/// The tables to run with, which keep their catalogue alive. It has the running plugins, because
+/// the machines refer to those and not to programs that were compiled again.
+Result<std::shared_ptr<const Tables>> tables_to_run(const Tables& running, const Tables& next) {
   struct Owner {
-    std::shared_ptr<const Catalogue> catalogue;
-    std::shared_ptr<const Tables> tables;
+    Catalogue catalogue;
+    std::shared_ptr<const Tables> tables{};
   };
-  return std::shared_ptr<const Tables>{std::make_shared<Owner>(Owner{read.catalogue, *tables}),
-                                       tables->get()};
+  const auto owner = std::make_shared<Owner>(Owner{*running.catalogue});
+  for (const parley_kind kind : {PARLEY_KIND_AUTHENTICATOR, PARLEY_KIND_DISSEMINATOR}) {
+    for (const Plugin* plugin : next.catalogue->of_kind(kind)) owner->catalogue.add(*plugin);
+  }
+  const auto tables = make_tables(next.deployment, owner->catalogue, running.hash);
+  if (!tables) return tables.error();
+  owner->tables = *tables;
+  return std::shared_ptr<const Tables>{owner, owner->tables.get()};
 }
 
 Result<Reload> with_keys(const std::shared_ptr<const Tables>& tables, PrincipalId node) {
@@ -117,13 +121,15 @@ Result<Reloader::Prepared> Reloader::prepare(const std::string& expected_hash) c
   }
   const std::vector<std::string> kept =
       keep_outgoing_mechanisms(tables_->deployment, read->deployment);
-  const auto tables = owning_tables(*read, tables_->hash);
-  if (!tables) return tables.error();
-  const Tables& next = **tables;
+  const auto as_read = make_tables(read->deployment, *read->catalogue, tables_->hash);
+  if (!as_read) return as_read.error();
+  const Tables& next = **as_read;
   for (const auto& [id, node] : nodes_) {
     if (Status fits = check_reload(*tables_, next, id); !fits) return fits.error();
     if (Status live = check_epoch_not_retired(next.deployment, id); !live) return live.error();
   }
+  const auto tables = tables_to_run(*tables_, next);
+  if (!tables) return tables.error();
   if (source_.make_keys) {
     if (Status made = source_.make_keys(next); !made) return made.error();
   }

@@ -23,7 +23,7 @@ class NodeRuntime;
 /// The deployment file and its plugins as they are now.
 struct RereadDeployment {
   Deployment deployment;
-  std::shared_ptr<const Catalogue> catalogue;  ///< Includes every plugin that was loaded before.
+  std::unique_ptr<const Catalogue> catalogue;  ///< Includes every plugin that was loaded before.
   std::string config_hash;
 };
 

@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdio>
 #include <functional>
 #include <thread>
@@ -23,6 +24,8 @@ namespace parley {
 namespace {
 
 constexpr Duration metrics_patience = 10s;
+/// For a node on another host to notice keys that were just copied.
+constexpr Duration key_pickup_time = 3s;
 /// For statements that were sealed with the old keys and still wait for a sync or in a link.
 constexpr Duration in_flight_time = 1s;
 
@@ -172,7 +175,7 @@ class KeyRotation {
       }
     }
     reload_keys_of(deployment(), here_);
-    return check_nodes([&](PrincipalId node, const std::string& metrics) -> std::string {
+    const auto objection = [&](PrincipalId node, const std::string& metrics) -> std::string {
       for (const KeyFolder& folder : folders_of(node, epoch)) {
         const std::vector<std::string> labels{metric_label("mechanism", folder.mechanism),
                                               metric_label("epoch", std::to_string(epoch))};
@@ -183,7 +186,14 @@ class KeyRotation {
             epoch, folder.path().string());
       }
       return {};
-    });
+    };
+    const auto deadline = std::chrono::steady_clock::now() + key_pickup_time;
+    Status accepted = check_nodes(objection);
+    for (; !accepted && std::chrono::steady_clock::now() < deadline;
+         accepted = check_nodes(objection)) {
+      std::this_thread::sleep_for(key_pickup_time / 10);
+    }
+    return accepted;
   }
 
   int generate() const {

@@ -10,6 +10,7 @@
 #include <set>
 #include <sstream>
 
+#include "apps/host/keys/key_epochs.h"
 #include "apps/host/keys/key_plan.h"
 #include "apps/lang/mommie/compile.h"
 #include "apps/lang/mommie/encode.h"
