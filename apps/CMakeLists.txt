@@ -82,7 +82,7 @@ add_dependencies(generated_headers parley_api_digest)
 # needs. Without the laboratory it is built in two thirds of the steps.
 set(command_sources ${parley_sources})
 list(FILTER command_sources INCLUDE REGEX
-  "/(main|failure|verbs/(completion|config|keys|keys_rotate|reload|run|version)|deployment/(local_nodes|opened_deployment|reloadable_deployment|reload_client|key_rotation))[.]cc$")
+  "/(main|failure|verbs/(completion|config|keys|keys_rotate|reload|run|version)|deployment/(local_nodes|opened_deployment|reloadable_deployment|reload_client|key_rotation|startup_check))[.]cc$")
 list(REMOVE_ITEM parley_sources ${command_sources} ${CMAKE_CURRENT_SOURCE_DIR}/parley/node_verbs.cc)
 set(simulation_sources ${parley_sources})
 list(FILTER simulation_sources INCLUDE REGEX "/simulation/(campaign|checks_report|plan_toml|trace_files)[.]cc$")

@@ -3,6 +3,7 @@
 
 #include <fmt/core.h>
 
+#include "apps/host/os/log.h"
 #include "core/text/diagnostics.h"
 
 namespace parley {
@@ -12,6 +13,8 @@ int fail(int code, std::string_view message, bool json) {
     Diagnostic diagnostic;
     diagnostic.message = message;
     fmt::print("{}", diagnostics_json({&diagnostic, 1}, {}));
+  } else if (logs_json()) {
+    log_error("parley", std::string{message});
   } else {
     fmt::print(stderr, "parley: {}\n", message);
   }

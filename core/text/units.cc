@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/text/units.h"
 
+#include <algorithm>
 #include <charconv>
 #include <limits>
 #include <span>
@@ -17,19 +18,57 @@ constexpr Unit duration_units[] = {
     {"h", 3'600'000'000'000}, {"m", 60'000'000'000}, {"s", 1'000'000'000},
     {"ms", 1'000'000},        {"us", 1'000},         {"ns", 1},
 };
-constexpr Unit size_units[] = {
-    {"GiB", std::int64_t{1} << 30}, {"MiB", std::int64_t{1} << 20}, {"KiB", 1024}, {"B", 1}};
+// Sizes are printed in the first unit that divides them, and "B" divides all.
+constexpr Unit size_units[] = {{"GiB", std::int64_t{1} << 30},
+                               {"MiB", std::int64_t{1} << 20},
+                               {"KiB", 1024},
+                               {"B", 1},
+                               {"TiB", std::int64_t{1} << 40},
+                               {"TB", 1'000'000'000'000},
+                               {"GB", 1'000'000'000},
+                               {"MB", 1'000'000},
+                               {"KB", 1'000}};
 constexpr Unit drift_units[] = {{"ppm", 1}};
 
-std::optional<std::int64_t> parse(std::string_view text, std::span<const Unit> units) {
+bool equal_ignoring_case(std::string_view left, std::string_view right) {
+  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : int{c}; };
+  return std::ranges::equal(left, right, {}, lower, lower);
+}
+
+std::string_view take_digits(std::string_view& text) {
+  const std::string_view digits = text.substr(0, text.find_first_not_of("0123456789"));
+  text.remove_prefix(digits.size());
+  return digits;
+}
+
+std::optional<std::int64_t> scaled(std::string_view whole, std::string_view fraction,
+                                   std::int64_t factor) {
   std::int64_t number = 0;
-  const auto [end, status] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (status != std::errc{} || number < 0) return std::nullopt;
-  const std::string_view name = text.substr(static_cast<std::size_t>(end - text.data()));
+  if (std::from_chars(whole.data(), whole.data() + whole.size(), number).ec != std::errc{}) {
+    return std::nullopt;
+  }
+  std::int64_t part = 0;
+  for (auto digit = fraction.rbegin(); digit != fraction.rend(); ++digit) {
+    part = (part + (*digit - '0') * factor) / 10;
+  }
+  if (number > (std::numeric_limits<std::int64_t>::max() - part) / factor) return std::nullopt;
+  // Zero often turns a setting off, so a small positive quantity must not be rounded to it.
+  const bool vanishes =
+      number == 0 && part == 0 && fraction.find_first_not_of('0') != std::string_view::npos;
+  return vanishes ? std::nullopt : std::optional{number * factor + part};
+}
+
+std::optional<std::int64_t> parse(std::string_view text, std::span<const Unit> units) {
+  const std::string_view whole = take_digits(text);
+  std::string_view fraction;
+  if (text.starts_with('.')) {
+    text.remove_prefix(1);
+    fraction = take_digits(text);
+    if (fraction.empty()) return std::nullopt;
+  }
+  if (text.starts_with(' ')) text.remove_prefix(1);
   for (const Unit& unit : units) {
-    if (unit.name != name) continue;
-    if (number > std::numeric_limits<std::int64_t>::max() / unit.factor) return std::nullopt;
-    return number * unit.factor;
+    if (equal_ignoring_case(unit.name, text)) return scaled(whole, fraction, unit.factor);
   }
   return std::nullopt;
 }
@@ -64,7 +103,7 @@ std::string duration_text(Duration duration) {
 }
 
 std::string size_text(std::int64_t bytes) {
-  return print(bytes, size_units);
+  return bytes == 0 ? "0B" : print(bytes, size_units);
 }
 
 }  // namespace parley

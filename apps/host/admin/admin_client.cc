@@ -3,6 +3,7 @@
 
 #include "apps/host/admin/admin_socket.h"
 #include "apps/host/admin/http_password.h"
+#include "apps/host/deployment/address.h"
 #include "apps/host/deployment/secret_file.h"
 #include "apps/host/os/socket.h"
 
@@ -20,7 +21,8 @@ bool stays_on_loopback(const SocketAddress& address) {
 AdminClient::AdminClient(const Deployment& deployment, PrincipalId node)
     : name_(deployment.principals[node.value].name),
       socket_(admin_socket_path(deployment, node)),
-      address_(deployment.principals[node.value].metrics),
+      address_(reachable_address(deployment.principals[node.value],
+                                 deployment.principals[node.value].metrics)),
       auth_file_(deployment.resp.auth_file) {}
 
 bool AdminClient::has_socket() const {

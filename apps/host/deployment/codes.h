@@ -33,12 +33,15 @@ inline constexpr std::string_view group_cycle = "D0025";
 inline constexpr std::string_view listed_twice = "D0026";
 inline constexpr std::string_view too_many = "D0027";
 inline constexpr std::string_view name_repeated = "D0028";
+inline constexpr std::string_view wildcard_address = "D0029";
 
 inline constexpr std::string_view bad_scope = "D0030";
 inline constexpr std::string_view unknown_instance = "D0031";
 inline constexpr std::string_view unknown_plugin = "D0032";
 inline constexpr std::string_view plugin_directory = "D0033";
 inline constexpr std::string_view secret_file = "D0034";
+inline constexpr std::string_view bad_variable = "D0035";
+inline constexpr std::string_view literal_path = "D0036";
 
 inline constexpr std::string_view not_authenticated = "D0040";
 inline constexpr std::string_view needs_private_link = "D0041";
@@ -77,6 +80,7 @@ inline constexpr std::string_view all[] = {
     needs_log,          bad_constant,        assumption_fails,
     two_roles,          needs_evidence,      bad_feed,
     unknown_topology,   needs_one_oracle,    contradiction,
-    not_covered};
+    not_covered,        wildcard_address,    bad_variable,
+    literal_path};
 
 }  // namespace parley::codes

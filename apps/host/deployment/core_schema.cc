@@ -25,7 +25,9 @@ constexpr parley_field plugins_fields[] = {
 };
 
 constexpr parley_field principal_fields[] = {
-    {"address", type_address, 1, nullptr, 0, 0, "host:port of the node's link listener."},
+    {"address", type_address, 1, nullptr, 0, 0, "host:port at which other nodes reach this node."},
+    {"listen", type_address, 0, "", 0, 0,
+     "host:port on which the node listens for other nodes; the default is `address`."},
     {"metrics", type_address, 0, "", 0, 0,
      "host:port of the node's HTTP listener; omit it to disable the listener."},
     {"resp", type_address, 0, "", 0, 0,
@@ -169,6 +171,7 @@ constexpr parley_field limits_fields[] = {
 
 constexpr parley_field log_fields[] = {
     {"level", type_choice, 0, "info", 0, 0, "Lowest severity that is logged."},
+    {"format", type_choice, 0, "text", 0, 0, "Log lines as plain text or as JSON objects."},
 };
 
 constexpr parley_field trace_fields[] = {
@@ -245,6 +248,7 @@ constexpr CoreTable all_tables[] = {
 constexpr std::string_view references_forms[] = {"digest", "nested"};
 constexpr std::string_view link_kinds[] = {"tcp", "udp", "multicast"};
 constexpr std::string_view log_levels[] = {"trace", "debug", "info", "warn", "error"};
+constexpr std::string_view log_formats[] = {"text", "json"};
 
 }  // namespace
 
@@ -274,6 +278,7 @@ std::span<const parley_field> use_fields() {
 std::span<const std::string_view> choices_of(std::string_view key) {
   if (key == "kind") return link_kinds;
   if (key == "references") return references_forms;
+  if (key == "format") return log_formats;
   PARLEY_ASSERT(key == "level");
   return log_levels;
 }

@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "apps/host/deployment/address.h"
+#include "apps/host/deployment/expand_variables.h"
 #include "apps/host/deployment/reading.h"
 #include "apps/host/deployment/secret_file.h"
 #include "core/text/suggestion.h"
@@ -40,7 +41,7 @@ struct UnitForm {
 
 UnitForm unit_form(parley_field_type type) {
   if (type == PARLEY_FIELD_DURATION) return {"a duration", "ns, us, ms, s, m or h", "\"20ms\""};
-  if (type == PARLEY_FIELD_SIZE) return {"a size", "B, KiB, MiB or GiB", "\"4KiB\""};
+  if (type == PARLEY_FIELD_SIZE) return {"a size", "B, KiB, MiB, GiB, KB, MB or GB", "\"4KiB\""};
   return {"a drift", "ppm", "\"200ppm\""};
 }
 
@@ -68,7 +69,7 @@ std::optional<ConfigValue> decode_quantity(Reading& reading, const parley_field&
                std::string{field.name} + ": expected " + form.noun + " with its unit, found " +
                    toml_text(value))
         .label(std::string{"such as "} + form.example)
-        .suggest(std::string{"a whole number with "} + form.units + ", in quotes");
+        .suggest(std::string{"a number with "} + form.units + ", in quotes");
     return std::nullopt;
   }
   if (!in_range(reading, field, value, *number)) return std::nullopt;
@@ -95,14 +96,35 @@ bool names_a_secret(const parley_field& field) {
 /// Secrets come only as files that nobody else can read.
 std::optional<ConfigValue> decode_secret(Reading& reading, const parley_field& field,
                                          const TomlValue& value) {
-  std::string path = reading.resolved(value.text);
-  if (const std::optional<SecretFileFault> fault = check_secret_file(path)) {
+  const std::optional<std::string> path = decode_path(reading, field.name, value);
+  if (!path) return std::nullopt;
+  if (const std::optional<SecretFileFault> fault = check_secret_file(*path)) {
     reading.diagnostics
         .error(codes::secret_file, value.span, std::string{field.name} + ": " + fault->message)
         .suggest(fault->help);
     return std::nullopt;
   }
-  return path;
+  return *path;
+}
+
+std::optional<ConfigValue> decode_address(Reading& reading, const parley_field& field,
+                                          const TomlValue& value) {
+  const Result<std::string> address = expand_variables(value.text);
+  if (!address) {
+    reading.diagnostics.error(codes::bad_variable, value.span,
+                              std::string{field.name} + ": " + address.error().message);
+    return std::nullopt;
+  }
+  const std::string fault = address_fault(*address);
+  if (fault.empty()) return *address;
+  TomlValue found = value;
+  found.text = *address;
+  reading.diagnostics
+      .error(codes::bad_address, value.span,
+             std::string{field.name} + ": expected host:port, found " + toml_text(found))
+      .label(fault)
+      .suggest("for example \"127.0.0.1:7101\" or \"[::1]:7101\"");
+  return std::nullopt;
 }
 
 std::optional<ConfigValue> decode_text(Reading& reading, const parley_field& field,
@@ -116,22 +138,13 @@ std::optional<ConfigValue> decode_text(Reading& reading, const parley_field& fie
   }
   if (names_a_secret(field)) return decode_secret(reading, field, value);
   if (field.type == schema::type_path) {
-    if (!value.text.empty()) return reading.resolved(value.text);
+    if (!value.text.empty()) return decode_path(reading, field.name, value);
     reading.diagnostics.error(codes::bad_name, value.span,
                               std::string{field.name} + ": expected a path, found an empty string");
     return std::nullopt;
   }
   if (field.type == schema::type_name) check_name(reading, field.name, value.text, value.span);
-  if (field.type == schema::type_address) {
-    if (const std::string fault = address_fault(value.text); !fault.empty()) {
-      reading.diagnostics
-          .error(codes::bad_address, value.span,
-                 std::string{field.name} + ": expected host:port, found " + toml_text(value))
-          .label(fault)
-          .suggest("for example \"127.0.0.1:7101\" or \"[::1]:7101\"");
-      return std::nullopt;
-    }
-  }
+  if (field.type == schema::type_address) return decode_address(reading, field, value);
   if (value.text.find('\0') != std::string::npos) {
     report_type(reading, field.name, "text without a zero byte", value);
     return std::nullopt;
@@ -140,6 +153,26 @@ std::optional<ConfigValue> decode_text(Reading& reading, const parley_field& fie
 }
 
 }  // namespace
+
+std::optional<std::string> decode_path(Reading& reading, std::string_view key,
+                                       const TomlValue& value) {
+  const Result<std::string> expanded = expand_path(value.text);
+  const std::string literal = reading.resolved(value.text);
+  if (expanded && *expanded == value.text) return literal;
+  if (std::error_code ignored; std::filesystem::exists(literal, ignored)) {
+    reading.diagnostics
+        .warning(codes::literal_path, value.span,
+                 std::string{key} + ": '" + literal +
+                     "' exists under this literal name, so it is used without expansion")
+        .suggest("stop the node and move it to " +
+                 (expanded ? reading.resolved(*expanded) : "the path that you intended"));
+    return literal;
+  }
+  if (expanded) return reading.resolved(*expanded);
+  reading.diagnostics.error(codes::bad_variable, value.span,
+                            std::string{key} + ": " + expanded.error().message);
+  return std::nullopt;
+}
 
 std::optional<ConfigValue> decode_field(Reading& reading, const parley_field& field,
                                         const TomlValue& value) {

@@ -120,10 +120,10 @@ class SchemaWriter {
         write_integer(field);
         return;
       case PARLEY_FIELD_SIZE:
-        write_pattern("^[0-9]+(B|KiB|MiB|GiB)$");
+        write_pattern("^[0-9]+([.][0-9]+)? ?([KkMmGgTt][Ii]?)?[Bb]$");
         return;
       case PARLEY_FIELD_DURATION:
-        write_pattern("^[0-9]+(ns|us|ms|s|m|h)$");
+        write_pattern("^[0-9]+([.][0-9]+)? ?([NnUuMm]?[Ss]|[MmHh])$");
         return;
       case PARLEY_FIELD_GROUP:
         write_names();
@@ -131,9 +131,10 @@ class SchemaWriter {
       default:
         break;
     }
-    if (field.type == schema::type_drift) return write_pattern("^[0-9]+ppm$");
+    if (field.type == schema::type_drift)
+      return write_pattern("^[0-9]+([.][0-9]+)? ?[Pp][Pp][Mm]$");
     if (field.type == schema::type_name) return write_pattern(name_pattern);
-    if (field.type == schema::type_address) return write_pattern("^.+:[0-9]+$");
+    if (field.type == schema::type_address) return write_pattern("^.+:[0-9]+$|[$][{].+[}]");
     if (field.type == schema::type_pair) return write_pattern("^.+<->.+$");
     if (field.type == schema::type_groups) return write_names();
     if (field.type == schema::type_choice) return write_choice(field.name);

@@ -5,6 +5,8 @@
 #include <functional>
 #include <map>
 
+#include "apps/host/deployment/address.h"
+#include "apps/host/deployment/address_book.h"
 #include "apps/host/deployment/reading.h"
 #include "core/base/limits.h"
 #include "core/text/suggestion.h"
@@ -12,26 +14,16 @@
 namespace parley {
 namespace {
 
-/// Every listener of every node, each address once.
-class AddressBook {
- public:
-  explicit AddressBook(Reading& reading) : reading_(reading) {}
-
-  void add(const std::string& address, const std::string& owner, const TomlEntry* entry) {
-    if (address.empty() || entry == nullptr) return;
-    const auto [taken, is_new] = owners_.try_emplace(address, owner, entry->value.span);
-    if (is_new) return;
-    reading_.diagnostics
-        .error(codes::address_taken, entry->value.span,
-               owner + ": address '" + address + "' is already used by " + taken->second.first)
-        .relate(taken->second.second, "first used here")
-        .suggest("give each listener a port of its own");
-  }
-
- private:
-  Reading& reading_;
-  std::map<std::string, std::pair<std::string, SourceSpan>> owners_;
-};
+void check_advertised_address(Reading& reading, const PrincipalEntry& principal,
+                              const TomlEntry* entry) {
+  if (entry == nullptr || !has_wildcard_host(principal.address)) return;
+  const std::string port = principal.address.substr(host_of(principal.address).size());
+  reading.diagnostics
+      .warning(codes::wildcard_address, entry->value.span,
+               principal.name + ".address: nodes on other machines cannot connect to " +
+                   principal.address)
+      .suggest("address = \"HOST" + port + "\", listen = \"" + principal.address + '"');
+}
 
 void read_principal(Reading& reading, const TomlEntry& entry, AddressBook& addresses) {
   const std::string title = "principal '" + entry.key + '\'';
@@ -49,10 +41,10 @@ void read_principal(Reading& reading, const TomlEntry& entry, AddressBook& addre
   PrincipalEntry principal{.name = entry.key,
                            .address = reader.text("address"),
                            .metrics = reader.text("metrics"),
-                           .resp = reader.text("resp")};
-  addresses.add(principal.address, entry.key + ".address", reader.entry("address"));
-  addresses.add(principal.metrics, entry.key + ".metrics", reader.entry("metrics"));
-  addresses.add(principal.resp, entry.key + ".resp", reader.entry("resp"));
+                           .resp = reader.text("resp"),
+                           .listen = reader.text("listen")};
+  check_advertised_address(reading, principal, reader.entry("address"));
+  addresses.add(principal, reader);
   reader.finish();
   reading.deployment.principals.push_back(std::move(principal));
 }

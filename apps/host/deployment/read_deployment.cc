@@ -50,7 +50,9 @@ void read_plugin_directories(Reading& reading, TableReader& table) {
       report_type(reading, "directories", "a path", item);
       continue;
     }
-    const std::string path = reading.resolved(item.text);
+    const std::optional<std::string> decoded = decode_path(reading, "directories", item);
+    if (!decoded) continue;
+    const std::string& path = *decoded;
     std::error_code error;
     if (!fs::is_directory(path, error)) {
       reading.diagnostics.error(codes::plugin_directory, item.span, "no directory at " + path)
@@ -69,8 +71,10 @@ void read_settings(Reading& reading, TableReader& root) {
     deployment.limits.publications =
         static_cast<std::size_t>(table.integer("publications_count_max"));
   });
-  read_table(reading, root, "log",
-             [&](TableReader& table) { deployment.log_level = table.text("level"); });
+  read_table(reading, root, "log", [&](TableReader& table) {
+    deployment.log_level = table.text("level");
+    deployment.log_format = table.text("format");
+  });
   read_table(reading, root, "trace",
              [&](TableReader& table) { deployment.trace.file = table.text("file"); });
   read_table(reading, root, "check", [&](TableReader& table) {
@@ -167,10 +171,12 @@ std::vector<fs::path> configured_plugin_directories(const fs::path& file) {
   const TomlEntry* entry = plugins == nullptr ? nullptr : plugins->value.find("directories");
   std::vector<fs::path> directories;
   if (entry == nullptr) return directories;
+  const PluginSchemas none;
+  Reading reading{.plugins = none, .options = {}, .file = {}, .directory = file.parent_path()};
   for (const TomlValue& item : entry->value.items) {
-    if (item.kind == TomlValue::Kind::String) {
-      directories.push_back((file.parent_path() / item.text).lexically_normal());
-    }
+    if (item.kind != TomlValue::Kind::String) continue;
+    if (const auto path = decode_path(reading, "directories", item))
+      directories.emplace_back(*path);
   }
   return directories;
 }

@@ -167,6 +167,10 @@ Diagnostic& report_type(Reading& reading, std::string_view what, const char* exp
 /// Decodes a plain type (see field_values.cc). nullopt after an error.
 std::optional<ConfigValue> decode_field(Reading& reading, const parley_field& field,
                                         const TomlValue& value);
+/// Expands `~` and variables in a string, and resolves it against the folder of the file. nullopt
+/// after an error.
+std::optional<std::string> decode_path(Reading& reading, std::string_view key,
+                                       const TomlValue& value);
 /// The declared default; nullopt when it is malformed, which is the plugin's fault.
 std::optional<ConfigValue> decode_default(const Reading& reading, const parley_field& field);
 /// A value as TOML, for `config show`.

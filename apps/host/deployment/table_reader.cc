@@ -75,7 +75,17 @@ std::optional<ConfigValue> TableReader::value(std::string_view key) {
     return decode_default(reading_, declaration);
   }
   record(key, given);
-  return decode_field(reading_, declaration, given->value);
+  const std::size_t recorded = reading_.values.size() - 1;
+  std::optional<ConfigValue> decoded = decode_field(reading_, declaration, given->value);
+  // `config show` prints what a home directory or a variable was expanded to.
+  const std::string& written = given->value.text;
+  const std::string* text = decoded ? std::get_if<std::string>(&*decoded) : nullptr;
+  if (text != nullptr && (written.starts_with('~') || written.find("${") != std::string::npos)) {
+    TomlValue expanded = given->value;
+    expanded.text = *text;
+    reading_.values[recorded].value = toml_text(expanded);
+  }
+  return decoded;
 }
 
 std::string TableReader::text(std::string_view key) {

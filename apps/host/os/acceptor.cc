@@ -15,6 +15,7 @@ constexpr auto retry_delay = std::chrono::milliseconds{100};
 Acceptor::Acceptor(EventLoop& loop, std::string who, Take take)
     : loop_(loop), who_(std::move(who)), take_(std::move(take)), retry_(loop, [this] {
         if (socket_.is_open()) socket_.await_readable();
+        if (other_loopback_.is_open()) other_loopback_.await_readable();
       }) {}
 
 Status Acceptor::listen(const std::string& text) {
@@ -23,16 +24,38 @@ Status Acceptor::listen(const std::string& text) {
   Result<int> fd = listen_tcp(*address);
   if (!fd) return fd.error();
   listen_on(*fd);
+  if (!address->is_loopback() || resolve_address(text, true)) return {};
+  listen_on_other_loopback(text, *address);
+  // Debian maps a machine's own name to 127.0.1.1.
+  if (!text.starts_with("localhost")) {
+    log_warning(who_, text + " resolves to the loopback address " + address->text() +
+                          ", which other machines cannot reach; to accept their connections, " +
+                          "listen on 0.0.0.0");
+  }
   return {};
 }
 
+/// Clients differ in whether they try IPv4 or IPv6 for "localhost".
+void Acceptor::listen_on_other_loopback(const std::string& text, const SocketAddress& first) {
+  const Result<std::vector<SocketAddress>> addresses = resolve_addresses(text, false);
+  if (!addresses) return;
+  for (const SocketAddress& address : *addresses) {
+    if (!address.is_loopback() || address.family() == first.family()) continue;
+    const Result<int> fd = listen_tcp(address);
+    if (!fd) continue;
+    other_loopback_ = Descriptor{loop_, *fd, [this] { on_readable(other_loopback_); }, [] {}};
+    return other_loopback_.await_readable();
+  }
+}
+
 void Acceptor::listen_on(int fd) {
-  socket_ = Descriptor{loop_, fd, [this] { on_readable(); }, [] {}};
+  socket_ = Descriptor{loop_, fd, [this] { on_readable(socket_); }, [] {}};
   socket_.await_readable();
 }
 
 void Acceptor::close() {
   socket_.close();
+  other_loopback_.close();
   retry_.cancel();
 }
 
@@ -40,11 +63,11 @@ std::string Acceptor::address() const {
   return socket_.is_open() ? local_address(socket_.fd()).text() : std::string{};
 }
 
-void Acceptor::on_readable() {
+void Acceptor::on_readable(Descriptor& socket) {
   SocketAddress peer;
-  int fd = accept_tcp(socket_.fd(), peer);
-  for (; fd >= 0; fd = accept_tcp(socket_.fd(), peer)) take_(fd, peer);
-  if (fd == -1) return socket_.await_readable();
+  int fd = accept_tcp(socket.fd(), peer);
+  for (; fd >= 0; fd = accept_tcp(socket.fd(), peer)) take_(fd, peer);
+  if (fd == -1) return socket.await_readable();
   // The connection goes on waiting, so the socket would be readable at once.
   if (worth_saying(++failures_)) {
     log_warning(who_, "no file descriptors or memory left for new connections at " + address() +

@@ -33,12 +33,14 @@ class Acceptor {
   std::uint64_t failures() const { return failures_; }
 
  private:
-  void on_readable();
+  void listen_on_other_loopback(const std::string& text, const SocketAddress& first);
+  void on_readable(Descriptor& socket);
 
   EventLoop& loop_;
   std::string who_;
   Take take_;
   Descriptor socket_;
+  Descriptor other_loopback_;  ///< Open if the host name stands for both 127.0.0.1 and ::1.
   LoopTimer retry_;
   std::uint64_t failures_ = 0;
 };

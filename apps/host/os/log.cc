@@ -4,16 +4,36 @@
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
+#include <atomic>
+
+#include "core/text/json_writer.h"
+
 namespace parley {
 namespace {
 
-spdlog::logger& logger() {
-  static const auto shared = [] {
-    auto made = spdlog::stderr_logger_mt("parley");
-    made->set_pattern("%Y-%m-%dT%H:%M:%S.%e%z %l %v");
-    return made;
-  }();
-  return *shared;
+std::atomic<bool> json_format = false;
+
+spdlog::logger make_logger(const char* pattern) {
+  spdlog::logger made{"parley", std::make_shared<spdlog::sinks::stderr_sink_mt>()};
+  made.set_pattern(pattern);
+  return made;
+}
+
+spdlog::logger& text_logger() {
+  static spdlog::logger shared = make_logger("%Y-%m-%dT%H:%M:%S.%e%z %l %v");
+  return shared;
+}
+
+spdlog::logger& json_logger() {
+  static spdlog::logger shared =
+      make_logger(R"({"time": "%Y-%m-%dT%H:%M:%S.%e%z", "level": "%l", %v})");
+  return shared;
+}
+
+void write_line(spdlog::level::level_enum level, std::string_view who, const std::string& message) {
+  if (!text_logger().should_log(level)) return;
+  if (!logs_json()) return text_logger().log(level, "{}: {}", who, message);
+  json_logger().log(level, R"("node": {}, "message": {})", json_quoted(who), json_quoted(message));
 }
 
 }  // namespace
@@ -22,21 +42,30 @@ bool set_log_level(std::string_view level) {
   const auto parsed = spdlog::level::from_str(std::string{level});
   // from_str answers "off" for what it does not know.
   if (parsed == spdlog::level::off && level != "off") return false;
-  logger().set_level(parsed);
+  text_logger().set_level(parsed);
+  json_logger().set_level(parsed);
   return true;
 }
 
+void set_log_format(std::string_view format) {
+  json_format = format == "json";
+}
+
+bool logs_json() {
+  return json_format;
+}
+
 void log_debug(std::string_view who, const std::string& message) {
-  logger().debug("{}: {}", who, message);
+  write_line(spdlog::level::debug, who, message);
 }
 void log_info(std::string_view who, const std::string& message) {
-  logger().info("{}: {}", who, message);
+  write_line(spdlog::level::info, who, message);
 }
 void log_warning(std::string_view who, const std::string& message) {
-  logger().warn("{}: {}", who, message);
+  write_line(spdlog::level::warn, who, message);
 }
 void log_error(std::string_view who, const std::string& message) {
-  logger().error("{}: {}", who, message);
+  write_line(spdlog::level::err, who, message);
 }
 
 }  // namespace parley

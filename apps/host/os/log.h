@@ -13,6 +13,11 @@ namespace parley {
 /// `level`: trace, debug, info, warn, error or off. False: no such level.
 bool set_log_level(std::string_view level);
 
+/// With "json", each line is an object with the keys time, level, node and message. Any other
+/// format is plain text.
+void set_log_format(std::string_view format);
+bool logs_json();
+
 /// Whether to log the `count`th of a thing that may come in floods: the first, then
 /// each time the count has doubled.
 inline bool worth_saying(std::uint64_t count) {

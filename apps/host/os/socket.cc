@@ -18,6 +18,9 @@ Error failed(const std::string& what, const SocketAddress& address) {
   const int error = errno;
   std::string message = what + " " + address.text() + ": " + std::strerror(error);
   if (error == EADDRINUSE) message += "; another process is listening on that address";
+  if (error == EADDRNOTAVAIL && what.starts_with("cannot listen")) {
+    message += "; this machine has no such address, so check --node and the node's `listen` key";
+  }
   return {ErrorCode::Io, std::move(message)};
 }
 
@@ -33,16 +36,6 @@ int open_socket(int family, int type) {
 template <class Value>
 bool set_option(int fd, int level, int name, const Value& value) {
   return ::setsockopt(fd, level, name, &value, sizeof(value)) == 0;
-}
-
-/// A port that is in use still belongs to this machine.
-bool is_own_address(const SocketAddress& address) {
-  const int fd = open_socket(address.family(), SOCK_STREAM);
-  if (fd < 0) return false;
-  set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1);
-  const bool own = ::bind(fd, address.pointer(), address.size) == 0 || errno != EADDRNOTAVAIL;
-  ::close(fd);
-  return own;
 }
 
 std::ptrdiff_t outcome(ssize_t done) {
@@ -124,6 +117,15 @@ Result<SocketAddress> resolve_address(std::string_view text, bool numeric_only) 
   const Result<std::vector<SocketAddress>> addresses = resolve_addresses(text, numeric_only);
   if (!addresses) return addresses.error();
   return addresses->front();
+}
+
+bool is_own_address(const SocketAddress& address) {
+  const int fd = open_socket(address.family(), SOCK_STREAM);
+  if (fd < 0) return false;
+  set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1);
+  const bool own = ::bind(fd, address.pointer(), address.size) == 0 || errno != EADDRNOTAVAIL;
+  ::close(fd);
+  return own;
 }
 
 Result<SocketAddress> resolve_own_address(std::string_view text) {

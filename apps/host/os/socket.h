@@ -39,6 +39,8 @@ struct SocketAddress {
 Result<SocketAddress> resolve_address(std::string_view text, bool numeric_only);
 /// Like resolve_address, with every result. Never empty.
 Result<std::vector<SocketAddress>> resolve_addresses(std::string_view text, bool numeric_only);
+/// Whether a socket can be bound to the address. A port that is in use still counts.
+bool is_own_address(const SocketAddress& address);
 /// The first result that belongs to this machine, for listening. May block.
 Result<SocketAddress> resolve_own_address(std::string_view text);
 

@@ -225,6 +225,15 @@ Result<ClusterRecord> merged_record(const std::filesystem::path& directory,
   return kept;
 }
 
+Result<ClusterRecord> accepted_record(const std::filesystem::path& directory,
+                                      const ClusterRecord& wanted,
+                                      const std::optional<std::string>& text) {
+  if (text) return merged_record(directory, wanted, *text);
+  if (!holds_data(directory)) return wanted;
+  return unfit(directory, std::string{"the directory holds data, but no "} + file_name +
+                              " that identifies its owner");
+}
+
 }  // namespace
 
 ClusterRecord cluster_record(const Tables& tables, PrincipalId self) {
@@ -317,17 +326,19 @@ Status write_cluster_record(const std::filesystem::path& directory, const Cluste
   return replace_file(directory / file_name, view_of(text));
 }
 
+Status check_directory(const std::filesystem::path& directory, const ClusterRecord& wanted) {
+  const Result<ClusterRecord> kept =
+      accepted_record(directory, wanted, read_record_file(directory / file_name));
+  const std::optional<std::string> spare = read_record_file(directory / spare_file_name);
+  if (kept || (spare && merged_record(directory, wanted, *spare))) return {};
+  return kept.error();
+}
+
 Result<ClusterRecord> claim_directory(const std::filesystem::path& directory,
                                       const ClusterRecord& wanted) {
   const std::optional<std::string> text = read_record_file(directory / file_name);
   const std::optional<std::string> spare = read_record_file(directory / spare_file_name);
-  Result<ClusterRecord> kept = wanted;
-  if (text) {
-    kept = merged_record(directory, wanted, *text);
-  } else if (holds_data(directory)) {
-    kept = unfit(directory, std::string{"the directory holds data, but no "} + file_name +
-                                " that identifies its owner");
-  }
+  Result<ClusterRecord> kept = accepted_record(directory, wanted, text);
   if (!kept && spare && spare != text) {
     if (Result<ClusterRecord> restored = merged_record(directory, wanted, *spare)) {
       log_warning(wanted.node,

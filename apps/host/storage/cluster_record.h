@@ -55,6 +55,9 @@ std::optional<ClusterRecord> decode_cluster_record(std::string_view text);
 Result<ClusterRecord> claim_directory(const std::filesystem::path& directory,
                                       const ClusterRecord& wanted);
 
+/// Returns the error that claim_directory would, and writes nothing.
+Status check_directory(const std::filesystem::path& directory, const ClusterRecord& wanted);
+
 /// Effect: durable, and whole or not at all.
 Status write_cluster_record(const std::filesystem::path& directory, const ClusterRecord& record);
 

@@ -49,6 +49,21 @@ Status give_number(Store& store, const std::string& number) {
 
 }  // namespace
 
+Status check_store_settings(const Tables& tables, std::optional<PrincipalId> node) {
+  for (auto later = tables.instances.begin(); later != tables.instances.end(); ++later) {
+    for (auto earlier = tables.instances.begin(); earlier != later; ++earlier) {
+      if (earlier->store.name != later->store.name) continue;
+      if (earlier->store.config == later->store.config) continue;
+      const PrincipalSet both = earlier->hosts & later->hosts;
+      if (node ? !both.contains(*node) : both.empty()) continue;
+      return Error{ErrorCode::Configuration, "[[object]] " + later->name + ": store " +
+                                                 later->store.name +
+                                                 " is configured differently in another object"};
+    }
+  }
+  return {};
+}
+
 Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId self,
                                              const std::filesystem::path& directory) {
   if (Status made = make_directory_durably(directory); !made) return made.error();
@@ -57,6 +72,7 @@ Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId s
     log_warning(tables.deployment.principals[self.value].name,
                 directory.string() + ": cannot restrict it to its owner: " + std::strerror(errno));
   }
+  if (Status settings = check_store_settings(tables, self); !settings) return settings.error();
   std::unique_ptr<Stores> stores{new Stores{tables, self, directory}};
   Result<int> lock = lock_directory(directory);
   if (!lock) return lock.error();
@@ -89,11 +105,7 @@ Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId s
 
 Result<std::size_t> Stores::open_store(const InstanceRoute& instance) {
   for (std::size_t i = 0; i < stores_.size(); ++i) {
-    if (stores_[i].use.name != instance.store.name) continue;
-    if (stores_[i].use.config == instance.store.config) return i;
-    return Error{ErrorCode::Configuration, "[[object]] " + instance.name + ": store " +
-                                               instance.store.name +
-                                               " is configured differently in another object"};
+    if (stores_[i].use.name == instance.store.name) return i;
   }
   const StoreFactory* factory = tables_.catalogue->store(instance.store.name);
   const std::filesystem::path place = directory_ / instance.store.name;

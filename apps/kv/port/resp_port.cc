@@ -302,7 +302,35 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
   std::map<std::uint64_t, std::shared_ptr<Connection>> connections_;
 };
 
+/// An empty object that offers the commands that every node knows.
+std::unique_ptr<Object> commands_object(const Object& replicated) {
+  const auto* remembering = dynamic_cast<const SessionObject*>(&replicated);
+  if (remembering == nullptr) return replicated.clone();
+  std::unique_ptr<Object> empty = remembering->inner().clone();
+  empty->set_cluster_version(cluster_version_baseline);
+  return empty;
+}
+
+Error lacks_commands(const ObjectEntry& entry) {
+  return {ErrorCode::Configuration,
+          "[resp] object: expected an object that supports COMMAND, found '" + entry.name +
+              "' of type " + entry.object.name};
+}
+
 }  // namespace
+
+Status check_resp_port(const Tables& tables) {
+  const Deployment& deployment = tables.deployment;
+  const Deployment::Resp& resp = deployment.resp;
+  const InstanceRoute* instance = tables.instance(resp.object);
+  const auto has_port = [](const PrincipalEntry& principal) { return !principal.resp.empty(); };
+  if (instance == nullptr || std::ranges::none_of(deployment.principals, has_port)) return {};
+  if (const Result<PortSecrets> secrets = read_port_secrets(resp); !secrets) return secrets.error();
+  const std::size_t position = instance->id.value - 1u;
+  const std::unique_ptr<Object> object = commands_object(*tables.objects[position]);
+  if (DataCommands{*object}.names().empty()) return lacks_commands(deployment.objects[position]);
+  return {};
+}
 
 Result<std::unique_ptr<ClientPort>> make_resp_port(const ClientPortParts& parts) {
   const Deployment& deployment = parts.tables.deployment;
@@ -320,10 +348,7 @@ Result<std::unique_ptr<ClientPort>> make_resp_port(const ClientPortParts& parts)
   const ObjectEntry& entry = deployment.objects[position];
   const Object& replicated = *parts.tables.objects[position];
   const auto* remembering = dynamic_cast<const SessionObject*>(&replicated);
-  std::unique_ptr<Object> empty =
-      (remembering == nullptr ? replicated : remembering->inner()).clone();
-  // The port offers the commands that every node knows.
-  if (remembering != nullptr) empty->set_cluster_version(cluster_version_baseline);
+  std::unique_ptr<Object> empty = commands_object(replicated);
   const Object& object = *empty;
   PortFacts facts{.node = self.name,
                   .deployment = deployment.name,
@@ -335,11 +360,7 @@ Result<std::unique_ptr<ClientPort>> make_resp_port(const ClientPortParts& parts)
                   .replicated = replicated,
                   .wrapped = remembering != nullptr,
                   .commands = DataCommands{object}};
-  if (facts.commands.names().empty()) {
-    return Error{ErrorCode::Configuration,
-                 "[resp] object: expected an object that supports COMMAND, found '" + entry.name +
-                     "' of type " + entry.object.name};
-  }
+  if (facts.commands.names().empty()) return lacks_commands(entry);
   return std::unique_ptr<ClientPort>{std::make_unique<RespPort>(
       parts, instance->id, std::move(facts), *secrets, std::move(empty))};
 }

@@ -8,6 +8,9 @@
 
 namespace parley::resp {
 
+/// Returns the error that make_resp_port would on a node with a Redis address.
+Status check_resp_port(const Tables& tables);
+
 /// For HostOptions: null for a node without a Redis address. The error says what of
 /// [resp] cannot be had.
 Result<std::unique_ptr<ClientPort>> make_resp_port(const ClientPortParts& parts);

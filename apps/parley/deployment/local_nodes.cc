@@ -6,14 +6,17 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/host/deployment/address.h"
 #include "apps/host/keys/generate_keys.h"
 #include "apps/host/keys/load_keys.h"
+#include "apps/host/os/log.h"
 #include "apps/host/os/socket.h"
 
 namespace parley {
 namespace {
 
 bool on_loopback(const PrincipalEntry& principal) {
+  if (has_loopback_host(principal.address) || has_wildcard_host(principal.address)) return true;
   const Result<SocketAddress> address = resolve_address(principal.address, true);
   return address && address->is_loopback();
 }
@@ -44,7 +47,8 @@ Result<std::vector<PrincipalId>> chosen_nodes(const Deployment& deployment,
   if (elsewhere == principals.end()) return all;
   return Error{ErrorCode::Configuration, "expected --node with one of " + names + ": " +
                                              elsewhere->name + " at " + elsewhere->address +
-                                             " is not on this machine's loopback"};
+                                             " is not on this machine's loopback; " +
+                                             "PARLEY_NODE can also name the node"};
 }
 
 Status make_missing_keys(const OpenedDeployment& opened) {
@@ -52,8 +56,9 @@ Status make_missing_keys(const OpenedDeployment& opened) {
       generate_keys(opened.deployment, *opened.catalogue, std::nullopt);
   if (!generated) return generated.error();
   if (const std::size_t count = generated.value().made.size(); count > 0) {
-    fmt::print(stderr, "generated {} missing key files in {}/keys\n", count,
-               opened.deployment.data_dir);
+    const std::string message =
+        fmt::format("generated {} missing key files in {}/keys", count, opened.deployment.data_dir);
+    logs_json() ? log_info("parley", message) : fmt::print(stderr, "{}\n", message);
   }
   return {};
 }

@@ -9,7 +9,9 @@
 #include "apps/host/deployment/explain.h"
 #include "apps/host/deployment/json_schema.h"
 #include "apps/host/deployment/read_deployment.h"
+#include "apps/parley/deployment/local_nodes.h"
 #include "apps/parley/deployment/opened_deployment.h"
+#include "apps/parley/deployment/startup_check.h"
 #include "apps/parley/failure.h"
 #include "apps/parley/verbs/verb.h"
 #include "core/loader/loader.h"
@@ -25,7 +27,9 @@ struct ConfigOptions {
   std::vector<std::string> directories;
   std::string first;
   std::string second;
+  std::vector<std::string> nodes;
   bool exploration = false;
+  bool file_only = false;
   bool json = false;
 };
 
@@ -44,19 +48,46 @@ DeploymentReading read(const ConfigOptions& options) {
                          {.exploration = options.exploration});
 }
 
+/// Does what `parley run` does before it opens stores and sockets. Returns the exit code.
+int check_as_run(const ConfigOptions& options) {
+  const auto opening = open_deployment(
+      options.file, {.directories = {options.directories.begin(), options.directories.end()},
+                     .exploration = options.exploration,
+                     .json = options.json});
+  if (const int* exit = std::get_if<int>(&opening)) return *exit;
+  const auto& opened = std::get<OpenedDeployment>(opening);
+  const Result<std::vector<PrincipalId>> nodes = chosen_nodes(opened.deployment, options.nodes);
+  if (!nodes && !options.nodes.empty()) {
+    return fail(exit_code::usage, nodes.error().message, options.json);
+  }
+  StartupCheck startup{.local_nodes = {}, .generates_keys = options.nodes.empty()};
+  if (nodes && !options.exploration) startup.local_nodes = *nodes;
+  if (const Status runs = check_startup(opened, startup); !runs) {
+    return fail(exit_code::configuration, runs.error().message, options.json);
+  }
+  if (!nodes && !options.json) {
+    fmt::print(stderr,
+               "not checked: the addresses, keys and data directory of each node; "
+               "add --node NAME on its machine\n");
+  }
+  return exit_code::ok;
+}
+
 int check(const ConfigOptions& options) {
   const DeploymentReading reading = read(options);
+  if (reading.ok() && !options.file_only) {
+    if (const int code = check_as_run(options); code != exit_code::ok) return code;
+  } else if (!options.json) {
+    fmt::print(stderr, "{}", reading.report());
+  }
   if (options.json) {
     fmt::print("{}", diagnostics_json(reading.diagnostics, reading.sources));
-  } else {
-    fmt::print(stderr, "{}", reading.report());
-    if (reading.ok()) {
-      const Deployment& deployment = *reading.deployment;
-      fmt::print("{}: deployment '{}' is valid: {}, {}, {}\n", options.file, deployment.name,
-                 quantity(deployment.principals.size(), "principal"),
-                 quantity(deployment.objects.size(), "object"),
-                 quantity(deployment.programs.size(), "program"));
-    }
+  } else if (reading.ok()) {
+    const Deployment& deployment = *reading.deployment;
+    fmt::print("{}: deployment '{}' is valid: {}, {}, {}\n", options.file, deployment.name,
+               quantity(deployment.principals.size(), "principal"),
+               quantity(deployment.objects.size(), "object"),
+               quantity(deployment.programs.size(), "program"));
   }
   return reading.ok() ? exit_code::ok : exit_code_of(reading);
 }
@@ -148,8 +179,15 @@ void add_config(CLI::App& app, Action& action) {
                        "Validate a deployment file and report every error", check, options);
   verb->footer(
       "Example:\n  parley config check configs/register.toml --json\n\n"
-      "Exit status: 0 valid, 65 a program's source has errors, 78 the file has errors.");
+      "Exit status: 0 valid, 65 a program's source has errors, 78 the file has errors\n"
+      "or `parley run` would refuse it.");
   add_file(verb, options);
+  verb->add_option("-n,--node", options->nodes,
+                   "Also check this node's addresses, keys and data directory on this machine")
+      ->envname("PARLEY_NODE")
+      ->allow_extra_args(false);
+  verb->add_flag("--file-only", options->file_only,
+                 "Check only the text of the file, and run no plugin's code");
 
   verb = add(*config, action, "explain",
              "Print the rules that apply between two principals and the lines that set them",

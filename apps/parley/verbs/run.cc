@@ -69,6 +69,7 @@ int run(const RunOptions& options) {
   const auto tables = opened.tables();
   if (!tables) return fail(tables.error());
   set_log_level(deployment.log_level);
+  set_log_format(deployment.log_format);
   const Result<std::vector<PrincipalId>> nodes = chosen_nodes(deployment, options.nodes);
   if (!nodes) {
     fail(nodes.error());
@@ -104,6 +105,7 @@ void add_run(CLI::App& app, Action& action) {
   verb->add_option("deployment", options->deployment, "Deployment file (TOML)")->required();
   verb->add_option("-n,--node", options->nodes,
                    "Node to run (repeatable; default: all, if all addresses are on loopback)")
+      ->envname("PARLEY_NODE")
       ->allow_extra_args(false);
   add_directories(*verb, options->directories);
   verb->callback([&action, options] { action = [options] { return run(*options); }; });

@@ -170,13 +170,28 @@ TEST(UnitsTest, ParseWholeNumbersWithTheirUnit) {
   EXPECT_EQ(parse_duration("0s"), 0s);
   EXPECT_EQ(parse_size("4KiB"), 4096);
   EXPECT_EQ(parse_drift("200ppm"), 200);
-  for (const char* wrong : {"", "20", "ms", "-1ms", "+1ms", "1.5s", " 1s", "1s ", "1 s", "1S",
-                            "9999999999999h", "99999999999999999999ns"}) {
+  for (const char* wrong :
+       {"", "20", "ms", "-1ms", "+1ms", "1.s", ".5s", "1,5s", "1e3s", " 1s", "1s ", "1  s", "0.1ns",
+        "2562047.9h", "9999999999999h", "99999999999999999999ns"}) {
     EXPECT_FALSE(parse_duration(wrong)) << wrong;
   }
-  for (const char* wrong : {"4KB", "4kib", "4", "KiB", "9999999999GiB"}) {
+  for (const char* wrong : {"4K", "4iB", "0.5B", "4", "KiB", "9999999999GiB"}) {
     EXPECT_FALSE(parse_size(wrong)) << wrong;
   }
+}
+
+TEST(UnitsTest, ParseFractionsDecimalUnitsAndAnyCase) {
+  EXPECT_EQ(parse_duration("1.5s"), 1500ms);
+  EXPECT_EQ(parse_duration("0.001S"), 1ms);
+  EXPECT_EQ(parse_duration("20 MS"), 20ms);
+  EXPECT_EQ(parse_duration("0.0s"), 0s);
+  EXPECT_EQ(parse_duration("0.333333333333333333333333h"), 1200s - Duration{1});
+  EXPECT_EQ(parse_size("1MB"), 1'000'000);
+  EXPECT_EQ(parse_size("4kib"), 4096);
+  EXPECT_EQ(parse_size("1.5GIB"), std::int64_t{3} << 29);
+  EXPECT_EQ(parse_size("0.1KiB"), 102);
+  EXPECT_EQ(parse_size("2 TB"), 2'000'000'000'000);
+  EXPECT_EQ(parse_drift("200PPM"), 200);
 }
 
 TEST(UnitsTest, PrintWhatParsesBack) {

@@ -77,8 +77,8 @@ TEST(ConfigGoldenTest, ACompiledProgramIsJudgedAsItsSource) {
 
 // Goal: no code without an example of what it says.
 TEST(ConfigGoldenTest, EveryCodeHasAnExample) {
-  // Two that no file of the folder can show; their tests are in read_deployment_test.cc.
-  std::set<std::string_view> seen{codes::unreadable, codes::file_too_large};
+  // No file of the folder can show these; other tests of this folder do.
+  std::set<std::string_view> seen{codes::unreadable, codes::file_too_large, codes::literal_path};
   std::vector<DeploymentReading> readings;
   for (const fs::path& input : inputs()) {
     readings.push_back(read_input(input));
@@ -101,7 +101,7 @@ TEST(ConfigGoldenTest, EveryCodeIsExplained) {
       codes::too_many,       codes::secret_file,      codes::bad_plugin_default,
       codes::bad_constant,   codes::assumption_fails, codes::two_roles,
       codes::needs_evidence, codes::unknown_topology, codes::needs_one_oracle,
-      codes::bad_feed,       codes::not_covered};
+      codes::bad_feed,       codes::not_covered,      codes::literal_path};
   for (const std::string_view code : codes::all) {
     const fs::path file = fs::path{source_root()} / "docs/codes" / (std::string{code} + ".md");
     const std::string document = content(file);

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Finds the reasons for which `parley run` would refuse a valid deployment file. It writes nothing
+// and starts no node, so it is safe beside a running cluster. For the same reason it does not
+// report ports or data directories that are in use.
+#pragma once
+
+#include <span>
+
+#include "apps/parley/deployment/opened_deployment.h"
+
+namespace parley {
+
+struct StartupCheck {
+  /// The nodes that would run on this machine. Their addresses, keys and data are checked too.
+  std::span<const PrincipalId> local_nodes;
+  /// Whether `parley run` would generate the keys that are missing.
+  bool generates_keys = false;
+};
+
+/// Returns the first error that `parley run` would report.
+Status check_startup(const OpenedDeployment& opened, const StartupCheck& check);
+
+}  // namespace parley
