@@ -158,6 +158,7 @@ void Reloader::reload_file(const std::string& expected_hash, Done done) {
   run_on_nodes(std::move(prepared->tasks), [this, tables = tables_, done = std::move(done),
                                             applied = outcome(true, prepared->message)] {
     set_log_level(tables->deployment.log_level);
+    set_log_format(tables->deployment.log_format);
     log_info(applied.nodes, "reloaded " + source_.file + ": " + applied.message);
     done(applied);
   });

@@ -18,6 +18,7 @@
 #include "apps/parley/deployment/opened_deployment.h"
 #include "apps/parley/failure.h"
 #include "apps/parley/language/source_file.h"
+#include "apps/parley/progress_line.h"
 #include "core/text/text.h"
 
 namespace parley {
@@ -50,7 +51,8 @@ int build(const CompileRequest& request, const std::string& cpp) {
   if (Status written = write(file, cpp); !written) return fail(written.error(), request.json);
   BuildRequest build{.source = file, .output = request.output};
   if (request.checked) build.options.emplace_back("-DPARLEY_CHECK_BODIES");
-  const Result<std::string> refused = build_plugin(build);
+  const Result<std::string> refused =
+      with_progress("compiling the plugin", [&] { return build_plugin(build); });
   std::error_code ignored;
   if (refused && !refused->empty()) {
     fmt::print(stderr, "{}", *refused);

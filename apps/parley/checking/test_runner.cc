@@ -60,7 +60,8 @@ class TestRunner {
       options.together = [&](const auto& aside, const auto& here) { (*second)(aside, here); };
       second.emplace();
     }
-    SearchWatch display{0};
+    watchdog_->update([&] { display_.emplace(); });
+    SearchWatch& display = display_.value();
     double shown_at = 0;
     mommie::check::Report found = test.search(options, [&](const mommie::check::Report& so_far) {
       watchdog_->update([&] { report.found = so_far; });
@@ -102,6 +103,7 @@ class TestRunner {
 
   /// Reports the running test as far as it has come, and the later ones as undecided.
   int abandon(std::string_view limit) {
+    if (display_) display_->end();
     if (finished_ < reports_.size()) reports_[finished_].seconds = watchdog_->seconds();
     while (finished_ < reports_.size() && !unwritable_) {
       reports_[finished_].found.limits_hit.emplace_back(limit);
@@ -129,6 +131,7 @@ class TestRunner {
   std::vector<CheckReport> reports_{{.program = request_.file, .test = request_.test}};
   std::size_t finished_ = 0;
   std::optional<std::string> unwritable_;
+  std::optional<SearchWatch> display_;
   std::optional<LimitWatchdog> watchdog_;
 };
 

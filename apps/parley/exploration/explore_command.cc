@@ -277,7 +277,7 @@ std::optional<int> open_and_search(const ExploreRequest& request, LimitWatchdog&
 
 int explore_deployment(const ExploreRequest& request) {
   ExploreReport report;
-  SearchWatch display{0};
+  SearchWatch display;
   {
     const auto give_up = [&](std::string_view limit) {
       display.end();

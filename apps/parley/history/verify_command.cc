@@ -15,6 +15,7 @@
 #include "apps/parley/failure.h"
 #include "apps/parley/history/verify_report.h"
 #include "apps/parley/limit_watchdog.h"
+#include "apps/parley/progress_line.h"
 #include "core/text/suggestion.h"
 
 namespace parley {
@@ -156,21 +157,30 @@ int verify_history(const VerifyRequest& request) {
                 request.json);
   }
   const auto start = Clock::now();
+  ProgressLine progress{"checking the history"};
   std::optional<LimitWatchdog> watchdog;
   watchdog.emplace(ResourceLimits{request.time_limit, request.memory_max},
-                   [&](std::string_view limit) { return give_up(request, *model, limit, start); });
+                   [&](std::string_view limit) {
+                     progress.end();
+                     return give_up(request, *model, limit, start);
+                   });
   Diagnostics faults;
   const std::optional<history::History> history = read(request.file, faults);
-  if (!history) return fail(exit_code::io, request.file + ": cannot be read", request.json);
+  if (!history) {
+    progress.end();
+    return fail(exit_code::io, request.file + ": cannot be read", request.json);
+  }
   history::Problem problem = history::understand(*history, *model, faults);
   if (faults.has_errors()) {
     watchdog.reset();
+    progress.end();
     return refuse(request, faults);
   }
-  warn(request, faults);
+  progress.print_above([&] { warn(request, faults); });
   VerifyReport report{request.file, *history, problem, {}};
   report.judgement = judgement_of(request, *history, problem, *watchdog);
   watchdog.reset();
+  progress.end();
   report.seconds = std::chrono::duration<double>(Clock::now() - start).count();
   if (!request.html.empty() && !write_file(request.html, as_html(report))) {
     return fail(exit_code::io, request.html + ": cannot be written", request.json);

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "apps/parley/exit_codes.h"
+#include "apps/parley/progress_line.h"
 #include "apps/parley/traces/trace_check.h"
 #include "core/text/json_writer.h"
 #include "core/text/quantity.h"
@@ -156,7 +157,8 @@ int verify_traces(const VerifyTracesRequest& request) {
   if (!request.invariants) options.invariants_time_limit = default_invariants_time_limit;
   options.threads = std::thread::hardware_concurrency();
   if (const auto exit = read_sources(request, files, options)) return *exit;
-  Result<TraceReport> report = check_traces(files, options);
+  Result<TraceReport> report =
+      with_progress("checking the traces", [&] { return check_traces(files, options); });
   if (!report) return fail(exit_code::of(report.error().code), report.error().message);
   if (request.invariants) {
     for (std::string& why : std::exchange(report->invariants_unchecked, {})) {

@@ -11,6 +11,7 @@
 #include "apps/parley/failure.h"
 #include "apps/parley/objects/object_client.h"
 #include "apps/parley/objects/state_file.h"
+#include "apps/parley/progress_line.h"
 #include "core/base/digest.h"
 #include "core/objects/state_upload.h"
 #include "core/text/quantity.h"
@@ -101,7 +102,9 @@ HttpAnswer upload(HttpObjectClient& client, ByteView state) {
                    .size = state.size(),
                    .offset = 0,
                    .bytes = state.first(std::min(state.size(), piece_size_max))};
+  ProgressLine progress{"importing the state"};
   for (;;) {
+    progress.update(fmt::format("imported {} of {} MiB", piece.offset >> 20, state.size() >> 20));
     Bytes body;
     encode(piece, body);
     HttpAnswer answer = client.ask("POST", "state", text_of(body));
@@ -139,7 +142,8 @@ int export_object(const ObjectRequest& request, const std::string& file) {
   const auto opening = Served::open(request, true);
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   Served& served = *std::get<std::unique_ptr<Served>>(opening);
-  const HttpAnswer answer = served.client().ask("GET", "state");
+  const HttpAnswer answer =
+      with_progress("reading the state", [&] { return served.client().ask("GET", "state"); });
   if (answer.status != 200) return served.fail_with(answer, "cannot read its state");
   const Status written = write_state_file(file, {.type = served.object().object.name,
                                                  .object = served.object().name,

@@ -49,6 +49,7 @@ class Campaign {
          first = finished_.erase(first)) {
       // What other threads began before the limit was reached is not counted.
       if (report_.violations.size() >= bounds_.violations_max) return;
+      if (bounds_.run_digests != nullptr) bounds_.run_digests->push_back(first->second.digest);
       report_.add(std::move(first->second));
     }
     progress_(report_);

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <vector>
 
 #include "apps/lab/simulate.h"
 
@@ -18,6 +19,8 @@ struct CampaignBounds {
   std::chrono::seconds time_limit{0};  ///< 0: none.
   /// Enough is known: no new seed is begun.
   std::uint64_t violations_max = 10;
+  /// If not null, receives the digest of each run, in the order of the seeds.
+  std::vector<std::uint64_t>* run_digests = nullptr;
 };
 
 /// Called in the order of seeds, from one thread at a time.

@@ -65,7 +65,8 @@ void write_checks(JsonWriter& json, const std::vector<CheckTally>& checks) {
   for (const CheckTally& check : checks) {
     if (check.evaluations > 0) continue;
     write_identity(json.begin_object(), check);
-    json.key("reason").text(check.why_not).end_object();
+    json.key("reason").text(check.why_not);
+    json.key("runs_undecided").number(check.runs_undecided).end_object();
   }
   json.end_array();
 }

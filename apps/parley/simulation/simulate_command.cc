@@ -10,14 +10,19 @@
 #include <iterator>
 #include <variant>
 
+#include "apps/host/os/replace_file.h"
 #include "apps/parley/deployment/opened_deployment.h"
 #include "apps/parley/failure.h"
+#include "apps/parley/progress_line.h"
 #include "apps/parley/simulation/campaign.h"
+#include "apps/parley/simulation/merge_shards.h"
 #include "apps/parley/simulation/plan_toml.h"
 #include "apps/parley/simulation/simulate_report.h"
 #include "apps/parley/simulation/trace_files.h"
+#include "core/kernel/trace.h"
 #include "core/loader/sha256.h"
 #include "core/text/text.h"
+#include "parley_version.h"
 
 namespace parley {
 namespace {
@@ -80,29 +85,6 @@ Status apply(const SimulateRequest& request, Plan& plan) {
   return request.faults ? choose_faults(plan, *request.faults) : Status{};
 }
 
-/// Writes to the terminal how far the campaign is, at most ten times a second.
-class ProgressLine {
- public:
-  explicit ProgressLine(std::uint64_t seeds) : seeds_(seeds), shown_(isatty(STDERR_FILENO) == 1) {}
-  ~ProgressLine() {
-    if (printed_) fmt::print(stderr, "\r\033[K");
-  }
-  void operator()(const CampaignReport& report) {
-    const auto now = std::chrono::steady_clock::now();
-    if (!shown_ || now < next_) return;
-    next_ = now + std::chrono::milliseconds{100};
-    printed_ = true;
-    fmt::print(stderr, "\r\033[K{} of {}, {}", report.runs, count_text(seeds_, "seed"),
-               count_text(report.violations.size(), "violation"));
-  }
-
- private:
-  std::uint64_t seeds_;
-  bool shown_;
-  bool printed_ = false;
-  std::chrono::steady_clock::time_point next_{};
-};
-
 /// A single run with its trace and what its processes were told, as a campaign of one.
 Result<CampaignReport> run_traced(const Simulator& simulator, const Plan& plan,
                                   const std::string& path) {
@@ -117,15 +99,22 @@ Result<CampaignReport> run_traced(const Simulator& simulator, const Plan& plan,
 }
 
 Result<CampaignReport> run_all(const SimulateRequest& request, const Simulator& simulator,
-                               const Plan& plan) {
+                               const Plan& plan, std::optional<ShardRecord>& shard) {
   if (!request.trace.empty()) return run_traced(simulator, plan, request.trace);
-  ProgressLine line{plan.seeds};
+  const std::string seeds = count_text(plan.seeds, "seed");
+  ProgressLine line{"0 of " + seeds};
+  const auto show = [&](const CampaignReport& report) {
+    if (!line.is_shown()) return;
+    line.update(fmt::format("{} of {}, {}", report.runs, seeds,
+                            count_text(report.violations.size(), "violation")));
+  };
   return run_campaign(simulator, plan,
                       {.first_seed = plan.first_seed,
                        .seeds = plan.seeds,
                        .jobs = std::max(1u, request.jobs),
-                       .time_limit = std::chrono::seconds{request.time_limit}},
-                      [&](const CampaignReport& report) { line(report); });
+                       .time_limit = std::chrono::seconds{request.time_limit},
+                       .run_digests = shard ? &shard->run_digests : nullptr},
+                      show);
 }
 
 /// Options that make a plan out of the file's: what the replaying command needs.
@@ -146,7 +135,8 @@ std::string options_of(const SimulateRequest& request) {
 /// The command with a smaller plan that shows the same violation.
 std::string shrunk_command(const SimulateRequest& request, const Simulator& simulator,
                            const Plan& plan, const RunReport& run) {
-  const Plan smaller = shrink(simulator, plan, run.seed, *run.violation);
+  const Plan smaller = with_progress(
+      "shrinking the violation", [&] { return shrink(simulator, plan, run.seed, *run.violation); });
   SimulateRequest again = request;
   std::string faults;
   for (const FaultPlan& fault : smaller.faults) {
@@ -193,9 +183,60 @@ std::variant<std::vector<Deployment>, int> open_reloads(const SimulateRequest& r
   return versions;
 }
 
-}  // namespace
+/// Covers what decides the runs of a campaign, except for paths and the code of plugins.
+std::string campaign_fingerprint(SimulateRequest request, const OpenedDeployment& opened,
+                                 const Tables& tables) {
+  request.directories.clear();
+  std::string facts =
+      fmt::format("{} {} {}{}\n{}", PARLEY_VERSION, opened.config_hash, request.digest,
+                  options_of(request), read_file(request.file).value_or(""));
+  for (const std::string& file : request.reloads) facts += read_file(file).value_or("");
+  for (std::uint32_t node = 0; node < opened.deployment.principals.size(); ++node) {
+    for (const auto& instance : trace_header(tables, PrincipalId{node}).instances) {
+      if (facts.find(instance.source) == std::string::npos) facts += instance.source;
+    }
+  }
+  const Digest digest = sha256(view_of(facts));
+  return to_hex(ByteView{digest.bytes}.first(8));
+}
 
-int simulate(const SimulateRequest& request) {
+/// Narrows the plan to the requested shard, if there is one.
+Result<std::optional<ShardRecord>> choose_shard(const SimulateRequest& request, Plan& plan) {
+  if (!request.shard) return std::optional<ShardRecord>{};
+  const Result<Shard> shard = parse_shard(*request.shard);
+  if (!shard) return shard.error();
+  const SeedRange campaign{plan.first_seed, plan.seeds};
+  plan.first_seed = shard->part_of(campaign).first;
+  plan.seeds = shard->part_of(campaign).count;
+  return std::optional{ShardRecord{.shard = *shard, .campaign = campaign}};
+}
+
+int print_outcome(const SimulateRequest& request, const SimulateOutcome& outcome) {
+  fmt::print("{}", request.json ? json_text(outcome) : text(outcome));
+  if (!request.report.empty()) {
+    const Status written =
+        replace_file(std::filesystem::absolute(request.report), view_of(json_text(outcome)));
+    if (!written) return fail(written.error());
+  }
+  return exit_code_of(outcome);
+}
+
+/// A campaign may run for hours, so a report that could not be written is refused at the start.
+Status prepare_report(const std::string& file) {
+  if (file.empty()) return {};
+  std::error_code ignored;
+  const std::filesystem::path path = std::filesystem::absolute(file, ignored);
+  std::filesystem::create_directories(path.parent_path(), ignored);
+  const bool replaceable =
+      !std::filesystem::exists(path, ignored) || std::filesystem::is_regular_file(path, ignored);
+  if (replaceable && ::access(path.parent_path().c_str(), W_OK | X_OK) == 0 &&
+      std::filesystem::is_directory(path.parent_path(), ignored)) {
+    return {};
+  }
+  return Error{ErrorCode::Io, "--report: cannot create a regular file at " + file};
+}
+
+int run_simulation(const SimulateRequest& request) {
   const auto planned = plan_of(request);
   if (const int* exit = std::get_if<int>(&planned)) return *exit;
   const auto& written = std::get<std::optional<Plan>>(planned);
@@ -214,6 +255,9 @@ int simulate(const SimulateRequest& request) {
   if (Status applied = apply(request, plan); !applied) {
     return fail(exit_code::usage, applied.error().message, request.json);
   }
+  Result<std::optional<ShardRecord>> chosen = choose_shard(request, plan);
+  if (!chosen) return fail(exit_code::usage, chosen.error().message, request.json);
+  std::optional<ShardRecord> shard = std::move(*chosen);
 
   const Result<std::shared_ptr<const Simulator>> made =
       Simulator::make(opened.deployment, *opened.catalogue, &sha256,
@@ -229,8 +273,10 @@ int simulate(const SimulateRequest& request) {
     return fail(exit_code::configuration, fits.error().message, request.json);
   }
 
+  if (shard) shard->fingerprint = campaign_fingerprint(request, opened, simulator.tables());
+
   const auto began = std::chrono::steady_clock::now();
-  Result<CampaignReport> report = run_all(request, simulator, plan);
+  Result<CampaignReport> report = run_all(request, simulator, plan, shard);
   if (!report) return fail(report.error(), request.json);
   SimulateOutcome outcome{.file = request.file,
                           .options = options_of(request),
@@ -240,12 +286,28 @@ int simulate(const SimulateRequest& request) {
   outcome.has_programs = !opened.deployment.programs.empty();
   outcome.left_out = simulator.left_out(plan);
   outcome.never_reached = outcome.report.never_reached(simulator.declared_notes());
-  outcome.notes_missed = outcome.report.never_reached(plan.notes_expected);
+  // Any shard may be the one that reaches an expected note, so only the merge can miss it.
+  if (!shard) outcome.notes_missed = outcome.report.never_reached(plan.notes_expected);
+  outcome.shard = std::move(shard);
   if (request.shrink && !outcome.report.violations.empty()) {
     outcome.shrunk = shrunk_command(request, simulator, plan, outcome.report.violations.front());
   }
-  fmt::print("{}", request.json ? json_text(outcome) : text(outcome));
-  return exit_code_of(outcome);
+  return print_outcome(request, outcome);
+}
+
+}  // namespace
+
+int simulate(const SimulateRequest& request) {
+  if (request.file.empty() && request.merge.empty()) {
+    return fail(exit_code::usage, "simulate: expected a deployment, a plan or --merge",
+                request.json);
+  }
+  if (Status prepared = prepare_report(request.report); !prepared) {
+    return fail(prepared.error(), request.json);
+  }
+  if (request.merge.empty()) return run_simulation(request);
+  const Result<SimulateOutcome> merged = merge_shards(request.merge);
+  return merged ? print_outcome(request, *merged) : fail(merged.error(), request.json);
 }
 
 }  // namespace parley

@@ -21,6 +21,9 @@ struct SimulateRequest {
   std::optional<std::uint32_t> clients;  ///< Of each workload.
   std::optional<std::uint32_t> ticks;    ///< Of the time of faults.
   std::string trace;                     ///< Prefix of trace files; needs `seed`.
+  std::optional<std::string> shard;      ///< "I/N": run only that part of the seeds.
+  std::vector<std::string> merge;        ///< Reports of shards to combine, instead of `file`.
+  std::string report;                    ///< A file for the JSON report; empty: none.
   std::uint64_t time_limit = 0;          ///< Seconds; 0: none.
   unsigned jobs = 1;
   bool ideal = false;

@@ -47,6 +47,9 @@ std::string summary(const SimulateOutcome& outcome) {
                    [](const CheckTally& check) { return check.evaluations > 0; })) {
     out += ", but nothing was checked";
   }
+  if (report.runs < outcome.plan.seeds) {
+    out += fmt::format("; only {} of {} ran", report.runs, count_text(outcome.plan.seeds, "seed"));
+  }
   if (report.callers > 0) {
     out += fmt::format("; {} of {} finished", report.callers_done,
                        count_text(report.callers, "caller"));
@@ -74,6 +77,34 @@ void write_violation(JsonWriter& json, const SimulateOutcome& outcome, const Run
   json.end_object();
 }
 
+std::string shards_text(const SimulateOutcome& outcome) {
+  if (const auto& record = outcome.shard) {
+    return fmt::format("  shard {}/{} of a campaign of {}\n", record->shard.index,
+                       record->shard.count, count_text(record->campaign.count, "seed"));
+  }
+  constexpr std::size_t listed_max = 20;
+  const std::vector<std::uint64_t>& missing = outcome.missing_shards;
+  std::vector<std::string> names;
+  for (std::size_t i = 0; i < std::min(missing.size(), listed_max); ++i) {
+    names.push_back(std::to_string(missing[i]));
+  }
+  if (missing.size() > listed_max)
+    names.push_back(fmt::format("{} more", missing.size() - listed_max));
+  return names.empty() ? "" : "  missing shards: " + joined(names) + '\n';
+}
+
+void write_shard(JsonWriter& json, const SimulateOutcome& outcome, const ShardRecord& record) {
+  json.key("shard").begin_object();
+  json.key("index").number(record.shard.index).key("count").number(record.shard.count);
+  json.key("first_seed").number(record.campaign.first).key("seeds").number(record.campaign.count);
+  json.key("fingerprint").text(record.fingerprint).key("options").text(outcome.options);
+  json.key("swarm").boolean(outcome.plan.swarm).key("has_programs").boolean(outcome.has_programs);
+  json.key("notes_expected").texts(outcome.plan.notes_expected);
+  json.key("run_digests").begin_array();
+  for (const std::uint64_t digest : record.run_digests) json.text(fmt::format("{:016x}", digest));
+  json.end_array().end_object();
+}
+
 }  // namespace
 
 std::string text(const SimulateOutcome& outcome) {
@@ -82,6 +113,7 @@ std::string text(const SimulateOutcome& outcome) {
       fmt::format("{}: {} from {}, {}{}\n", outcome.file, count_text(report.runs, "seed"),
                   outcome.plan.first_seed, count_text(report.classes.size(), "fault class"),
                   outcome.plan.swarm ? " as a swarm" : "");
+  out += shards_text(outcome);
   for (const std::string& reason : outcome.left_out) out += fmt::format("  {}\n", reason);
   for (const auto& [fault, verdict] : report.classes) {
     out += fmt::format("  {:<20} {:>8} {:<4}  {:>4} {}\n", name_of(fault), verdict.runs,
@@ -147,6 +179,12 @@ std::string json_text(const SimulateOutcome& outcome) {
   for (const RunReport& run : report.violations) write_violation(json, outcome, run);
   json.end_array();
   if (!outcome.shrunk.empty()) json.key("smaller").text(outcome.shrunk);
+  if (outcome.shard) write_shard(json, outcome, *outcome.shard);
+  if (!outcome.missing_shards.empty()) {
+    json.key("missing_shards").begin_array();
+    for (const std::uint64_t index : outcome.missing_shards) json.number(index);
+    json.end_array();
+  }
   json.end_object();
   return json.take();
 }

@@ -8,6 +8,7 @@
 
 #include "apps/lab/conformance/default_config.h"
 #include "apps/parley/failure.h"
+#include "apps/parley/progress_line.h"
 #include "apps/parley/stores/node_directory.h"
 #include "core/loader/loader.h"
 #include "core/text/quantity.h"
@@ -93,7 +94,9 @@ int verify_stores(const VerifyStoresRequest& request) {
   const PluginScan plugins = scan_plugins(plugin_directories(request.plugin_directories));
   StoreReports reports;
   for (const auto& [path, name] : stores_in(*directory)) {
+    ProgressLine progress{"reading the store " + name};
     Result<StoreReport> report = inspect_store(plugins, path, name);
+    progress.end();
     if (!report) return fail(report.error(), request.json);
     reports[path] = std::move(*report);
   }

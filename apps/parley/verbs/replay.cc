@@ -6,6 +6,7 @@
 #include "apps/parley/deployment/replayed_invariants.h"
 #include "apps/parley/deployment/replayed_trace.h"
 #include "apps/parley/failure.h"
+#include "apps/parley/progress_line.h"
 #include "apps/parley/simulation/checks_report.h"
 #include "apps/parley/verbs/verb.h"
 #include "core/text/json_writer.h"
@@ -101,7 +102,8 @@ int print(const Result<Report>& report, const OpenedDeployment& opened,
   if (!report) return fail(report.error(), options.json);
   TracedInvariants invariants;
   if (!report->difference && !options.skips_invariants) {
-    invariants = check_replayed_invariants(opened, options.traces);
+    invariants = with_progress("checking the invariants",
+                               [&] { return check_replayed_invariants(opened, options.traces); });
   }
   if (options.json) {
     JsonWriter out;
@@ -128,10 +130,15 @@ int run_replay(const ReplayOptions& options) {
   const auto tables = tables_for_replay(opened);
   if (!tables) return fail(tables.error(), options.json);
   if (options.traces.size() == 1) {
-    return print(replay_file(**tables, options.traces.front(), options.simulated), opened, options);
+    const auto report = with_progress("replaying the trace", [&] {
+      return replay_file(**tables, options.traces.front(), options.simulated);
+    });
+    return print(report, opened, options);
   }
-  const auto report =
-      replay_files(**tables, {options.traces.begin(), options.traces.end()}, options.simulated);
+  const auto report = with_progress("replaying the traces", [&] {
+    return replay_files(**tables, {options.traces.begin(), options.traces.end()},
+                        options.simulated);
+  });
   const int exit = print(report, opened, options);
   if (!report || exit != exit_code::ok) return exit;
   if (report->violation) return exit_code::check_failed;

@@ -15,6 +15,18 @@ std::string fault_list() {
   return "LIST:{" + names + '}';
 }
 
+void add_shard_options(CLI::App& verb, SimulateRequest& request) {
+  verb.add_option("--shard", request.shard,
+                  "Run part I of N of the seeds; I may count from 0 or from 1")
+      ->type_name("I/N")
+      ->excludes("--seed", "--trace");
+  verb.add_option("--report", request.report, "Also write the JSON report to this file");
+  verb.add_option("--merge", request.merge,
+                  "Combine the JSON reports of shards; - is standard input")
+      ->excludes("file", "--shard", "--seed", "--seeds", "--first", "--faults", "--clients",
+                 "--ticks", "--trace", "--shrink");
+}
+
 }  // namespace
 
 void add_simulate(CLI::App& app, Action& action) {
@@ -23,13 +35,15 @@ void add_simulate(CLI::App& app, Action& action) {
   verb->footer(
       "Examples:\n"
       "  parley simulate configs/register.toml --seeds 2000\n"
-      "  parley simulate configs/register.toml --seed 17 --trace /tmp/run\n\n"
+      "  parley simulate configs/register.toml --seed 17 --trace /tmp/run\n"
+      "  parley simulate configs/register.toml --seeds 2000 --shard 0/4 --report 0.json\n"
+      "  parley simulate --merge 0.json 1.json 2.json 3.json\n\n"
       "FILE is a deployment, or a plan that names one (docs/testing/simulation.md). Exit codes:\n"
       "0 no violation, 1 a violation or an expected note not reached, 3 the time limit was\n"
-      "reached, 78 the file is invalid.");
+      "reached or a shard is missing, 65 a report cannot be merged, 78 the file is invalid.");
   const CLI::Range seed_range{std::int64_t{0}, INT64_MAX};
   auto request = std::make_shared<SimulateRequest>();
-  verb->add_option("file", request->file, "Deployment or plan")->required();
+  verb->add_option("file", request->file, "Deployment or plan");
   verb->add_option("--seeds", request->seeds, "Number of runs, one per seed")
       ->check(CLI::Range(std::int64_t{1}, INT64_MAX));
   verb->add_option("--first", request->first, "The first seed")->check(seed_range);
@@ -61,6 +75,7 @@ void add_simulate(CLI::App& app, Action& action) {
       "--no-digest", [request] { request->digest = false; }, "Do not compute the trace digest");
   verb->add_flag("--shrink", request->shrink, "Search for a smaller plan with the same violation");
   add_directories(*verb, request->directories);
+  add_shard_options(*verb, *request);
   verb->add_flag("--json", request->json, "Print JSON");
   verb->callback([&action, request] { action = [request] { return simulate(*request); }; });
 }
