@@ -57,7 +57,8 @@ void MultiPaxos::inform(PrincipalId node) {
 /// Precondition: this member leads.
 void MultiPaxos::dismiss_informed() {
   const Index change = replica_.members().back().index;
-  const PrincipalSet staying = peers();
+  PrincipalSet staying = peers();
+  for (const Change& waiting : std::get<Leader>(role_).changes) staying |= waiting.next.members;
   std::erase_if(std::get<Leader>(role_).peers, [&](const auto& entry) {
     const auto& [id, peer] = entry;
     return !staying.contains(id) && std::min(peer.match, peer.commit_told) >= change;

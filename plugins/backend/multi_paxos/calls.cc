@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Pull, invoke, push and reconfigure.
+// Pull, invoke and push.
 #include <algorithm>
 
 #include "core/api/reconfigure.h"
@@ -12,11 +12,6 @@ namespace {
 constexpr std::uint64_t branches_per_ballot_max = (std::uint64_t{1} << branch_counter_bits) - 1;
 /// Versions have 32 bits; a leader this far in its ballot takes a new one.
 constexpr std::uint32_t version_max = 0xF000'0000;
-
-/// The rules of a reconfiguration (Adore 2022: R1+, R2, R3), 0 for its epoch, and one that
-/// no safety rests on.
-constexpr int rule_none = -1;
-constexpr int rule_quorum = 4;
 
 }  // namespace
 
@@ -145,74 +140,6 @@ void MultiPaxos::refuse_pulls(std::optional<PrincipalId> owner, Effects& effects
   answer_pulls({.kind = OutcomeKind::Preempted, .owner = owner}, effects);
 }
 
-/// The first rule that the next members would break.
-int MultiPaxos::broken_rule(const Membership& next) const {
-  const Leader& role = std::get<Leader>(role_);
-  const Membership& now = membership();
-  if (next.epoch <= now.epoch) return 0;
-  // R1+: one member more or less, so that majorities of both intersect.
-  const std::size_t changed =
-      (next.members - now.members).size() + (now.members - next.members).size();
-  if (changed > 1 && !mutated(Mutation::SkipsRule1)) return 1;
-  // R2: the latest change is committed. It may be the very end of the log.
-  const bool looks =
-      !mutated(Mutation::StrictRule2) || replica_.members().back().index < log().last();
-  if (replica_.members().back().index > commit() && looks && !mutated(Mutation::SkipsRule2))
-    return 2;
-  // R3: something of this ballot is committed, so that no earlier leader's change can be.
-  if (commit() < role.first && !mutated(Mutation::SkipsRule3)) return 3;
-  // They count at once, also for the way back.
-  if (!would_commit(next.members)) return rule_quorum;
-  return rule_none;
-}
-
-/// Whether enough of those members answer the leader's heartbeats. Those of whom nothing is
-/// known are taken to be there: new ones, and all until something of this ballot is committed.
-bool MultiPaxos::would_commit(const PrincipalSet& next) const {
-  const Leader& role = std::get<Leader>(role_);
-  if (commit() < role.first) return true;
-  PrincipalSet there = next;
-  for (const auto& [id, peer] : role.peers) {
-    const bool answered_lately = peer.round > 0 && peer.round + 1 >= role.round;
-    if (!peer.heard && !answered_lately) there.erase(id);
-  }
-  return there.size() >= commit_quorum(next.size());
-}
-
-void MultiPaxos::on_reconfigure(const Submit& submit, Effects& effects) {
-  const std::optional<Membership> next = decode_reconfiguration(submit.value);
-  if (!next) return branches_.refuse(submit, 0, effects);
-  Leader* role = std::get_if<Leader>(&role_);
-  if (role == nullptr) {
-    Outcome outcome{.kind = OutcomeKind::Preempted};
-    if (leader_) outcome.owner = owner_of(*leader_);
-    effects.push_back(Note{&notes::preempted, {outcome.owner.value_or(self_).value}});
-    return reply(submit.request, outcome, effects);
-  }
-  if (const int rule = broken_rule(*next); rule != rule_none) {
-    effects.push_back(Note{&notes::reconfiguration_refused,
-                           {static_cast<std::uint64_t>(rule), next->epoch.value}});
-    const OutcomeKind kind = rule == rule_quorum ? OutcomeKind::NoQuorum : OutcomeKind::Stale;
-    return reply(submit.request, {.kind = kind}, effects);
-  }
-  // Should it crash before the others have the entry, a leader that left itself out would not
-  // lead again, and its longer log would keep the others from it: one of them has to do it.
-  if (!next->members.contains(self_)) {
-    role->leaving = options_.silent_heartbeats_max;
-    const Outcome outcome{.kind = OutcomeKind::Preempted, .owner = next->members.members().front()};
-    effects.push_back(Note{&notes::preempted, {outcome.owner->value}});
-    return reply(submit.request, outcome, effects);
-  }
-  const Index last =
-      append_own(EntryKind::Members, {SharedBytes{encode_reconfiguration(*next)}}, effects);
-  announce_members(effects);
-  // Whoever is left out stays a peer until it knows.
-  peers().for_each([&](PrincipalId to) { role->peers.try_emplace(to, Peer{.next = last}); });
-  role->pushes.push_back({{submit.request}, last});
-  expect_calls(effects);
-  advance_commit(effects);
-}
-
 void MultiPaxos::expect_calls(Effects& effects) {
   if (calls_timer_runs_) return;
   calls_timer_runs_ = true;
@@ -228,7 +155,8 @@ void MultiPaxos::on_calls_timer(Effects& effects) {
     const Note timed_out{&notes::timed_out, {port_push.value}};
     expire_calls(role->pushes, OutcomeKind::Unknown, timed_out, effects);
     expire_calls(role->reads, OutcomeKind::Stale, timed_out, effects);
-    left += role->pushes.size() + role->reads.size();
+    expire_changes(effects);
+    left += role->pushes.size() + role->reads.size() + role->changes.size();
   }
   if (left > 0) expect_calls(effects);
 }

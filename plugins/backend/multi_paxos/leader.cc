@@ -56,6 +56,9 @@ void MultiPaxos::step_down(Effects& effects) {
     reply(push.request, {.kind = OutcomeKind::Unknown}, effects);
   }
   for (const Read& read : role.reads) reply(read.request, {.kind = OutcomeKind::Stale}, effects);
+  for (const Change& change : role.changes) {
+    reply(change.request, {.kind = OutcomeKind::Preempted}, effects);
+  }
   branches_.clear();
   for (const TimerId timer : {timer_heartbeat, timer_hold_even, timer_hold_odd}) {
     effects.push_back(CancelTimer{timer});

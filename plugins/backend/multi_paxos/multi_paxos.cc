@@ -46,6 +46,7 @@ void MultiPaxos::step(const Input& input, Effects& effects) {
       },
       input);
   finish_recovery(effects);
+  admit_changes(effects);
   // A leader says itself when it votes for its own entries.
   if (!std::holds_alternative<Leader>(role_)) replica_.persist(effects);
 }

@@ -70,6 +70,11 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
   };
   using Push = PendingPush;  ///< Or a reconfiguration.
   using Read = PendingRead;
+  /// A reconfiguration that waits for a quorum of its members to answer.
+  struct Change : PendingCall {
+    Membership next{};
+    std::uint64_t round = 0;  ///< The latest heartbeat that had begun when it arrived.
+  };
 
   /// What the leader knows of another member or learner, or of one that was removed and
   /// does not know it yet.
@@ -103,6 +108,7 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
     std::uint32_t leaving = 0;
     std::deque<Push> pushes{};  ///< Ascending indices.
     std::deque<Read> reads{};   ///< Neither indices nor rounds fall.
+    std::vector<Change> changes{};
   };
   struct Candidate {
     Ballot ballot = 0;
@@ -271,18 +277,24 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
   void on_submit(const Submit& submit, Effects& effects);
   void on_pull(const Submit& submit, Effects& effects);
   void on_push(const Submit& submit, Effects& effects);
-  void on_reconfigure(const Submit& submit, Effects& effects);
   void open_branch(const Pull& pull, Effects& effects);
   void push_methods(RequestId request, const Branches::Pushed& pushed, Effects& effects);
   void push_read(RequestId request, const Branches::Pushed& pushed, Effects& effects);
   void answer_reads(Effects& effects);
   void answer_pulls(const Outcome& outcome, Effects& effects);
   void refuse_pulls(std::optional<PrincipalId> owner, Effects& effects);
-  int broken_rule(const Membership& next) const;
-  bool would_commit(const PrincipalSet& next) const;
   void expect_calls(Effects& effects);
   void on_calls_timer(Effects& effects);
   static void reply(RequestId request, const Outcome& outcome, Effects& effects);
+
+  // Membership changes (reconfiguration.cc).
+  void on_reconfigure(const Submit& submit, Effects& effects);
+  int broken_rule(const Membership& next) const;
+  bool refuses(const Change& change, Effects& effects) const;
+  bool has_live_quorum(const Change& change) const;
+  void admit_changes(Effects& effects);
+  void append_change(const Change& change, Effects& effects);
+  void expire_changes(Effects& effects);
 
   // The state as bytes (state.cc).
   static void encode_role(StateWriter& out, const Candidate& role);

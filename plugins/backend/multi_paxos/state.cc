@@ -112,6 +112,14 @@ void MultiPaxos::encode_role(StateWriter& out, const Leader& role) {
   out.varint(role.leaving);
   encode_pending(out, role.pushes);
   encode_pending(out, role.reads);
+  out.varint(role.changes.size());
+  for (const Change& change : role.changes) {
+    write_all(out, std::array{change.request.value, change.round, change.next.epoch.value});
+    out.flag(change.aged);
+    out.principals(change.next.learners);
+    out.varint(change.next.order.size());
+    for (const PrincipalId member : change.next.order) out.principal(member);
+  }
 }
 
 }  // namespace parley::multi_paxos

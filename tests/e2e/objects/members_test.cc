@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // `parley objects members` on a running store: a fourth node comes, one dies and goes.
-#include <chrono>
-#include <thread>
-
 #include "tests/e2e/objects/shipped_cluster.h"
 #include "tests/support/directories.h"
 
@@ -149,9 +146,6 @@ TEST(MembersVerbTest, SaysWhyThereIsNoSuchChange) {
   refused(" kv promote r1", 2, "change");
   refused(" kv add", 2, "principal");
   cluster.kill_hard("r3");
-  // The leader counts a member as available until it has missed two heartbeats. No output shows
-  // when that has happened, and asking too early would remove r2.
-  std::this_thread::sleep_for(std::chrono::seconds{2});
   // Without r2 there would be no majority, now or ever again.
   refused(" kv remove r2", 69, "'remove r2' failed: too few of its members respond");
   EXPECT_EQ(run_parley(members + " kv remove r3").status, 0);

@@ -18,13 +18,22 @@ void change(Cluster& cluster, std::uint32_t leader, const std::vector<std::uint3
                Duration{0});
 }
 
-/// A leader that committed something, and hears of nobody any more.
-std::uint32_t lone_leader(Cluster& cluster) {
+/// A leader that has committed something.
+std::uint32_t settled_leader(Cluster& cluster) {
   cluster.run_for(1s);
   const std::uint32_t leader = cluster.leader();
   EXPECT_TRUE(cluster.run(leader, "before"));
-  cluster.cut({leader});
   return leader;
+}
+
+/// The leader appends the change and is cut off before any peer receives the entry.
+void change_and_cut(Cluster& cluster, std::uint32_t leader,
+                    const std::vector<std::uint32_t>& members) {
+  const Epoch before = cluster.told(leader).epoch;
+  change(cluster, leader, members);
+  for (int i = 0; i < 100'000 && cluster.told(leader).epoch == before; ++i) cluster.run_for(20us);
+  ASSERT_NE(cluster.told(leader).epoch, before);
+  cluster.cut({leader});
 }
 
 void write_on_both_sides(Cluster& cluster, std::uint32_t one, std::uint32_t other) {
@@ -35,15 +44,16 @@ void write_on_both_sides(Cluster& cluster, std::uint32_t one, std::uint32_t othe
 
 /// Two members of three go at once: the last commits alone, they commit without it.
 void without_rule_1(Cluster& cluster) {
-  const std::uint32_t leader = lone_leader(cluster);
+  const std::uint32_t leader = settled_leader(cluster);
+  cluster.cut({leader});
   change(cluster, leader, {leader});
   write_on_both_sides(cluster, leader, (leader + 1) % 3);
 }
 
 /// The same one by one, the second before the first is committed.
 void without_rule_2(Cluster& cluster) {
-  const std::uint32_t leader = lone_leader(cluster);
-  change(cluster, leader, {leader, (leader + 1) % 3});
+  const std::uint32_t leader = settled_leader(cluster);
+  change_and_cut(cluster, leader, {leader, (leader + 1) % 3});
   change(cluster, leader, {leader});
   write_on_both_sides(cluster, leader, (leader + 1) % 3);
 }
@@ -51,9 +61,9 @@ void without_rule_2(Cluster& cluster) {
 /// Of four, a leader drops one and nobody hears of it. The next drops another before
 /// it committed anything, so that both have a majority of three left.
 void without_rule_3(Cluster& cluster) {
-  const std::uint32_t first = lone_leader(cluster);
+  const std::uint32_t first = settled_leader(cluster);
   const auto after = [&](std::uint32_t places) { return (first + places) % 4; };
-  change(cluster, first, {first, after(1), after(2)});
+  change_and_cut(cluster, first, {first, after(1), after(2)});
   for (int i = 0; i < 100'000 && cluster.leader() == first; ++i) cluster.run_for(20us);
   const std::uint32_t second = cluster.leader();
   ASSERT_NE(second, first);

@@ -36,8 +36,9 @@ inline testing::ClusterOptions cluster_of(const Options& options = quick_options
 /// Others take part, by the word of whoever was elected last: mostly one in or one out,
 /// sometimes two, sometimes another change before the first is committed.
 inline void change_members(testing::Cluster& cluster, Prng& random) {
+  if (!cluster.up(cluster.leader())) return;
+  Membership now = cluster.told(cluster.leader());
   for (bool again = true; again && cluster.up(cluster.leader());) {
-    const Membership& now = cluster.told(cluster.leader());
     std::vector<std::uint32_t> next;
     std::vector<std::uint32_t> rest;
     for (std::uint32_t id = 0; id < cluster.size(); ++id) {
@@ -56,6 +57,7 @@ inline void change_members(testing::Cluster& cluster, Prng& random) {
     const Membership wanted = testing::membership_of(now.epoch.value + 1, next, rest);
     cluster.call(cluster.leader(), port_reconfigure, encode_reconfiguration(wanted),
                  again ? Duration{0} : Duration{3s});
+    now = wanted;
   }
 }
 

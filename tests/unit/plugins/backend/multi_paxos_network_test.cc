@@ -212,13 +212,31 @@ TEST(MultiPaxosNetworkTest, NoChangeLeavesAMajorityThatDoesNotAnswer) {
   const std::uint32_t leader = cluster.leader();
   const std::uint32_t away = (leader + 1) % 3;
   const std::uint32_t stays = (leader + 2) % 3;
-  cluster.crash(away);
   cluster.run_for(500ms);
+  cluster.crash(away);  // It has answered every heartbeat so far.
   const auto refused = cluster.reconfigure(leader, membership_of(2, {leader, away}));
   ASSERT_TRUE(refused);
   EXPECT_EQ(refused->kind, OutcomeKind::NoQuorum);
   EXPECT_TRUE(ok(cluster.reconfigure(leader, membership_of(2, {leader, stays}))));
   EXPECT_TRUE(cluster.run(leader, "b"));
+  EXPECT_EQ(cluster.fault(), "");
+}
+
+TEST(MultiPaxosNetworkTest, AJoiningMemberThatTheQuorumNeedsMustAnswerFirst) {
+  ClusterOptions options = cluster_of();
+  options.hosts = 4;
+  Cluster cluster{options, 13};
+  ASSERT_TRUE(cluster.run(0, "a"));
+  const std::uint32_t leader = cluster.leader();
+  cluster.crash((leader + 1) % 3);
+  cluster.crash(3);
+  const auto refused = cluster.reconfigure(leader, membership_of(2, {0, 1, 2, 3}));
+  ASSERT_TRUE(refused);
+  EXPECT_EQ(refused->kind, OutcomeKind::NoQuorum);
+  EXPECT_TRUE(cluster.run(leader, "b"));
+  cluster.start(3);
+  EXPECT_TRUE(ok(cluster.reconfigure(leader, membership_of(2, {0, 1, 2, 3}))));
+  EXPECT_TRUE(cluster.run(leader, "c"));
   EXPECT_EQ(cluster.fault(), "");
 }
 

@@ -97,6 +97,12 @@ class Member {
     hears(p1, Vote{own, false});
     own_ = own;
   }
+  /// The next round of heartbeats begins, and these peers answer it with their log at `index`.
+  void next_round_is_answered_by(const std::vector<PrincipalId>& peers, Index index) {
+    fires(timer_heartbeat);
+    const std::uint64_t round = machine_.replica_status().round;
+    for (const PrincipalId peer : peers) hears(peer, Accepted{own_, round, true, index});
+  }
   /// Effect: p1 has all that it was sent, and says so.
   void is_followed() {
     for (int i = 0; i < 20; ++i) hears(p1, Accepted{own_, 1, true, last_sent_});
@@ -680,8 +686,9 @@ TEST(MultiPaxosTest, ReconfigurationKeepsItsThreeRules) {
   member.hears(p1, Accepted{member.own(), 1, true, 1});
   EXPECT_EQ(ask(1, {0, 1}).kind, OutcomeKind::Stale);  // No later epoch.
   EXPECT_EQ(ask(2, {0}).kind, OutcomeKind::Stale);     // R1+: two members fewer.
-  EXPECT_EQ(ask(2, {0, 1}).kind, OutcomeKind::NoQuorum);
-  EXPECT_EQ(member.count<ChangeMembership>(), 1u);  // In force at once.
+  ask(2, {0, 1});
+  member.next_round_is_answered_by({p1}, 1);
+  EXPECT_EQ(member.count<ChangeMembership>(), 1u);  // In force before it is committed.
   EXPECT_EQ(ask(3, {0}).kind, OutcomeKind::Stale);  // R2: the end of the log itself.
   member.hears(p2, Accepted{member.own(), 1, true, 1});
   EXPECT_FALSE(member.outcome());  // A member no more: its answers count for nothing.
@@ -696,8 +703,10 @@ TEST(MultiPaxosTest, ALeaderLeavesItsRemovalToAnother) {
   Member member;
   member.is_elected();
   for (const PrincipalId peer : {p1, p2}) member.hears(peer, Accepted{member.own(), 1, true, 1});
-  const Outcome refused =
-      member.call(port_reconfigure, encode_reconfiguration(membership_of(2, {1, 2})));
+  member.call(port_reconfigure, encode_reconfiguration(membership_of(2, {1, 2})));
+  member.next_round_is_answered_by({p1, p2}, 1);
+  ASSERT_TRUE(member.outcome());
+  const Outcome refused = *member.outcome();
   EXPECT_EQ(refused.kind, OutcomeKind::Preempted);
   EXPECT_EQ(refused.owner, p1);
   EXPECT_EQ(member.count<ChangeMembership>(), 0u);
@@ -719,10 +728,39 @@ TEST(MultiPaxosTest, MembersThatNeverAnsweredMakeNoQuorum) {
   member.hears(p1, Accepted{member.own(), 1, true, 1});
   const auto ask = [&](std::vector<std::uint32_t> members) {
     member.call(port_reconfigure, encode_reconfiguration(membership_of(2, members)));
+    member.next_round_is_answered_by({p1}, 1);
     return member.count<ChangeMembership>();
   };
   EXPECT_EQ(ask({0, 2}), 0u);
   EXPECT_EQ(ask({0, 1}), 1u);
+}
+
+TEST(MultiPaxosTest, AChangeCountsOnlyAnswersToHeartbeatsThatBeganAfterItArrived) {
+  Member member;
+  member.is_elected();
+  for (const PrincipalId peer : {p1, p2}) member.hears(peer, Accepted{member.own(), 1, true, 1});
+  member.call(port_reconfigure, encode_reconfiguration(membership_of(2, {0, 2})));
+  EXPECT_EQ(member.count<ChangeMembership>(), 0u);
+  member.hears(p2, Accepted{member.own(), 1, true, 1});  // Delayed in the network.
+  EXPECT_EQ(member.count<ChangeMembership>(), 0u);
+  member.fires(timer_calls);
+  member.fires(timer_calls);
+  ASSERT_TRUE(member.outcome());
+  EXPECT_EQ(member.outcome()->kind, OutcomeKind::NoQuorum);
+  member.next_round_is_answered_by({p1, p2}, 1);
+  EXPECT_EQ(member.count<ChangeMembership>(), 0u) << "a refused change stays refused";
+}
+
+TEST(MultiPaxosTest, OfTwoWaitingChangesOnlyTheFirstIsAppended) {
+  Member member;
+  member.is_elected();
+  member.hears(p1, Accepted{member.own(), 1, true, 1});
+  member.call(port_reconfigure, encode_reconfiguration(membership_of(2, {0, 1})));
+  member.call(port_reconfigure, encode_reconfiguration(membership_of(3, {0, 1, 2})));
+  member.next_round_is_answered_by({p1}, 1);
+  EXPECT_EQ(member.count<ChangeMembership>(), 1u);
+  ASSERT_TRUE(member.outcome());
+  EXPECT_EQ(member.outcome()->kind, OutcomeKind::Stale);
 }
 
 TEST(MultiPaxosTest, WhoeverIsToldThatItsLeaderMakesWayAsksForVotes) {
