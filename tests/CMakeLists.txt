@@ -89,6 +89,13 @@ add_dependencies(e2e_mommie_test parley)
 parley_add_test(e2e objects parley_processes parley_torture_campaign nlohmann_json::nlohmann_json)
 add_dependencies(e2e_objects_test parley ${plugins} backend_multi_paxos_SmallerQuorum)
 
+# The runbooks under that load. parley_next is parley_node with the next cluster version.
+add_executable(parley_next e2e/runbooks/next_release.cc)
+target_link_libraries(parley_next PRIVATE parley_command)
+parley_set_optimization(parley_next ${PARLEY_UNOPTIMIZED})
+parley_add_test(e2e runbooks parley_processes parley_torture_campaign nlohmann_json::nlohmann_json)
+add_dependencies(e2e_runbooks_test parley parley_next ${plugins})
+
 # Data that 0.1.0 wrote, and the commands that read the files of a stopped node.
 parley_add_test(e2e stores parley_processes parley_torture_campaign nlohmann_json::nlohmann_json)
 if(TARGET e2e_stores_test)

@@ -164,13 +164,15 @@ class TablesBuilder {
                        entry.object.name + ", found " + entry.backend.name};
     }
     std::unique_ptr<Object> object = type->create(entry.object.config);
-    if (keeps_log) object = std::make_unique<SessionObject>(std::move(object));
+    const std::uint32_t version = release_cluster_version();
+    if (keeps_log) object = std::make_unique<SessionObject>(std::move(object), version);
     tables_->objects.push_back(std::move(object));
     const EngineSpec engine{.object = *tables_->objects.back(),
                             .memoises = keeps_log,
                             .partitions = (promises & PARLEY_GUARANTEE_PARTITIONS) != 0,
                             .hosts = entry.hosts(),
-                            .caretaker = caretaker_of(entry)};
+                            .caretaker = caretaker_of(entry),
+                            .version_supported = version};
     const RoleBackend serve =
         engines_.instances.contains(entry.name) ? engines_.backend : &serve_object;
     InstanceRoute route{
@@ -317,6 +319,10 @@ class TablesBuilder {
 };
 
 }  // namespace
+
+[[gnu::weak]] std::uint32_t release_cluster_version() {
+  return cluster_version_supported;
+}
 
 Result<std::shared_ptr<const Tables>> make_tables(const Deployment& deployment,
                                                   const Catalogue& catalogue, HashFunction hash,

@@ -10,6 +10,10 @@
 
 namespace parley {
 
+/// The highest cluster version that the nodes of this program support. The definition is weak, so
+/// that the upgrade test can link a program that stands for the next release.
+std::uint32_t release_cluster_version();
+
 /// Resolves every plugin name. The error names the first one that is missing.
 /// `catalogue` outlives the tables. `checks_bodies`: as ProgramSpec, for laboratories.
 Result<std::shared_ptr<const Tables>> make_tables(const Deployment& deployment,

@@ -57,6 +57,11 @@ VersionAnnouncement read_announcement(Reader& in) {
           in.principals(limits::principals_count_max)};
 }
 
+std::uint32_t ClusterSettings::announced_by(PrincipalId node) const {
+  const auto found = announced_.find(node);
+  return found == announced_.end() ? cluster_version_baseline : found->second;
+}
+
 bool ClusterSettings::is_changed_by(const SettingsChange& change) const {
   return change.version > version_ || change.quota.applied_to(quota_) != quota_;
 }
@@ -79,10 +84,7 @@ void ClusterSettings::apply(const VersionAnnouncement& announcement) {
   }
   if (members_.empty()) return;
   std::uint32_t common = UINT32_MAX;
-  members_.for_each([&](PrincipalId member) {
-    const auto found = announced_.find(member);
-    common = std::min(common, found == announced_.end() ? cluster_version_baseline : found->second);
-  });
+  members_.for_each([&](PrincipalId member) { common = std::min(common, announced_by(member)); });
   version_ = std::max(version_, common);
 }
 

@@ -65,6 +65,8 @@ class ClusterSettings {
  public:
   std::uint32_t version() const { return version_; }
   std::uint64_t quota() const { return quota_; }
+  /// The highest version that the node supports, according to its latest announcement.
+  std::uint32_t announced_by(PrincipalId node) const;
   /// Whether applying the change would make a difference.
   bool is_changed_by(const SettingsChange& change) const;
 

@@ -155,6 +155,7 @@ void ObjectEngine::on_submit(const Submit& submit, Effects& effects) {
   if (submit.port == port_invoke) return on_invoke(submit, effects);
   if (submit.port == port_engine_settings) return on_settings(submit, effects);
   if (submit.port == port_host_reports) return on_reports(submit, effects);
+  if (submit.port == port_engine_hosts) return on_hosts(submit, effects);
   if (submit.port == port_delay) on_own_delay(submit);
   pass(submit, effects);
 }
@@ -516,6 +517,7 @@ void ObjectEngine::encode(StateWriter& out) const {
     if (principal) out.principal(*principal);
   };
   out.principals(members_->members);
+  out.principals(spec_.hosts);
   write_one(asked_);
   out.varint(session_);
   out.u8(static_cast<std::uint8_t>((opening_ ? 1 : 0) | (ticking_ ? 2 : 0) | (settings_ ? 4 : 0)));

@@ -40,6 +40,7 @@ inline constexpr StatementType type_host_report{0xFF02};
 /// The host's ports. Each is answered at once, with no value.
 inline constexpr PortId port_engine_settings{0xFE10};  ///< Takes encode_engine_settings.
 inline constexpr PortId port_host_reports{0xFE11};     ///< Takes any number of append_host_report.
+inline constexpr PortId port_engine_hosts{0xFE12};     ///< Takes encode_engine_hosts.
 inline constexpr std::size_t host_report_size_max = 256;
 /// The engine's own timer; a backend uses lower ones.
 inline constexpr TimerId timer_engine_tick{0x8000'0000};
@@ -66,6 +67,8 @@ struct EngineSpec {
 
 /// `quota`: what this node proposes from now on.
 Bytes encode_engine_settings(const QuotaProposal& quota);
+/// `hosts`: the nodes that host the object after a reload has added some.
+Bytes encode_engine_hosts(const PrincipalSet& hosts);
 /// The report is sent once, unacknowledged, and shows up in host_reports() of that node's engine.
 void append_host_report(Bytes& value, PrincipalId to, ByteView report);
 
@@ -174,6 +177,7 @@ class ObjectEngine final : public Machine {
 
   // For the host, in engine_settings.cc.
   void on_settings(const Submit& submit, Effects& effects);
+  void on_hosts(const Submit& submit, Effects& effects);
   void on_reports(const Submit& submit, Effects& effects);
   void on_report(const Deliver& deliver, Effects& effects);
   void on_invoke(const Submit& submit, Effects& effects);

@@ -15,6 +15,12 @@ Bytes encode_engine_settings(const QuotaProposal& quota) {
   return value;
 }
 
+Bytes encode_engine_hosts(const PrincipalSet& hosts) {
+  Bytes value;
+  Writer{value}.principals(hosts);
+  return value;
+}
+
 void append_host_report(Bytes& value, PrincipalId to, ByteView report) {
   Writer out{value};
   out.varint(to.value);
@@ -37,8 +43,22 @@ void ObjectEngine::on_settings(const Submit& submit, Effects& effects) {
 }
 
 bool ObjectEngine::has_to_announce() const {
-  return settings_ && spec_.version_supported > cluster_version() && !opening_ &&
-         announced_epoch_ != members_->epoch;
+  if (!settings_ || opening_ || announced_epoch_ == members_->epoch) return false;
+  if (spec_.version_supported > cluster_version()) return true;
+  // A node that was rolled back withdraws what the later release announced, even without clients.
+  const SessionObject* const state = committed_state();
+  return state != nullptr && state->settings().announced_by(self_) > spec_.version_supported;
+}
+
+void ObjectEngine::on_hosts(const Submit& submit, Effects& effects) {
+  Reader in{submit.value};
+  const PrincipalSet hosts = in.principals(limits::principals_count_max);
+  if (in.finished()) {
+    spec_.hosts |= hosts;
+  } else {
+    effects.push_back(Note{&engine_notes::malformed, {self_.value}});
+  }
+  effects.push_back(Reply{submit.request, {}});
 }
 
 void ObjectEngine::on_reports(const Submit& submit, Effects& effects) {

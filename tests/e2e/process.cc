@@ -88,9 +88,11 @@ bool eventually(const std::function<bool()>& condition) {
 }
 
 Process::Process(const std::vector<std::string>& arguments, std::filesystem::path output,
-                 const std::vector<std::string>& environment)
+                 const std::vector<std::string>& environment, const std::string& name)
     : output_(std::move(output)) {
-  support::Command command{.words = {program}, .environment = environment, .output = output_};
+  support::Command command{.words = {std::string{build_root()} + "/bin/" + name},
+                           .environment = environment,
+                           .output = output_};
   command.words.insert(command.words.end(), arguments.begin(), arguments.end());
   child_ = support::Child{command};
 }

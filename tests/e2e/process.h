@@ -24,9 +24,9 @@ bool eventually(const std::function<bool()>& condition);
 /// The build's `parley` with these arguments. Killed when it goes out of scope.
 class Process {
  public:
-  /// stdout and stderr go to `output`, which is appended to.
+  /// stdout and stderr go to `output`, which is appended to. `name`: of a program in build/bin.
   Process(const std::vector<std::string>& arguments, std::filesystem::path output,
-          const std::vector<std::string>& environment = {});
+          const std::vector<std::string>& environment = {}, const std::string& name = "parley");
 
   void signal(int number) const;
   /// The exit status, 128 + the number of a signal, or -1 when it does not end.

@@ -94,6 +94,25 @@ class ShippedCluster {
     processes_.insert_or_assign(
         node, Process{{"run", file(), "--node", node}, folder_ / (node + ".log"), environment});
   }
+  /// Runs the node with another program of build/bin than `parley`.
+  void start_with(const std::string& program, const std::string& node) {
+    processes_.insert_or_assign(
+        node, Process{{"run", file(), "--node", node}, folder_ / (node + ".log"), {}, program});
+  }
+  void stop(const std::string& node) {
+    signal(node, SIGTERM);
+    EXPECT_EQ(status_of(node), 0) << node;
+  }
+  /// Gives the node new addresses in the file. A new node is appended to [principals].
+  void place(const std::string& node) {
+    if (!metrics_.contains(node)) {
+      const std::string last = nodes_.back();
+      edit({{last + " = .*", lines_.at(last) + '\n' + node + " = {}"}});
+      nodes_.push_back(node);
+    }
+    edit({{node + " = .*", new_line(node)}});
+  }
+  void edit(const Edits& edits) { std::filesystem::rename(variant(edits), file()); }
   void start_all() {
     for (const std::string& node : nodes_) start(node);
     for (const std::string& node : nodes_) ASSERT_TRUE(is_ready(node)) << node;
@@ -164,6 +183,14 @@ class ShippedCluster {
     return line;
   }
 
+  /// The node's entry of [principals], with free ports.
+  const std::string& new_line(const std::string& node) {
+    metrics_[node] = free_address();
+    resp_[node] = free_address();
+    return lines_[node] = node + " = { address = \"" + free_address() + "\", metrics = \"" +
+                          metrics_[node] + "\", resp = \"" + resp_[node] + "\" }";
+  }
+
   void write(const std::string& name, const Edits& edits) {
     std::ifstream in{std::string{source_root()} + "/configs/" + name};
     std::ofstream out{file()};
@@ -173,12 +200,7 @@ class ShippedCluster {
       if (line.starts_with("data_dir")) line = "data_dir = \"data\"";
       out << line << "\n";
       if (line != "[principals]") continue;
-      for (const std::string& node : nodes_) {
-        metrics_[node] = free_address();
-        resp_[node] = free_address();
-        out << node << " = { address = \"" << free_address() << "\", metrics = \"" << metrics_[node]
-            << "\", resp = \"" << resp_[node] << "\" }\n";
-      }
+      for (const std::string& node : nodes_) out << new_line(node) << "\n";
     }
     out << "[plugins]\ndirectories = [\"" << build_root() << "/plugins\"]\n";
   }
@@ -187,6 +209,7 @@ class ShippedCluster {
   std::vector<std::string> nodes_{"r1", "r2", "r3"};
   std::map<std::string, std::string> metrics_;
   std::map<std::string, std::string> resp_;
+  std::map<std::string, std::string> lines_;
   std::map<std::string, Process> processes_;
 };
 
