@@ -4,7 +4,7 @@
 # Runs every ```sh block of the given documents, in order, as a stranger would type
 # them: in a scratch checkout that has configs/, programs and build/, with nothing set but
 # the PATH. A block behind a line that begins with "This is `FILE`" is that file. A block that
-# fails names its line.
+# fails names its line. The blocks of a runbook that starts the practice cluster share one shell.
 # Usage: run_documents.sh SOURCE_DIR BUILD_DIR DOCUMENT...
 set -euo pipefail
 
@@ -15,7 +15,8 @@ shift 2
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 cp -r "$source_dir/configs" "$scratch/configs"
-(cd "$source_dir" && cp --parents apps/examples/*/*.mommie apps/examples/*/*.pf "$scratch")
+(cd "$source_dir" && cp --parents apps/examples/*/*.mommie apps/examples/*/*.pf \
+  docs/runbooks/practice.sh "$scratch")
 ln -s "$(realpath "$build_dir")" "$scratch/build"
 export PATH="$build_dir/bin:$PATH"
 unset PARLEY_PLUGIN_PATH
@@ -29,6 +30,11 @@ for document in "$@"; do
     /^```[a-z]/ && named { inside = 1; file = named; named = ""; printf "" > file; next }
     /^```/    { inside = 0 }
     inside    { print > file }' "$source_dir/$document"
+  if grep -qx '[.] docs/runbooks/practice.sh' "$source_dir/$document"; then
+    sed 's/^# line .*/echo "&"/' "$scratch"/block-* >"$scratch/session"
+    rm "$scratch"/block-*
+    { echo '# line 1'; cat "$scratch/session"; } >"$scratch/block-all"
+  fi
   for block in "$scratch"/block-*; do
     [ -e "$block" ] || continue
     blocks=$((blocks + 1))

@@ -34,6 +34,13 @@ Membership latest_members(const InstanceRoute& instance, const ConfigurationAnsw
   return answer.epochs.empty() ? *instance.membership : answer.epochs.back();
 }
 
+/// A node that has missed a reload may know a member only by its number.
+std::string member_name(const Tables& tables, PrincipalId member) {
+  const auto& principals = tables.deployment.principals;
+  return member.value < principals.size() ? principals[member.value].name
+                                          : std::to_string(member.value);
+}
+
 Error no_change(const std::string& why) {
   return {ErrorCode::Configuration, why + "; nothing was changed"};
 }
@@ -60,8 +67,9 @@ Result<Membership> members_after(const Deployment& deployment, const InstanceRou
   const std::string& name = deployment.principals[change.who.value].name;
   if (now.members.contains(change.who) == change.adds) return now;
   if (!instance.hosts.contains(change.who)) {
-    return no_change(name + " does not host object " + instance.name +
-                     ": add it to `standby` in the deployment and restart the nodes one by one");
+    return no_change(
+        name + " does not host object " + instance.name +
+        ": add it to `standby` in the deployment file and run `parley reload` on every node");
   }
   if (!change.adds && now.members.size() == 1) return no_change(name + " is the last member");
   Membership next = now;
@@ -147,9 +155,8 @@ void ObjectMembers::change_in_log(const InstanceRoute& instance, const MemberCha
 
 HttpResponse ObjectMembers::refusal(const InstanceRoute& instance,
                                     const std::optional<SharedBytes>& value) const {
-  return outcome_response(
-      *tables_.objects[instance.id.value - 1u], port_reconfigure, false, value,
-      [this](PrincipalId who) { return tables_.deployment.principals.at(who.value).name; });
+  return outcome_response(*tables_.objects[instance.id.value - 1u], port_reconfigure, false, value,
+                          [this](PrincipalId who) { return member_name(tables_, who); });
 }
 
 void ObjectMembers::propose(const InstanceRoute& instance, const Wire& master,
@@ -199,7 +206,7 @@ HttpResponse ObjectMembers::members_response(const InstanceRoute& instance,
   const auto names = [this](const std::vector<PrincipalId>& ids) {
     std::string text;
     for (const PrincipalId id : ids) {
-      text += (text.empty() ? "" : ",") + json_quoted(tables_.deployment.principals[id.value].name);
+      text += (text.empty() ? "" : ",") + json_quoted(member_name(tables_, id));
     }
     return '[' + text + ']';
   };

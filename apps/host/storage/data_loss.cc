@@ -21,7 +21,7 @@ std::string steps_to_replace_member(const std::string& object, const std::string
       "  2. Otherwise keep {1} stopped, and never start it under this name again.\n"
       "  3. Unless {0} has a standby already, add a node NEW at the end of [principals], to the "
       "`standby` of {0} and of its Oracle, and to the [[authentication]] rules. Run `parley keys "
-      "gen FILE`, restart the other nodes one by one with that file, and start NEW.\n"
+      "gen FILE`, run `parley reload FILE` on the other nodes, and start NEW.\n"
       "  4. parley objects members FILE {0} add NEW\n"
       "     parley objects members FILE {0} remove {1}\n"
       "     Repeat this for every other object of which {1} is a member, the Oracle included.",

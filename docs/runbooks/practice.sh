@@ -1,0 +1,160 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+#
+# A three-node store on this machine, for rehearsing the runbooks. Source this file in Bash. It
+# creates the cluster in a temporary directory, changes to that directory and starts a client that
+# writes continuously. The cluster is stopped and deleted when the shell exits.
+#
+# Node rN uses the ports 770N (links), 970N (HTTP) and 670N (Redis).
+
+practice_dir=$(mktemp -d)
+cd "$practice_dir" || return
+FILE=$practice_dir/parley.toml
+DATA=$practice_dir/data
+declare -A practice_pids=()
+practice_writer=
+
+cat >"$FILE" <<'TOML'
+schema = 1
+
+[deployment]
+name = "practice"
+data_dir = "data"
+
+[groups]
+replicas = ["r1", "r2", "r3"]
+
+[[authentication]]
+between = "* <-> *"
+mechanisms = ["hmac_sha256"]
+
+[[object]]
+name = "kv"
+type = "kv"
+members = "replicas"
+backend = { use = "multi_paxos" }
+store = { use = "journal" }
+
+[resp]
+object = "kv"
+
+[principals]
+r1 = { address = "127.0.0.1:7701", metrics = "127.0.0.1:9701", resp = "127.0.0.1:6701" }
+r2 = { address = "127.0.0.1:7702", metrics = "127.0.0.1:9702", resp = "127.0.0.1:6702" }
+r3 = { address = "127.0.0.1:7703", metrics = "127.0.0.1:9703", resp = "127.0.0.1:6703" }
+TOML
+
+# address_of NODE metrics|resp
+address_of() { sed -n "s/^$1 = .* $2 = \"\([^\"]*\)\".*/\1/p" "$FILE"; }
+
+# eventually COMMAND...: repeats the command until it succeeds, for at most a minute.
+eventually() {
+  local deadline=$((SECONDS + 60))
+  until "$@"; do
+    if ((SECONDS > deadline)); then
+      echo "still failing after 60 s: $*" >&2
+      tail -n 15 "$practice_dir"/*.log >&2
+      return 1
+    fi
+    sleep 0.1
+  done
+}
+
+start_node() {
+  parley run "$FILE" --node "$1" >>"$practice_dir/$1.log" 2>&1 &
+  practice_pids[$1]=$!
+}
+
+stop_node() {
+  local pid=${practice_pids[$1]}
+  unset "practice_pids[$1]"
+  kill "$pid" && wait "$pid"
+}
+
+# Simulates the loss of a machine: the process dies, and its data is gone.
+destroy_node() {
+  kill -KILL "${practice_pids[$1]}"
+  wait "${practice_pids[$1]}" 2>/dev/null || true
+  unset "practice_pids[$1]"
+  rm -r "${DATA:?}/$1"
+}
+
+is_ready() { curl -fs -m 5 -o /dev/null "http://$(address_of "$1" metrics)/readyz"; }
+
+wait_ready() {
+  local node
+  for node; do eventually is_ready "$node" || return; done
+}
+
+# metric NODE NAME: prints the value of each series of the metric.
+metric() {
+  curl -fsS -m 5 "http://$(address_of "$1" metrics)/metrics" | sed -n "s/^$2\({.*}\)\? //p"
+}
+
+# redis NODE COMMAND...
+redis() {
+  local address
+  address=$(address_of "$1" resp)
+  shift
+  redis-cli -h "${address%:*}" -p "${address##*:}" "$@"
+}
+
+# Writes key:N = N for N = 1, 2, ..., and lists each N in `acknowledged` or `failed`. After a
+# failure, it continues at the next node.
+practice_write() {
+  local number node=0
+  number=$(cat "$practice_dir"/{acknowledged,failed} | wc -l)
+  until [ -e "$practice_dir/stop" ]; do
+    number=$((number + 1))
+    if [ "$(redis "r$((node + 1))" SET "key:$number" "$number" 2>&1)" = OK ]; then
+      echo "$number" >>"$practice_dir/acknowledged"
+    else
+      echo "$number" >>"$practice_dir/failed"
+      node=$(((node + 1) % 3))
+    fi
+    sleep 0.02
+  done
+}
+
+acknowledged_writes() { wc -l <"$practice_dir/acknowledged"; }
+failed_writes() { wc -l <"$practice_dir/failed"; }
+has_written() { (($(acknowledged_writes) >= $1)); }
+
+# Waits until the cluster has acknowledged ten more writes.
+wait_for_writes() { eventually has_written $(($(acknowledged_writes) + 10)); }
+
+start_writer() {
+  rm -f "$practice_dir/stop"
+  practice_write &
+  practice_writer=$!
+  wait_for_writes
+}
+
+stop_writer() {
+  touch "$practice_dir/stop"
+  [ -z "$practice_writer" ] || wait "$practice_writer"
+  practice_writer=
+}
+
+# check_writes NODE [COUNT]: reads all acknowledged writes back through the node, or the first COUNT.
+check_writes() {
+  local expected
+  expected=$(head -n "${2:-$(acknowledged_writes)}" "$practice_dir/acknowledged")
+  [ -n "$expected" ] || return
+  diff <(echo "$expected") <(awk '{ print "GET key:" $1 }' <<<"$expected" | redis "$1") || return
+  echo "$1 returns all $(wc -l <<<"$expected") acknowledged writes"
+}
+
+practice_end() {
+  local running
+  mapfile -t running < <(jobs -p)
+  ((${#running[@]} == 0)) || kill "${running[@]}" 2>/dev/null || true
+  wait
+  rm -rf "$practice_dir"
+}
+trap practice_end EXIT
+
+touch acknowledged failed
+parley keys gen "$FILE" >/dev/null
+for node in r1 r2 r3; do start_node "$node"; done
+wait_ready r1 r2 r3 && start_writer
