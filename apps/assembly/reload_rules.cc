@@ -2,6 +2,7 @@
 #include "apps/assembly/reload_rules.h"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 
 #include "core/kernel/clock_drift.h"
@@ -51,6 +52,16 @@ LinkKind transport_between(const Deployment& deployment, PrincipalId from, Princ
     if (rule.scope.covers(from, to)) return rule.kind == LinkKind::Tls ? LinkKind::Tcp : rule.kind;
   }
   return LinkKind::Tcp;
+}
+
+/// The transports on which a node listens. It opens them only when it starts.
+std::set<LinkKind> transports_of(const Deployment& deployment, PrincipalId self) {
+  std::set<LinkKind> kinds{LinkKind::Tcp};
+  for (std::uint32_t i = 0; i < deployment.principals.size(); ++i) {
+    kinds.insert(transport_between(deployment, self, PrincipalId{i}));
+    kinds.insert(transport_between(deployment, PrincipalId{i}, self));
+  }
+  return kinds;
 }
 
 class ReloadCheck {
@@ -107,17 +118,43 @@ class ReloadCheck {
     return same;
   }
 
+  bool grows() const { return now_.principals.size() > was_.principals.size(); }
+
+  /// Principals may be appended, and peers may move. The node's own listeners stay as they are.
   void check_principals() {
-    if (!require_same_names(was_.principals, now_.principals, "[principals]")) return;
     for (std::size_t i = 0; i < was_.principals.size(); ++i) {
-      const PrincipalEntry& was = was_.principals[i];
-      const PrincipalEntry& now = now_.principals[i];
-      const std::string place = "[principals] " + was.name + ": ";
-      require(was.address == now.address, place + "address");
-      require(was.listen == now.listen, place + "listen");
-      require(was.metrics == now.metrics, place + "metrics");
-      require(was.resp == now.resp, place + "resp");
+      const bool listed = i < now_.principals.size();
+      if (listed && was_.principals[i].name == now_.principals[i].name) continue;
+      return refuse("[principals]: expected " + was_.principals[i].name + " as entry " +
+                    std::to_string(i + 1) + ", found " +
+                    (listed ? now_.principals[i].name : "none") +
+                    ". Stored data refers to principals by position, so they cannot be removed, " +
+                    "renamed or reordered; restore the list, and add new ones last");
     }
+    const PrincipalEntry& was = was_.principals[self_.value];
+    const PrincipalEntry& now = now_.principals[self_.value];
+    const std::string place = "[principals] " + was.name + ": ";
+    require(was.address == now.address, place + "address");
+    require(was.listen == now.listen, place + "listen");
+    require(was.metrics == now.metrics, place + "metrics");
+    require(was.resp == now.resp, place + "resp");
+    // The check decides at the start whether it sees all hosts of an object.
+    require(!grows() || !was_.check.refinement,
+            "with [check] refinement, the list of [principals]");
+  }
+
+  /// Other nodes may become standbys. The learners of an Oracle that Parley adds by itself follow
+  /// the hosts of the objects that it serves; such a node forwards its calls until it is a member.
+  void check_hosts(const ObjectEntry& was, const ObjectEntry& now, const std::string& place) {
+    const PrincipalSet& learners = was.membership.learners;
+    require(was.object.name == "oracle" ? now.membership.learners.includes(learners)
+                                        : now.membership.learners == learners,
+            place + "learners");
+    if (!now.standby.includes(was.standby)) {
+      refuse(place + "a node was removed from standby, which needs a restart");
+    }
+    require(was.hosts().contains(self_) || !now.hosts().contains(self_),
+            place + "whether " + was_.principals[self_.value].name + " hosts it");
   }
 
   void check_objects() {
@@ -130,8 +167,7 @@ class ReloadCheck {
       require(same_use(was.backend, now.backend), place + "backend");
       require(same_use(was.store, now.store), place + "store");
       require(same_wires(was.wires, now.wires), place + "the master or the Oracle");
-      require(was.membership.learners == now.membership.learners, place + "learners");
-      require(was.standby == now.standby, place + "standby");
+      check_hosts(was, now, place);
       if (was.membership.order != now.membership.order) {
         refuse(place + "members lists the initial members and cannot change; restore it, and use " +
                "`parley objects members`");
@@ -172,6 +208,8 @@ class ReloadCheck {
                   transport_between(was_, peer, self_) == transport_between(now_, peer, self_),
               "[[link]] kind (to or from udp or multicast)");
     }
+    require(transports_of(was_, self_) == transports_of(now_, self_),
+            "[[link]] kind (to or from udp or multicast)");
   }
 
   /// The Machine part of such a mechanism is known to its log and its peers by its number.
@@ -183,6 +221,8 @@ class ReloadCheck {
         require(i < other->mechanisms.size() && same_mechanism(mechanism, other->mechanisms[i]) &&
                     was_.key_epoch == now_.key_epoch,
                 "the use, position or key epoch of interactive mechanism " + mechanism.name);
+        require(!grows(),
+                "with interactive mechanism " + mechanism.name + ", the list of [principals]");
       }
     }
   }

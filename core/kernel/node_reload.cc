@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/kernel/node_state.h"
+#include "core/kernel/recovery/guard.h"
 
 namespace parley {
 
@@ -16,6 +17,7 @@ void Node::State::reload(const Reload& reload) {
   for (Hosted& each : instances) {
     if (each.route != nullptr) each.route = tables->instance(each.id);
   }
+  if (guard != nullptr) guard->on_reload(*tables);
   // An unfinished publication is repeated until it is acknowledged. Under a seal that its
   // verifiers stop accepting, it would never finish.
   for (const PublicationKey& key : dissemination.reload(*tables)) begin(key);

@@ -83,6 +83,13 @@ class DatagramTransport final : public Transport {
     on_addresses(peer);
   }
 
+  void grow() override { peers_.resize(context_.deployment.principals.size()); }
+
+  void forget_address(PrincipalId peer) override {
+    peers_[peer.value] = Peer{};
+    std::erase(unflushed_, peer);
+  }
+
   void send(PrincipalId to, const Frame& frame) override {
     dial(to);
     Peer& peer = peers_[to.value];

@@ -135,7 +135,8 @@ std::string Greeter::objection(const Hello& hello) const {
   if (hello.principal.value >= all_of(principals_).count) {
     return "it is entry " + std::to_string(hello.principal.value + 1) +
            " of [principals], but this node's file has only " +
-           std::to_string(principals_.size() - 1) + "; restart this node with the new file";
+           std::to_string(principals_.size() - 1) +
+           "; give this node the new file, and run `parley reload`";
   }
   return {};
 }

@@ -56,12 +56,37 @@ Links::Links(EventLoop& loop, const Tables& tables, const Keys& keys, PrincipalI
                .patience = patience,
                .resolver = std::move(resolver),
                .dial_tcp = [this](PrincipalId peer) { transport(LinkKind::Tcp).dial(peer); }} {
-  for (std::uint32_t peer = 0; peer < tables.deployment.principals.size(); ++peer) {
-    kind_of_peer_.push_back(kind(self, PrincipalId{peer}));
-  }
+  add_new_peers();
 }
 
 Links::~Links() = default;
+
+void Links::add_new_peers() {
+  const std::size_t count = context_.deployment.principals.size();
+  statistics_.peers.resize(count);
+  lives_.resize(count);
+  while (kind_of_peer_.size() < count) {
+    const PrincipalId peer{static_cast<std::uint32_t>(kind_of_peer_.size())};
+    kind_of_peer_.push_back(kind(context_.self, peer));
+    address_of_peer_.push_back(context_.address(peer));
+  }
+  for (auto& transport : transports_) {
+    if (transport != nullptr) transport->grow();
+  }
+}
+
+void Links::reload(const Reload& next) {
+  greeter_.reload(next);
+  add_new_peers();
+  for (PrincipalId peer{0}; peer.value < address_of_peer_.size(); ++peer.value) {
+    const std::string& address = context_.address(peer);
+    if (std::exchange(address_of_peer_[peer.value], address) == address) continue;
+    log_info(context_.self_name(), context_.name(peer) + " has moved to " + address);
+    for (auto& transport : transports_) {
+      if (transport != nullptr) transport->forget_address(peer);
+    }
+  }
+}
 
 LinkKind Links::kind(PrincipalId from, PrincipalId to) const {
   for (const LinkRule& rule : context_.deployment.links) {

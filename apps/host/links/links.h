@@ -128,6 +128,10 @@ class Transport {
   virtual Status listen() = 0;
   /// Effect: begins to reach for the peer, if it has not.
   virtual void dial(PrincipalId peer) = 0;
+  /// Makes room for the principals that a reload has appended.
+  virtual void grow() = 0;
+  /// Drops the peer's address and what is queued for it. The next dial reads the address again.
+  virtual void forget_address(PrincipalId peer) = 0;
   /// Effect: queues the frame, or drops and counts it when the queue is full.
   virtual void send(PrincipalId to, const Frame& frame) = 0;
   /// Effect: what is queued leaves as far as the system takes it.
@@ -168,8 +172,9 @@ class Links final : public FrameOutlet {
 
   /// Effect: listens on every kind of link that leads to this node.
   Status listen();
-  /// Open connections stay. Precondition: `tables` has been updated to `next.tables`.
-  void reload(const Reload& next) { greeter_.reload(next); }
+  /// Takes in appended principals, and redials peers whose address has changed. Other connections
+  /// stay. Precondition: `tables` has been updated to `next.tables`.
+  void reload(const Reload& next);
   void dial(const PrincipalSet& peers);
   void send(PrincipalId to, const Frame& frame) override;
   void flush() override;
@@ -183,6 +188,7 @@ class Links final : public FrameOutlet {
   const LinkStatistics& statistics() const { return statistics_; }
 
  private:
+  void add_new_peers();
   Transport& transport(LinkKind kind);
   /// The kind of the link that carries frames from `from` to `to`.
   LinkKind kind(PrincipalId from, PrincipalId to) const;
@@ -192,6 +198,7 @@ class Links final : public FrameOutlet {
   Greeter greeter_;
   LinkContext context_;
   std::vector<LinkKind> kind_of_peer_;
+  std::vector<std::string> address_of_peer_;  ///< As the transports know it.
   std::unique_ptr<Transport> transports_[3];
 };
 

@@ -45,6 +45,14 @@ class TcpTransport final : public Transport {
 
   void dial(PrincipalId peer) override { outgoing(peer); }
 
+  void grow() override { outgoing_.resize(context_.deployment.principals.size()); }
+
+  void forget_address(PrincipalId peer) override {
+    outgoing_[peer.value].reset();
+    std::erase(unflushed_, peer);
+    context_.counters(peer).queue_bytes = 0;
+  }
+
   void send(PrincipalId to, const Frame& frame) override {
     outgoing(to).queue(frame);
     if (std::find(unflushed_.begin(), unflushed_.end(), to) == unflushed_.end()) {

@@ -175,7 +175,7 @@ PrincipalSet NodeRuntime::companions() const {
   for (const InstanceRoute& instance : tables_.instances) {
     if (!instance.hosts.contains(setup_.self) || follows_maps(instance)) continue;
     const PrincipalSet& members = driver_->node().membership(instance.id)->members;
-    peers |= members.contains(setup_.self) ? instance.hosts : members;
+    peers |= members.contains(setup_.self) ? instance.hosts : members & instance.hosts;
   }
   peers.erase(setup_.self);
   return peers;

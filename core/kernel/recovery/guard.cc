@@ -297,6 +297,10 @@ void RecoveryGuard::on_members(InstanceId instance, SharedMembership members) {
   object(instance).members = std::move(members);
 }
 
+void RecoveryGuard::on_reload(const Tables& tables) {
+  for (Guarded& each : objects_) each.route = tables.instance(each.route->id);
+}
+
 /// A single member that a master chose could commit without any statement.
 bool RecoveryGuard::holds_inputs(InstanceId instance) const {
   if (!settled_ || own_.refused) return true;

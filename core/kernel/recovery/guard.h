@@ -56,6 +56,8 @@ class RecoveryGuard final : public Machine {
   // What the node tells the guard about a guarded object. True: the node must submit port_wake.
   void on_recovered(InstanceId instance, LogIndex last);
   void on_members(InstanceId instance, SharedMembership members);
+  /// Takes the objects' hosts from `tables`, which must live until the next reload.
+  void on_reload(const Tables& tables);
   bool on_persist(InstanceId instance, const Persist& persist);
   /// A statement from the peer carries its stamp.
   bool on_peer_stamp(InstanceId instance, PrincipalId peer, std::uint64_t stamp);
