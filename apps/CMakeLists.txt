@@ -12,7 +12,7 @@ parley_add_library(parley_host host
   LIBRARIES parley_assembly parley_checkers parley_lang parley_loader)
 target_link_libraries(parley_host
   PRIVATE Boost::headers PkgConfig::botan tomlplusplus::tomlplusplus prometheus-cpp::core fmt::fmt
-          spdlog::spdlog PkgConfig::xxhash Threads::Threads)
+          spdlog::spdlog PkgConfig::xxhash OpenSSL::SSL Threads::Threads)
 
 parley_glob(deployment_reader host/deployment/*.cc)
 set_property(SOURCE ${deployment_reader} PROPERTY COMPILE_OPTIONS ${PARLEY_LESS_OPTIMIZED})
@@ -50,7 +50,6 @@ parley_glob(resp_sources kv/*.cc)
 add_library(parley_resp STATIC ${resp_sources})
 target_link_libraries(parley_resp PUBLIC parley_objects)
 parley_add_library(parley_resp_port kv/port LIBRARIES parley_resp parley_host)
-target_link_libraries(parley_resp_port PRIVATE OpenSSL::SSL)
 set_property(GLOBAL APPEND PROPERTY PARLEY_PURE_LIBRARIES parley_lab parley_replay parley_resp)
 
 configure_file(parley/parley_version.h.in ${PROJECT_BINARY_DIR}/generated/parley_version.h @ONLY)
@@ -82,7 +81,7 @@ add_dependencies(generated_headers parley_api_digest)
 # needs. Without the laboratory it is built in two thirds of the steps.
 set(command_sources ${parley_sources})
 list(FILTER command_sources INCLUDE REGEX
-  "/(main|failure|verbs/(completion|config|keys|keys_rotate|reload|run|version)|deployment/(local_nodes|opened_deployment|reloadable_deployment|reload_client|key_rotation|startup_check))[.]cc$")
+  "/(main|failure|verbs/(completion|config|init|keys|keys_rotate|reload|run|version)|deployment/(local_nodes|opened_deployment|reloadable_deployment|reload_client|key_rotation|starter_deployment|startup_check))[.]cc$")
 list(REMOVE_ITEM parley_sources ${command_sources} ${CMAKE_CURRENT_SOURCE_DIR}/parley/node_verbs.cc)
 set(simulation_sources ${parley_sources})
 list(FILTER simulation_sources INCLUDE REGEX "/simulation/(campaign|checks_report|plan_toml|trace_files)[.]cc$")

@@ -189,6 +189,19 @@ constexpr parley_field check_fields[] = {
 constexpr parley_field keys_fields[] = {
     {"epoch", PARLEY_FIELD_INT, 0, "1", 1, 1'000'000,
      "Key generation number; raise it to replace all keys."},
+    {"directory", type_path, 0, "", 0, 0,
+     "Directory for keys and certificates; the default is `keys` in the data directory."},
+};
+
+constexpr parley_field tls_fields[] = {
+    {"ca_file", type_path, 0, "", 0, 0,
+     "Your own CAs for tls links (PEM); omit it to use those of `parley keys gen`."},
+    {"certificate_file", type_path, 0, "", 0, 0,
+     "The node's certificate chain (PEM); {node} stands for the node's name."},
+    {"key_file", type_path, 0, "", 0, 0,
+     "The node's private key (PEM); {node} stands for the node's name."},
+    {"accept_both", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
+     "Accept connections with and without TLS, while a running cluster moves to tls links."},
 };
 
 constexpr parley_field resp_fields[] = {
@@ -239,6 +252,7 @@ constexpr CoreTable all_tables[] = {
     {"log", TableForm::Table, false, log_fields, "Messages."},
     {"trace", TableForm::Table, false, trace_fields, "Trace file."},
     {"keys", TableForm::Table, false, keys_fields, "Key files."},
+    {"tls", TableForm::Table, false, tls_fields, "Certificates of the links between nodes."},
     {"check", TableForm::Table, false, check_fields, "Online checking."},
     {"resp", TableForm::Table, false, resp_fields, "Redis protocol."},
     {"topology", TableForm::Array, false, topology_fields, "How values travel in a hierarchy."},
@@ -246,7 +260,7 @@ constexpr CoreTable all_tables[] = {
 };
 
 constexpr std::string_view references_forms[] = {"digest", "nested"};
-constexpr std::string_view link_kinds[] = {"tcp", "udp", "multicast"};
+constexpr std::string_view link_kinds[] = {"tcp", "tls", "udp", "multicast"};
 constexpr std::string_view log_levels[] = {"trace", "debug", "info", "warn", "error"};
 constexpr std::string_view log_formats[] = {"text", "json"};
 

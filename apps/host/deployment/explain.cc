@@ -80,6 +80,7 @@ class Explainer {
   static std::string link_text(const LinkRule& rule, std::uint32_t drift_ppm) {
     std::string text = rule.kind == LinkKind::Udp         ? "udp"
                        : rule.kind == LinkKind::Multicast ? "multicast"
+                       : rule.kind == LinkKind::Tls       ? "tls"
                                                           : "tcp";
     text += rule.is_private ? ", private" : ", not private";
     return text + ", clock drift at most " + std::to_string(drift_ppm) + "ppm";

@@ -83,6 +83,7 @@ void read_settings(Reading& reading, TableReader& root) {
   });
   read_table(reading, root, "keys", [&](TableReader& table) {
     deployment.key_epoch = static_cast<std::uint64_t>(table.integer("epoch"));
+    deployment.key_directory = table.text("directory");
   });
 }
 
@@ -103,6 +104,7 @@ void read_tree(Reading& reading, const TomlValue& tree) {
   read_rules(reading, root);
   read_settings(reading, root);
   read_resp(reading, root);
+  read_tls(reading, root);
   root.finish();
   report_unknown_names(reading);
   if (!reading.rules_doubtful) check_rules(reading);

@@ -57,4 +57,8 @@ DeploymentReading read_deployment(SourceText source, const PluginSchemas& plugin
 /// plugins are known. Empty when the file cannot be read.
 std::vector<std::filesystem::path> configured_plugin_directories(const std::filesystem::path& file);
 
+/// Letters, digits, '_' and '-', at most 63, not beginning with '-': names also
+/// become folders.
+bool valid_name(std::string_view name);
+
 }  // namespace parley

@@ -178,9 +178,6 @@ std::string toml_text(const TomlValue& value);
 /// A default as TOML.
 std::string default_text(const parley_field& field);
 
-/// Letters, digits, '_' and '-', at most 63, not beginning with '-': names also
-/// become folders.
-bool valid_name(std::string_view name);
 /// Effect: reports a bad name.
 void check_name(Reading& reading, std::string_view what, std::string_view name, SourceSpan span);
 
@@ -245,6 +242,7 @@ void read_objects(Reading& reading, TableReader& root);
 void read_programs(Reading& reading, TableReader& root);
 void read_rules(Reading& reading, TableReader& root);
 void read_resp(Reading& reading, TableReader& root);
+void read_tls(Reading& reading, TableReader& root);
 void report_unknown_names(Reading& reading);
 /// What only the whole file can show. Precondition: nothing is doubtful.
 void check_rules(Reading& reading);

@@ -40,6 +40,7 @@ class RulesSection {
     const std::string kind = table.text("kind");
     rule.kind = kind == "udp"         ? LinkKind::Udp
                 : kind == "multicast" ? LinkKind::Multicast
+                : kind == "tls"       ? LinkKind::Tls
                                       : LinkKind::Tcp;
     rule.is_private = table.boolean("private");
     rule.clock_drift_max_ppm = static_cast<std::uint32_t>(table.integer("clock_drift_max"));

@@ -12,6 +12,10 @@
 
 namespace parley {
 
+mode_t forbidden_secret_permissions(uid_t owner) {
+  return owner == 0 && geteuid() != 0 ? 037 : 077;
+}
+
 std::optional<SecretFileFault> check_secret_file(const std::filesystem::path& file) {
   struct stat facts {};
   if (stat(file.c_str(), &facts) != 0) {
@@ -21,11 +25,11 @@ std::optional<SecretFileFault> check_secret_file(const std::filesystem::path& fi
     return SecretFileFault{"expected a regular file at " + file.string(),
                            "name a file that holds the secret and nothing else"};
   }
-  if (facts.st_uid != geteuid() && facts.st_uid != 0) {
+  if (facts.st_uid != geteuid() && facts.st_uid != 0 && geteuid() != 0) {
     return SecretFileFault{file.string() + " is owned by another user",
                            "chown " + std::to_string(geteuid()) + ' ' + shell_word(file.string())};
   }
-  if ((facts.st_mode & 077) != 0) {
+  if ((facts.st_mode & forbidden_secret_permissions(facts.st_uid)) != 0) {
     return SecretFileFault{file.string() + " holds a secret, but other users can read or write it",
                            "chmod 600 " + shell_word(file.string())};
   }

@@ -4,6 +4,8 @@
 // touch. Also reads the password of [resp] auth_file.
 #pragma once
 
+#include <sys/types.h>
+
 #include <filesystem>
 #include <optional>
 #include <string>
@@ -16,6 +18,10 @@ struct SecretFileFault {
   std::string message;
   std::string help;
 };
+
+/// The permission bits that a secret of this owner must not have. Root may let an unprivileged node
+/// read a secret through a group, as Kubernetes does for a mounted Secret.
+mode_t forbidden_secret_permissions(uid_t owner);
 
 std::optional<SecretFileFault> check_secret_file(const std::filesystem::path& file);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/keys/generate_keys.h"
 
+#include "apps/host/keys/certificate_files.h"
 #include "apps/host/keys/key_file.h"
 #include "apps/host/keys/key_plan.h"
 #include "apps/host/keys/system_entropy.h"
@@ -179,6 +180,19 @@ class KeyGenerator {
 
 Result<GeneratedKeys> generate_keys(const Deployment& deployment, const Catalogue& catalogue,
                                     std::optional<PrincipalId> node) {
+  GeneratedKeys keys;
+  // First, because this fails on a machine without the CA, where no other key should be made.
+  if (Status made = generate_certificates(deployment, node, keys); !made) return made.error();
+  const Result<GeneratedKeys> others = generate_mechanism_keys(deployment, catalogue, node);
+  if (!others) return others.error();
+  keys.made.insert(keys.made.end(), others->made.begin(), others->made.end());
+  keys.kept += others->kept;
+  return keys;
+}
+
+Result<GeneratedKeys> generate_mechanism_keys(const Deployment& deployment,
+                                              const Catalogue& catalogue,
+                                              std::optional<PrincipalId> node) {
   GeneratedKeys keys;
   for (const std::string& mechanism : mechanism_names(deployment)) {
     const AuthenticatorFactory* factory = catalogue.authenticator(mechanism);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Makes the keys that a deployment needs and lacks; never replaces one. What is
+// Makes the keys and certificates that a deployment needs and lacks; never replaces one. What is
 // made for one machine can be copied to another: a node needs its own folder only.
 #pragma once
 
@@ -23,5 +23,10 @@ struct GeneratedKeys {
 /// file and what to do: two ends that disagree, a lost private key, bad modes.
 Result<GeneratedKeys> generate_keys(const Deployment& deployment, const Catalogue& catalogue,
                                     std::optional<PrincipalId> node);
+
+/// The same without certificates, so it does not need the key of the CA.
+Result<GeneratedKeys> generate_mechanism_keys(const Deployment& deployment,
+                                              const Catalogue& catalogue,
+                                              std::optional<PrincipalId> node);
 
 }  // namespace parley

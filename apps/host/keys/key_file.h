@@ -3,12 +3,16 @@
 // One key in one file, as hexadecimal. Reading trusts nothing: folders and
 // files that others can touch, symbolic links, and keys of zeros are refused.
 // Writing never replaces a key, and leaves a whole file or none.
+//
+// A directory that [keys] names may be a mounted volume. Symbolic links are followed there, and
+// other users may list its folders.
 #pragma once
 
 #include <cstdint>
 #include <filesystem>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "core/base/bytes.h"
 #include "core/base/ids.h"
@@ -49,9 +53,10 @@ enum class KeyPrivacy : std::uint8_t {
 /// keys/<node>/<mechanism>/epoch_<n>. Nobody but the owner may enter the last three.
 struct KeyFolder {
   std::filesystem::path data_dir;
-  std::string node;
+  std::string node;  ///< Empty: the key directory itself.
   std::string mechanism;
-  std::uint64_t epoch = 1;
+  std::uint64_t epoch = 1;            ///< 0: the mechanism's folder itself.
+  std::filesystem::path directory{};  ///< If set, it takes the place of `data_dir`/keys.
 
   std::filesystem::path path() const;
 };
@@ -66,5 +71,18 @@ Result<std::optional<SecretBytes>> read_public_key(const std::filesystem::path& 
 /// Effect: makes missing folders (0700) and the file, durably. Fails if it exists.
 Status write_key(const KeyFolder& folder, const std::string& name, KeyPrivacy privacy,
                  ByteView key);
+
+/// Like read_key, for a file of PEM text.
+Result<std::optional<SecretBytes>> read_pem(const KeyFolder& folder, const std::string& name,
+                                            KeyPrivacy privacy);
+/// The same for a file that the user supplies. It may be a symbolic link.
+Result<std::optional<SecretBytes>> read_pem(const std::filesystem::path& file, KeyPrivacy privacy);
+
+/// Like write_key, but it replaces an existing file, atomically.
+Status write_pem(const KeyFolder& folder, const std::string& name, KeyPrivacy privacy,
+                 std::string_view text);
+
+/// Atomically creates or replaces a file of mode 0600 in an existing directory.
+Status write_private_file(const std::filesystem::path& file, std::string_view content);
 
 }  // namespace parley

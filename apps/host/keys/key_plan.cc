@@ -43,9 +43,14 @@ PrincipalSet key_peers(const Deployment& deployment, std::string_view mechanism,
   return peers;
 }
 
+std::filesystem::path keys_directory(const Deployment& deployment) {
+  if (!deployment.key_directory.empty()) return deployment.key_directory;
+  return std::filesystem::path{deployment.data_dir} / "keys";
+}
+
 KeyFolder key_folder(const Deployment& deployment, std::string_view mechanism, PrincipalId node) {
   return {deployment.data_dir, name_of(deployment, node), std::string{mechanism},
-          deployment.key_epoch};
+          deployment.key_epoch, deployment.key_directory};
 }
 
 std::string pair_secret_file(const Deployment& deployment, PrincipalId peer) {
@@ -56,12 +61,20 @@ std::string public_key_file(const Deployment& deployment, PrincipalId owner) {
   return name_of(deployment, owner) + ".public";
 }
 
-std::string keys_command(const Deployment& deployment, PrincipalId node) {
+std::string deployment_file_word(const Deployment& deployment) {
   std::string file = "FILE";
   for_each_rule(deployment, [&](const AuthenticationRule& rule) {
     if (!rule.scope.line.file.empty()) file = rule.scope.line.file;
   });
-  return "parley keys gen " + shell_word(file) + " --node " + name_of(deployment, node);
+  return shell_word(file);
+}
+
+std::string missing_keys_advice(const Deployment& deployment, PrincipalId node) {
+  return "generate the keys of all nodes on one machine with `parley keys gen " +
+         deployment_file_word(deployment) + "`, and copy the folder " +
+         (keys_directory(deployment) / name_of(deployment, node)).string() +
+         " from there if that is another machine. Keys that are generated separately on each "
+         "machine do not match";
 }
 
 }  // namespace parley

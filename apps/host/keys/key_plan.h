@@ -20,6 +20,9 @@ std::vector<std::string> mechanism_names(const Deployment& deployment);
 /// Those with whom a principal has a rule of that mechanism, either way.
 PrincipalSet key_peers(const Deployment& deployment, std::string_view mechanism, PrincipalId self);
 
+/// [keys] directory, or `keys` in the data directory. It has one folder per node.
+std::filesystem::path keys_directory(const Deployment& deployment);
+
 KeyFolder key_folder(const Deployment& deployment, std::string_view mechanism, PrincipalId node);
 
 /// In the folder of either end: the secret shared with the other.
@@ -29,7 +32,10 @@ inline constexpr const char* private_key_file = "private.secret";
 /// In the folder of everybody who verifies.
 std::string public_key_file(const Deployment& deployment, PrincipalId owner);
 
-/// "parley keys gen FILE --node r1"; the file is the one the deployment was read from.
-std::string keys_command(const Deployment& deployment, PrincipalId node);
+/// The file that the deployment was read from, quoted for a shell.
+std::string deployment_file_word(const Deployment& deployment);
+
+/// How to obtain keys for `node` that match those of the other nodes.
+std::string missing_keys_advice(const Deployment& deployment, PrincipalId node);
 
 }  // namespace parley

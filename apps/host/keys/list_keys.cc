@@ -3,6 +3,7 @@
 
 #include <cstdlib>
 
+#include "apps/host/keys/certificate_files.h"
 #include "apps/host/keys/key_file.h"
 #include "apps/host/keys/key_plan.h"
 #include "core/base/digest.h"
@@ -58,6 +59,10 @@ class KeyList {
     }
   }
 
+  void add_certificates(PrincipalId node) {
+    for (ListedKey& row : list_certificates(deployment_, node)) keys_.push_back(std::move(row));
+  }
+
   std::vector<ListedKey> take() { return std::move(keys_); }
 
  private:
@@ -96,24 +101,25 @@ std::vector<ListedKey> list_keys(const Deployment& deployment, const Catalogue& 
       const AuthenticatorFactory* factory = catalogue.authenticator(mechanism);
       if (factory != nullptr) list.add_node(mechanism, factory->key_material(), PrincipalId{id});
     }
+    list.add_certificates(PrincipalId{id});
   }
   return list.take();
 }
 
-std::set<std::string> secret_fingerprints(const std::filesystem::path& data_dir,
-                                          const std::string& node) {
+std::set<std::string> secret_fingerprints(const Deployment& deployment, const std::string& node) {
   std::set<std::string> fingerprints;
   std::error_code error;
-  std::filesystem::recursive_directory_iterator entry{data_dir / "keys" / node, error};
+  std::filesystem::recursive_directory_iterator entry{keys_directory(deployment) / node, error};
   for (; !error && entry != std::filesystem::end(entry); entry.increment(error)) {
     const std::filesystem::path& file = entry->path();
     if (file.extension() != ".secret") continue;
     const std::filesystem::path folder = file.parent_path();
     const Result<std::optional<SecretBytes>> secret =
-        read_key({.data_dir = data_dir,
+        read_key({.data_dir = deployment.data_dir,
                   .node = node,
                   .mechanism = folder.parent_path().filename(),
-                  .epoch = epoch_of(folder.filename())},
+                  .epoch = epoch_of(folder.filename()),
+                  .directory = deployment.key_directory},
                  file.filename(), KeyPrivacy::Secret);
     if (secret && secret->has_value()) {
       fingerprints.insert(fingerprint_of((*secret)->view(), KeyPrivacy::Secret));

@@ -22,6 +22,7 @@ struct ListedKey {
   std::filesystem::path file;
   std::string fingerprint;  ///< Empty when the key is missing or unfit.
   std::string problem;      ///< Empty when all is well.
+  std::string expiry{};     ///< Of a certificate.
 };
 
 /// For one node, or for all.
@@ -29,7 +30,6 @@ std::vector<ListedKey> list_keys(const Deployment& deployment, const Catalogue& 
                                  std::optional<PrincipalId> node);
 
 /// Of every secret in the node's folder, whatever its mechanism and epoch.
-std::set<std::string> secret_fingerprints(const std::filesystem::path& data_dir,
-                                          const std::string& node);
+std::set<std::string> secret_fingerprints(const Deployment& deployment, const std::string& node);
 
 }  // namespace parley

@@ -154,7 +154,7 @@ class KeyLoader {
     if (missing_count_ > 1) {
       message += " and " + std::to_string(missing_count_ - 1) + " more keys";
     }
-    return {ErrorCode::Configuration, message + "; run: " + keys_command(deployment_, self_)};
+    return {ErrorCode::Configuration, message + "; " + missing_keys_advice(deployment_, self_)};
   }
 
   const Tables& tables_;

@@ -261,6 +261,14 @@ class DatagramTransport final : public Transport {
         !comes_from(hello.principal, source)) {
       return static_cast<void>(++refusals.hello);
     }
+    // Beats are still needed if this node sends datagrams to the peer.
+    if (context_.tls.required_from(hello.principal) &&
+        (carries || context_.tls.encrypts_to(hello.principal))) {
+      if (multicast_ && carries) return;  // For other members of the group.
+      return context_.refuse_tls(
+          context_.name(hello.principal) + " at " + source.text(),
+          {TlsFailure::Kind::Protocol, "it sent a datagram, but the link's kind is tls"});
+    }
     if (carries) return take_frames(hello, messages);
     take_beat(*sealed, source);
   }

@@ -1,11 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/links/links.h"
 
+#include <chrono>
 #include <utility>
 
 #include "apps/host/os/log.h"
 
 namespace parley {
+namespace {
+
+constexpr std::chrono::days expiry_warning_period{30};
+/// Messages quote what strangers send, so any further ones share a single count.
+constexpr std::size_t tls_failures_count_max = 64;
+
+}  // namespace
 
 bool LinkContext::met(PrincipalId peer, std::uint64_t its_incarnation) const {
   PeerLife& life = lives[peer.value];
@@ -30,6 +38,18 @@ void LinkContext::refuse_evidence(PrincipalId peer, const std::string& address) 
                   std::to_string(count) + " so far)");
 }
 
+void LinkContext::refuse_tls(const std::string& who, const TlsFailure& failure) const {
+  LinkRefusals& refusals = statistics.refusals;
+  const bool certificate = failure.kind == TlsFailure::Kind::Certificate;
+  ++(certificate ? refusals.certificate : refusals.encryption);
+  auto& counts = statistics.tls_failures;
+  const bool own_count = counts.size() < tls_failures_count_max || counts.contains(failure.message);
+  const std::uint64_t count = ++counts[own_count ? failure.message : std::string{}];
+  if (!worth_saying(count)) return;
+  log_warning(self_name(), "no link with " + who + ": " + failure.message + " (" +
+                               std::to_string(count) + " so far)");
+}
+
 void LinkContext::refuse_legacy(PrincipalId peer, const std::string& source) const {
   ++statistics.refusals.hello;
   if (!worth_saying(++counters(peer).legacy_hellos)) return;
@@ -50,6 +70,7 @@ Links::Links(EventLoop& loop, const Tables& tables, const Keys& keys, PrincipalI
                .deployment = tables.deployment,
                .self = self,
                .greeter = greeter_,
+               .tls = tls_,
                .receiver = receiver,
                .statistics = statistics_,
                .lives = lives_,
@@ -89,10 +110,20 @@ void Links::reload(const Reload& next) {
 }
 
 LinkKind Links::kind(PrincipalId from, PrincipalId to) const {
-  for (const LinkRule& rule : context_.deployment.links) {
-    if (rule.scope.covers(from, to)) return rule.kind;
+  const LinkKind declared = link_kind(context_.deployment, from, to);
+  return declared == LinkKind::Tls ? LinkKind::Tcp : declared;
+}
+
+void Links::use_tls(LinkTls tls) {
+  tls_ = std::move(tls);
+  for (auto& transport : transports_) {
+    if (transport != nullptr) transport->on_tls_changed();
   }
-  return LinkKind::Tcp;
+  if (tls_.identity() == nullptr) return;
+  const std::int64_t expiry = tls_.identity()->expiry();
+  const auto soon = std::chrono::system_clock::now() + expiry_warning_period;
+  if (expiry > std::chrono::system_clock::to_time_t(soon)) return;
+  log_warning(context_.self_name(), "this node's link certificate expires on " + utc_text(expiry));
 }
 
 Transport& Links::transport(LinkKind kind) {
@@ -106,6 +137,10 @@ Transport& Links::transport(LinkKind kind) {
 }
 
 Status Links::listen() {
+  if (tls_.identity() == nullptr && needs_certificate(context_.deployment, context_.self)) {
+    return Error{ErrorCode::Configuration,
+                 "node '" + context_.self_name() + "' has tls links but no certificate"};
+  }
   // Always tcp: it answers strangers with a hello, which makes wrong addresses visible.
   bool used[3] = {true, false, false};
   for (std::uint32_t peer = 0; peer < context_.deployment.principals.size(); ++peer) {

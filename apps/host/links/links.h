@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -14,6 +15,7 @@
 #include "apps/host/links/greeter.h"
 #include "apps/host/os/event_loop.h"
 #include "apps/host/os/name_lookup.h"
+#include "apps/host/tls/link_tls.h"
 #include "core/base/result.h"
 #include "core/kernel/deployment.h"
 
@@ -58,11 +60,15 @@ struct LinkRefusals {
   std::uint64_t silent = 0;      ///< No hello in time.
   std::uint64_t outlived = 0;    ///< Of a life of the peer that has ended.
   std::uint64_t unfinished = 0;  ///< A frame that stopped arriving.
+  std::uint64_t certificate = 0;  ///< One end refused the certificate of the other.
+  std::uint64_t encryption = 0;   ///< Only one end uses TLS, or TLS failed for another reason.
 };
 
 struct LinkStatistics {
   std::vector<LinkCounters> peers;  ///< By principal.
   LinkRefusals refusals;
+  /// By message, so that a frequent failure does not keep a new one out of the log.
+  std::map<std::string, std::uint64_t> tls_failures{};
 };
 
 /// Which start of its process a peer is in, as its hellos have proven.
@@ -92,6 +98,7 @@ struct LinkContext {
   const Deployment& deployment;
   PrincipalId self;
   const Greeter& greeter;
+  const LinkTls& tls;
   LinkReceiver& receiver;
   LinkStatistics& statistics;
   std::vector<PeerLife>& lives;  ///< By principal.
@@ -117,6 +124,8 @@ struct LinkContext {
   bool met(PrincipalId peer, std::uint64_t its_incarnation) const;
   /// Effect: counts and says, not too often, that somebody could not prove to be `peer`.
   void refuse_evidence(PrincipalId peer, const std::string& address) const;
+  /// Counts a connection with `who` that TLS has ended, and logs it at growing intervals.
+  void refuse_tls(const std::string& who, const TlsFailure& failure) const;
   /// Counts a hello of Parley 0.1.0, and logs the upgrade steps at growing intervals.
   void refuse_legacy(PrincipalId peer, const std::string& source) const;
 };
@@ -140,6 +149,8 @@ class Transport {
   virtual bool hears(PrincipalId peer) const = 0;   ///< The peer's frames have a way.
   /// The peer is no longer congested.
   virtual void resume(PrincipalId peer) = 0;
+  /// Closes the connections that the context's new TLS settings no longer permit.
+  virtual void on_tls_changed() {}
   /// Effect: takes nothing in any more.
   virtual void stop_receiving() = 0;
   virtual bool idle() const = 0;  ///< Nothing is queued for a linked peer.
@@ -170,6 +181,10 @@ class Links final : public FrameOutlet {
         Resolver resolver = system_resolver);
   ~Links() override;
 
+  /// Sets the certificate and the pairs that use TLS. A node with `tls` links calls it before
+  /// listen(). Later calls keep every connection whose kind has not changed.
+  void use_tls(LinkTls tls);
+  const LinkTls& tls() const { return tls_; }
   /// Effect: listens on every kind of link that leads to this node.
   Status listen();
   /// Takes in appended principals, and redials peers whose address has changed. Other connections
@@ -190,12 +205,13 @@ class Links final : public FrameOutlet {
  private:
   void add_new_peers();
   Transport& transport(LinkKind kind);
-  /// The kind of the link that carries frames from `from` to `to`.
+  /// The transport that carries frames from `from` to `to`. That of a `tls` link is TCP.
   LinkKind kind(PrincipalId from, PrincipalId to) const;
 
   LinkStatistics statistics_;
   std::vector<PeerLife> lives_;
   Greeter greeter_;
+  LinkTls tls_;
   LinkContext context_;
   std::vector<LinkKind> kind_of_peer_;
   std::vector<std::string> address_of_peer_;  ///< As the transports know it.

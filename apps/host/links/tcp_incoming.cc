@@ -15,6 +15,7 @@ constexpr int reads_per_wakeup_max = 4;
 /// This much of an unfinished message counts as progress. If any byte did, keepalives would sustain
 /// a stream that has lost bytes or has a damaged length, and that therefore delivers nothing.
 constexpr std::size_t progress_bytes_min = std::size_t{8} << 10;
+static_assert(link_read_size / 2 >= LinkStream::room_min);
 
 }  // namespace
 
@@ -28,6 +29,7 @@ IncomingLink::IncomingLink(LinkContext& context, int fd, std::string address,
       close_(std::move(close)),
       socket_(
           context.loop, fd, [this] { on_readable(); }, [] {}),
+      stream_(fd),
       timer_(context.loop, [this] { on_timer(); }) {
   socket_.await_readable();
   timer_.start_after(context_.patience.greeting);
@@ -45,19 +47,33 @@ void IncomingLink::resume() {
   socket_.await_readable();
 }
 
+bool IncomingLink::lacks_tls() const {
+  return from_ && stream_.tls() == nullptr && context_.tls.required_from(*from_);
+}
+
 void IncomingLink::on_readable() {
+  if (!started_) {
+    std::uint8_t first_byte = 0;
+    const std::ptrdiff_t size = peek_byte(socket_.fd(), first_byte);
+    if (size == -1) return socket_.await_readable();
+    if (size <= 0 || !detect_tls(first_byte)) return finish();
+    started_ = true;
+  }
+  if (from_) parser_.limit(context_.deployment.limits.frame_bytes);  // A reload may change it.
   for (int reads = 0; reads < reads_per_wakeup_max; ++reads) {
-    const std::span<std::uint8_t> room = parser_.room();
-    const std::ptrdiff_t size = read_some(socket_.fd(), room);
+    const std::ptrdiff_t size = stream_.read(parser_.room());
     if (size == -1) break;
-    if (size <= 0) return finish();
+    if (size <= 0) {
+      context_.receiver.settle();
+      return on_closed();
+    }
     parser_.received(static_cast<std::size_t>(size));
     arrived_ += static_cast<std::size_t>(size);
     if (!take_messages()) {
       context_.receiver.settle();
       return finish();
     }
-    if (static_cast<std::size_t>(size) < room.size()) break;
+    if (stream_.drained()) break;
   }
   context_.receiver.settle();
   if (!from_) return socket_.await_readable();
@@ -70,6 +86,29 @@ void IncomingLink::on_readable() {
   if (!context_.receiver.congested(*from_)) return socket_.await_readable();
   paused_ = true;
   timer_.start_at(acknowledged_at_ + context_.patience.acknowledgement());
+}
+
+/// A link without TLS begins with the length of a hello, whose first byte is never that of TLS.
+bool IncomingLink::detect_tls(std::uint8_t first_byte) {
+  if (first_byte != tls_handshake_record) return true;
+  if (const TlsIdentity* identity = context_.tls.identity()) {
+    return stream_.start_tls(*identity, TlsChannel::End::Server);
+  }
+  context_.refuse_tls(address_, {TlsFailure::Kind::Protocol,
+                                 "it uses TLS, but this node's deployment file has no tls link"});
+  return false;
+}
+
+bool IncomingLink::check_tls(PrincipalId claimed) {
+  TlsFailure failure;
+  if (const TlsChannel* tls = stream_.tls()) {
+    failure = {TlsFailure::Kind::Certificate, context_.tls.name_mismatch(*tls, claimed)};
+  } else if (context_.tls.required_from(claimed)) {
+    failure = {TlsFailure::Kind::Protocol, "it connected without TLS, but the link's kind is tls"};
+  }
+  if (failure.message.empty()) return true;
+  context_.refuse_tls(address_ + ", which claims to be " + context_.name(claimed), failure);
+  return false;
 }
 
 bool IncomingLink::take_messages() {
@@ -117,7 +156,7 @@ bool IncomingLink::take_legacy(ByteView message) {
   context_.refuse_legacy(hello->principal, address_);
   Bytes notice;
   append_legacy_notice(notice);
-  write_whole(socket_.fd(), notice);
+  stream_.write_whole(notice);
   return false;
 }
 
@@ -125,6 +164,7 @@ bool IncomingLink::take_hello(ByteView message) {
   const Result<SealedHello> sealed = context_.greeter.read(message);
   if (!sealed) return refuse(sealed.error().message);
   const Hello& hello = sealed->hello;
+  if (!check_tls(hello.principal)) return false;
   if (nonce_ == 0) return answer(hello);
   if (!context_.greeter.proves(*sealed, HelloKind::Confirms, nonce_)) {
     context_.refuse_evidence(hello.principal, address_);
@@ -150,8 +190,8 @@ bool IncomingLink::answer(const Hello& hello) {
   if (hello.wanted != context_.self)
     return refuse("hello: it expected another node at this address");
   nonce_ = random_number();
-  return write_whole(socket_.fd(), context_.greeter.hello(HelloKind::Answers, hello.principal,
-                                                          nonce_, hello.nonce));
+  return stream_.write_whole(
+      context_.greeter.hello(HelloKind::Answers, hello.principal, nonce_, hello.nonce));
 }
 
 /// Whether the peer has restarted since, so that this link is of an earlier life:
@@ -175,7 +215,7 @@ bool IncomingLink::refuse(std::uint64_t& counter, const std::string& why) {
 bool IncomingLink::acknowledge(SteadyClock::time_point now) {
   if (now - acknowledged_at_ < context_.patience.acknowledgement()) return true;
   acknowledged_at_ = now;
-  return write_some(socket_.fd(), ByteView{&link_acknowledgement, 1}) >= -1;
+  return stream_.write(ByteView{&link_acknowledgement, 1}) >= -1;
 }
 
 /// The timer is not moved when frames arrive, so that it costs nothing on a busy link.
@@ -194,6 +234,14 @@ void IncomingLink::on_timer() {
   const SteadyClock::time_point deadline = progressed_at_ + context_.patience.frame;
   if (now < deadline) return timer_.start_at(deadline);
   if (parser_.partial()) refuse(refusals.unfinished, "an incomplete frame");
+  finish();
+}
+
+void IncomingLink::on_closed() {
+  const TlsChannel* tls = stream_.tls();
+  if (tls != nullptr && tls->failure().kind != TlsFailure::Kind::None) {
+    context_.refuse_tls(from_ ? context_.name(*from_) : address_, tls->failure());
+  }
   finish();
 }
 

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "apps/host/links/link_frame.h"
+#include "apps/host/links/link_stream.h"
 #include "apps/host/links/links.h"
 
 namespace parley {
@@ -25,10 +26,14 @@ class IncomingLink {
   /// Whether data has arrived recently, or reading is paused by this node.
   bool delivers() const;
   void resume();
+  /// Whether the peer was accepted without TLS, which is now required of it.
+  bool lacks_tls() const;
 
  private:
   void on_readable();
   /// These return false if the connection must be closed.
+  bool detect_tls(std::uint8_t first_byte);
+  bool check_tls(PrincipalId claimed);
   bool take_messages();
   bool take(ByteView message);
   bool take_legacy(ByteView message);
@@ -39,6 +44,7 @@ class IncomingLink {
   bool refuse(std::uint64_t& counter, const std::string& why);
   bool outlived() const;
   void on_timer();
+  void on_closed();
   void finish();
 
   LinkContext& context_;
@@ -49,12 +55,14 @@ class IncomingLink {
   LinkParser parser_;
   std::function<void(PrincipalId, std::uint64_t)> greeted_;
   std::function<void()> close_;
+  bool started_ = false;  ///< The first byte has arrived.
   bool paused_ = false;
   bool completed_ = false;   ///< A message was completed since `progressed_at_`,
   std::size_t arrived_ = 0;  ///< and this many bytes have arrived.
   SteadyClock::time_point progressed_at_{};
   SteadyClock::time_point acknowledged_at_{};
   Descriptor socket_;
+  LinkStream stream_;
   LoopTimer timer_;
 };
 

@@ -62,7 +62,7 @@ void OutgoingLink::flush() {
   if (state_ != State::Linked || blocked_) return;
   LinkCounters& counters = context_.counters(peer_);
   while (pending() > 0) {
-    const std::ptrdiff_t done = write_some(socket_.fd(), ByteView{queue_}.subspan(written_));
+    const std::ptrdiff_t done = stream_.write(ByteView{queue_}.subspan(written_));
     if (done < -1) return retry("writing failed");
     if (done < 0) {
       blocked_ = true;
@@ -81,6 +81,13 @@ void OutgoingLink::relink() {
   if (state_ != State::Resting) return;
   timer_.cancel();
   dial();
+}
+
+void OutgoingLink::on_tls_changed() {
+  const bool connected =
+      state_ == State::Securing || state_ == State::Greeting || state_ == State::Linked;
+  if (!connected || (stream_.tls() != nullptr) == context_.tls.encrypts_to(peer_)) return;
+  retry("the link's kind has changed", true);
 }
 
 /// Known addresses are dialled during the lookup, so links do not depend on the name server.
@@ -104,6 +111,7 @@ void OutgoingLink::connect() {
   tune_link(*fd);
   parser_ = LinkParser{hello_size_max};
   socket_ = Descriptor{context_.loop, *fd, [this] { on_readable(); }, [this] { on_writable(); }};
+  stream_ = LinkStream{*fd};
   socket_.await_writable();
   wait_for(Wait::Answer, context_.patience.silence);
 }
@@ -114,11 +122,38 @@ void OutgoingLink::on_writable() {
     return flush();
   }
   if (const int error = socket_error(socket_.fd()); error != 0) return retry(std::strerror(error));
+  if (!context_.tls.encrypts_to(peer_)) return greet();
+  if (!stream_.start_tls(*context_.tls.identity(), TlsChannel::End::Client)) {
+    return retry("the TLS handshake could not be sent");
+  }
+  state_ = State::Securing;
+  wait_for(Wait::Answer, context_.patience.silence);
+  socket_.await_readable();
+}
+
+void OutgoingLink::continue_tls_handshake() {
+  const std::ptrdiff_t size = stream_.read(parser_.room());
+  if (size > 0) return retry("it sent unexpected data");
+  if (size != -1) return on_closed("it closed the connection during the TLS handshake");
+  if (!stream_.tls()->established()) return socket_.await_readable();
+  const std::string mismatch = context_.tls.name_mismatch(*stream_.tls(), peer_);
+  if (!mismatch.empty()) return refuse_tls({TlsFailure::Kind::Certificate, mismatch});
+  greet();
+}
+
+void OutgoingLink::greet() {
   nonce_ = random_number();
-  Bytes opening = context_.greeter.legacy_probe(HelloKind::Dials, peer_);
-  append_legacy_notice(opening);
+  Bytes opening;
+  if (stream_.tls() == nullptr) {
+    opening = context_.greeter.legacy_probe(HelloKind::Dials, peer_);
+    append_legacy_notice(opening);
+  }
   Writer{opening}.raw(context_.greeter.hello(HelloKind::Dials, peer_, nonce_, 0));
-  if (!write_whole(socket_.fd(), opening)) return retry("the handshake could not be sent");
+  if (!stream_.write_whole(opening)) {
+    // A peer that has refused this node's certificate sent the reason before it closed.
+    stream_.read(parser_.room());
+    return on_closed("the handshake could not be sent");
+  }
   state_ = State::Greeting;
   wait_for(Wait::Answer, context_.patience.silence);
   socket_.await_readable();
@@ -126,13 +161,25 @@ void OutgoingLink::on_writable() {
 
 void OutgoingLink::on_readable() {
   if (state_ == State::Linked) return read_acknowledgements();
+  if (state_ == State::Securing) return continue_tls_handshake();
   read_answer();
 }
 
+void OutgoingLink::on_closed(const char* why) {
+  const TlsChannel* tls = stream_.tls();
+  if (tls == nullptr || tls->failure().kind == TlsFailure::Kind::None) return retry(why);
+  refuse_tls(tls->failure());
+}
+
+void OutgoingLink::refuse_tls(const TlsFailure& failure) {
+  context_.refuse_tls(context_.name(peer_) + " at " + context_.address(peer_), failure);
+  retry(std::string{failure.message});  // A copy, because retry() destroys the channel.
+}
+
 void OutgoingLink::read_answer() {
-  const std::ptrdiff_t size = read_some(socket_.fd(), parser_.room());
+  const std::ptrdiff_t size = stream_.read(parser_.room());
   if (size == -1) return socket_.await_readable();
-  if (size <= 0) return retry("it closed the connection");
+  if (size <= 0) return on_closed("it closed the connection");
   parser_.received(static_cast<std::size_t>(size));
   ByteView message;
   const LinkParser::Next next = parser_.next(message);
@@ -152,8 +199,8 @@ void OutgoingLink::take_answer(ByteView message) {
     context_.refuse_evidence(peer_, context_.address(peer_));
     return retry("it failed authentication");
   }
-  if (!write_whole(socket_.fd(),
-                   context_.greeter.hello(HelloKind::Confirms, peer_, nonce_, hello.nonce))) {
+  if (!stream_.write_whole(
+          context_.greeter.hello(HelloKind::Confirms, peer_, nonce_, hello.nonce))) {
     return retry("the handshake could not be sent");
   }
   if (!context_.met(peer_, hello.incarnation))
@@ -162,10 +209,10 @@ void OutgoingLink::take_answer(ByteView message) {
 }
 
 void OutgoingLink::read_acknowledgements() {
-  std::array<std::uint8_t, 256> bytes;
-  const std::ptrdiff_t size = read_some(socket_.fd(), bytes);
+  std::array<std::uint8_t, LinkStream::room_min> bytes;
+  const std::ptrdiff_t size = stream_.read(bytes);
   if (size == -1) return socket_.await_readable();
-  if (size <= 0) return retry("it closed the link");
+  if (size <= 0) return on_closed("it closed the link");
   if (std::count(bytes.begin(), bytes.begin() + size, link_acknowledgement) != size) {
     return retry("it sent unexpected data");
   }
@@ -243,6 +290,7 @@ void OutgoingLink::retry(const std::string& why, bool timed_out) {
   }
   ++context_.counters(peer_).connect_failures;
   socket_.close();
+  stream_ = {};
   blocked_ = false;
   context_.counters(peer_).queue_bytes = pending();
   state_ = State::Resting;

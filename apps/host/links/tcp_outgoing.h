@@ -8,6 +8,7 @@
 #include <string>
 
 #include "apps/host/links/link_frame.h"
+#include "apps/host/links/link_stream.h"
 #include "apps/host/links/links.h"
 #include "apps/host/os/name_lookup.h"
 #include "core/base/prng.h"
@@ -23,12 +24,14 @@ class OutgoingLink {
   /// Call when the peer has dialled with a new incarnation. Gives up a link to its previous one,
   /// which would lose what is now retransmitted, and dials without waiting for the back-off.
   void relink();
+  /// Redials if the connection uses TLS and should not, or the reverse.
+  void on_tls_changed();
 
   bool linked() const { return state_ == State::Linked; }
-  std::size_t pending() const { return queue_.size() - written_; }
+  std::size_t pending() const { return queue_.size() - written_ + stream_.unsent(); }
 
  private:
-  enum class State { Resting, Resolving, Connecting, Greeting, Linked };
+  enum class State { Resting, Resolving, Connecting, Securing, Greeting, Linked };
   /// What the timer waits for while there is a connection.
   enum class Wait { Keepalive, Answer, Grace };
 
@@ -37,6 +40,10 @@ class OutgoingLink {
   void connect();
   void on_writable();
   void on_readable();
+  void continue_tls_handshake();
+  void greet();
+  void on_closed(const char* why);
+  void refuse_tls(const TlsFailure& failure);
   void read_answer();
   void take_answer(ByteView message);
   void read_acknowledgements();
@@ -56,6 +63,7 @@ class OutgoingLink {
   std::size_t address_ = 0;          ///< Index of the address that is tried next, or in use.
   std::size_t addresses_tried_ = 0;  ///< Since the last back-off.
   Descriptor socket_;
+  LinkStream stream_;
   LinkParser parser_;
   std::uint64_t nonce_ = 0;  ///< Of the handshake in progress.
   Bytes queue_;

@@ -7,6 +7,8 @@
 //   dialler   Dials(n)      Confirms(m), frames and keepalives ...
 //   acceptor      Answers(n; m)          acknowledgements ...
 //
+// On a `tls` link all of this travels inside TLS (link_stream.h), on the same port.
+//
 // The acceptor acknowledges whenever it has made progress, at a bounded rate, and also while it
 // pauses for backpressure. The dialler sends a keepalive when no acknowledgement has come for a
 // while, and redials after LinkPatience::silence. TCP's own acknowledgements would not do: a hung
@@ -78,6 +80,13 @@ class TcpTransport final : public Transport {
   void resume(PrincipalId peer) override {
     for (const auto& link : incoming_) {
       if (link->from() == peer) link->resume();
+    }
+  }
+
+  void on_tls_changed() override {
+    incoming_.remove_if([](const auto& link) { return link->lacks_tls(); });
+    for (const auto& link : outgoing_) {
+      if (link != nullptr) link->on_tls_changed();
     }
   }
 

@@ -186,12 +186,22 @@ void add_links(MetricsText& out, const Tables& tables, PrincipalId self, const L
     up += links.linked(PrincipalId{peer}) ? 1 : 0;
   });
   out.gauge("parley_links_up", "Peers that this node can send to.", {}, number(up));
+  if (const TlsIdentity* identity = links.tls().identity()) {
+    out.gauge("parley_link_certificate_expiry_timestamp_seconds",
+              "When the first certificate in this node's chain for TLS links expires.", {},
+              static_cast<double>(identity->expiry()));
+  }
   const LinkRefusals& refusals = statistics.refusals;
-  const std::pair<const char*, std::uint64_t> reasons[] = {
-      {"hello", refusals.hello},       {"evidence", refusals.evidence},
-      {"corrupt", refusals.corrupt},   {"too_long", refusals.too_long},
-      {"crowded", refusals.crowded},   {"silent", refusals.silent},
-      {"outlived", refusals.outlived}, {"unfinished", refusals.unfinished}};
+  const std::pair<const char*, std::uint64_t> reasons[] = {{"hello", refusals.hello},
+                                                           {"evidence", refusals.evidence},
+                                                           {"corrupt", refusals.corrupt},
+                                                           {"too_long", refusals.too_long},
+                                                           {"crowded", refusals.crowded},
+                                                           {"silent", refusals.silent},
+                                                           {"outlived", refusals.outlived},
+                                                           {"unfinished", refusals.unfinished},
+                                                           {"certificate", refusals.certificate},
+                                                           {"encryption", refusals.encryption}};
   for (const auto& [reason, count] : reasons) {
     out.counter("parley_link_refused_total", "Connections and datagrams refused, by reason.",
                 {{"reason", reason}}, number(count));

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "apps/host/deployment/secret_file.h"
+#include "apps/host/keys/certificate_files.h"
 #include "apps/host/node/node_runtime.h"
 #include "apps/host/node/object_call.h"
 #include "apps/host/node/replica_supervisor.h"
@@ -38,6 +39,9 @@ void adopt(Tables& live, const Tables& next) {
 Result<Task> NodeRuntime::prepare_reload(const Reload& next, const std::string& config_hash) {
   const Deployment& deployment = next.tables->deployment;
   std::vector<Task> parts;
+  const Result<LinkTls> tls = load_link_tls(deployment, setup_.self);
+  if (!tls) return tls.error();
+  parts.emplace_back([this, tls] { links_->use_tls(*tls); });
   if (client_port_ != nullptr) {
     Result<Task> port = client_port_->prepare_reload(deployment);
     if (!port) return port.error();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "apps/host/deployment/secret_file.h"
+#include "apps/host/keys/certificate_files.h"
 #include "apps/host/node/replica_supervisor.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
@@ -38,6 +39,8 @@ Result<std::unique_ptr<NodeRuntime>> NodeRuntime::open(Setup setup) {
 
 Status NodeRuntime::open_parts() {
   const Deployment& deployment = tables_.deployment;
+  Result<LinkTls> tls = load_link_tls(deployment, setup_.self);
+  if (!tls) return tls.error();
   Result<std::unique_ptr<Stores>> stores = Stores::open(setup_.tables, setup_.self, directory());
   if (!stores) return stores.error();
   stores_ = std::move(*stores);
@@ -72,6 +75,7 @@ Status NodeRuntime::open_parts() {
       .failed = [this](const Error& error) { loop_.post([this, error] { finish(error); }); }});
   links_ =
       std::make_unique<Links>(loop_, tables_, *setup_.keys, setup_.self, random_number(), *driver_);
+  links_->use_tls(std::move(*tls));
   driver_->attach(*links_);
   health_ = std::make_unique<NodeHealth>(tables_, setup_.self, loop_, *driver_, *links_);
   driver_->attach_heartbeats(

@@ -218,6 +218,10 @@ std::ptrdiff_t read_some(int fd, std::span<std::uint8_t> room) {
   return outcome(::recv(fd, room.data(), room.size(), 0));
 }
 
+std::ptrdiff_t peek_byte(int fd, std::uint8_t& byte) {
+  return outcome(::recv(fd, &byte, 1, MSG_PEEK));
+}
+
 std::ptrdiff_t write_some(int fd, ByteView bytes) {
   return outcome(::send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL));
 }

@@ -63,6 +63,8 @@ SocketAddress local_address(int fd);
 
 /// A positive count; 0: the peer closed; -1: would block; -2: failed.
 std::ptrdiff_t read_some(int fd, std::span<std::uint8_t> room);
+/// Like read_some for one byte, which stays in the socket.
+std::ptrdiff_t peek_byte(int fd, std::uint8_t& byte);
 std::ptrdiff_t write_some(int fd, ByteView bytes);
 /// For short messages on a new socket, whose buffer takes them whole. False if it did not.
 bool write_whole(int fd, ByteView bytes);

@@ -241,7 +241,7 @@ ClusterRecord cluster_record(const Tables& tables, PrincipalId self) {
   ClusterRecord record{.deployment = tables.deployment.name,
                        .node = node,
                        .principals = {},
-                       .fingerprints = secret_fingerprints(tables.deployment.data_dir, node),
+                       .fingerprints = secret_fingerprints(tables.deployment, node),
                        .stores = {},
                        .objects = {}};
   for (const PrincipalEntry& principal : tables.deployment.principals) {

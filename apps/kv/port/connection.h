@@ -13,8 +13,8 @@
 #include <string>
 
 #include "apps/host/os/event_loop.h"
+#include "apps/host/tls/tls_channel.h"
 #include "apps/kv/port/client_buffers.h"
-#include "apps/kv/port/tls_channel.h"
 #include "apps/kv/request_backlog.h"
 #include "apps/kv/session.h"
 

@@ -198,7 +198,7 @@ class KeyRotation {
 
   int generate() const {
     const std::uint64_t epoch = deployment().key_epoch + 1;
-    const auto keys = generate_keys(at_epoch(epoch), *opened_.catalogue, std::nullopt);
+    const auto keys = generate_mechanism_keys(at_epoch(epoch), *opened_.catalogue, std::nullopt);
     if (!keys) return fail(keys.error());
     fmt::print("generated {} for epoch {}\n", quantity(keys->made.size(), "key file"), epoch);
     if (request_.step == RotationStep::All) return exit_code::ok;

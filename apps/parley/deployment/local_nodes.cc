@@ -8,6 +8,7 @@
 
 #include "apps/host/deployment/address.h"
 #include "apps/host/keys/generate_keys.h"
+#include "apps/host/keys/key_plan.h"
 #include "apps/host/keys/load_keys.h"
 #include "apps/host/os/log.h"
 #include "apps/host/os/socket.h"
@@ -56,8 +57,8 @@ Status make_missing_keys(const OpenedDeployment& opened) {
       generate_keys(opened.deployment, *opened.catalogue, std::nullopt);
   if (!generated) return generated.error();
   if (const std::size_t count = generated.value().made.size(); count > 0) {
-    const std::string message =
-        fmt::format("generated {} missing key files in {}/keys", count, opened.deployment.data_dir);
+    const std::string message = fmt::format("generated {} missing key files in {}", count,
+                                            keys_directory(opened.deployment).string());
     logs_json() ? log_info("parley", message) : fmt::print(stderr, "{}\n", message);
   }
   return {};

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <string>
 
+#include "apps/host/keys/certificate_files.h"
 #include "apps/host/keys/key_epochs.h"
 #include "apps/host/keys/list_keys.h"
 #include "apps/host/keys/load_keys.h"
@@ -83,6 +84,9 @@ Status check_local_node(const OpenedDeployment& opened, const Tables& tables, Pr
   if (Status live = check_epoch_not_retired(deployment, node); !live) return live;
   if (!generates_keys || !only_lacks_keys(opened, node)) {
     if (const auto keys = load_keys(tables, node, deployment.data_dir); !keys) return keys.error();
+  }
+  if (!generates_keys || !deployment.tls.ca_file.empty() || has_certificate(deployment, node)) {
+    if (const Result<LinkTls> tls = load_link_tls(deployment, node); !tls) return tls.error();
   }
   return check_directory(directory, cluster_record(tables, node));
 }

@@ -9,7 +9,9 @@
 #include <vector>
 
 #include "apps/host/deployment/read_deployment.h"
+#include "apps/host/keys/certificate_files.h"
 #include "apps/host/keys/generate_keys.h"
+#include "apps/host/keys/key_bundle.h"
 #include "apps/host/keys/key_plan.h"
 #include "apps/host/keys/list_keys.h"
 #include "apps/parley/deployment/opened_deployment.h"
@@ -27,6 +29,9 @@ struct KeysOptions {
   std::vector<std::string> directories;
   std::string node;
   bool json = false;
+  bool add_ca = false;
+  bool drop_old_cas = false;
+  std::string out;
 };
 
 struct Opened {
@@ -80,6 +85,57 @@ int generate(const KeysOptions& options) {
   for (const std::filesystem::path& file : keys->made) fmt::print("generated {}\n", file.string());
   fmt::print(stderr, "{} generated, {} already existed\n", quantity(keys->made.size(), "file"),
              quantity(keys->kept, "key"));
+  if (opened->node && !keys->made.empty()) {
+    fmt::print(stderr,
+               "note: keys that are generated separately on each machine do not match. Generate "
+               "them on one machine, and copy each node's folder from {}\n",
+               keys_directory(opened->deployment).string());
+  }
+  return exit_code::ok;
+}
+
+int renew(const KeysOptions& options) {
+  int status = exit_code::ok;
+  const std::optional<Opened> opened = open(options, status);
+  if (!opened) return status;
+  const Renewal renewal = options.add_ca         ? Renewal::AddAuthority
+                          : options.drop_old_cas ? Renewal::DropOldAuthorities
+                                                 : Renewal::Certificates;
+  const auto written = renew_certificates(opened->deployment, opened->node, renewal);
+  if (!written) return fail(written.error());
+  for (const std::filesystem::path& file : *written) fmt::print("wrote {}\n", file.string());
+  fmt::print(stderr, "copy each node's folder to its machine, and reload the node\n");
+  return exit_code::ok;
+}
+
+/// A bundle with a missing or unusable key would fail only on the node's machine.
+Status check_keys_of(const Opened& opened, PrincipalId node) {
+  for (const ListedKey& key : list_keys(opened.deployment, opened.catalogue, node)) {
+    if (key.problem.empty()) continue;
+    if (key.problem != "missing") return Error{ErrorCode::Configuration, key.problem};
+    return Error{ErrorCode::Configuration,
+                 key.file.string() + " is missing; run `parley keys gen " +
+                     deployment_file_word(opened.deployment) + "` where the other keys were made"};
+  }
+  const Result<LinkTls> tls = load_link_tls(opened.deployment, node);
+  return tls ? Status{} : tls.error();
+}
+
+int bundle(const KeysOptions& options) {
+  int status = exit_code::ok;
+  const std::optional<Opened> opened = open(options, status);
+  if (!opened) return status;
+  const std::filesystem::path file{options.file};
+  const std::filesystem::path out =
+      options.out.empty() ? file.parent_path() / "bundles" : std::filesystem::path{options.out};
+  for (std::uint32_t id = 0; id < opened->deployment.principals.size(); ++id) {
+    const PrincipalId node{id};
+    if (opened->node.value_or(node) != node) continue;
+    if (const Status usable = check_keys_of(*opened, node); !usable) return fail(usable.error());
+    const auto written = write_key_bundle(opened->deployment, file, node, out);
+    if (!written) return fail(written.error());
+    fmt::print("wrote {}\n", written->string());
+  }
   return exit_code::ok;
 }
 
@@ -92,6 +148,7 @@ std::string keys_json(const std::vector<ListedKey>& keys) {
     json.key("present").boolean(key.problem.empty());
     if (key.problem.empty()) {
       json.key("fingerprint").text(key.fingerprint);
+      if (!key.expiry.empty()) json.key("expires").text(key.expiry);
     } else {
       json.key("problem").text(key.problem);
     }
@@ -112,8 +169,9 @@ int show(const KeysOptions& options) {
     return exit_code::ok;
   }
   for (const ListedKey& key : keys) {
-    fmt::print("{:<10} {:<14} {:<26} {}\n", key.node, key.mechanism, key.holds,
-               key.problem.empty() ? key.fingerprint : key.problem);
+    fmt::print("{:<10} {:<14} {:<26} {}{}\n", key.node, key.mechanism, key.holds,
+               key.problem.empty() ? key.fingerprint : key.problem,
+               key.expiry.empty() ? "" : ", expires " + key.expiry);
   }
   if (keys.empty()) fmt::print("this deployment needs no keys\n");
   return exit_code::ok;
@@ -134,12 +192,31 @@ void add_keys(CLI::App& app, Action& action) {
   const auto options = std::make_shared<KeysOptions>();
 
   CLI::App* verb =
-      keys->add_subcommand("gen", "Generate missing keys; existing keys are never replaced");
-  verb->footer("Example:\n  parley keys gen configs/register.toml --node r1");
+      keys->add_subcommand("gen", "Generate missing keys and certificates; none is ever replaced");
+  verb->footer("Example:\n  parley keys gen configs/register.toml");
   add_options(verb, options);
   verb->callback([&action, options] { action = [options] { return generate(*options); }; });
 
   add_keys_rotate(*keys, action);
+
+  verb = keys->add_subcommand("renew", "Replace the certificates of TLS links");
+  verb->footer("Example:\n  parley keys renew cluster/parley.toml");
+  add_options(verb, options);
+  CLI::Option* add_ca = verb->add_flag("--add-ca", options->add_ca,
+                                       "Only create a new CA, trusted beside the old ones")
+                            ->excludes("--node");
+  verb->add_flag("--drop-old-cas", options->drop_old_cas,
+                 "Only stop trusting all but the newest CA")
+      ->excludes("--node")
+      ->excludes(add_ca);
+  verb->callback([&action, options] { action = [options] { return renew(*options); }; });
+
+  verb =
+      keys->add_subcommand("bundle", "Pack each node's keys and the deployment file into NODE.tar");
+  verb->footer("Example:\n  parley keys bundle cluster/parley.toml");
+  add_options(verb, options);
+  verb->add_option("--out", options->out, "Output directory (default: bundles, beside the file)");
+  verb->callback([&action, options] { action = [options] { return bundle(*options); }; });
 
   verb = keys->add_subcommand("show", "List the existing keys with their fingerprints");
   verb->footer("Example:\n  parley keys show configs/register.toml --json");

@@ -369,7 +369,7 @@ TEST_F(ClusterTest, APortInUseIsOneClearMessage) {
 TEST_F(ClusterTest, OneNodeWithoutItsKeysNamesTheCommandThatMakesThem) {
   const Finished refused = run_parley("run " + file() + " --node r1");
   EXPECT_EQ(refused.status, 78);
-  EXPECT_NE(refused.output.find("parley keys gen " + file() + " --node r1"), std::string::npos)
+  EXPECT_NE(refused.output.find("`parley keys gen " + file() + "`"), std::string::npos)
       << refused.output;
 }
 

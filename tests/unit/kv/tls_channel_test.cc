@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/kv/port/tls_channel.h"
+#include "apps/host/tls/tls_channel.h"
 
 #include <gtest/gtest.h>
 #include <openssl/ssl.h>

@@ -141,9 +141,11 @@ TEST_F(KeysTest, MissingKeysNameTheCommandThatMakesThem) {
   const auto none = load(r1);
   ASSERT_FALSE(none);
   EXPECT_EQ(none.error().code, ErrorCode::Configuration);
-  EXPECT_THAT(none.error().message, HasSubstr("parley keys gen configs/x.toml --node r1"));
+  EXPECT_THAT(none.error().message, HasSubstr("one machine with `parley keys gen configs/x.toml`"));
+  EXPECT_THAT(none.error().message,
+              HasSubstr("copy the folder " + deployment_.data_dir + "/keys/r1"));
   EXPECT_THAT(none.error().message, HasSubstr("pair_r2.secret is missing and 5 more keys"));
-  // And that command is enough.
+  // Generating the keys of one node is enough for that node.
   ASSERT_TRUE(generate(r1));
   EXPECT_TRUE(load(r1));
   EXPECT_FALSE(load(r2));
@@ -235,16 +237,17 @@ TEST_F(KeysTest, ANewEpochHasNewKeys) {
 TEST_F(KeysTest, ANodeKeepsTheFingerprintsOfItsEarlierSecretsAndSharesNoneWithAnotherCluster) {
   ASSERT_TRUE(generate());
   const std::string& data = deployment_.data_dir;
-  const std::set<std::string> first = secret_fingerprints(data, "r1");
+  const std::set<std::string> first = secret_fingerprints(deployment_, "r1");
   EXPECT_EQ(first.size(), 3u) << "two secrets of pairs and a private key";
   deployment_.key_epoch = 2;
   ASSERT_TRUE(generate());
-  const std::set<std::string> both = secret_fingerprints(data, "r1");
+  const std::set<std::string> both = secret_fingerprints(deployment_, "r1");
   EXPECT_EQ(both.size(), 6u);
   EXPECT_TRUE(std::includes(both.begin(), both.end(), first.begin(), first.end()));
   fs::remove_all(fs::path{data} / "keys");
   ASSERT_TRUE(generate());
-  for (const std::string& one : secret_fingerprints(data, "r1")) EXPECT_FALSE(both.contains(one));
+  for (const std::string& one : secret_fingerprints(deployment_, "r1"))
+    EXPECT_FALSE(both.contains(one));
 }
 
 std::string content(const fs::path& path) {

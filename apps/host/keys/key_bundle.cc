@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/keys/key_bundle.h"
+
+#include <fmt/core.h>
+
+#include <ctime>
+#include <fstream>
+#include <iterator>
+#include <map>
+#include <optional>
+
+#include "apps/host/keys/certificate_files.h"
+#include "apps/host/keys/key_file.h"
+#include "apps/host/keys/key_plan.h"
+#include "apps/host/os/replace_file.h"
+
+namespace parley {
+namespace {
+
+constexpr std::size_t tar_block_size = 512;
+constexpr std::size_t tar_name_size_max = 100;
+constexpr std::size_t tar_prefix_size_max = 155;
+/// tar warns about a file from the future if the clock of the unpacking machine is behind.
+constexpr std::time_t clock_allowance_seconds = 60;
+
+struct BundleEntry {
+  bool is_directory = false;
+  unsigned mode = 0;
+  const char* owner = "root";
+  std::string content{};
+};
+
+/// Appends an entry in the POSIX ustar format. False: the path is too long for it.
+bool append_tar_entry(std::string& archive, const std::filesystem::path& path,
+                      const BundleEntry& entry) {
+  const std::string name = path.filename().string() + (entry.is_directory ? "/" : "");
+  const std::string prefix = path.parent_path().string();
+  if (name.size() > tar_name_size_max || prefix.size() > tar_prefix_size_max) return false;
+  std::string header(tar_block_size, '\0');
+  const auto put = [&](std::size_t offset, const std::string& text) {
+    header.replace(offset, text.size(), text);
+  };
+  put(0, name);
+  put(100, fmt::format("{:07o}", entry.mode));
+  put(108, "0000000");  // The numeric owner and group apply if the names are unknown.
+  put(116, "0000000");
+  put(124, fmt::format("{:011o}", entry.content.size()));
+  put(136, fmt::format("{:011o}", std::time(nullptr) - clock_allowance_seconds));
+  put(148, "        ");  // The checksum counts its own field as spaces.
+  put(156, entry.is_directory ? "5" : "0");
+  put(257, "ustar");
+  put(263, "00");
+  put(265, entry.owner);
+  put(297, entry.owner);
+  put(345, prefix);
+  unsigned checksum = 0;
+  for (const std::uint8_t byte : view_of(header)) checksum += byte;
+  put(148, fmt::format("{:06o}", checksum) + '\0');
+  archive += header + entry.content;
+  archive.append((tar_block_size - archive.size() % tar_block_size) % tar_block_size, '\0');
+  return true;
+}
+
+class Bundle {
+ public:
+  explicit Bundle(const std::filesystem::path& file) : base_(full_path(file).parent_path()) {}
+
+  /// The path from the folder of the deployment file; nullopt if it is outside that folder.
+  std::optional<std::filesystem::path> inside(const std::filesystem::path& path) const {
+    if (path.empty()) return std::nullopt;
+    std::filesystem::path relative = full_path(path).lexically_relative(base_);
+    if (!relative.has_filename()) relative = relative.parent_path();
+    if (relative.empty() || *relative.begin() == "..") return std::nullopt;
+    return relative;
+  }
+
+  /// These skip whatever is outside the folder.
+  void add_directory(const std::filesystem::path& path, unsigned mode, const char* owner) {
+    const std::optional<std::filesystem::path> name = inside(path);
+    if (name && *name != ".")
+      entries_[*name] = {.is_directory = true, .mode = mode, .owner = owner};
+  }
+
+  void add_file(const std::filesystem::path& path, KeyPrivacy privacy, const char* owner) {
+    const std::optional<std::filesystem::path> name = inside(path);
+    if (!name) return;
+    std::ifstream in{path, std::ios::binary};
+    std::error_code error;
+    if (!in || !std::filesystem::is_regular_file(path, error)) return fail(path, "cannot be read");
+    entries_[*name] = {.mode = privacy == KeyPrivacy::Secret ? 0600U : 0644U,
+                       .owner = owner,
+                       .content = {std::istreambuf_iterator<char>{in}, {}}};
+  }
+
+  void add_key_folder(const std::filesystem::path& folder) {
+    std::error_code error;
+    if (!std::filesystem::exists(folder, error)) return;  // The node needs no keys.
+    add_directory(folder.parent_path(), 0700, "parley");
+    add_directory(folder, 0700, "parley");
+    std::filesystem::recursive_directory_iterator entry{folder, error};
+    for (; !error && entry != std::filesystem::end(entry); entry.increment(error)) {
+      const std::filesystem::path& path = entry->path();
+      if (entry->is_directory(error)) {
+        add_directory(path, 0700, "parley");
+      } else if (!path.filename().string().starts_with(".new_")) {
+        add_file(path, KeyPrivacy::Secret, "parley");
+      }
+    }
+    if (error) fail(folder, error.message());
+  }
+
+  Result<std::string> archive() {
+    std::string archive;
+    for (const auto& [path, entry] : entries_) {
+      if (!append_tar_entry(archive, path, entry)) fail(path, "the path is too long for a bundle");
+    }
+    if (!status_) return status_.error();
+    return archive + std::string(2 * tar_block_size, '\0');
+  }
+
+ private:
+  static std::filesystem::path full_path(const std::filesystem::path& path) {
+    std::error_code error;
+    return std::filesystem::absolute(path, error).lexically_normal();
+  }
+
+  void fail(const std::filesystem::path& path, const std::string& why) {
+    if (status_) status_ = Error{ErrorCode::Io, path.string() + ": " + why};
+  }
+
+  std::filesystem::path base_;
+  std::map<std::filesystem::path, BundleEntry> entries_;  ///< A folder sorts before its content.
+  Status status_;
+};
+
+}  // namespace
+
+Result<std::filesystem::path> write_key_bundle(const Deployment& deployment,
+                                               const std::filesystem::path& file, PrincipalId node,
+                                               const std::filesystem::path& directory) {
+  const PrincipalEntry& principal = deployment.principals[node.value];
+  const std::filesystem::path keys = keys_directory(deployment);
+  Bundle bundle{file};
+  if (!bundle.inside(keys)) {
+    return Error{ErrorCode::Configuration, "expected the key directory inside the folder of " +
+                                               file.string() + ", found it at " + keys.string() +
+                                               "; set [keys] directory = \"keys\", or " + "copy " +
+                                               (keys / principal.name).string() + " yourself"};
+  }
+  bundle.add_file(file, KeyPrivacy::Public, "root");
+  for (const std::string& plugins : deployment.plugin_directories) {
+    bundle.add_directory(plugins, 0755, "root");
+  }
+  bundle.add_key_folder(keys / principal.name);
+  if (needs_certificate(deployment, node)) {
+    const CertificatePaths paths = certificate_paths(deployment, node);
+    bundle.add_file(paths.authorities, KeyPrivacy::Public, "parley");
+    bundle.add_file(paths.certificate, KeyPrivacy::Public, "parley");
+    bundle.add_file(paths.key, KeyPrivacy::Secret, "parley");
+  }
+  bundle.add_file(deployment.resp.auth_file, KeyPrivacy::Secret, "parley");
+  bundle.add_file(deployment.resp.tls_certificate_file, KeyPrivacy::Public, "parley");
+  bundle.add_file(deployment.resp.tls_key_file, KeyPrivacy::Secret, "parley");
+  const Result<std::string> archive = bundle.archive();
+  if (!archive) return archive.error();
+  if (Status made = make_directory_durably(directory); !made) return made.error();
+  std::filesystem::path path = directory / (principal.name + ".tar");
+  if (Status written = write_private_file(path, *archive); !written) return written.error();
+  return path;
+}
+
+}  // namespace parley

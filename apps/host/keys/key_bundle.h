@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A bundle is a tar archive with what one node needs on its machine: the deployment file, the
+// node's own keys and certificates, and the files of the Redis port. It contains neither the key of
+// the CA nor the folder of another node. Paths are relative to the folder of the deployment file.
+//
+// Secrets belong to the user named `parley`, so that the service can read them after root has
+// unpacked the archive.
+#pragma once
+
+#include <filesystem>
+
+#include "core/base/result.h"
+#include "core/kernel/deployment.h"
+
+namespace parley {
+
+/// Writes or replaces `directory`/NODE.tar with mode 0600, and returns its path. `file` is the
+/// deployment file, whose folder must contain the key directory.
+Result<std::filesystem::path> write_key_bundle(const Deployment& deployment,
+                                               const std::filesystem::path& file, PrincipalId node,
+                                               const std::filesystem::path& directory);
+
+}  // namespace parley
