@@ -6,6 +6,7 @@
 namespace parley::verbs {
 
 void add_verbs(CLI::App& app, Action& action) {
+  add_init(app, action);
   add_run(app, action);
   add_reload(app, action);
   add_config(app, action);

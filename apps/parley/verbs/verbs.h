@@ -18,6 +18,7 @@ using Action = std::function<int()>;
 /// in `parley_node`.
 void add_verbs(CLI::App& app, Action& action);
 
+void add_init(CLI::App& app, Action& action);
 void add_run(CLI::App& app, Action& action);
 void add_reload(CLI::App& app, Action& action);
 void add_simulate(CLI::App& app, Action& action);
