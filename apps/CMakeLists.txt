@@ -76,12 +76,13 @@ set(embedded ${PROJECT_BINARY_DIR}/generated/parley_templates.h
              ${PROJECT_BINARY_DIR}/generated/parley_codes.h)
 add_custom_target(generated_headers DEPENDS ${embedded})
 add_dependencies(generated_headers parley_api_digest)
+include(host/dashboard/embed_page.cmake)
 
 # The command is two programs: `parley` has every verb, `parley_node` those that a server
 # needs. Without the laboratory it is built in two thirds of the steps.
 set(command_sources ${parley_sources})
 list(FILTER command_sources INCLUDE REGEX
-  "/(main|failure|verbs/(completion|config|init|keys|keys_rotate|reload|run|version)|deployment/(local_nodes|opened_deployment|reloadable_deployment|reload_client|key_rotation|starter_deployment|startup_check))[.]cc$")
+  "/(main|failure|verbs/(completion|config|init|keys|keys_rotate|reload|run|status|version)|status/[a-z_]+|deployment/(local_nodes|opened_deployment|reloadable_deployment|reload_client|key_rotation|starter_deployment|startup_check))[.]cc$")
 list(REMOVE_ITEM parley_sources ${command_sources} ${CMAKE_CURRENT_SOURCE_DIR}/parley/node_verbs.cc)
 set(simulation_sources ${parley_sources})
 list(FILTER simulation_sources INCLUDE REGEX "/simulation/(campaign|checks_report|plan_toml|trace_files)[.]cc$")

@@ -9,6 +9,7 @@ void add_verbs(CLI::App& app, Action& action) {
   add_init(app, action);
   add_run(app, action);
   add_reload(app, action);
+  add_status(app, action);
   add_simulate(app, action);
   add_explore(app, action);
   add_check(app, action);

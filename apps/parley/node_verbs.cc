@@ -9,6 +9,7 @@ void add_verbs(CLI::App& app, Action& action) {
   add_init(app, action);
   add_run(app, action);
   add_reload(app, action);
+  add_status(app, action);
   add_config(app, action);
   add_keys(app, action);
   add_version(app, action);

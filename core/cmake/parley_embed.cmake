@@ -8,13 +8,15 @@ list(SORT files)
 set(entries "")
 foreach(file ${files})
   file(READ ${ROOT}/${file} text)
-  string(APPEND entries "    {\"${file}\", R\"embedded(${text})embedded\"},\n")
+  string(APPEND entries "    {\"${file}\", R\"embedded(${text})embedded\"sv},\n")
 endforeach()
 file(WRITE ${OUTPUT}
 "// Generated from the files that it quotes.
 #pragma once
-#include \"apps/parley/embedded_file.h\"
+#include \"core/text/embedded_file.h\"
 namespace parley {
+// The suffix spares the compiler from counting the characters of a long file.
+using namespace std::string_view_literals;
 inline constexpr EmbeddedFile ${NAME}[] = {
 ${entries}};
 }  // namespace parley

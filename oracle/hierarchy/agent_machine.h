@@ -48,6 +48,8 @@ class AgentMachine final : public Machine {
   std::unique_ptr<Machine> clone() const override { return std::make_unique<AgentMachine>(*this); }
 
   const Stack& stack() const { return stack_; }
+  /// The entities in which it acts for a member, as the Oracle last reported them.
+  const HierarchyPart& part() const { return part_; }
   ComponentHealth health() const;
 
   static constexpr TimerId timer_tick{1};

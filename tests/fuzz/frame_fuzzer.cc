@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/kernel/frame.h"
 
+#include "apps/host/dashboard/report_message.h"
+#include "apps/host/dashboard/status_json.h"
 #include "apps/host/health/heartbeat.h"
 #include "tests/fuzz/fuzzer.h"
 
@@ -30,11 +32,23 @@ Bytes encoded(const HealthMessage& heartbeat) {
   return out;
 }
 
+Bytes encoded(const dashboard::ReportMessage& message) {
+  Bytes out;
+  append_frame(out, dashboard::encode_report_message(message));
+  return out;
+}
+
 }  // namespace
 
 int fuzz_frame(ByteView bytes) {
   if (const auto heartbeat = decode_heartbeat(bytes, principals_count)) {
     return equal(encoded(*heartbeat), bytes) ? accepted : 4;
+  }
+  if (const auto message = dashboard::decode_report_message(bytes)) {
+    if (!equal(encoded(*message), bytes)) return 5;
+    const auto report = dashboard::decode_report(message->report);
+    if (!report) return refused;
+    return dashboard::decode_report(dashboard::encode_report(*report)) ? accepted : 6;
   }
   const Result<FrameView> frame = decode_frame(bytes, principals_count);
   if (!frame) return frame.error().message.empty() ? 1 : refused;
@@ -65,7 +79,9 @@ std::vector<Bytes> frame_seeds() {
       .auditors = {PrincipalId{98}},
       .record = SharedBytes(Bytes(300, 0xAA))};
   const InstanceReport report{.available = true, .quorum_age = 40ms, .members = wide.verifiers};
+  const std::string node_report = dashboard::encode_report({.instances = {{.name = "kv"}}});
   return {
+      encoded(dashboard::ReportMessage{.stamp = 7, .is_reply = true, .report = node_report}),
       encoded(small, {}, {}),
       encoded(HealthMessage{.stamp = 7, .is_reply = true, .reports = {report}}),
       encoded(small, {.mechanism = 1, .acknowledge = true, .publication = 7}, Bytes(32, 0x55)),

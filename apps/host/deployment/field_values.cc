@@ -98,6 +98,7 @@ std::optional<ConfigValue> decode_secret(Reading& reading, const parley_field& f
                                          const TomlValue& value) {
   const std::optional<std::string> path = decode_path(reading, field.name, value);
   if (!path) return std::nullopt;
+  if (!reading.options.check_secrets) return *path;
   if (const std::optional<SecretFileFault> fault = check_secret_file(*path)) {
     reading.diagnostics
         .error(codes::secret_file, value.span, std::string{field.name} + ": " + fault->message)

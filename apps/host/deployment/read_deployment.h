@@ -22,6 +22,8 @@ namespace parley {
 struct ReadOptions {
   /// Accept mechanisms that only `simulate` and `explore` may use.
   bool exploration = false;
+  /// False for a command that uses no secret, and so also works where their files are missing.
+  bool check_secrets = true;
 };
 
 /// One key with the value in force, for `config show`.

@@ -42,12 +42,12 @@ void ProgramGuard::on_step(const Node& node, const NodeInput& input,
     }
     ++violations_[watched->first];
     const std::string& trace = tables_.deployment.trace.file;
-    log_error(name_,
-              "program " + tables_.instance(watched->first)->name + ": " + found->what +
-                  (found->place.empty() ? "" : " (" + found->place + ')') + ", on " +
-                  watched->second->words_of(input) + "; expected " + found->expected + ", found " +
-                  found->found + "; the program is no longer checked" +
-                  (trace.empty() ? "" : "; `parley verify trace` reports the same for " + trace));
+    log_error_with_data(
+        name_, "program " + tables_.instance(watched->first)->name,
+        ": " + found->what + (found->place.empty() ? "" : " (" + found->place + ')') + ", on " +
+            watched->second->words_of(input) + "; expected " + found->expected + ", found " +
+            found->found + "; the program is no longer checked" +
+            (trace.empty() ? "" : "; `parley verify trace` reports the same for " + trace));
     watched = watched_.erase(watched);
   }
 }

@@ -18,6 +18,8 @@ const char* reason(int status) {
   switch (status) {
     case 200:
       return "OK";
+    case 302:
+      return "Found";
     case 400:
       return "Bad Request";
     case 401:
@@ -67,6 +69,9 @@ std::string encode_response(const HttpResponse& response, bool keep_alive) {
                     "\r\nContent-Type: " + response.content_type +
                     "\r\nContent-Length: " + std::to_string(response.body.size());
   if (!response.allow.empty()) out += "\r\nAllow: " + response.allow;
+  for (const auto& [name, value] : response.headers) {
+    out.append("\r\n").append(name).append(": ").append(value);
+  }
   if (response.status == 401) {
     out += "\r\nWWW-Authenticate: Basic realm=\"parley\", Bearer realm=\"parley\"";
   }

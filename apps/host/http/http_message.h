@@ -6,6 +6,8 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 namespace parley {
 
@@ -25,6 +27,8 @@ struct HttpResponse {
   std::string content_type = "text/plain; charset=utf-8";
   std::string body;
   std::string allow{};  ///< Methods, with 405.
+  /// Further headers. Their values must never come from a request.
+  std::vector<std::pair<const char*, std::string>> headers{};
 };
 
 /// Whether a Host header names this machine: 127.0.0.0/8, [::1] or localhost.

@@ -8,6 +8,7 @@
 #include "apps/host/links/legacy_link.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
+#include "apps/host/os/recent_events.h"
 #include "apps/host/os/socket.h"
 #include "core/text/units.h"
 
@@ -229,6 +230,8 @@ void OutgoingLink::link() {
   ++context_.counters(peer_).connects;
   if (worth_saying(hang_ups_ + 1)) {
     log_info(context_.self_name(), "linked to " + context_.name(peer_));
+  } else {
+    record_event(context_.self_name(), "info", "linked to " + context_.name(peer_));
   }
   socket_.await_readable();
   flush();
@@ -304,7 +307,12 @@ void OutgoingLink::retry(const std::string& why, bool timed_out) {
 void OutgoingLink::log_lost(const std::string& why) {
   const std::string& self = context_.self_name();
   const std::string& peer = context_.name(peer_);
-  if (worth_saying(++hang_ups_)) log_info(self, "lost the link to " + peer + ": " + why);
+  const std::string message = "lost the link to " + peer + ": " + why;
+  if (worth_saying(++hang_ups_)) {
+    log_info(self, message);
+  } else {
+    record_event(self, "info", message);
+  }
   if (hang_ups_ != hang_ups_until_said) return;
   log_warning(self, peer +
                         " closes the connection after every handshake. It does this if it has seen "

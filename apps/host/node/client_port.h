@@ -20,6 +20,13 @@ class NodeService;
 class ReplicaSupervisors;
 struct ProcessFacts;
 
+/// What the dashboard shows of a port.
+struct ClientLoad {
+  std::uint64_t connections = 0;
+  std::uint64_t commands = 0;  ///< Since the start.
+  DurationHistogram command_seconds{std::chrono::microseconds{1}};
+};
+
 class ClientPort {
  public:
   virtual ~ClientPort() = default;
@@ -33,6 +40,7 @@ class ClientPort {
   /// Any thread. Reads the files that `next` names, and changes nothing. The returned task applies
   /// the new settings on the node's thread.
   virtual Result<Task> prepare_reload(const Deployment& next) = 0;
+  virtual ClientLoad load() const = 0;
 };
 
 /// The parts of a node, all of which outlive its ports.

@@ -236,6 +236,13 @@ std::string NodeHealth::unready_because() {
   return {};
 }
 
+const InstanceHealth* NodeHealth::find(InstanceId instance) const {
+  for (const Watched& watched : watched_) {
+    if (watched.route->id == instance) return &watched.health;
+  }
+  return nullptr;
+}
+
 void NodeHealth::add_metrics(MetricsText& out) {
   using Verdict = InstanceHealth::Verdict;
   const Time now = SteadyClock::now();

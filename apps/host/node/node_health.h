@@ -29,6 +29,8 @@ class NodeHealth {
 
   /// Why the node cannot serve; empty when it can.
   std::string unready_because();
+  /// Null if this node does not host the instance, or if the instance has no quorum to watch.
+  const InstanceHealth* find(InstanceId instance) const;
   void add_metrics(MetricsText& out);
 
  private:

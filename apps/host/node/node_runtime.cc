@@ -5,6 +5,7 @@
 
 #include "apps/host/deployment/secret_file.h"
 #include "apps/host/keys/certificate_files.h"
+#include "apps/host/node/node_reporter.h"
 #include "apps/host/node/replica_supervisor.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
@@ -78,8 +79,9 @@ Status NodeRuntime::open_parts() {
   links_->use_tls(std::move(*tls));
   driver_->attach(*links_);
   health_ = std::make_unique<NodeHealth>(tables_, setup_.self, loop_, *driver_, *links_);
-  driver_->attach_heartbeats(
-      [this](PrincipalId from, ByteView frame) { health_->on_heartbeat(from, frame); });
+  driver_->attach_heartbeats([this](PrincipalId from, ByteView frame) {
+    if (!reporter_->on_frame(from, frame)) health_->on_heartbeat(from, frame);
+  });
   service_ =
       std::make_unique<NodeService>(tables_, setup_.self, *driver_, *links_, *health_, process_);
   recovery_ = std::make_unique<RecoveryMonitor>(loop_, tables_, *driver_, *stores_,
@@ -92,6 +94,9 @@ Status NodeRuntime::open_parts() {
   service_->tell_of(*replicas_);
   driver_->attach(*programs_);
   service_->serve(*programs_);
+  reporter_ = std::make_unique<NodeReporter>(NodeReporter::Parts{
+      loop_, tables_, setup_.self, *driver_, *links_, *health_, *service_, *replicas_, process_});
+  service_->serve(*reporter_);
   if (Status listening = links_->listen(); !listening) return listening;
   // Posted before anybody can ask anything of this node.
   loop_.post([this] { boot(std::exchange(recovered_, {})); });
@@ -168,6 +173,7 @@ void NodeRuntime::boot(Boot boot) {
   replicas_->start(setup_.nodes_in_process);
   service_->set_running(true);
   health_->start();
+  reporter_->start(client_port_.get());
   tick_.start_after(tick_interval);
   setup_.ready();
 }

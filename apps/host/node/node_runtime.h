@@ -25,6 +25,7 @@
 
 namespace parley {
 
+class NodeReporter;
 class ReplicaSupervisors;
 
 class NodeRuntime {
@@ -114,6 +115,7 @@ class NodeRuntime {
   std::unique_ptr<ProgramPorts> programs_;
   std::unique_ptr<ReplicaSupervisors> replicas_;
   std::unique_ptr<NodeService> service_;
+  std::unique_ptr<NodeReporter> reporter_;
   std::unique_ptr<HttpListener> http_;
   std::unique_ptr<AdminSocket> admin_socket_;  // Removed before the stores release their lock.
   std::unique_ptr<HttpListener> admin_;

@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "apps/host/admin/http_password.h"
+#include "apps/host/dashboard/page_files.h"
 #include "apps/host/node/node_health.h"
+#include "apps/host/node/node_reporter.h"
 #include "apps/host/node/object_call.h"
 #include "apps/host/node/object_state.h"
 #include "apps/host/node/recovery_monitor.h"
@@ -58,14 +60,17 @@ void NodeService::handle_trusted(const HttpRequest& request, HttpListener::Respo
     return serve_object(request, path.substr(objects_prefix.size()), std::move(respond));
   }
   const bool reads = request.method == "GET";
+  std::optional<HttpResponse> page = dashboard::page_file(path);
   const bool known =
-      request.path == "/metrics" || request.path == "/healthz" || request.path == "/readyz";
+      page || path == "/status" || path == "/metrics" || path == "/healthz" || path == "/readyz";
   if (!known) return respond(json_failure(404, "no such path"));
   if (!reads) {
     HttpResponse response = json_failure(405, "this path supports only GET");
     response.allow = "GET";
     return respond(response);
   }
+  if (page) return respond(*std::move(page));
+  if (path == "/status") return reporter_->serve_status(std::move(respond));
   if (request.path == "/healthz") return respond({.body = "ok\n"});
   if (request.path == "/readyz") {
     const std::string because = unready_because();

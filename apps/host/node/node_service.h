@@ -2,6 +2,8 @@
 //
 // What a node answers over HTTP:
 //
+//   GET  /, /dashboard            apps/host/dashboard/page_files.h
+//   GET  /status                  node_reporter.h
 //   GET  /metrics                 Prometheus text
 //   GET  /healthz                 the loop turns
 //   GET  /readyz                  apps/host/node/node_health.h
@@ -30,6 +32,7 @@
 namespace parley {
 
 class NodeHealth;
+class NodeReporter;
 class RecoveryMonitor;
 class ReloadStatus;
 
@@ -69,6 +72,7 @@ class NodeService {
 
   /// Effect: they are served, too. They outlive this.
   void serve(ProgramPorts& programs) { programs_ = &programs; }
+  void serve(NodeReporter& reporter) { reporter_ = &reporter; }
 
   /// Why the node cannot serve; empty when it can.
   std::string unready_because() const;
@@ -101,6 +105,7 @@ class NodeService {
   const RecoveryMonitor* recovery_ = nullptr;
   const ReloadStatus* reloads_ = nullptr;
   ProgramPorts* programs_ = nullptr;
+  NodeReporter* reporter_ = nullptr;
 };
 
 }  // namespace parley

@@ -166,9 +166,10 @@ void Reloader::reload_file(const std::string& expected_hash, Done done) {
 
 void Reloader::refuse(const Error& error, Done done) {
   const ReloadOutcome refused = outcome(false, error.message);
-  log_error(refused.nodes,
-            "refused to reload " + source_.file +
-                " and kept the running configuration: " + as_one_line(error.message));
+  // The reason can quote any line of the file.
+  log_error_with_data(refused.nodes,
+                      "refused to reload " + source_.file + " and kept the running configuration",
+                      ": " + as_one_line(error.message));
   Tasks tasks;
   for (const auto& [id, node] : nodes_) {
     tasks[id] = [runtime = node.get()] { runtime->count_refused_reload(); };

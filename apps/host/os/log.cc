@@ -6,6 +6,7 @@
 
 #include <atomic>
 
+#include "apps/host/os/recent_events.h"
 #include "core/text/json_writer.h"
 
 namespace parley {
@@ -59,13 +60,21 @@ void log_debug(std::string_view who, const std::string& message) {
   write_line(spdlog::level::debug, who, message);
 }
 void log_info(std::string_view who, const std::string& message) {
+  record_event(who, "info", message);
   write_line(spdlog::level::info, who, message);
 }
 void log_warning(std::string_view who, const std::string& message) {
+  record_event(who, "warning", message);
   write_line(spdlog::level::warn, who, message);
 }
 void log_error(std::string_view who, const std::string& message) {
+  record_event(who, "error", message);
   write_line(spdlog::level::err, who, message);
+}
+void log_error_with_data(std::string_view who, const std::string& subject,
+                         const std::string& data) {
+  record_event(who, "error", subject + "; the node's log has the error");
+  write_line(spdlog::level::err, who, subject + data);
 }
 
 }  // namespace parley

@@ -24,10 +24,13 @@ inline bool worth_saying(std::uint64_t count) {
   return (count & (count - 1)) == 0;
 }
 
-/// `who`: the node's name, or the process's part that speaks. Any thread.
+/// `who`: the node's name, or the process's part that speaks. Any thread. From info upwards,
+/// messages are also public events (recent_events.h).
 void log_debug(std::string_view who, const std::string& message);
 void log_info(std::string_view who, const std::string& message);
 void log_warning(std::string_view who, const std::string& message);
 void log_error(std::string_view who, const std::string& message);
+/// Logs `subject` followed by `data`, which may be confidential and is left out of the event.
+void log_error_with_data(std::string_view who, const std::string& subject, const std::string& data);
 
 }  // namespace parley

@@ -74,6 +74,10 @@ double start_time() {
 
 }  // namespace
 
+std::uint64_t resident_memory_bytes() {
+  return static_cast<std::uint64_t>(resident_bytes());
+}
+
 struct MetricsText::State {
   prometheus::ClientMetric& sample(const std::string& name, const char* help,
                                    prometheus::MetricType type, Labels labels) {

@@ -14,6 +14,9 @@
 
 namespace parley {
 
+/// The resident set size of this process.
+std::uint64_t resident_memory_bytes();
+
 class MetricsText {
  public:
   using Labels = std::initializer_list<std::pair<const char*, std::string>>;

@@ -124,6 +124,10 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
     }};
   }
 
+  ClientLoad load() const override {
+    return {connections_.size(), metrics_.commands_total(), metrics_.call_seconds()};
+  }
+
  private:
   /// Open connections stay logged in, and keep their certificate, timeouts and request size limit.
   void configure(const Deployment::Resp& resp, const PortSecrets& secrets) {

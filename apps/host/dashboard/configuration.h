@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What the status says about the configuration in force: instances, routes and plugins. It gives
+// only the names of plugins, because their settings may be secret.
+#pragma once
+
+#include <vector>
+
+#include "apps/host/dashboard/status.h"
+#include "core/kernel/tables.h"
+
+namespace parley::dashboard {
+
+/// The instances that a node of `shown` hosts, without any figures.
+std::vector<InstanceStatus> describe_instances(const Tables& tables, const PrincipalSet& shown);
+
+/// The routes between the nodes of `shown`. Pairs with equal settings share one entry.
+std::vector<Route> describe_routes(const Tables& tables, const PrincipalSet& shown);
+
+std::vector<LoadedPlugin> describe_plugins(const Catalogue& catalogue);
+
+}  // namespace parley::dashboard

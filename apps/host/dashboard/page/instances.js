@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// One card per object or program: its leader and quota, the firings of its transitions, and the
+// groups of its hierarchy.
+import { badge, code, element, meter, muted, usage } from './elements.js';
+import { bytes, count } from './format.js';
+
+/** @import { ClusterStatus, Group, GroupMember, InstanceStatus } from '../status' */
+/** @import { Child } from './elements.js' */
+
+/** @param {InstanceStatus} instance @returns {Child[]} */
+function firingBars({ firings }) {
+  if (firings.length === 0) return [];
+  const most = Math.max(1, ...firings.map((fired) => fired.count));
+  return [
+    element('h3', '', 'Firings per transition, on the nodes that answer, since each started'),
+    element('div', 'firings', ...firings.flatMap((fired) => [
+      element('span', '', fired.transition),
+      meter('accent', fired.count / most),
+      element('span', 'number', count(fired.count)),
+    ])),
+  ];
+}
+
+/** @param {ClusterStatus} status @param {GroupMember} member @param {boolean} leads */
+function componentBadge(status, { host, full }, leads) {
+  const state = status.nodes.find((node) => node.name === host)?.state;
+  if (state === 'stale' || state === 'unreachable') return badge('bad', `${host} (no answer)`);
+  if (!full) return badge('warn', `${host} (candidate)`);
+  return leads ? badge('accent', `${host} (leader)`) : badge('plain', host);
+}
+
+/**
+ * @param {ClusterStatus} status
+ * @param {Set<Group>} undrawn The groups inside this one are taken out of it.
+ * @param {Group} group
+ * @param {boolean} full Whether it is a full member of the group above.
+ * @returns {HTMLElement}
+ */
+function groupBox(status, undrawn, group, full) {
+  undrawn.delete(group);
+  const members = group.members.map((member, seat) => {
+    const inner = [...undrawn].find(
+      ({ level, position }) => level === group.level - 1 && position === member.position);
+    if (inner !== undefined) return groupBox(status, undrawn, inner, member.full);
+    if (group.level === 0) return componentBadge(status, member, seat === 0);
+    return element('div', 'group', element('p', 'caption', `Group ${member.position + 1} of ` +
+      `level ${group.level}, members not known here`), componentBadge(status, member, false));
+  });
+  const caption = `Group ${group.position + 1} of level ${group.level + 1}, epoch ${group.epoch}`;
+  return element('div', full ? 'group' : 'group candidate',
+    element('p', 'caption', full ? caption : `${caption}, candidate`),
+    element('div', 'row', ...members));
+}
+
+/** @param {ClusterStatus} status @param {InstanceStatus} instance @returns {Child[]} */
+function hierarchyBoxes(status, { groups }) {
+  if (groups.length === 0) return [];
+  // Higher groups come first, so a group that is still undrawn in its turn has no known parent.
+  const undrawn = new Set(groups);
+  const roots = groups.flatMap(
+    (group) => (undrawn.has(group) ? [groupBox(status, undrawn, group, true)] : []));
+  return [element('h3', '', 'Groups, as the nodes that answer know them'), ...roots];
+}
+
+/** @param {ClusterStatus} status @param {InstanceStatus} instance */
+export function instanceCard(status, instance) {
+  const { quota_used_bytes: used, quota_bytes: quota } = instance;
+  const state = status.health === 'stale' ? badge('plain', 'unknown')
+    : instance.available ? badge('good', 'available') : badge('bad', 'unavailable');
+  const heading = element('div', 'row',
+    element('h2', '', muted(`${instance.kind} `), instance.name), state);
+  if (instance.leader !== '') {
+    heading.append(badge('accent', `leader ${instance.leader}`), muted(`term ${instance.term}`));
+  }
+  heading.append(...instance.plugins.map(code));
+  if (quota > 0) {
+    const text = [muted('Memory quota: '), bytes(used), muted(` of ${bytes(quota)}`)];
+    heading.append(element('div', 'quota', usage(text, used / quota)));
+  }
+  return element('div', 'card', heading, ...firingBars(instance),
+    ...hierarchyBoxes(status, instance));
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The JSON of `GET /status`, for checking the types of the page. status.h describes the fields.
+
+export interface LoadSeries {
+  age_ms: number[];
+  commands_per_second: number[];
+  messages_per_second: number[];
+  command_p50_us: number[];
+  command_p99_us: number[];
+  step_p99_us: number[];
+  sync_p99_us: number[];
+}
+
+export interface LoadedPlugin { kind: string; name: string; version: string }
+export interface RecentEvent { time_ms: number; source: string; level: string; text: string }
+export interface Firings { transition: string; count: number }
+export interface GroupMember { host: string; position: number; full: boolean }
+export interface Group { level: number; position: number; epoch: number; members: GroupMember[] }
+
+interface InstanceFigures {
+  name: string;
+  available: boolean;
+  term: number;
+  follower_lag: Record<string, number>;
+  quota_used_bytes: number;
+  quota_bytes: number;
+  firings: Firings[];
+  groups: Group[];
+}
+
+export interface InstanceView extends InstanceFigures {
+  role: string;
+  leads: boolean;
+}
+
+export interface InstanceStatus extends InstanceFigures {
+  kind: 'object' | 'program' | 'hierarchy';
+  plugins: string[];
+  leader: string;
+}
+
+export interface NodeReport {
+  version: string;
+  config_hash: string;
+  uptime_seconds: number;
+  unready_because: string;
+  serves_clients: boolean;
+  clients: number;
+  memory_resident_bytes: number;
+  memory_limit_bytes: number;
+  data_bytes: number;
+  disk_free_bytes: number;
+  disk_total_bytes: number;
+  instances: InstanceView[];
+  plugins: LoadedPlugin[];
+  load: LoadSeries;
+  events: RecentEvent[];
+}
+
+export interface NodeStatus {
+  name: string;
+  state: 'unreachable' | 'stale' | 'unready' | 'ready';
+  reason: string;
+  age_ms: number;
+  report: NodeReport | null;
+}
+
+export interface Route {
+  instance: string;
+  from: string[];
+  to: string[];
+  link: string;
+  mechanisms: string[];
+  non_repudiation: string[];
+  dissemination: { disseminator: string; escalate_after: string }[];
+}
+
+export interface ClusterStatus {
+  deployment: string;
+  observer: string;
+  /** No node reports `stale`. The page sets it when the observer stops answering. */
+  health: 'unavailable' | 'degraded' | 'partial' | 'healthy' | 'stale';
+  summary: string;
+  warnings: string[];
+  nodes_total: number;
+  nodes: NodeStatus[];
+  instances: InstanceStatus[];
+  routes: Route[];
+}
+
+declare global {
+  interface Window {
+    /** Undefined in a build without Chart.js. */
+    Chart?: typeof import('chart.js').Chart;
+  }
+}

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The status of a running deployment, as `GET /status` returns it and as the dashboard and
+// `parley status` show it. Each node writes a NodeReport about itself. The node that is asked
+// collects the reports and draws its conclusions from the fresh ones only (summary.h).
+// The field names are those of the JSON; status.d.ts declares them for the page.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "apps/host/os/recent_events.h"
+
+namespace parley::dashboard {
+
+/// A node shows at most this many nodes, and asks no others.
+inline constexpr std::size_t shown_nodes_max = 32;
+
+/// One column per quantity and one row per second, oldest first. A latency of 0 means no sample.
+struct LoadSeries {
+  std::vector<std::uint64_t> age_ms{};  ///< When the report was written.
+  std::vector<std::uint64_t> commands_per_second{};
+  std::vector<std::uint64_t> messages_per_second{};
+  std::vector<std::uint64_t> command_p50_us{};
+  std::vector<std::uint64_t> command_p99_us{};
+  std::vector<std::uint64_t> step_p99_us{};
+  std::vector<std::uint64_t> sync_p99_us{};
+};
+
+struct LoadedPlugin {
+  std::string kind{};
+  std::string name{};
+  std::string version{};
+};
+
+struct Firings {
+  std::string transition{};
+  std::uint64_t count = 0;
+};
+
+struct GroupMember {
+  std::string host{};          ///< The component, or the leader of the member group.
+  std::uint32_t position = 0;  ///< Of the member group, on the level below.
+  bool full = false;
+};
+
+/// An entity of a hierarchy. The first member leads it.
+struct Group {
+  std::uint32_t level = 0;  ///< The members of level 0 are components.
+  std::uint32_t position = 0;
+  std::uint64_t epoch = 0;
+  std::vector<GroupMember> members{};
+};
+
+/// An object or a program, as one node sees it.
+struct InstanceView {
+  std::string name{};
+  std::string role{};  ///< leader, follower, member, learner, standby, or the role in a program.
+  /// The node has a quorum or, in a hierarchy, is a full member.
+  bool available = false;
+  bool leads = false;
+  std::uint64_t term = 0;
+  std::map<std::string, std::uint64_t> follower_lag{};  ///< On the leader, in entries.
+  std::uint64_t quota_used_bytes = 0;
+  std::uint64_t quota_bytes = 0;  ///< 0: there is no quota.
+  std::vector<Firings> firings{};
+  std::vector<Group> groups{};  ///< Those in which this node acts for a member.
+};
+
+struct NodeReport {
+  std::string version{};
+  std::string config_hash{};
+  std::uint64_t uptime_seconds = 0;
+  std::string unready_because{};  ///< Empty: the node is ready.
+  bool serves_clients = false;    ///< It has a Redis port.
+  std::uint64_t clients = 0;
+  std::uint64_t memory_resident_bytes = 0;  ///< Of the whole process.
+  std::uint64_t memory_limit_bytes = 0;
+  std::uint64_t data_bytes = 0;  ///< The files in the node's data directory.
+  std::uint64_t disk_free_bytes = 0;
+  std::uint64_t disk_total_bytes = 0;
+  std::vector<InstanceView> instances{};
+  std::vector<LoadedPlugin> plugins{};
+  LoadSeries load{};
+  std::vector<RecentEvent> events{};
+};
+
+/// From the least to the most that is known about a node.
+enum class NodeState : std::uint8_t {
+  Unreachable,  ///< It does not answer, and there is no earlier report.
+  Stale,        ///< It did not answer this time. Its last report is kept, without `instances`.
+  Unready,
+  Ready,
+};
+
+struct NodeStatus {
+  std::string name{};
+  NodeState state = NodeState::Unreachable;
+  std::string reason{};      ///< Why it is not ready.
+  std::uint64_t age_ms = 0;  ///< Since the report was asked for.
+  std::optional<NodeReport> report{};
+
+  bool answers() const { return state >= NodeState::Unready; }
+};
+
+/// An object or a program, according to the nodes that answer.
+struct InstanceStatus {
+  std::string name{};
+  std::string kind{};  ///< object, program or hierarchy.
+  std::vector<std::string> plugins{};
+  bool available = false;
+  std::string leader{};  ///< Empty: no node that answers is the leader.
+  std::uint64_t term = 0;
+  std::map<std::string, std::uint64_t> follower_lag{};
+  std::uint64_t quota_used_bytes = 0;
+  std::uint64_t quota_bytes = 0;
+  std::vector<Firings> firings{};  ///< Summed over the nodes.
+  std::vector<Group> groups{};     ///< From the root down, each in its latest epoch.
+};
+
+struct RouteStage {
+  std::string disseminator{};
+  std::string escalate_after{};
+};
+
+/// How the statements of an instance travel from any node in `from` to any other node in `to`.
+struct Route {
+  std::string instance{};
+  std::vector<std::string> from{};
+  std::vector<std::string> to{};
+  std::string link{};
+  std::vector<std::string> mechanisms{};  ///< The first is used to send; all are accepted.
+  std::vector<std::string> non_repudiation{};
+  std::vector<RouteStage> dissemination{};  ///< Empty: to all recipients at once.
+};
+
+enum class ClusterHealth : std::uint8_t {
+  Unavailable,  ///< No node answers, or an instance is available on none of those that do.
+  Degraded,     ///< Some node is not ready.
+  Partial,      ///< The shown nodes are ready, but the deployment has more.
+  Healthy,
+};
+
+struct ClusterStatus {
+  std::string deployment{};
+  std::string observer{};  ///< The node that collected the reports.
+  ClusterHealth health = ClusterHealth::Unavailable;
+  std::string summary{};
+  std::vector<std::string> warnings{};
+  std::uint64_t nodes_total = 0;
+  std::vector<NodeStatus> nodes{};
+  std::vector<InstanceStatus> instances{};
+  std::vector<Route> routes{};  ///< Between the shown nodes, in the observer's configuration.
+};
+
+}  // namespace parley::dashboard

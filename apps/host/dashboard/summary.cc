@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/dashboard/summary.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "core/text/quantity.h"
+
+namespace parley::dashboard {
+namespace {
+
+constexpr std::size_t listed_names_max = 4;
+
+std::string listed(const std::vector<std::string>& names) {
+  std::string text;
+  for (std::size_t i = 0; i < std::min(names.size(), listed_names_max); ++i) {
+    text += (i == 0 ? "" : ", ") + names[i];
+  }
+  if (names.size() <= listed_names_max) return text;
+  return text + " and " + std::to_string(names.size() - listed_names_max) + " more";
+}
+
+void add_firings(std::vector<Firings>& sums, const std::vector<Firings>& more) {
+  for (const Firings& firings : more) {
+    const auto sum = std::ranges::find(sums, firings.transition, &Firings::transition);
+    if (sum == sums.end()) {
+      sums.push_back(firings);
+    } else {
+      sum->count += firings.count;
+    }
+  }
+}
+
+/// Within an epoch, the only change is that candidates become full members.
+auto progress_of(const Group& group) {
+  return std::pair{group.epoch, std::ranges::count_if(group.members, &GroupMember::full)};
+}
+
+void add_groups(std::vector<Group>& groups, const std::vector<Group>& more) {
+  for (const Group& group : more) {
+    const auto known = std::ranges::find_if(groups, [&](const Group& other) {
+      return other.level == group.level && other.position == group.position;
+    });
+    if (known == groups.end()) {
+      groups.push_back(group);
+    } else if (progress_of(*known) < progress_of(group)) {
+      *known = group;
+    }
+  }
+}
+
+void add_view(InstanceStatus& instance, const std::string& node, const InstanceView& view) {
+  instance.available = instance.available || view.available;
+  // A deposed leader may not know yet, but its term is lower.
+  const bool leads = view.leads && (instance.leader.empty() || view.term > instance.term);
+  if (leads) {
+    instance.leader = node;
+    instance.term = view.term;
+    instance.follower_lag = view.follower_lag;
+  }
+  if (view.quota_bytes > 0 && (leads || instance.quota_bytes == 0)) {
+    instance.quota_bytes = view.quota_bytes;
+    instance.quota_used_bytes = view.quota_used_bytes;
+  }
+  add_firings(instance.firings, view.firings);
+  add_groups(instance.groups, view.groups);
+}
+
+void summarize_instance(InstanceStatus& instance, const std::vector<NodeStatus>& nodes) {
+  instance = {.name = instance.name, .kind = instance.kind, .plugins = instance.plugins};
+  for (const NodeStatus& node : nodes) {
+    if (!node.answers()) continue;
+    for (const InstanceView& view : node.report->instances) {
+      if (view.name == instance.name) add_view(instance, node.name, view);
+    }
+  }
+  std::ranges::sort(instance.groups, [](const Group& left, const Group& right) {
+    return std::pair{right.level, left.position} < std::pair{left.level, right.position};
+  });
+}
+
+std::vector<std::string> warnings_of(const ClusterStatus& status) {
+  std::set<std::string> hashes;
+  std::set<std::string> versions;
+  for (const NodeStatus& node : status.nodes) {
+    if (!node.answers()) continue;
+    hashes.insert(node.report->config_hash);
+    versions.insert(node.report->version);
+  }
+  std::vector<std::string> warnings;
+  if (hashes.size() > 1) warnings.emplace_back("The nodes run different deployment files.");
+  if (versions.size() > 1) {
+    warnings.push_back("The nodes run different versions of Parley: " +
+                       listed({versions.begin(), versions.end()}) + ".");
+  }
+  for (const InstanceStatus& instance : status.instances) {
+    if (instance.quota_bytes > 0 && instance.quota_used_bytes > instance.quota_bytes / 10 * 9) {
+      warnings.push_back("Object " + instance.name + " uses over 90 percent of its memory quota.");
+    }
+  }
+  return warnings;
+}
+
+void judge(ClusterStatus& status) {
+  std::vector<std::string> silent;
+  std::vector<std::string> unready;
+  for (const NodeStatus& node : status.nodes) {
+    if (!node.answers()) silent.push_back(node.name);
+    if (node.state == NodeState::Unready) unready.push_back(node.name);
+  }
+  status.health = ClusterHealth::Unavailable;
+  if (silent.size() == status.nodes.size()) {
+    status.summary = "No node answers.";
+    return;
+  }
+  std::vector<std::string> unavailable;
+  for (const InstanceStatus& instance : status.instances) {
+    if (!instance.available) unavailable.push_back(instance.name);
+  }
+  const std::size_t ready = status.nodes.size() - silent.size() - unready.size();
+  const bool partial = status.nodes_total > status.nodes.size();
+  std::string& text = status.summary;
+  text = std::to_string(ready) + " of " + quantity(status.nodes.size(), "node") +
+         (ready == 1 ? " is ready." : " are ready.");
+  if (!silent.empty()) text += " No answer from " + listed(silent) + ".";
+  if (!unready.empty()) text += " Not ready: " + listed(unready) + ".";
+  if (!unavailable.empty()) text += " No node that answers can serve " + listed(unavailable) + ".";
+  if (partial) {
+    text +=
+        " Not checked: " + quantity(status.nodes_total - status.nodes.size(), "other node") + ".";
+  }
+  if (!unavailable.empty()) return;
+  status.health = ready < status.nodes.size() ? ClusterHealth::Degraded
+                  : partial                   ? ClusterHealth::Partial
+                                              : ClusterHealth::Healthy;
+}
+
+}  // namespace
+
+void summarize(ClusterStatus& status) {
+  for (NodeStatus& node : status.nodes) {
+    if (!node.answers() && node.report) node.report->instances.clear();
+  }
+  for (InstanceStatus& instance : status.instances) summarize_instance(instance, status.nodes);
+  status.warnings = warnings_of(status);
+  judge(status);
+}
+
+void merge(ClusterStatus& status, ClusterStatus other) {
+  for (NodeStatus& node : other.nodes) {
+    const auto known = std::ranges::find(status.nodes, node.name, &NodeStatus::name);
+    if (known == status.nodes.end()) {
+      status.nodes.push_back(std::move(node));
+    } else if (!known->answers() && node.state > known->state) {
+      *known = std::move(node);
+    }
+  }
+  for (InstanceStatus& instance : other.instances) {
+    const auto known = std::ranges::find(status.instances, instance.name, &InstanceStatus::name);
+    if (known == status.instances.end()) status.instances.push_back(std::move(instance));
+  }
+  status.nodes_total = std::max(status.nodes_total, other.nodes_total);
+  summarize(status);
+}
+
+}  // namespace parley::dashboard

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/node/node_reporter.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "apps/host/dashboard/configuration.h"
+#include "apps/host/dashboard/resource_use.h"
+#include "apps/host/dashboard/status_json.h"
+#include "apps/host/dashboard/summary.h"
+#include "apps/host/node/node_health.h"
+#include "apps/host/node/object_call.h"
+#include "apps/host/node/replica_supervisor.h"
+#include "core/objects/engine.h"
+#include "oracle/hierarchy/agent_machine.h"
+#include "oracle/hierarchy/map.h"
+
+namespace parley {
+namespace {
+
+constexpr Duration load_sample_interval = 1s;
+/// The pause between rounds grows with the number of nodes, and so bounds the share of the time
+/// that a node spends on them.
+constexpr Duration round_pause_min = 500ms;
+constexpr Duration round_pause_per_node = 50ms;
+constexpr std::size_t status_callers_max = 128;
+/// What a frame adds to a report, at most.
+constexpr std::size_t report_framing_size = 64;
+
+/// The entities in which a component acts for a member; none for any other machine.
+HierarchyPart entities_of(const Machine* machine) {
+  const auto* component = dynamic_cast<const AgentMachine*>(machine);
+  return component == nullptr ? HierarchyPart{} : component->part();
+}
+
+}  // namespace
+
+NodeReporter::NodeReporter(const Parts& parts)
+    : parts_(parts),
+      sample_timer_(parts.loop, [this] { sample_load(); }),
+      exchange_(parts.loop, parts.links, parts.self, [this] { return report_for_peer(); }),
+      round_timer_(parts.loop, [this] { begin_round(); }) {}
+
+void NodeReporter::start(const ClientPort* client_port) {
+  client_port_ = client_port;
+  started_ = SteadyClock::now();
+  sample_load();
+}
+
+void NodeReporter::sample_load() {
+  const DriverStatistics& driver = parts_.driver.statistics();
+  const ClientLoad clients = client_port_ == nullptr ? ClientLoad{} : client_port_->load();
+  load_.observe(SteadyClock::now(), {.commands = clients.commands,
+                                     .messages = driver.inputs[NodeInput{Arrived{}}.index()],
+                                     .command_seconds = clients.command_seconds,
+                                     .step_seconds = driver.step_seconds,
+                                     .sync_seconds = driver.commit_seconds});
+  sample_timer_.start_after(load_sample_interval);
+}
+
+void NodeReporter::serve_status(HttpListener::Respond respond) {
+  if (waiting_.size() >= status_callers_max) {
+    return respond(json_failure(503, "too many callers are waiting for the status"));
+  }
+  waiting_.push_back(std::move(respond));
+  if (waiting_.size() == 1) round_timer_.start_at(std::max(next_round_, SteadyClock::now()));
+}
+
+void NodeReporter::begin_round() {
+  const PrincipalSet shown = shown_nodes();
+  const auto count = static_cast<std::int64_t>(shown.size());
+  next_round_ = SteadyClock::now() + std::max(round_pause_min, round_pause_per_node * count);
+  exchange_.begin_round(shown - PrincipalSet{parts_.self}, [this, shown] { on_round_done(shown); });
+}
+
+void NodeReporter::on_round_done(const PrincipalSet& shown) {
+  const Tables& tables = parts_.tables;
+  dashboard::ClusterStatus status{.deployment = tables.deployment.name,
+                                  .observer = name(parts_.self),
+                                  .nodes_total = tables.deployment.principals.size(),
+                                  .instances = dashboard::describe_instances(tables, shown),
+                                  .routes = dashboard::describe_routes(tables, shown)};
+  shown.for_each([&](PrincipalId node) {
+    status.nodes.push_back(node == parts_.self ? dashboard::answered_with(report())
+                                               : exchange_.status_of(node));
+    status.nodes.back().name = name(node);
+  });
+  dashboard::summarize(status);
+  const HttpResponse response{.content_type = "application/json",
+                              .body = dashboard::encode_status(status) + '\n',
+                              .headers = {{"Cache-Control", "no-store"}}};
+  for (const HttpListener::Respond& respond : std::exchange(waiting_, {})) respond(response);
+}
+
+/// In a large deployment: this node, its fellow replicas, its neighbours in hierarchies, the other
+/// members of objects, and then the first nodes of the file.
+PrincipalSet NodeReporter::shown_nodes() const {
+  const Tables& tables = parts_.tables;
+  const std::size_t count = tables.deployment.principals.size();
+  PrincipalSet shown{parts_.self};
+  const auto show = [&](PrincipalId node) {
+    if (shown.size() < dashboard::shown_nodes_max && node.value < count) shown.insert(node);
+  };
+  for (const InstanceRoute& route : tables.instances) {
+    if (!route.roles.empty() || !route.hosts.contains(parts_.self)) continue;
+    parts_.driver.node().membership(route.id)->members.for_each(show);
+  }
+  for (const InstanceRoute& route : tables.instances) {
+    for (const SharedEntity& entity : entities_of(parts_.driver.node().machine(route.id))) {
+      for (const EntityMember& member : entity->members) show(member.host);
+    }
+  }
+  for (const ObjectEntry& object : tables.deployment.objects) {
+    object.membership.members.for_each(show);
+  }
+  for (std::uint32_t node = 0; node < dashboard::shown_nodes_max; ++node) show(PrincipalId{node});
+  return shown;
+}
+
+dashboard::NodeReport NodeReporter::report() const {
+  const Tables& tables = parts_.tables;
+  const std::string self = name(parts_.self);
+  const Time now = SteadyClock::now();
+  const auto uptime = std::chrono::floor<std::chrono::seconds>(now - started_);
+  dashboard::NodeReport made{
+      .version = parts_.process.version,
+      .config_hash = parts_.process.config_hash,
+      .uptime_seconds = static_cast<std::uint64_t>(uptime.count()),
+      .unready_because = parts_.service.unready_because(),
+      .serves_clients = client_port_ != nullptr,
+      .clients = client_port_ == nullptr ? 0 : client_port_->load().connections,
+      .plugins = dashboard::describe_plugins(*tables.catalogue),
+      .load = load_.series(now)};
+  dashboard::read_resource_use(std::filesystem::path{tables.deployment.data_dir} / self, made);
+  for (const InstanceRoute& route : tables.instances) {
+    if (route.hosts.contains(parts_.self)) made.instances.push_back(view_of_instance(route));
+  }
+  // Its own events, and those of the process that belong to no node.
+  const std::vector<PrincipalEntry>& nodes = tables.deployment.principals;
+  made.events = recent_events([&](std::string_view source) {
+    return source == self || std::ranges::find(nodes, source, &PrincipalEntry::name) == nodes.end();
+  });
+  return made;
+}
+
+std::string NodeReporter::report_for_peer() const {
+  dashboard::NodeReport made = report();
+  std::string text = dashboard::encode_report(made);
+  if (text.size() + report_framing_size <= parts_.tables.deployment.limits.frame_bytes) return text;
+  made.events.clear();
+  made.load = {};
+  return dashboard::encode_report(made);
+}
+
+dashboard::InstanceView NodeReporter::view_of_instance(const InstanceRoute& route) const {
+  dashboard::InstanceView view{.name = route.name};
+  add_quorum(route, view);
+  const Machine* machine = parts_.driver.node().machine(route.id);
+  if (const auto* component = dynamic_cast<const AgentMachine*>(machine)) {
+    view.available = parts_.service.running() && component->health() == ComponentHealth::Ready;
+    view.role = "component";
+  } else if (const RoleMembers* role = route.role_of(parts_.self)) {
+    view.role = role->name;
+  }
+  for (const SharedEntity& entity : entities_of(machine)) {
+    dashboard::Group group{.level = oracle::level_of(entity->id),
+                           .position = oracle::position_of(entity->id),
+                           .epoch = entity->epoch.value};
+    for (const EntityMember& member : entity->members) {
+      group.members.push_back({name(member.host), oracle::position_of(member.id), member.full});
+    }
+    view.groups.push_back(std::move(group));
+  }
+  const ReplicaSupervisor* replica = parts_.replicas.find(route.id);
+  if (replica != nullptr && replica->has_quota()) {
+    const std::optional<std::uint64_t> used = replica->engine().memory_used();
+    if (used && replica->engine().memory_quota() != no_memory_quota) {
+      view.quota_bytes = replica->engine().memory_quota();
+      view.quota_used_bytes = *used;
+    }
+  }
+  return view;
+}
+
+void NodeReporter::add_quorum(const InstanceRoute& route, dashboard::InstanceView& view) const {
+  const InstanceHealth* health = parts_.health.find(route.id);
+  if (health == nullptr) return;
+  const InstanceHealth::Verdict verdict = health->verdict(SteadyClock::now());
+  const Membership& membership = *health->view().membership;
+  view.available = verdict.has_quorum && health->view().available;
+  view.leads = verdict.is_leader;
+  if (verdict.leader) view.term = verdict.leader->term;
+  view.role = verdict.is_leader                           ? "leader"
+              : membership.learners.contains(parts_.self) ? "learner"
+              : !membership.members.contains(parts_.self) ? "standby"
+              : verdict.leader                            ? "follower"
+                                                          : "member";
+}
+
+std::string NodeReporter::name(PrincipalId node) const {
+  const std::vector<PrincipalEntry>& nodes = parts_.tables.deployment.principals;
+  return node.value < nodes.size() ? nodes[node.value].name : '#' + std::to_string(node.value);
+}
+
+}  // namespace parley

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/parley/status/status_query.h"
+
+#include <algorithm>
+#include <future>
+#include <utility>
+
+#include "apps/host/admin/admin_socket.h"
+#include "apps/host/dashboard/status_json.h"
+#include "apps/host/dashboard/summary.h"
+#include "apps/host/deployment/address.h"
+#include "apps/host/http/http_client.h"
+
+namespace parley {
+namespace {
+
+using dashboard::ClusterStatus;
+using dashboard::NodeStatus;
+
+/// A node may pause for 1.6 s between rounds, and then wait 1 s for its peers.
+constexpr Duration status_patience = 4s;
+
+/// The route needs no password, so none is sent.
+Result<HttpAnswer> request_status(const Deployment& deployment, PrincipalId node) {
+  const std::filesystem::path socket = admin_socket_path(deployment, node);
+  if (const Result<int> local = connect_admin_socket(socket)) {
+    return ask_http_over(*local, socket.string(), {.method = "GET", .path = "/status"},
+                         status_patience);
+  }
+  const PrincipalEntry& principal = deployment.principals[node.value];
+  if (principal.metrics.empty()) {
+    return Error{ErrorCode::Unavailable,
+                 "it has no `metrics` address, and its administration socket cannot be opened"};
+  }
+  return ask_http(reachable_address(principal, principal.metrics), "GET", "/status", "",
+                  status_patience);
+}
+
+Result<ClusterStatus> status_from(const Deployment& deployment, PrincipalId node) {
+  const Result<HttpAnswer> answer = request_status(deployment, node);
+  if (!answer) return answer.error();
+  std::optional<ClusterStatus> status = dashboard::decode_status(answer->body);
+  if (answer->status != 200 || !status) {
+    return Error{ErrorCode::Unavailable,
+                 "its address answered GET /status with HTTP " + std::to_string(answer->status) +
+                     " and no status; it may be another program or an older Parley"};
+  }
+  if (status->deployment != deployment.name) {
+    return Error{ErrorCode::Unavailable,
+                 "its address belongs to a node of the deployment " + status->deployment};
+  }
+  return *std::move(status);
+}
+
+/// Nodes that run on this machine come first.
+std::vector<PrincipalId> nodes_to_ask(const Deployment& deployment) {
+  std::vector<PrincipalId> nodes;
+  nodes.reserve(deployment.principals.size());
+  for (std::uint32_t node = 0; node < deployment.principals.size(); ++node) {
+    nodes.emplace_back(node);
+  }
+  std::ranges::stable_partition(nodes, [&](PrincipalId node) {
+    std::error_code ignored;
+    return std::filesystem::is_socket(admin_socket_path(deployment, node), ignored);
+  });
+  nodes.resize(std::min(nodes.size(), dashboard::shown_nodes_max));
+  return nodes;
+}
+
+void add_answer(ClusterStatus& status, const std::string& node, Result<ClusterStatus> answer) {
+  if (!answer) {
+    auto known = std::ranges::find(status.nodes, node, &NodeStatus::name);
+    if (known == status.nodes.end()) known = status.nodes.insert(known, {.name = node});
+    if (!known->answers()) known->reason = answer.error().message;
+    return;
+  }
+  if (status.observer.empty()) {
+    status.observer = answer->observer;
+    status.routes = answer->routes;
+  }
+  dashboard::merge(status, std::move(answer).value());
+}
+
+}  // namespace
+
+ClusterStatus query_status(const Deployment& deployment) {
+  const auto name = [&](PrincipalId node) { return deployment.principals[node.value].name; };
+  ClusterStatus status{.deployment = deployment.name, .nodes_total = deployment.principals.size()};
+  const std::vector<PrincipalId> nodes = nodes_to_ask(deployment);
+  add_answer(status, name(nodes.front()), status_from(deployment, nodes.front()));
+
+  std::vector<std::pair<PrincipalId, std::future<Result<ClusterStatus>>>> pending;
+  for (const PrincipalId node : nodes) {
+    const auto known = std::ranges::find(status.nodes, name(node), &NodeStatus::name);
+    const bool wanted = known == status.nodes.end() ? status.observer.empty() : !known->answers();
+    if (node == nodes.front() || !wanted) continue;
+    pending.emplace_back(node,
+                         std::async(std::launch::async, status_from, std::cref(deployment), node));
+  }
+  for (auto& [node, answer] : pending) add_answer(status, name(node), answer.get());
+
+  std::ranges::stable_sort(status.nodes, {}, [&](const NodeStatus& node) {
+    return std::ranges::find(deployment.principals, node.name, &PrincipalEntry::name);
+  });
+  dashboard::summarize(status);
+  return status;
+}
+
+}  // namespace parley

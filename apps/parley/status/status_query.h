@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Asks a running deployment for its status. One node that answers is enough, because it collects
+// the reports of its peers. The nodes that it cannot reach are then asked directly. Blocks.
+#pragma once
+
+#include "apps/host/dashboard/status.h"
+#include "core/kernel/deployment.h"
+
+namespace parley {
+
+/// If no node answers, the status says so and gives the reason for each.
+dashboard::ClusterStatus query_status(const Deployment& deployment);
+
+}  // namespace parley

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// `parley status` and the routes of the dashboard, against real processes.
+#include <gmock/gmock.h>
+
+#include "tests/e2e/health/watched_cluster.h"
+
+namespace parley::e2e::status_test {
+namespace {
+
+using nlohmann::json;
+using testing::HasSubstr;
+
+/// Waits for the command to exit with this status, and returns its latest JSON.
+json status_with(const std::string& file, int exit_status) {
+  Finished finished;
+  EXPECT_TRUE(eventually([&] {
+    finished = run_parley("status --json " + file, "2>/dev/null");
+    return finished.status == exit_status;
+  })) << finished.status;
+  return json::parse(finished.output, nullptr, false);
+}
+
+void rewrite(const std::string& file, const std::string& pattern, const std::string& text) {
+  std::ifstream in{file};
+  const std::string before{std::istreambuf_iterator<char>{in}, {}};
+  std::ofstream{file} << std::regex_replace(before, std::regex{pattern}, text);
+}
+
+std::string answer_to(const std::string& address, const std::string& request) {
+  return throw_bytes(address, request + " HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
+}
+
+TEST(StatusTest, TheExitStatusFollowsTheHealthOfTheCluster) {
+  WatchedCluster cluster{"kv.toml"};
+  EXPECT_EQ(status_with(cluster.file(), 69)["summary"], "No node answers.");
+  cluster.start_all();
+  EXPECT_EQ(status_with(cluster.file(), 0)["health"], "healthy");
+
+  cluster.kill_hard("r1");
+  ASSERT_TRUE(cluster.writes("r2"));
+  const json degraded = status_with(cluster.file(), 1);
+  EXPECT_THAT(degraded["nodes"][0]["state"], testing::AnyOf("stale", "unreachable"));
+  EXPECT_NE(degraded["instances"][0]["leader"], "r1");
+  const std::string text = run_parley("status " + cluster.file()).output;
+  EXPECT_THAT(text, HasSubstr("No answer from r1"));
+  EXPECT_THAT(text, HasSubstr("hmac_sha256"));
+
+  cluster.signal("r2", SIGSTOP);
+  EXPECT_EQ(status_with(cluster.file(), 69)["instances"][0]["leader"], "");
+}
+
+TEST(StatusTest, OneReachableNodeIsEnoughAndNoPasswordIsNeeded) {
+  WatchedCluster cluster{"kv.toml"};
+  const std::filesystem::path password = cluster.folder() / "password";
+  std::ofstream{password} << "open sesame\n";
+  std::filesystem::permissions(password, std::filesystem::perms::owner_read);
+  rewrite(cluster.file(), "\\[resp\\]", "[resp]\nauth_file = \"password\"");
+  rewrite(cluster.file(), "(r[12] = [^\n]*) metrics = \"[^\"]*\",", "$1");
+  for (const std::string& node : replicas) cluster.start(node);
+
+  // As on another machine: no socket, no password file, and a wildcard for the only HTTP listener.
+  const std::string elsewhere = cluster.variant({{"data_dir.*", "data_dir = \"elsewhere\""}});
+  rewrite(elsewhere, "metrics = \"127.0.0.1", "metrics = \"0.0.0.0");
+  rewrite(elsewhere, "auth_file = .*", "auth_file = \"missing\"");
+  const json status = status_with(elsewhere, 0);
+  EXPECT_EQ(status["observer"], "r3");
+  EXPECT_THAT(status.dump(), testing::Not(HasSubstr("sesame")));
+}
+
+TEST(StatusTest, AReloadChangesTheRoutesAndARefusalQuotesNoLineOfTheFile) {
+  WatchedCluster cluster{"kv.toml"};
+  cluster.start_all();
+  const auto shows = [&](const std::string& text) {
+    return eventually(
+        [&] { return cluster.get("r1", "/status").body.find(text) != std::string::npos; });
+  };
+  rewrite(cluster.file(), "\\[resp\\]",
+          "[[dissemination]]\nstages = [{ use = \"optimistic_quorum\", escalate_after = \"7ms\" "
+          "}]\n[resp]");
+  cluster.signal("r1", SIGHUP);
+  EXPECT_TRUE(shows(R"({"disseminator":"optimistic_quorum","escalate_after":"7ms"})"));
+  EXPECT_TRUE(shows("The nodes run different deployment files."));
+  EXPECT_TRUE(shows("reloaded "));
+
+  rewrite(cluster.file(), "\\[resp\\]", "[resp]\npassword = \"open sesame\"");
+  cluster.signal("r1", SIGHUP);
+  EXPECT_TRUE(shows("refused to reload "));
+  EXPECT_THAT(cluster.get("r1", "/status").body, testing::Not(HasSubstr("sesame")));
+}
+
+TEST(StatusTest, WatchPrintsOneLineOfJsonPerStatus) {
+  WatchedCluster cluster{"kv.toml"};
+  const Process watch{{"status", cluster.file(), "--watch", "--json"}, cluster.folder() / "watch"};
+  EXPECT_TRUE(eventually([&] { return watch.output().find("No node") != std::string::npos; }));
+  cluster.start_all();
+  EXPECT_TRUE(eventually([&] { return watch.output().find("\"healthy\"") != std::string::npos; }));
+  EXPECT_TRUE(json::accept(watch.output().substr(0, watch.output().find('\n'))));
+}
+
+TEST(StatusTest, ALargeDeploymentIsShownInPart) {
+  WatchedCluster cluster{"kv.toml"};
+  std::string more;
+  for (int i = 0; i < 40; ++i) {
+    more += "\nidle" + std::to_string(i) + " = { address = \"" + free_address() + "\" }";
+  }
+  rewrite(cluster.file(), "\\[principals\\]", "[principals]" + more);
+  cluster.start("r1");
+  ASSERT_TRUE(eventually([&] { return cluster.get("r1", "/status").status == 200; }));
+  const json status = json::parse(cluster.get("r1", "/status").body);
+  EXPECT_EQ(status["nodes_total"], 43);
+  ASSERT_EQ(status["nodes"].size(), 32u);
+  EXPECT_EQ(status["nodes"].back()["name"], "r3");
+}
+
+TEST(StatusTest, ThePageHasAPolicyAndServesOnlyItsOwnFiles) {
+  WatchedCluster cluster{"kv.toml"};
+  cluster.start("r1");
+  ASSERT_TRUE(eventually([&] { return cluster.get("r1", "/").status == 302; }));
+  const std::string& address = cluster.metrics("r1");
+  EXPECT_THAT(answer_to(address, "GET /"), HasSubstr("Location: dashboard\r\n"));
+  EXPECT_THAT(answer_to(address, "GET /dashboard"),
+              HasSubstr("Content-Security-Policy: default-src 'none'; script-src 'self';"));
+  EXPECT_THAT(answer_to(address, "POST /status"), HasSubstr("405 Method Not Allowed"));
+  for (const char* path : {"/dashboard/../deployment.toml", "/dashboard/none.js", "/dashboards"}) {
+    EXPECT_EQ(cluster.get("r1", path).status, 404) << path;
+  }
+}
+
+}  // namespace
+}  // namespace parley::e2e::status_test

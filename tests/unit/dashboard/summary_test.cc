@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/dashboard/summary.h"
+
+#include <gtest/gtest.h>
+
+#include "apps/host/dashboard/report_exchange.h"
+#include "apps/host/dashboard/status_json.h"
+
+namespace parley::dashboard::summary_test {
+namespace {
+
+NodeStatus node(const std::string& name, NodeState state, InstanceView view = {.available = true}) {
+  view.name = "kv";
+  NodeStatus status = answered_with({.instances = {view}});
+  status.name = name;
+  status.state = state;
+  return status;
+}
+
+InstanceView leading(std::uint64_t term, std::uint64_t lag = 0) {
+  return {.available = true, .leads = true, .term = term, .follower_lag = {{"r3", lag}}};
+}
+
+ClusterStatus summarized(const std::vector<NodeStatus>& nodes, std::size_t others = 0) {
+  ClusterStatus status{
+      .nodes_total = nodes.size() + others, .nodes = nodes, .instances = {{.name = "kv"}}};
+  summarize(status);
+  return status;
+}
+
+TEST(SummaryTest, AnOldReportMakesNoLeaderAndNoQuorum) {
+  const ClusterStatus status =
+      summarized({node("r1", NodeState::Stale, leading(1)), node("r2", NodeState::Unready, {})});
+  EXPECT_EQ(status.health, ClusterHealth::Unavailable);
+  EXPECT_EQ(status.instances[0].leader, "");
+  EXPECT_TRUE(status.nodes[0].report->instances.empty());
+  EXPECT_EQ(status.summary,
+            "0 of 2 nodes are ready. No answer from r1. Not ready: r2. No node that answers can "
+            "serve kv.");
+}
+
+TEST(SummaryTest, TheLeaderOfTheLatestTermGivesTheLag) {
+  const ClusterStatus status = summarized({node("r1", NodeState::Ready, leading(7, 16)),
+                                           node("r2", NodeState::Ready, leading(6, 900))});
+  EXPECT_EQ(status.health, ClusterHealth::Healthy);
+  EXPECT_EQ(status.instances[0].leader, "r1");
+  EXPECT_EQ(status.instances[0].follower_lag.at("r3"), 16u);
+}
+
+TEST(SummaryTest, ADeploymentWithUncheckedNodesIsNotCalledHealthy) {
+  EXPECT_EQ(summarized({node("r1", NodeState::Ready)}, 100).health, ClusterHealth::Partial);
+}
+
+TEST(SummaryTest, ASecondObserverFillsTheGapsOfTheFirst) {
+  ClusterStatus status = summarized({node("r1", NodeState::Ready), {.name = "r2"}});
+  EXPECT_EQ(status.health, ClusterHealth::Degraded);
+  merge(status,
+        summarized({node("r1", NodeState::Stale), node("r2", NodeState::Ready, leading(1))}));
+  EXPECT_EQ(status.health, ClusterHealth::Healthy);
+  EXPECT_EQ(status.instances[0].leader, "r2");
+}
+
+TEST(SummaryTest, FiringsAddUpAndAGroupHasItsLatestEpoch) {
+  const ClusterStatus status = summarized(
+      {node("c1", NodeState::Ready, {.firings = {{"Vote", 2}}, .groups = {{.epoch = 4}}}),
+       node("c2", NodeState::Ready,
+            {.firings = {{"Vote", 3}}, .groups = {{.epoch = 5}, {.level = 1, .epoch = 1}}})});
+  const InstanceStatus& instance = status.instances[0];
+  ASSERT_EQ(instance.firings.size(), 1u);
+  EXPECT_EQ(instance.firings[0].count, 5u);
+  ASSERT_EQ(instance.groups.size(), 2u);
+  EXPECT_EQ(instance.groups[0].level, 1u);
+  EXPECT_EQ(instance.groups[1].epoch, 5u);
+}
+
+TEST(SummaryTest, DifferentDeploymentFilesAreAWarning) {
+  std::vector<NodeStatus> nodes{node("r1", NodeState::Ready), node("r2", NodeState::Ready)};
+  EXPECT_TRUE(summarized(nodes).warnings.empty());
+  nodes[1].report->config_hash = "other";
+  EXPECT_EQ(summarized(nodes).warnings.size(), 1u);
+}
+
+TEST(StatusJsonTest, AStatusSurvivesEncoding) {
+  const std::string text =
+      encode_status(summarized({node("r\"1", NodeState::Ready, leading(3, 9)), {.name = "r2"}}));
+  const std::optional<ClusterStatus> status = decode_status(text);
+  ASSERT_TRUE(status.has_value());
+  EXPECT_EQ(encode_status(*status), text);
+}
+
+TEST(StatusJsonTest, AMalformedReportIsRefusedAndUnknownFieldsAreIgnored) {
+  const std::string whole = encode_report({.events = {{.text = "not UTF-8: \xFF"}}});
+  EXPECT_TRUE(decode_report(whole).has_value());
+  EXPECT_TRUE(decode_report(R"({"unready_because": "", "of_a_later_version": [1]})").has_value());
+  const std::string deep = std::string(100'000, '[') + std::string(100'000, ']');
+  for (const std::string& text : {whole.substr(0, whole.size() - 1), std::string{"{}"},
+                                  std::string{"[]"}, std::string{R"({"unready_because": 1})"}, deep,
+                                  R"({"unready_because": "", "load": )" + deep + "}"}) {
+    EXPECT_FALSE(decode_report(text).has_value()) << text.substr(0, 40);
+  }
+}
+
+}  // namespace
+}  // namespace parley::dashboard::summary_test
