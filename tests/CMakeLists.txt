@@ -24,6 +24,7 @@ parley_add_test(unit lang parley_lang nlohmann_json::nlohmann_json)
 parley_add_test(unit host parley_host parley_replay parley_language)
 parley_add_test(unit health parley_host)
 parley_add_test(unit tls parley_host OpenSSL::SSL)
+parley_add_test(unit dashboard parley_host)
 parley_add_test(unit lab parley_lab parley_host)
 parley_add_test(unit parley/language parley_language)
 parley_add_test(unit parley/traces parley_traces)
@@ -302,9 +303,15 @@ parley_list_binaries()
 
 # What `./dev demo` shows, on free ports.
 if(TARGET kv_load)
-  parley_add_command_test(e2e_demo e2e 120
-    COMMAND ${PROJECT_SOURCE_DIR}/apps/demo/kv.sh ${CMAKE_BINARY_DIR} NEEDS kv_load ${installed})
+  parley_add_command_test(e2e_demo e2e 240
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/demo.sh ${PROJECT_SOURCE_DIR} ${CMAKE_BINARY_DIR}
+    NEEDS kv_load ${installed})
 endif()
+
+# The dashboard in headless Chromium, against real nodes.
+parley_add_command_test(e2e_dashboard e2e 600
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/dashboard/run.sh ${CMAKE_BINARY_DIR} NEEDS ${installed})
+set_tests_properties(e2e_dashboard PROPERTIES SKIP_RETURN_CODE 77)
 
 # The rules for Prometheus, and what a running node exports. Alone on its ports,
 # as the documents below.

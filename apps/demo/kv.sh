@@ -5,13 +5,23 @@
 # with SIGKILL and comes back, and everything that was acknowledged is still there,
 # on every node. Run by `./dev demo`. Leaves nothing behind.
 # Exit status: 0; 1: something acknowledged is missing, or the demo came to no end.
-# Usage: kv.sh [BUILD_FOLDER]
+# Usage: kv.sh [--keep-running | --once] [BUILD_FOLDER]
+# --keep-running leaves the nodes running under a light load until the script is interrupted. It is
+# the default on a terminal.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../.."
+
+keep_running=false
+if [[ -t 1 ]]; then keep_running=true; fi
+case ${1:-} in
+  --keep-running) keep_running=true && shift ;;
+  --once) keep_running=false && shift ;;
+esac
 
 build=$(readlink -f "${1:-build}")
 readonly build parley=$build/bin/parley_node load=$build/bin/kv_load
 readonly nodes=(r1 r2 r3) connections=12 phase_seconds=3
+readonly restart_seconds=20  # How long a node stays down after the user killed it.
 readonly patience=200  # Twentieths of a second that anything may take.
 declare -A process_of metrics_of resp_of
 holder='' loader=''
@@ -198,14 +208,56 @@ read_back() {
 tell_how_to_try() {
   cat <<'TEXT'
 
-Nothing acknowledged was lost. Try it yourself:
+The nodes have stopped; `./dev demo --keep-running` leaves them running. Or try it yourself:
 
   build/bin/parley_node run configs/kv.toml &  # all three nodes in one process
   redis-cli -p 6401 SET greeting hello
   redis-cli -p 6402 GET greeting
   redis-cli -p 6403 PARLEY.STATUS
   redis-benchmark -p 6401 -t set,get -c 64 -n 100000 -q
+  build/bin/parley_node status configs/kv.toml  # or open http://127.0.0.1:9411/dashboard
 TEXT
+}
+
+tell_dashboards() {
+  local name
+  for name in "${nodes[@]}"; do
+    echo "   $name is process ${process_of[$name]}, redis://127.0.0.1:${resp_of[$name]}," \
+      "dashboard http://${metrics_of[$name]}/dashboard"
+  done
+}
+
+# Restarts the nodes that the user kills, with an empty log so that the logs do not grow.
+supervise() {
+  local name
+  local -A down_since=()
+  while sleep 1; do
+    for name in "${nodes[@]}"; do
+      if [[ -v process_of[$name] ]] && ! kill -0 "${process_of[$name]}" 2>/dev/null; then
+        unset "process_of[$name]"
+        down_since[$name]=$SECONDS
+        echo "-- $name has stopped; it restarts in $restart_seconds s"
+      elif [[ ! -v process_of[$name] ]] && ((SECONDS - down_since[$name] >= restart_seconds)); then
+        : >"$folder/$name.log"
+        start "$name"
+        echo "-- $name restarts as process ${process_of[$name]}"
+      fi
+    done
+  done
+}
+
+run_until_interrupted() {
+  local name targets=()
+  for name in "${nodes[@]}"; do targets+=("$name=${resp_of[$name]}"); done
+  trap 'exit 0' INT TERM HUP
+  "$load" steady "${targets[@]}" <"$folder/hold" 9>&- &
+  loader=$!
+  say "6. The store keeps running, under a light load on 1,000 keys. Kill a node and watch the" \
+    "   dashboard of another one; the demo restarts it after $restart_seconds s."
+  tell_dashboards
+  say "   $(printf '%q status %q --watch' "$parley" "$deployment")"
+  say "Open http://${metrics_of[r1]}/dashboard. Press Ctrl-C to stop and delete the demo's data."
+  supervise 2>/dev/null  # The shell would report each killed node, too.
 }
 
 main() {
@@ -216,10 +268,8 @@ main() {
   say "1. Three processes replicate one key-value store (configs/kv.toml, on other ports):"
   grep -E '^(mechanisms|backend|store)' "$deployment" | sed 's/^/   /'
   for name in "${nodes[@]}"; do start "$name"; done
-  for name in "${nodes[@]}"; do
-    await "$name is ready" ready "$name"
-    echo "   $name is process ${process_of[$name]}, redis://127.0.0.1:${resp_of[$name]}"
-  done
+  for name in "${nodes[@]}"; do await "$name is ready" ready "$name"; done
+  tell_dashboards
 
   say "2. $connections Redis connections, four per node, write 100-byte values to their" \
     "   own keys, and read back writes acknowledged to any connection."
@@ -230,6 +280,8 @@ main() {
   end_load
   restart_all
   read_back
+  say "Nothing acknowledged was lost."
+  if $keep_running; then run_until_interrupted; fi
   for name in "${nodes[@]}"; do stop "$name" TERM; done
   tell_how_to_try
 }

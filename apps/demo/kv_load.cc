@@ -11,6 +11,7 @@
 
 #include "apps/demo/check.h"
 #include "apps/demo/drive.h"
+#include "apps/demo/steady_load.h"
 
 namespace parley::demo {
 namespace {
@@ -19,6 +20,7 @@ int usage() {
   std::fputs(
       "usage: kv_load reserve COUNT\n"
       "       kv_load drive JOURNAL CONNECTIONS NODE=PORT...\n"
+      "       kv_load steady NODE=PORT...\n"
       "       kv_load check JOURNAL NODE=PORT\n",
       stderr);
   return 2;
@@ -70,13 +72,14 @@ int run(int count, char** words) {
     return reserve(parse_count(words[2]));
   }
   std::vector<Target> targets;
-  const int first = verb == "drive" ? 4 : 3;
+  const int first = verb == "drive" ? 4 : verb == "steady" ? 2 : 3;
   for (int i = first; i < count; ++i) {
     const auto target = parse_target(words[i]);
     if (!target) return usage();
     targets.push_back(*target);
   }
   if (targets.empty()) return usage();
+  if (verb == "steady") return steady_load(targets);
   if (verb == "check" && targets.size() == 1) return check(words[2], targets.front());
   if (verb == "drive" && parse_count(words[3]) > 0) {
     return drive(words[2], parse_count(words[3]), targets);

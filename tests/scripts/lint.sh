@@ -83,21 +83,26 @@ run_clang_tidy_on_c() {
 
 # lint [FILE...]: checks all sources that are not exempt, or the given ones.
 verb_lint() {
-  local sources c_sources scripts failed=()
+  local sources c_sources scripts javascript failed=()
   verb_setup
   ensure_packages clang-format shellcheck clang-19 "$clang_tidy"
   check_exempt_list || failed+=("the exempt list")
   if (($# > 0)); then
     mapfile -t sources < <(printf '%s\n' "$@" | grep -E '\.(cc|h|c|c\.in)$')
-    mapfile -t scripts < <(printf '%s\n' "$@" | grep -v -E '\.(cc|h|c|c\.in)$')
+    mapfile -t scripts < <(printf '%s\n' "$@" | grep -v -E '\.(cc|h|c|c\.in|c?js|ts)$')
+    mapfile -t javascript < <(printf '%s\n' "$@" | grep -E '\.(c?js|ts)$')
   else
     mapfile -t sources < <(cpp_sources | without_exempt)
     mapfile -t scripts < <(shell_scripts | without_exempt)
+    mapfile -t javascript < <(javascript_sources)
     ((${#sources[@]} > 0 && ${#scripts[@]} > 0)) || fail "lint found no files to check"
   fi
   if ((${#scripts[@]} > 0)); then
     say "shellcheck on ${#scripts[@]} scripts"
     shellcheck "${scripts[@]}" || failed+=(shellcheck)
+  fi
+  if ((${#javascript[@]} > 0)); then
+    lint_javascript "${javascript[@]}" || failed+=("ESLint or tsc")
   fi
   if ((${#sources[@]} > 0)); then
     say "clang-format on ${#sources[@]} files"

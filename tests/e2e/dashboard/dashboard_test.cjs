@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The dashboard in headless Chromium, against real nodes. run.sh starts it.
+'use strict';
+const assert = require('node:assert/strict');
+const fs = require('node:fs');
+const path = require('node:path');
+const { after, before, test } = require('node:test');
+const { chromium } = require('playwright-core');
+const { Cluster } = require('./cluster.cjs');
+
+/** @import { Browser, Page } from 'playwright-core' */
+/** @import { ClusterStatus } from '../../../apps/host/dashboard/status' */
+
+const replicas = ['r1', 'r2', 'r3'];
+const wide = { width: 1280, height: 800 };
+const hostile = '<img src=x onerror=alert(1)><b>&amp;';
+
+/** @type {Browser} */
+let browser;
+before(async () => {
+  browser = await chromium.launch({ executablePath: process.env['PARLEY_CHROMIUM'] });
+});
+after(() => browser.close());
+
+/**
+ * Opens a page once its node listens. The test fails if a script throws or breaks the policy.
+ * @param {import('node:test').TestContext} context @param {string} url
+ * @param {(page: Page) => Promise<unknown>} [prepare]
+ */
+async function open(context, url, prepare) {
+  const page = await browser.newPage({ viewport: wide });
+  page.setDefaultTimeout(90_000);
+  /** @type {string[]} */
+  const faults = [];
+  page.on('pageerror', (error) => faults.push(error.message));
+  page.on('console', (message) => {
+    if (message.type() === 'error' && !message.text().includes('net::ERR_')) {
+      faults.push(message.text());
+    }
+  });
+  context.after(async () => {
+    await page.close();
+    assert.deepEqual(faults, []);
+  });
+  for (let tries = 0; tries < 900 && !await fetch(url).then(() => true, () => false); ++tries) {
+    await page.waitForTimeout(100);
+  }
+  await prepare?.(page);
+  await page.goto(url);
+  return page;
+}
+
+/** @param {Page} page @param {string} selector @param {string | RegExp} text */
+function shows(page, selector, text) {
+  return page.locator(selector).filter({ hasText: text }).first().waitFor();
+}
+
+/**
+ * Checks both colour schemes and a narrow window, and saves pictures if that was asked for.
+ * @param {Page} page @param {string} name
+ */
+async function checkLayouts(page, name) {
+  const folder = process.env['PARLEY_SCREENSHOTS'];
+  const backgrounds = new Set();
+  for (const layout of /** @type {const} */ (['dark', 'narrow', 'light'])) {
+    await page.emulateMedia({ colorScheme: layout === 'dark' ? 'dark' : 'light' });
+    await page.setViewportSize(layout === 'narrow' ? { width: 380, height: 800 } : wide);
+    await page.waitForFunction(() => document.documentElement.scrollWidth <= window.innerWidth);
+    backgrounds.add(await page.evaluate(() => getComputedStyle(document.body).backgroundColor));
+    if (!folder) continue;
+    await page.screenshot({ path: path.join(folder, `${name}_${layout}.png`), fullPage: true });
+  }
+  assert.equal(backgrounds.size, 2);
+}
+
+/** Waits until a chart has a line above zero. @param {Page} page @param {number} position */
+function hasLine(page, position) {
+  return page.waitForFunction((i) => {
+    const canvas = document.querySelectorAll('canvas')[i];
+    return canvas && window.Chart?.getChart(canvas)?.data.datasets.some(
+      ({ data }) => data.some((point) => /** @type {{ y: number }} */ (point).y > 0));
+  }, position);
+}
+
+/** @param {Page} page */
+async function leaderOn(page) {
+  const row = page.locator('tr[data-node]').filter({ hasText: 'leader' });
+  return String(await row.getAttribute('data-node'));
+}
+
+test('a store is shown with its load, and a killed leader looks stale', async (context) => {
+  const cluster = await Cluster.create(context, 'kv.toml');
+  for (const node of replicas) cluster.start(node);
+  const page = await open(context, `${cluster.url('r1')}/`);
+  assert.equal(page.url(), `${cluster.url('r1')}/dashboard`);
+  await shows(page, '#health', 'Healthy');
+  const load = replicas.map((node) => cluster.spawn('redis-cli',
+    ['-p', cluster.port(node, 'resp'), '-r', '-1', '-i', '0.02', 'SET', 'key', 'private-value']));
+  for (const chart of [0, 1, 2]) await hasLine(page, chart);
+  await shows(page, '#instances', /Memory quota: \d+ B of \d/);
+  await shows(page, '#routes', /kv\s*r1, r2, r3\s*r1, r2, r3\s*tcp\s*hmac_sha256/);
+  await shows(page, '#plugins', 'multi_paxos');
+  await shows(page, '#events', 'is the leader');
+  await shows(page, '#nodes td[data-label="Lag (entries)"]', /^\d+$/);
+  await shows(page, '#nodes td[data-label="Disk"]', /iB data, .* free/);
+  await checkLayouts(page, 'store');
+  assert.doesNotMatch(await (await fetch(`${cluster.url('r1')}/status`)).text(), /private-value/);
+  for (const client of load) client.kill();
+
+  const leader = await leaderOn(page);
+  const observer = leader === 'r1' ? 'r2' : 'r1';
+  await page.goto(cluster.url(observer));
+  await shows(page, '#health', 'Healthy');
+  cluster.signal(leader, 'SIGKILL');
+  const row = `tr[data-node="${leader}"]`;
+  await shows(page, `${row}.silent`, /stale\s*Last answered \d+ s ago/);
+  assert.equal(await page.locator(`${row} .badge`).count(), 1);
+  assert.notEqual(await leaderOn(page), leader);
+  await shows(page, '#health', `Degraded 2 of 3 nodes are ready. No answer from ${leader}.`);
+  await shows(page, '#events', `lost the link to ${leader}`);
+  await checkLayouts(page, 'outage');
+  cluster.start(leader);
+  await shows(page, '#health', 'Healthy');
+
+  // The node that serves the page first hangs, and then dies.
+  for (const signal of /** @type {const} */ (['SIGSTOP', 'SIGKILL'])) {
+    await shows(page, '#health', 'Healthy');
+    cluster.signal(observer, signal);
+    await shows(page, 'body.stale #health', `Stale ${observer}, which serves this page`);
+    assert.deepEqual(await page.locator('#nodes .badge, #instances .badge').allTextContents(),
+      ['stale', 'stale', 'stale', 'unknown']);
+    assert.deepEqual(await page.locator('.figure').allTextContents(), ['–', '–', '–']);
+    cluster.signal(observer, 'SIGCONT');
+  }
+  await checkLayouts(page, 'stale');
+});
+
+test('a program is shown with its firings and its dissemination chain', async (context) => {
+  const cluster = await Cluster.create(context, 'paxos.toml', (text) => `${text}
+[[dissemination]]
+from = "proposers"
+to = "acceptors"
+stages = [{ use = "optimistic_quorum", escalate_after = "20ms" }]
+`);
+  cluster.start();
+  const page = await open(context, cluster.url('a1'));
+  await shows(page, '#health', 'Healthy');
+  await fetch(`${cluster.url('p1')}/programs/paxos/input`,
+    { method: 'POST', body: 'propose("private-value")' });
+  await shows(page, '.firings .number', /^[1-9]/);
+  await shows(page, '#routes tr', /p1, p2\s*a1, a2, a3.*optimistic_quorum\s*after 20ms/);
+  await hasLine(page, 0);
+  assert.doesNotMatch(await (await fetch(`${cluster.url('a1')}/status`)).text(), /private-value/);
+  await checkLayouts(page, 'program');
+});
+
+test('a hierarchy is shown with its groups', async (context) => {
+  const cluster = await Cluster.create(context, 'reliable_multicast.toml');
+  cluster.start();
+  const page = await open(context, cluster.url('c5'));
+  await shows(page, '#health', '9 of 9 nodes are ready');
+  await shows(page, '.group .group', /Group 3 of level 1.*c[789] \(leader\)/);
+  assert.equal(await page.locator('.group .group .badge').count(), 9);
+  await checkLayouts(page, 'hierarchy');
+});
+
+test('hostile text stays text', async (context) => {
+  // Names in a deployment file cannot contain markup, but a path can, and a warning quotes it.
+  const cluster = await Cluster.create(context, 'kv.toml',
+    (text) => text.replace(/, resp = "[^"]*"/g, ''));
+  fs.writeFileSync(path.join(cluster.folder, hostile), '', { mode: 0o600 });
+  fs.appendFileSync(cluster.file, `auth_file = "${hostile}"\n`);
+  cluster.start('r1');
+  const page = await open(context, cluster.url('r1'));
+  await shows(page, '#events', hostile);
+  await shows(page, '#health', 'Unavailable');
+  await shows(page, 'tr[data-node="r2"]', 'unreachable');
+
+  // A peer's report may contain anything, so here every free text of the status is replaced.
+  const words = ['health', 'state', 'kind'];
+  const text = await (await fetch(`${cluster.url('r1')}/status`)).text();
+  /** @type {ClusterStatus} */
+  const status = JSON.parse(
+    text, (key, value) => (typeof value === 'string' && !words.includes(key) ? hostile : value));
+  for (const instance of status.instances) {
+    instance.firings = [{ transition: hostile, count: 1 }];
+    instance.groups = [
+      { level: 0, position: 0, epoch: 1, members: [{ host: hostile, position: 0, full: true }] }];
+  }
+  await page.route('**/status', (route) => route.fulfill({ json: status }));
+  for (const part of ['h1', '#health', '#nodes', '.firings', '.group', '#routes', '#plugins']) {
+    await shows(page, part, hostile);
+  }
+  assert.equal(await page.locator('main img, h1 img, b').count(), 0);
+  await checkLayouts(page, 'hostile');
+});
+
+test('a page without Chart.js says that the charts are missing', async (context) => {
+  const cluster = await Cluster.create(context, 'kv.toml');
+  cluster.start('r1');
+  const page = await open(context, cluster.url('r1'), (blank) => blank.route('**/chart.min.js',
+    (route) => route.fulfill({ contentType: 'text/javascript', body: '' })));
+  await shows(page, '#charts', 'built without Chart.js');
+  await shows(page, '#nodes', /unready.*object kv: /);
+});
