@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: Apache-2.0
+
+image:
+  # No image is published. Build configs/container/Containerfile and push it to your registry.
+  repository: parley
+  # The default is the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# The number of members: 3, 5 or 7. It cannot change after the installation.
+replicas: 3
+# The storage plugin: journal or rocksdb. It cannot change after the installation.
+store: journal
+
+keys:
+  # The Secret with one bundle per pod, as `parley init` writes them. The default is RELEASE-keys.
+  secretName: ""
+  # The generation of keys in use.
+  epoch: 1
+
+log:
+  level: info
+  format: json
+
+# Further keys of the table [resp], such as { memory_quota: 512MiB, clients_max: 1000 }.
+resp: {}
+# TOML that is appended to the deployment file, such as a [limits] table.
+extraConfig: ""
+
+persistence:
+  size: 10Gi
+  # The default is the cluster's default class.
+  storageClass: ""
+
+# Every member holds all data in memory, and derives its memory quota from this limit.
+resources:
+  requests: { cpu: 500m, memory: 1Gi }
+  limits: { memory: 1Gi }
+
+# "required" puts each pod on its own machine. With "preferred", pods may share a machine, whose
+# failure can then stop the store.
+antiAffinity: required
+nodeSelector: {}
+tolerations: []
+podAnnotations: {}
+
+# Needs the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  interval: 15s
+  labels: {}
