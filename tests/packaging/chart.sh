@@ -1,0 +1,118 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# Usage: chart.sh BUILD_DIRECTORY
+#
+# Validates configs/kubernetes with Helm and against a real API server, which listens on the
+# loopback interface of a private network namespace. No controller runs, so no pod is created.
+# shellcheck source=/dev/null
+source "$(dirname "$0")/steps.sh"
+if ! available helm kubectl; then
+  skip "needs helm and kubectl"
+  exit 0
+fi
+isolate --net
+cd "${work:?}" || exit
+
+chart=${source_dir:?}/configs/kubernetes/parley
+export KUBECONFIG=$work/kubeconfig HOME=$work
+every_value=(--set 'replicas=5,store=rocksdb,antiAffinity=preferred'
+  --set 'serviceMonitor.enabled=true,serviceMonitor.labels.release=prometheus,keys.epoch=2'
+  --set 'resp.clients_max=2000000,resp.memory_quota=1GiB,persistence.storageClass=fast'
+  --set 'nodeSelector.disk=ssd,tolerations[0].operator=Exists,podAnnotations.team=a: b'
+  --set 'imagePullSecrets[0].name=pull' --set-string keys.secretName=123
+  --set $'extraConfig=[limits]\nframe_size_max = "8MiB"')
+
+check_offline() {
+  helm lint --strict "$chart"
+  helm lint --strict "$chart" "${every_value[@]}"
+  refuses replicas helm template parley "$chart" --set replicas=2
+  refuses replicaCount helm template parley "$chart" --set replicaCount=5
+  helm template big "$chart" "${every_value[@]}" --show-only templates/configmap.yaml |
+    kubectl annotate --local -f - a=b -o 'jsonpath={.data.parley\.toml}' >big.toml
+  prints big-4 "${build:?}/bin/parley" config show big.toml
+  # The chart, the compose file and the Jobs name the image of this version.
+  local version file
+  version=$("$build/bin/parley" --version)
+  for file in <(helm template parley "$chart") "$source_dir"/configs/{kubernetes,container}/*.yaml
+  do
+    grep -q -F "${version/ /:}" "$file" || fail "$file: expected the image ${version/ /:}"
+  done
+}
+
+start_api_server() {
+  ip link set lo up
+  mkdir logs
+  openssl genrsa -out accounts.pem 2048
+  local token
+  token=$(openssl rand -hex 16)
+  echo "$token,test,test,system:masters" >tokens.csv
+  etcd --data-dir etcd >logs/etcd 2>&1 &
+  kube-apiserver --etcd-servers http://127.0.0.1:2379 --cert-dir certificates \
+    --bind-address 127.0.0.1 --advertise-address 127.0.0.1 --endpoint-reconciler-type none \
+    --service-cluster-ip-range 192.0.2.0/24 --token-auth-file tokens.csv \
+    --service-account-issuer test --service-account-key-file accounts.pem \
+    --service-account-signing-key-file accounts.pem >logs/kube-apiserver 2>&1 &
+  kubectl config set-cluster test --server https://127.0.0.1:6443 \
+    --certificate-authority "$work/certificates/apiserver.crt"
+  kubectl config set-credentials test --token "$token"
+  kubectl config set-context test --cluster test --user test --namespace store
+  kubectl config use-context test
+  eventually kubectl get --raw /readyz
+  kubectl create namespace store
+  kubectl label namespace store pod-security.kubernetes.io/warn=restricted
+}
+
+# A stand-in for the Prometheus Operator's definition. It accepts any fields.
+define_service_monitor() {
+  kubectl apply -f - <<'YAML'
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: { name: servicemonitors.monitoring.coreos.com }
+spec:
+  group: monitoring.coreos.com
+  scope: Namespaced
+  names: { plural: servicemonitors, kind: ServiceMonitor }
+  versions:
+    - name: v1
+      served: true
+      storage: true
+      schema:
+        openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true }
+YAML
+  eventually kubectl get servicemonitors
+}
+
+# A pod that breaks the "restricted" security standard causes a warning.
+accepts() { kubectl apply --dry-run=server --validate=strict --warnings-as-errors -f -; }
+
+check_against_server() {
+  define_service_monitor
+  helm template parley "$chart" | accepts
+  helm template big "$chart" "${every_value[@]}" | accepts
+  accepts <"$source_dir/configs/kubernetes/simulate.yaml"
+}
+
+install_and_upgrade() {
+  local selector checksum=(kubectl get statefulset parley
+    -o 'jsonpath={.spec.template.metadata.annotations.checksum/config}')
+  helm install parley "$chart" --set serviceMonitor.enabled=true
+  selector=$(kubectl get servicemonitor parley -o json |
+    jq -r '.spec.selector.matchLabels | to_entries | map("\(.key)=\(.value)") | join(",")')
+  [[ $(kubectl get services -l "$selector" -o name) == service/parley-peers ]] ||
+    fail "the ServiceMonitor must select only the headless service"
+  "${checksum[@]}" >before
+  helm upgrade parley "$chart" --set log.level=debug
+  [[ $("${checksum[@]}") != "$(<before)" ]] || fail "a new configuration must replace the pods"
+  refuses 'cannot change' helm upgrade parley "$chart" --set replicas=5
+  helm uninstall parley
+}
+
+step "Helm accepts the chart and refuses wrong values; Parley accepts its TOML" check_offline
+if ! available etcd kube-apiserver openssl; then
+  skip "validation by the API server needs etcd, kube-apiserver and openssl"
+  exit 0
+fi
+step "an API server" start_api_server
+step "it accepts the chart and the Jobs, under the restricted standard" check_against_server
+step "the chart installs and upgrades, and refuses to change the members" install_and_upgrade

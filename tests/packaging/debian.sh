@@ -1,0 +1,142 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# Usage: debian.sh BUILD_DIRECTORY
+#
+# Checks the Debian packages, installs them in a fresh root, and follows docs/operating/install.md
+# on three hosts. No systemd runs there, so the test runs the commands of the installed unit.
+# shellcheck source=/dev/null
+source "$(dirname "$0")/steps.sh"
+isolate
+source "$(dirname "$0")/hosts.sh"
+
+root=${work:?}/root
+unit=/usr/lib/systemd/system/parley@.service
+password=$work/a/root/cluster/redis.password
+
+install_runtime() {
+  cp "${build:?}"/packages/*.deb "$root/tmp"
+  in_root "$root" sh -c 'apt-get install -y --no-install-recommends /tmp/parley_*.deb'
+  prints 'parley:parley 700' in_root "$root" stat -c '%U:%G %a' /var/lib/parley
+  # The command loads every plugin, so each finds the libraries that it needs.
+  in_root "$root" parley plugins list --json | jq -e 'tostring | contains("refused") | not'
+  if in_root "$root" sh -c 'find /usr/lib/parley -name "*.so" | xargs ldd' | grep 'not found'; then
+    fail "a plugin needs a library that the package does not depend on"
+  fi
+  local plugin
+  for plugin in "$root"/usr/lib/parley/plugins/*/*.so; do
+    prints "parley-sha256 $(head -c -80 "$plugin" | sha256sum | cut -c -64)" tail -n 1 "$plugin"
+  done
+  in_root "$root" apt-get install -y --no-install-recommends redis-tools
+}
+
+check_unit() {
+  local output
+  output=$(in_root "$root" systemd-analyze verify --man=no parley@r1.service 2>&1)
+  [[ -z $output ]] || fail "$output"
+  # The exposure ranges from 0 to 100.
+  in_root "$root" systemd-analyze security --offline=true --threshold=15 parley@r1.service
+}
+
+check_manual() {
+  local verb option verbs
+  verbs=$(in_root "$root" parley __complete '' | grep -v '^-')
+  [[ $verbs == *run* ]] || fail "expected subcommands, found '$verbs'"
+  for verb in $verbs; do
+    MANWIDTH=200 man -M "$root/usr/share/man" "parley-$verb" >"$work/page"
+    for option in $(in_root "$root" parley __complete "$verb" '' | grep -v -x -e --help); do
+      grep -q -F -e "$option" "$work/page" || fail "parley-$verb(1) does not mention $option"
+    done
+  done
+}
+
+check_completion() {
+  local share=$root/usr/share
+  # shellcheck disable=SC2016 # The inner shell expands these.
+  prints simulate in_root "$root" bash -c 'source /usr/share/bash-completion/completions/parley
+    COMP_WORDS=(parley simu) COMP_CWORD=1; _parley; echo "${COMPREPLY[@]}"'
+  export PATH=$root/usr/bin:$PATH HOME=$work
+  prints simulate fish --no-config -c \
+    "source $share/fish/vendor_completions.d/parley.fish; complete -C 'parley simu'"
+  prints simulate zsh -f -c "fpath=($share/zsh/vendor-completions); autoload _parley
+    compadd() { print -- \$@ }; _files() { }; words=(parley simu); CURRENT=2; _parley"
+}
+
+# shellcheck disable=SC2016 # The inner shell expands it.
+check_examples() {
+  in_root "$root" sh -e -c 'cp -r /usr/share/parley /tmp/examples; cd /tmp/examples
+    for file in configs/*.toml; do parley config check "$file"; done
+    parley simulate configs/two_phase_commit.toml --seeds 1
+    test -s monitoring/rules/node.yml; test -s docs/operating/install.md'
+}
+
+# unit_command SETTING NODE: prints the words of that command of the unit, one per line.
+unit_command() { sed -n "s/%i/$2/; s/^$1=//p" "$root$unit" | xargs -n 1; }
+
+start_node() {
+  local command
+  mapfile -t command < <(unit_command ExecStart "$2")
+  start "$1" --as "$(sed -n 's/^User=//p' "$root$unit")" "${command[@]}"
+}
+
+start_cluster() {
+  local host number=0
+  new_hosts "$root" a.example b.example c.example
+  on a parley init /root/cluster --hosts a.example,b.example,c.example
+  for host in a b c; do
+    cp "$work/a/root/cluster/bundles/r$((++number)).tar" "$work/$host/root"
+    on "$host" tar -C /etc/parley -xf "/root/r$number.tar"
+    start_node "$host" "r$number"
+  done
+  for host in a b c; do eventually get "$host" 9400 /readyz; done
+  prints OK redis c a.example "$password" SET greeting hello
+  prints hello redis a b.example "$password" GET greeting
+  prints NOAUTH on a redis-cli -h b.example GET greeting
+  prints tls on a parley config explain /etc/parley/parley.toml r1 r2
+  on a parley status /etc/parley/parley.toml
+}
+
+develop() {
+  in_root "$root" sh -e -c 'cd /tmp; apt-get install -y --no-install-recommends ./parley-dev_*.deb
+    parley plugins new --kind disseminator in_cpp
+    cmake -S in_cpp -B in_cpp/build; cmake --build in_cpp/build -j 2
+    parley plugins validate in_cpp/build/in_cpp.so
+    parley plugins new --kind authenticator --language c in_c
+    cc -O2 -shared -fPIC -o in_c.so in_c/in_c.c
+    parley plugins validate in_c.so'
+}
+
+drop_in_plugin() {
+  local command
+  mapfile -t command < <(unit_command ExecReload r2)
+  printf '[[dissemination]]\nstages = ["in_cpp"]\n' >>"$work/b/etc/parley/parley.toml"
+  refuses in_cpp on b --as parley "${command[@]}"
+  cp "$root/tmp/in_cpp/build/in_cpp.so" "$work/b/etc/parley/plugins"
+  on b --as parley "${command[@]}"
+  prints OK redis a b.example "$password" SET after reload
+}
+
+purge_and_reinstall() {
+  local host
+  for host in a b c; do stop "$host" TERM; done
+  in_root "$work/a" dpkg --purge parley
+  [[ ! -e $work/a/usr/bin/parley && ! -e $work/a/usr/lib/parley ]] || fail "files were left behind"
+  in_root "$work/a" sh -c 'dpkg --install /tmp/parley_*.deb'
+  # Two nodes form a quorum only if both still have their data.
+  start_node a r1
+  start_node b r2
+  eventually prints hello redis a a.example "$password" GET greeting
+}
+
+step "lintian has no error or warning" \
+  lintian --allow-root --fail-on error,warning "$build"/packages/*.deb
+step "a fresh root" new_root "$root"
+step "the package parley installs with its dependencies" install_runtime
+step "the unit is valid and hardened" check_unit
+step "the manual covers every subcommand and option" check_manual
+step "bash, fish and zsh complete a subcommand" check_completion
+step "the installed examples work" check_examples
+step "three hosts serve the store over TLS, as the service user" start_cluster
+step "plugins in C++ and C build with the package parley-dev" develop
+step "the unit's reload command fails for a missing plugin, and loads a new one" drop_in_plugin
+step "the data survives a purge" purge_and_reinstall
