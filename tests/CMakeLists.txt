@@ -84,6 +84,8 @@ find_library(hiredis_library hiredis)
 parley_add_test(e2e kv parley_processes parley_resp object_kv_objects OpenSSL::SSL
   $<$<BOOL:${hiredis_library}>:hiredis>)
 add_dependencies(e2e_kv_test parley ${plugins})
+parley_add_test(e2e reload parley_processes)
+add_dependencies(e2e_reload_test parley ${plugins})
 parley_add_test(e2e verify parley_processes nlohmann_json::nlohmann_json)
 add_dependencies(e2e_verify_test parley ${plugins})
 parley_add_test(e2e mommie parley_processes parley_lang nlohmann_json::nlohmann_json)
@@ -202,6 +204,8 @@ parley_add_mutations(vertical_paxos vertical_paxos)
 parley_add_mutations(chain chain primary_backup)
 
 # A fixed slice of seeds through the plugins as built; more with `parley simulate`.
+parley_add_test(sim reload parley_simulation)
+add_dependencies(sim_reload_test ${plugins})
 parley_add_test(sim smoke parley_simulation parley_traces)
 parley_add_test(unit parley/simulation parley_simulation)
 if(TARGET sim_smoke_test)
