@@ -10,11 +10,11 @@
 #include <thread>
 
 #include "apps/host/admin/admin_client.h"
-#include "apps/host/deployment/set_key_epoch.h"
 #include "apps/host/keys/generate_keys.h"
 #include "apps/host/keys/key_epochs.h"
 #include "apps/host/keys/key_plan.h"
 #include "apps/host/keys/list_keys.h"
+#include "apps/host/keys/set_key_epoch.h"
 #include "apps/parley/deployment/reload_client.h"
 #include "apps/parley/failure.h"
 #include "core/text/quantity.h"
@@ -43,6 +43,10 @@ bool has_sample(const std::string& metrics, const std::string& name,
 
 std::string metric_label(const char* name, const std::string& value) {
   return fmt::format("{}=\"{}\"", name, value);
+}
+
+bool seals_with_epoch(const std::string& metrics, std::uint64_t epoch) {
+  return metrics.find(fmt::format("\nparley_key_epoch {}\n", epoch)) != std::string::npos;
 }
 
 class KeyRotation {
@@ -158,6 +162,11 @@ class KeyRotation {
       const Result<std::string> metrics = metrics_of(node);
       const std::string hash = metric_label("hash", opened_.config_hash);
       if (!metrics || has_sample(*metrics, "parley_config_hash_info", {hash})) continue;
+      // The node has switched already, and this is another copy of its file.
+      if (request_.step == RotationStep::Switch &&
+          seals_with_epoch(*metrics, deployment().key_epoch + 1)) {
+        continue;
+      }
       return Error{ErrorCode::Configuration,
                    name_of(node) + " runs another version of the file; first run: parley reload " +
                        shell_word(request_.file.string())};
@@ -251,7 +260,7 @@ class KeyRotation {
   int retire() const {
     const std::uint64_t epoch = deployment().key_epoch;
     const Status switched = check_nodes([&](PrincipalId, const std::string& metrics) {
-      if (metrics.find(fmt::format("\nparley_key_epoch {}\n", epoch)) != std::string::npos) {
+      if (seals_with_epoch(metrics, epoch)) {
         return std::string{};
       }
       return fmt::format("does not use key epoch {} as this file does; run on every host: {}",

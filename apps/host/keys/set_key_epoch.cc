@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/host/deployment/set_key_epoch.h"
+#include "apps/host/keys/set_key_epoch.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
