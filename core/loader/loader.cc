@@ -50,7 +50,7 @@ std::variant<Library, PluginRefusal> map_path(const PluginFile& file,
 
 std::variant<Library, PluginRefusal> map_library(const PluginFile& file) {
   if (const auto copy = file.load_copy ? private_copy(file.path) : ""; !copy.empty()) {
-    // This fails for a plugin that finds its own libraries relative to its path.
+    // A security policy may forbid executing the copy.
     auto mapped = map_path(file, copy);
     if (std::holds_alternative<Library>(mapped)) return mapped;
   }

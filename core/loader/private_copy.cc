@@ -19,6 +19,12 @@ std::filesystem::path private_copy(const std::filesystem::path& file) {
   if (bytes == nullptr || !std::holds_alternative<PluginFacts>(read_plugin_facts(*bytes)))
     return {};
 
+  // Such a plugin finds its own libraries relative to its real path.
+  const auto mentions = [&](const char* word) {
+    return text_of(*bytes).find(word) != std::string_view::npos;
+  };
+  if (mentions("$ORIGIN") || mentions("${ORIGIN}")) return {};
+
   // The descriptors stay open, because the dynamic linker identifies a library by its path.
   static std::mutex mutex;
   static std::map<std::string, int> descriptors;

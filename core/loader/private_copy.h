@@ -9,7 +9,8 @@
 namespace parley {
 
 /// A path that dlopen accepts for a copy of the plugin file, valid until the process exits. Equal
-/// files share one copy. Empty if the file is no complete plugin or the system allows no copy.
+/// files share one copy. Empty if the file is no complete plugin, if it depends on its own path, or
+/// if the system allows no copy.
 std::filesystem::path private_copy(const std::filesystem::path& file);
 
 }  // namespace parley

@@ -25,9 +25,7 @@ Bytes note_of(std::string_view text) {
   return note;
 }
 
-/// The smallest shared object that carries a note: two headers and the note.
-Bytes library_with(std::string_view text) {
-  const Bytes note = note_of(text);
+Elf64_Ehdr library_header() {
   Elf64_Ehdr header{};
   std::memcpy(header.e_ident, ELFMAG, SELFMAG);
   header.e_ident[EI_CLASS] = ELFCLASS64;
@@ -42,6 +40,13 @@ Bytes library_with(std::string_view text) {
   header.e_version = EV_CURRENT;
   header.e_phoff = sizeof(Elf64_Ehdr);
   header.e_phentsize = sizeof(Elf64_Phdr);
+  return header;
+}
+
+/// The smallest shared object that carries a note: two headers and the note.
+Bytes library_with(std::string_view text) {
+  const Bytes note = note_of(text);
+  Elf64_Ehdr header = library_header();
   header.e_phnum = 1;
   Elf64_Phdr segment{};
   segment.p_type = PT_NOTE;
@@ -56,6 +61,35 @@ Bytes library_with(std::string_view text) {
   Writer(file).raw(note);
   return file;
 }
+
+/// The smallest shared object that exports a manifest: a table with one symbol, and one section for
+/// the symbol's name and the text.
+Bytes library_exporting(std::string_view manifest) {
+  constexpr std::string_view name{"parley_c_manifest\0", 18};
+  Elf64_Ehdr header = library_header();
+  header.e_shoff = sizeof(Elf64_Ehdr);
+  header.e_shentsize = sizeof(Elf64_Shdr);
+  header.e_shnum = 2;
+  const Elf64_Shdr table{.sh_type = SHT_DYNSYM,
+                         .sh_offset = sizeof(Elf64_Ehdr) + 2 * sizeof(Elf64_Shdr),
+                         .sh_size = sizeof(Elf64_Sym),
+                         .sh_link = 1};
+  const Elf64_Shdr data{.sh_type = SHT_PROGBITS,
+                        .sh_offset = table.sh_offset + table.sh_size,
+                        .sh_size = name.size() + manifest.size()};
+  Bytes file;
+  append(file, header);
+  append(file, table);
+  append(file, data);
+  append(file, Elf64_Sym{.st_shndx = 1, .st_value = name.size(), .st_size = manifest.size()});
+  Writer(file).raw(view_of(name));
+  Writer(file).raw(view_of(manifest));
+  return file;
+}
+
+constexpr std::string_view whole_manifest =
+    "abi=1\nkind=object\nname=counter\nversion=1\nsummary=A counter.\nguarantee=needs_log\n"
+    "field=start|int|0|0|9|The first sum.\nrequired_field=peers|group|||The peers.\n";
 
 constexpr std::string_view whole_note =
     "abi_major=1\nabi_minor=0\nkind=4\nname=first_vote\nversion=0.1.0\nmaturity=1\n"
@@ -73,12 +107,9 @@ bool lies_in(std::string_view text, ByteView file) {
 
 int fuzz_elf_note(ByteView bytes) {
   const auto note = find_plugin_note(bytes);
-  if (const auto* refusal = std::get_if<RefusalGrounds>(&note)) {
-    return refusal->expected.empty() || refusal->found.empty() ? 1 : refused;
-  }
-  const auto text = std::get<std::string_view>(note);
-  if (!lies_in(text, bytes)) return 2;
-  const auto facts = parse_plugin_note(text);
+  const auto* text = std::get_if<std::string_view>(&note);
+  if (text != nullptr && !lies_in(*text, bytes)) return 2;
+  const auto facts = read_plugin_facts(bytes);
   if (const auto* refusal = std::get_if<RefusalGrounds>(&facts)) {
     return refusal->expected.empty() || refusal->found.empty() ? 3 : refused;
   }
@@ -86,7 +117,7 @@ int fuzz_elf_note(ByteView bytes) {
 }
 
 std::vector<Bytes> elf_note_seeds() {
-  return {library_with(whole_note)};
+  return {library_with(whole_note), library_exporting(whole_manifest)};
 }
 
 }  // namespace parley::fuzz
