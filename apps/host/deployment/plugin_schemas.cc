@@ -5,6 +5,19 @@
 #include "core/loader/loader.h"
 
 namespace parley {
+namespace {
+
+/// For a file that is too broken to state its kind and name. Cargo puts "lib" before the name.
+void refuse_by_file_name(PluginSchemas& schemas, const PluginFile& file) {
+  const std::string stem = file.path.stem();
+  const std::string reason = PluginRefusal{file.path, *file.refusal}.message();
+  for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_COMPONENT; ++kind) {
+    schemas.refuse(parley_kind{kind}, stem, reason);
+    if (stem.starts_with("lib")) schemas.refuse(parley_kind{kind}, stem.substr(3), reason);
+  }
+}
+
+}  // namespace
 
 void PluginSchemas::add(parley_kind kind, std::string_view name, std::uint64_t guarantees,
                         std::span<const parley_field> fields, std::string_view program) {
@@ -72,7 +85,10 @@ PluginSchemas schemas_of(const Catalogue& catalogue) {
 PluginSchemas schemas_of(const PluginScan& scan) {
   PluginSchemas schemas;
   for (const PluginFile& file : scan.files) {
-    if (!file.facts) continue;
+    if (!file.facts) {
+      refuse_by_file_name(schemas, file);
+      continue;
+    }
     const PluginFacts& facts = *file.facts;
     const auto kind = static_cast<parley_kind>(facts.kind);
     if (!file.usable()) {

@@ -127,4 +127,7 @@ mistake pair_mac 's/return difference == 0/return 1/' 'not ok'
 mistake pair_mac 's/return difference == 0/return -1/' 'not ok'
 mistake pair_mac "s/if \(secret.size != secret_size\) return 0;/if (!secret.size) $crash/" \
   "$while_checking \"evidence does not verify under another issuer's name"
+sed 's/summary=/sumary=/' hit_counter/hit_counter.c >mistake.c
+gcc -shared -fPIC -I hit_counter -o my_plugins/hit_counter.so mistake.c
+expect 78 'line 5 of parley_c_manifest' config check hits.toml
 echo "ok: mistakes are reported"
