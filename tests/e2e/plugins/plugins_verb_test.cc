@@ -135,8 +135,7 @@ TEST(PluginsVerbTest, ValidateLeavesNoProcessBehind) {
   const Finished run = plugins("validate --json --time-limit 2 " + fixture("forking_library"));
   ::unsetenv("PARLEY_FORKED_ID");
   EXPECT_EQ(run.status, 1);
-  EXPECT_EQ(only_failure(Json::parse(run.output)).value("detail", ""),
-            "ran for more than 2 s" + while_loading);
+  EXPECT_EQ(only_failure(Json::parse(run.output)).value("detail", ""), "ran for more than 2 s");
   pid_t forked = 0;
   ASSERT_TRUE(std::ifstream{id_file} >> forked);
   fs::remove(id_file);
