@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "core/kernel/clock_drift.h"
+#include "core/kernel/wires.h"
 
 namespace parley {
 namespace {
@@ -153,6 +154,9 @@ class ReloadCheck {
     if (!now.standby.includes(was.standby)) {
       refuse(place + "a node was removed from standby, which needs a restart");
     }
+    // Automatic replacement chooses among the hosts that the node started with.
+    require(wire_from(port_presence, was.wires) == nullptr || was.standby == now.standby,
+            place + "with automatic replacement, standby");
     require(was.hosts().contains(self_) || !now.hosts().contains(self_),
             place + "whether " + was_.principals[self_.value].name + " hosts it");
   }

@@ -149,13 +149,27 @@ TEST_F(GrowthTest, AReloadWithoutTheNewKeysIsRefusedAndAddedNodesCannotBeRemoved
   run("keys gen " + cluster.file());
   reload({"r1"});
   std::filesystem::rename(original, cluster.file());
-  expect_refusal("r4");
+  expect_refusal("expected r4 as entry 4, found none");
   EXPECT_EQ(throw_bytes(cluster.resp("r1"), "SET k v\r\nQUIT\r\n"), "+OK\r\n+OK\r\n");
   // The data directory has recorded the new principals.
   cluster.stop("r1");
   cluster.start("r1");
   EXPECT_EQ(cluster.status_of("r1"), 78);
   EXPECT_NE(cluster.log_of("r1").find("found r1 r2 r3 r4 r5"), std::string::npos);
+  cluster.stop_all();
+}
+
+TEST_F(GrowthTest, AReloadThatReordersPrincipalsOrMovesTheNodeItselfIsRefused) {
+  const auto swap_names = [&] {
+    const std::string script = "s/^r2 =/rx =/; s/^r3 =/r2 =/; s/^rx =/r3 =/";
+    ASSERT_EQ(run_shell("sed -i \"" + script + "\" " + cluster.file()).status, 0);
+  };
+  swap_names();
+  expect_refusal("expected r2 as entry 2, found r3");
+  swap_names();
+  cluster.place("r1");
+  expect_refusal("r1: address has changed, which needs a restart");
+  EXPECT_EQ(throw_bytes(cluster.resp("r2"), "SET k v\r\nQUIT\r\n"), "+OK\r\n+OK\r\n");
   cluster.stop_all();
 }
 

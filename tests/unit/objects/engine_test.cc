@@ -321,6 +321,21 @@ TEST(EngineTest, ACallIsSentOnToTheOwnerThatAMemberNamesOnce) {
   EXPECT_EQ(engine.text(1), "not applied");
 }
 
+TEST(EngineTest, ACallIsSentOnToAnOwnerThatAReloadHasAdded) {
+  for (const bool reloaded : {false, true}) {
+    Cluster cluster;
+    Engine engine{cluster, me, false, 7, {me, other}};
+    Engine follower{cluster, other};
+    const Bytes hosts = encode_engine_hosts({me, other, third});
+    if (reloaded) engine.step_raw(Submit{RequestId{9}, port_engine_hosts, hosts});
+    cluster.next[port_pull] = {preempted(other), preempted(third)};
+    engine.call(1, "add", CallMode::AtMostOnce);
+    const Send named = answer_of(follower, me, *engine.sent());
+    engine.step(Deliver{other, named.type, named.record});
+    EXPECT_EQ(engine.sent() && engine.sent()->to == third, reloaded);
+  }
+}
+
 SharedMembership members_of(std::vector<PrincipalId> order) {
   Membership membership;
   for (const PrincipalId member : order) membership.members.insert(member);
