@@ -34,6 +34,7 @@ class ObjectRole final : public Machine, public ReplicaReporter {
   std::unique_ptr<Machine> clone() const override { return std::make_unique<ObjectRole>(*this); }
   ReplicaStatus replica_status() const override;
   const Role& role() const { return machine_.role(); }
+  const RoleMachine& role_machine() const { return machine_; }
 
   // The first inputs and outputs of the role.
   static constexpr PortId input_lead{0};

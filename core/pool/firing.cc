@@ -39,6 +39,9 @@ bool RoleMachine::can_wait(std::uint16_t transition) const {
 void RoleMachine::begin(BindingIds binding) {
   firing_.ids = std::move(binding);
   known_.read(firing_.ids, firing_.binding);
+  std::uint64_t newest = 0;
+  for (const MatchId part : firing_.ids.parts) newest = std::max(newest, known_.match(part).serial);
+  recent_firings_.add({firing_.ids.transition, newest});
   firing_.answers.choices.clear();
   firing_.answers.externals.clear();
   firing_.event = {};

@@ -70,7 +70,8 @@ void Known::vouch(const Role& role, FactId id, PrincipalId issuer, Changes& chan
 
 MatchId Known::add_match(const Role& role, FactId id, PrincipalId issuer, std::uint16_t pattern) {
   const SharedRecord& record = facts_[id].record;
-  const MatchId match = matches_.add({.pattern = pattern, .match = {{}, record}, .fact = id});
+  const MatchId match =
+      matches_.add({.pattern = pattern, .match = {{}, record}, .fact = id, .serial = ++created_});
   facts_[id].matches.push_back(match);
   if (tables_->shape.patterns[pattern].groups) {
     Bytes group;
@@ -201,7 +202,9 @@ void Known::leave(const Role& role, MatchId id, FactId fact) {
 }
 
 MatchId Known::add_event(PrincipalId self, SharedRecord arguments) {
-  return matches_.add({.match = {PrincipalSet{self}, std::move(arguments)}, .since = ++clock_});
+  return matches_.add({.match = {PrincipalSet{self}, std::move(arguments)},
+                       .since = ++clock_,
+                       .serial = ++created_});
 }
 
 std::vector<MatchId> Known::look_up(std::uint16_t index, ByteView key) const {

@@ -50,6 +50,7 @@ struct HeldMatch {
   std::uint64_t since = 0;       ///< Grows with every match that comes true; 0: too few issuers.
   FactId fact{};                 ///< The least of its records.
   std::vector<FactId> others{};  ///< Of a group.
+  std::uint64_t serial = 0;      ///< Known::created when its first statement or its event came.
 };
 
 /// By transition: a match for each of its clauses.
@@ -140,6 +141,8 @@ class Known final : public Pool, public UndefinedListener {
   std::uint64_t bytes_of(PrincipalId issuer) const {
     return issuer.value < bytes_of_.size() ? bytes_of_[issuer.value] : 0;
   }
+  /// Matches and events that were created so far.
+  std::uint64_t created() const { return created_; }
   /// Matches that are gone, so far: bindings may have been made of them.
   std::uint64_t dropped() const { return dropped_; }
 
@@ -226,6 +229,7 @@ class Known final : public Pool, public UndefinedListener {
   std::vector<std::uint64_t> bytes_of_;  ///< By issuer.
   std::vector<std::uint16_t> wanting_;   ///< See find_patterns.
   std::uint64_t clock_ = 0;
+  std::uint64_t created_ = 0;
   std::uint64_t dropped_ = 0;
   std::uint64_t reordered_ = 0;
   mutable std::optional<UndefinedExpression> undefined_;

@@ -22,6 +22,7 @@
 #include "core/pool/fired_detail.h"
 #include "core/pool/log_items.h"
 #include "core/pool/obstacle.h"
+#include "core/pool/recent_firings.h"
 
 namespace parley {
 
@@ -37,8 +38,12 @@ class RoleMachine final : public Machine {
   std::unique_ptr<Machine> clone() const override { return std::make_unique<RoleMachine>(*this); }
 
   const Role& role() const { return *role_; }
+  const RoleShape& shape() const { return tables_->shape; }
   /// How many records are KNOWN.
   std::size_t known_count() const { return known_.size(); }
+  /// The serial number of the newest match, to which recent_firings refers.
+  std::uint64_t matches_created() const { return known_.created(); }
+  const RecentFirings& recent_firings() const { return recent_firings_; }
   /// Why the transition is not about to fire for what the detail names.
   Obstacle obstacle(std::uint16_t transition, const FiredDetail& detail) const;
   /// The record that the detail's digest is of; null: it is not KNOWN.
@@ -159,6 +164,7 @@ class RoleMachine final : public Machine {
   std::uint64_t publications_ = 0;                      ///< Durable ones, so far.
   std::uint64_t passing_publications_ = passing_first;  ///< The last of the others.
 
+  RecentFirings recent_firings_;
   Firing firing_;
   bool drawing_ = false;       ///< `firing_` waits for a Drawn.
   std::uint32_t firings_ = 0;  ///< Of this step.

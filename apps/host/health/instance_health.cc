@@ -71,8 +71,9 @@ void InstanceHealth::advance_catch_up(Time now) {
 void InstanceHealth::on_report(Time now, PrincipalId peer, Time asked, InstanceReport report) {
   const auto earlier = replies_.find(peer);
   if (asked > now || (earlier != replies_.end() && asked <= earlier->second.asked)) return;
+  Reply reply{asked, std::move(report), view_.replica ? view_.replica->committed : 0};
   const InstanceReport& latest =
-      replies_.insert_or_assign(peer, Reply{asked, std::move(report)}).first->second.report;
+      replies_.insert_or_assign(peer, std::move(reply)).first->second.report;
   if (!view_.replica || !latest.available) return;
   // A member whose backend does not follow that leader cannot serve through it.
   const bool usable = !has_heartbeats() || !is_member() || view_.replica->follows == peer;
@@ -111,8 +112,22 @@ bool InstanceHealth::has_quorum(Time now) const {
   // Calls go to that node, and no election replaces it when it fails.
   const auto found = replies_.find(*view_.replica->follows);
   if (found == replies_.end()) return false;
-  const auto& [asked, latest] = found->second;
+  const Time asked = found->second.asked;
+  const InstanceReport& latest = found->second.report;
   return latest.available && latest.quorum_age && is_recent(now, asked - *latest.quorum_age);
+}
+
+/// Compares two positions of the same moment. A member that has stopped answering is assumed to
+/// have stopped applying entries, so its lag grows.
+std::map<PrincipalId, std::uint64_t> InstanceHealth::follower_lag(Time now) const {
+  std::map<PrincipalId, std::uint64_t> lags;
+  for (const auto& [peer, reply] : replies_) {
+    if (!view_.membership->members.contains(peer)) continue;
+    const std::uint64_t own =
+        is_recent(now, reply.asked) ? reply.own_committed : view_.replica->committed;
+    lags[peer] = own - std::min(own, reply.report.committed);
+  }
+  return lags;
 }
 
 InstanceReport InstanceHealth::report(Time now) const {
@@ -143,6 +158,7 @@ InstanceHealth::Verdict InstanceHealth::verdict(Time now) const {
   result.available &= view_.membership->members;
   if (!view_.replica) return result;
   result.is_leader = result.leader && result.leader->node == self_ && view_.replica->leads;
+  if (result.is_leader) result.follower_lag = follower_lag(now);
   if (!is_member() && !view_.membership->learners.contains(self_)) return result;
   result.lag = leader_committed_ - std::min(leader_committed_, view_.replica->committed);
   result.far_behind = result.leader && result.lag > 0 && !is_recent(now, caught_up_at_);

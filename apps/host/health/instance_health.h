@@ -50,6 +50,9 @@ class InstanceHealth {
     std::uint64_t lag = 0;      ///< Entries that the leader last reported and this node lacks.
     PrincipalSet available{};   ///< Members that answer, this node included.
     PrincipalSet recovering{};  ///< Members that answer, but are restoring lost data.
+    /// On the leader: the entries that it has committed and each other member has not applied.
+    /// A member that has never answered this node is absent.
+    std::map<PrincipalId, std::uint64_t> follower_lag{};
   };
 
   InstanceHealth(InstanceId instance, PrincipalId self) : instance_(instance), self_(self) {}
@@ -68,6 +71,7 @@ class InstanceHealth {
   struct Reply {
     Time asked;
     InstanceReport report;
+    std::uint64_t own_committed = 0;  ///< This node's position when the reply arrived.
   };
   /// A position in the log and, on a leader, in its rounds.
   struct Mark {
@@ -85,6 +89,7 @@ class InstanceHealth {
   /// When this node itself last had an answer from a quorum.
   std::optional<Time> own_quorum(Time now) const;
   bool has_quorum(Time now) const;
+  std::map<PrincipalId, std::uint64_t> follower_lag(Time now) const;
 
   InstanceId instance_;
   PrincipalId self_;

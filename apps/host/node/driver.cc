@@ -77,6 +77,7 @@ Driver::~Driver() = default;
 void Driver::boot(const Boot& boot) {
   // Who takes part is known once the log has been read, and the boot may have effects.
   if (parts_.guard != nullptr) parts_.guard->on_boot(node_);
+  meters_.watch(parts_.tables, node_);
   step(boot);
   if (parts_.guard != nullptr) parts_.guard->on_boot(node_);
   for (const InstanceRoute& instance : parts_.tables.instances) {
@@ -184,6 +185,7 @@ void Driver::step(const NodeInput& input) {
   if (parts_.trace != nullptr) record(recorded);
   if (parts_.programs != nullptr) parts_.programs->on_step(node_, input, output_.notes);
   count_output();
+  meters_.on_step(input, output_);
   change_timers();
   if (watcher_ != nullptr && !output_.notes.empty()) watcher_->on_notes(output_.notes);
 

@@ -23,6 +23,7 @@
 
 #include "apps/host/links/links.h"
 #include "apps/host/node/check_queue.h"
+#include "apps/host/node/protocol_meters.h"
 #include "apps/host/os/event_loop.h"
 #include "apps/host/os/histogram.h"
 #include "apps/host/os/timer_heap.h"
@@ -125,6 +126,7 @@ class Driver final : public LinkReceiver, private Chooser {
   bool syncing() const { return committing_; }
   bool has_failed() const { return failed_; }
   const DriverStatistics& statistics() const { return statistics_; }
+  const ProtocolMeters& meters() const { return meters_; }
   const Node& node() const { return node_; }
   /// Null: programs are not checked.
   const ProgramGuard* programs() const { return parts_.programs; }
@@ -178,6 +180,7 @@ class Driver final : public LinkReceiver, private Chooser {
   std::function<void(PrincipalId, ByteView)> take_heartbeat_;
   CheckQueue checks_;
   DriverStatistics statistics_;
+  ProtocolMeters meters_;
   std::vector<std::uint64_t> chosen_;
   NodeOutput output_;
   Bytes scratch_;

@@ -270,6 +270,15 @@ void NodeHealth::add_metrics(MetricsText& out) {
   gauge("parley_replication_lag", "Entries that the leader has committed and this node has not.",
         true, [](const Watched&, const Verdict& verdict) { return verdict.lag; });
   for (const Watched& watched : watched_) {
+    const Verdict verdict = watched.health.verdict(now);
+    for (const auto& [peer, lag] : verdict.follower_lag) {
+      out.gauge("parley_follower_lag_entries",
+                "On the leader: entries that it has committed and a member has not applied.",
+                {{"instance", watched.route->name}, {"peer", name(peer)}},
+                static_cast<double>(lag));
+    }
+  }
+  for (const Watched& watched : watched_) {
     if (watched.replica == nullptr) continue;
     out.counter("parley_leader_changes_total", "Leaders seen, re-elected ones included.",
                 {{"instance", watched.route->name}}, static_cast<double>(watched.leader_changes));

@@ -15,7 +15,6 @@
 #include "apps/host/os/metrics.h"
 #include "core/kernel/kernel_notes.h"
 #include "core/objects/engine_notes.h"
-#include "core/pool/role_machine.h"
 
 namespace parley {
 namespace {
@@ -225,12 +224,7 @@ std::string NodeService::metrics() const {
     out.gauge("parley_decided_position", "The highest position known to be decided.",
               {{"instance", instance_word(tables_, instance)}}, number(position));
   }
-  for (const InstanceRoute& route : tables_.instances) {
-    const auto* role = dynamic_cast<const RoleMachine*>(driver_.node().machine(route.id));
-    if (role == nullptr) continue;
-    out.gauge("parley_program_known_records", "Records in a program's KNOWN set.",
-              {{"instance", route.name}}, number(role->known_count()));
-  }
+  driver_.meters().add_metrics(out, tables_, self_);
   if (const ProgramGuard* programs = driver_.programs()) {
     for (const auto& [instance, count] : programs->violations()) {
       out.counter("parley_conformance_violations_total",

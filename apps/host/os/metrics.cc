@@ -105,7 +105,12 @@ void MetricsText::gauge(const std::string& name, const char* help, Labels labels
 
 void MetricsText::histogram(const std::string& name, const char* help,
                             const DurationHistogram& values) {
-  auto& out = state_->sample(name, help, prometheus::MetricType::Histogram, {}).histogram;
+  histogram(name, help, {}, values);
+}
+
+void MetricsText::histogram(const std::string& name, const char* help, Labels labels,
+                            const DurationHistogram& values) {
+  auto& out = state_->sample(name, help, prometheus::MetricType::Histogram, labels).histogram;
   std::uint64_t cumulative = 0;
   for (std::size_t i = 0; i < DurationHistogram::bounds_count; ++i) {
     cumulative += values.count_in(i);

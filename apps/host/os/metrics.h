@@ -28,6 +28,8 @@ class MetricsText {
   void counter(const std::string& name, const char* help, Labels labels, double value);
   void gauge(const std::string& name, const char* help, Labels labels, double value);
   void histogram(const std::string& name, const char* help, const DurationHistogram& values);
+  void histogram(const std::string& name, const char* help, Labels labels,
+                 const DurationHistogram& values);
   /// The process_* metrics of this process.
   void process();
 

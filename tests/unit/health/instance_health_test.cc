@@ -64,6 +64,24 @@ TEST(InstanceHealthTest, ALeaderNeedsARoundThatBeganLater) {
   EXPECT_FALSE(health.verdict(at(2500ms)).is_leader);
 }
 
+TEST(InstanceHealthTest, TheLeaderComparesPositionsOfTheSameMoment) {
+  using Lags = std::map<PrincipalId, std::uint64_t>;
+  InstanceHealth health{object, r1};
+  health.observe(at(0s), leading(1, 0, 100, 100));
+  reply(health, 0s, r2, {.instance = object, .available = true, .committed = 84});
+  reply(health, 0s, standby, {.instance = object, .available = true});
+  EXPECT_EQ(health.verdict(at(0s)).follower_lag, Lags{});  // It has no quorum yet.
+
+  health.observe(at(200ms), leading(3, 2, 3000, 3000));
+  EXPECT_EQ(health.verdict(at(200ms)).follower_lag, (Lags{{r2, 16}}));
+
+  // r2 stops answering, and r3 reports a position that the leader has not applied yet.
+  health.observe(at(2s), leading(4, 3, 4000, 4000));
+  health.observe(at(3s), leading(6, 5, 5000, 5000));
+  reply(health, 3s, r3, {.instance = object, .available = true, .committed = 5001});
+  EXPECT_EQ(health.verdict(at(3s)).follower_lag, (Lags{{r2, 4916}, {r3, 0}}));
+}
+
 TEST(InstanceHealthTest, ARecoveringPeerIsToldApartFromAnUnreachableOne) {
   const HealthMessage sent{.is_reply = true, .reports = {{.instance = object, .recovering = true}}};
   Bytes frame = to_bytes(encode_heartbeat(sent).body.view());

@@ -97,6 +97,21 @@ TEST(RoleMachineTest, DurableBodiesReadAfterACrashWhatVolatileVariablesWereThen)
   EXPECT_EQ(told(machine), (std::vector<Bytes>{{4, 4, 1}, {42, 2, 2}}));
 }
 
+TEST(RoleMachineTest, AFiringRefersToTheFirstStatementOfItsQuorum) {
+  const ToyProgram program{{{.shape = {.patterns = {two_say_apple}}, .body = tell}}};
+  OneMachine machine = run(program);
+  const auto& role = dynamic_cast<const RoleMachine&>(machine.machine());
+  machine.deliver(peer, apples, record_of(4));
+  const std::uint64_t after_first = role.matches_created();
+  machine.deliver(peer, apples, record_of(5));
+  ASSERT_GT(role.matches_created(), after_first);
+  EXPECT_EQ(role.recent_firings().count(), 0u);
+  machine.deliver(other, apples, record_of(4));
+  ASSERT_EQ(role.recent_firings().count(), 1u);
+  EXPECT_GT(role.recent_firings()[0].newest_match, 1u) << "the start event is the first";
+  EXPECT_LE(role.recent_firings()[0].newest_match, after_first);
+}
+
 TEST(RoleMachineTest, OnlyWhatLeftSomethingDurableStaysFired) {
   const ToyProgram program{{
       {.shape = {.patterns = {one_apple}, .durable = false},
