@@ -74,6 +74,15 @@ parley_embed(codes ${PROJECT_SOURCE_DIR}/docs/codes md)
 set(embedded ${PROJECT_BINARY_DIR}/generated/parley_templates.h
              ${PROJECT_BINARY_DIR}/generated/parley_c_header.h
              ${PROJECT_BINARY_DIR}/generated/parley_codes.h)
+# What `parley monitor` writes. Only one source includes it, so that an edit recompiles little.
+parley_embed(monitoring_yaml ${PROJECT_SOURCE_DIR}/monitoring yml)
+parley_embed(monitoring_json ${PROJECT_SOURCE_DIR}/monitoring json)
+parley_embed(runbooks ${PROJECT_SOURCE_DIR}/docs/runbooks md)
+parley_embed(operating ${PROJECT_SOURCE_DIR}/docs/operating md)
+foreach(name monitoring_yaml monitoring_json runbooks operating)
+  list(APPEND embedded ${PROJECT_BINARY_DIR}/generated/parley_${name}.h)
+endforeach()
+set_property(SOURCE parley/monitor/embedded_sources.cc PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
 add_custom_target(generated_headers DEPENDS ${embedded})
 add_dependencies(generated_headers parley_api_digest)
 include(host/dashboard/embed_page.cmake)
@@ -115,7 +124,7 @@ add_executable(parley_node parley/node_verbs.cc)
 add_executable(parley ${parley_sources})
 add_dependencies(parley generated_headers)
 target_link_libraries(parley PRIVATE parley_simulation parley_traces parley_language
-  object_oracle_objects nlohmann_json::nlohmann_json)
+  object_oracle_objects nlohmann_json::nlohmann_json PkgConfig::md4c)
 target_precompile_headers(parley PRIVATE <CLI/CLI.hpp> ${PARLEY_STANDARD_HEADERS})
 add_executable(parley::command ALIAS parley)
 add_custom_command(TARGET parley POST_BUILD VERBATIM

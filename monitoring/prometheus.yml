@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Scrapes the three nodes of configs/kv.toml. Start it with
-#   prometheus --config.file=monitoring/prometheus.yml --web.listen-address=127.0.0.1:9090
+# Scrapes the nodes that targets.json lists. `parley monitor config FILE` writes both files for a
+# deployment. In the source tree, targets.json has the nodes of configs/kv.toml.
 global:
   scrape_interval: 5s
   evaluation_interval: 5s
 rule_files:
   - rules/node.yml
 scrape_configs:
-  - job_name: parley
-    static_configs:
-      - targets: ["127.0.0.1:9411", "127.0.0.1:9412", "127.0.0.1:9413"]
+  - job_name: parley  # The rules rely on this name.
+    file_sd_configs:
+      - files: [targets.json]

@@ -22,6 +22,7 @@ void add_verbs(CLI::App& app, Action& action) {
   add_objects(app, action);
   add_store(app, action);
   add_oracle(app, action);
+  add_monitor(app, action);
   add_submit(app, action);
   add_watch(app, action);
   add_verify(app, action);

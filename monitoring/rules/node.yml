@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Recording rules and alerts for the metrics that every node
-# exports at /metrics (docs/operations.md). Tested by node_test.yml.
+# Recording rules and alerts for the metrics that every node exports at /metrics. Each runbook_url
+# leads to a page of docs/runbooks, which `parley monitor` writes for Prometheus to serve.
 groups:
   - name: parley_node_records
     rules:
@@ -31,6 +31,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not responding"
           description: "Objects stay available while a majority of their members is running. Restart the node; it recovers its durable state."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleynodedown"
 
       - alert: ParleyNodeNotReady
         expr: parley_ready == 0
@@ -39,6 +40,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not ready"
           description: "Its /readyz gives the reason."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleynodenotready"
 
       # A backend written in .mommie has a quorum and no leader until the first call.
       - alert: ParleyNoLeader
@@ -48,6 +50,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} knows no working leader of {{ $labels.exported_instance }}"
           description: "Calls through this node fail. Its /readyz names the members that it cannot reach."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleynoleader"
 
       - alert: ParleyNoQuorum
         expr: parley_has_quorum == 0 unless parley_has_leader
@@ -56,6 +59,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot reach a majority of {{ $labels.exported_instance }}"
           description: "Calls through this node fail. Its /readyz names the members that it cannot reach."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleynoquorum"
 
       - alert: ParleyTooFewMembers
         expr: >-
@@ -66,6 +70,7 @@ groups:
         annotations:
           summary: "only {{ $value }} members of {{ $labels.exported_instance }} are available"
           description: "A member is down, cut off or recovering, or its disk has stalled. Repair or replace it before another one fails."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleytoofewmembers"
 
       - alert: ParleyFrequentElections
         expr: max by (job, exported_instance) (increase(parley_leader_changes_total[15m])) >= 4
@@ -73,6 +78,7 @@ groups:
         annotations:
           summary: "{{ $labels.exported_instance }} elected {{ $value | humanize }} leaders in 15 minutes"
           description: "Calls stall during each election. Look for a slow disk, an overloaded node or a bad link."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyfrequentelections"
 
       - alert: ParleyNodeRecovering
         expr: parley_recovering == 1
@@ -81,6 +87,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} lost data of {{ $labels.exported_instance }} and is recovering"
           description: "It does not vote until it has restored its log from a quorum of the other members. Start any of them that is down."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleynoderecovering"
 
       - alert: ParleyStoreFault
         expr: parley_store_faults_total{kind!="torn_tail"} > 0 unless parley_store_faults_total offset 1h > 0
@@ -88,13 +95,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} found a fault in its store: {{ $labels.kind }}"
           description: "Its log names the files. Check the disk, and whether the directory was restored from a backup."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleystorefault"
 
       - alert: ParleyHistoryConflict
         expr: parley_history_conflict == 1
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} holds committed entries of {{ $labels.exported_instance }} that may contradict the cluster's"
-          description: "Acknowledged writes may be missing from the cluster. Keep this node's directory, and follow docs/operations.md."
+          description: "Acknowledged writes may be missing from the cluster. Keep this node's directory, and follow the runbook."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyhistoryconflict"
 
       - alert: ParleyMemoryQuotaNear
         expr: parley_kv_memory_used_bytes / (parley_kv_memory_quota_bytes > 0) > 0.9
@@ -103,6 +112,7 @@ groups:
         annotations:
           summary: "the store on {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory quota"
           description: "Past the quota, writes that grow the store are refused. Delete keys, or raise the quota."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleymemoryquotanear"
 
       - alert: ParleyMemoryQuotaExceeded
         expr: increase(parley_kv_oom_total[10m]) > 0
@@ -110,6 +120,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses writes with -OOM"
           description: "Reads and deletes still work. Delete keys, or raise the quota."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleymemoryquotaexceeded"
 
       # Without a quorum there are too few clocks to compare.
       - alert: ParleyClockSkew
@@ -119,6 +130,7 @@ groups:
         annotations:
           summary: "the wall clock of {{ $labels.instance }} does not agree with a majority"
           description: "parley_clock_skew_seconds has the difference. Check time synchronisation on every member."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyclockskew"
 
       - alert: ParleyHierarchyStateLost
         expr: increase(parley_properties_state_lost_total[1h]) > 0
@@ -126,6 +138,7 @@ groups:
         annotations:
           summary: "the hierarchy of {{ $labels.exported_instance }} lost its last full member"
           description: "It restarted from what its candidates knew, as {{ $labels.instance }} reports. See parley oracle status."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleyhierarchystatelost"
 
       - alert: ParleyConfigurationDiffers
         expr: count by (job) (count by (job, hash) (parley_config_hash_info)) > 1
@@ -133,17 +146,50 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "the nodes of {{ $labels.job }} run {{ $value }} different deployments"
-          description: "Compare parley_config_hash_info, copy the same deployment file to all nodes, and restart them one by one."
+          description: "Compare parley_config_hash_info, copy the same deployment file to all nodes, and reload or restart them one by one."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleyconfigurationdiffers"
 
+      - alert: ParleyReloadRefused
+        expr: parley_config_last_reload_successful == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} refused to reload its configuration"
+          description: "It still runs the previous one, and may fail at its next start. Its log gives the reason."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleyreloadrefused"
+
+      - alert: ParleyCertificateExpiring
+        expr: 0 < parley_link_certificate_expiry_timestamp_seconds - time() < 21 * 24 * 3600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "a link certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: "After that, its peers refuse new connections. Renew the certificate and reload the node."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleycertificateexpiring"
+
+      - alert: ParleyCertificateExpired
+        expr: parley_link_certificate_expiry_timestamp_seconds <= time()
+        labels: { severity: critical }
+        annotations:
+          summary: "a link certificate of {{ $labels.instance }} has expired"
+          description: "Its peers refuse new connections. Renew the certificate and reload the node; do not restart it."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleycertificateexpired"
+
+      # Nodes are scraped at different moments, so their positions must not be subtracted. Where no
+      # leader reports the lag, a node is compared with what the others had decided a minute ago.
       - alert: ParleyNodeBehind
         expr: >-
-          job:parley_decided_position:max - on (job, exported_instance)
+          max by (job, instance, exported_instance)
+          (label_replace(parley_follower_lag_entries, "instance", "$1", "peer", "(.*)")) > 1000
+          or (job:parley_decided_position:max offset 1m - on (job, exported_instance)
           group_right () parley_decided_position > 1000
+          unless on (job, exported_instance) parley_is_leader)
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is {{ $value }} positions behind in {{ $labels.exported_instance }}"
           description: "The node is slow, or is not receiving messages from the leader. Check its links and its disk."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleynodebehind"
 
       - alert: ParleyRequestsExpire
         # The engine ends most calls itself, before their request expires.
@@ -155,6 +201,7 @@ groups:
         annotations:
           summary: "requests to {{ $labels.instance }} are timing out"
           description: "There is no quorum, or the node is overloaded."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyrequestsexpire"
 
       - alert: ParleyDiskSlow
         expr: instance:parley_fsync_seconds:p99 > 0.25
@@ -163,6 +210,7 @@ groups:
         annotations:
           summary: "the p99 sync latency of {{ $labels.instance }} is {{ $value | humanizeDuration }}"
           description: "A node sends nothing until its writes are durable, so a slow disk delays every request. Check the disk."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleydiskslow"
 
       - alert: ParleyStepsSlow
         expr: instance:parley_step_seconds:p99 > 0.01
@@ -171,6 +219,7 @@ groups:
         annotations:
           summary: "the p99 step duration of {{ $labels.instance }} is {{ $value | humanizeDuration }}"
           description: "A protocol or an object does too much work in one step, which blocks everything else on the node."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleystepsslow"
 
       - alert: ParleyLinkDrops
         expr: instance:parley_link_drops:rate > 0
@@ -179,6 +228,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} drops {{ $value | humanize }} frames per second"
           description: "A peer does not keep up, or frames are longer than limits.frame_size_max."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleylinkdrops"
 
       - alert: ParleyLinkFlaps
         expr: increase(parley_link_connects_total[15m]) > 5
@@ -186,6 +236,7 @@ groups:
         annotations:
           summary: "the link from {{ $labels.instance }} to {{ $labels.peer }} keeps reconnecting"
           description: "The network between the two nodes is unreliable, or the peer keeps restarting."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleylinkflaps"
 
       - alert: ParleyPeerRestarts
         expr: max by (job, peer) (increase(parley_link_peer_restarts_total[15m])) > 3
@@ -193,13 +244,15 @@ groups:
         annotations:
           summary: "{{ $labels.peer }} has restarted {{ $value | humanize }} times in 15 minutes"
           description: "Check that node's log for the reason that it exits."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleypeerrestarts"
 
       - alert: ParleyStrangers
-        expr: sum by (job, instance) (increase(parley_link_refused_total{reason=~"hello|corrupt|too_long"}[15m])) > 20
+        expr: sum by (job, instance) (increase(parley_link_refused_total{reason=~"hello|corrupt|too_long|certificate|encryption"}[15m])) > 20
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} refuses connections"
           description: "parley_link_refused_total has the reasons. Typical causes are a wrong address or deployment, a port scanner, or data corrupted in transit."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleystrangers"
 
       - alert: ParleyEvidenceRejected
         expr: increase(parley_kernel_evidence_rejected_total[15m]) > 0
@@ -207,6 +260,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} received statements with an invalid signature or MAC"
           description: "A peer has different keys, or statements are being forged. Compare the output of parley keys show on both nodes."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleyevidencerejected"
 
       - alert: ParleyPublicationsRefused
         expr: increase(parley_kernel_publication_refused_total[15m]) > 0
@@ -214,6 +268,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has too many unfinished publications"
           description: "Recipients are not acknowledging its statements; see limits.publications_count_max."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleypublicationsrefused"
 
       - alert: ParleyAgreementBroken
         expr: increase({__name__=~"parley_.+_conflict_total"}[1h]) > 0
@@ -221,6 +276,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} received two different decisions for one position of {{ $labels.exported_instance }}"
           description: "Two members lost or share data, or a member is Byzantine. Stop writing, and keep every data directory and trace."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyagreementbroken"
 
       - alert: ParleyComponentStandsStill
         expr: increase(parley_properties_silent_total[5m]) > 0
@@ -228,6 +284,7 @@ groups:
         annotations:
           summary: "the component of {{ $labels.exported_instance }} at {{ $labels.instance }} is paused because its Oracle did not reply for a whole lease period"
           description: "It resumes as soon as a majority of the Oracle's members responds. Run parley oracle status."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleycomponentstandsstill"
 
       - alert: ParleyEntityStuck
         expr: increase(parley_properties_stuck_total[15m]) > 0
@@ -235,6 +292,7 @@ groups:
         annotations:
           summary: "rounds of {{ $labels.exported_instance }} that {{ $labels.instance }} leads do not complete"
           description: "Two members of its entity cannot reach each other, or a member of a static hierarchy has failed. Run parley oracle map to list the members."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleyentitystuck"
 
       - alert: ParleyComponentOutside
         expr: >-
@@ -245,6 +303,7 @@ groups:
         annotations:
           summary: "the component of {{ $labels.exported_instance }} at {{ $labels.instance }} is not a full member"
           description: "It runs different protocols, or is not catching up. Run parley oracle status and check its log to see which."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleycomponentoutside"
 
       - alert: ParleyDescriptorsScarce
         expr: process_open_fds{job="parley"} / process_max_fds{job="parley"} > 0.9
@@ -253,3 +312,4 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its file descriptors open"
           description: "Raise LimitNOFILE, or find the clients that hold the connections."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleydescriptorsscarce"

@@ -53,6 +53,7 @@ tests:
             exp_annotations:
               summary: "r1 is not responding"
               description: "Objects stay available while a majority of their members is running. Restart the node; it recovers its durable state."
+              runbook_url: "/user/runbooks/alerts.html#parleynodedown"
       - { eval_time: 2m, alertname: ParleyNodeNotReady, exp_alerts: [] }
       - eval_time: 4m
         alertname: ParleyNodeNotReady
@@ -61,6 +62,7 @@ tests:
             exp_annotations:
               summary: "r2 is not ready"
               description: "Its /readyz gives the reason."
+              runbook_url: "/user/runbooks/alerts.html#parleynodenotready"
 
   - name: nodes that run different files
     interval: 1m
@@ -75,16 +77,37 @@ tests:
           - exp_labels: { severity: warning, job: parley }
             exp_annotations:
               summary: "the nodes of parley run 2 different deployments"
-              description: "Compare parley_config_hash_info, copy the same deployment file to all nodes, and restart them one by one."
+              description: "Compare parley_config_hash_info, copy the same deployment file to all nodes, and reload or restart them one by one."
+              runbook_url: "/user/runbooks/alerts-links.html#parleyconfigurationdiffers"
 
-  - name: a node that stays behind, of its own object only
+  - name: the leader's figure decides whether a follower is behind, not the skew of the scrapes
+    interval: 1m
+    input_series:
+      - { series: 'parley_is_leader{job="parley", instance="r1", exported_instance="kv"}', values: "1x20" }
+      - { series: 'parley_follower_lag_entries{job="parley", instance="r1", exported_instance="kv", peer="r2"}', values: "16x20" }
+      - { series: 'parley_follower_lag_entries{job="parley", instance="r1", exported_instance="kv", peer="r3"}', values: "2000x20" }
+      - { series: 'parley_decided_position{job="parley", instance="r1", exported_instance="kv"}', values: "2958+60000x20" }
+      - { series: 'parley_decided_position{job="parley", instance="r2", exported_instance="kv"}', values: "0+60000x20" }
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: ParleyNodeBehind
+        exp_alerts:
+          - exp_labels: { severity: warning, job: parley, instance: r3, exported_instance: kv }
+            exp_annotations:
+              summary: "r3 is 2000 positions behind in kv"
+              description: "The node is slow, or is not receiving messages from the leader. Check its links and its disk."
+              runbook_url: "/user/runbooks/alerts.html#parleynodebehind"
+
+  - name: without a leader's figure, a node that stays behind, of its own object only
     interval: 1m
     input_series:
       - { series: 'parley_decided_position{job="parley", instance="r1", exported_instance="kv"}', values: "5000x20" }
       - { series: 'parley_decided_position{job="parley", instance="r2", exported_instance="kv"}', values: "3000x20" }
       - { series: 'parley_decided_position{job="parley", instance="r2", exported_instance="register"}', values: "1x20" }
+      - { series: 'parley_decided_position{job="parley", instance="r1", exported_instance="skewed"}', values: "2958+60000x20" }
+      - { series: 'parley_decided_position{job="parley", instance="r2", exported_instance="skewed"}', values: "0+60000x20" }
     promql_expr_test:
-      - expr: job:parley_decided_position:max
+      - expr: job:parley_decided_position:max{exported_instance!="skewed"}
         eval_time: 10m
         exp_samples:
           - { labels: 'job:parley_decided_position:max{job="parley", exported_instance="kv"}', value: 5000 }
@@ -97,6 +120,49 @@ tests:
             exp_annotations:
               summary: "r2 is 2000 positions behind in kv"
               description: "The node is slow, or is not receiving messages from the leader. Check its links and its disk."
+              runbook_url: "/user/runbooks/alerts.html#parleynodebehind"
+
+  - name: a reload that was refused, until one succeeds
+    interval: 1m
+    input_series:
+      - { series: 'parley_config_last_reload_successful{job="parley", instance="r1"}', values: "1x4 0x10 1x5" }
+      - { series: 'parley_config_last_reload_successful{job="parley", instance="r2"}', values: "1x4 0x1 1x14" }
+    alert_rule_test:
+      - { eval_time: 7m, alertname: ParleyReloadRefused, exp_alerts: [] }
+      - eval_time: 12m
+        alertname: ParleyReloadRefused
+        exp_alerts:
+          - exp_labels: { severity: warning, job: parley, instance: r1 }
+            exp_annotations:
+              summary: "r1 refused to reload its configuration"
+              description: "It still runs the previous one, and may fail at its next start. Its log gives the reason."
+              runbook_url: "/user/runbooks/alerts-links.html#parleyreloadrefused"
+      - { eval_time: 18m, alertname: ParleyReloadRefused, exp_alerts: [] }
+
+  - name: certificates that expire in a year, in ten days, and after eight minutes
+    interval: 1m
+    input_series:
+      - { series: 'parley_link_certificate_expiry_timestamp_seconds{job="parley", instance="r1"}', values: "31536000x20" }
+      - { series: 'parley_link_certificate_expiry_timestamp_seconds{job="parley", instance="r2"}', values: "864600x20" }
+      - { series: 'parley_link_certificate_expiry_timestamp_seconds{job="parley", instance="r3"}', values: "480x20" }
+    alert_rule_test:
+      - { eval_time: 7m, alertname: ParleyCertificateExpired, exp_alerts: [] }
+      - eval_time: 10m
+        alertname: ParleyCertificateExpiring
+        exp_alerts:
+          - exp_labels: { severity: warning, job: parley, instance: r2 }
+            exp_annotations:
+              summary: "a link certificate of r2 expires in 10d 0h 0m 0s"
+              description: "After that, its peers refuse new connections. Renew the certificate and reload the node."
+              runbook_url: "/user/runbooks/alerts-links.html#parleycertificateexpiring"
+      - eval_time: 10m
+        alertname: ParleyCertificateExpired
+        exp_alerts:
+          - exp_labels: { severity: critical, job: parley, instance: r3 }
+            exp_annotations:
+              summary: "a link certificate of r3 has expired"
+              description: "Its peers refuse new connections. Renew the certificate and reload the node; do not restart it."
+              runbook_url: "/user/runbooks/alerts-links.html#parleycertificateexpired"
 
   - name: requests without an answer
     interval: 1m
@@ -110,6 +176,7 @@ tests:
             exp_annotations:
               summary: "requests to r1 are timing out"
               description: "There is no quorum, or the node is overloaded."
+              runbook_url: "/user/runbooks/alerts.html#parleyrequestsexpire"
 
   - name: a slow disk and a slow machine
     interval: 1m
@@ -174,6 +241,7 @@ tests:
             exp_annotations:
               summary: "r1 drops 2 frames per second"
               description: "A peer does not keep up, or frames are longer than limits.frame_size_max."
+              runbook_url: "/user/runbooks/alerts-links.html#parleylinkdrops"
       - eval_time: 20m
         alertname: ParleyLinkFlaps
         exp_alerts:
@@ -181,6 +249,7 @@ tests:
             exp_annotations:
               summary: "the link from r1 to r2 keeps reconnecting"
               description: "The network between the two nodes is unreliable, or the peer keeps restarting."
+              runbook_url: "/user/runbooks/alerts-links.html#parleylinkflaps"
       - eval_time: 20m
         alertname: ParleyPeerRestarts
         exp_alerts:
@@ -188,6 +257,7 @@ tests:
             exp_annotations:
               summary: "r3 has restarted 15 times in 15 minutes"
               description: "Check that node's log for the reason that it exits."
+              runbook_url: "/user/runbooks/alerts.html#parleypeerrestarts"
       - eval_time: 20m
         alertname: ParleyStrangers
         exp_alerts:
@@ -195,6 +265,7 @@ tests:
             exp_annotations:
               summary: "r1 refuses connections"
               description: "parley_link_refused_total has the reasons. Typical causes are a wrong address or deployment, a port scanner, or data corrupted in transit."
+              runbook_url: "/user/runbooks/alerts-links.html#parleystrangers"
 
   - name: what must never happen
     interval: 1m
@@ -213,6 +284,7 @@ tests:
             exp_annotations:
               summary: "r1 received statements with an invalid signature or MAC"
               description: "A peer has different keys, or statements are being forged. Compare the output of parley keys show on both nodes."
+              runbook_url: "/user/runbooks/alerts-links.html#parleyevidencerejected"
       - eval_time: 15m
         alertname: ParleyPublicationsRefused
         exp_alerts:
@@ -220,6 +292,7 @@ tests:
             exp_annotations:
               summary: "r1 has too many unfinished publications"
               description: "Recipients are not acknowledging its statements; see limits.publications_count_max."
+              runbook_url: "/user/runbooks/alerts-links.html#parleypublicationsrefused"
       - { eval_time: 9m, alertname: ParleyAgreementBroken, exp_alerts: [] }
       - eval_time: 15m
         alertname: ParleyAgreementBroken
@@ -228,6 +301,7 @@ tests:
             exp_annotations:
               summary: "r1 received two different decisions for one position of kv"
               description: "Two members lost or share data, or a member is Byzantine. Stop writing, and keep every data directory and trace."
+              runbook_url: "/user/runbooks/alerts.html#parleyagreementbroken"
       - eval_time: 15m
         alertname: ParleyDescriptorsScarce
         exp_alerts:
@@ -235,6 +309,7 @@ tests:
             exp_annotations:
               summary: "r1 has 95% of its file descriptors open"
               description: "Raise LimitNOFILE, or find the clients that hold the connections."
+              runbook_url: "/user/runbooks/alerts.html#parleydescriptorsscarce"
 
   - name: components that do not take part
     interval: 15s
@@ -250,6 +325,7 @@ tests:
             exp_annotations:
               summary: "the component of phases at c1 is paused because its Oracle did not reply for a whole lease period"
               description: "It resumes as soon as a majority of the Oracle's members responds. Run parley oracle status."
+              runbook_url: "/user/runbooks/alerts-links.html#parleycomponentstandsstill"
       - { eval_time: 4m, alertname: ParleyComponentOutside, exp_alerts: [] }
       - eval_time: 6m
         alertname: ParleyComponentOutside
@@ -258,6 +334,7 @@ tests:
             exp_annotations:
               summary: "the component of phases at c2 is not a full member"
               description: "It runs different protocols, or is not catching up. Run parley oracle status and check its log to see which."
+              runbook_url: "/user/runbooks/alerts-links.html#parleycomponentoutside"
 
   - name: rounds that do not end
     interval: 15s
@@ -272,6 +349,7 @@ tests:
             exp_annotations:
               summary: "rounds of phases that c1 leads do not complete"
               description: "Two members of its entity cannot reach each other, or a member of a static hierarchy has failed. Run parley oracle map to list the members."
+              runbook_url: "/user/runbooks/alerts-links.html#parleyentitystuck"
 
   - name: a conflicting history and a hierarchy that lost its state
     interval: 1m

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# The Prometheus configuration, rules, tests of rules and queries of dashboards are
-# sound, a running node's /metrics is well formed, and every metric that a rule or a
-# dashboard names is one of a node's.
+# Checks the Prometheus configuration and the rules, runs the rules' tests, and checks that a node's
+# /metrics is well formed and has every metric that a rule names. tests/e2e/monitor tests the
+# dashboards and the runbook.
 # Usage: monitoring.sh SOURCE_DIR BUILD_DIR
 set -euo pipefail
 
@@ -32,20 +32,10 @@ fail() {
   exit 1
 }
 
-# The queries of all dashboards, as rules that promtool can read.
-queries_as_rules() {
-  printf 'groups:\n- name: dashboards\n  rules:\n'
-  sed -n 's/"expr": "/\n&/gp' "$monitoring"/dashboards/*.json |
-    sed -n -E 's/^"expr": "(([^"\\]|\\.)*)".*/\1/p' | sed 's/\\"/"/g' |
-    awk '{ printf "  - record: query_%d\n    expr: %c%s%c\n", NR, 39, $0, 39 }'
-}
-
 check_files() {
   promtool check config "$monitoring/prometheus.yml"
   promtool check rules "$monitoring"/rules/*[!t].yml
   promtool test rules "$monitoring"/rules/*_test.yml
-  queries_as_rules >"$scratch/queries.yml"
-  promtool check rules "$scratch/queries.yml"
 }
 
 # Effect: the metrics of one node are there, once all nodes of its deployment run and `prepare`
@@ -72,26 +62,39 @@ gather() {
   node=
 }
 
-# A name that no node exports makes a rule that never fires, or a panel without data.
+# A name that no node exports makes a rule that never fires.
 check_names() {
   local name missing=0
   for name in $(sed -E 's/^ *(record|alert|summary|description):.*//; s/^ *#.*//' \
-    "$monitoring/rules/node.yml" "$scratch/queries.yml" |
+    "$monitoring/rules/node.yml" |
     grep -oE '(^|[^:a-z_])(parley|process)_[a-z_]+[a-z]' |
     grep -oE '(parley|process)_[a-z_]+' | sort -u); do
     case $name in parley_node_records | parley_node_alerts) continue ;; esac
     grep -qE "^$name[ {]" "$scratch/metrics" || {
-      echo "rules and dashboards: expected metrics that a node exports, found $name" >&2
+      echo "rules: expected metrics that a node exports, found $name" >&2
       missing=1
     }
   done
   ((missing == 0)) || fail "they name what does not exist"
 }
 
+# Only the leader exports the lag of its followers, and any node may be the leader.
+gather_leader() {
+  local tenths
+  redis-cli -p 6401 SET watched yes  # The position is exported after the first decision.
+  for ((tenths = 0; tenths < 300; ++tenths)); do
+    curl -fsS "http://127.0.0.1:941[1-3]/metrics" >>"$scratch/metrics"
+    if grep -q '^parley_follower_lag_entries' "$scratch/metrics"; then return; fi
+    sleep 0.1
+  done
+}
+
 check_files
 cp -r "$source_dir/configs" "$source_dir/apps" "$scratch"
-# Metrics of decisions are there once there was one.
-gather kv 127.0.0.1:9411 "redis-cli -p 6401 SET watched yes"
+# Only a node with TLS links exports the expiry of its certificate.
+printf '[[link]]\nbetween = "* <-> *"\nkind = "tls"\n' >>"$scratch/configs/kv.toml"
+gather kv 127.0.0.1:9411 gather_leader
+gather reliable_broadcast 127.0.0.1:9471 true
 gather coordinated_phases 127.0.0.1:9491 true
 check_names
 echo "ok: $(grep -h '^# TYPE' "$scratch/metrics" | sort -u | wc -l) families of metrics"

@@ -137,6 +137,7 @@ const std::vector<Library>& libraries() {
       {"nlohmann/",
        "nlohmann-json",
        {"apps/parley", "apps/kv", "apps/host/dashboard/status_json.cc", "tests"}},
+      {"md4c", "MD4C", {"apps/parley/monitor"}},
       {"gtest/", "GoogleTest", {"tests"}},
       {"gmock/", "GoogleTest", {"tests"}},
       {"benchmark/", "Google Benchmark", {"tests/bench"}},

@@ -35,6 +35,7 @@ void add_trace(CLI::App& app, Action& action);
 void add_objects(CLI::App& app, Action& action);
 void add_store(CLI::App& app, Action& action);
 void add_oracle(CLI::App& app, Action& action);
+void add_monitor(CLI::App& app, Action& action);
 void add_submit(CLI::App& app, Action& action);
 void add_watch(CLI::App& app, Action& action);
 void add_verify(CLI::App& app, Action& action);

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/parley/monitor/dashboards.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "apps/parley/monitor/embedded_sources.h"
+#include "apps/parley/monitor/program_panels.h"
+#include "core/base/digest.h"
+
+namespace parley {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+constexpr std::size_t grid_width = 24;
+constexpr std::size_t panel_height = 8;
+
+/// A plugin's texts may be any bytes.
+std::string grafana_text(const Json& dashboard) {
+  return dashboard.dump(2, ' ', false, Json::error_handler_t::replace) + '\n';
+}
+
+/// Prefixes of the metrics that no node of this deployment exports.
+std::vector<std::string> absent_metrics(const Deployment& deployment) {
+  const auto hierarchies = static_cast<std::size_t>(
+      std::count_if(deployment.programs.begin(), deployment.programs.end(),
+                    [](const ProgramEntry& program) { return !program.topology.empty(); }));
+  std::vector<std::string> absent;
+  if (deployment.resp.object.empty()) absent.emplace_back("parley_resp_");
+  if (hierarchies == 0) absent.emplace_back("parley_properties_");
+  if (!deployment.objects.empty()) return absent;
+  absent.insert(absent.end(), {"parley_is_leader", "parley_has_leader", "parley_replication_lag",
+                               "parley_follower_lag", "parley_leader_changes", "parley_decided_"});
+  if (hierarchies == deployment.programs.size()) absent.emplace_back("parley_members_");
+  return absent;
+}
+
+/// Returns the panel with those of its queries that can have data, and removes the others.
+Panel keep_possible_queries(Json& shipped, const std::vector<std::string>& absent) {
+  Panel panel{shipped["title"].get<std::string>(),
+              shipped["description"].get<std::string>(),
+              shipped["fieldConfig"]["defaults"]["unit"].get<std::string>(),
+              {}};
+  Json targets = Json::array();
+  for (Json& target : shipped["targets"]) {
+    const auto expression = target["expr"].get<std::string>();
+    const auto is_used = [&](const std::string& metric) {
+      return expression.find(metric) != std::string::npos;
+    };
+    if (std::any_of(absent.begin(), absent.end(), is_used)) continue;
+    panel.queries.push_back({expression, target["legendFormat"].get<std::string>()});
+    targets.push_back(target);
+  }
+  shipped["targets"] = std::move(targets);
+  return panel;
+}
+
+Dashboard cluster_dashboard(Json grafana, const Deployment& deployment) {
+  const std::vector<std::string> absent = absent_metrics(deployment);
+  std::vector<PanelRow> rows{{"Overview", {}}};
+  Json kept = Json::array();
+  Json heading;  // Of the current row, until one of its panels is kept.
+  for (Json& shipped : grafana["panels"]) {
+    if (shipped["type"] == "row") {
+      heading = shipped;
+      continue;
+    }
+    Panel panel = keep_possible_queries(shipped, absent);
+    if (panel.queries.empty()) continue;
+    if (!heading.is_null()) {
+      rows.push_back({heading["title"].get<std::string>(), {}});
+      kept.push_back(std::exchange(heading, nullptr));
+    }
+    rows.back().panels.push_back(std::move(panel));
+    kept.push_back(shipped);
+  }
+  grafana["panels"] = std::move(kept);
+  return {"parley", "Cluster", std::move(rows), grafana_text(grafana)};
+}
+
+Json grid_position(std::size_t x, std::size_t y, std::size_t width, std::size_t height) {
+  return {{"x", x}, {"y", y}, {"w", width}, {"h", height}};
+}
+
+Json time_series(const Panel& panel) {
+  Json made{{"type", "timeseries"}, {"title", panel.title}, {"description", panel.description}};
+  made["datasource"] = {{"type", "prometheus"}, {"uid", "${source}"}};
+  made["fieldConfig"]["defaults"] = {{"unit", panel.unit}, {"min", 0}};
+  made["options"]["tooltip"]["mode"] = "multi";
+  for (const PanelQuery& query : panel.queries) {
+    made["targets"].push_back({{"refId", fmt::format("Q{}", made["targets"].size() + 1)},
+                               {"expr", query.expression},
+                               {"legendFormat", query.legend}});
+  }
+  return made;
+}
+
+/// The dashboard shares its variables and settings with the shipped one, which is `grafana`.
+Dashboard instance_dashboard(Json grafana, const std::string& kind, const std::string& instance,
+                             std::vector<PanelRow> rows) {
+  Json panels = Json::array();
+  const auto place = [&](Json panel, Json position) {
+    panel["id"] = panels.size() + 1;
+    panel["gridPos"] = std::move(position);
+    panels.push_back(std::move(panel));
+  };
+  std::size_t y = 0;
+  for (const PanelRow& row : rows) {
+    place({{"type", "row"}, {"title", row.title}, {"collapsed", false}},
+          grid_position(0, y, grid_width, 1));
+    const std::size_t width = grid_width / row.panels.size();
+    for (std::size_t i = 0; i < row.panels.size(); ++i) {
+      place(time_series(row.panels[i]), grid_position(i * width, y + 1, width, panel_height));
+    }
+    y += 1 + panel_height;
+  }
+  grafana["title"] = fmt::format("Parley {} {}", kind, instance);
+  // A uid has at most 40 characters, and a name up to 63.
+  grafana["uid"] = fmt::format("parley-{:016x}", fingerprint(view_of(instance)));
+  grafana["panels"] = std::move(panels);
+  return {kind + '-' + instance, (kind == "program" ? "Program " : "Backend of ") + instance,
+          std::move(rows), grafana_text(grafana)};
+}
+
+}  // namespace
+
+std::vector<Dashboard> dashboards_of(const OpenedDeployment& opened) {
+  const Json shipped = Json::parse(shipped_monitoring_file("dashboards/parley.json"));
+  std::vector<Dashboard> dashboards{cluster_dashboard(shipped, opened.deployment)};
+  for (const ProgramEntry& program : opened.deployment.programs) {
+    dashboards.push_back(
+        instance_dashboard(shipped, "program", program.name, program_panels(opened, program)));
+  }
+  for (const ObjectEntry& object : opened.deployment.objects) {
+    std::vector<PanelRow> rows = backend_panels(opened, object);
+    if (rows.empty()) continue;
+    dashboards.push_back(instance_dashboard(shipped, "backend", object.name, std::move(rows)));
+  }
+  return dashboards;
+}
+
+}  // namespace parley

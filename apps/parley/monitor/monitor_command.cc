@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/parley/monitor/monitor_command.h"
+
+#include <fmt/core.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <system_error>
+
+#include "apps/host/http/http_client.h"
+#include "apps/parley/failure.h"
+#include "apps/parley/monitor/monitoring_files.h"
+#include "apps/parley/monitor/prometheus_server.h"
+#include "core/text/text.h"
+
+namespace parley {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// A directory that is removed with this object.
+struct TemporaryDirectory {
+  TemporaryDirectory() = default;
+  TemporaryDirectory(const TemporaryDirectory&) = delete;
+  TemporaryDirectory& operator=(const TemporaryDirectory&) = delete;
+  ~TemporaryDirectory() {
+    std::error_code ignored;
+    if (!path.empty()) fs::remove_all(path, ignored);
+  }
+
+  Status create() {
+    std::error_code error;
+    std::string name = (fs::temp_directory_path(error) / "parley-monitoring.XXXXXX").string();
+    if (!error && ::mkdtemp(name.data()) == nullptr) error.assign(errno, std::generic_category());
+    if (error) {
+      return Error{ErrorCode::Io, "cannot create a temporary directory: " + error.message() +
+                                      "; name a directory with --out"};
+    }
+    path = name;
+    return {};
+  }
+
+  fs::path path;
+};
+
+Status write_monitoring(const OpenedDeployment& opened, const MonitoringOptions& options) {
+  const Result<MonitoringFiles> files = monitoring_files(opened, options);
+  if (!files) return files.error();
+  for (const std::string& warning : files->warnings) fmt::print(stderr, "warning: {}\n", warning);
+  return write_monitoring_files(*files, options.directory);
+}
+
+fs::path full_path(const fs::path& path) {
+  std::error_code ignored;
+  return fs::absolute(path, ignored).lexically_normal();
+}
+
+void print_addresses(const std::string& address, const fs::path& directory) {
+  // Debian's build has only the classic interface, and other builds do not have it.
+  const Result<HttpAnswer> redirect = ask_http(address, "GET", "/", {}, 10s);
+  const bool classic = redirect && redirect->body.find("/classic/") != std::string::npos;
+  const std::string url = "http://" + address;
+  const std::string pages = classic ? url + "/classic" : url;
+  fmt::print("Prometheus is running. Press Ctrl-C to stop it.\n");
+  fmt::print("  Dashboards  {}/user/\n", url);
+  fmt::print("  Alerts      {}/alerts\n", pages);
+  fmt::print("  Runbook     {}/user/runbooks/alerts.html\n", url);
+  fmt::print("  Targets     {}/targets\n", pages);
+  fmt::print("  Queries     {}/graph\n", pages);
+  fmt::print("  Files       {}\n", printable(directory.string()));
+  static_cast<void>(std::fflush(stdout));
+}
+
+}  // namespace
+
+int monitor_config(const MonitorRequest& request) {
+  const auto opened = open_deployment(request.deployment, {.directories = request.directories});
+  if (const int* code = std::get_if<int>(&opened)) return *code;
+  const fs::path directory = full_path(request.out);
+  const Status written = write_monitoring(std::get<OpenedDeployment>(opened),
+                                          {.directory = directory,
+                                           .runbook_url = request.runbook_url,
+                                           .prometheus_url = request.prometheus_url});
+  if (!written) return fail(written.error());
+  const auto quoted = [&](const char* file) {
+    return shell_word((fs::path{request.out} / file).string());
+  };
+  fmt::print("Wrote the monitoring files to {}.\n", printable(request.out));
+  fmt::print("Start Prometheus with:\n  prometheus --config.file={} --web.user-assets={} \\\n",
+             quoted("prometheus.yml"), quoted("www"));
+  fmt::print("    --storage.tsdb.path={} --web.listen-address=127.0.0.1:9090 \\\n", quoted("data"));
+  fmt::print("    --web.external-url=http://127.0.0.1:9090\n");
+  fmt::print("Start Grafana with:\n  GF_PATHS_PROVISIONING={}\n",
+             shell_word((directory / "grafana/provisioning").string()));
+  return exit_code::ok;
+}
+
+int monitor_up(const MonitorRequest& request) {
+  const auto opened = open_deployment(request.deployment, {.directories = request.directories});
+  if (const int* code = std::get_if<int>(&opened)) return *code;
+  const Result<std::string> address = free_loopback_address(request.port);
+  if (!address) return fail(address.error());
+
+  TemporaryDirectory temporary;
+  PrometheusServer server;  // It stops before the directory is removed.
+  if (request.out.empty()) {
+    if (const Status created = temporary.create(); !created) return fail(created.error());
+  }
+  const fs::path directory =
+      full_path(request.out.empty() ? temporary.path : fs::path{request.out});
+  const Status written = write_monitoring(std::get<OpenedDeployment>(opened),
+                                          {.directory = directory,
+                                           .runbook_url = request.runbook_url,
+                                           .prometheus_url = "http://" + *address});
+  if (!written) return fail(written.error());
+  const Status ran = server.run(*address, directory, [&] { print_addresses(*address, directory); });
+  return ran ? exit_code::ok : fail(ran.error());
+}
+
+}  // namespace parley
