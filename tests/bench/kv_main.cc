@@ -25,16 +25,20 @@ constexpr const char* usage =
     "usage: bench_kv [--quick] [--only PART[,PART...]] [--systems NAME[,NAME...]]\n"
     "                [--store NAME] [--seconds S] [--rounds N] [--keys N]\n"
     "                [--build FOLDER] [--out FOLDER] [--data FOLDER]\n"
-    "parts:   throughput idle memory recovery failover catch_up\n"
+    "parts:   throughput overhead idle memory recovery failover catch_up\n"
     "systems: etcd redis multi_paxos chain primary_backup vertical_paxos caspaxos\n";
 
 struct Part {
   const char* name;
   json (*measure)(const Setting&);
 };
-constexpr Part parts[] = {{"throughput", measure_throughput}, {"idle", measure_idle},
-                          {"memory", measure_memory},         {"recovery", measure_recovery},
-                          {"failover", measure_failover},     {"catch_up", measure_catch_up}};
+constexpr Part parts[] = {{"throughput", measure_throughput},
+                          {"overhead", measure_overhead},
+                          {"idle", measure_idle},
+                          {"memory", measure_memory},
+                          {"recovery", measure_recovery},
+                          {"failover", measure_failover},
+                          {"catch_up", measure_catch_up}};
 
 std::vector<std::string> split(const std::string& text) {
   std::vector<std::string> words;

@@ -47,6 +47,7 @@ smoke_kv() {
   run_briefly kv --quick --seconds 0.3 --keys 20000 --systems multi_paxos,etcd,redis \
     --out "$smoke_folder" &&
     expect_values kv '.throughput.rows[].per_second.median' '.idle[].seconds' \
+      '.overhead[].ratio' \
       '.memory[].keys_written' '.recovery[].seconds' '.failover[].median' \
       '.catch_up | .seconds, .puts_per_second_after'
 }

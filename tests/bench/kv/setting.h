@@ -43,6 +43,7 @@ struct Setting {
 /// Each part prints its rows, and answers them for the JSON file. A part that
 /// cannot be measured says why in its rows and goes on.
 nlohmann::json measure_throughput(const Setting& setting);
+nlohmann::json measure_overhead(const Setting& setting);
 nlohmann::json measure_idle(const Setting& setting);
 nlohmann::json measure_memory(const Setting& setting);
 nlohmann::json measure_recovery(const Setting& setting);

@@ -119,6 +119,7 @@ Parley::Parley(const ParleyOptions& options, const std::filesystem::path& direct
       "\n[groups]\nreplicas = [\"r1\", \"r2\", \"r3\"]\n"
       "\n[[authentication]]\nbetween = \"replicas <-> replicas\"\n"
       "mechanisms = [\"hmac_sha256\"]\n";
+  toml_ += "\n[[link]]\nbetween = \"* <-> *\"\nkind = \"" + options.link + "\"\n";
   const std::string store = "store = { use = \"" + options.store + "\" }\n";
   std::string backend = "backend = { use = \"" + options.backend + '"';
   if (!options.backend_keys.empty()) backend += ", " + options.backend_keys;
@@ -156,6 +157,10 @@ double Parley::metric(std::size_t node, const std::string& name) const {
   const std::string text = e2e::http(metrics_[node], "GET", "/metrics").body;
   const std::size_t at = text.find('\n' + name + ' ');
   return at == std::string::npos ? 0 : std::stod(text.substr(at + name.size() + 2));
+}
+
+bool Parley::serves(std::size_t node, const std::string& path) const {
+  return e2e::http(metrics_[node], "GET", path).status == 200;
 }
 
 double Parley::decided(std::size_t node) const {

@@ -68,6 +68,7 @@ struct ParleyOptions {
   std::string store = "journal";
   /// Further keys of the backend's table, such as `snapshot_after = "1GiB"`.
   std::string backend_keys{};
+  std::string link = "tcp";  ///< The kind of all links.
 };
 
 class Parley final : public System {
@@ -83,6 +84,8 @@ class Parley final : public System {
 
   /// The value of the node's metric of this name and labels; 0 if there is none.
   double metric(std::size_t node, const std::string& name) const;
+  /// Whether the node's HTTP port answers a GET of `path` with status 200.
+  bool serves(std::size_t node, const std::string& path) const;
   /// The highest position that the node knows to be decided.
   double decided(std::size_t node) const;
 
