@@ -71,7 +71,8 @@ void add_answer(ClusterStatus& status, const std::string& node, Result<ClusterSt
   if (!answer) {
     auto known = std::ranges::find(status.nodes, node, &NodeStatus::name);
     if (known == status.nodes.end()) known = status.nodes.insert(known, {.name = node});
-    if (!known->answers()) known->reason = answer.error().message;
+    if (known->answers()) return;
+    known->reason += (known->reason.empty() ? "" : "; ") + answer.error().message;
     return;
   }
   if (status.observer.empty()) {

@@ -99,6 +99,12 @@ std::string nodes_text(const ClusterStatus& status) {
   return aligned(rows) + (reasons.empty() ? "" : '\n' + reasons);
 }
 
+/// Whether a program can make progress depends on its roles, which the nodes do not judge.
+const char* availability_of(const InstanceStatus& instance) {
+  if (instance.kind == "program") return instance.available ? "has a majority" : "no majority";
+  return instance.available ? "available" : "unavailable";
+}
+
 std::string instances_text(const ClusterStatus& status) {
   std::vector<TextRow> rows{{"INSTANCE", "KIND", "STATE", "LEADER", "QUOTA", "PLUGINS"}};
   std::vector<TextRow> firings{{"INSTANCE", "TRANSITION", "FIRINGS"}};
@@ -106,7 +112,7 @@ std::string instances_text(const ClusterStatus& status) {
   for (const InstanceStatus& instance : status.instances) {
     const std::string quota =
         rounded_bytes(instance.quota_used_bytes) + " of " + rounded_bytes(instance.quota_bytes);
-    rows.push_back({instance.name, instance.kind, instance.available ? "available" : "unavailable",
+    rows.push_back({instance.name, instance.kind, availability_of(instance),
                     instance.leader.empty() ? "-" : instance.leader,
                     instance.quota_bytes == 0 ? "-" : quota, comma_list(instance.plugins)});
     for (const dashboard::Firings& fired : instance.firings) {

@@ -66,8 +66,11 @@ function hierarchyBoxes(status, { groups }) {
 /** @param {ClusterStatus} status @param {InstanceStatus} instance */
 export function instanceCard(status, instance) {
   const { quota_used_bytes: used, quota_bytes: quota } = instance;
+  // Whether a program can make progress depends on its roles, which the nodes do not judge.
+  const [yes, no] = instance.kind === 'program'
+    ? ['has a majority', 'no majority'] : ['available', 'unavailable'];
   const state = status.health === 'stale' ? badge('plain', 'unknown')
-    : instance.available ? badge('good', 'available') : badge('bad', 'unavailable');
+    : instance.available ? badge('good', yes) : badge('bad', no);
   const heading = element('div', 'row',
     element('h2', '', muted(`${instance.kind} `), instance.name), state);
   if (instance.leader !== '') {
