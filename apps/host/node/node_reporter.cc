@@ -179,6 +179,10 @@ dashboard::InstanceView NodeReporter::view_of_instance(const InstanceRoute& rout
       view.quota_used_bytes = *used;
     }
   }
+  for (const ProtocolMeters::Transition& transition : parts_.driver.meters().transitions()) {
+    if (transition.instance == route.id)
+      view.firings.push_back({transition.name, transition.firings});
+  }
   return view;
 }
 
@@ -190,6 +194,7 @@ void NodeReporter::add_quorum(const InstanceRoute& route, dashboard::InstanceVie
   view.available = verdict.has_quorum && health->view().available;
   view.leads = verdict.is_leader;
   if (verdict.leader) view.term = verdict.leader->term;
+  for (const auto& [peer, lag] : verdict.follower_lag) view.follower_lag[name(peer)] = lag;
   view.role = verdict.is_leader                           ? "leader"
               : membership.learners.contains(parts_.self) ? "learner"
               : !membership.members.contains(parts_.self) ? "standby"
