@@ -108,6 +108,14 @@ TEST_F(GrowthTest, ThreeNodesBecomeFiveWithoutAFailedRequest) {
   EXPECT_EQ(cluster.members(), (Names{"r1", "r2", "r3", "r4", "r5"}));
 }
 
+struct TlsGrowthTest : GrowthTest {
+  TlsGrowthTest() : GrowthTest{"multi_paxos", "tls"} {}
+};
+
+TEST_F(TlsGrowthTest, TheNewNodesGetCertificatesFromTheSameAuthority) {
+  grow({"kv"});
+}
+
 struct ChainGrowthTest : GrowthTest {
   ChainGrowthTest() : GrowthTest{"chain"} {}
 };
@@ -192,7 +200,7 @@ TEST_P(MovedNodeTest, AnEmptyNodeAtANewAddressReplacesALostOne) {
   cluster.stop_all();
 }
 
-INSTANTIATE_TEST_SUITE_P(Links, MovedNodeTest, testing::Values("tcp", "udp"),
+INSTANTIATE_TEST_SUITE_P(Links, MovedNodeTest, testing::Values("tcp", "udp", "tls"),
                          [](const auto& shown) { return shown.param; });
 
 }  // namespace
