@@ -1,5 +1,5 @@
-# SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
+# SPDX-License-Identifier: Apache-2.0
 #
 # A three-node store on this machine, for rehearsing the runbooks. Source this file in Bash. It
 # creates the cluster in a temporary directory, changes to that directory and starts a client that
@@ -136,7 +136,7 @@ stop_writer() {
   practice_writer=
 }
 
-# check_writes NODE [COUNT]: reads all acknowledged writes back through the node, or the first COUNT.
+# check_writes NODE [COUNT]: reads back all acknowledged writes, or the first COUNT, at the node.
 check_writes() {
   local expected
   expected=$(head -n "${2:-$(acknowledged_writes)}" "$practice_dir/acknowledged")

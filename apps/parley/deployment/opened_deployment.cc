@@ -83,6 +83,11 @@ Result<std::shared_ptr<const Tables>> OpenedDeployment::tables() const {
 
 std::variant<OpenedDeployment, int> open_deployment(const std::filesystem::path& file,
                                                     const OpenOptions& options) {
+  // Without this warning, a built-in plugin would silently take the place of the user's version.
+  for (const std::filesystem::path& directory : options.directories) {
+    if (std::error_code ignored; std::filesystem::is_directory(directory, ignored)) continue;
+    fmt::print(stderr, "parley: warning: --directory: no directory at {}\n", directory.string());
+  }
   const PluginScan scan = scan_plugins(plugin_directories(
       options.directories.empty() ? configured_plugin_directories(file) : options.directories));
   const PluginSchemas schemas = schemas_of(scan);

@@ -179,16 +179,21 @@ TEST_F(DeploymentCopyTest, AnOpenSecretIsRefusedWithTheCommandThatMendsIt) {
 }
 
 // Goal: one option for one thing, wherever a deployment is read.
-TEST(DirectoryTest, EveryVerbTakesPluginsFromTheDirectoriesGiven) {
-  const std::string plugins = build_root() + "/plugins";
+TEST_F(DeploymentCopyTest, EveryVerbTakesPluginsFromTheDirectoriesGiven) {
+  const std::string plugins = build_root() + "/fixtures/authenticator_interactive";
+  const std::string file = copy_of("register.toml");
+  std::ofstream{file, std::ios::app}
+      << "[[authentication]]\nbetween = 'r1 <-> r2'\nmechanisms = ['interactive']\n";
   for (const std::string verb : {"config check", "config show", "keys show", "explore",
                                  "simulate --seeds 1", "run --node nobody"}) {
-    const Finished missing = run_parley(verb + ' ' + shipped + " --directory /nonexistent");
+    const Finished missing = run_parley(verb + ' ' + file + " --directory /nonexistent");
     EXPECT_EQ(missing.status, 78) << verb << missing.output;
     EXPECT_TRUE(contains(missing.output, "D0032")) << verb << missing.output;
-    const Finished there = run_parley(verb + ' ' + shipped + " -d /nonexistent -d " + plugins);
+    const Finished there = run_parley(verb + ' ' + file + " -d /nonexistent -d " + plugins);
     EXPECT_FALSE(contains(there.output, "D0032")) << verb << there.output;
   }
+  EXPECT_TRUE(contains(run_parley("config check -d /nonexistent " + file + " -d " + plugins).output,
+                       "warning: --directory: no directory at /nonexistent"));
 }
 
 /// Effect: adds the verb and those below it, as completion knows them.

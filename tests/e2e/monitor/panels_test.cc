@@ -200,7 +200,8 @@ TEST_F(PanelsTest, EveryPanelHasDataUnderLoad) {
   for (
       const char* expression :
       {R"(parley_program_firings_total{transition="Deliver"} > 0
-           and parley_program_firings_total == ignoring (transition) parley_stable_broadcast_deliver_total)",
+           and parley_program_firings_total == ignoring (transition)
+           parley_stable_broadcast_deliver_total)",
        R"(parley_program_firings_total{transition="Mourn"} == 0)",
        R"(parley_program_waiting_seconds_sum{exported_instance="orders"} > 0)",
        R"(parley_program_known_records{exported_instance="orders"} > 0)",
