@@ -122,6 +122,7 @@ void print_next_steps(const InitOptions& options, const StarterDeployment& plan)
   const StarterNode& first = plan.nodes.front();
   fmt::print("\nThen try the store:\n\n  {}redis-cli -h {} -p {} SET greeting hello\n", password,
              shell_word(without_brackets(first.host)), first.redis_port);
+  fmt::print("\nThe dashboard will be at http://{}:{}/dashboard\n", first.host, first.metrics_port);
   if (plan.nodes.size() > 1) {
     fmt::print("\nKeep {} private and back it up. You need it to add nodes{}.\n",
                (directory / starter_key_directory).string(),

@@ -219,6 +219,7 @@ TEST_F(TlsClusterTest, ABundleHoldsOnlyTheSecretsOfItsNode) {
   const Finished done = init("--hosts a.test,db=b.test,2001:db8::1");
   ASSERT_EQ(done.status, 0) << done.output;
   EXPECT_THAT(done.output, HasSubstr("tar -C /etc/parley -xf db.tar"));
+  EXPECT_THAT(done.output, HasSubstr("http://a.test:9400/dashboard"));
   EXPECT_THAT(read_file(file()), HasSubstr("\"[2001:db8::1]:7000\", listen = \"[::]:7000\""));
   const fs::path bundle = cluster() / "bundles/db.tar";
   EXPECT_EQ(fs::status(bundle).permissions(), fs::perms::owner_read | fs::perms::owner_write);
