@@ -87,7 +87,7 @@ parley_add_test(e2e kv parley_processes parley_resp object_kv_objects OpenSSL::S
   $<$<BOOL:${hiredis_library}>:hiredis>)
 add_dependencies(e2e_kv_test parley ${plugins})
 parley_add_test(e2e reload parley_processes)
-add_dependencies(e2e_reload_test parley ${plugins})
+add_dependencies(e2e_reload_test parley component_obliging ${plugins})
 parley_add_test(e2e verify parley_processes nlohmann_json::nlohmann_json)
 add_dependencies(e2e_verify_test parley ${plugins})
 parley_add_test(e2e mommie parley_processes parley_lang nlohmann_json::nlohmann_json)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/kernel/trace.h"
 
+#include "core/kernel/settings.h"
 #include "tests/fuzz/fuzzer.h"
 #include "tests/fuzz/mended_trace.h"
 
@@ -9,6 +10,16 @@ namespace {
 
 constexpr std::uint32_t principals_count = 100;
 constexpr std::size_t version_offset = 8;  // After the magic.
+
+SharedBytes example_settings() {
+  Deployment deployment;
+  deployment.principals = {{"a", "", "", ""}, {"b", "", "", ""}, {"c", "", "", ""}};
+  const RuleScope scope{{PrincipalId{0}}, {PrincipalId{2}}, true, {"register"}, {}};
+  const PluginUse use{"optimistic_quorum", Config{{{"size", std::int64_t{1}}, {"all", true}}}};
+  deployment.authentication.push_back({scope, {{"hmac_sha256", {}}, {"ed25519", {}}}});
+  deployment.dissemination.push_back({scope, {{use, 10ms}}});
+  return encode_settings(deployment);
+}
 
 std::vector<NodeInput> example_inputs() {
   Boot boot;
@@ -23,6 +34,7 @@ std::vector<NodeInput> example_inputs() {
       Request{InstanceId{1}, RequestId{300}, PortId{2}, value},
       NodeTimerFired{{InstanceId{1}, TimerKey::Owner::Publication, 12}},
       PeerRestarted{PrincipalId{2}},
+      Reload{example_settings()},
       NodeMembershipChanged{InstanceId{1}, std::make_shared<const Membership>(Membership{
                                                .epoch = Epoch{3},
                                                .members = {PrincipalId{0}, PrincipalId{1}},
@@ -50,10 +62,9 @@ std::vector<TraceEvent> read_all(TraceReader& reader) {
 int read_and_write(ByteView bytes) {
   Result<TraceReader> reader = TraceReader::open(bytes);
   if (!reader) return reader.error().message.empty() ? 1 : refused;
-  const std::vector<TraceEvent> events = read_all(*reader);
-
   Bytes again;
-  append_header(again, reader->header());
+  append_header(again, reader->header());  // Before a reload adds principals to it.
+  const std::vector<TraceEvent> events = read_all(*reader);
   for (const TraceEvent& event : events) append_event(again, event);
   Result<TraceReader> second = TraceReader::open(again);
   if (!second) return 2;
@@ -95,6 +106,10 @@ std::vector<Bytes> trace_seeds() {
 int fuzz_input(ByteView bytes) {
   const std::optional<NodeInput> input = decode_input(bytes, principals_count);
   if (!input) return refused;
+  if (const Reload* reload = std::get_if<Reload>(&*input)) {
+    const std::optional<Deployment> settings = with_settings({}, reload->settings);
+    if (settings && !with_settings({}, encode_settings(*settings))) return 3;
+  }
   // Writing settles on one form, however oddly the input was written.
   const Bytes once = encode_input(*input);
   const std::optional<NodeInput> again = decode_input(once, principals_count);

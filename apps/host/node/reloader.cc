@@ -22,12 +22,14 @@ std::string comma_separated(const std::vector<std::string>& words) {
   return text;
 }
 
-/// Joins the lines of a report, and drops the indentation of each.
+/// Joins the lines of a report, without their indentation and without excerpts of the file.
 std::string as_one_line(const std::string& report) {
   std::string line;
   for (std::size_t at = 0; (at = report.find_first_not_of(" \n", at)) != std::string::npos;) {
     const std::size_t end = std::min(report.find('\n', at), report.size());
-    line += (line.empty() ? "" : "; ") + report.substr(at, end - at);
+    const std::size_t text = report.find_first_not_of("0123456789 ", at);
+    const bool is_excerpt = text < end && report[text] == '|';
+    if (!is_excerpt) line += (line.empty() ? "" : "; ") + report.substr(at, end - at);
     at = end;
   }
   return line;

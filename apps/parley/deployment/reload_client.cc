@@ -47,6 +47,13 @@ NodeAnswer post_reload(const Deployment& deployment, PrincipalId node, std::stri
           std::move(message), answer->body.substr(0, answer->body.find('\n'))};
 }
 
+std::string indented_lines(const std::string& text) {
+  std::string out;
+  std::istringstream lines{text};
+  for (std::string line; std::getline(lines, line);) out += "  " + line + '\n';
+  return out;
+}
+
 }  // namespace
 
 std::vector<PrincipalId> nodes_with_data_here(const Deployment& deployment) {
@@ -80,7 +87,8 @@ ReloadTally reload_nodes(const OpenedDeployment& opened, const std::vector<Princ
         fmt::print("{}: reloaded: {}\n", name, answer.message);
         break;
       case NodeAnswer::Kind::Refused:
-        fmt::print("{}: refused, and keeps its configuration: {}\n", name, answer.message);
+        fmt::print("{}: refused, and keeps its configuration:\n{}", name,
+                   indented_lines(answer.message));
         tally.exit_code = exit_code::configuration;
         break;
       case NodeAnswer::Kind::Stopped:

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // `parley keys rotate`, and raising the key epoch by hand, on real processes.
+#include "tests/e2e/program_fixture.h"
 #include "tests/e2e/reload/loaded_cluster.h"
 
 namespace parley::e2e {
@@ -124,6 +125,34 @@ TEST_F(SeparateHostsTest, EachStepWaitsForTheOtherHosts) {
     EXPECT_THAT(metrics(host), HasSubstr("\nparley_key_epochs_accepted 1\n"));
   }
   expect_nothing_lost(load);
+}
+
+class EvidenceRotationTest : public ProgramTest {
+ protected:
+  EvidenceRotationTest() : ProgramTest("letters", source_root() + "/tests/sim/") {}
+};
+
+TEST_F(EvidenceRotationTest, EvidenceConvictsUntilItsKeysAreRetired) {
+  const Process all{{"run", file()}, directory_ / "all.log"};
+  for (const auto& [node, address] : metrics_) ASSERT_TRUE(is_ready(node)) << node;
+  ASSERT_EQ(submit("lie(7)", "n3").status, 0);
+  const std::string evidence =
+      (directory_ / "var/letters/n1/evidence/letters.OneClaim.n3").string();
+  ASSERT_TRUE(hears("{\"evidence\":", "n1")) << events("n1");
+  const std::string before = (directory_ / "before.toml").string();
+  fs::copy(file(), before);
+  for (const auto& [step, verdict] : {std::pair{"generate", 0}, {"switch", 0}, {"retire", 3}}) {
+    const Finished done = run_parley("keys rotate " + file() + " --step " + step);
+    ASSERT_EQ(done.status, 0) << done.output;
+    EXPECT_EQ(run_parley("verify evidence " + file() + ' ' + evidence).status, verdict) << step;
+  }
+  EXPECT_EQ(run_parley("verify evidence " + before + ' ' + evidence).status, 0);
+
+  // The program keeps running with the new keys, but its source cannot change.
+  ASSERT_EQ(submit("write()", "n1").status, 0);
+  EXPECT_TRUE(hears("{\"output\":\"confirmed(n2, 0)\"}", "n3")) << events("n3");
+  std::ofstream{directory_ / "letters.mommie", std::ios::app} << '\n';
+  EXPECT_THAT(run_parley("reload " + file()).output, HasSubstr("the text of its source"));
 }
 
 class EpochEditTest : public LoadedCluster {
