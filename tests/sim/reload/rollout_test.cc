@@ -67,7 +67,7 @@ class RolloutTest : public ::testing::TestWithParam<const char*> {
     return next;
   }
 
-  /// To signatures and back, with three key rotations. Signing is slow, so that part is short.
+  /// To signatures and back, with three key rotations.
   std::vector<Deployment> versions() const {
     return {version({"hmac_sha256"}, 2, true), version({"hmac_sha256", "ed25519"}, 2, false),
             version({"ed25519"}, 3, true), version({"hmac_sha256", "ed25519"}, 3, true),
@@ -85,7 +85,7 @@ class RolloutTest : public ::testing::TestWithParam<const char*> {
 TEST_P(RolloutTest, InvariantsAndProgressHoldUnderEveryFaultClass) {
   const auto made = simulator(versions());
   ASSERT_TRUE(made.ok()) << made.error().message;
-  const std::uint64_t seeds = repetitions(40);
+  const std::uint64_t seeds = repetitions(300);
   const CampaignReport report =
       run_campaign(**made, default_plan(), {.first_seed = 1, .seeds = seeds, .jobs = 2},
                    [](const CampaignReport&) {});
