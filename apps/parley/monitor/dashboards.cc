@@ -59,6 +59,16 @@ Panel keep_possible_queries(Json& shipped, const std::vector<std::string>& absen
   return panel;
 }
 
+/// The shipped panel is orange from two ready nodes and green from three.
+void scale_ready_thresholds(Json& panel, const Deployment& deployment) {
+  const auto nodes =
+      std::count_if(deployment.principals.begin(), deployment.principals.end(),
+                    [](const PrincipalEntry& node) { return !node.metrics.empty(); });
+  Json& steps = panel["fieldConfig"]["defaults"]["thresholds"]["steps"];
+  steps[1]["value"] = nodes / 2 + 1;
+  steps[2]["value"] = nodes;
+}
+
 Dashboard cluster_dashboard(Json grafana, const Deployment& deployment) {
   const std::vector<std::string> absent = absent_metrics(deployment);
   std::vector<PanelRow> rows{{"Overview", {}}};
@@ -71,6 +81,7 @@ Dashboard cluster_dashboard(Json grafana, const Deployment& deployment) {
     }
     Panel panel = keep_possible_queries(shipped, absent);
     if (panel.queries.empty()) continue;
+    if (panel.title == "Nodes ready") scale_ready_thresholds(shipped, deployment);
     if (!heading.is_null()) {
       rows.push_back({heading["title"].get<std::string>(), {}});
       kept.push_back(std::exchange(heading, nullptr));

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/monitor/monitor_command.h"
 
+#include <fcntl.h>
 #include <fmt/core.h>
+#include <sys/file.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
@@ -44,6 +47,19 @@ struct TemporaryDirectory {
   fs::path path;
 };
 
+/// Locks the directory until this process exits. Debian's Prometheus takes no lock, and two of them
+/// would corrupt the samples. Failures other than a held lock are reported by the first write.
+Status lock_for_prometheus(const fs::path& directory) {
+  std::error_code ignored;
+  fs::create_directories(directory, ignored);
+  const int fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (fd < 0 || ::flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) return {};
+  ::close(fd);
+  return Error{ErrorCode::Io, "another `parley monitor up` is using " +
+                                  printable(directory.string()) +
+                                  "; stop it, or name another directory with --out"};
+}
+
 Status write_monitoring(const OpenedDeployment& opened, const MonitoringOptions& options) {
   const Result<MonitoringFiles> files = monitoring_files(opened, options);
   if (!files) return files.error();
@@ -75,6 +91,7 @@ void print_addresses(const std::string& address, const fs::path& directory) {
 }  // namespace
 
 int monitor_config(const MonitorRequest& request) {
+  if (request.out.empty()) return fail(exit_code::usage, "--out: expected a directory, found ''");
   const auto opened = open_deployment(request.deployment, {.directories = request.directories});
   if (const int* code = std::get_if<int>(&opened)) return *code;
   const fs::path directory = full_path(request.out);
@@ -109,6 +126,7 @@ int monitor_up(const MonitorRequest& request) {
   }
   const fs::path directory =
       full_path(request.out.empty() ? temporary.path : fs::path{request.out});
+  if (const Status locked = lock_for_prometheus(directory); !locked) return fail(locked.error());
   const Status written = write_monitoring(std::get<OpenedDeployment>(opened),
                                           {.directory = directory,
                                            .runbook_url = request.runbook_url,

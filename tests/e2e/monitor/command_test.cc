@@ -37,6 +37,11 @@ store = { use = "journal" }
 )";
     return path("own.toml");
   }
+
+  std::string unstarted_deployment() const {
+    return deployment("a = { address = \"" + free_address() + "\", metrics = \"" + free_address() +
+                      "\" }");
+  }
 };
 
 TEST_F(MonitorCommandTest, TheShippedFilesAreThoseOfTheExampleStore) {
@@ -79,6 +84,8 @@ TEST_F(MonitorCommandTest, AProgramsDashboardNamesTheRolesAndTransitionsOfItsSou
   const std::string file = path("out/grafana/dashboards/program-reliable_broadcast.json");
   EXPECT_THAT(contents(file), HasSubstr("\"Role Node\""));
   EXPECT_THAT(contents(file), HasSubstr("Send|Repeat|Prepare|Join|Deliver"));
+  nlohmann::json ready = json_in(path("out/grafana/dashboards/parley.json"))["panels"][0];
+  EXPECT_EQ(ready["fieldConfig"]["defaults"]["thresholds"]["steps"][2]["value"], 4);
   // The next run removes the dashboard of a program that is gone, and keeps the user's.
   std::ofstream{path("out/grafana/dashboards/mine.json")} << "{}";
   ASSERT_EQ(config(shipped("kv")).status, 0);
@@ -142,9 +149,20 @@ TEST_F(MonitorCommandTest, UpSaysThatPrometheusIsMissingOrThePortIsTaken) {
   EXPECT_THAT(taken.output, HasSubstr("--port"));
 }
 
+TEST_F(MonitorCommandTest, TwoServersDoNotShareADirectory) {
+  const std::string file = unstarted_deployment();
+  Process first{{"monitor", "up", file, "--port", "0", "--out", path("out")}, path("first.log")};
+  ASSERT_EQ(printed(first, "Files"), path("out"));
+  const Finished second = run_parley("monitor up " + file + " --port 0 --out " + path("out"));
+  EXPECT_EQ(second.status, 74);
+  EXPECT_THAT(second.output, HasSubstr("another `parley monitor up`"));
+  first.signal(SIGTERM);
+  EXPECT_EQ(first.wait(), 0);
+  EXPECT_TRUE(std::filesystem::exists(path("out/data")));
+}
+
 TEST_F(MonitorCommandTest, PrometheusServesThePrintedAddressesAndEndsWithTheCommand) {
-  const std::string file = deployment("a = { address = \"" + free_address() + "\", metrics = \"" +
-                                      free_address() + "\" }");
+  const std::string file = unstarted_deployment();
   for (const int number : {SIGINT, SIGTERM, SIGKILL}) {
     Process monitor{{"monitor", "up", file, "--port", "0"},
                     path(std::to_string(number) + ".log"),

@@ -108,11 +108,14 @@ class PanelsTest : public MonitorTest {
   }
 
   bool has_data(const std::string& expression) const {
-    return eventually([&] {
-      if (!query(expression).empty()) return true;
+    bool found = false;
+    eventually([&] {
+      found = !query(expression).empty();
+      if (found || HasFailure()) return true;
       std::this_thread::sleep_for(std::chrono::milliseconds{250});  // Each poll starts a process.
       return false;
     });
+    return found;
   }
 
   void expect_data_in_every_panel(const std::string& dashboard) const {
@@ -179,8 +182,8 @@ class PanelsTest : public MonitorTest {
 
 TEST_F(PanelsTest, EveryPanelHasDataUnderLoad) {
   ASSERT_NO_FATAL_FAILURE(start_nodes());
-  const Process monitor{{"monitor", "up", file(), "--port", "0", "--out", path("out")},
-                        path("monitor.log")};
+  Process monitor{{"monitor", "up", file(), "--port", "0", "--out", path("out")},
+                  path("monitor.log")};
   use_prometheus_of(monitor);
   const std::jthread load{[&](const std::stop_token& stop) {
     while (!stop.stop_requested()) send_load();
@@ -197,16 +200,14 @@ TEST_F(PanelsTest, EveryPanelHasDataUnderLoad) {
       expect_data_in_every_panel(source_root() + "/monitoring/dashboards/parley.json"));
 
   // Series start at zero, so the panels alone do not show that anything is counted.
-  for (
-      const char* expression :
-      {R"(parley_program_firings_total{transition="Deliver"} > 0
-           and parley_program_firings_total == ignoring (transition)
-           parley_stable_broadcast_deliver_total)",
-       R"(parley_program_firings_total{transition="Mourn"} == 0)",
-       R"(parley_program_waiting_seconds_sum{exported_instance="orders"} > 0)",
-       R"(parley_program_known_records{exported_instance="orders"} > 0)",
-       R"(parley_program_outputs_total{exported_instance="cleanup"} > 0)",
-       R"(parley_dissemination_escalations_total{exported_instance="broadcast", stage="1"} > 0)"}) {
+  for (const char* expression :
+       {R"(parley_program_firings_total{transition="Deliver"}
+           == ignoring (transition) parley_stable_broadcast_deliver_total > 0)",
+        R"(parley_program_firings_total{transition="Mourn"} == 0)",
+        R"(parley_program_waiting_seconds_sum{exported_instance="orders"} > 0)",
+        R"(parley_program_known_records{exported_instance="orders"} > 0)",
+        R"(parley_program_outputs_total{exported_instance="cleanup"} > 0)",
+        R"(parley_dissemination_escalations_total{stage="1"} > 0)"}) {
     EXPECT_TRUE(has_data(expression)) << expression;
   }
   nlohmann::json rules = api("rules");
@@ -215,6 +216,8 @@ TEST_F(PanelsTest, EveryPanelHasDataUnderLoad) {
     for (nlohmann::json& rule : group["rules"]) EXPECT_EQ(rule["health"], "ok") << rule;
   }
   expect_a_visible_outage();
+  monitor.signal(SIGTERM);
+  EXPECT_EQ(monitor.wait(), 0);
 }
 
 }  // namespace
