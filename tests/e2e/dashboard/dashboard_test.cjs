@@ -85,7 +85,7 @@ function hasLine(page, position) {
 
 /** @param {Page} page */
 async function leaderOn(page) {
-  const row = page.locator('tr[data-node]').filter({ hasText: 'leader' });
+  const row = page.locator('tr[data-node]').filter({ has: page.locator('.badge.accent') });
   return String(await row.getAttribute('data-node'));
 }
 
@@ -149,6 +149,7 @@ stages = [{ use = "optimistic_quorum", escalate_after = "20ms" }]
   await fetch(`${cluster.url('p1')}/programs/paxos/input`,
     { method: 'POST', body: 'propose("private-value")' });
   await shows(page, '.firings .number', /^[1-9]/);
+  await shows(page, '#instances', 'has a majority');
   await shows(page, '#routes tr', /p1, p2\s*a1, a2, a3.*optimistic_quorum\s*after 20ms/);
   await hasLine(page, 0);
   assert.doesNotMatch(await (await fetch(`${cluster.url('a1')}/status`)).text(), /private-value/);

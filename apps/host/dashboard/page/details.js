@@ -62,9 +62,11 @@ export function eventsTable(status) {
   return element('table', '', element('tbody', '', ...events.map((event) => {
     const level = event.level === 'info'
       ? [] : [badge(event.level === 'error' ? 'bad' : 'warn', event.level)];
+    const sources = element('td', 'node-name', nameList(event.sources.sort(), 5));
+    sources.title = event.sources.join(', ');
     return element('tr', '',
       element('td', 'muted', clockTime(event.time_ms)),
-      element('td', 'node-name', nameList(event.sources.sort(), 3)),
+      sources,
       element('td', '', ...level, event.text));
   })));
 }

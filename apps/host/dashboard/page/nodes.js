@@ -97,7 +97,7 @@ function silence(status, node) {
   const since = node.report === null
     ? 'No answer' : `Last answered ${duration(node.age_ms / 1000)} ago`;
   const behind = lag(status, node);
-  const tail = behind === null ? '' : ` The leader is ${count(behind)} entries ahead of it.`;
+  const tail = behind === null ? '' : ` Its lag is ${count(behind)} entries.`;
   return `${since}: ${node.reason}.${tail}`;
 }
 
