@@ -54,9 +54,11 @@ Result<MemberChange> read_member_change(const Deployment& deployment, std::strin
   const auto& principals = deployment.principals;
   const auto found = std::find_if(principals.begin(), principals.end(),
                                   [&](const PrincipalEntry& each) { return each.name == name; });
-  if ((verb != "add" && verb != "remove") || found == principals.end()) {
+  const bool known_verb = verb == "add" || verb == "remove";
+  if (!known_verb || found == principals.end()) {
     return no_change("expected add or remove and the name of a principal, found '" +
-                     std::string{words.substr(0, 100)} + "'");
+                     std::string{words.substr(0, 100)} + "'" +
+                     (known_verb ? " (a new principal needs `parley reload` on every node)" : ""));
   }
   return MemberChange{verb == "add",
                       PrincipalId{static_cast<std::uint32_t>(found - principals.begin())}};

@@ -14,6 +14,8 @@ using Json = nlohmann::json;
 
 constexpr Duration answer_patience = 90s;
 constexpr std::chrono::seconds patience{20};
+/// How long to wait for another leader after the current one has refused this caller.
+constexpr std::chrono::seconds remote_leader_patience{2};
 constexpr std::chrono::milliseconds pause{100};
 
 /// Whether another attempt, or another node, could do better.
@@ -49,7 +51,7 @@ bool HttpObjectClient::anybody_listens() const {
 
 HttpAnswer HttpObjectClient::ask(std::string_view method, std::string_view what,
                                  std::string_view body) {
-  const Clock::time_point end = Clock::now() + patience;
+  Clock::time_point end = Clock::now() + patience;
   HttpAnswer last;
   HttpAnswer telling;  // Who leads says more than those who only know that it does.
   for (std::size_t tries = 1;; ++tries) {
@@ -57,6 +59,10 @@ HttpAnswer HttpObjectClient::ask(std::string_view method, std::string_view what,
     if (answer && refuses_caller(answer->status) && nodes_.size() > 1) {
       // It runs on another machine, or has another password. One of the others may serve.
       if (telling.status == 0) telling = *std::move(answer);
+      // A request for the members never moves the leader here, unlike an export or an import.
+      if (what == "members" && text_in(last, "owner") == nodes_[next_].name()) {
+        end = std::min(end, Clock::now() + remote_leader_patience);
+      }
       nodes_.erase(nodes_.begin() + static_cast<std::ptrdiff_t>(next_));
       next_ %= nodes_.size();
       continue;
