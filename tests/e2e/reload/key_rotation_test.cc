@@ -129,7 +129,12 @@ TEST_F(SeparateHostsTest, EachStepWaitsForTheOtherHosts) {
 
 class EvidenceRotationTest : public ProgramTest {
  protected:
-  EvidenceRotationTest() : ProgramTest("letters", source_root() + "/tests/sim/") {}
+  EvidenceRotationTest() : ProgramTest("letters", source_root() + "/tests/sim/") {
+    const std::string source = source_root() + "/tests/fixtures/programs/letters.mommie";
+    fs::copy(source, directory_ / "letters.mommie");
+    std::string text = text_in(file());
+    std::ofstream{file()} << text.replace(text.find(source), source.size(), "letters.mommie");
+  }
 };
 
 TEST_F(EvidenceRotationTest, EvidenceConvictsUntilItsKeysAreRetired) {
