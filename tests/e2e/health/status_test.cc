@@ -76,7 +76,8 @@ TEST(StatusTest, AReloadChangesTheRoutesAndARefusalQuotesNoLineOfTheFile) {
         [&] { return cluster.get("r1", "/status").body.find(text) != std::string::npos; });
   };
   rewrite(cluster.file(), "\\[resp\\]",
-          "[[dissemination]]\nstages = [{ use = \"optimistic_quorum\", escalate_after = \"7ms\" "
+          "[[dissemination]]\nfrom = \"replicas\"\n"
+          "stages = [{ use = \"optimistic_quorum\", escalate_after = \"7ms\" "
           "}]\n[resp]");
   cluster.signal("r1", SIGHUP);
   EXPECT_TRUE(shows(R"({"disseminator":"optimistic_quorum","escalate_after":"7ms"})"));
