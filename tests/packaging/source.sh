@@ -41,7 +41,7 @@ install_clone() {
 compare_with_packages() {
   local package
   for package in "$build"/packages/*.deb; do dpkg-deb --extract "$package" packages; done
-  rm -r packages/usr/share/doc
+  rm -r packages/usr/share/{doc,lintian}
   mv packages/usr/share/zsh/{vendor-completions,site-functions}
   diff <(cd prefix && find . ! -type d | sort) \
     <(cd packages/usr && find . ! -type d | sed 's/[.]1[.]gz$/.1/' | sort)
