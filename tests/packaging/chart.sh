@@ -18,7 +18,7 @@ chart=${source_dir:?}/configs/kubernetes/parley
 export KUBECONFIG=$work/kubeconfig HOME=$work
 every_value=(--set 'replicas=5,store=rocksdb,antiAffinity=preferred'
   --set 'serviceMonitor.enabled=true,serviceMonitor.labels.release=prometheus,keys.epoch=2'
-  --set 'resp.clients_max=2000000,resp.memory_quota=1GiB,persistence.storageClass=fast'
+  --set 'resp.clients_max=1000000,resp.memory_quota=1GiB,persistence.storageClass=fast'
   --set 'nodeSelector.disk=ssd,tolerations[0].operator=Exists,podAnnotations.team=a: b'
   --set 'imagePullSecrets[0].name=pull' --set-string keys.secretName=123
   --set $'extraConfig=[limits]\nframe_size_max = "8MiB"')
@@ -30,6 +30,8 @@ check_offline() {
   refuses replicaCount helm template parley "$chart" --set replicaCount=5
   helm template big "$chart" "${every_value[@]}" --show-only templates/configmap.yaml |
     kubectl annotate --local -f - a=b -o 'jsonpath={.data.parley\.toml}' >big.toml
+  (umask 077 && echo secret >redis.password)
+  sed -i "s,/run/parley,$work," big.toml
   prints big-4 "${build:?}/bin/parley" config show big.toml
   # The chart, the compose file and the Jobs name the image of this version.
   local version file

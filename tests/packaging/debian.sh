@@ -109,8 +109,8 @@ develop() {
 drop_in_plugin() {
   local command
   mapfile -t command < <(unit_command ExecReload r2)
-  printf '[[dissemination]]\nstages = ["in_cpp"]\n' >>"$work/b/etc/parley/parley.toml"
-  refuses in_cpp on b --as parley "${command[@]}"
+  printf '[[dissemination]]\nfrom = "*"\nstages = ["in_cpp"]\n' >>"$work/b/etc/parley/parley.toml"
+  refuses "named 'in_cpp'" on b --as parley "${command[@]}"
   cp "$root/tmp/in_cpp/build/in_cpp.so" "$work/b/etc/parley/plugins"
   on b --as parley "${command[@]}"
   prints OK redis a b.example "$password" SET after reload
