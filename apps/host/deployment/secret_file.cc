@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/deployment/secret_file.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -26,12 +27,18 @@ std::optional<SecretFileFault> check_secret_file(const std::filesystem::path& fi
                            "name a file that holds the secret and nothing else"};
   }
   if (facts.st_uid != geteuid() && facts.st_uid != 0 && geteuid() != 0) {
-    return SecretFileFault{file.string() + " is owned by another user",
-                           "chown " + std::to_string(geteuid()) + ' ' + shell_word(file.string())};
+    return SecretFileFault{
+        file.string() + " is owned by another user",
+        "run the command as the file's owner; or, if this user runs the node: chown " +
+            std::to_string(geteuid()) + ' ' + shell_word(file.string())};
   }
   if ((facts.st_mode & forbidden_secret_permissions(facts.st_uid)) != 0) {
     return SecretFileFault{file.string() + " holds a secret, but other users can read or write it",
                            "chmod 600 " + shell_word(file.string())};
+  }
+  if (::faccessat(AT_FDCWD, file.c_str(), R_OK, AT_EACCESS) != 0) {
+    return SecretFileFault{"cannot read " + file.string() + ": " + std::strerror(errno),
+                           "give the file to the user who runs the node"};
   }
   return std::nullopt;
 }
@@ -47,6 +54,7 @@ Result<std::string> read_password_file(const std::string& file) {
   std::ifstream in{file, std::ios::binary};
   std::string password;
   std::getline(in, password);
+  if (password.starts_with("\xEF\xBB\xBF")) password.erase(0, 3);  // A byte order mark.
   if (!password.empty() && password.back() == '\r') password.pop_back();
   if (!password.empty() && password.size() <= password_max) return password;
   return Error{ErrorCode::Configuration, place + "expected a password of 1 to " +

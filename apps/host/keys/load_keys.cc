@@ -148,11 +148,27 @@ class KeyLoader {
     return {};
   }
 
+  /// The other nodes that have a folder of keys on this machine, if this node has none.
+  std::string nodes_with_keys_instead() const {
+    const std::filesystem::path own = first_missing_.parent_path().parent_path().parent_path();
+    std::error_code ignored;
+    std::string names;
+    if (std::filesystem::exists(own, ignored)) return names;
+    for (const PrincipalEntry& other : deployment_.principals) {
+      if (!std::filesystem::exists(own.parent_path() / other.name, ignored)) continue;
+      names += (names.empty() ? "" : ", ") + other.name;
+    }
+    return names;
+  }
+
   Error missing() const {
     std::string message = "node '" + deployment_.principals[self_.value].name +
                           "': " + first_missing_.string() + " is missing";
     if (missing_count_ > 1) {
       message += " and " + std::to_string(missing_count_ - 1) + " more keys";
+    }
+    if (const std::string others = nodes_with_keys_instead(); !others.empty()) {
+      message += "; this machine has the keys of " + others + ", so check the node's name";
     }
     return {ErrorCode::Configuration, message + "; " + missing_keys_advice(deployment_, self_)};
   }

@@ -9,6 +9,7 @@
 #include "apps/host/health/heartbeat.h"
 #include "apps/host/node/delay_reporter.h"
 #include "apps/host/os/entropy.h"
+#include "apps/host/os/log.h"
 #include "apps/host/storage/trace_writer.h"
 #include "core/base/overloaded.h"
 #include "core/kernel/kernel_notes.h"
@@ -56,11 +57,7 @@ Driver::Driver(Parts parts)
       checks_(
           parts_.loop, parts_.workers, node_, parts_.tables.deployment.principals.size(),
           [this](PrincipalId from, const FrameView& frame, bool convinced) {
-            if (convinced) {
-              step(Arrived{from, frame});
-            } else {
-              step(Dropped{from, &kernel_notes::evidence_rejected});
-            }
+            on_checked(from, frame, convinced);
           },
           [this](PrincipalId from, bool relieved) {
             settle();
@@ -96,11 +93,23 @@ void Driver::on_frame(PrincipalId from, ByteView frame) {
   }
   const CheckJob& job = std::get<CheckJob>(inspected);
   if (job.costly || checks_.busy(from)) return checks_.submit(from, frame, job.costly);
-  if (job.run(scratch_)) {
-    step(Arrived{from, job.frame});
-  } else {
-    step(Dropped{from, &kernel_notes::evidence_rejected});
+  on_checked(from, job.frame, job.run(scratch_));
+}
+
+void Driver::on_checked(PrincipalId from, const FrameView& frame, bool authentic) {
+  if (authentic) {
+    rejected_peers_.on_accepted(from, frame.instance);
+    return step(Arrived{from, frame});
   }
+  const std::uint64_t count = rejected_peers_.on_rejected(from, frame.instance, SteadyClock::now());
+  if (worth_saying(count)) {
+    const auto& principals = node_.tables().deployment.principals;
+    log_warning(principals[parts_.self.value].name,
+                "rejected a message from " + principals[from.value].name +
+                    " with an invalid MAC or signature; compare the keys, mechanisms and plugin " +
+                    "files of both nodes (" + std::to_string(count) + " so far)");
+  }
+  step(Dropped{from, &kernel_notes::evidence_rejected});
 }
 
 void Driver::on_peer_restarted(PrincipalId peer) {

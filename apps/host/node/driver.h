@@ -21,6 +21,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "apps/host/health/rejected_peers.h"
 #include "apps/host/links/links.h"
 #include "apps/host/node/check_queue.h"
 #include "apps/host/node/protocol_meters.h"
@@ -127,6 +128,7 @@ class Driver final : public LinkReceiver, private Chooser {
   bool has_failed() const { return failed_; }
   const DriverStatistics& statistics() const { return statistics_; }
   const ProtocolMeters& meters() const { return meters_; }
+  const RejectedPeers& rejected_peers() const { return rejected_peers_; }
   const Node& node() const { return node_; }
   /// Null: programs are not checked.
   const ProgramGuard* programs() const { return parts_.programs; }
@@ -170,6 +172,7 @@ class Driver final : public LinkReceiver, private Chooser {
   void on_timer();
   void begin_reports(InstanceId instance);
   void on_report_timer();
+  void on_checked(PrincipalId from, const FrameView& frame, bool authentic);
   void arm();
 
   Parts parts_;
@@ -184,6 +187,7 @@ class Driver final : public LinkReceiver, private Chooser {
   std::vector<std::uint64_t> chosen_;
   NodeOutput output_;
   Bytes scratch_;
+  RejectedPeers rejected_peers_;
 
   Batch syncing_;  ///< Its writes are with the committer.
   Batch next_;

@@ -119,10 +119,14 @@ void NodeHealth::on_heartbeat(PrincipalId from, ByteView frame) {
   if (!heartbeat || heartbeat->to != self_ || from == self_) return;
   const Time now = SteadyClock::now();
   observe(now);
+  // A peer whose statements this node rejects can neither use it nor count for its quorum.
+  const auto listens_to = [&](const InstanceRoute& route) {
+    return route.hosts.contains(from) && !driver_.rejected_peers().contains(from, route.id, now);
+  };
   if (!heartbeat->is_reply) {
     HealthMessage reply{.to = from, .stamp = heartbeat->stamp, .is_reply = true};
     for (const Watched& watched : watched_) {
-      if (watched.route->hosts.contains(from)) reply.reports.push_back(watched.health.report(now));
+      if (listens_to(*watched.route)) reply.reports.push_back(watched.health.report(now));
     }
     // The driver flushes the links when the frames of this wake-up are through.
     return links_.send(from, encode_heartbeat(reply));
@@ -133,7 +137,7 @@ void NodeHealth::on_heartbeat(PrincipalId from, ByteView frame) {
     const auto found = std::find_if(watched_.begin(), watched_.end(), [&](const Watched& watched) {
       return watched.route->id == report.instance;
     });
-    if (found == watched_.end() || !found->route->hosts.contains(from)) continue;
+    if (found == watched_.end() || !listens_to(*found->route)) continue;
     found->health.on_report(now, from, asked, std::move(report));
     if (running_) log_leader_and_quorum(*found, now);
   }
@@ -195,6 +199,12 @@ std::string NodeHealth::quorum_fault(const Watched& watched,
                        std::to_string(members.size()) + " members are available";
   const PrincipalSet missing = members - verdict.available - verdict.recovering;
   if (!missing.empty()) reason += " (not " + names(missing) + ")";
+  PrincipalSet rejected;
+  missing.for_each([&](PrincipalId peer) {
+    const Time now = SteadyClock::now();
+    if (driver_.rejected_peers().contains(peer, watched.route->id, now)) rejected.insert(peer);
+  });
+  if (!rejected.empty()) reason += ", messages from " + names(rejected) + " fail authentication";
   if (!verdict.recovering.empty()) {
     reason += ", " + names(verdict.recovering) + (verdict.recovering.size() == 1 ? " is" : " are") +
               " recovering lost data and cannot vote yet";

@@ -9,6 +9,7 @@
 #include "apps/host/keys/load_keys.h"
 #include "apps/host/node/node_runtime.h"
 #include "apps/host/os/log.h"
+#include "apps/host/storage/cluster_record.h"
 #include "core/kernel/settings.h"
 
 namespace parley {
@@ -55,6 +56,13 @@ Result<std::shared_ptr<const Tables>> tables_to_run(const Tables& running, const
 Result<Reload> with_keys(const std::shared_ptr<const Tables>& tables, PrincipalId node) {
   Result<std::unique_ptr<Keys>> keys = load_keys(*tables, node, tables->deployment.data_dir);
   if (!keys) return keys.error();
+  // The keys of another cluster would cut the node off, and its next start would refuse them.
+  const Deployment& deployment = tables->deployment;
+  const auto directory =
+      std::filesystem::path{deployment.data_dir} / deployment.principals[node.value].name;
+  if (Status own = check_directory(directory, cluster_record(*tables, node)); !own) {
+    return own.error();
+  }
   return Reload{encode_settings(tables->deployment), tables, std::move(*keys)};
 }
 
@@ -137,8 +145,9 @@ Result<Reloader::Prepared> Reloader::prepare(const std::string& expected_hash) c
   }
   const std::vector<std::string> changed = changed_tables(tables_->deployment, next.deployment);
   Prepared prepared{*tables, "configuration " + read->config_hash + ", "};
-  prepared.message +=
-      changed.empty() ? "no setting changed" : "changed " + comma_separated(changed);
+  prepared.message += changed.empty()
+                          ? "no setting changed; read the keys, certificates and password again"
+                          : "changed " + comma_separated(changed);
   if (!kept.empty()) {
     prepared.message += "; " + comma_separated(kept) +
                         " stays accepted until the next reload, for nodes that have not switched";

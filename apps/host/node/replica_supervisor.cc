@@ -182,7 +182,7 @@ void ReplicaSupervisor::report_clock_changes(const ClockReading& now) {
   const char* const complaint =
       clock_->own_clock_agrees() ? ""
       : agreed ? "this node's wall clock disagrees with the majority, whose time is used instead"
-               : "this node sees no majority of members whose wall clocks agree, so the logged "
+               : "too few members are reachable and have wall clocks that agree, so the logged "
                  "time advances by monotonic time";
   if (clock_complaint_ != complaint) {
     clock_complaint_ = complaint;

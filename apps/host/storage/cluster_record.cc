@@ -173,7 +173,9 @@ Status check_owner(const std::filesystem::path& directory, const ClusterRecord& 
   if (!same_secrets(wanted, found)) {
     Error error = unfit(directory,
                         "expected data written with one of this node's keys, found data of "
-                        "another cluster whose deployment has the same name");
+                        "another cluster whose deployment has the same name.\n"
+                        "If the keys are the wrong ones, restore this cluster's keys.\n"
+                        "Otherwise the data is the wrong one");
     error.message +=
         "\n"
         "If the data does belong to this cluster and all keys were replaced since the last start, "

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/deployment/startup_check.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -105,6 +106,26 @@ Status check_startup(const OpenedDeployment& opened, const StartupCheck& check) 
     }
   }
   return {};
+}
+
+std::vector<std::string> startup_warnings(const Deployment& deployment,
+                                          std::span<const PrincipalId> local_nodes) {
+  std::vector<std::string> warnings;
+  for (const PrincipalId node : local_nodes) {
+    const PrincipalEntry& principal = deployment.principals[node.value];
+    if (principal.listen.empty() || check_listener(principal, "address", principal.address))
+      continue;
+    warnings.push_back(principal.name + " is advertised at " + principal.address +
+                       ", which is not an address of this machine; unless that port is forwarded " +
+                       "here, this is the wrong machine for " + principal.name);
+  }
+  struct stat data {};
+  if (::stat(deployment.data_dir.c_str(), &data) == 0 && ::geteuid() == 0 && data.st_uid != 0) {
+    warnings.push_back(
+        "root can read files that the node's user cannot; repeat this check as the " +
+        std::string{"owner of "} + deployment.data_dir);
+  }
+  return warnings;
 }
 
 }  // namespace parley

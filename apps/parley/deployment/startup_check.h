@@ -6,6 +6,8 @@
 #pragma once
 
 #include <span>
+#include <string>
+#include <vector>
 
 #include "apps/parley/deployment/opened_deployment.h"
 
@@ -20,5 +22,9 @@ struct StartupCheck {
 
 /// Returns the first error that `parley run` would report.
 Status check_startup(const OpenedDeployment& opened, const StartupCheck& check);
+
+/// Likely mistakes that do not keep the nodes from starting, and limits of the check above.
+std::vector<std::string> startup_warnings(const Deployment& deployment,
+                                          std::span<const PrincipalId> local_nodes);
 
 }  // namespace parley

@@ -65,7 +65,11 @@ int check_as_run(const ConfigOptions& options) {
   if (const Status runs = check_startup(opened, startup); !runs) {
     return fail(exit_code::configuration, runs.error().message, options.json);
   }
-  if (!nodes && !options.json) {
+  if (options.json) return exit_code::ok;
+  for (const std::string& warning : startup_warnings(opened.deployment, startup.local_nodes)) {
+    fmt::print(stderr, "warning: {}\n", warning);
+  }
+  if (!nodes) {
     fmt::print(stderr,
                "not checked: the addresses, keys and data directory of each node; "
                "add --node NAME on its machine\n");

@@ -93,6 +93,12 @@ TEST_F(StartupTest, CheckRefusesWhatThisMachineCannotRun) {
   ASSERT_EQ(run_parley("keys gen " + pair).status, 0);
   EXPECT_EQ(run_parley("config check --node r1 " + pair).status, 0);
   EXPECT_EQ(run_parley("config check --node r9 " + pair).status, 2);
+  std::filesystem::rename(file("var/keys/r1"), file("aside"));
+  expect_both_refuse(pair + " --node r1", "this machine has the keys of r2");
+  std::filesystem::rename(file("aside"), file("var/keys/r1"));
+  const std::string forwarded = "r1 = { address = '198.51.100.1:7000', listen = 'localhost:7000' }";
+  EXPECT_THAT(run_parley("config check --node r1 " + write(forwarded + other, store())).output,
+              HasSubstr("wrong machine for r1"));
 
   // Binding an address that is reserved for documentation fails without sending anything.
   expect_both_refuse(

@@ -127,6 +127,16 @@ TEST_F(SeparateHostsTest, EachStepWaitsForTheOtherHosts) {
   expect_nothing_lost(load);
 }
 
+TEST_F(SeparateHostsTest, TheKeysOfAnotherClusterAreRefused) {
+  fs::remove_all(directory_ / "r3/var/keys");
+  const std::string own_file = (directory_ / "r3/kv.toml").string();
+  ASSERT_EQ(run_parley("keys gen " + own_file).status, 0);
+  const Finished refused = run_parley("reload " + own_file);
+  EXPECT_EQ(refused.status, 78);
+  EXPECT_THAT(refused.output, HasSubstr("restore this cluster's keys"));
+  EXPECT_TRUE(serves("r3"));
+}
+
 class EvidenceRotationTest : public ProgramTest {
  protected:
   EvidenceRotationTest() : ProgramTest("letters", source_root() + "/tests/sim/") {

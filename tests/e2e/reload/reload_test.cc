@@ -71,6 +71,23 @@ TEST_F(ReloadTest, ADroppedCAuthenticatorIsPutToUseButCannotBeReplaced) {
   expect_nothing_lost(load);
 }
 
+// Goal: its links and pings still work, and on an idle store it does not fall behind either.
+TEST_F(ReloadTest, ANodeThatSwitchesMechanismBeforeItsPeersAcceptItIsNotReady) {
+  const auto readiness = [&](const std::string& node) {
+    return http(metrics_[node], "GET", "/readyz").status;
+  };
+  edit("[\"hmac_sha256\"]", "[\"hmac_sha256\", \"ed25519\"]");
+  ASSERT_EQ(reload("--node r3").status, 0);
+  edit("[\"hmac_sha256\", \"ed25519\"]", "[\"ed25519\", \"hmac_sha256\"]");
+  ASSERT_EQ(reload("--node r3").status, 0);
+  EXPECT_TRUE(eventually([&] { return readiness("r3") == 503 && readiness("r1") == 200; }));
+  EXPECT_THAT(log_of("r1") + log_of("r2"), HasSubstr("rejected a message from r3"));
+
+  edit("[\"ed25519\", \"hmac_sha256\"]", "[\"hmac_sha256\", \"ed25519\"]");
+  ASSERT_EQ(reload().status, 0);
+  EXPECT_TRUE(eventually([&] { return readiness("r3") == 200; }));
+}
+
 TEST_F(ReloadTest, ARefusedReloadChangesNothing) {
   IncrementLoad load{resp_};
   const std::string original = text_in(file());
@@ -123,7 +140,8 @@ TEST_F(ReloadTest, ThePasswordAndTheLimitsChangeAndOpenConnectionsStay) {
   ASSERT_TRUE(load.progresses());
   append("auth_file = \"secret\"\nbulk_max = \"1KiB\"\nmemory_quota = \"64MiB\"\n");
   for (const std::string password : {"first", "second"}) {
-    std::ofstream{directory_ / "secret"} << password << '\n';
+    std::ofstream{directory_ / "secret"} << (password == "first" ? "" : "\xEF\xBB\xBF") << password
+                                         << "\r\n";
     std::filesystem::permissions(directory_ / "secret", std::filesystem::perms{0600});
     ASSERT_NO_FATAL_FAILURE(roll(load));
     EXPECT_THAT(cli("r2", "GET nothing").output, Not("\n"));
