@@ -391,7 +391,7 @@ void append_header(Bytes& bytes, const TraceHeader& header) {
   for (const std::string& name : header.principals) out.text(name);
   out.varint(header.instances.size());
   for (const TraceHeader::Instance& instance : header.instances) write_instance(out, instance);
-  if (!header.settings.empty()) out.bytes(header.settings);
+  out.bytes(header.settings);
   append_part(bytes, payload);
 }
 
@@ -445,10 +445,7 @@ Result<TraceReader> TraceReader::open(ByteView bytes) {
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
     header.instances.push_back(read_instance(in, principals_count));
   }
-  if (version >= trace_version_settings && in.remaining() > 0) {
-    header.settings = to_bytes(in.bytes());
-    if (header.settings.empty()) in.fail();
-  }
+  if (version >= trace_version_settings) header.settings = to_bytes(in.bytes());
   if (!in.finished() || principal >= principals_count ||
       principals_count > limits::principals_count_max) {
     return Error{ErrorCode::BadSource, "trace: the header is malformed"};

@@ -31,9 +31,10 @@ int rotate(const RotateOptions& options) {
 void add_keys_rotate(CLI::App& keys, Action& action) {
   CLI::App* verb = keys.add_subcommand("rotate", "Replace the keys of a running cluster");
   verb->footer(
+      "Example:\n  parley keys rotate configs/kv.toml\n\n"
       "Without --step, all nodes must share this machine's directories. Otherwise run `generate` "
       "once,\ncopy the keys, and run `switch` and then `retire` on every host. The command raises "
-      "[keys] epoch\nin the file.\n\nExample:\n  parley keys rotate configs/kv.toml");
+      "[keys] epoch\nin the file.");
   const auto options = std::make_shared<RotateOptions>();
   verb->add_option("file", options->file, "Deployment file")->required();
   verb->add_option("--step", options->step, "Run only this step")

@@ -57,8 +57,9 @@ void add_reload(CLI::App& app, Action& action) {
   CLI::App* verb =
       app.add_subcommand("reload", "Make running nodes read the deployment file and plugins again");
   verb->footer(
+      "Example:\n  parley reload configs/kv.toml\n\n"
       "A node that refuses the file keeps its configuration. Exit status: 0 reloaded, 69 no node\n"
-      "answered, 78 refused.\n\nExample:\n  parley reload configs/kv.toml");
+      "answered, 78 refused.");
   const auto options = std::make_shared<ReloadOptions>();
   verb->add_option("deployment", options->deployment, "Deployment file (TOML)")->required();
   verb->add_option("-n,--node", options->nodes,

@@ -192,7 +192,7 @@ TEST_F(DeploymentCopyTest, EveryVerbTakesPluginsFromTheDirectoriesGiven) {
     const Finished there = run_parley(verb + ' ' + file + " -d /nonexistent -d " + plugins);
     EXPECT_FALSE(contains(there.output, "D0032")) << verb << there.output;
   }
-  EXPECT_TRUE(contains(run_parley("config check -d /nonexistent " + file + " -d " + plugins).output,
+  EXPECT_TRUE(contains(run_parley("config check -d /nonexistent " + shipped).output,
                        "warning: --directory: no directory at /nonexistent"));
 }
 

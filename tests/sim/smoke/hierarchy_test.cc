@@ -29,7 +29,7 @@ CampaignReport hurt(const std::string& file, std::uint32_t seeds) {
 // Goal: no two maps have one number, nobody goes on by an old map for longer than its lease, all
 // are there in the end (apps/lab/world/hierarchy_watch.h), and the store serves all the while.
 TEST(HierarchySimulationTest, MapsHoldWhoeverIsHurt) {
-  const CampaignReport report = hurt("hierarchy.toml", 60);
+  const CampaignReport report = hurt("hierarchy.toml", 120);
   EXPECT_EQ(report.callers_done, report.callers);
   EXPECT_GT(report.callers, 0u);
   EXPECT_TRUE(report.notes.contains("chain_took_over"));

@@ -27,7 +27,7 @@ TEST(DefaultConfigTest, ReadsValuesWithTheirUnits) {
 TEST(DefaultConfigTest, HasTheUnitsOfDeployments) {
   EXPECT_TRUE(field_value(field(PARLEY_FIELD_DURATION), "1m"));
   EXPECT_FALSE(field_value(field(PARLEY_FIELD_DURATION), "1min"));
-  EXPECT_FALSE(field_value(field(PARLEY_FIELD_DURATION), "20 ms"));
+  EXPECT_TRUE(field_value(field(PARLEY_FIELD_DURATION), "1.5 s"));
   EXPECT_FALSE(field_value(field(PARLEY_FIELD_SIZE), "4096"));
 }
 
