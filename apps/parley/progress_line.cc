@@ -24,6 +24,10 @@ int usable_columns() {
   return (known ? size.ws_col : 80) - 1;
 }
 
+void erase_line() {
+  static_cast<void>(std::fputs("\r\033[K", stderr));
+}
+
 }  // namespace
 
 ProgressLine::ProgressLine(std::string text) : text_(std::move(text)) {
@@ -43,13 +47,13 @@ void ProgressLine::update(std::string text) {
 void ProgressLine::end() {
   const std::scoped_lock lock{mutex_};
   ended_ = true;
-  if (std::exchange(drawn_, false)) std::fputs("\r\033[K", stderr);
+  if (std::exchange(drawn_, false)) erase_line();
   ended_changed_.notify_all();
 }
 
 void ProgressLine::print_above(const std::function<void()>& print) {
   const std::scoped_lock lock{mutex_};
-  if (drawn_) std::fputs("\r\033[K", stderr);
+  if (drawn_) erase_line();
   print();
 }
 
@@ -61,8 +65,8 @@ void ProgressLine::redraw_until_end() {
   std::unique_lock lock{mutex_};
   while (!ended_changed_.wait_for(lock, drawn_ ? 100ms : 500ms, [this] { return ended_; })) {
     const auto seconds = static_cast<int>((std::chrono::steady_clock::now() - began) / 1s);
-    std::fprintf(stderr, "\r\033[K%3d:%02d  %.*s", seconds / 60, seconds % 60,
-                 usable_columns() - clock_columns, text_.c_str());
+    static_cast<void>(std::fprintf(stderr, "\r\033[K%3d:%02d  %.*s", seconds / 60, seconds % 60,
+                                   usable_columns() - clock_columns, text_.c_str()));
     drawn_ = true;
   }
 }

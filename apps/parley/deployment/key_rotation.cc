@@ -35,7 +35,9 @@ bool has_sample(const std::string& metrics, const std::string& name,
   for (std::size_t at = 0; (at = metrics.find('\n' + name, at)) != std::string::npos;) {
     const std::size_t end = metrics.find('\n', ++at);
     const std::string_view line = std::string_view{metrics}.substr(at, end - at);
-    const auto is_in_line = [&](const std::string& part) { return line.find(part) != line.npos; };
+    const auto is_in_line = [&](const std::string& part) {
+      return line.find(part) != std::string::npos;
+    };
     if (std::ranges::all_of(parts, is_in_line)) return true;
   }
   return false;
@@ -294,7 +296,8 @@ class KeyRotation {
 }  // namespace
 
 int rotate_keys(const RotationRequest& request) {
-  std::setvbuf(stdout, nullptr, _IOLBF, 0);  // Keeps results and errors in order in one pipe.
+  // Line buffering keeps results and errors in order in one pipe.
+  static_cast<void>(std::setvbuf(stdout, nullptr, _IOLBF, 0));
   auto opening = open_deployment(request.file, {.directories = request.directories});
   if (const int* code = std::get_if<int>(&opening)) return *code;
   return KeyRotation{request, std::get<OpenedDeployment>(std::move(opening))}.run();

@@ -100,7 +100,7 @@ ReloadTally reload_nodes(const OpenedDeployment& opened, const std::vector<Princ
         if (tally.exit_code == exit_code::ok) tally.exit_code = exit_code::unavailable;
         break;
     }
-    std::fflush(stdout);
+    static_cast<void>(std::fflush(stdout));
   }
   return tally;
 }

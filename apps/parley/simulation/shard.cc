@@ -15,9 +15,8 @@ SeedRange Shard::part_of(SeedRange campaign) const {
 
 Result<Shard> parse_shard(std::string_view text) {
   const auto read = [](std::string_view digits, std::uint64_t& number) {
-    const char* const last = digits.data() + digits.size();
-    const auto [end, status] = std::from_chars(digits.data(), last, number);
-    return status == std::errc{} && end == last;
+    const auto [end, status] = std::from_chars(digits.begin(), digits.end(), number);
+    return status == std::errc{} && end == digits.end();
   };
   Shard shard;
   const std::size_t slash = text.find('/');

@@ -213,7 +213,7 @@ TEST_F(ReloadTest, SighupReloadsLogsOneLineAndNotifiesTheServiceManager) {
 }
 
 TEST(ReloadTraceTest, ATraceOfVersion7Opens) {
-  const std::string trace = source_root() + "/tests/fixtures/format_3/reload.trace";
+  const std::string trace = source_root() + "/tests/fixtures/format_3/reload_trace.bin";
   const Finished exported = run_parley("trace export --json " + trace);
   EXPECT_EQ(exported.status, 0) << exported.output;
   EXPECT_THAT(exported.output, HasSubstr("\"reload\""));

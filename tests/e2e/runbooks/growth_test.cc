@@ -85,7 +85,8 @@ void GrowthTest::grow(const Names& objects) {
         return cluster.get(node, objects.size() == 1 ? "/readyz" : "/healthz").status == 200;
       }));
       for (const std::string& object : objects) {
-        run("objects members " + cluster.file() + ' ' + object + " add " + node);
+        const std::string members = "objects members " + cluster.file() + ' ' + object + " add ";
+        run(members + node);
       }
       ASSERT_TRUE(load.goes_on());
     }

@@ -47,6 +47,7 @@ class EpochKeys final : public testing::NoKeys {
   explicit EpochKeys(std::vector<std::uint64_t> others) : others_(std::move(others)) {}
   std::vector<OtherEpoch> other_epochs() const override {
     std::vector<OtherEpoch> list;
+    list.reserve(others_.size());
     for (const std::uint64_t epoch : others_) list.push_back({epoch, 0, &ring(0)});
     return list;
   }
@@ -76,7 +77,8 @@ class NodeReloadTest : public ::testing::Test {
     fake_.catalogue.add({&echo_, std::make_shared<EchoFactory>()});
   }
 
-  Reload reload_of(const Deployment& deployment, std::vector<std::uint64_t> other_epochs = {}) {
+  Reload reload_of(const Deployment& deployment,
+                   std::vector<std::uint64_t> other_epochs = {}) const {
     return {encode_settings(deployment), make_tables(deployment, fake_.catalogue, nullptr).value(),
             std::make_shared<EpochKeys>(std::move(other_epochs))};
   }

@@ -160,7 +160,7 @@ class TlsLinksTest : public testing::Test {
 
   /// The settings that `self` would load if all links had this kind.
   LinkTls settings(PrincipalId self, const TlsIdentity& identity, LinkKind kind = LinkKind::Tls,
-                   bool accept_both = false) {
+                   bool accept_both = false) const {
     Deployment deployment = cluster_.deployment;
     const PrincipalSet all{a, b, c};
     deployment.links = {{.scope = {all, all, true, {}, {}}, .kind = kind}};

@@ -28,7 +28,8 @@ bool conflicts(const std::string& first, const std::string& second) {
 
 TEST(ListenersTest, DifferentMachinesMayUseTheSamePorts) {
   for (const std::string host : {"0.0.0.0", "[::]", "127.0.0.1", "localhost"}) {
-    const std::string rest = ", listen = '" + host + ":7000', metrics = '" + host + ":9400'";
+    std::string rest = ", listen = '" + host + ":7000'";
+    rest += ", metrics = '" + host + ":9400'";
     EXPECT_FALSE(conflicts("address = 'db_1:7000'" + rest, "address = 'db_2:7000'" + rest));
     EXPECT_FALSE(conflicts("address = 'nat:7001'" + rest, "address = 'nat:7002'" + rest));
   }
