@@ -102,7 +102,7 @@ std::vector<std::string> warnings_of(const ClusterStatus& status) {
   return warnings;
 }
 
-void judge(ClusterStatus& status) {
+void assess_health(ClusterStatus& status) {
   std::vector<std::string> silent;
   std::vector<std::string> unready;
   for (const NodeStatus& node : status.nodes) {
@@ -144,7 +144,7 @@ void summarize(ClusterStatus& status) {
   }
   for (InstanceStatus& instance : status.instances) summarize_instance(instance, status.nodes);
   status.warnings = warnings_of(status);
-  judge(status);
+  assess_health(status);
 }
 
 void merge(ClusterStatus& status, ClusterStatus other) {

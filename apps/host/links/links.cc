@@ -10,7 +10,7 @@ namespace parley {
 namespace {
 
 constexpr std::chrono::days expiry_warning_period{30};
-/// Messages quote what strangers send, so any further ones share a single count.
+/// Messages quote what unknown peers send, so any further ones share a single count.
 constexpr std::size_t tls_failures_count_max = 64;
 
 }  // namespace

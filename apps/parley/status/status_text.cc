@@ -99,7 +99,7 @@ std::string nodes_text(const ClusterStatus& status) {
   return aligned(rows) + (reasons.empty() ? "" : '\n' + reasons);
 }
 
-/// Whether a program can make progress depends on its roles, which the nodes do not judge.
+/// Whether a program can make progress depends on its roles, which the nodes do not assess.
 const char* availability_of(const InstanceStatus& instance) {
   if (instance.kind == "program") return instance.available ? "has a majority" : "no majority";
   return instance.available ? "available" : "unavailable";

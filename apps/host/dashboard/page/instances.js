@@ -66,7 +66,7 @@ function hierarchyBoxes(status, { groups }) {
 /** @param {ClusterStatus} status @param {InstanceStatus} instance */
 export function instanceCard(status, instance) {
   const { quota_used_bytes: used, quota_bytes: quota } = instance;
-  // Whether a program can make progress depends on its roles, which the nodes do not judge.
+  // Whether a program can make progress depends on its roles, which the nodes do not assess.
   const [yes, no] = instance.kind === 'program'
     ? ['has a majority', 'no majority'] : ['available', 'unavailable'];
   const state = status.health === 'stale' ? badge('plain', 'unknown')
