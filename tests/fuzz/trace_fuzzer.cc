@@ -9,7 +9,9 @@ namespace parley::fuzz {
 namespace {
 
 constexpr std::uint32_t principals_count = 100;
-constexpr std::size_t version_offset = 8;  // After the magic.
+constexpr std::size_t version_offset = 8;          // After the magic.
+constexpr std::size_t header_payload_offset = 21;  // After the version, the size and the checksum.
+constexpr std::uint8_t first_version_with_settings = 7;
 
 SharedBytes example_settings() {
   Deployment deployment;
@@ -64,13 +66,18 @@ int read_and_write(ByteView bytes) {
   if (!reader) return reader.error().message.empty() ? 1 : refused;
   Bytes again;
   append_header(again, reader->header());  // Before a reload adds principals to it.
+  const auto header_size = static_cast<std::ptrdiff_t>(again.size());
   const std::vector<TraceEvent> events = read_all(*reader);
   for (const TraceEvent& event : events) append_event(again, event);
   Result<TraceReader> second = TraceReader::open(again);
   if (!second) return 2;
   if (read_all(*second).size() != events.size() || second->torn()) return 3;
-  // A trace of an older version is written in the current one and differs in that byte only.
-  again[version_offset] = bytes[version_offset];
+  // A trace of an older version is written in the current one. Its header gains an empty settings
+  // field of one byte, which also changes the header's size and checksum.
+  if (bytes[version_offset] < first_version_with_settings) {
+    again.erase(again.begin() + header_size - 1);
+    for (std::size_t at = version_offset; at < header_payload_offset; ++at) again[at] = bytes[at];
+  }
   return equal(bytes.first(std::min(bytes.size(), again.size())), again) ? accepted : 4;
 }
 
