@@ -67,6 +67,10 @@ std::string_view host_of(std::string_view address) {
   return address.substr(0, address.rfind(':'));
 }
 
+std::string port_suffix(std::string_view address) {
+  return std::string{address.substr(host_of(address).size())};
+}
+
 bool has_wildcard_host(std::string_view address) {
   const std::string_view host = host_of(address);
   return host == "0.0.0.0" || is_ipv6(host, in6addr_any);
@@ -81,9 +85,8 @@ bool has_loopback_host(std::string_view address) {
 
 std::string reachable_address(const PrincipalEntry& principal, std::string_view listener) {
   if (!has_wildcard_host(listener)) return std::string{listener};
-  const std::string_view port = listener.substr(listener.rfind(':'));
-  if (has_wildcard_host(principal.address)) return "127.0.0.1" + std::string{port};
-  return std::string{host_of(principal.address)} + std::string{port};
+  if (has_wildcard_host(principal.address)) return "127.0.0.1" + port_suffix(listener);
+  return std::string{host_of(principal.address)} + port_suffix(listener);
 }
 
 std::string address_fault(std::string_view address) {

@@ -16,6 +16,9 @@ std::string address_fault(std::string_view address);
 /// The part before the port. An IPv6 address keeps its brackets.
 std::string_view host_of(std::string_view address);
 
+/// The rest after host_of: the colon and the port.
+std::string port_suffix(std::string_view address);
+
 /// Whether the host is 0.0.0.0 or [::], which stand for every interface of a machine.
 bool has_wildcard_host(std::string_view address);
 

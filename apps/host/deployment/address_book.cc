@@ -17,10 +17,6 @@ std::string canonical_host(std::string_view address) {
   return host == "localhost" ? "127.0.0.1" : host;
 }
 
-std::string port_suffix(std::string_view address) {
-  return std::string{address.substr(host_of(address).size())};
-}
-
 bool is_machine_local(std::string_view address) {
   return has_wildcard_host(address) || has_loopback_host(address);
 }

@@ -17,7 +17,7 @@ namespace {
 void check_advertised_address(Reading& reading, const PrincipalEntry& principal,
                               const TomlEntry* entry) {
   if (entry == nullptr || !has_wildcard_host(principal.address)) return;
-  const std::string port = principal.address.substr(host_of(principal.address).size());
+  const std::string port = port_suffix(principal.address);
   reading.diagnostics
       .warning(codes::wildcard_address, entry->value.span,
                principal.name + ".address: nodes on other machines cannot connect to " +

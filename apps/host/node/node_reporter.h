@@ -3,7 +3,7 @@
 // Answers `GET /status`: writes this node's report, collects those of its peers, and summarizes
 // them (apps/host/dashboard). Callers that ask at about the same time share one round of requests,
 // so the cost does not grow with their number. It only reads the node's parts, and reads the
-// configuration anew for each report. Belongs to the node's thread.
+// configuration again for each report. Belongs to the node's thread.
 #pragma once
 
 #include <string>

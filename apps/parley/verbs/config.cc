@@ -48,6 +48,21 @@ DeploymentReading read(const ConfigOptions& options) {
                          {.exploration = options.exploration});
 }
 
+void print_valid(const std::string& file, const Deployment& deployment) {
+  fmt::print("{}: deployment '{}' is valid: {}, {}, {}\n", file, deployment.name,
+             quantity(deployment.principals.size(), "principal"),
+             quantity(deployment.objects.size(), "object"),
+             quantity(deployment.programs.size(), "program"));
+}
+
+int check_file(const ConfigOptions& options) {
+  const DeploymentReading reading = read(options);
+  say_what_is_wrong(reading.diagnostics, reading.sources, options.json);
+  if (!reading.ok()) return exit_code_of(reading);
+  if (!options.json) print_valid(options.file, *reading.deployment);
+  return exit_code::ok;
+}
+
 /// Does what `parley run` does before it opens stores and sockets. Returns the exit code.
 int check_as_run(const ConfigOptions& options) {
   const auto opening = open_deployment(
@@ -65,7 +80,8 @@ int check_as_run(const ConfigOptions& options) {
   if (const Status runs = check_startup(opened, startup); !runs) {
     return fail(exit_code::configuration, runs.error().message, options.json);
   }
-  if (options.json) return exit_code::ok;
+  // The JSON result lists the warnings, which an OpenedDeployment does not keep.
+  if (options.json) return check_file(options);
   for (const std::string& warning : startup_warnings(opened.deployment, startup.local_nodes)) {
     fmt::print(stderr, "warning: {}\n", warning);
   }
@@ -74,26 +90,12 @@ int check_as_run(const ConfigOptions& options) {
                "not checked: the addresses, keys and data directory of each node; "
                "add --node NAME on its machine\n");
   }
+  print_valid(options.file, opened.deployment);
   return exit_code::ok;
 }
 
 int check(const ConfigOptions& options) {
-  const DeploymentReading reading = read(options);
-  if (reading.ok() && !options.file_only) {
-    if (const int code = check_as_run(options); code != exit_code::ok) return code;
-  } else if (!options.json) {
-    fmt::print(stderr, "{}", reading.report());
-  }
-  if (options.json) {
-    fmt::print("{}", diagnostics_json(reading.diagnostics, reading.sources));
-  } else if (reading.ok()) {
-    const Deployment& deployment = *reading.deployment;
-    fmt::print("{}: deployment '{}' is valid: {}, {}, {}\n", options.file, deployment.name,
-               quantity(deployment.principals.size(), "principal"),
-               quantity(deployment.objects.size(), "object"),
-               quantity(deployment.programs.size(), "program"));
-  }
-  return reading.ok() ? exit_code::ok : exit_code_of(reading);
+  return options.file_only ? check_file(options) : check_as_run(options);
 }
 
 std::optional<PrincipalId> principal_named(const Deployment& deployment, const std::string& name,
