@@ -68,6 +68,7 @@ void ObjectRole::on_push(const Submit& submit, Effects& effects) {
   if (pushed->only_reads) {
     batch.reads.push_back({{submit.request}, pushed->methods.back()});
   } else {
+    if (branches_.prepare(pushed->methods, *replica_)) batch.prepared = true;
     Writer out{batch.methods};
     for (const SharedBytes& method : pushed->methods) {
       out.bytes(method);
@@ -87,6 +88,7 @@ void ObjectRole::expect_batch(Effects& effects) {
 /// Effect: all that came together is one slot, if there is room for one.
 void ObjectRole::propose_batch(Effects& effects) {
   if (!leader_ || leader_->next.empty() || leader_->proposed.size() >= proposed_max) return;
+  if (leader_->next.prepared && !leader_->proposed.empty()) return;
   Batch batch = std::exchange(leader_->next, {});
   Bytes methods;
   methods.reserve(batch.methods.size() + 4);
@@ -170,6 +172,7 @@ void ObjectRole::encode(StateWriter& out) const {
   out.varint(leader_->proposed.size());
   for (const Batch& batch : leader_->proposed) write_batch(batch);
   write_batch(leader_->next);
+  if (leader_->next.prepared) out.flag(true);
 }
 
 }  // namespace parley

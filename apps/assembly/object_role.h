@@ -110,6 +110,9 @@ class ObjectRole final : public ReplicaRunner {
     std::uint64_t methods_count = 0;
     std::vector<Push> pushes{};  ///< Ascending.
     std::vector<Read> reads{};   ///< Answered from the state after it.
+    /// A method was prepared on the state after the earlier slots. Another leader may still fill
+    /// those differently, so the batch is not proposed until they are decided.
+    bool prepared = false;
     bool empty() const { return methods_count == 0 && reads.empty(); }
   };
   struct Leader {

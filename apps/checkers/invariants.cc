@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/checkers/invariants.h"
 
+#include "core/api/preparing_object.h"
 #include "core/base/digest.h"
 
 namespace parley {
@@ -19,6 +20,15 @@ std::string place(InstanceId instance, std::uint64_t position) {
 
 std::string node_name(PrincipalId node) {
   return "node " + std::to_string(node.value);
+}
+
+/// What a leader in this state logs for the method.
+Bytes logged_form(const Object& state, ByteView method) {
+  const auto* const preparing = dynamic_cast<const PreparingObject*>(&state);
+  if (preparing == nullptr || !preparing->needs_preparing(method)) return to_bytes(method);
+  const std::unique_ptr<Object> copy = state.clone();
+  Prepared prepared = dynamic_cast<PreparingObject&>(*copy).prepare(method, SIZE_MAX);
+  return prepared.method ? *std::move(prepared.method) : to_bytes(method);
 }
 
 }  // namespace
@@ -54,7 +64,8 @@ std::optional<Violation> Invariants::on_pushed(PrincipalId node, InstanceId inst
   if (changes_nothing(*state, method)) return std::nullopt;
   for (auto at = decisions_.lower_bound({instance, {}, 0});
        at != decisions_.end() && at->first.instance == instance; ++at) {
-    if (equal(at->second.value, method)) return std::nullopt;
+    const ByteView decided = at->second.value;
+    if (equal(decided, method) || equal(decided, logged_form(*state, method))) return std::nullopt;
     state->apply(at->second.value);
     if (changes_nothing(*state, method)) return std::nullopt;
   }
@@ -67,13 +78,15 @@ std::optional<Violation> Invariants::on_result(PrincipalId node, InstanceId inst
                                                ByteView method, ByteView result,
                                                const Object& initial) const {
   const std::unique_ptr<Object> state = initial.clone();
-  const auto gives = [&] { return equal(state->clone()->apply(method), result); };
-  if (changes_nothing(*state, method) && gives()) return std::nullopt;
+  const auto gives = [&](ByteView run) { return equal(state->clone()->apply(run), result); };
+  if (changes_nothing(*state, method) && gives(method)) return std::nullopt;
   for (auto at = decisions_.lower_bound({instance, {}, 0});
        at != decisions_.end() && at->first.instance == instance; ++at) {
-    if (equal(at->second.value, method) && gives()) return std::nullopt;
+    const ByteView decided = at->second.value;
+    const bool is_it = equal(decided, method) || equal(decided, logged_form(*state, method));
+    if (is_it && gives(decided)) return std::nullopt;
     state->apply(at->second.value);
-    if (changes_nothing(*state, method) && gives()) return std::nullopt;
+    if (changes_nothing(*state, method) && gives(method)) return std::nullopt;
   }
   return Violation{"push_result", "instance " + std::to_string(instance.value) + ": " +
                                       node_name(node) + " answered a push of " + shown(method) +

@@ -73,7 +73,7 @@ std::size_t ClientCalls::Client::bytes() const {
 }
 
 /// Precondition: the call has this client's sequence.
-Bytes ClientCalls::Client::run(const IdentifiedCall& call, Object& object) {
+Bytes ClientCalls::Client::run(const IdentifiedCall& call, const ApplyMethod& apply_method) {
   if (call.step < expired_below) return expired_result(sequence);
   const auto at = std::ranges::lower_bound(steps, call.step, {}, &Step::number);
   if (at != steps.end() && at->number == call.step) {
@@ -84,7 +84,7 @@ Bytes ClientCalls::Client::run(const IdentifiedCall& call, Object& object) {
   if (!steps.empty() && (call.step == 0 || steps.front().number == 0)) {
     return identified_result(CallResultKind::IdReused, {});
   }
-  const Bytes result = object.apply(call.method);
+  const Bytes result = apply_method(call.method);
   steps.insert(at, {call.step, call.digest, SharedBytes{result}});
   while (steps.size() > steps_per_client_max || bytes() > bytes_per_client_max) {
     expired_below = std::uint64_t{steps.front().number} + 1;
@@ -93,7 +93,8 @@ Bytes ClientCalls::Client::run(const IdentifiedCall& call, Object& object) {
   return identified_result(CallResultKind::Ok, result);
 }
 
-Bytes ClientCalls::apply(const IdentifiedCall& call, Object& object, std::size_t bytes_limit) {
+Bytes ClientCalls::apply(const IdentifiedCall& call, const ApplyMethod& apply_method,
+                         std::size_t bytes_limit) {
   Shard& shard = writable_shard(shard_of(call.client));
   const auto known = std::ranges::find_if(
       shard.clients, [&](const auto& each) { return equal(each->name, call.client); });
@@ -109,7 +110,7 @@ Bytes ClientCalls::apply(const IdentifiedCall& call, Object& object, std::size_t
     shard.clients.erase(known);
   }
   client.last_use = ++uses_;
-  Bytes result = client.run(call, object);
+  Bytes result = client.run(call, apply_method);
   add(shard, std::move(client));
   while (clients_ > clients_max || (bytes_ > bytes_limit && clients_ > 1)) evict_least_recent();
   return result;

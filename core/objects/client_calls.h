@@ -14,6 +14,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -42,6 +43,8 @@ std::optional<CallResult> decode_identified_result(ByteView result);
 
 class ClientCalls {
  public:
+  using ApplyMethod = std::function<Bytes(ByteView method)>;
+
   static constexpr std::size_t clients_max = 16'384;
   static constexpr std::size_t bytes_max = std::size_t{16} << 20;
   /// Beyond these two, a client's earliest steps expire.
@@ -50,7 +53,7 @@ class ClientCalls {
 
   /// Applies the call to `object`, unless its id was used before or may have been. Then evicts the
   /// least recently used clients until the table takes at most `bytes_limit`.
-  Bytes apply(const IdentifiedCall& call, Object& object, std::size_t bytes_limit);
+  Bytes apply(const IdentifiedCall& call, const ApplyMethod& apply_method, std::size_t bytes_limit);
 
   std::size_t clients() const { return clients_; }
   /// An estimate of the memory in use, which is equal on all replicas.
@@ -74,7 +77,7 @@ class ClientCalls {
     std::vector<Step> steps{};        ///< Sorted by number.
 
     std::size_t bytes() const;
-    Bytes run(const IdentifiedCall& call, Object& object);
+    Bytes run(const IdentifiedCall& call, const ApplyMethod& apply_method);
   };
   struct Shard {
     std::uint64_t floor = 0;  ///< The highest sequence that was evicted.

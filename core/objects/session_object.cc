@@ -214,6 +214,35 @@ Bytes SessionObject::apply(ByteView method) {
   return apply_bare(method);
 }
 
+bool SessionObject::needs_preparing(ByteView method) const {
+  if (preparing_ == nullptr) return false;
+  method = without_settings(method);
+  std::optional<ByteView> inner = inner_of(method);
+  if (const auto call = decode_identified_method(method)) inner = call->method;
+  return inner && preparing_->needs_preparing(*inner);
+}
+
+Prepared SessionObject::prepare(ByteView method, std::size_t size_max) {
+  Preparation preparation{method, size_max};
+  if (preparing_ != nullptr) preparation_ = &preparation;
+  Bytes result = apply(method);
+  preparation_ = nullptr;
+  return {std::move(preparation.replacement), std::move(result)};
+}
+
+void SessionObject::use_clock(ProcessorClock clock) {
+  if (preparing_ != nullptr) preparing_->use_clock(clock);
+}
+
+Bytes SessionObject::apply_inner(ByteView method) {
+  if (preparation_ == nullptr) return inner_->apply(method);
+  const ByteView head = preparation_->method.first(preparation_->method.size() - method.size());
+  Prepared prepared = preparing_->prepare(method, preparation_->size_max - head.size());
+  if (prepared.method) prepared.method->insert(prepared.method->begin(), head.begin(), head.end());
+  preparation_->replacement = std::move(prepared.method);
+  return std::move(prepared.result);
+}
+
 Bytes SessionObject::apply_with_settings(const SettingsChange& change, ByteView method) {
   require_cluster_version(change.version, supported_);
   if (settings().is_changed_by(change)) {
@@ -288,7 +317,7 @@ Bytes SessionObject::apply_bare(ByteView method) {
     return apply_identified(*call);
   }
   // What has no kind is the wrapped object's to refuse.
-  return inner_->apply(kind == MethodKind::Plain ? method.subspan(1) : method);
+  return apply_inner(kind == MethodKind::Plain ? method.subspan(1) : method);
 }
 
 Bytes SessionObject::apply_memoised(ByteView method) {
@@ -306,7 +335,7 @@ Bytes SessionObject::apply_memoised(ByteView method) {
   if (known->results.size() >= results_per_session_max) {
     return memo_result(MemoKind::Forgotten, {});
   }
-  Bytes result = inner_->apply(call->inner);
+  Bytes result = apply_inner(call->inner);
   Bytes answer = memo_result(MemoKind::Applied, result);
   kept.remember(*known, call->sequence, std::move(result));
   return answer;
@@ -317,7 +346,7 @@ Bytes SessionObject::apply_identified(const IdentifiedCall& call) {
   if (calls == nullptr) calls = std::make_shared<ClientCalls>();
   if (calls.use_count() > 1) calls = std::make_shared<ClientCalls>(*calls);
   return calls->apply(
-      call, *inner_,
+      call, [this](ByteView method) { return apply_inner(method); },
       std::clamp<std::uint64_t>(settings().quota(), results_bytes_min, ClientCalls::bytes_max));
 }
 

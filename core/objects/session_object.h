@@ -29,6 +29,7 @@
 #include <memory>
 
 #include "core/api/managed_object.h"
+#include "core/api/preparing_object.h"
 #include "core/objects/client_calls.h"
 #include "core/objects/cluster_settings.h"
 #include "core/objects/state_upload.h"
@@ -81,7 +82,7 @@ struct MemoResult {
 };
 std::optional<MemoResult> decode_memo_result(ByteView result);
 
-class SessionObject final : public Object {
+class SessionObject final : public Object, public PreparingObject {
  public:
   static constexpr std::size_t sessions_max = 1'024;
   static constexpr std::size_t results_per_session_max = 8'192;
@@ -108,6 +109,11 @@ class SessionObject final : public Object {
   /// The wrapped object's words for its part of a snapshot of this one.
   std::string describe_state(ByteView snapshot) const;
   std::vector<std::string> examples() const override { return inner_->examples(); }
+
+  bool needs_preparing(ByteView method) const override;
+  /// A call whose result is remembered does not reach the wrapped object, and stays as it is.
+  Prepared prepare(ByteView method, std::size_t size_max) override;
+  void use_clock(ProcessorClock clock) override;
 
   /// The Command::stamp_ms of a method of a ManagedObject, without its flag; otherwise 0.
   std::uint64_t stamp_of(ByteView method) const;
@@ -142,7 +148,16 @@ class SessionObject final : public Object {
     Sessions::iterator unused_longest();
   };
 
+  /// The method that `prepare` is working on.
+  struct Preparation {
+    ByteView method;
+    std::size_t size_max;
+    std::optional<Bytes> replacement{};
+  };
+
   SessionObject(const SessionObject& other);
+  /// Passes the end of the current method to the wrapped object.
+  Bytes apply_inner(ByteView method);
   Bytes apply_bare(ByteView method);
   Bytes apply_with_settings(const SettingsChange& change, ByteView method);
   Bytes apply_announcement(const VersionAnnouncement& announcement);
@@ -159,6 +174,8 @@ class SessionObject final : public Object {
   /// Shared by clones until one of them changes it.
   std::shared_ptr<Memory> memory_ = std::make_shared<Memory>();
   StateUpload upload_;
+  PreparingObject* preparing_ = dynamic_cast<PreparingObject*>(inner_.get());
+  Preparation* preparation_ = nullptr;  ///< Null outside of `prepare`.
 };
 
 /// A snapshot of the object as its backend has it, in the words of the deployment's.

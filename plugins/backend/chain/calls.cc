@@ -59,13 +59,13 @@ Branch Chain::open_branch(Effects& effects) {
 }
 
 void Chain::on_push(const Submit& submit, Effects& effects) {
-  const std::optional<Branches::Pushed> pushed = branches_.push(submit, replica_, effects);
+  std::optional<Branches::Pushed> pushed = branches_.push(submit, replica_, effects);
   if (!pushed) return;
   pushed->only_reads ? push_read(submit.request, *pushed, effects)
                      : push_methods(submit.request, *pushed, effects);
 }
 
-void Chain::push_methods(RequestId request, const Branches::Pushed& pushed, Effects& effects) {
+void Chain::push_methods(RequestId request, Branches::Pushed& pushed, Effects& effects) {
   const std::uint64_t waiting = log().bytes_between(commit(), log().last());
   if (waiting > uncommitted_bytes_max || log().tip().version > version_max) {
     const bool full = waiting > uncommitted_bytes_max;
@@ -74,6 +74,7 @@ void Chain::push_methods(RequestId request, const Branches::Pushed& pushed, Effe
     return reply(request, {.kind = OutcomeKind::Stale}, effects);
   }
   const Index before = stable();
+  branches_.prepare(pushed.methods, replica_);
   const Index last = append_own(EntryKind::Method, pushed.methods, effects);
   head_->pushes.push_back({{request}, last});
   expect_calls(effects);

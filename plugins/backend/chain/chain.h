@@ -181,7 +181,7 @@ class Chain final : public Machine, public ReplicaReporter, public ObservableBac
   void on_pull(const Submit& submit, Effects& effects);
   void on_push(const Submit& submit, Effects& effects);
   Branch open_branch(Effects& effects);
-  void push_methods(RequestId request, const Branches::Pushed& pushed, Effects& effects);
+  void push_methods(RequestId request, Branches::Pushed& pushed, Effects& effects);
   void push_read(RequestId request, const Branches::Pushed& pushed, Effects& effects);
   void answer_reads(Effects& effects);
   void expect_calls(Effects& effects);

@@ -81,13 +81,13 @@ void MultiPaxos::open_branch(const Pull& pull, Effects& effects) {
 }
 
 void MultiPaxos::on_push(const Submit& submit, Effects& effects) {
-  const std::optional<Branches::Pushed> pushed = branches_.push(submit, replica_, effects);
+  std::optional<Branches::Pushed> pushed = branches_.push(submit, replica_, effects);
   if (!pushed) return;
   pushed->only_reads ? push_read(submit.request, *pushed, effects)
                      : push_methods(submit.request, *pushed, effects);
 }
 
-void MultiPaxos::push_methods(RequestId request, const Branches::Pushed& pushed, Effects& effects) {
+void MultiPaxos::push_methods(RequestId request, Branches::Pushed& pushed, Effects& effects) {
   const std::uint64_t waiting = log().bytes_between(commit(), log().last());
   if (waiting > uncommitted_bytes_max) {
     effects.push_back(Note{&notes::overloaded_push, {waiting}});
@@ -99,6 +99,7 @@ void MultiPaxos::push_methods(RequestId request, const Branches::Pushed& pushed,
     step_down(effects);
     return campaign(effects);
   }
+  branches_.prepare(pushed.methods, replica_);
   const Index last = append_own(EntryKind::Method, pushed.methods, effects);
   std::get<Leader>(role_).pushes.push_back({{request}, last});
   expect_calls(effects);

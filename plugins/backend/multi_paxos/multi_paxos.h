@@ -278,7 +278,7 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
   void on_pull(const Submit& submit, Effects& effects);
   void on_push(const Submit& submit, Effects& effects);
   void open_branch(const Pull& pull, Effects& effects);
-  void push_methods(RequestId request, const Branches::Pushed& pushed, Effects& effects);
+  void push_methods(RequestId request, Branches::Pushed& pushed, Effects& effects);
   void push_read(RequestId request, const Branches::Pushed& pushed, Effects& effects);
   void answer_reads(Effects& effects);
   void answer_pulls(const Outcome& outcome, Effects& effects);

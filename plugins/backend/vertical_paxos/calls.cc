@@ -66,7 +66,7 @@ Branch VerticalPaxos::open_branch(Leader& leader, Effects& effects) {
 }
 
 void VerticalPaxos::on_push(const Submit& submit, Effects& effects) {
-  const std::optional<Branches::Pushed> pushed = branches_.push(submit, replica_, effects);
+  std::optional<Branches::Pushed> pushed = branches_.push(submit, replica_, effects);
   if (!pushed) return;
   Leader* leader = leading();
   PARLEY_ASSERT(leader != nullptr && "branches are dropped with the epoch");
@@ -74,8 +74,7 @@ void VerticalPaxos::on_push(const Submit& submit, Effects& effects) {
                      : push_methods(submit.request, *pushed, effects);
 }
 
-void VerticalPaxos::push_methods(RequestId request, const Branches::Pushed& pushed,
-                                 Effects& effects) {
+void VerticalPaxos::push_methods(RequestId request, Branches::Pushed& pushed, Effects& effects) {
   const std::uint64_t waiting = log().bytes_between(commit(), log().last());
   if (waiting > uncommitted_bytes_max || log().tip().version > version_max) {
     const bool full = waiting > uncommitted_bytes_max;
@@ -83,6 +82,7 @@ void VerticalPaxos::push_methods(RequestId request, const Branches::Pushed& push
                            : Note{&notes::exhausted, {epoch()}});
     return reply(request, {.kind = OutcomeKind::Stale}, effects);
   }
+  branches_.prepare(pushed.methods, replica_);
   const Index last = append_own(EntryKind::Method, pushed.methods, effects);
   pushes_.push_back({{request}, last});
   expect_calls(effects);

@@ -212,7 +212,7 @@ class VerticalPaxos final : public Machine, public ReplicaReporter, public Obser
   void on_pull(const Submit& submit, Effects& effects);
   void on_push(const Submit& submit, Effects& effects);
   Branch open_branch(Leader& leader, Effects& effects);
-  void push_methods(RequestId request, const Branches::Pushed& pushed, Effects& effects);
+  void push_methods(RequestId request, Branches::Pushed& pushed, Effects& effects);
   void push_read(Leader& leader, RequestId request, const Branches::Pushed& pushed,
                  Effects& effects);
   void answer_reads(Leader& leader, Effects& effects);

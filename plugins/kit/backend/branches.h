@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/api/preparing_object.h"
 #include "plugins/kit/backend/log_replica.h"
 
 namespace parley {
@@ -63,6 +64,10 @@ class Branches {
   void invoke(const Submit& submit, const auto& replica, Effects& effects);
   /// Effect: the push's branch is over. nullopt: the push is answered, nothing happens.
   std::optional<Pushed> push(const Submit& submit, const auto& replica, Effects& effects);
+  /// Replaces the methods that only the leader runs (core/api/preparing_object.h) with what is
+  /// logged for them, and returns whether there were any. Precondition: the caller appends all
+  /// the methods next, and they can only be committed after the present log.
+  bool prepare(std::vector<SharedBytes>& methods, const auto& replica);
   /// Answers a call that names no branch of use.
   void refuse(const Submit& submit, Branch branch, Effects& effects) const {
     effects.push_back(Note{notes_.stale_call, {submit.port.value, branch}});
@@ -82,6 +87,11 @@ class Branches {
   void encode(StateWriter& out) const;
 
  private:
+  /// A speculative state stops sharing memory with the committed one wherever either is written.
+  /// It is cloned again after this many entries or bytes.
+  static constexpr EntryIndex ahead_entries_max = 64;
+  static constexpr std::size_t ahead_bytes_max = std::size_t{4} << 20;
+
   struct Methods {
     EntryIndex base = 0;
     std::vector<SharedBytes> methods{};
@@ -89,8 +99,11 @@ class Branches {
   };
   /// A state ahead of the committed one.
   struct Speculation {
-    Speculation(EntryIndex at, OwnObject object) : index(at), state(std::move(object)) {}
-    EntryIndex index;  ///< All up to here is applied.
+    Speculation(EntryIndex at, OwnObject object)
+        : origin(at), index(at), state(std::move(object)) {}
+    EntryIndex origin;      ///< Where it was cloned.
+    EntryIndex index;       ///< All up to here is applied.
+    std::size_t bytes = 0;  ///< Of the entries in between.
     OwnObject state;
     Branch branch = 0;        ///< Of which
     std::size_t methods = 0;  ///< so many methods are, too.
@@ -104,7 +117,18 @@ class Branches {
   bool moved(const Methods& branch, const auto& replica) const {
     return branch.base != replica.log().last() && !ignores_base_;
   }
-  Bytes rehearse(Branch id, const Methods& branch, ByteView method, const auto& replica);
+  Bytes rehearse(Branch id, Methods& branch, const auto& replica);
+  static bool needs_preparing(const Object& state, ByteView method) {
+    const auto* const preparing = dynamic_cast<const PreparingObject*>(&state);
+    return preparing != nullptr && preparing->needs_preparing(method);
+  }
+  /// Applies the method, and replaces it if the object prepares it.
+  static Bytes speculate(Object& state, SharedBytes& method) {
+    if (!needs_preparing(state, method)) return state.apply(method);
+    Prepared prepared = dynamic_cast<PreparingObject&>(state).prepare(method, method_size_max);
+    if (prepared.method) method = SharedBytes{*prepared.method};
+    return std::move(prepared.result);
+  }
 
   BranchNotes notes_;
   bool ignores_base_;
@@ -116,30 +140,46 @@ class Branches {
 
 inline Object& Branches::ahead(const auto& replica) {
   const ReplicatedLog& log = replica.log();
-  if (!ahead_ || ahead_->index < replica.commit()) {
+  const bool diverged =
+      ahead_ && ahead_->origin < replica.commit() &&
+      (replica.commit() - ahead_->origin >= ahead_entries_max || ahead_->bytes >= ahead_bytes_max);
+  if (!ahead_ || ahead_->index < replica.commit() || diverged) {
     ahead_.emplace(replica.commit(), OwnObject{replica.state()});
   }
   while (ahead_->index < log.last()) {
     const LogEntry& entry = log.entry(++ahead_->index);
     if (entry.kind == EntryKind::Method) ahead_->state->apply(entry.bytes);
+    ahead_->bytes += entry.bytes.size();
   }
   return *ahead_->state;
 }
 
-/// What the method would answer after those of its branch, which are applied once as
-/// long as one branch alone is invoked on.
-inline Bytes Branches::rehearse(Branch id, const Methods& branch, ByteView method,
-                                const auto& replica) {
+inline bool Branches::prepare(std::vector<SharedBytes>& methods, const auto& replica) {
+  if (ahead_ && ahead_->index < replica.commit()) ahead_.reset();
+  const auto needs = [&](ByteView method) { return needs_preparing(replica.state(), method); };
+  if (std::none_of(methods.begin(), methods.end(), needs)) return false;
+  Object& state = ahead(replica);
+  for (SharedBytes& method : methods) {
+    speculate(state, method);
+    ++ahead_->index;
+    ahead_->bytes += method.size();
+  }
+  return true;
+}
+
+/// What the last method of the branch would answer. The methods are applied once as long as one
+/// branch alone is invoked on.
+inline Bytes Branches::rehearse(Branch id, Methods& branch, const auto& replica) {
   const EntryIndex last = replica.log().last();
   if (!rehearsal_ || rehearsal_->branch != id || rehearsal_->index != last) {
     rehearsal_.emplace(last, OwnObject{ahead(replica)});
     rehearsal_->branch = id;
   }
+  Bytes result;
   while (rehearsal_->methods < branch.methods.size()) {
-    rehearsal_->state->apply(branch.methods[rehearsal_->methods++]);
+    result = speculate(*rehearsal_->state, branch.methods[rehearsal_->methods++]);
   }
-  ++rehearsal_->methods;
-  return rehearsal_->state->apply(method);
+  return result;
 }
 
 inline void Branches::invoke(const Submit& submit, const auto& replica, Effects& effects) {
@@ -162,8 +202,8 @@ inline void Branches::invoke(const Submit& submit, const auto& replica, Effects&
   }
   // The place in the tree is taken by the push; until then there is none to tell.
   Outcome outcome;
-  if (call->wants_result) outcome.value = rehearse(call->branch, branch, call->method, replica);
   branch.methods.emplace_back(call->method);
+  if (call->wants_result) outcome.value = rehearse(call->branch, branch, replica);
   branch.bytes += size;
   bytes_ += size;
   effects.push_back(answer_to(submit.request, outcome));

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// An optional extension of objects, for methods that only the leader runs, such as scripts. Before
+// the leader appends such a method, it prepares the method on its state at the end of the log. It
+// logs what `prepare` returns, at exactly that place or not at all. The other replicas and log
+// replay only apply the logged method. A backend that does not prepare passes the original method
+// to `apply`, which must refuse it.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+
+#include "core/base/bytes.h"
+#include "core/base/duration.h"
+
+namespace parley {
+
+/// Returns the processor time that the calling thread has used. Cheap enough for an inner loop.
+using ProcessorClock = Duration (*)();
+
+struct Prepared {
+  std::optional<Bytes> method{};  ///< What is logged in place of the original. nullopt: itself.
+  Bytes result{};
+};
+
+/// A second base class of an Object, which backends find by dynamic_cast.
+class PreparingObject {
+ public:
+  virtual ~PreparingObject() = default;
+  /// False if `prepare` would leave the method as it is, in any state. Called for every write.
+  virtual bool needs_preparing(ByteView method) const = 0;
+  /// Applies the method and returns its replacement, which has at most `size_max` bytes. Applying
+  /// the replacement to the state before this call gives the same state and the same result.
+  virtual Prepared prepare(ByteView method, std::size_t size_max) = 0;
+  /// Lets this object and its later clones stop a preparation that takes too long. Only a
+  /// production host calls it, so `prepare` is deterministic in simulation and replay.
+  virtual void use_clock(ProcessorClock /*clock*/) {}
+};
+
+}  // namespace parley
