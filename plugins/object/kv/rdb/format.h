@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The constants and the checksum of the RDB format, in which Redis saves its data.
+//
+//   file    = "REDIS" version:4 digits (opcode arguments | type key value)* 0xFF checksum
+//   payload = type value version:u16 checksum                    of DUMP and RESTORE
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+#include "core/base/bytes.h"
+
+namespace parley::kv::rdb {
+
+inline constexpr std::string_view file_magic = "REDIS";
+inline constexpr std::size_t checksum_size = 8;
+inline constexpr unsigned version_written = 10;   ///< That of Redis 7.0.
+inline constexpr unsigned version_read_max = 12;  ///< That of Redis 7.4.
+
+enum class Type : std::uint8_t {
+  String = 0,
+  List = 1,
+  Set = 2,
+  SortedSetWithTextScores = 3,
+  Hash = 4,
+  SortedSet = 5,
+  EarlyModule = 6,
+  Module = 7,
+  HashZipmap = 9,
+  ListZiplist = 10,
+  SetIntset = 11,
+  SortedSetZiplist = 12,
+  HashZiplist = 13,
+  ListOfZiplists = 14,
+  Stream1 = 15,
+  HashListpack = 16,
+  SortedSetListpack = 17,
+  ListOfListpacks = 18,
+  Stream2 = 19,  ///< Adds the counters from which the lag of a group is computed.
+  SetListpack = 20,
+  Stream3 = 21,  ///< Adds the time at which each consumer was last active.
+  EarlyHashWithDeadlines = 22,
+  EarlyHashListpackWithDeadlines = 23,
+  HashWithDeadlines = 24,
+  HashListpackWithDeadlines = 25,
+};
+
+enum class Opcode : std::uint8_t {
+  SlotSizes = 244,
+  Function = 245,
+  EarlyFunction = 246,
+  ModuleData = 247,
+  IdleTime = 248,
+  Frequency = 249,
+  Auxiliary = 250,
+  DatabaseSizes = 251,
+  DeadlineMilliseconds = 252,
+  DeadlineSeconds = 253,
+  Database = 254,
+  End = 255,
+};
+
+// The flags of a stream entry in a listpack.
+inline constexpr std::int64_t entry_is_deleted = 1;
+inline constexpr std::int64_t entry_has_master_fields = 2;
+
+/// Continues a CRC-64 with the Jones polynomial. It starts at 0.
+std::uint64_t crc64(std::uint64_t crc, ByteView bytes);
+
+/// The size of the field after a listpack element of this size, by which Redis walks backwards.
+inline std::size_t back_length_size(std::uint64_t element_size) {
+  if (element_size <= 127) return 1;
+  if (element_size < 16'383) return 2;
+  if (element_size < 2'097'151) return 3;
+  return element_size < 268'435'455 ? 4 : 5;
+}
+
+}  // namespace parley::kv::rdb
