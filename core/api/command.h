@@ -22,7 +22,7 @@
 namespace parley {
 
 inline constexpr std::size_t command_words_max = 1'048'576;
-inline constexpr std::size_t command_depth_max = 8;
+inline constexpr std::size_t command_depth_max = 64;
 
 struct Command {
   std::uint64_t stamp_ms = 0;  ///< Wall clock of the host, milliseconds since 1970.
@@ -45,7 +45,19 @@ struct CommandReply {
   };
   using Array = std::vector<CommandReply>;
   using Map = std::vector<std::pair<CommandReply, CommandReply>>;
+  /// Refines how a value is sent. A shape that does not fit the value is ignored.
+  enum class Shape : std::uint8_t {
+    Plain,
+    NullArray,  ///< Nil, which RESP2 sends as a null array.
+    Set,        ///< Array, which RESP3 sends as a set.
+    Pairs,      ///< Array of arrays of two items each, which RESP2 sends as one flat array.
+    NestedMap,  ///< Map, which RESP2 sends as an array of [key, value] arrays.
+    Verbatim,   ///< String that starts with a format such as `txt:`, which RESP2 leaves out.
+    BigNumber,  ///< String, which RESP3 sends as a big number.
+    Score,      ///< Double, printed with 17 significant digits as Redis 7.0 does.
+  };
   std::variant<Nil, std::int64_t, std::string, Status, Failure, Array, Map, bool, double> value{};
+  Shape shape = Shape::Plain;
 
   friend bool operator==(const CommandReply&, const CommandReply&) = default;
 };
@@ -103,8 +115,9 @@ inline std::optional<CommandReply> decode_command_reply(ByteView bytes) {
   return reply;
 }
 
+/// The first byte has the index of the value's type in its low four bits, and the shape above them.
 inline void write_command_reply(Writer& out, const CommandReply& reply) {
-  out.u8(static_cast<std::uint8_t>(reply.value.index()));
+  out.u8(static_cast<std::uint8_t>(reply.value.index() | static_cast<unsigned>(reply.shape) << 4));
   std::visit(overloaded{
                  [](const CommandReply::Nil&) {},
                  [&](std::int64_t number) { out.u64(static_cast<std::uint64_t>(number)); },
@@ -128,10 +141,10 @@ inline void write_command_reply(Writer& out, const CommandReply& reply) {
              reply.value);
 }
 
-inline std::optional<CommandReply> read_command_reply(Reader& in, std::size_t depth_left) {
-  if (depth_left == 0) return std::nullopt;
+inline std::optional<CommandReply> read_command_reply_value(Reader& in, unsigned type,
+                                                            std::size_t depth_left) {
   const auto read_item = [&] { return read_command_reply(in, depth_left - 1); };
-  switch (in.u8()) {
+  switch (type) {
     case 0:
       return CommandReply{};
     case 1:
@@ -171,6 +184,14 @@ inline std::optional<CommandReply> read_command_reply(Reader& in, std::size_t de
     default:
       return std::nullopt;
   }
+}
+
+inline std::optional<CommandReply> read_command_reply(Reader& in, std::size_t depth_left) {
+  const unsigned first = in.u8();
+  if (depth_left == 0 || first >= 0x80) return std::nullopt;
+  std::optional<CommandReply> reply = read_command_reply_value(in, first & 0x0F, depth_left);
+  if (reply) reply->shape = static_cast<CommandReply::Shape>(first >> 4);
+  return reply;
 }
 
 }  // namespace parley
