@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The latest events of a store: keys that blocked clients may now read, and published messages.
+// They are a value, so a copy of the state that is thrown away takes its events with it. A copy is
+// O(1), and an event costs at most one allocation and a copy of its text.
+//
+// Events are kept in two lists. When the newer one is full, it replaces the older one.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string_view>
+
+#include "core/api/event_source.h"
+
+namespace parley::kv {
+
+class Events {
+ public:
+  /// A list is full when its texts, and `event_charge` for each event, have this size.
+  static constexpr std::size_t list_bytes_max = std::size_t{8} << 20;
+  static constexpr std::size_t event_charge = 128;
+
+  void signal(std::uint32_t database, std::string_view key);
+  /// For changes of whole databases.
+  void signal_all() { append({}); }
+  void publish(std::string_view channel, std::string_view payload) {
+    append({ObjectEvent::Kind::Message, 0, channel, payload});
+  }
+
+  /// As in EventSource.
+  EventCursor end() const { return {history_, sequence_}; }
+  bool read(const EventCursor& cursor, const std::function<void(const ObjectEvent&)>& visit) const;
+
+ private:
+  struct Link;
+
+  void append(const ObjectEvent& event);
+
+  std::shared_ptr<const void> history_ = std::make_shared<char>();
+  std::uint64_t sequence_ = 0;   ///< Of the latest event.
+  std::uint64_t forgotten_ = 0;  ///< The sequence of the latest event that was dropped.
+  std::shared_ptr<Link> newer_;  ///< The latest event, which points to the one before it.
+  std::shared_ptr<Link> older_;
+  std::size_t newer_bytes_ = 0;
+};
+
+}  // namespace parley::kv
