@@ -18,7 +18,7 @@ set(backend_headers backend call configuration managed_object node_delays reconf
 set(store_headers store store_damage recovered_records)
 set(program_headers program agents_program recovered_records kit/agent kit/role)
 set(object_headers object command configuration managed_object oracle presence role_object
-    convertible_object reply_syntax kit/object)
+    convertible_object event_source reply_syntax kit/object)
 set(component_headers component hierarchy integer_set)
 
 file(GLOB_RECURSE headers RELATIVE ${ROOT}
