@@ -2,7 +2,8 @@
 //
 // Everything a Machine can do to the world: a list that the step appends to and
 // the driver performs. Within one step every Persist is durable before any
-// Publish, Send, Local, Decide or Reply leaves; apart from that, order is kept.
+// Publish, Send, Local, Decide or Reply leaves, unless it is a background write.
+// Apart from that, order is kept.
 #pragma once
 
 #include <cstdint>
@@ -33,7 +34,7 @@ struct Publish {
   /// Sent again until Progress, whoever acknowledged it, because the machine
   /// waits for an answer; otherwise until every verifier acknowledged it.
   bool until_progress = false;
-  /// Resumed after a crash. Precondition: the same step appends a record.
+  /// Resumed after a crash. Precondition: the same step ends with a blocking Append.
   bool durable = false;
   Certificates certificates{};  ///< For records that are part of `record`.
 };
@@ -74,8 +75,25 @@ struct Snapshot {
   LogIndex index;  ///< Stands for all records up to and including this one.
   std::vector<SharedBytes> chunks;
 };
+
+/// Writes become durable in their order, whatever their modes. A crash loses a suffix of them.
+/// Precondition of the two background modes: Start::background_writes.
+enum class WriteMode : std::uint8_t {
+  /// Nothing of this step or a later one leaves the node until the write is durable.
+  Blocking,
+  /// Nothing waits for the write, so a crash may lose it after peers and clients have seen the
+  /// other effects of this step and of later ones.
+  Background,
+  /// As Background, and timer_durable fires when the write is durable: once for each such write,
+  /// in their order.
+  Reported,
+};
+/// Only WriteMode::Reported starts this timer. It cannot be cancelled.
+inline constexpr TimerId timer_durable{0xFE21};
+
 struct Persist {
   std::variant<Append, TruncateSuffix, TrimPrefix, Snapshot> change;
+  WriteMode mode = WriteMode::Blocking;
 };
 
 /// A lease is a declared pair: the holder stops within `hold`, the others wait

@@ -61,6 +61,9 @@ struct Start {
   PrincipalId self;
   SharedMembership membership;
   const Recovered& recovered;
+  /// Whether the machine may write in the background (WriteMode). If not, every write must block,
+  /// as in the replay of a trace that an earlier release recorded.
+  bool background_writes = false;
 };
 
 /// A statement whose evidence convinced this node. May be a duplicate, may be

@@ -228,6 +228,9 @@ class Object : public CallSyntax {
     snapshot(out);
     return false;
   }
+  /// Lets a clone that only serves one snapshot free what snapshot_part wrote before `cursor`.
+  /// Afterwards the clone is only cloned, destroyed, or asked for the parts from `cursor` on.
+  virtual void discard_before(ByteView /*cursor*/) {}
   /// Effect: becomes that state. False, and no effect, if the bytes are malformed.
   virtual bool restore(ByteView snapshot) = 0;
   /// A deep copy. Backends clone for every branch, so an object with a large

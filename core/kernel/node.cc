@@ -41,6 +41,12 @@ bool NodeOutput::empty() const {
          decides.empty() && outputs.empty() && notes.empty();
 }
 
+bool NodeOutput::blocks() const {
+  return std::ranges::any_of(persists, [](const StoreChange& change) {
+    return change.persist.mode == WriteMode::Blocking;
+  });
+}
+
 bool CheckJob::run(Bytes& scratch) const {
   const Sealer::Claim claim{.issuer = frame.issuer,
                             .body = frame.body,
@@ -222,7 +228,7 @@ void Node::State::start(Hosted& hosted, const Boot& boot, std::vector<Publicatio
     dissemination.add(key, std::move(publication));
     resumed.push_back(key);
   }
-  step_machine(hosted, Start{self, hosted.membership, unwrapped.recovered});
+  step_machine(hosted, Start{self, hosted.membership, unwrapped.recovered, boot.background_writes});
 }
 
 void Node::State::arrived(const Arrived& arrived, const SharedBytes& unpacked) {
@@ -290,6 +296,9 @@ void Node::State::timer_fired(const NodeTimerFired& fired) {
     Hosted* target = hosted(fired.key.instance);
     PARLEY_ASSERT(target != nullptr);
     if (is_held(*target)) return held_timers.push_back(fired.key);
+    if (target->guarded && fired.key.timer == timer_durable.value) {
+      wake_guard_if(guard->on_durable(target->id));
+    }
     drive(*target, TimerFired{TimerId{static_cast<std::uint32_t>(fired.key.timer)}});
     return;
   }

@@ -6,7 +6,8 @@
 // in simulation, by a recorded trace in replay; they differ in nothing else.
 //
 // The driver makes `persists` durable before it performs anything else of the
-// same output, or of a later one.
+// same output, or of a later one. Only background writes (WriteMode) hold nothing back. For each
+// that is Reported, the driver fires timer_durable of its instance once it is durable.
 #pragma once
 
 #include <compare>
@@ -58,6 +59,7 @@ struct Boot {
   /// statements, a publication that ends in its first step goes to its first stage, and an
   /// auditor does not pass on a statement that another auditor showed it first.
   bool legacy_dissemination = false;
+  bool background_writes = false;  ///< The driver supports them. For Start.
 };
 
 /// A frame whose evidence was checked with Node::inspect and convinced this node.
@@ -157,6 +159,8 @@ struct NodeOutput {
 
   void clear();
   bool empty() const;
+  /// Whether one of `persists` is WriteMode::Blocking.
+  bool blocks() const;
 };
 
 /// Answers Draws: uniform in [0, bound). The driver's entropy, the world's

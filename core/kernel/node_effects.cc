@@ -67,6 +67,8 @@ void Node::State::perform(Hosted& hosted, std::vector<Effect>& list) {
     if (const Progress* done = std::get_if<Progress>(&list[i])) progress({hosted.id, done->id});
   }
   PARLEY_ASSERT(step_publications.empty() || last_append != list.size());
+  PARLEY_ASSERT(step_publications.empty() ||
+                std::get<Persist>(list[last_append]).mode == WriteMode::Blocking);
   for (std::size_t i = 0; i < list.size(); ++i) {
     std::visit(overloaded{
                    [](Publish&) {},

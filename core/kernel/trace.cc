@@ -20,11 +20,13 @@ namespace parley {
 namespace {
 
 constexpr std::string_view magic = "PARLEYTR";
-constexpr std::uint8_t trace_version = 7;
+constexpr std::uint8_t trace_version = 8;
 /// The first with reloads, and with settings in its header.
 constexpr std::uint8_t trace_version_settings = 7;
 /// Written by 0.1.0. Its Boot has no `loss`, and its frames no count of records.
 constexpr std::uint8_t trace_version_min = 5;
+/// In the last byte of a Boot, from version 8 on. Its other bits are then `loss` plus 1, or 0.
+constexpr std::uint8_t boot_background_bit = 0x80;
 constexpr std::size_t part_size_max = limits::frame_size_max * 4;
 
 // Tags of inputs in the order of the variant; numbers are for ever.
@@ -133,7 +135,10 @@ std::optional<NodeInput> read_input(Tag tag, Reader& in, std::uint32_t principal
         boot.recovered.emplace(instance, read_recovered(in));
       }
       if (in.ok() && in.remaining() > 0) {
-        const std::uint8_t loss = in.u8();
+        std::uint8_t loss = in.u8();
+        boot.background_writes = loss >= boot_background_bit;
+        if (loss == boot_background_bit) return boot;
+        if (boot.background_writes) loss -= boot_background_bit + 1;
         if (loss > static_cast<std::uint8_t>(DataLoss::Unbounded)) return std::nullopt;
         boot.loss = static_cast<DataLoss>(loss);
       }
@@ -177,6 +182,7 @@ std::optional<NodeInput> read_input(Tag tag, Reader& in, std::uint32_t principal
 
 void add(Fingerprint& sum, const Persist& persist) {
   sum.add(persist.change.index());
+  if (persist.mode != WriteMode::Blocking) sum.add(static_cast<std::uint64_t>(persist.mode));
   std::visit(overloaded{
                  [&](const Append& append) { sum.add(append.record); },
                  [&](const TruncateSuffix& truncate) { sum.add(truncate.index.value); },
@@ -244,7 +250,12 @@ Bytes encode_input(const NodeInput& input) {
                      out.u16(instance.value);
                      write_recovered(out, recovered);
                    }
-                   if (boot.loss) out.u8(static_cast<std::uint8_t>(*boot.loss));
+                   if (boot.background_writes) {
+                     const int loss = boot.loss ? static_cast<int>(*boot.loss) + 1 : 0;
+                     out.u8(static_cast<std::uint8_t>(boot_background_bit + loss));
+                   } else if (boot.loss) {
+                     out.u8(static_cast<std::uint8_t>(*boot.loss));
+                   }
                  },
                  [&](const Arrived& arrived) {
                    out.varint(arrived.from.value);
@@ -345,6 +356,7 @@ TraceEvent trace_event(Duration at, ByteView input, std::vector<std::uint64_t> c
     }
     ++event.appended.back().second;
   }
+  event.in_background = !event.appended.empty() && !output.blocks();
   return event;
 }
 
@@ -421,6 +433,7 @@ void append_event(Bytes& bytes, const TraceEvent& event) {
     out.u16(instance.value);
     out.varint(records);
   }
+  if (event.in_background) out.flag(true);
   append_part(bytes, payload);
 }
 
@@ -497,6 +510,8 @@ Result<std::optional<TraceEvent>> TraceReader::next() {
     const InstanceId instance{in.u16()};
     event.appended.emplace_back(instance, in.varint());
   }
+  event.in_background = in.remaining() > 0;
+  if (event.in_background && !in.flag()) in.fail();
   if (!in.finished()) return bad("an event whose length does not match its fields");
   follow_reload(event.input, header_);
   offset_ += rest_.size() - file.remaining();

@@ -44,6 +44,8 @@ struct TraceEvent {
   /// How many records the step wrote, by instance: a crash undoes steps from the end, and the
   /// next life begins with so many.
   std::vector<std::pair<InstanceId, std::uint64_t>> appended{};
+  /// All were background writes, so the step may have had its effects although they were lost.
+  bool in_background = false;
 };
 
 TraceEvent trace_event(Duration at, ByteView input, std::vector<std::uint64_t> chosen,

@@ -455,6 +455,12 @@ bool SessionObject::snapshot_part(Bytes& cursor, std::size_t size, Bytes& out) c
   return more;
 }
 
+void SessionObject::discard_before(ByteView cursor) {
+  if (cursor.size() > 1 && cursor.front() == section_inner) {
+    inner_->discard_before(cursor.subspan(1));
+  }
+}
+
 /// Effect: the reader is at the inner snapshot. False: malformed.
 bool SessionObject::read_memory(PartReader& reader, Memory& memory, StateUpload& upload) const {
   if (reader.peek() == versioned_snapshot_prefix[0]) {

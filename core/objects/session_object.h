@@ -99,6 +99,7 @@ class SessionObject final : public Object, public PreparingObject {
   Bytes apply(ByteView method) override;
   void snapshot(Bytes& out) const override;
   bool snapshot_part(Bytes& cursor, std::size_t size, Bytes& out) const override;
+  void discard_before(ByteView cursor) override;
   bool restore(ByteView snapshot) override;
   bool restore_parts(const NextPart& next) override;
   std::unique_ptr<Object> clone() const override;

@@ -53,6 +53,7 @@ void RecoveryGuard::step(const Input& input, Effects& effects) {
   };
   std::visit(overloaded{
                  [&](const Start& start) {
+                   background_writes_ = start.background_writes;
                    read_log(start.recovered);
                    effects.push_back(Draw{start_tokens});
                  },
@@ -73,7 +74,11 @@ void RecoveryGuard::step(const Input& input, Effects& effects) {
   if (std::exchange(report_wanted_, false)) {
     effects.push_back(SetTimer{timer_guard_report, report_interval, report_interval});
   }
-  write_changes(effects);
+  // No statement depends on the record counts of peers, which are all that a report writes.
+  const auto* fired = std::get_if<TimerFired>(&input);
+  const bool only_counts = fired != nullptr && fired->timer == timer_guard_report && !own_changed_;
+  write_changes(only_counts && background_writes_ ? WriteMode::Background : WriteMode::Blocking,
+                effects);
 }
 
 void RecoveryGuard::begin_start(std::uint64_t token, Effects& effects) {

@@ -11,6 +11,7 @@
 // A loss that no answering peer can know of goes unnoticed until one that knows returns.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -59,6 +60,8 @@ class RecoveryGuard final : public Machine {
   /// Takes the objects' hosts from `tables`, which must live until the next reload.
   void on_reload(const Tables& tables);
   bool on_persist(InstanceId instance, const Persist& persist);
+  /// The oldest write that is WriteMode::Reported has become durable.
+  bool on_durable(InstanceId instance);
   /// A statement from the peer carries its stamp.
   bool on_peer_stamp(InstanceId instance, PrincipalId peer, std::uint64_t stamp);
   /// A statement to or from the peer was dropped, or the peer has restarted.
@@ -68,7 +71,8 @@ class RecoveryGuard final : public Machine {
   bool holds_inputs(InstanceId instance) const;
   /// Whether the instance may exchange statements with the peer. True if it is not guarded.
   bool is_open(InstanceId instance, PrincipalId peer) const;
-  /// How many records were ever appended to its log; 0 if the instance is not guarded.
+  /// How many records were ever appended to its log; 0 if the instance is not guarded. Background
+  /// writes count once they are known to be durable, because a crash may lose them before.
   std::uint64_t records(InstanceId instance) const;
   /// For FrameHeader::records: that count, and the low bits of this start's token. A peer must not
   /// take the count for that of another start, which may be all that it remembers.
@@ -91,9 +95,11 @@ class RecoveryGuard final : public Machine {
     const InstanceRoute* route = nullptr;
     OnDataLoss policy = OnDataLoss::Refuse;
     SharedMembership members{};
-    std::optional<InstanceId> master{};  ///< The object that chooses its members.
-    std::uint64_t last = 0;              ///< The index of its last record.
-    bool confirmed = false;              ///< Enough peers have found the lineage current.
+    std::optional<InstanceId> master{};    ///< The object that chooses its members.
+    std::uint64_t last = 0;                ///< The index of its last record.
+    bool confirmed = false;                ///< Enough peers have found the lineage current.
+    std::uint64_t unsynced = 0;            ///< Records at the end that may not be durable.
+    std::deque<std::uint64_t> reported{};  ///< `appended` after each write that awaits on_durable.
   };
   /// What the guard keeps on disk about its own node.
   struct Own {
@@ -139,11 +145,13 @@ class RecoveryGuard final : public Machine {
   void report(Effects& effects);
   bool wants_report();
   bool remember_records(InstanceId instance, PrincipalId peer, std::uint64_t count);
+  std::uint64_t appended(const Guarded& guarded) const;
+  bool count_change(Guarded& guarded, const Persist& persist);
   recovery::RecordCounts record_counts() const;
   void read_log(const Recovered& recovered);
   void read_record(ByteView record);
   SharedBytes make_record(bool with_own, const PrincipalSet& peers) const;
-  void write_changes(Effects& effects);
+  void write_changes(WriteMode mode, Effects& effects);
 
   bool is_untrusted(PrincipalId peer) const;
   const Guarded* find(InstanceId instance) const;
@@ -161,6 +169,7 @@ class RecoveryGuard final : public Machine {
   LogIndex snapshot_index_{};
 
   // Of this start.
+  bool background_writes_ = false;
   recovery::RecordCounts at_start_{};
   PrincipalSet asked_{};
   PrincipalSet wanted_{};  ///< To be asked at the next wake.

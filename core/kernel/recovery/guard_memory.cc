@@ -113,10 +113,29 @@ void RecoveryGuard::on_recovered(InstanceId instance, LogIndex last) {
 }
 
 bool RecoveryGuard::on_persist(InstanceId instance, const Persist& persist) {
-  std::uint64_t& last = object(instance).last;
+  Guarded& guarded = object(instance);
+  const std::uint64_t before = appended(guarded);
+  const bool wakes = count_change(guarded, persist);
+  const std::uint64_t after = appended(guarded);
+  guarded.unsynced = persist.mode == WriteMode::Blocking ? 0 : guarded.unsynced + after - before;
+  if (persist.mode == WriteMode::Reported) guarded.reported.push_back(after);
+  return wakes;
+}
+
+bool RecoveryGuard::on_durable(InstanceId instance) {
+  Guarded& guarded = object(instance);
+  if (guarded.reported.empty()) return false;
+  guarded.unsynced = std::min(guarded.unsynced, appended(guarded) - guarded.reported.front());
+  guarded.reported.pop_front();
+  has_grown_ = true;
+  return wants_report();
+}
+
+bool RecoveryGuard::count_change(Guarded& guarded, const Persist& persist) {
+  std::uint64_t& last = guarded.last;
   if (const auto* truncate = std::get_if<TruncateSuffix>(&persist.change)) {
     if (truncate->index.value == 0 || truncate->index.value > last) return false;
-    own_.truncated[instance] += last - (truncate->index.value - 1);
+    own_.truncated[guarded.route->id] += last - (truncate->index.value - 1);
     last = truncate->index.value - 1;
     own_changed_ = true;
     return true;
@@ -132,9 +151,12 @@ bool RecoveryGuard::on_persist(InstanceId instance, const Persist& persist) {
 
 std::uint64_t RecoveryGuard::records(InstanceId instance) const {
   const Guarded* guarded = find(instance);
-  if (guarded == nullptr) return 0;
-  const auto truncated = own_.truncated.find(instance);
-  return guarded->last + (truncated == own_.truncated.end() ? 0 : truncated->second);
+  return guarded == nullptr ? 0 : appended(*guarded) - guarded->unsynced;
+}
+
+std::uint64_t RecoveryGuard::appended(const Guarded& guarded) const {
+  const auto truncated = own_.truncated.find(guarded.route->id);
+  return guarded.last + (truncated == own_.truncated.end() ? 0 : truncated->second);
 }
 
 recovery::RecordCounts RecoveryGuard::record_counts() const {
@@ -187,16 +209,17 @@ SharedBytes RecoveryGuard::make_record(bool with_own, const PrincipalSet& peers)
   });
 }
 
-void RecoveryGuard::write_changes(Effects& effects) {
+void RecoveryGuard::write_changes(WriteMode mode, Effects& effects) {
   if (!own_changed_ && peers_changed_.empty()) return;
   effects.push_back(Persist{
-      Append{make_record(std::exchange(own_changed_, false), std::exchange(peers_changed_, {}))}});
+      Append{make_record(std::exchange(own_changed_, false), std::exchange(peers_changed_, {}))},
+      mode});
   if (++last_record_.value < snapshot_index_.value + guard_records_per_snapshot) return;
   snapshot_index_ = last_record_;
   PrincipalSet all;
   for (const auto& [peer, memory] : peers_) all.insert(peer);
-  effects.push_back(Persist{Snapshot{last_record_, {make_record(true, all)}}});
-  effects.push_back(Persist{TrimPrefix{last_record_}});
+  effects.push_back(Persist{Snapshot{last_record_, {make_record(true, all)}}, mode});
+  effects.push_back(Persist{TrimPrefix{last_record_}, mode});
 }
 
 void RecoveryGuard::encode(StateWriter& out) const {
@@ -209,6 +232,9 @@ void RecoveryGuard::encode(StateWriter& out) const {
   for (const Guarded& each : objects_) {
     out.varint(each.last);
     out.flag(each.confirmed);
+    out.varint(each.unsynced);
+    out.varint(each.reported.size());
+    for (const std::uint64_t count : each.reported) out.varint(count);
   }
   recovery::as_record_counts.write(out, at_start_);
   for (const PrincipalSet* peers : {&asked_, &wanted_, &confirming_, &peers_grown_}) {

@@ -7,6 +7,9 @@
 // An image of the state replaces the log so far, part by part in records between the
 // others, so that no step writes much more than the one before it did, however large
 // the state. No image is ever in memory as a whole beside the state that it holds.
+//
+// A backend may write entries in the background, and go on sending while its disk syncs. It must
+// then count or acknowledge only the entries up to synced().
 #pragma once
 
 #include <algorithm>
@@ -32,6 +35,8 @@ struct ReplicaSetting {
   /// "from_index to_index" and "index record"; both outlive the replica.
   const NoteDeclaration* suffix_dropped = nullptr;
   const NoteDeclaration* compacted = nullptr;
+  /// With background writes, an image is written this many times as fast as the log grows.
+  std::uint64_t background_image_pace = 2;
   // Mistakes that test modules make.
   bool forgets_entries = false;
   bool trims_without_snapshot = false;
@@ -55,7 +60,9 @@ class LogReplica {
   const ReplicatedLog& log() const { return log_; }
   EntryIndex commit() const { return commit_; }  ///< Applied as well.
   const Object& state() const { return *state_; }
-  EntryIndex durable() const { return durable_; }  ///< The log is on disk up to here.
+  EntryIndex durable() const { return durable_; }  ///< The log is in records up to here.
+  /// The last entry before those that a background write may still lose.
+  EntryIndex synced() const { return is_syncing() ? synced_ : log_.last(); }
   bool is_new() const { return last_record_.value == 0; }
   /// Who the log says the members are, by where in it; never empty after recover.
   const std::vector<MembersAt>& members() const { return members_; }
@@ -93,6 +100,23 @@ class LogReplica {
 
   /// Effect: all changes so far are durable with this step.
   void persist(Effects& effects);
+
+  /// Call it after recover, if Start::background_writes. Images are written in the background too.
+  void allow_background_writes();
+  /// Like persist, but nothing waits for the record, and timer_durable reports it. Returns false,
+  /// and writes nothing, if the record must block: when that is not allowed, the facts have
+  /// changed or entries were replaced.
+  bool persist_in_background(Effects& effects);
+  /// Call it for each timer_durable. Returns the position up to which the log has become durable;
+  /// nullopt if await_background_writes has covered that write.
+  std::optional<Position> on_durable();
+  /// Makes the next persist, which the backend must call in this step, block until all background
+  /// writes are durable. Returns whether the backend has yet to note its vote for the log's end:
+  /// on_durable will not report those writes, nor those that an earlier life was not told of.
+  bool await_background_writes();
+  /// Returns true once after a start that may have found writes which on_durable did not report.
+  bool take_unreported() { return std::exchange(unreported_, false); }
+
   /// Effect: writes on at an image, or begins one if it is time. Entries after `needed`
   /// stay for a while.
   void compact(std::optional<EntryIndex> needed, Effects& effects);
@@ -132,14 +156,23 @@ class LogReplica {
     std::uint64_t written = 0;
   };
 
+  /// A background write that timer_durable has not reported yet.
+  struct Unsynced {
+    EntryIndex last = 0;  ///< 0: a blocking write has covered it.
+    Position position{};
+  };
+
+  bool is_syncing() const { return !unsynced_.empty() && unsynced_.back().last != 0; }
+  WriteMode image_mode() const { return background_ ? WriteMode::Background : WriteMode::Blocking; }
+  void write_changes(WriteMode mode, Effects& effects);
   void truncate(EntryIndex index, Effects& effects);
   bool take_image(const ImagePlace& place, OwnObject state);
   void recover_image(const Recovered& recovered);
   void recover_changes(const Recovered& recovered, LogIndex replay_from, Effects& effects);
   void replay(ChangeRecord& record, Effects& effects);
-  void write(const SharedBytes& record, Effects& effects);
+  void write(const SharedBytes& record, WriteMode mode, Effects& effects);
   void begin_compaction(Effects& effects);
-  void write_snapshot(LogIndex after, LogIndex replay_from, Effects& effects) const;
+  void write_snapshot(LogIndex after, LogIndex replay_from, WriteMode mode, Effects& effects) const;
   void drop_entries(EntryIndex through, std::optional<EntryIndex> needed);
   void bound_memory(std::optional<EntryIndex> needed);
 
@@ -160,6 +193,12 @@ class LogReplica {
   EntryIndex image_index_ = 0;      ///< which is of the state after this entry.
   std::optional<Incoming> incoming_{};
   std::optional<Compaction> compaction_{};
+
+  bool background_ = false;
+  bool unreported_ = false;
+  bool replaced_ = false;  ///< Entries were dropped since the last record.
+  EntryIndex synced_ = 0;  ///< Only while is_syncing().
+  std::deque<Unsynced> unsynced_{};
 };
 
 inline Bytes LogReplica::recover(const Recovered& recovered, SharedMembership founders,
@@ -176,6 +215,7 @@ inline Bytes LogReplica::recover(const Recovered& recovered, SharedMembership fo
   }
   recover_changes(recovered, head.replay_from, effects);
   durable_ = log_.last();
+  replaced_ = false;
   return facts_;
 }
 
@@ -256,6 +296,7 @@ inline void LogReplica::truncate(EntryIndex index, Effects& effects) {
   PARLEY_ASSERT(index > commit_);
   effects.push_back(Note{setting_.suffix_dropped, {index, log_.last()}});
   log_.truncate(index);
+  replaced_ = true;
   durable_ = std::min(durable_, index - 1);
   while (members_.back().index >= index) members_.pop_back();
 }
@@ -296,14 +337,50 @@ void LogReplica::commit_to(EntryIndex index, Effects& effects, Answer&& answer) 
   }
 }
 
-inline void LogReplica::write(const SharedBytes& record, Effects& effects) {
+inline void LogReplica::write(const SharedBytes& record, WriteMode mode, Effects& effects) {
   ++last_record_.value;
   record_bytes_ += record.size();
-  effects.push_back(Persist{Append{record}});
+  effects.push_back(Persist{Append{record}, mode});
 }
 
 inline void LogReplica::persist(Effects& effects) {
+  write_changes(WriteMode::Blocking, effects);
+}
+
+inline void LogReplica::allow_background_writes() {
+  background_ = true;
+  unreported_ = log_.last() > 0;
+}
+
+inline bool LogReplica::persist_in_background(Effects& effects) {
+  if (!background_ || facts_changed_ || replaced_ || is_new()) return false;
+  if (durable_ == log_.last()) return true;
+  if (!is_syncing()) synced_ = durable_;
+  unsynced_.push_back({log_.last(), log_.tip()});
+  write_changes(WriteMode::Reported, effects);
+  return true;
+}
+
+inline std::optional<Position> LogReplica::on_durable() {
+  if (unsynced_.empty()) return std::nullopt;
+  const Unsynced write = unsynced_.front();
+  unsynced_.pop_front();
+  if (write.last == 0) return std::nullopt;
+  synced_ = write.last;
+  return write.position;
+}
+
+inline bool LogReplica::await_background_writes() {
+  const bool unreported = take_unreported();
+  if (!is_syncing()) return unreported;
+  std::fill(unsynced_.begin(), unsynced_.end(), Unsynced{});
+  facts_changed_ = true;  // So that there is a record to wait for.
+  return true;
+}
+
+inline void LogReplica::write_changes(WriteMode mode, Effects& effects) {
   if (!facts_changed_ && durable_ == log_.last()) return;
+  replaced_ = false;
   ChangeRecord record{.commit = commit_};
   if (std::exchange(facts_changed_, false)) record.facts = facts_;
   if (is_new()) record.founders = encode_reconfiguration(*members_.front().members);
@@ -312,7 +389,7 @@ inline void LogReplica::persist(Effects& effects) {
     record.first = before + 1;
     record.entries = log_.entries_between(before, durable_);
   }
-  write(encode_record(record), effects);
+  write(encode_record(record), mode, effects);
 }
 
 inline void LogReplica::compact(std::optional<EntryIndex> needed, Effects& effects) {
@@ -325,19 +402,20 @@ inline void LogReplica::compact(std::optional<EntryIndex> needed, Effects& effec
     if (!due || incoming_ || is_new() || durable_ != log_.last()) return;
     begin_compaction(effects);
   }
-  // Twice as fast as the log grows, so that it ends before the next is due.
+  // At least twice as fast as the log grows, so that it ends before the next is due.
+  const std::uint64_t pace = background_ ? setting_.background_image_pace : 2;
   const std::uint64_t logged = record_bytes_;
-  while (!compaction_->image.finished() && compaction_->written <= 2 * logged) {
+  while (!compaction_->image.finished() && compaction_->written <= pace * logged) {
     const SharedBytes part = compaction_->image.next();
     compaction_->written += part.size();
-    write(encode_record(ImageRecord{compaction_->after, part}), effects);
+    write(encode_record(ImageRecord{compaction_->after, part}), image_mode(), effects);
   }
   record_bytes_ = logged;  // Without the image.
   if (!compaction_->image.finished()) return;
   const Compaction done = *std::move(compaction_);
   compaction_.reset();
   image_bytes_ = done.written;
-  write_snapshot(done.after, LogIndex{done.after.value + 1}, effects);
+  write_snapshot(done.after, LogIndex{done.after.value + 1}, image_mode(), effects);
   effects.push_back(Note{setting_.compacted, {done.image.place().index, done.after.value}});
   // A node that is no further behind than the previous image is sent entries.
   drop_entries(image_index_, needed);
@@ -350,16 +428,16 @@ inline void LogReplica::begin_compaction(Effects& effects) {
   compaction_.emplace(last_record_, ImageParts{place(), *state_});
   // The image does not have them, and the records that do will go.
   if (!setting_.snapshots_without_tail) durable_ = commit_;
-  persist(effects);
+  write_changes(image_mode(), effects);
 }
 
 /// Effect: the image in the records after that one stands for it and all before.
-inline void LogReplica::write_snapshot(LogIndex after, LogIndex replay_from,
+inline void LogReplica::write_snapshot(LogIndex after, LogIndex replay_from, WriteMode mode,
                                        Effects& effects) const {
   if (!setting_.trims_without_snapshot) {
-    effects.push_back(Persist{Snapshot{after, {encode_head({facts_, replay_from})}}});
+    effects.push_back(Persist{Snapshot{after, {encode_head({facts_, replay_from})}}, mode});
   }
-  effects.push_back(Persist{TrimPrefix{after}});
+  effects.push_back(Persist{TrimPrefix{after}, mode});
 }
 
 /// Drops entries up to `through` from memory, except for those after `needed` within the limit.
@@ -395,7 +473,7 @@ inline bool LogReplica::take_part(const ImagePart& part, Effects& effects) {
   if (parts_of(part.index, part.time) == 0) {
     incoming_ = Incoming{part.index, part.time, last_record_};
   }
-  write(encode_record(ImageRecord{incoming_->after, part.bytes}), effects);
+  write(encode_record(ImageRecord{incoming_->after, part.bytes}), WriteMode::Blocking, effects);
   incoming_->parts.push_back(part.bytes);
   if (!part.last) return true;
   Incoming whole = *std::move(incoming_);
@@ -421,7 +499,7 @@ inline bool LogReplica::take_part(const ImagePart& part, Effects& effects) {
   const LogIndex replay_from{last_record_.value + 1};
   durable_ = commit_;
   persist(effects);
-  write_snapshot(whole.after, replay_from, effects);
+  write_snapshot(whole.after, replay_from, WriteMode::Blocking, effects);
   return true;
 }
 
@@ -462,6 +540,10 @@ inline void LogReplica::encode(StateWriter& out) const {
        {durable_, last_record_.value, record_bytes_, image_bytes_, image_index_}) {
     out.varint(number);
   }
+  out.flag(unreported_);
+  out.varint(synced());
+  out.varint(unsynced_.size());
+  for (const Unsynced& write : unsynced_) out.varint(write.last);
   out.flag(incoming_.has_value());
   if (incoming_) {
     out.varint(incoming_->index);

@@ -134,6 +134,9 @@ class ImageParts {
     if (more_ && made_.size() - static_cast<std::size_t>(taken_) <= size) {
       made_.erase(made_.begin(), made_.begin() + std::exchange(taken_, 0));
       while (more_ && made_.size() <= size) more_ = state_->snapshot_part(cursor_, size, made_);
+      // The copy holds the old version of whatever has changed since. Freeing that as the image
+      // advances bounds the memory, and spares one long step at the end.
+      if (more_) state_->discard_before(cursor_);
     }
     const ByteView left = ByteView{made_}.subspan(static_cast<std::size_t>(taken_));
     const SharedBytes part{left.first(std::min(left.size(), size))};
