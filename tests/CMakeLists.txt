@@ -96,6 +96,15 @@ find_library(hiredis_library hiredis)
 parley_add_test(e2e kv parley_processes parley_resp object_kv_objects OpenSSL::SSL
   nlohmann_json::nlohmann_json $<$<BOOL:${hiredis_library}>:hiredis>)
 add_dependencies(e2e_kv_test parley ${plugins})
+# Two of the libraries of `./dev redis applications`, with few jobs.
+foreach(library redis-py bullmq)
+  string(REPLACE "-" "_" name e2e_library_${library})
+  parley_add_command_test(${name} e2e 600
+    COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/applications.py
+            --build ${CMAKE_BINARY_DIR} --jobs 600 ${library}
+    NEEDS parley every_plugin)
+  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 3)
+endforeach()
 parley_add_test(e2e reload parley_processes)
 add_dependencies(e2e_reload_test parley component_obliging ${plugins})
 parley_add_test(e2e verify parley_processes nlohmann_json::nlohmann_json)

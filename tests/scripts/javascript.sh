@@ -15,15 +15,18 @@ ensure_browser() {
 }
 
 # The .cjs files of tests/e2e/{kv,mommie} are from release 0.1.0, and are not checked.
-javascript_sources() { find_sources -name '*.js' -o -path '*/dashboard/*.cjs'; }
+javascript_sources() {
+  find_sources -name '*.js' -o -path '*/dashboard/*.cjs' -o -path '*/compatibility/*.cjs'
+}
 
 # lint_javascript FILE...: ESLint checks these files, and tsc the projects that contain them.
 lint_javascript() {
   local tools=build/node_lint/node_modules project status=0
   ensure_node_packages node_lint "${node_lint[@]}" || return
+  ensure_test_applications || return # For their type declarations.
   say "ESLint and tsc on $# files"
   NODE_PATH=$PWD/$tools "$tools/.bin/eslint" --max-warnings 0 --no-warn-ignored "$@" || status=1
-  for project in apps/host/dashboard tests/e2e/dashboard; do
+  for project in apps/host/dashboard tests/e2e/dashboard tests/compatibility/libraries; do
     "$tools/.bin/tsc" --project "$project" || status=1
   done
   return "$status"

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# `./dev lint`: clang-format, clang-tidy and shellcheck on every source that is not listed in
+# `./dev lint`: the linters of each language, on every source that is not listed in
 # lint_exempt.txt. Sourced by `dev`. It does not use Git, so it also works in a source archive.
 
 readonly lint_exempt=tests/scripts/lint_exempt.txt
@@ -81,20 +81,39 @@ run_clang_tidy_on_c() {
     sed -E '/^[0-9]+ warnings? generated\.$/d'
 }
 
+lint_python() {
+  local status=0
+  ensure_packages flake8 mypy python3-typeshed
+  say "flake8 and mypy on $# files"
+  /usr/bin/flake8 --max-line-length 100 "$@" || status=1
+  /usr/bin/mypy --strict --ignore-missing-imports --cache-dir build/mypy "$@" || status=1
+  return "$status"
+}
+
+lint_ruby() {
+  ensure_packages rubocop
+  say "RuboCop on $# files"
+  rubocop --cache false --enable-pending-cops --format quiet "$@"
+}
+
 # lint [FILE...]: checks all sources that are not exempt, or the given ones.
 verb_lint() {
-  local sources c_sources scripts javascript failed=()
+  local sources c_sources scripts javascript python_files ruby_files failed=()
   verb_setup
   ensure_packages clang-format shellcheck clang-19 "$clang_tidy"
   check_exempt_list || failed+=("the exempt list")
   if (($# > 0)); then
     mapfile -t sources < <(printf '%s\n' "$@" | grep -E '\.(cc|h|c|c\.in)$')
-    mapfile -t scripts < <(printf '%s\n' "$@" | grep -v -E '\.(cc|h|c|c\.in|c?js|ts)$')
+    mapfile -t scripts < <(printf '%s\n' "$@" | grep -v -E '\.(cc|h|c|c\.in|c?js|ts|py|rb)$')
     mapfile -t javascript < <(printf '%s\n' "$@" | grep -E '\.(c?js|ts)$')
+    mapfile -t python_files < <(printf '%s\n' "$@" | grep '\.py$')
+    mapfile -t ruby_files < <(printf '%s\n' "$@" | grep '\.rb$')
   else
     mapfile -t sources < <(cpp_sources | without_exempt)
     mapfile -t scripts < <(shell_scripts | without_exempt)
     mapfile -t javascript < <(javascript_sources)
+    mapfile -t python_files < <(find_sources -name '*.py')
+    mapfile -t ruby_files < <(find_sources -name '*.rb')
     ((${#sources[@]} > 0 && ${#scripts[@]} > 0)) || fail "lint found no files to check"
   fi
   if ((${#scripts[@]} > 0)); then
@@ -104,6 +123,8 @@ verb_lint() {
   if ((${#javascript[@]} > 0)); then
     lint_javascript "${javascript[@]}" || failed+=("ESLint or tsc")
   fi
+  ((${#python_files[@]} == 0)) || lint_python "${python_files[@]}" || failed+=("flake8 or mypy")
+  ((${#ruby_files[@]} == 0)) || lint_ruby "${ruby_files[@]}" || failed+=(RuboCop)
   if ((${#sources[@]} > 0)); then
     say "clang-format on ${#sources[@]} files"
     clang-format --dry-run --Werror "${sources[@]}" || failed+=("clang-format (run ./dev format)")
