@@ -47,13 +47,14 @@ std::uint64_t fingerprint_of(const PluginUse& topology) {
 class TablesBuilder {
  public:
   TablesBuilder(const Deployment& deployment, const Catalogue& catalogue, HashFunction hash,
-                bool checks_bodies, RoleEngines engines = {})
+                bool checks_bodies, RoleEngines engines = {}, ProcessorClock clock = nullptr)
       : tables_(std::make_shared<Tables>()),
         checks_bodies_(checks_bodies),
         engines_(std::move(engines)) {
     tables_->deployment = deployment;
     tables_->catalogue = &catalogue;
     tables_->hash = hash;
+    tables_->clock = clock;
     tables_->compression = zstd_compression();
     tables_->seal_domain = SealDomain{deployment.name, deployment.key_epoch};
   }
@@ -201,6 +202,9 @@ class TablesBuilder {
     }
     if (keeps_log) {
       object = std::make_unique<SessionObject>(std::move(object), release_cluster_version());
+    }
+    if (auto* preparing = dynamic_cast<PreparingObject*>(object.get())) {
+      preparing->use_clock(tables_->clock);
     }
     tables_->objects.push_back(std::move(object));
     add_object_route(entry, backend, promises);
@@ -387,8 +391,8 @@ class TablesBuilder {
 
 Result<std::shared_ptr<const Tables>> make_tables(const Deployment& deployment,
                                                   const Catalogue& catalogue, HashFunction hash,
-                                                  bool checks_bodies) {
-  return TablesBuilder{deployment, catalogue, hash, checks_bodies}.build();
+                                                  bool checks_bodies, ProcessorClock clock) {
+  return TablesBuilder{deployment, catalogue, hash, checks_bodies, {}, clock}.build();
 }
 
 Result<std::shared_ptr<const Tables>> make_lab_tables(const Deployment& deployment,

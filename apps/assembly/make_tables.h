@@ -18,6 +18,7 @@ std::uint32_t release_cluster_version();
 /// `catalogue` outlives the tables. `checks_bodies`: as ProgramSpec, for laboratories.
 Result<std::shared_ptr<const Tables>> make_tables(const Deployment& deployment,
                                                   const Catalogue& catalogue, HashFunction hash,
-                                                  bool checks_bodies = false);
+                                                  bool checks_bodies = false,
+                                                  ProcessorClock clock = nullptr);
 
 }  // namespace parley

@@ -27,7 +27,8 @@ Bytes logged_form(const Object& state, ByteView method) {
   const auto* const preparing = dynamic_cast<const PreparingObject*>(&state);
   if (preparing == nullptr || !preparing->needs_preparing(method)) return to_bytes(method);
   const std::unique_ptr<Object> copy = state.clone();
-  Prepared prepared = dynamic_cast<PreparingObject&>(*copy).prepare(method, SIZE_MAX);
+  PreparationCache cache;
+  Prepared prepared = dynamic_cast<PreparingObject&>(*copy).prepare(method, SIZE_MAX, cache);
   return prepared.method ? *std::move(prepared.method) : to_bytes(method);
 }
 

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstddef>
+#include <memory>
 #include <optional>
 
 #include "core/base/bytes.h"
@@ -23,6 +24,20 @@ struct Prepared {
   Bytes result{};
 };
 
+/// What an object keeps from one preparation to the next, such as compiled scripts. It belongs to
+/// the caller and is not replicated. A copy is empty, so that copies of a machine share nothing.
+struct PreparationCache {
+  PreparationCache() = default;
+  PreparationCache(const PreparationCache& /*other*/) {}
+  PreparationCache& operator=(PreparationCache /*other*/) {
+    content.reset();
+    return *this;
+  }
+  ~PreparationCache() = default;
+
+  std::shared_ptr<void> content{};
+};
+
 /// A second base class of an Object, which backends find by dynamic_cast.
 class PreparingObject {
  public:
@@ -31,7 +46,7 @@ class PreparingObject {
   virtual bool needs_preparing(ByteView method) const = 0;
   /// Applies the method and returns its replacement, which has at most `size_max` bytes. Applying
   /// the replacement to the state before this call gives the same state and the same result.
-  virtual Prepared prepare(ByteView method, std::size_t size_max) = 0;
+  virtual Prepared prepare(ByteView method, std::size_t size_max, PreparationCache& cache) = 0;
   /// Lets this object and its later clones stop a preparation that takes too long. Only a
   /// production host calls it, so `prepare` is deterministic in simulation and replay.
   virtual void use_clock(ProcessorClock /*clock*/) {}

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/api/hash.h"
+#include "core/api/preparing_object.h"
 #include "core/kernel/catalogue.h"
 #include "core/kernel/deployment.h"
 #include "core/kernel/frame.h"
@@ -137,6 +138,7 @@ struct Tables {
   Deployment deployment;
   const Catalogue* catalogue = nullptr;
   HashFunction hash = nullptr;
+  ProcessorClock clock = nullptr;  ///< Given to each PreparingObject. Only production has one.
   Compression compression{};
   SealDomain seal_domain{"", 0};
   std::vector<Mechanism> mechanisms;

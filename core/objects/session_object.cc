@@ -222,8 +222,8 @@ bool SessionObject::needs_preparing(ByteView method) const {
   return inner && preparing_->needs_preparing(*inner);
 }
 
-Prepared SessionObject::prepare(ByteView method, std::size_t size_max) {
-  Preparation preparation{method, size_max};
+Prepared SessionObject::prepare(ByteView method, std::size_t size_max, PreparationCache& cache) {
+  Preparation preparation{method, size_max, cache};
   if (preparing_ != nullptr) preparation_ = &preparation;
   Bytes result = apply(method);
   preparation_ = nullptr;
@@ -237,7 +237,8 @@ void SessionObject::use_clock(ProcessorClock clock) {
 Bytes SessionObject::apply_inner(ByteView method) {
   if (preparation_ == nullptr) return inner_->apply(method);
   const ByteView head = preparation_->method.first(preparation_->method.size() - method.size());
-  Prepared prepared = preparing_->prepare(method, preparation_->size_max - head.size());
+  Prepared prepared =
+      preparing_->prepare(method, preparation_->size_max - head.size(), preparation_->cache);
   if (prepared.method) prepared.method->insert(prepared.method->begin(), head.begin(), head.end());
   preparation_->replacement = std::move(prepared.method);
   return std::move(prepared.result);

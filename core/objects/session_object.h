@@ -113,7 +113,7 @@ class SessionObject final : public Object, public PreparingObject {
 
   bool needs_preparing(ByteView method) const override;
   /// A call whose result is remembered does not reach the wrapped object, and stays as it is.
-  Prepared prepare(ByteView method, std::size_t size_max) override;
+  Prepared prepare(ByteView method, std::size_t size_max, PreparationCache& cache) override;
   void use_clock(ProcessorClock clock) override;
 
   /// The Command::stamp_ms of a method of a ManagedObject, without its flag; otherwise 0.
@@ -153,6 +153,7 @@ class SessionObject final : public Object, public PreparingObject {
   struct Preparation {
     ByteView method;
     std::size_t size_max;
+    PreparationCache& cache;
     std::optional<Bytes> replacement{};
   };
 

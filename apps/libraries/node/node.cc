@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "apps/host/os/log.h"
+#include "apps/host/os/processor_time.h"
 #include "apps/libraries/node/local_port.h"
 #include "apps/libraries/node/object_adapter.h"
 #include "apps/parley/deployment/host_setup.h"
@@ -266,7 +267,7 @@ class Node::Impl {
       return {without_last_newlines(problems), *code};
     const OpenedDeployment& opened =
         opened_.emplace(std::get<OpenedDeployment>(std::move(opening)));
-    const Result<std::shared_ptr<const Tables>> tables = opened.tables();
+    const Result<std::shared_ptr<const Tables>> tables = opened.tables(processor_time);
     if (!tables) return status_of(tables.error());
     tables_ = *tables;
     set_log_level(opened.deployment.log_level);

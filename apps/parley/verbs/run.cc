@@ -6,6 +6,7 @@
 #include <cstdlib>
 
 #include "apps/host/os/log.h"
+#include "apps/host/os/processor_time.h"
 #include "apps/parley/deployment/host_setup.h"
 #include "apps/parley/deployment/local_nodes.h"
 #include "apps/parley/deployment/reloadable_deployment.h"
@@ -45,7 +46,7 @@ int run(const RunOptions& options) {
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   const OpenedDeployment& opened = std::get<OpenedDeployment>(opening);
   const Deployment& deployment = opened.deployment;
-  const auto tables = opened.tables();
+  const auto tables = opened.tables(processor_time);
   if (!tables) return fail(tables.error());
   set_log_level(deployment.log_level);
   set_log_format(deployment.log_format);

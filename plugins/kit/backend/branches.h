@@ -123,9 +123,10 @@ class Branches {
     return preparing != nullptr && preparing->needs_preparing(method);
   }
   /// Applies the method, and replaces it if the object prepares it.
-  static Bytes speculate(Object& state, SharedBytes& method) {
+  Bytes speculate(Object& state, SharedBytes& method) {
     if (!needs_preparing(state, method)) return state.apply(method);
-    Prepared prepared = dynamic_cast<PreparingObject&>(state).prepare(method, method_size_max);
+    Prepared prepared =
+        dynamic_cast<PreparingObject&>(state).prepare(method, method_size_max, cache_);
     if (prepared.method) method = SharedBytes{*prepared.method};
     return std::move(prepared.result);
   }
@@ -134,6 +135,7 @@ class Branches {
   bool ignores_base_;
   std::map<Branch, Methods> open_;
   std::size_t bytes_ = 0;
+  PreparationCache cache_{};
   std::optional<Speculation> ahead_{};
   std::optional<Speculation> rehearsal_{};  ///< Of the branch that was last invoked on.
 };
