@@ -203,9 +203,8 @@ class TablesBuilder {
     if (keeps_log) {
       object = std::make_unique<SessionObject>(std::move(object), release_cluster_version());
     }
-    if (auto* preparing = dynamic_cast<PreparingObject*>(object.get())) {
+    if (PreparingObject* const preparing = object->preparing())
       preparing->use_clock(tables_->clock);
-    }
     tables_->objects.push_back(std::move(object));
     add_object_route(entry, backend, promises);
     return {};

@@ -24,11 +24,10 @@ std::string node_name(PrincipalId node) {
 
 /// What a leader in this state logs for the method.
 Bytes logged_form(const Object& state, ByteView method) {
-  const auto* const preparing = dynamic_cast<const PreparingObject*>(&state);
-  if (preparing == nullptr || !preparing->needs_preparing(method)) return to_bytes(method);
+  if (!state.needs_preparing(method)) return to_bytes(method);
   const std::unique_ptr<Object> copy = state.clone();
   PreparationCache cache;
-  Prepared prepared = dynamic_cast<PreparingObject&>(*copy).prepare(method, SIZE_MAX, cache);
+  Prepared prepared = copy->preparing()->prepare(method, SIZE_MAX, cache);
   return prepared.method ? *std::move(prepared.method) : to_bytes(method);
 }
 

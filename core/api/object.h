@@ -213,6 +213,8 @@ class CallSyntax {
   virtual std::string error_for_client(ByteView /*result*/) const { return {}; }
 };
 
+class PreparingObject;
+
 /// One object's replicated state. Deterministic, no I/O; total: a method that
 /// does not decode is an answer, not a crash.
 class Object : public CallSyntax {
@@ -261,6 +263,10 @@ class Object : public CallSyntax {
   /// Methods are applied under the rules of this cluster version from now on. An object starts
   /// at version 1.
   virtual void set_cluster_version(std::uint32_t /*version*/) {}
+  /// Whether the leader may have to prepare the method (preparing_object.h). Called for each write.
+  virtual bool needs_preparing(ByteView /*method*/) const { return false; }
+  /// Not null if `needs_preparing` is true of any method.
+  virtual PreparingObject* preparing() { return nullptr; }
 };
 
 class ObjectFactory {

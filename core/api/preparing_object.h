@@ -38,12 +38,10 @@ struct PreparationCache {
   std::shared_ptr<void> content{};
 };
 
-/// A second base class of an Object, which backends find by dynamic_cast.
+/// A second base class of an Object, which Object::preparing returns.
 class PreparingObject {
  public:
   virtual ~PreparingObject() = default;
-  /// False if `prepare` would leave the method as it is, in any state. Called for every write.
-  virtual bool needs_preparing(ByteView method) const = 0;
   /// Applies the method and returns its replacement, which has at most `size_max` bytes. Applying
   /// the replacement to the state before this call gives the same state and the same result.
   virtual Prepared prepare(ByteView method, std::size_t size_max, PreparationCache& cache) = 0;

@@ -219,7 +219,7 @@ bool SessionObject::needs_preparing(ByteView method) const {
   method = without_settings(method);
   std::optional<ByteView> inner = inner_of(method);
   if (const auto call = decode_identified_method(method)) inner = call->method;
-  return inner && preparing_->needs_preparing(*inner);
+  return inner && inner_->needs_preparing(*inner);
 }
 
 Prepared SessionObject::prepare(ByteView method, std::size_t size_max, PreparationCache& cache) {

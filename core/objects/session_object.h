@@ -112,6 +112,7 @@ class SessionObject final : public Object, public PreparingObject {
   std::vector<std::string> examples() const override { return inner_->examples(); }
 
   bool needs_preparing(ByteView method) const override;
+  PreparingObject* preparing() override { return this; }
   /// A call whose result is remembered does not reach the wrapped object, and stays as it is.
   Prepared prepare(ByteView method, std::size_t size_max, PreparationCache& cache) override;
   void use_clock(ProcessorClock clock) override;
@@ -176,7 +177,7 @@ class SessionObject final : public Object, public PreparingObject {
   /// Shared by clones until one of them changes it.
   std::shared_ptr<Memory> memory_ = std::make_shared<Memory>();
   StateUpload upload_;
-  PreparingObject* preparing_ = dynamic_cast<PreparingObject*>(inner_.get());
+  PreparingObject* preparing_ = inner_->preparing();
   Preparation* preparation_ = nullptr;  ///< Null outside of `prepare`.
 };
 

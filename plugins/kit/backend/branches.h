@@ -118,15 +118,10 @@ class Branches {
     return branch.base != replica.log().last() && !ignores_base_;
   }
   Bytes rehearse(Branch id, Methods& branch, const auto& replica);
-  static bool needs_preparing(const Object& state, ByteView method) {
-    const auto* const preparing = dynamic_cast<const PreparingObject*>(&state);
-    return preparing != nullptr && preparing->needs_preparing(method);
-  }
   /// Applies the method, and replaces it if the object prepares it.
   Bytes speculate(Object& state, SharedBytes& method) {
-    if (!needs_preparing(state, method)) return state.apply(method);
-    Prepared prepared =
-        dynamic_cast<PreparingObject&>(state).prepare(method, method_size_max, cache_);
+    if (!state.needs_preparing(method)) return state.apply(method);
+    Prepared prepared = state.preparing()->prepare(method, method_size_max, cache_);
     if (prepared.method) method = SharedBytes{*prepared.method};
     return std::move(prepared.result);
   }
@@ -158,7 +153,7 @@ inline Object& Branches::ahead(const auto& replica) {
 
 inline bool Branches::prepare(std::vector<SharedBytes>& methods, const auto& replica) {
   if (ahead_ && ahead_->index < replica.commit()) ahead_.reset();
-  const auto needs = [&](ByteView method) { return needs_preparing(replica.state(), method); };
+  const auto needs = [&](ByteView method) { return replica.state().needs_preparing(method); };
   if (std::none_of(methods.begin(), methods.end(), needs)) return false;
   Object& state = ahead(replica);
   for (SharedBytes& method : methods) {
