@@ -19,7 +19,6 @@ const std::vector<LongFunction>& long_functions() {
   static const std::vector<LongFunction> table = {
       {"tests/tidy/rules.cc", "rules()", "one table of rules and their examples"},
       {"plugins/object/kv/command_table.cc", "table", "one row a command"},
-      {"tests/e2e/kv/redis_difference_test.cc", "commands", "one row a command"},
   };
   return table;
 }

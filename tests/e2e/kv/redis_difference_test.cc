@@ -1,232 +1,156 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The same random commands to a real redis-server and to the port's session with
-// the object kv behind it: the replies are the same bytes. What plugins/object/kv
-// says is different is not asked.
+// Sends the same random commands to a real redis-server and to Parley, in RESP2 and RESP3, and
+// compares the replies. The commands that every cluster version has go to a session with the object
+// directly behind it. All types and scripts go to three real nodes, in pipelines.
+#include <arpa/inet.h>
 #include <gtest/gtest.h>
 
-#include <algorithm>
-#include <array>
 #include <chrono>
-#include <cstdlib>
-#include <vector>
+#include <set>
 
-#include "core/base/prng.h"
 #include "plugins/object/kv/kv.h"
 #include "tests/e2e/kv/kv_cluster.h"
+#include "tests/e2e/kv/random_commands.h"
 #include "tests/e2e/kv/redis_server.h"
+#include "tests/support/repetitions.h"
 #include "tests/unit/kv/fake_store.h"
 
 namespace parley::e2e {
 namespace {
 
-using resp::Words;
-
 constexpr const char* redis_server_missing =
     "SKIPPED: redis-server is not here; ./dev test installs it";
 
-// In a template k is a key, v a value, n a number, s a small one, t a long span of
-// time, x an impossible one, a a moment, p a pattern; the rest stands for itself.
-constexpr std::array commands = std::to_array<const char*>({
-    "GET k",
-    "GET k",
-    "SET k v",
-    "SET k v",
-    "SET k v NX",
-    "SET k v XX",
-    "SET k v GET",
-    "SET k v XX GET",
-    "SET k v NX GET",
-    "SET k v EX t",
-    "SET k v PX t",
-    "SET k v EXAT a",
-    "SET k v PXAT a",
-    "SET k v KEEPTTL",
-    "SET k v EX t NX",
-    "SET k v EX t PX t",
-    "SET k v NX XX",
-    "SET k v EX x",
-    "SETNX k v",
-    "SETEX k t v",
-    "PSETEX k t v",
-    "SETEX k x v",
-    "GETSET k v",
-    "GETDEL k",
-    "GETEX k",
-    "GETEX k EX t",
-    "GETEX k EXAT a",
-    "GETEX k PERSIST",
-    "MGET k k k",
-    "MSET k v k v",
-    "MSETNX k v k v",
-    "INCR k",
-    "DECR k",
-    "INCRBY k n",
-    "DECRBY k n",
-    "SET k n",
-    "SET k n",
-    "APPEND k v",
-    "STRLEN k",
-    "GETRANGE k n n",
-    "GETRANGE k s s",
-    "SETRANGE k s v",
-    "SETRANGE k n v",
-    "DEL k",
-    "DEL k k",
-    "UNLINK k k",
-    "EXISTS k k k",
-    "TOUCH k k",
-    "TYPE k",
-    "RENAME k k",
-    "RENAMENX k k",
-    "COPY k k",
-    "COPY k k REPLACE",
-    "DBSIZE",
-    "EXPIRE k t",
-    "PEXPIRE k t",
-    "EXPIRE k x",
-    "EXPIREAT k a",
-    "PEXPIREAT k a",
-    "EXPIREAT k a NX",
-    "EXPIREAT k a XX",
-    "EXPIREAT k a GT",
-    "EXPIREAT k a LT",
-    "EXPIREAT k a GT LT",
-    "EXPIREAT k a NX GT",
-    "EXPIREAT k a OR",
-    "PERSIST k",
-    "PING",
-    "PING v",
-    "ECHO v",
-    "SELECT 0",
-    "FROB k v",
-    "UNWATCH",
-    "SELECT soon",
-    "SELECT 99",
-});
-// Not within a transaction, where their replies could not be told from others, or
-// which the port refuses there.
-constexpr std::array alone = std::to_array<const char*>(
-    {"TTL k", "PTTL k", "EXPIRETIME k", "PEXPIRETIME k", "KEYS p", "FLUSHDB", "FLUSHALL ASYNC",
-     "EXEC", "DISCARD", "AUTH v", "AUTH default v", "HELLO 4", "HELLO v", "HELLO 2 FROB",
-     "CLIENT GETNAME", "CLIENT SETNAME k", "CLIENT SETNAME v", "CLIENT NO-EVICT on"});
+std::string encoded(const Request& request) {
+  std::string bytes = "*" + std::to_string(request.size()) + "\r\n";
+  for (const std::string& word : request) {
+    bytes.append("$").append(std::to_string(word.size())).append("\r\n");
+    bytes.append(word).append("\r\n");
+  }
+  return bytes;
+}
 
-class Generator {
+/// The commands of one seed, and the first reply in which the servers differ.
+class DifferentialRun {
  public:
-  explicit Generator(std::uint64_t seed) : prng_(seed) {}
+  /// Sends the requests to Parley, and returns one reply for each.
+  using Send = std::function<std::vector<std::string>(const std::vector<Request>&)>;
 
-  /// Some commands: one, or a transaction.
-  std::vector<Words> next() {
-    if (prng_.below(12) > 0)
-      return {prng_.below(6) == 0 ? make(pick(alone)) : make(pick(commands))};
-    std::vector<Words> transaction;
-    if (prng_.below(2) == 0) transaction.push_back(make("WATCH k k"));
-    if (prng_.below(2) == 0) transaction.push_back(make(pick(commands)));
-    transaction.push_back(make("MULTI"));
-    for (std::uint64_t left = prng_.below(5); left > 0; --left) {
-      transaction.push_back(make(pick(commands)));
+  DifferentialRun(RedisServer& redis, Send send) : redis_(redis), send_(std::move(send)) {}
+
+  /// Even seeds use RESP2. Returns the difference with the latest commands, or an empty string.
+  std::string find_difference(std::uint64_t seed, const templates::Lines* focus,
+                              std::size_t count) {
+    RandomCommands commands{seed, focus};
+    Prng pipeline_sizes{seed};
+    std::vector<Request> requests = {{"RESET"}, {"HELLO", seed % 2 == 0 ? "2" : "3"}, {"FLUSHALL"}};
+    if (focus != nullptr) requests.push_back({"SCRIPT", "FLUSH"});
+    for (; history_.size() < count; requests.clear()) {
+      for (const std::uint64_t size = 1 + pipeline_sizes.below(64); requests.size() < size;) {
+        for (Request& request : commands.next()) requests.push_back(std::move(request));
+      }
+      const std::vector<std::string> replies = send_(requests);
+      for (std::size_t i = 0; i < requests.size(); ++i) {
+        history_.push_back(requests[i]);
+        const std::string theirs = redis_.ask(encoded(requests[i]));
+        if (!theirs.starts_with('-') && theirs != "+QUEUED\r\n") succeeded.insert(requests[i][0]);
+        if (!comparison_.agree(requests[i], theirs, replies[i])) return report(theirs, replies[i]);
+      }
     }
-    transaction.push_back(make(pick(std::array{"EXEC", "EXEC", "EXEC", "DISCARD", "MULTI"})));
-    if (transaction.back().front() == "MULTI") transaction.push_back({"EXEC"});
-    return transaction;
+    return {};
+  }
+
+  std::set<std::string> succeeded;  ///< The names of the commands that did not only fail.
+
+ private:
+  std::string report(const std::string& theirs, const std::string& ours) const {
+    constexpr std::size_t shown_max = 12;
+    std::ostringstream text;
+    for (const Request& request : std::span{history_}.last(std::min(history_.size(), shown_max))) {
+      for (const std::string& word : request) text << ::testing::PrintToString(word) << ' ';
+      text << '\n';
+    }
+    text << "redis-server: " << ::testing::PrintToString(theirs) << '\n'
+         << "parley:       " << ::testing::PrintToString(ours);
+    return text.str();
+  }
+
+  RedisServer& redis_;
+  Send send_;
+  ReplyComparison comparison_;
+  std::vector<Request> history_;
+};
+
+/// A connection to a node's Redis port.
+class PipelinedConnection {
+ public:
+  explicit PipelinedConnection(const std::string& port) {
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    address.sin_port = htons(static_cast<std::uint16_t>(std::stoi(port)));
+    const timeval patience{.tv_sec = 90, .tv_usec = 0};
+    ::setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
+    EXPECT_EQ(::connect(socket_, reinterpret_cast<const sockaddr*>(&address), sizeof(address)), 0);
+  }
+  ~PipelinedConnection() { ::close(socket_); }
+  PipelinedConnection(const PipelinedConnection&) = delete;
+
+  std::vector<std::string> send(const std::vector<Request>& requests) const {
+    std::string bytes;
+    for (const Request& request : requests) bytes += encoded(request);
+    ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    bytes.clear();
+    std::vector<std::string> replies;
+    std::array<char, 1 << 16> room;
+    while (replies.size() < requests.size()) {
+      if (const std::optional<std::size_t> end = reply_end(bytes, 0)) {
+        replies.push_back(bytes.substr(0, *end));
+        bytes.erase(0, *end);
+      } else if (const ssize_t size = ::recv(socket_, room.data(), room.size(), 0); size > 0) {
+        bytes.append(room.data(), static_cast<std::size_t>(size));
+      } else {
+        replies.resize(requests.size(), "-the node did not reply\r\n");
+      }
+    }
+    return replies;
   }
 
  private:
-  template <class Choices>
-  const char* pick(const Choices& choices) {
-    return choices[prng_.below(choices.size())];
-  }
-
-  std::string word(std::string_view symbol) {
-    if (symbol == "k") return std::string{"key:"} + pick(std::array{"a", "b", "c", "d", ""});
-    if (symbol == "v") {
-      return pick(std::array{"", "x", "10", "-7", "hello world", "a\r\nb", "007", "1.5",
-                             "a value that is somewhat longer than the others are"});
-    }
-    if (symbol == "n") {
-      return pick(std::array{"0", "1", "-1", "7", "-30", "9223372036854775807",
-                             "-9223372036854775808", "9223372036854775808", "x", "", " 1", "+1",
-                             "01", "1.0"});
-    }
-    if (symbol == "s") return pick(std::array{"0", "1", "2", "5", "-1", "-3", "40"});
-    // Spans that are no time to live.
-    if (symbol == "x") return pick(std::array{"0", "-1", "9223372036854775807", "soon", ""});
-    if (symbol == "t") return pick(std::array{"1000000", "2000000"});
-    // Seconds of the year 2100 and later, or so much as milliseconds.
-    if (symbol == "a") return pick(std::array{"4102444800000", "4202444800000", "4302444800000"});
-    if (symbol == "p") return pick(std::array{"*", "key:?", "key:[ab]", "k*:a", "[^k]*", "key:"});
-    return std::string{symbol};
-  }
-
-  Words make(std::string_view line) {
-    Words words;
-    while (!line.empty()) {
-      const std::size_t end = std::min(line.find(' '), line.size());
-      words.push_back(word(line.substr(0, end)));
-      line.remove_prefix(std::min(end + 1, line.size()));
-    }
-    const bool is_frame = words[0] == "MULTI" || words[0] == "EXEC" || words[0] == "DISCARD";
-    if (is_frame) return words;
-    const std::uint64_t fault = prng_.below(60);
-    if (fault == 0 && words.size() > 1) words.pop_back();
-    if (fault == 1) words.push_back(word("n"));
-    if (fault == 2) {
-      for (char& c : words.front()) c = static_cast<char>(std::tolower(c));
-    }
-    return words;
-  }
-
-  Prng prng_;
+  int socket_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 };
 
-/// The number, if a reply is one.
-std::optional<std::int64_t> number_of(std::string_view reply) {
-  std::int64_t number = 0;
-  if (!reply.starts_with(':')) return std::nullopt;
-  std::from_chars(reply.data() + 1, reply.data() + reply.size(), number);
-  return number;
-}
+class RedisTypesDifferenceTest : public KvCluster {};
 
-/// The items of an array of strings, in their order.
-std::vector<std::string> items_of(std::string_view reply) {
-  std::vector<std::string> items;
-  std::size_t at = reply.find("\r\n") + 2;
-  while (at < reply.size()) {
-    const std::size_t end = reply_end(reply, at).value();
-    items.emplace_back(reply.substr(at, end - at));
-    at = end;
+TEST_F(RedisTypesDifferenceTest, CommandsOfEveryTypeAndScriptsHaveTheSameReplies) {
+  if (!has_program("redis-server")) GTEST_SKIP() << redis_server_missing;
+  RedisServer redis{directory_};
+  ASSERT_TRUE(redis.serves());
+  const auto& types = RandomCommands::types;
+  std::set<std::string> succeeded;
+  // Each type gets both protocols. With --gtest_repeat, each repetition takes the next seeds.
+  static std::uint64_t seed = 0;
+  for (std::size_t i = 0; i < 2 * types.size() * repetitions(2); ++i, ++seed) {
+    const PipelinedConnection node{port(names[seed % names.size()])};
+    DifferentialRun run{redis, [&](const auto& requests) { return node.send(requests); }};
+    const std::string difference = run.find_difference(seed, types[i / 2 % types.size()], 2'000);
+    EXPECT_TRUE(difference.empty()) << "seed " << seed << ":\n" << difference;
+    succeeded.merge(run.succeeded);
   }
-  std::sort(items.begin(), items.end());
-  return items;
-}
-
-/// Clocks are read one after the other, keys have no order, and each server has a
-/// name and a version.
-bool agree(const Words& words, const std::string& theirs, const std::string& ours) {
-  if (theirs == ours) return true;
-  const std::string name = resp::lower_case(words.front());
-  if (name == "hello" && theirs[0] != '-') return ours[0] == theirs[0];
-  if (name == "keys")
-    return theirs[0] == '*' && ours[0] == '*' && items_of(theirs) == items_of(ours);
-  if (name.find("ttl") == std::string::npos && name.find("time") == std::string::npos) return false;
-  const auto one = number_of(theirs);
-  const auto other = number_of(ours);
-  return one && other && *one > 0 && *other > 0 && std::abs(*one - *other) < 5'000;
+  if (HasFailure()) return;
+  for (const templates::Lines* type : types) {
+    for (const std::string_view line : *type) {
+      const std::string name{line.substr(0, line.find_first_of(" |"))};
+      EXPECT_TRUE(succeeded.contains(name)) << "only errors were compared for " << name;
+    }
+  }
 }
 
 std::uint64_t wall_clock_ms() {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   return static_cast<std::uint64_t>(
       std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
-}
-
-std::string in_words(const std::vector<Words>& history) {
-  std::string text;
-  for (const Words& words : history) {
-    for (const std::string& word : words) text += '\'' + word + "' ";
-    text += '\n';
-  }
-  return text;
 }
 
 class RedisDifferenceTest : public ::testing::Test {
@@ -240,34 +164,6 @@ class RedisDifferenceTest : public ::testing::Test {
     std::filesystem::remove_all(directory_, ignored);
   }
 
-  /// Effect: both are asked so many commands. Returns the last ones, if these differ.
-  std::string compare(RedisServer& redis, std::uint64_t seed, int count) {
-    kv::KeyValues object;
-    resp::test::Client client{object};
-    const std::string hello = resp::test::request({"HELLO", seed % 2 == 0 ? "2" : "3"});
-    redis.ask(resp::test::request({"RESET"}));
-    redis.ask(hello);
-    client.say(hello);
-    redis.ask(resp::test::request({"FLUSHALL"}));
-    Generator generator{seed};
-    std::vector<Words> history;
-    while (count > 0) {
-      for (const Words& words : generator.next()) {
-        --count;
-        history.push_back(words);
-        const std::string request = resp::test::request(words);
-        const std::string theirs = redis.ask(request);
-        client.host.clock_ms = wall_clock_ms();
-        const std::string ours = client.say(request);
-        if (agree(words, theirs, ours)) continue;
-        const std::size_t shown = std::min<std::size_t>(history.size(), 12);
-        return in_words({history.end() - static_cast<std::ptrdiff_t>(shown), history.end()}) +
-               "redis-server: " + theirs + "parley:       " + ours;
-      }
-    }
-    return {};
-  }
-
   std::filesystem::path directory_;
 };
 
@@ -276,7 +172,18 @@ TEST_F(RedisDifferenceTest, RandomCommandsHaveTheSameReplies) {
   RedisServer redis{directory_};
   ASSERT_TRUE(redis.serves());
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
-    ASSERT_EQ(compare(redis, seed, 2'000), "") << "seed " << seed;
+    kv::KeyValues object;
+    resp::test::Client client{object};
+    const auto send = [&](const std::vector<Request>& requests) {
+      client.host.clock_ms = wall_clock_ms();
+      std::vector<std::string> replies(requests.size());
+      std::ranges::transform(requests, replies.begin(),
+                             [&](const Request& request) { return client.say(encoded(request)); });
+      return replies;
+    };
+    const std::string difference =
+        DifferentialRun{redis, send}.find_difference(seed, nullptr, 2'000);
+    ASSERT_TRUE(difference.empty()) << "seed " << seed << ":\n" << difference;
   }
 }
 

@@ -32,6 +32,7 @@ inline std::optional<std::size_t> reply_end(std::string_view bytes, std::size_t 
   std::int64_t count = 0;
   std::from_chars(bytes.data() + at + 1, bytes.data() + line_end, count);
   switch (bytes[at]) {
+    case '=':
     case '$': {
       if (count < 0) return next;
       const std::size_t end = next + static_cast<std::size_t>(count) + 2;
@@ -59,9 +60,10 @@ class RedisServer {
     const std::string folder = directory.string();
     pid_ = ::fork();
     if (pid_ == 0) {
-      ::execlp("redis-server", "redis-server", "--port", "0", "--unixsocket", socket_file_.c_str(),
-               "--dir", folder.c_str(), "--save", "", "--appendonly", "no", "--logfile",
-               (folder + "/redis.log").c_str(), nullptr);
+      // SORT ... ALPHA follows the server's locale.
+      ::execlp("env", "env", "LC_ALL=C", "redis-server", "--port", "0", "--unixsocket",
+               socket_file_.c_str(), "--dir", folder.c_str(), "--save", "", "--appendonly", "no",
+               "--logfile", (folder + "/redis.log").c_str(), nullptr);
       ::_exit(127);
     }
     eventually([this] { return connect(); });
