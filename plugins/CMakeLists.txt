@@ -87,6 +87,14 @@ parley_add_plugin(object queue
   object/queue/plugin.cc object/queue/queue.cc)
 parley_add_plugin(object lock
   object/lock/plugin.cc object/lock/lock.cc)
+target_sources(object_kv_objects PRIVATE
+  object/kv/script/base_library.cc object/kv/script/bit_library.cc object/kv/script/conversions.cc
+  object/kv/script/interpreter.cc object/kv/script/json_decoder.cc
+  object/kv/script/json_library.cc object/kv/script/libraries.cc object/kv/script/meter.cc
+  object/kv/script/msgpack_library.cc object/kv/script/patterns.cc
+  object/kv/script/redis_library.cc object/kv/script/standard_libraries.cc
+  object/kv/script/struct_library.cc)
+target_link_libraries(object_kv_objects PUBLIC PkgConfig::lua PkgConfig::botan)
 
 parley_add_plugin(store memory
   store/memory/plugin.cc store/memory/memory.cc)

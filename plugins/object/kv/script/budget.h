@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What a script may use. The leader serves nobody while a script runs, so every budget is small.
+// Only the leader applies these limits, and a release may change them without a cluster version.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "core/api/preparing_object.h"
+
+namespace parley::kv::script {
+
+/// A step is one instruction of Lua's virtual machine, or library work of about that cost.
+inline constexpr std::uint64_t steps_max = 50'000'000;
+inline constexpr std::size_t bytes_per_step = 16;
+inline constexpr std::uint64_t steps_per_command = 150;
+inline constexpr std::size_t memory_max = std::size_t{256} << 20;
+/// Some instructions and commands take time in proportion to their operands, which steps miss.
+inline constexpr Duration time_max = 1s;
+
+enum class Excess : std::uint8_t { None, Steps, Memory, Time, Quota, Effects };
+
+/// What one script has used, or all scripts of one transaction.
+struct Budget {
+  ProcessorClock clock = nullptr;  ///< Null: time is not limited.
+  Duration started{};
+  std::uint64_t steps = 0;
+  /// Counted apart from `steps`, because it depends on what the interpreter ran before.
+  std::uint64_t allocation_steps = 0;
+  Excess excess = Excess::None;
+
+  static Budget starting_now(ProcessorClock clock) {
+    return {.clock = clock, .started = clock == nullptr ? Duration{} : clock()};
+  }
+  Duration elapsed() const { return clock == nullptr ? Duration{} : clock() - started; }
+  /// The first excess is the one that is reported.
+  void exceed(Excess what) {
+    if (excess == Excess::None) excess = what;
+  }
+  bool is_exceeded() const { return excess != Excess::None; }
+};
+
+}  // namespace parley::kv::script

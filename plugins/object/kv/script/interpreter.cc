@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "plugins/object/kv/script/interpreter.h"
+
+#include <botan/hash.h>
+
+#include <array>
+
+#include "core/base/assert.h"
+#include "core/base/digest.h"
+#include "plugins/object/kv/script/libraries.h"
+#include "plugins/object/kv/script/redis_library.h"
+
+namespace parley::kv::script {
+namespace {
+
+/// Between scripts, a state that holds more is collected, and replaced if half of it remains.
+constexpr std::size_t idle_bytes_max = std::size_t{16} << 20;
+constexpr std::size_t error_size_max = std::size_t{64} << 10;
+
+int refuse_unknown_global(lua_State* lua) {
+  const char* const name = lua_isstring(lua, 2) != 0 ? lua_tostring(lua, 2) : "?";
+  return luaL_error(lua, "Script attempted to access nonexistent global variable '%s'", name);
+}
+
+/// The error on top of the stack, with its code. No code of the script runs.
+std::string error_text(lua_State* lua) {
+  const bool has_code = lua_istable(lua, -1);
+  if (has_code) {
+    lua_pushliteral(lua, "err");
+    lua_rawget(lua, -2);
+  }
+  if (lua_isstring(lua, -1) != 0) {
+    return (has_code ? "" : "ERR ") + one_line(text_at(lua, -1).substr(0, error_size_max));
+  }
+  return has_code ? "ERR unknown error" : "ERR " + std::string{luaL_typename(lua, -1)};
+}
+
+}  // namespace
+
+class Interpreter::Impl {
+ public:
+  Impl() : lua_(lua_newstate(Meter::allocate, &meter_)) {
+    PARLEY_ASSERT(lua_ != nullptr);
+    protect([this] { open_libraries(); });
+  }
+  Impl(const Impl&) = delete;
+  Impl& operator=(const Impl&) = delete;
+  ~Impl() { lua_close(lua_); }
+
+  /// Calls `work`, which a Lua error may end early.
+  template <class Work>
+  void metered(Budget& budget, Work&& work) {
+    meter_.start(lua_, budget);
+    // Errors of the script are caught further in, so only a lack of memory gets here.
+    if (!protect(work)) budget.exceed(Excess::Memory);
+    meter_.stop();
+  }
+  /// Pushes the script's function, or returns the error.
+  std::optional<CommandReply> push_function(const Script& script, Budget& budget);
+  CommandReply run(const Invocation& invocation, Budget& budget);
+  /// Returns false if the state is still too large to keep.
+  bool shrink() {
+    if (meter_.bytes() <= idle_bytes_max) return true;
+    protect([this] { lua_gc(lua_, LUA_GCCOLLECT, 0); });
+    return meter_.bytes() <= idle_bytes_max / 2;
+  }
+
+ private:
+  template <class Work>
+  bool protect(Work work) {
+    const lua_CFunction call = [](lua_State* lua) {
+      (*static_cast<Work*>(lua_touserdata(lua, 1)))();
+      return 0;
+    };
+    const bool ok = lua_cpcall(lua_, call, &work) == 0;
+    lua_settop(lua_, 0);
+    return ok;
+  }
+  void open_libraries();
+  void set_global_list(const char* name, Words words);
+  static int note_position(lua_State* lua);
+
+  Meter meter_;
+  LibraryState libraries_;
+  RedisState redis_;
+  std::string error_position_;
+  lua_State* lua_;
+  // References in the registry.
+  int globals_ = LUA_NOREF;    ///< The table behind the read-only one that scripts get.
+  int functions_ = LUA_NOREF;  ///< Compiled scripts, by SHA-1.
+  int handler_ = LUA_NOREF;
+};
+
+void Interpreter::Impl::open_libraries() {
+  push_base_library(lua_, libraries_);
+  const auto keep_as = [this](const char* name) {
+    make_read_only(lua_);
+    lua_setfield(lua_, -2, name);
+  };
+  push_table_library(lua_);
+  keep_as("table");
+  push_string_library(lua_);
+  keep_as("string");
+  push_math_library(lua_, libraries_);
+  keep_as("math");
+  push_bit_library(lua_);
+  keep_as("bit");
+  push_struct_library(lua_);
+  keep_as("struct");
+  push_json_library(lua_, libraries_.json);
+  keep_as("cjson");
+  push_msgpack_library(lua_);
+  keep_as("cmsgpack");
+  push_redis_library(lua_, redis_);
+  keep_as("redis");
+
+  lua_pushvalue(lua_, -1);
+  make_read_only(lua_);
+  lua_pushvalue(lua_, -1);
+  lua_setfield(lua_, -3, "_G");
+  lua_replace(lua_, LUA_GLOBALSINDEX);
+  lua_newtable(lua_);
+  lua_pushcfunction(lua_, refuse_unknown_global);
+  lua_setfield(lua_, -2, "__index");
+  lua_setmetatable(lua_, -2);
+  globals_ = luaL_ref(lua_, LUA_REGISTRYINDEX);
+
+  lua_newtable(lua_);
+  functions_ = luaL_ref(lua_, LUA_REGISTRYINDEX);
+  lua_pushlightuserdata(lua_, this);
+  lua_pushcclosure(lua_, note_position, 1);
+  handler_ = luaL_ref(lua_, LUA_REGISTRYINDEX);
+}
+
+/// The error handler. It remembers the innermost line of Lua code.
+int Interpreter::Impl::note_position(lua_State* lua) {
+  lua_Debug frame{};
+  for (int level = 1; level <= 3 && lua_getstack(lua, level, &frame) != 0; ++level) {
+    if (lua_getinfo(lua, "Sl", &frame) == 0 || frame.currentline < 0) continue;
+    const std::string_view source = frame.source;
+    upvalue_of<Impl>(lua).error_position_ = ", on " + one_line(source.substr(0, LUA_IDSIZE)) + ':' +
+                                            std::to_string(frame.currentline) + '.';
+    break;
+  }
+  return 1;
+}
+
+std::optional<CommandReply> Interpreter::Impl::push_function(const Script& script, Budget& budget) {
+  lua_rawgeti(lua_, LUA_REGISTRYINDEX, functions_);
+  lua_pushlstring(lua_, script.sha.data(), script.sha.size());
+  lua_pushvalue(lua_, -1);
+  lua_rawget(lua_, -3);
+  if (lua_isfunction(lua_, -1)) return std::nullopt;
+  lua_pop(lua_, 1);
+  // Whether the script was compiled already must not show in the steps.
+  const std::uint64_t steps = budget.steps;
+  const bool compiled = script::compile(lua_, script.body, "@user_script");
+  budget.allocation_steps += std::exchange(budget.steps, steps) - steps;
+  if (!compiled)
+    return error("Error compiling script (new function): " + one_line(text_at(lua_, -1)));
+  lua_pushvalue(lua_, -2);
+  lua_pushvalue(lua_, -2);
+  lua_rawset(lua_, -5);
+  return std::nullopt;
+}
+
+void Interpreter::Impl::set_global_list(const char* name, Words words) {
+  lua_rawgeti(lua_, LUA_REGISTRYINDEX, globals_);
+  lua_createtable(lua_, static_cast<int>(words.size()), 0);
+  int index = 0;
+  for (const std::string_view word : words) {
+    push_text(lua_, word);
+    lua_rawseti(lua_, -2, ++index);
+  }
+  lua_setfield(lua_, -2, name);
+  lua_pop(lua_, 1);
+}
+
+CommandReply Interpreter::Impl::run(const Invocation& invocation, Budget& budget) {
+  if (libraries_.objects_named > 0) forget_object_names(lua_);
+  libraries_ = {.random = invocation.seed};
+  redis_ = {.commands = &invocation.commands};
+  error_position_.clear();
+  lua_rawgeti(lua_, LUA_REGISTRYINDEX, handler_);
+  const int handler = lua_gettop(lua_);
+  if (auto refusal = push_function(invocation.script, budget)) return *std::move(refusal);
+  set_global_list("KEYS", invocation.keys);
+  set_global_list("ARGV", invocation.arguments);
+  if (lua_pcall(lua_, 0, 1, handler) == 0) return reply_of_top(lua_, redis_.resp3);
+  charge(lua_, 1'000);
+  return {CommandReply::Failure{
+      error_text(lua_) + " script: " + std::string{invocation.script.sha} + error_position_}};
+}
+
+Interpreter::Interpreter() = default;
+Interpreter::~Interpreter() = default;
+
+template <class Work>
+void Interpreter::with_state(Budget& budget, Work&& work) {
+  if (budget.is_exceeded()) return;
+  if (impl_ == nullptr) impl_ = std::make_unique<Impl>();
+  impl_->metered(budget, work);
+  // An exceeded budget interrupts Lua at any allocation, so the state is not used again.
+  if (budget.is_exceeded() || !impl_->shrink()) impl_.reset();
+}
+
+std::optional<CommandReply> Interpreter::compile(const Script& script, Budget& budget) {
+  std::optional<CommandReply> refusal;
+  with_state(budget, [&] { refusal = impl_->push_function(script, budget); });
+  return refusal;
+}
+
+CommandReply Interpreter::run(const Invocation& invocation, Budget& budget) {
+  CommandReply reply;
+  with_state(budget, [&] { reply = impl_->run(invocation, budget); });
+  return reply;
+}
+
+std::string sha1_hex(std::string_view text) {
+  const std::unique_ptr<Botan::HashFunction> hash = Botan::HashFunction::create("SHA-1");
+  PARLEY_ASSERT(hash != nullptr);
+  const ByteView bytes = view_of(text);
+  hash->update(bytes.data(), bytes.size());
+  std::array<std::uint8_t, 20> digest{};
+  hash->final(digest.data());
+  return to_hex(digest);
+}
+
+}  // namespace parley::kv::script

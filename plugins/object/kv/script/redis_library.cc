@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "plugins/object/kv/script/redis_library.h"
+
+#include <vector>
+
+#include "plugins/object/kv/script/libraries.h"
+
+namespace parley::kv::script {
+namespace {
+
+constexpr int log_level_max = 3;
+constexpr int replication_flags_max = 3;
+
+/// Raises an error table, which reaches the client without a position in front of its code.
+[[noreturn]] void raise_reply(lua_State* lua, const std::string& text) {
+  push_field_table(lua, "err", "ERR " + text);
+  raise_top(lua);
+}
+
+CommandReply run_arguments(lua_State* lua) {
+  const int count = lua_gettop(lua);
+  if (count == 0) return error("Please specify at least one argument for this redis lib call");
+  std::vector<std::string_view> words;
+  words.reserve(static_cast<std::size_t>(count));
+  std::size_t size = 0;
+  for (int i = 1; i <= count; ++i) {
+    if (lua_type(lua, i) == LUA_TNUMBER) {
+      push_text(lua, exact_text_of(lua_tonumber(lua, i)));
+      lua_replace(lua, i);
+    } else if (lua_type(lua, i) != LUA_TSTRING) {
+      return error("Lua redis lib command arguments must be strings or integers");
+    }
+    size += words.emplace_back(text_at(lua, i)).size();
+  }
+  charge(lua, steps_per_command + 16 * words.size() + size / bytes_per_step);
+  return upvalue_of<RedisState>(lua).commands->run(words);
+}
+
+template <bool Raises>
+int call_command(lua_State* lua) {
+  const CommandReply reply = run_arguments(lua);
+  lua_settop(lua, 0);
+  push_reply(lua, reply, upvalue_of<RedisState>(lua).resp3);
+  if (Raises && std::holds_alternative<CommandReply::Failure>(reply.value)) raise_top(lua);
+  return 1;
+}
+
+/// Pushes an error table unless the only argument is a string.
+bool has_one_text(lua_State* lua) {
+  if (lua_gettop(lua) == 1 && lua_type(lua, 1) == LUA_TSTRING) return true;
+  push_field_table(lua, "err", "ERR wrong number or type of arguments");
+  return false;
+}
+
+int make_error_reply(lua_State* lua) {
+  if (!has_one_text(lua)) return 1;
+  std::string_view text = text_at(lua, 1);
+  if (text.starts_with('-')) text.remove_prefix(1);
+  text = text.substr(0, text.find_last_not_of("\r\n") + 1);
+  // The first word of several is the error's code.
+  const bool has_code = text.find(' ') != std::string_view::npos;
+  push_field_table(lua, "err", has_code ? std::string{text} : "ERR " + std::string{text});
+  return 1;
+}
+
+int make_status_reply(lua_State* lua) {
+  if (has_one_text(lua)) push_field_table(lua, "ok", text_at(lua, 1));
+  return 1;
+}
+
+int hash_text(lua_State* lua) {
+  if (lua_gettop(lua) != 1) raise_reply(lua, "wrong number of arguments");
+  const std::string_view text = text_at(lua, 1);
+  charge(lua, 100 + text.size() / 2);
+  push_text(lua, sha1_hex(text));
+  return 1;
+}
+
+/// Checks its arguments and writes nothing, because an object does no I/O.
+int log_message(lua_State* lua) {
+  if (lua_gettop(lua) < 2) raise_reply(lua, "redis.log() requires two arguments or more.");
+  if (lua_isnumber(lua, 1) == 0) raise_reply(lua, "First argument must be a number (log level).");
+  const std::int64_t level = to_integer(lua_tonumber(lua, 1));
+  if (level < 0 || level > log_level_max) raise_reply(lua, "Invalid debug level.");
+  return 0;
+}
+
+int set_protocol(lua_State* lua) {
+  if (lua_gettop(lua) != 1) raise_reply(lua, "redis.setresp() requires one argument.");
+  const std::int64_t version = to_integer(lua_tonumber(lua, 1));
+  if (version != 2 && version != 3) raise_reply(lua, "RESP version must be 2 or 3.");
+  upvalue_of<RedisState>(lua).resp3 = version == 3;
+  return 0;
+}
+
+/// Checks its argument and changes nothing, because replicas must not differ.
+int set_replication(lua_State* lua) {
+  if (lua_gettop(lua) != 1) raise_reply(lua, "redis.set_repl() requires two arguments.");
+  const std::int64_t flags = to_integer(lua_tonumber(lua, 1));
+  if (flags < 0 || flags > replication_flags_max) {
+    raise_reply(lua,
+                "Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
+  }
+  return 0;
+}
+
+/// There are no access control lists, so every command that exists is permitted.
+int check_permission(lua_State* lua) {
+  if (lua_gettop(lua) == 0) {
+    raise_reply(lua, "Please specify at least one argument for this redis lib call");
+  }
+  if (!upvalue_of<RedisState>(lua).commands->knows(text_argument(lua, 1))) {
+    raise_reply(lua, "Invalid command passed to redis.acl_check_cmd()");
+  }
+  lua_pushboolean(lua, 1);
+  return 1;
+}
+
+template <bool Value>
+int return_constant(lua_State* lua) {
+  lua_pushboolean(lua, Value ? 1 : 0);
+  return 1;
+}
+
+int return_nothing(lua_State* /*lua*/) {
+  return 0;
+}
+
+}  // namespace
+
+void push_redis_library(lua_State* lua, RedisState& state) {
+  lua_newtable(lua);
+  // `breakpoint` and `debug` behave as they do in Redis outside of its debugger.
+  set_functions(lua,
+                {{"acl_check_cmd", check_permission},
+                 {"breakpoint", return_constant<false>},
+                 {"call", call_command<true>},
+                 {"debug", return_nothing},
+                 {"error_reply", make_error_reply},
+                 {"log", log_message},
+                 {"pcall", call_command<false>},
+                 {"replicate_commands", return_constant<true>},
+                 {"set_repl", set_replication},
+                 {"setresp", set_protocol},
+                 {"sha1hex", hash_text},
+                 {"status_reply", make_status_reply}},
+                &state);
+  constexpr std::pair<const char*, int> constants[] = {
+      {"LOG_DEBUG", 0},  {"LOG_VERBOSE", 1},
+      {"LOG_NOTICE", 2}, {"LOG_WARNING", 3},
+      {"REPL_NONE", 0},  {"REPL_AOF", 1},
+      {"REPL_SLAVE", 2}, {"REPL_REPLICA", 2},
+      {"REPL_ALL", 3},   {"REDIS_VERSION_NUM", 0x070000}};
+  for (const auto& [name, value] : constants) {
+    lua_pushnumber(lua, value);
+    lua_setfield(lua, -2, name);
+  }
+  lua_pushliteral(lua, "7.0.0");
+  lua_setfield(lua, -2, "REDIS_VERSION");
+}
+
+}  // namespace parley::kv::script
