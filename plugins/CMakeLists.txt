@@ -82,7 +82,9 @@ parley_add_plugin(object kv
   object/kv/plugin.cc object/kv/kv.cc object/kv/words.cc object/kv/run_command.cc
   object/kv/command_table.cc object/kv/strings.cc object/kv/keyspace.cc object/kv/deadlines.cc
   object/kv/arguments.cc object/kv/keys.cc object/kv/tree.cc object/kv/snapshot.cc
-  object/kv/deletions.cc object/kv/quota.cc)
+  object/kv/entry.cc object/kv/collection.cc object/kv/describe_commands.cc object/kv/events.cc
+  object/kv/numbers.cc object/kv/scan.cc object/kv/bits.cc object/kv/bitfield.cc object/kv/lcs.cc
+  object/kv/introspection.cc object/kv/deletions.cc object/kv/quota.cc)
 parley_add_plugin(object queue
   object/queue/plugin.cc object/queue/queue.cc)
 parley_add_plugin(object lock

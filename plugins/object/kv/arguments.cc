@@ -6,7 +6,7 @@
 #include <tuple>
 #include <utility>
 
-#include "plugins/object/kv/limits.h"
+#include "plugins/object/kv/numbers.h"
 
 namespace parley::kv {
 namespace {
@@ -70,6 +70,17 @@ std::optional<std::int64_t> parse_integer(std::string_view word) {
   const auto [end, failure] = std::from_chars(word.data(), last, number);
   if (failure != std::errc{} || end != last) return std::nullopt;
   return number;
+}
+
+std::optional<CommandReply> check_timeout(std::string_view word, std::int64_t now_ms) {
+  const std::optional<double> seconds = parse_double(word);
+  if (!seconds) return error("timeout is not a float or out of range");
+  if (*seconds * 1000 >= 0x1p63) return error("timeout is out of range");
+  if (*seconds * 1000 <= -1) return error("timeout is negative");
+  if (static_cast<std::int64_t>(*seconds * 1000) > INT64_MAX - now_ms) {
+    return error("timeout is out of range");
+  }
+  return std::nullopt;
 }
 
 Glob::Glob(std::string_view pattern, std::size_t& looks_again) : looks_again_(looks_again) {
@@ -137,6 +148,26 @@ CommandReply text_reply(std::string_view text) {
   return {std::string{text}};
 }
 
+CommandReply score_reply(double score) {
+  return {score, CommandReply::Shape::Score};
+}
+
+CommandReply null_array_reply() {
+  return {CommandReply::Nil{}, CommandReply::Shape::NullArray};
+}
+
+bool is_failure(const CommandReply& reply) {
+  return std::holds_alternative<CommandReply::Failure>(reply.value);
+}
+
+std::string printable(std::string_view word) {
+  constexpr std::size_t size_max = 128;
+  std::string text{word.substr(0, size_max)};
+  std::replace_if(
+      text.begin(), text.end(), [](char c) { return c == '\r' || c == '\n' || c == 0; }, ' ');
+  return text;
+}
+
 CommandReply error(std::string text) {
   return {CommandReply::Failure{"ERR " + std::move(text)}};
 }
@@ -153,9 +184,35 @@ CommandReply string_too_large() {
   return error("string exceeds maximum allowed size (proto-max-bulk-len)");
 }
 
-CommandReply reply_too_large() {
-  return error("reply exceeds maximum allowed size (" + std::to_string(reply_size_max) +
+CommandReply reply_too_large(std::size_t size_max) {
+  return error("reply exceeds maximum allowed size (" + std::to_string(size_max) +
                " bytes), ask for less");
+}
+
+CommandReply wrong_arity(std::string_view command) {
+  return error("wrong number of arguments for '" + std::string{command} + "' command");
+}
+
+CommandReply unknown_subcommand(std::string_view command, std::string_view subcommand) {
+  return error("unknown subcommand '" + printable(subcommand) + "'. Try " + std::string{command} +
+               " HELP.");
+}
+
+CommandReply wrong_type() {
+  return {
+      CommandReply::Failure{"WRONGTYPE Operation against a key holding the wrong kind of value"}};
+}
+
+CommandReply no_such_key() {
+  return error("no such key");
+}
+
+CommandReply not_a_float() {
+  return error("value is not a valid float");
+}
+
+CommandReply database_out_of_range() {
+  return error("DB index is out of range");
 }
 
 CommandReply search_too_long() {

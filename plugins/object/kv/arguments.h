@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/api/command.h"
+#include "plugins/object/kv/limits.h"
 
 namespace parley::kv {
 
@@ -21,6 +22,9 @@ using Words = std::span<const std::string_view>;
 std::string lower_case(std::string_view word);
 /// Whether the words are equal but for the case of letters. `lower` has none above.
 bool is_word(std::string_view word, std::string_view lower);
+
+/// The timeout of a blocking command, in seconds: the error if it is invalid, otherwise nullopt.
+std::optional<CommandReply> check_timeout(std::string_view word, std::int64_t now_ms);
 
 /// Decimal, with no sign but a minus, no leading zero and nothing else.
 std::optional<std::int64_t> parse_integer(std::string_view word);
@@ -50,12 +54,25 @@ CommandReply ok_reply();
 CommandReply number_reply(std::size_t number);
 /// A bulk string.
 CommandReply text_reply(std::string_view text);
+/// A double, as Redis sends the score of a sorted set.
+CommandReply score_reply(double score);
+CommandReply null_array_reply();
+bool is_failure(const CommandReply& reply);
+/// At most 128 bytes of a client's word, without the characters that would end an error's line.
+std::string printable(std::string_view word);
 /// `ERR text`
 CommandReply error(std::string text);
 CommandReply syntax_error();
 CommandReply not_an_integer();
 CommandReply string_too_large();
-CommandReply reply_too_large();
+CommandReply reply_too_large(std::size_t size_max = large_reply_size_max);
+CommandReply wrong_arity(std::string_view command);
+CommandReply unknown_subcommand(std::string_view command, std::string_view subcommand);
+/// The WRONGTYPE error.
+CommandReply wrong_type();
+CommandReply no_such_key();
+CommandReply not_a_float();
+CommandReply database_out_of_range();
 /// Of a command that goes through the keys.
 CommandReply search_too_long();
 CommandReply invalid_expire_time(std::string_view command);

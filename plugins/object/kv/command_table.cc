@@ -7,19 +7,47 @@
 namespace parley::kv {
 namespace {
 
-constexpr std::size_t name_size_max = 32;
 constexpr const char* string = "string";
+constexpr const char* bitmap = "bitmap";
 constexpr const char* generic = "generic";
 constexpr const char* server = "server";
 constexpr const char* transactions = "transactions";
 
 // Arities and places of keys are those of Redis 7 for the commands it has.
-constexpr std::array table = std::to_array<CommandSpec>({
+constexpr std::array basic_commands = std::to_array<CommandSpec>({
     {"append", 3, writes | grows | fast, 1, 1, 1, run_append, string, "Appends to a value."},
+    {"bitcount", -2, reads, 1, 1, 1, run_bitcount, bitmap, "Counts the bits that are set.", 4},
+    {"bitfield", -2, writes | grows | amplifies, 1, 1, 1, run_bitfield, bitmap,
+     "Reads and changes integers of any width in a string.", 4},
+    {"bitfield_ro", -2, reads | fast, 1, 1, 1, run_bitfield, bitmap,
+     "Reads integers of any width in a string.", 4},
+    {"bitop", -4, writes | grows | amplifies, 2, -1, 1, run_bitop, bitmap,
+     "Combines strings bit by bit and stores the result.", 4},
+    {"bitpos", -3, reads, 1, 1, 1, run_bitpos, bitmap, "Finds the first bit with a value.", 4},
+    {"getbit", 3, reads | fast, 1, 1, 1, run_getbit, bitmap, "Returns one bit of a string.", 4},
+    {"setbit", 4, writes | grows | amplifies, 1, 1, 1, run_setbit, bitmap,
+     "Sets one bit of a string.", 4, "A string has at most 64 MiB."},
+    {"incrbyfloat", 3, writes | grows | fast, 1, 1, 1, run_incrbyfloat, string,
+     "Adds a floating-point number.", 4, "Hexadecimal numbers are not accepted."},
+    {"lcs", -3, reads, 1, 2, 1, run_lcs, string, "Finds the longest common subsequence.", 4,
+     "The product of the two lengths is at most 32 Mi."},
+    {"memory", -2, reads, 2, 2, 1, run_memory, server, "Returns the memory charged for a key.", 4,
+     "Has only USAGE, which returns the bytes that count against the quota."},
+    {"move", 3, writes | fast, 1, 1, 1, run_move, generic, "Moves a key to another database.", 4},
+    {"object", -2, reads, 2, 2, 1, run_object, generic, "Describes the value of a key.", 4,
+     "Access times and frequencies are not tracked, and REFCOUNT is always 1."},
+    {"parley.db", -3, reads, 0, 0, 0, run_parley_db, transactions,
+     "Runs a command in another database.", 4},
+    {"parley.keyspace", 1, reads | fast, 0, 0, 0, run_parley_keyspace, server,
+     "Counts the keys of each database.", 4},
+    {"substr", 4, reads, 1, 1, 1, run_getrange, string, "Returns a part of a string.", 4},
+    {"swapdb", 3, writes | fast, 0, 0, 0, run_swapdb, server, "Swaps two databases.", 4},
+    {"time", 1, reads | fast, 0, 0, 0, run_time, server, "Returns the time of the store.", 4,
+     "The resolution is one millisecond."},
     {"cas", 4, writes | grows | fast, 1, 1, 1, run_cas, string,
      "Sets the value of a key if it is the expected one."},
     {"command", -1, reads, 0, 0, 0, run_command_command, server, "Tells about commands."},
-    {"copy", -3, writes | grows, 1, 2, 1, run_copy, generic,
+    {"copy", -3, writes | grows | amplifies, 1, 2, 1, run_copy, generic,
      "Copies the value of a key to another key."},
     {"dbsize", 1, reads | fast, 0, 0, 0, run_dbsize, server, "Counts the keys."},
     {"decr", 2, writes | grows | fast, 1, 1, 1, run_decr, string, "Decrements a number by one."},
@@ -71,7 +99,8 @@ constexpr std::array table = std::to_array<CommandSpec>({
      "Sets a value and its time to live in milliseconds."},
     {"pttl", 2, reads | fast, 1, 1, 1, run_pttl, generic,
      "Returns the time to live of a key in milliseconds."},
-    {"randomkey", 1, reads, 0, 0, 0, run_randomkey, generic, "Returns some key."},
+    {"randomkey", 1, reads, 0, 0, 0, run_randomkey, generic, "Returns some key.", 1,
+     "Equal states return the same key within one millisecond."},
     {"rename", 3, writes, 1, 2, 1, run_rename, generic, "Renames a key."},
     {"renamenx", 3, writes | fast, 1, 2, 1, run_renamenx, generic,
      "Renames a key if the new name is free."},
@@ -81,7 +110,7 @@ constexpr std::array table = std::to_array<CommandSpec>({
      "Sets a value and its time to live in seconds."},
     {"setnx", 3, writes | grows | fast, 1, 1, 1, run_setnx, string,
      "Sets the value of a key that does not exist."},
-    {"setrange", 4, writes | grows, 1, 1, 1, run_setrange, string,
+    {"setrange", 4, writes | grows | amplifies, 1, 1, 1, run_setrange, string,
      "Overwrites a part of the value of a key."},
     {"strlen", 2, reads | fast, 1, 1, 1, run_strlen, string, "Returns the length of a value."},
     {"touch", -2, reads | fast, 1, -1, 1, run_exists, generic, "Counts the keys that exist."},
@@ -91,24 +120,64 @@ constexpr std::array table = std::to_array<CommandSpec>({
     {"unlink", -2, writes | fast, 1, -1, 1, run_del, generic, "Deletes keys."},
 });
 
-static_assert(std::is_sorted(table.begin(), table.end(),
-                             [](const CommandSpec& a, const CommandSpec& b) {
-                               return a.name < b.name;
-                             }));
+/// The commands of several tables, sorted by name.
+template <std::size_t... sizes>
+constexpr auto merged(const std::array<CommandSpec, sizes>&... tables) {
+  std::array<CommandSpec, (sizes + ...)> all{};
+  auto end = all.begin();
+  ((end = std::copy(tables.begin(), tables.end(), end)), ...);
+  std::ranges::sort(all, {}, &CommandSpec::name);
+  return all;
+}
+
+// clang-format off
+constexpr std::array all_commands = merged(
+    basic_commands
+);
+// clang-format on
+
+static_assert(std::ranges::adjacent_find(all_commands, {}, &CommandSpec::name) == all_commands.end());
+
+constexpr std::size_t name_size_max = 32;
+constexpr std::size_t buckets_count = 1024;
+static_assert(all_commands.size() <= buckets_count / 3);
+
+/// Ignores the case of letters.
+constexpr std::size_t bucket_of(std::string_view name) {
+  std::size_t hash = 0;
+  for (const char c : name) hash = hash * 37 + static_cast<unsigned char>(c | 0x20);
+  return hash % buckets_count;
+}
+
+/// A hash all_commands with linear probing. It holds positions in `all_commands`, from 1.
+constexpr std::array buckets = [] {
+  std::array<std::uint16_t, buckets_count> positions{};
+  for (std::size_t i = 0; i < all_commands.size(); ++i) {
+    std::size_t at = bucket_of(all_commands[i].name);
+    while (positions[at] != 0) at = (at + 1) % buckets_count;
+    positions[at] = static_cast<std::uint16_t>(i + 1);
+  }
+  return positions;
+}();
 
 }  // namespace
 
 std::span<const CommandSpec> command_table() {
-  return table;
+  return all_commands;
 }
 
 const CommandSpec* find_command(std::string_view name) {
   if (name.size() > name_size_max) return nullptr;
-  const std::string wanted = lower_case(name);
-  const auto found =
-      std::lower_bound(table.begin(), table.end(), wanted,
-                       [](const CommandSpec& spec, std::string_view of) { return spec.name < of; });
-  return found != table.end() && found->name == wanted ? &*found : nullptr;
+  for (std::size_t at = bucket_of(name); buckets[at] != 0; at = (at + 1) % buckets_count) {
+    const CommandSpec& spec = all_commands[buckets[at] - std::size_t{1}];
+    if (is_word(name, spec.name)) return &spec;
+  }
+  return nullptr;
+}
+
+const CommandSpec* known_command(std::uint32_t cluster_version, std::string_view name) {
+  const CommandSpec* const spec = find_command(name);
+  return spec != nullptr && spec->since <= cluster_version ? spec : nullptr;
 }
 
 bool has_arity(const CommandSpec& spec, std::size_t words_count) {

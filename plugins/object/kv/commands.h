@@ -24,33 +24,47 @@ struct Call {
   Keys keys;
   Words words;             ///< The command's name first.
   std::string_view name;   ///< In lower case.
-  std::size_t& room_left;  ///< Of reply_size_max.
+  std::size_t& room_left;  ///< Of the limit on the size of a reply.
 
   /// Whether a reply of that many bytes more is possible. Effect: if so, they are
   /// counted.
   bool take_room(std::size_t bytes);
+  /// The error for a reply that has no room, under any cluster version.
+  CommandReply no_room() const { return reply_too_large(state.limits().reply_size); }
+  /// False if growing the state by this much would exceed the quota. The command then returns any
+  /// reply at once, and its caller gets the error OOM. Precondition: it has the flag `amplifies`.
+  bool may_grow(std::uint64_t bytes);
 };
 
 /// What a command may do; several are one word.
-enum CommandFlag : std::uint8_t {
+enum CommandFlag : std::uint16_t {
   reads = 1,
   writes = 2,
-  grows = 4,   ///< Writes, and may use more memory.
-  fast = 8,    ///< Takes constant or logarithmic time.
-  nests = 16,  ///< Its words are commands: PARLEY.EXEC, PARLEY.BATCH, PARLEY.TICK.
+  grows = 4,    ///< Writes, and may use more memory.
+  fast = 8,     ///< Takes constant or logarithmic time.
+  nests = 16,   ///< Its words are commands: PARLEY.EXEC, PARLEY.BATCH, PARLEY.TICK.
+  blocks = 32,  ///< After a nil reply, the port waits for one of its keys.
+  /// Writes, and may use more memory than its words, with key_charge for each, and 8 KiB.
+  amplifies = 64,
+  not_in_scripts = 128,
 };
 
 struct CommandSpec {
   std::string_view name;  ///< In lower case.
   std::int8_t arity;      ///< Words with the name; -n: at least n.
-  std::uint8_t flags;
+  std::uint16_t flags;
   std::int8_t first_key;  ///< 0: none.
-  std::int8_t last_key;   ///< -1: the last word.
+  std::int8_t last_key;   ///< -1: the last word; -2: the one before it.
   std::int8_t key_step;
   CommandReply (*run)(Call& call);
   std::string_view group;
   std::string_view summary;
   std::uint32_t since = 1;  ///< Under an earlier cluster version the command is unknown.
+  /// How it differs from Redis 7.0, as a sentence; empty if it does not.
+  std::string_view difference{};
+  /// The position of a word that counts further keys, which follow it; 0: none. If it is -1, the
+  /// keys are the first half of the words after STREAMS.
+  std::int8_t key_count_at = 0;
 };
 
 /// By name.
@@ -59,8 +73,21 @@ std::span<const CommandSpec> command_table();
 const CommandSpec* find_command(std::string_view name);
 bool has_arity(const CommandSpec& spec, std::size_t words_count);
 
-/// Whether the words, run as a command, can never change a state.
-bool only_reads(Words words);
+/// The words that are keys. Precondition: the number of words is right.
+std::vector<std::string_view> keys_of(const CommandSpec& spec, Words words);
+/// Null if there is no such command under that cluster version.
+const CommandSpec* known_command(std::uint32_t cluster_version, std::string_view name);
+
+/// A command without its prefix `PARLEY.DB number`.
+struct Addressed {
+  std::size_t database = 0;
+  Words words;
+};
+/// Words without a valid prefix are returned as they are, with database 0.
+Addressed address_of(std::uint32_t cluster_version, Words words);
+
+/// Whether the words, run as a command under that cluster version, can never change a state.
+bool only_reads(Words words, std::uint32_t cluster_version = version_with_collections);
 /// The one key that the words, run as a command, are about; nullopt if they are
 /// about none, more than one, or all.
 std::optional<std::string_view> only_key(Words words);
@@ -68,17 +95,23 @@ std::optional<std::string_view> only_key(Words words);
 /// What a command is a part of.
 enum class Within : std::uint8_t { Nothing, Batch, Transaction };
 
-/// Effect: runs the words as a command at that moment.
+/// Effect: runs the words as a command at that moment, in that database unless they name another.
 /// Precondition: there is a word.
 CommandReply run_command(State& state, Moment& moment, Words words, std::size_t& room_left,
-                         Within within = Within::Nothing);
+                         Within within = Within::Nothing, std::size_t database = 0);
 
 /// The words of PARLEY.EXEC, or of PARLEY.BATCH, which watches nothing.
 struct Transaction {
-  std::vector<std::pair<std::string_view, std::int64_t>> watched{};  ///< Keys and versions.
+  struct Watched {
+    std::string_view key;
+    std::int64_t version;
+    std::size_t database;
+  };
+  std::vector<Watched> watched{};
   std::vector<Words> commands{};
 };
-std::optional<Transaction> parse_transaction(Words words);
+std::optional<Transaction> parse_transaction(
+    Words words, std::uint32_t cluster_version = version_with_collections);
 
 // Strings.
 CommandReply run_get(Call& call);
@@ -101,6 +134,16 @@ CommandReply run_strlen(Call& call);
 CommandReply run_getrange(Call& call);
 CommandReply run_setrange(Call& call);
 CommandReply run_cas(Call& call);
+CommandReply run_incrbyfloat(Call& call);
+CommandReply run_lcs(Call& call);
+
+// Strings as arrays of bits.
+CommandReply run_getbit(Call& call);
+CommandReply run_setbit(Call& call);
+CommandReply run_bitcount(Call& call);
+CommandReply run_bitpos(Call& call);
+CommandReply run_bitop(Call& call);
+CommandReply run_bitfield(Call& call);
 
 // Keys.
 CommandReply run_del(Call& call);
@@ -114,6 +157,14 @@ CommandReply run_keys(Call& call);
 CommandReply run_randomkey(Call& call);
 CommandReply run_dbsize(Call& call);
 CommandReply run_flush(Call& call);
+CommandReply run_move(Call& call);
+CommandReply run_swapdb(Call& call);
+
+// Introspection.
+CommandReply run_object(Call& call);
+CommandReply run_memory(Call& call);
+CommandReply run_time(Call& call);
+CommandReply run_parley_keyspace(Call& call);
 
 // Deadlines of keys.
 CommandReply run_expire(Call& call);
@@ -134,6 +185,7 @@ CommandReply run_parley_watch(Call& call);
 CommandReply run_parley_batch(Call& call);
 CommandReply run_parley_exec(Call& call);
 CommandReply run_parley_tick(Call& call);
+CommandReply run_parley_db(Call& call);
 
 /// The deadline that a time in an option or argument means. Precondition: the unit
 /// is 1 or 1000 milliseconds. nullopt: not in the future of 1970, or too far.

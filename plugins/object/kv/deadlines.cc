@@ -61,7 +61,7 @@ CommandReply expire(Call& call, std::int64_t unit_ms, std::int64_t base_ms) {
   const Entry* const entry = call.keys.find(call.words[1]);
   if (entry == nullptr) return number_reply(0);
   if (!std::get<Condition>(parsed).allows(entry->deadline_ms(), deadline)) return number_reply(0);
-  call.keys.put(call.words[1], entry->value(), deadline);
+  call.keys.put_like(call.words[1], *entry, deadline);
   return number_reply(1);
 }
 
@@ -116,7 +116,7 @@ CommandReply run_pexpiretime(Call& call) {
 CommandReply run_persist(Call& call) {
   const Entry* const entry = call.keys.find(call.words[1]);
   if (entry == nullptr || !entry->expires()) return number_reply(0);
-  call.keys.put(call.words[1], entry->value());
+  call.keys.put_like(call.words[1], *entry, no_deadline);
   return number_reply(1);
 }
 

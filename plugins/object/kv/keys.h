@@ -10,11 +10,16 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
+#include <span>
 #include <string_view>
+#include <vector>
 
 #include "core/api/managed_object.h"
+#include "plugins/object/kv/collection.h"
 #include "plugins/object/kv/deletions.h"
+#include "plugins/object/kv/events.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/tree.h"
 
@@ -26,18 +31,36 @@ struct ProvisionalTime {
 };
 
 struct State {
-  Tree tree{};
-  std::int64_t now_ms = 0;    ///< The latest stamp of a method that may write.
-  std::uint64_t version = 0;  ///< The last one given to a key, never given again.
+  Tree tree{};              ///< Database 0, ordered by hash_of(key) like all trees here.
+  std::int64_t now_ms = 0;  ///< The latest stamp of a method that may write.
+  /// The last one given to a key, never given again. From version_with_collections on, a removal
+  /// raises it too.
+  std::uint64_t version = 0;
   // Empty under cluster version 1.
   Deletions deletions{};
   std::optional<ProvisionalTime> provisional{};
+  // Empty before version_with_collections.
+  std::vector<Tree> more_databases{};  ///< From database 1 on: all of them, or none.
+  Tree scripts{};                      ///< Snapshots keep the key, value and version of each.
+  Events events{};                     ///< Not in snapshots.
   // Set from outside, and not in snapshots.
   std::uint32_t cluster_version = 1;
   std::uint64_t quota = no_memory_quota;
 
   /// What counts against the quota. Expired keys count until they are removed.
-  std::uint64_t memory_used() const { return tree.bytes() + key_charge * tree.size(); }
+  std::uint64_t memory_used() const {
+    const auto charge = [](const Tree& keys) { return keys.bytes() + key_charge * keys.size(); };
+    std::uint64_t used = charge(tree) + charge(scripts);
+    for (const Tree& keys : more_databases) used += charge(keys);
+    return used;
+  }
+  Limits limits() const { return limits_of(cluster_version); }
+  bool has_collections() const { return cluster_version >= version_with_collections; }
+
+  /// Databases from this number on are empty.
+  std::size_t databases_in_use() const { return 1 + more_databases.size(); }
+  const Tree& database(std::size_t number) const;
+  Tree& database_to_change(std::size_t number);
 };
 
 /// When one method happens, with all its commands, and what they took so far.
@@ -51,15 +74,29 @@ struct Moment {
   /// Nothing more is stored once the state takes more than this; the command is then rolled back.
   std::uint64_t memory_ceiling = no_memory_quota;
   bool over_ceiling = false;
+  std::uint64_t random_reads = 0;  ///< Calls of Keys::chance_for_read.
 };
 
-/// The keys as they are at that moment, which outlives this.
+/// A collection that a command reads.
+template <class T>
+struct Found {
+  const T* value = nullptr;  ///< Null if the key is absent or has another type.
+  bool wrong_type = false;
+};
+
+template <class T>
+class Edit;
+
+/// The keys of one database as they are at that moment, which outlives this.
 class Keys {
  public:
-  Keys(State& state, Moment& moment) : state_(state), moment_(moment) {}
+  Keys(State& state, Moment& moment, std::size_t database = 0)
+      : state_(state), moment_(moment), database_(database) {}
 
+  std::size_t database() const { return database_; }
+  Keys in(std::size_t number) const { return {state_, moment_, number}; }
   std::int64_t now_ms() const { return moment_.now_ms; }
-  const Tree& tree() const { return state_.tree; }
+  const Tree& tree() const { return state_.database(database_); }
   /// Whether a command may go through the keys: those before it did not do so for long.
   bool may_search() const {
     return moment_.looked_at < looked_at_max && moment_.looks_again < looks_again_max;
@@ -72,15 +109,17 @@ class Keys {
   }
   /// Null if it is not there. The entry lives until the next change.
   const Entry* find(std::string_view key) const {
-    const Entry* const entry = state_.tree.find(key);
+    const Entry* const entry = tree().find(hash_of(key), key);
     return entry != nullptr && is_live(*entry) ? entry : nullptr;
   }
-  std::size_t count() const {
-    const std::size_t expired = state_.tree.expired_count(now_ms());
-    moment_.ahead_of_state |= expired > state_.tree.expired_count(state_.now_ms);
-    moment_.looked_at += expired;
-    return state_.tree.size() - expired;
+  template <class T>
+  Found<T> find_as(std::string_view key) const {
+    const Entry* const entry = find(key);
+    if (entry == nullptr) return {};
+    if (type_of(*entry) != T::type_id) return {.wrong_type = true};
+    return {static_cast<const T*>(entry->collection())};
   }
+  std::size_t count() const;
   /// 0 of a key that is not there; else changed by every change of the key.
   std::uint64_t version_of(std::string_view key) const {
     const Entry* const entry = find(key);
@@ -90,12 +129,36 @@ class Keys {
   std::uint64_t chance() const {
     return state_.version * 0x9E3779B97F4A7C15 + static_cast<std::uint64_t>(now_ms());
   }
+  /// The same, but it also differs between the commands of one method. A write must not use it,
+  /// because the writes of a script are logged without its reads.
+  std::uint64_t chance_for_read() const { return chance() + (moment_.random_reads++ << 48); }
+  /// Under this hash, Deletions records the key.
+  std::uint64_t deletion_hash(std::string_view key) const { return hash_of(key) ^ database_; }
 
   /// Effect: the key has that value and deadline. A deadline that has come erases.
   void put(std::string_view key, std::string_view value, std::int64_t deadline_ms = no_deadline);
+  /// The same with the string or the collection of an entry, which may be the key's own.
+  void put_like(std::string_view key, const Entry& source, std::int64_t deadline_ms);
+  /// The same with a collection. An empty one erases the key, unless it is a stream.
+  void store(std::string_view key, std::unique_ptr<Collection> collection,
+             std::int64_t deadline_ms = no_deadline);
+  /// Opens the key's collection for a change, or an empty one if the key is absent.
+  template <class T>
+  Edit<T> edit(std::string_view key) {
+    return Edit<T>{*this, key};
+  }
+  /// Cuts the key's string, or pads it with zeros, and returns it for a change in place. It is
+  /// valid until the next change. Precondition: the key is absent or holds a string.
+  std::span<char> resize_string(std::string_view key, std::size_t size);
   /// Whether it was there.
   bool erase(std::string_view key);
+  /// Empties this database.
   void clear();
+  void swap_with(std::size_t other_database);
+  /// Tells clients that are blocked on the key to try again.
+  void signal(std::string_view key);
+
+  // These concern all databases.
   /// Effect: the state's time is that of these keys, and some that expired are gone.
   void begin_write();
   /// Removes one expired key. False if there is none.
@@ -104,10 +167,65 @@ class Keys {
   void shift_deadlines(std::int64_t by_ms, std::uint64_t after_version);
 
  private:
+  template <class T>
+  friend class Edit;
+
+  Tree& tree_to_change() { return state_.database_to_change(database_); }
+  template <class Make>
+  void put_made(std::string_view key, std::int64_t deadline_ms, Make&& make);
   void remove(const Entry& entry);
+  /// The live entry of the key, which nothing shares any more; null if there is none.
+  Entry* own(std::string_view key);
+  void finish_change(Entry& owned, std::uint64_t bytes_before);
 
   State& state_;
   Moment& moment_;
+  std::size_t database_;
+};
+
+/// A change of one collection, which ends with this object: the key gets a new version and keeps
+/// its deadline, the quota is charged, and an empty collection is removed. Meanwhile the key must
+/// not be used in another way, and the State must not be copied.
+template <class T>
+class Edit {
+ public:
+  Edit(const Keys& keys, std::string_view key) : keys_(keys), key_(key), entry_(keys_.own(key)) {
+    if (entry_ == nullptr) {
+      created_ = std::make_unique<T>();
+      value_ = created_.get();
+    } else if (type_of(*entry_) == T::type_id) {
+      value_ = static_cast<T*>(entry_->collection());
+      bytes_before_ = entry_->bytes();
+    }
+  }
+  Edit(const Edit&) = delete;
+  Edit& operator=(const Edit&) = delete;
+  ~Edit() {
+    if (wrong_type() || !changed_) return;
+    if (existed()) {
+      keys_.finish_change(*entry_, bytes_before_);
+    } else if (value_->size() > 0 || T::type_id == Type::Stream) {
+      keys_.store(key_, std::move(created_));
+    }
+  }
+
+  /// If so, there is no collection to change.
+  bool wrong_type() const { return value_ == nullptr; }
+  bool existed() const { return entry_ != nullptr; }
+  T& operator*() { return *value_; }
+  T* operator->() { return value_; }
+  /// With false, the caller says that it changed nothing: the key keeps its version, or stays
+  /// absent.
+  void set_changed(bool changed) { changed_ = changed; }
+
+ private:
+  Keys keys_;
+  std::string_view key_;
+  Entry* entry_;
+  std::unique_ptr<T> created_{};
+  T* value_ = nullptr;
+  std::uint64_t bytes_before_ = 0;
+  bool changed_ = true;
 };
 
 }  // namespace parley::kv

@@ -2,68 +2,35 @@
 //
 // Commands on keys as such, whatever their values.
 #include <algorithm>
-#include <charconv>
 #include <string>
 
+#include "core/base/prng.h"
 #include "plugins/object/kv/commands.h"
+#include "plugins/object/kv/scan.h"
 
 namespace parley::kv {
 namespace {
 
-constexpr std::size_t scan_count_default = 10;
-
-CommandReply no_such_key() {
-  return error("no such key");
-}
-
-/// The options of SCAN.
-struct Scan {
-  std::uint64_t from = 0;
-  std::string_view pattern = "*";
-  std::optional<std::string_view> type{};
-  std::size_t count = scan_count_default;
-
-  bool wants(const Keys& keys, const Entry& entry) const {
-    return keys.is_live(entry) && (!type || is_word(*type, "string"));
+/// The database that a word names, or the error.
+std::variant<std::size_t, CommandReply> database_named(const Call& call, std::string_view word) {
+  const std::optional<std::int64_t> number = parse_integer(word);
+  if (!number) return not_an_integer();
+  const auto database = static_cast<std::size_t>(*number);
+  if (database >= (call.state.has_collections() ? databases_count : 1)) {
+    return database_out_of_range();
   }
-};
-
-std::optional<std::uint64_t> parse_cursor(std::string_view word) {
-  std::uint64_t cursor = 0;
-  const char* const last = word.data() + word.size();
-  const auto [end, failure] = std::from_chars(word.data(), last, cursor);
-  if (failure != std::errc{} || end != last) return std::nullopt;
-  return cursor;
+  return database;
 }
 
-/// The scan, or what is wrong with it.
-std::variant<Scan, CommandReply> parse_scan(Words words) {
-  Scan scan;
-  const std::optional<std::uint64_t> cursor = parse_cursor(words[1]);
-  if (!cursor) return error("invalid cursor");
-  scan.from = *cursor;
-  for (std::size_t i = 2; i < words.size(); i += 2) {
-    if (i + 1 == words.size()) return syntax_error();
-    const std::string_view argument = words[i + 1];
-    if (is_word(words[i], "match")) {
-      scan.pattern = argument;
-    } else if (is_word(words[i], "type")) {
-      scan.type = argument;
-    } else if (is_word(words[i], "count")) {
-      const std::optional<std::int64_t> count = parse_integer(argument);
-      if (!count) return not_an_integer();
-      if (*count < 1) return syntax_error();
-      scan.count = static_cast<std::size_t>(*count);
-    } else {
-      return syntax_error();
-    }
-  }
-  return scan;
+CommandReply same_objects() {
+  return error("source and destination objects are the same");
 }
 
-/// Effect: the first key's value and deadline are the second's too.
-void copy_entry(Call& call, const Entry& entry) {
-  call.keys.put(call.words[2], entry.value(), entry.deadline_ms());
+/// Removes the source first, so that a large value is never charged twice.
+void move_entry(Call& call, const Entry& entry, Keys to, std::string_view key) {
+  const EntryPointer kept{entry};
+  call.keys.erase(entry.key());
+  to.put_like(key, *kept, kept->deadline_ms());
 }
 
 /// Renames, unless that would replace a key that may not be.
@@ -72,8 +39,12 @@ CommandReply rename(Call& call, bool replaces, CommandReply done) {
   if (entry == nullptr) return no_such_key();
   if (!replaces && call.keys.find(call.words[2]) != nullptr) return number_reply(0);
   if (call.words[1] == call.words[2]) return done;
-  copy_entry(call, *entry);
-  call.keys.erase(call.words[1]);
+  if (call.state.has_collections()) {
+    move_entry(call, *entry, call.keys, call.words[2]);
+  } else {
+    call.keys.put_like(call.words[2], *entry, entry->deadline_ms());
+    call.keys.erase(call.words[1]);
+  }
   return done;
 }
 
@@ -94,8 +65,8 @@ CommandReply run_exists(Call& call) {
 }
 
 CommandReply run_type(Call& call) {
-  const bool is_there = call.keys.find(call.words[1]) != nullptr;
-  return {CommandReply::Status{is_there ? "string" : "none"}};
+  const Entry* const entry = call.keys.find(call.words[1]);
+  return {CommandReply::Status{std::string{entry == nullptr ? "none" : name_of(type_of(*entry))}}};
 }
 
 CommandReply run_rename(Call& call) {
@@ -108,67 +79,71 @@ CommandReply run_renamenx(Call& call) {
 
 CommandReply run_copy(Call& call) {
   bool replaces = false;
+  std::size_t database = call.keys.database();
   for (std::size_t i = 3; i < call.words.size(); ++i) {
     if (is_word(call.words[i], "replace")) {
       replaces = true;
     } else if (is_word(call.words[i], "db") && i + 1 < call.words.size()) {
-      const std::optional<std::int64_t> database = parse_integer(call.words[++i]);
-      if (!database) return not_an_integer();
-      if (*database != 0) return error("DB index is out of range");
+      auto named = database_named(call, call.words[++i]);
+      if (auto* wrong = std::get_if<CommandReply>(&named)) return std::move(*wrong);
+      database = std::get<std::size_t>(named);
     } else {
       return syntax_error();
     }
   }
-  if (call.words[1] == call.words[2]) {
-    return error("source and destination objects are the same");
-  }
+  if (call.words[1] == call.words[2] && database == call.keys.database()) return same_objects();
+  Keys target = call.keys.in(database);
   const Entry* const entry = call.keys.find(call.words[1]);
   if (entry == nullptr) return number_reply(0);
-  if (!replaces && call.keys.find(call.words[2]) != nullptr) return number_reply(0);
-  copy_entry(call, *entry);
+  if (!replaces && target.find(call.words[2]) != nullptr) return number_reply(0);
+  target.put_like(call.words[2], *entry, entry->deadline_ms());
   return number_reply(1);
 }
 
-// The cursor is the least hash not looked at yet. All keys of one hash are told
-// together, so that no key that stays is ever passed over.
+CommandReply run_move(Call& call) {
+  auto named = database_named(call, call.words[2]);
+  if (auto* wrong = std::get_if<CommandReply>(&named)) return std::move(*wrong);
+  const Keys target = call.keys.in(std::get<std::size_t>(named));
+  if (target.database() == call.keys.database()) return same_objects();
+  const Entry* const entry = call.keys.find(call.words[1]);
+  if (entry == nullptr || target.find(call.words[1]) != nullptr) return number_reply(0);
+  move_entry(call, *entry, target, call.words[1]);
+  return number_reply(1);
+}
+
+CommandReply run_swapdb(Call& call) {
+  const std::optional<std::int64_t> first = parse_integer(call.words[1]);
+  const std::optional<std::int64_t> second = parse_integer(call.words[2]);
+  if (!first) return error("invalid first DB index");
+  if (!second) return error("invalid second DB index");
+  const auto one = static_cast<std::size_t>(*first);
+  const auto other = static_cast<std::size_t>(*second);
+  if (std::max(one, other) >= databases_count) return database_out_of_range();
+  if (one != other) call.keys.in(one).swap_with(other);
+  return ok_reply();
+}
+
 CommandReply run_scan(Call& call) {
-  const auto parsed = parse_scan(call.words);
+  const auto parsed = parse_scan(call.words.subspan(1), true);
   if (const auto* wrong = std::get_if<CommandReply>(&parsed)) return *wrong;
-  if (!call.keys.may_search()) return search_too_long();
   const Scan& scan = std::get<Scan>(parsed);
-  Glob pattern{scan.pattern, call.moment.looks_again};
-  CommandReply::Array found;
-  std::uint64_t cursor = 0;
-  if (scan.from <= hash_max) {
-    Walk walk{call.keys.tree(), scan.from};
-    std::size_t seen = 0;
-    std::uint64_t last_hash = 0;
-    while (const Entry* const entry = walk.next()) {
-      const std::uint64_t hash = hash_of(entry->key());
-      if (seen >= scan.count && hash != last_hash) {
-        cursor = hash;
-        break;
-      }
-      ++seen;
-      last_hash = hash;
-      if (!scan.wants(call.keys, *entry) || !pattern.matches(entry->key())) continue;
-      if (!call.take_room(entry->key().size())) return reply_too_large();
-      found.push_back(text_reply(entry->key()));
-    }
-  }
-  if (call.moment.looks_again >= looks_again_max) return search_too_long();
-  return {CommandReply::Array{text_reply(std::to_string(cursor)), {std::move(found)}}};
+  const auto add = [&](const Entry& entry, CommandReply::Array& found) {
+    found.push_back(text_reply(entry.key()));
+    return call.take_room(entry.key().size());
+  };
+  return scan_tree(call, scan, call.keys.tree(), add, [&](const Entry& entry) {
+    return call.keys.is_live(entry) && (!scan.type || is_word(*scan.type, name_of(type_of(entry))));
+  });
 }
 
 CommandReply run_keys(Call& call) {
   if (!call.keys.may_search()) return search_too_long();
   Glob pattern{call.words[1], call.moment.looks_again};
   CommandReply::Array found;
-  Walk walk{call.keys.tree()};
-  while (const Entry* const entry = walk.next()) {
-    if (!call.keys.is_live(*entry) || !pattern.matches(entry->key())) continue;
-    if (!call.take_room(entry->key().size())) return reply_too_large();
-    found.push_back(text_reply(entry->key()));
+  for (Tree::Cursor at = call.keys.tree().begin(); at; at.next()) {
+    if (!call.keys.is_live(*at) || !pattern.matches(at->key())) continue;
+    if (!call.take_room(at->key().size())) return call.no_room();
+    found.push_back(text_reply(at->key()));
   }
   if (call.moment.looks_again >= looks_again_max) return search_too_long();
   return {std::move(found)};
@@ -177,14 +152,16 @@ CommandReply run_keys(Call& call) {
 // The first key from some place on, which depends on the state and the moment.
 CommandReply run_randomkey(Call& call) {
   if (!call.keys.may_search()) return search_too_long();
-  const std::string chance = std::to_string(call.keys.chance());
-  const std::uint64_t from = hash_of(chance);
-  for (const std::uint64_t start : {from, std::uint64_t{0}}) {
-    Walk walk{call.keys.tree(), start};
-    while (const Entry* const entry = walk.next()) {
-      if (!call.keys.is_live(*entry)) continue;
-      if (!call.take_room(entry->key().size())) return reply_too_large();
-      return text_reply(entry->key());
+  const Tree& tree = call.keys.tree();
+  const Tree::Cursor from = call.state.has_collections()
+                                ? tree.at(Prng{call.keys.chance_for_read()}.next() %
+                                          std::max<std::size_t>(tree.size(), 1))
+                                : tree.lower_bound(hash_of(std::to_string(call.keys.chance())));
+  for (Tree::Cursor at : {from, tree.begin()}) {
+    for (; at; at.next()) {
+      if (!call.keys.is_live(*at)) continue;
+      if (!call.take_room(at->key().size())) return call.no_room();
+      return text_reply(at->key());
     }
   }
   return {};
@@ -200,7 +177,13 @@ CommandReply run_flush(Call& call) {
                           (call.words.size() == 2 &&
                            (is_word(call.words[1], "async") || is_word(call.words[1], "sync")));
   if (!understood) return syntax_error();
-  call.keys.clear();
+  if (call.name == "flushdb") return call.keys.clear(), ok_reply();
+  const std::uint64_t version = call.state.version;
+  for (std::size_t number = 0; number < call.state.databases_in_use(); ++number) {
+    // One change, so that a key that was absent and watched just before still counts as unchanged.
+    if (!call.state.database(number).empty()) call.state.version = version;
+    call.keys.in(number).clear();
+  }
   return ok_reply();
 }
 

@@ -15,8 +15,9 @@ namespace {
 /// What is wrong with a method before its words are looked at.
 enum class Unusable { Malformed, TooLarge, BadStamp };
 
-std::variant<CommandView, Unusable> read_method(ByteView method) {
-  if (method.size() > method_size_max) return Unusable::TooLarge;
+std::variant<CommandView, Unusable> read_method(ByteView method,
+                                                std::size_t size_max = large_method_size_max) {
+  if (method.size() > size_max) return Unusable::TooLarge;
   std::optional<CommandView> command = decode_command_view(method);
   if (!command) return Unusable::Malformed;
   if ((command->stamp_ms & ~stamp_provisional_bit) > std::uint64_t{stamp_ms_max}) {
@@ -25,11 +26,10 @@ std::variant<CommandView, Unusable> read_method(ByteView method) {
   return *std::move(command);
 }
 
-CommandReply refusal(Unusable reason) {
+CommandReply refusal(Unusable reason, std::size_t size_max) {
   switch (reason) {
     case Unusable::TooLarge:
-      return error("command exceeds maximum allowed size (" + std::to_string(method_size_max) +
-                   " bytes)");
+      return error("command exceeds maximum allowed size (" + std::to_string(size_max) + " bytes)");
     case Unusable::BadStamp:
       return error("time of the command is out of range: the clock of the host that took it in");
     case Unusable::Malformed:
@@ -50,15 +50,21 @@ void end_provisional_time(State& state, std::int64_t agreed_ms) {
   state.now_ms = agreed_ms;
 }
 
+CommandReply summary_of(const Entry& entry) {
+  const Collection* const collection = entry.collection();
+  if (collection == nullptr) return text_reply(entry.value());
+  return {CommandReply::Status{"(" + std::string{name_of(collection->type())} + " of " +
+                               std::to_string(collection->size()) + ")"}};
+}
+
 /// The first keys of the state with their values, as redis-cli prints a map.
 std::string print_state(const State& state) {
   CommandReply::Map entries;
   std::size_t left = state.tree.size();
-  Walk walk{state.tree};
-  for (; left > 0 && entries.size() < described_keys_max; --left) {
-    const Entry& entry = *walk.next();
-    if (entry.deadline_ms() <= state.now_ms) continue;
-    entries.emplace_back(text_reply(entry.key()), text_reply(entry.value()));
+  for (Tree::Cursor at = state.tree.begin(); at && entries.size() < described_keys_max; at.next()) {
+    --left;
+    if (at->deadline_ms() <= state.now_ms) continue;
+    entries.emplace_back(text_reply(at->key()), summary_of(*at));
   }
   const std::string more = left == 0 ? "" : "\n(and " + std::to_string(left) + " more)";
   return print_reply({std::move(entries)}) + more;
@@ -67,15 +73,16 @@ std::string print_state(const State& state) {
 }  // namespace
 
 Bytes KeyValues::apply(ByteView method) {
-  const auto read = read_method(method);
+  const Limits limits = state_.limits();
+  const auto read = read_method(method, limits.method_size);
   if (const auto* reason = std::get_if<Unusable>(&read)) {
-    return encode_command_reply(refusal(*reason));
+    return encode_command_reply(refusal(*reason, limits.method_size));
   }
   const auto& command = std::get<CommandView>(read);
   const bool provisional = (command.stamp_ms & stamp_provisional_bit) != 0;
   const auto stamp = static_cast<std::int64_t>(command.stamp_ms & ~stamp_provisional_bit);
   if (provisional != state_.provisional.has_value() && stamp >= state_.now_ms && stamp > 0) {
-    if (only_reads(command.words)) {
+    if (only_reads(command.words, state_.cluster_version)) {
       if (!provisional) return encode_command_reply(time_not_logged());
     } else if (provisional) {
       state_.provisional = ProvisionalTime{state_.version};
@@ -85,14 +92,19 @@ Bytes KeyValues::apply(ByteView method) {
   }
   Moment moment{.now_ms = std::max(state_.now_ms, stamp),
                 .agreed_stamp_ms = provisional ? 0 : stamp};
-  std::size_t room_left = reply_size_max;
+  std::size_t room_left = limits.reply_size;
   CommandReply reply = run_command(state_, moment, command.words, room_left);
   if (moment.ahead_of_state && state_.now_ms < moment.now_ms) {
-    if (only_reads(command.words)) return encode_command_reply(time_not_logged());
+    if (only_reads(command.words, state_.cluster_version))
+      return encode_command_reply(time_not_logged());
     // It might have written, and did not come to it.
     state_.now_ms = moment.now_ms;
   }
-  return encode_command_reply(reply);
+  Bytes result;
+  result.reserve(limits.reply_size - room_left + 64);
+  Writer out{result};
+  write_command_reply(out, reply);
+  return result;
 }
 
 Bytes KeyValues::tick_method(std::uint64_t stamp_ms) const {

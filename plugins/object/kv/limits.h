@@ -8,6 +8,10 @@
 
 namespace parley::kv {
 
+/// From this cluster version on, the store has collections, databases, scripts and the large
+/// limits.
+inline constexpr std::uint32_t version_with_collections = 4;
+
 inline constexpr std::size_t key_size_max = std::size_t{64} << 10;
 inline constexpr std::size_t value_size_max = std::size_t{512} << 10;
 /// A whole method, encoded. Below the largest frame, so that it can be replicated.
@@ -35,7 +39,34 @@ inline constexpr std::uint64_t key_charge = 96;
 /// A command or transaction may exceed the quota by this much while it runs, so that one which
 /// writes before it deletes, such as RENAME, works in a full store.
 inline constexpr std::uint64_t overshoot_max = std::uint64_t{2} << 20;
+/// What an element of a collection is charged on top of its bytes, for each tree that holds it.
+inline constexpr std::uint64_t element_charge = 64;
+/// What a collection is charged on top of its elements.
+inline constexpr std::uint64_t collection_charge = 128;
+inline constexpr std::size_t databases_count = 16;
 /// Keys that are told of a whole state in words.
 inline constexpr std::size_t described_keys_max = 1'000;
+
+// From version_with_collections on, these replace the limits of the same names above.
+inline constexpr std::size_t large_value_size_max = std::size_t{64} << 20;
+inline constexpr std::size_t large_method_size_max = std::size_t{128} << 20;
+inline constexpr std::size_t large_reply_size_max = std::size_t{128} << 20;
+inline constexpr std::size_t large_transaction_commands_max = 262'144;
+
+/// The limits that depend on the cluster version.
+struct Limits {
+  std::size_t value_size;
+  std::size_t method_size;
+  std::size_t reply_size;
+  std::size_t transaction_commands;
+};
+
+constexpr Limits limits_of(std::uint32_t cluster_version) {
+  if (cluster_version < version_with_collections) {
+    return {value_size_max, method_size_max, reply_size_max, transaction_commands_max};
+  }
+  return {large_value_size_max, large_method_size_max, large_reply_size_max,
+          large_transaction_commands_max};
+}
 
 }  // namespace parley::kv

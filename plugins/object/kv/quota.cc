@@ -7,7 +7,6 @@
 #include "plugins/object/kv/limits.h"
 
 namespace parley::kv {
-namespace {
 
 CommandReply out_of_memory() {
   return {CommandReply::Failure{
@@ -15,26 +14,30 @@ CommandReply out_of_memory() {
       "or raise [resp] memory_quota"}};
 }
 
-}  // namespace
-
-std::uint64_t growth_max_of(const CommandSpec& spec, Words words) {
+std::uint64_t growth_max_of(const State& state, const CommandSpec& spec, Words words) {
   const bool renames = spec.run == run_rename || spec.run == run_renamenx;
-  if ((spec.flags & grows) == 0 && !renames) return 0;
+  if ((spec.flags & (grows | amplifies)) == 0 && !renames) return 0;
   // The charge of a word that is no key also covers the digits that INCR makes.
   std::uint64_t bytes = key_charge * words.size();
   for (const std::string_view word : words) bytes += word.size();
-  const bool amplifies = spec.run == run_setrange || spec.run == run_copy;
-  return bytes + (amplifies ? value_size_max : 0);
+  if (!state.has_collections()) return bytes + ((spec.flags & amplifies) != 0 ? value_size_max : 0);
+  // INCRBYFLOAT may write 5 KiB of digits.
+  constexpr std::uint64_t overhead_max = 8 << 10;
+  return (spec.flags & amplifies) != 0 ? growth_unbounded : bytes + overhead_max;
 }
 
 CommandReply run_within_quota(Call& call, std::uint64_t growth_max,
                               const std::function<CommandReply()>& run) {
   State& state = call.state;
-  const auto surely_fits = [&] { return state.memory_used() + growth_max <= state.quota; };
-  if (growth_max == 0 || surely_fits()) return run();
-  // Expired keys must not be the reason for a refusal.
+  const auto fits = [&](std::uint64_t growth) {
+    return state.memory_used() + growth <= state.quota;
+  };
+  if (growth_max == 0 || fits(growth_max)) return run();
+  // Expired keys must not be the reason for a refusal. Far below the quota they are not.
+  const std::uint64_t likely_max =
+      growth_max == growth_unbounded ? state.memory_used() + large_value_size_max : growth_max;
   call.keys.begin_write();
-  while (!surely_fits() && call.keys.reclaim_one()) {
+  while (!fits(likely_max) && call.keys.reclaim_one()) {
   }
   State before = state;
   const std::uint64_t allowed = std::max(state.quota, state.memory_used());

@@ -16,7 +16,12 @@ namespace parley::kv {
 CommandReply run_within_quota(Call& call, std::uint64_t growth_max,
                               const std::function<CommandReply()>& run);
 
+/// Stands for the growth of a command that amplifies.
+inline constexpr std::uint64_t growth_unbounded = std::uint64_t{1} << 62;
+
 /// An upper bound of what one command, which nests no others, can add to the memory used.
-std::uint64_t growth_max_of(const CommandSpec& spec, Words words);
+std::uint64_t growth_max_of(const State& state, const CommandSpec& spec, Words words);
+
+CommandReply out_of_memory();
 
 }  // namespace parley::kv

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What happens to every command around its own work, several commands as one, and
-// what COMMAND tells.
+// What happens to every command around its own work, and several commands as one.
 #include <algorithm>
+#include <array>
 #include <string>
 
 #include "plugins/object/kv/commands.h"
@@ -13,16 +13,7 @@ namespace parley::kv {
 namespace {
 
 constexpr std::size_t reply_overhead = 16;    ///< Of one string.
-constexpr std::size_t table_line_size = 256;  ///< Of what COMMAND tells of one, about.
 constexpr std::size_t echoed_size_max = 128;  ///< Of a client's words in an error.
-
-/// Without what would end the line of an error.
-std::string printable(std::string_view word) {
-  std::string text{word};
-  std::replace_if(
-      text.begin(), text.end(), [](char c) { return c == '\r' || c == '\n' || c == 0; }, ' ');
-  return text;
-}
 
 CommandReply unknown_command(Words words) {
   std::string arguments;
@@ -31,7 +22,7 @@ CommandReply unknown_command(Words words) {
     const std::string part = printable(word.substr(0, echoed_size_max - arguments.size()));
     arguments += '\'' + part + "' ";
   }
-  return error("unknown command '" + printable(words[0].substr(0, echoed_size_max)) +
+  return error("unknown command '" + printable(words[0]) +
                "', with args beginning with: " + arguments);
 }
 
@@ -43,63 +34,89 @@ CommandReply nested_call(std::string_view name) {
   return error(upper + " calls can not be nested");
 }
 
-CommandReply wrong_arity(std::string_view name) {
-  return error("wrong number of arguments for '" + std::string{name} + "' command");
+/// The keys whose positions depend on the other words.
+Words movable_keys(const CommandSpec& spec, Words words) {
+  if (spec.key_count_at < 0) {
+    const auto streams = std::ranges::find_if(words, [](auto w) { return is_word(w, "streams"); });
+    const Words rest{streams == words.end() ? streams : streams + 1, words.end()};
+    return rest.first(rest.size() / 2);
+  }
+  const auto at = static_cast<std::size_t>(spec.key_count_at);
+  if (at == 0 || at >= words.size()) return {};
+  const auto count = static_cast<std::size_t>(parse_integer(words[at]).value_or(0));
+  return count < words.size() - at ? words.subspan(at + 1, count) : Words{};
 }
 
 /// Visits the words that are keys. Precondition: their number is right.
 template <class Visit>
 void for_each_key(const CommandSpec& spec, Words words, Visit&& visit) {
-  if (spec.first_key == 0) return;
-  const std::size_t last =
-      spec.last_key < 0 ? words.size() - 1 : static_cast<std::size_t>(spec.last_key);
-  for (auto i = static_cast<std::size_t>(spec.first_key); i <= last;
-       i += static_cast<std::size_t>(spec.key_step)) {
-    visit(words[i]);
+  const std::int64_t last = std::min<std::int64_t>(
+      spec.last_key < 0 ? std::ssize(words) + spec.last_key : spec.last_key, std::ssize(words) - 1);
+  for (std::int64_t i = spec.first_key; i > 0 && i <= last; i += spec.key_step) {
+    visit(words[static_cast<std::size_t>(i)]);
   }
+  for (const std::string_view key : movable_keys(spec, words)) visit(key);
 }
 
 /// What of a writing command is larger than may be kept; nullopt if nothing is.
-std::optional<CommandReply> too_large(const CommandSpec& spec, Words words) {
+std::optional<CommandReply> too_large(const CommandSpec& spec, Words words, std::size_t value_max) {
+  const std::size_t longest = std::ranges::max(words, {}, &std::string_view::size).size();
+  if (longest <= key_size_max) return std::nullopt;
   bool large_key = false;
   for_each_key(spec, words,
                [&](std::string_view key) { large_key = large_key || key.size() > key_size_max; });
   if (large_key) {
     return error("key exceeds maximum allowed size (" + std::to_string(key_size_max) + " bytes)");
   }
-  const bool large_value = std::any_of(words.begin(), words.end(), [](std::string_view word) {
-    return word.size() > value_size_max;
-  });
-  if (large_value) {
-    return error("value exceeds maximum allowed size (" + std::to_string(value_size_max) +
-                 " bytes)");
+  if (longest > value_max) {
+    return error("value exceeds maximum allowed size (" + std::to_string(value_max) + " bytes)");
   }
   return std::nullopt;
 }
 
 /// Whether the command did nothing only because others of its method had taken so much.
-bool came_too_late(const CommandReply& reply) {
-  if (!std::holds_alternative<CommandReply::Failure>(reply.value)) return false;
-  return reply == reply_too_large() || reply == search_too_long();
+bool came_too_late(const Call& batch, const CommandReply& reply) {
+  return is_failure(reply) && (reply == batch.no_room() || reply == search_too_long());
 }
 
 /// The specification, if the words keep to it.
-const CommandSpec* usable(Words words) {
-  const CommandSpec* const spec = find_command(words[0]);
+const CommandSpec* usable(Words words, std::uint32_t cluster_version = version_with_collections) {
+  const CommandSpec* const spec = known_command(cluster_version, words[0]);
   return spec != nullptr && has_arity(*spec, words.size()) ? spec : nullptr;
 }
 
-/// Null if there is no such command under the state's cluster version.
-const CommandSpec* known_command(const State& state, std::string_view name) {
-  const CommandSpec* const spec = find_command(name);
-  return spec != nullptr && spec->since <= state.cluster_version ? spec : nullptr;
+std::optional<std::size_t> parse_database(std::string_view word) {
+  const auto number = static_cast<std::size_t>(parse_integer(word).value_or(-1));
+  return number < databases_count ? std::optional{number} : std::nullopt;
 }
 
-std::size_t known_commands_count(const State& state) {
-  const std::span<const CommandSpec> all = command_table();
-  return static_cast<std::size_t>(std::count_if(all.begin(), all.end(), [&](const auto& spec) {
-    return spec.since <= state.cluster_version;
-  }));
+/// `version`, or `database:version`.
+std::optional<Transaction::Watched> parse_watched(std::string_view key, std::string_view word,
+                                                  std::uint32_t cluster_version) {
+  std::optional<std::size_t> database = 0;
+  const std::size_t colon = word.find(':');
+  if (colon != std::string_view::npos && cluster_version >= version_with_collections) {
+    database = parse_database(word.substr(0, colon));
+    word.remove_prefix(colon + 1);
+  }
+  const std::optional<std::int64_t> version = parse_integer(word);
+  if (!database || !version) return std::nullopt;
+  return Transaction::Watched{key, *version, *database};
+}
+
+/// Starts loading the entries of the first keys of these commands, so that their cache misses
+/// overlap.
+void prefetch_keys(const State& state, std::span<const Words> commands) {
+  constexpr std::size_t cached_keys_max = 2048;
+  const Tree& tree = state.database(address_of(state.cluster_version, commands[0]).database);
+  if (tree.size() <= cached_keys_max) return;
+  std::array<std::uint64_t, Tree::prefetch_max> hashes{};
+  std::size_t count = 0;
+  for (const Words command : commands.first(std::min(commands.size(), hashes.size()))) {
+    const Words words = address_of(state.cluster_version, command).words;
+    if (words.size() > 1 && words[1].size() <= 256) hashes[count++] = hash_of(words[1]);
+  }
+  tree.prefetch(std::span{hashes}.first(count));
 }
 
 /// PARLEY.WATCH answers for an absent key with a negative number, which holds the last version
@@ -110,16 +127,17 @@ std::int64_t absence_token(std::int64_t number) {
 
 bool watched_key_changed(const Call& call, const Transaction& transaction) {
   std::vector<Deletions::Record> absent;
-  for (const auto& [key, version] : transaction.watched) {
+  for (const auto& [key, version, database] : transaction.watched) {
+    const Keys keys = call.keys.in(database);
     if (version >= 0 || call.state.cluster_version == 1) {
-      if (call.keys.version_of(key) != static_cast<std::uint64_t>(version)) return true;
+      if (keys.version_of(key) != static_cast<std::uint64_t>(version)) return true;
       continue;
     }
     const auto since = static_cast<std::uint64_t>(absence_token(version));
     // An entry that has expired counts too, if it was written after the watch.
-    const Entry* const entry = call.keys.tree().find(key);
-    if (entry != nullptr && (entry->version() > since || call.keys.is_live(*entry))) return true;
-    absent.emplace_back(hash_of(key), since);
+    const Entry* const entry = keys.tree().find(hash_of(key), key);
+    if (entry != nullptr && (entry->version() > since || keys.is_live(*entry))) return true;
+    absent.emplace_back(keys.deletion_hash(key), since);
   }
   return call.state.deletions.any_after(std::move(absent));
 }
@@ -143,62 +161,6 @@ struct KeysSeen {
   }
 };
 
-CommandReply flags_reply(const CommandSpec& spec) {
-  CommandReply::Array flags;
-  const auto add = [&](CommandFlag flag, const char* name) {
-    if ((spec.flags & flag) != 0) flags.push_back({CommandReply::Status{name}});
-  };
-  add(writes, "write");
-  add(reads, "readonly");
-  add(grows, "denyoom");
-  add(fast, "fast");
-  add(nests, "movablekeys");
-  return {std::move(flags)};
-}
-
-CommandReply categories_reply(const CommandSpec& spec) {
-  CommandReply::Array categories;
-  const auto add = [&](std::string name) {
-    categories.push_back({CommandReply::Status{"@" + std::move(name)}});
-  };
-  add((spec.flags & writes) != 0 ? "write" : "read");
-  add(spec.group == "generic" ? "keyspace" : std::string{spec.group});
-  add((spec.flags & fast) != 0 ? "fast" : "slow");
-  return {std::move(categories)};
-}
-
-/// The ten parts that Redis 7 tells of a command; tips, key specifications and
-/// subcommands are empty.
-CommandReply info_reply(const CommandSpec& spec) {
-  const CommandReply nothing{CommandReply::Array{}};
-  return {CommandReply::Array{text_reply(spec.name),
-                              {std::int64_t{spec.arity}},
-                              flags_reply(spec),
-                              {std::int64_t{spec.first_key}},
-                              {std::int64_t{spec.last_key}},
-                              {std::int64_t{spec.key_step}},
-                              categories_reply(spec),
-                              nothing,
-                              nothing,
-                              nothing}};
-}
-
-CommandReply docs_reply(const CommandSpec& spec) {
-  return {CommandReply::Map{{text_reply("summary"), text_reply(spec.summary)},
-                            {text_reply("group"), text_reply(spec.group)}}};
-}
-
-/// Visits the commands with these names, or all if there are none; null for a name
-/// that is no command's.
-template <class Visit>
-void for_each_named(const State& state, Words names, Visit&& visit) {
-  for (const std::string_view name : names) visit(known_command(state, name));
-  if (!names.empty()) return;
-  for (const CommandSpec& spec : command_table()) {
-    if (spec.since <= state.cluster_version) visit(&spec);
-  }
-}
-
 }  // namespace
 
 bool Call::take_room(std::size_t bytes) {
@@ -207,14 +169,39 @@ bool Call::take_room(std::size_t bytes) {
   return true;
 }
 
-bool only_reads(Words words) {
-  const CommandSpec* const spec = usable(words);
+bool Call::may_grow(std::uint64_t bytes) {
+  const std::uint64_t ceiling = moment.memory_ceiling;
+  if (ceiling != no_memory_quota && bytes > ceiling - std::min(ceiling, state.memory_used())) {
+    moment.over_ceiling = true;
+  }
+  return !moment.over_ceiling;
+}
+
+std::vector<std::string_view> keys_of(const CommandSpec& spec, Words words) {
+  std::vector<std::string_view> keys;
+  for_each_key(spec, words, [&](std::string_view key) { keys.push_back(key); });
+  return keys;
+}
+
+Addressed address_of(std::uint32_t cluster_version, Words words) {
+  if (words.size() < 3 || !is_word(words[0], "parley.db") ||
+      cluster_version < version_with_collections) {
+    return {0, words};
+  }
+  const std::optional<std::size_t> database = parse_database(words[1]);
+  return database ? Addressed{*database, words.subspan(2)} : Addressed{0, words};
+}
+
+bool only_reads(Words words, std::uint32_t cluster_version) {
+  words = address_of(cluster_version, words).words;
+  const CommandSpec* const spec = usable(words, cluster_version);
   if (spec == nullptr || (spec->flags & reads) != 0) return true;
   if ((spec->flags & nests) == 0 || spec->run == run_parley_tick) return false;
-  const std::optional<Transaction> transaction = parse_transaction(words);
+  const std::optional<Transaction> transaction = parse_transaction(words, cluster_version);
   if (!transaction) return true;
-  return std::all_of(transaction->commands.begin(), transaction->commands.end(), [](Words nested) {
-    const CommandSpec* const inner = usable(nested);
+  return std::all_of(transaction->commands.begin(), transaction->commands.end(), [&](Words nested) {
+    const CommandSpec* const inner =
+        usable(address_of(cluster_version, nested).words, cluster_version);
     return inner == nullptr || (inner->flags & (reads | nests)) != 0;
   });
 }
@@ -229,26 +216,32 @@ std::optional<std::string_view> only_key(Words words) {
   if (spec == nullptr || (spec->flags & nests) == 0) {
     seen.see_command(words);
   } else if (const auto transaction = parse_transaction(words)) {
-    for (const auto& [key, version] : transaction->watched) seen.see(key);
+    for (const auto& watched : transaction->watched) seen.see(watched.key);
     for (const Words nested : transaction->commands) seen.see_command(nested);
   }
   return seen.several ? std::nullopt : seen.key;
 }
 
 CommandReply run_command(State& state, Moment& moment, Words words, std::size_t& room_left,
-                         Within within) {
-  const CommandSpec* const spec = known_command(state, words[0]);
+                         Within within, std::size_t database) {
+  if (const Addressed inner = address_of(state.cluster_version, words);
+      inner.words.size() < words.size()) {
+    words = inner.words;
+    database = inner.database;
+  }
+  const CommandSpec* const spec = known_command(state.cluster_version, words[0]);
   if (spec == nullptr) return unknown_command(words);
   if (!has_arity(*spec, words.size())) return wrong_arity(spec->name);
   const bool itself_writes = (spec->flags & (writes | nests)) == writes;
   if (within != Within::Nothing && (spec->flags & nests) != 0) return nested_call(spec->name);
-  Call call{state, moment, Keys{state, moment}, words, spec->name, room_left};
+  Call call{state, moment, Keys{state, moment, database}, words, spec->name, room_left};
   if (itself_writes) {
     call.keys.begin_write();
-    if (auto wrong = too_large(*spec, words)) return *std::move(wrong);
+    if (auto wrong = too_large(*spec, words, state.limits().value_size)) return *std::move(wrong);
     // A transaction is charged as a whole.
     if (within != Within::Transaction) {
-      return run_within_quota(call, growth_max_of(*spec, words), [&] { return spec->run(call); });
+      return run_within_quota(call, growth_max_of(state, *spec, words),
+                              [&] { return spec->run(call); });
     }
   }
   return spec->run(call);
@@ -256,8 +249,10 @@ CommandReply run_command(State& state, Moment& moment, Words words, std::size_t&
 
 // PARLEY.EXEC pairs_count (key version)* (words_count word+)*
 // PARLEY.BATCH (words_count word+)*
-std::optional<Transaction> parse_transaction(Words words) {
+std::optional<Transaction> parse_transaction(Words words, std::uint32_t cluster_version) {
+  const std::size_t commands_max = limits_of(cluster_version).transaction_commands;
   Transaction transaction;
+  transaction.commands.reserve(std::min<std::size_t>(words.size() / 3, 1024));
   const auto take_count = [&words]() -> std::optional<std::size_t> {
     const std::optional<std::int64_t> count = parse_integer(words.front());
     words = words.subspan(1);
@@ -269,15 +264,15 @@ std::optional<Transaction> parse_transaction(Words words) {
   const std::optional<std::size_t> pairs = watches ? take_count() : 0;
   if (!pairs || *pairs > words.size() / 2) return std::nullopt;
   for (std::size_t left = *pairs; left > 0; --left) {
-    const std::optional<std::int64_t> version = parse_integer(words[1]);
-    if (!version) return std::nullopt;
-    transaction.watched.emplace_back(words[0], *version);
+    const auto watched = parse_watched(words[0], words[1], cluster_version);
+    if (!watched) return std::nullopt;
+    transaction.watched.push_back(*watched);
     words = words.subspan(2);
   }
   while (!words.empty()) {
     const std::optional<std::size_t> count = take_count();
     if (!count || *count == 0) return std::nullopt;
-    if (transaction.commands.size() == transaction_commands_max) return std::nullopt;
+    if (transaction.commands.size() == commands_max) return std::nullopt;
     transaction.commands.push_back(words.first(*count));
     words = words.subspan(*count);
   }
@@ -285,23 +280,27 @@ std::optional<Transaction> parse_transaction(Words words) {
 }
 
 CommandReply run_parley_exec(Call& call) {
-  const std::optional<Transaction> transaction = parse_transaction(call.words);
+  const std::optional<Transaction> transaction =
+      parse_transaction(call.words, call.state.cluster_version);
   if (!transaction) {
     return error(
         "syntax error: expected PARLEY.EXEC pairs (key version)* (words word+)* with at most " +
-        std::to_string(transaction_commands_max) + " commands");
+        std::to_string(call.state.limits().transaction_commands) + " commands");
   }
   if (watched_key_changed(call, *transaction)) return {};
   std::uint64_t growth_max = 0;
-  for (const Words words : transaction->commands) {
-    if (const CommandSpec* const spec = usable(words)) growth_max += growth_max_of(*spec, words);
+  for (const Words command : transaction->commands) {
+    const Words words = address_of(call.state.cluster_version, command).words;
+    const CommandSpec* const spec = usable(words, call.state.cluster_version);
+    if (spec == nullptr) continue;
+    growth_max = std::min(growth_max + growth_max_of(call.state, *spec, words), growth_unbounded);
   }
   return run_within_quota(call, growth_max, [&] {
     CommandReply::Array replies;
     for (const Words words : transaction->commands) {
       if (call.moment.over_ceiling) break;
-      replies.push_back(
-          run_command(call.state, call.moment, words, call.room_left, Within::Transaction));
+      replies.push_back(run_command(call.state, call.moment, words, call.room_left,
+                                    Within::Transaction, call.keys.database()));
     }
     return CommandReply{std::move(replies)};
   });
@@ -310,16 +309,21 @@ CommandReply run_parley_exec(Call& call) {
 /// A command that finds no room has changed nothing and may have it alone, so it
 /// and what follows is left to the caller.
 CommandReply run_parley_batch(Call& call) {
-  const std::optional<Transaction> batch = parse_transaction(call.words);
+  const std::optional<Transaction> batch =
+      parse_transaction(call.words, call.state.cluster_version);
   if (!batch) {
     return error("syntax error: expected PARLEY.BATCH (words word+)* with at most " +
-                 std::to_string(transaction_commands_max) + " commands");
+                 std::to_string(call.state.limits().transaction_commands) + " commands");
   }
   CommandReply::Array replies;
-  for (const Words words : batch->commands) {
-    if (reply_size_max - call.room_left >= batch_reply_size) break;
-    CommandReply reply = run_command(call.state, call.moment, words, call.room_left, Within::Batch);
-    if (!replies.empty() && came_too_late(reply)) break;
+  replies.reserve(batch->commands.size());
+  const std::size_t room = call.state.limits().reply_size;
+  for (std::span rest{batch->commands}; !rest.empty(); rest = rest.subspan(1)) {
+    if (room - call.room_left >= batch_reply_size) break;
+    if (replies.size() % Tree::prefetch_max == 0) prefetch_keys(call.state, rest);
+    CommandReply reply = run_command(call.state, call.moment, rest.front(), call.room_left,
+                                     Within::Batch, call.keys.database());
+    if (!replies.empty() && came_too_late(call, reply)) break;
     replies.push_back(std::move(reply));
   }
   return {std::move(replies)};
@@ -329,15 +333,23 @@ CommandReply run_parley_batch(Call& call) {
 CommandReply run_parley_tick(Call& call) {
   const Words words = call.words.subspan(1);
   // One level, so that no words make it recurse.
-  if (is_word(words[0], call.name)) return nested_call(call.name);
+  if (is_word(address_of(call.state.cluster_version, words).words[0], call.name)) {
+    return nested_call(call.name);
+  }
   call.keys.begin_write();
-  return run_command(call.state, call.moment, words, call.room_left);
+  return run_command(call.state, call.moment, words, call.room_left, Within::Nothing,
+                     call.keys.database());
+}
+
+// PARLEY.DB number word+. run_command takes a valid prefix off, so this one is wrong.
+CommandReply run_parley_db(Call& call) {
+  return parse_database(call.words[1]) ? nested_call(call.name) : database_out_of_range();
 }
 
 CommandReply run_parley_version(Call& call) {
   CommandReply::Array versions;
   for (const std::string_view key : call.words.subspan(1)) {
-    if (!call.take_room(0)) return reply_too_large();
+    if (!call.take_room(0)) return call.no_room();
     versions.push_back({static_cast<std::int64_t>(call.keys.version_of(key))});
   }
   return {std::move(versions)};
@@ -352,39 +364,6 @@ CommandReply run_parley_watch(Call& call) {
     if (version == 0) version = absence_token(static_cast<std::int64_t>(call.state.version));
   }
   return reply;
-}
-
-CommandReply run_command_command(Call& call) {
-  const std::string_view what = call.words.size() == 1 ? "info" : call.words[1];
-  const Words names = call.words.subspan(std::min<std::size_t>(call.words.size(), 2));
-  // As much as the whole table, whatever is told of it: EXEC may ask again and again.
-  const std::size_t told = std::max(names.size(), known_commands_count(call.state));
-  if (!call.take_room(told * table_line_size)) return reply_too_large();
-  if (is_word(what, "info")) {
-    CommandReply::Array infos;
-    for_each_named(call.state, names, [&](const CommandSpec* spec) {
-      infos.push_back(spec == nullptr ? CommandReply{} : info_reply(*spec));
-    });
-    return {std::move(infos)};
-  }
-  if (is_word(what, "docs")) {
-    CommandReply::Map docs;
-    for_each_named(call.state, names, [&](const CommandSpec* spec) {
-      if (spec != nullptr) docs.emplace_back(text_reply(spec->name), docs_reply(*spec));
-    });
-    return {std::move(docs)};
-  }
-  const bool counts = is_word(what, "count");
-  if (!counts && !is_word(what, "list")) {
-    return error("unknown subcommand '" + printable(what.substr(0, echoed_size_max)) +
-                 "'. Try COMMAND COUNT, COMMAND DOCS, COMMAND INFO or COMMAND LIST.");
-  }
-  if (!names.empty()) return wrong_arity(counts ? "command|count" : "command|list");
-  if (counts) return number_reply(known_commands_count(call.state));
-  CommandReply::Array all;
-  for_each_named(call.state, {},
-                 [&](const CommandSpec* spec) { all.push_back(text_reply(spec->name)); });
-  return {std::move(all)};
 }
 
 }  // namespace parley::kv

@@ -9,74 +9,149 @@
 namespace parley::kv {
 namespace {
 
-/// No CommandReply begins with either, so that results and snapshots can be told apart.
+/// No CommandReply begins with any of these, so that results and snapshots can be told apart.
 constexpr std::uint8_t first_form = 0x81;
 constexpr std::uint8_t second_form = 0x82;
+constexpr std::uint8_t third_form = 0x83;
 
-bool needs_second_form(const State& state) {
-  return state.provisional || !state.deletions.empty();
+/// A snapshot has a table for each database, and then this one.
+constexpr std::size_t scripts_table = databases_count;
+
+const Tree& table_of(const State& state, std::size_t table) {
+  return table == scripts_table ? state.scripts : state.database(table);
 }
 
-void write_head(Writer& writer, const State& state) {
-  if (!needs_second_form(state)) return writer.u8(first_form);
-  writer.u8(second_form);
-  writer.varint(state.provisional ? state.provisional->after_version + 1 : 0);
-  state.deletions.encode(writer);
+std::uint8_t form_of(const State& state) {
+  const bool more_keys = !std::ranges::all_of(state.more_databases, &Tree::empty);
+  if (more_keys || state.tree.collections_count() > 0 || !state.scripts.empty()) return third_form;
+  return state.provisional || !state.deletions.empty() ? second_form : first_form;
 }
 
-bool read_head(PartReader& reader, State& state) {
-  const std::uint8_t form = reader.u8();
-  if (form != second_form) return form == first_form;
-  if (const std::uint64_t provisional = reader.varint(); provisional > 0) {
-    state.provisional = ProvisionalTime{provisional - 1};
+std::size_t tables_count(std::uint8_t form) {
+  return form == third_form ? scripts_table + 1 : 1;
+}
+
+void write_head(Writer& writer, const State& state, std::uint8_t form) {
+  writer.u8(form);
+  if (form != first_form) {
+    writer.varint(state.provisional ? state.provisional->after_version + 1 : 0);
+    state.deletions.encode(writer);
   }
-  state.deletions = Deletions::decode(reader);
-  return reader.ok() && needs_second_form(state);
+  writer.varint(static_cast<std::uint64_t>(state.now_ms));
+  writer.varint(state.version);
+  for (std::size_t table = 0; table < tables_count(form); ++table) {
+    writer.varint(table_of(state, table).size());
+  }
 }
 
-void write_entry(Writer& writer, const Entry& entry) {
-  writer.text(entry.key());
-  writer.text(entry.value());
+/// Writes an entry from `position` in its value on, like Collection::write.
+std::uint64_t write_entry(Writer& writer, const Entry& entry, std::uint8_t form,
+                          std::uint64_t position, std::size_t size) {
+  if (position == 0) {
+    writer.text(entry.key());
+    if (form == third_form) writer.u8(static_cast<std::uint8_t>(type_of(entry)));
+  }
+  if (const Collection* const collection = entry.collection()) {
+    position = collection->write(writer, position, size);
+  } else {
+    if (position == 0) writer.varint(entry.value().size());
+    const std::string_view part = entry.value().substr(position, std::max(size, value_size_max));
+    writer.raw(view_of(part));
+    position += part.size();
+    if (position == entry.value().size()) position = 0;
+  }
+  if (position > 0) return position;
   writer.varint(entry.version());
   writer.varint(entry.expires() ? static_cast<std::uint64_t>(entry.deadline_ms()) : 0);
+  return 0;
 }
 
-/// Fills a new state, whose quota applies. `version_offset` is added to every version.
-ImportResult read_state(const NextPart& next, std::uint64_t version_offset, State& state) {
-  PartReader reader{next};
-  if (!read_head(reader, state)) return ImportResult::Malformed;
-  const std::uint64_t now = reader.varint();
-  const std::uint64_t version_max = reader.varint();
-  const std::uint64_t count = reader.varint();
-  if (!reader.ok() || now > std::uint64_t{stamp_ms_max} || version_offset > INT64_MAX ||
-      version_max > std::uint64_t{INT64_MAX} - version_offset) {
-    return ImportResult::Malformed;
+/// Fills a new state, whose quota applies.
+class StateReader {
+ public:
+  /// `version_offset` is added to the version of every key. Only what `cluster_version` allows is
+  /// well formed.
+  StateReader(const NextPart& next, State& state, std::uint64_t version_offset,
+              std::uint32_t cluster_version)
+      : in_(next),
+        state_(state),
+        version_offset_(version_offset),
+        is_large_(cluster_version >= version_with_collections) {}
+
+  ImportResult read() {
+    if (!read_head()) return ImportResult::Malformed;
+    std::vector<std::uint64_t> counts(tables_count(form_));
+    for (std::uint64_t& count : counts) count = in_.varint();
+    for (std::size_t table = 0; table < counts.size(); ++table) {
+      for (std::uint64_t left = counts[table]; left > 0; --left) {
+        const ImportResult result = read_entry(table);
+        if (result != ImportResult::Done) return result;
+      }
+    }
+    if (!in_.finished() || form_of(state_) != form_) return ImportResult::Malformed;
+    state_.version += version_offset_;
+    return ImportResult::Done;
   }
-  TreeBuilder builder;
-  std::string key;
-  std::string value;
-  std::uint64_t used = 0;
-  for (std::uint64_t left = count; left > 0; --left) {
-    key = text_of(reader.bytes(key_size_max));
-    value = text_of(reader.bytes(value_size_max));
-    const std::uint64_t version = reader.varint();
-    const std::uint64_t deadline = reader.varint();
-    const bool well_formed = reader.ok() && version > 0 && version <= version_max &&
-                             deadline < std::uint64_t{no_deadline};
-    if (!well_formed) return ImportResult::Malformed;
-    used += key.size() + value.size() + key_charge;
-    if (used > state.quota) return ImportResult::OverQuota;
-    const bool in_order = builder.append(
-        EntryPointer::make(key, value, version + version_offset,
-                           deadline == 0 ? no_deadline : static_cast<std::int64_t>(deadline)));
-    if (!in_order) return ImportResult::Malformed;
+
+ private:
+  bool read_head() {
+    form_ = in_.u8();
+    if (form_ < first_form || form_ > (is_large_ ? third_form : second_form)) return false;
+    if (form_ != first_form) {
+      if (const std::uint64_t provisional = in_.varint(); provisional > 0) {
+        state_.provisional = ProvisionalTime{provisional - 1};
+      }
+      state_.deletions = Deletions::decode(in_);
+    }
+    if (form_ == second_form && form_of(state_) != second_form) return false;
+    const std::uint64_t now = in_.varint();
+    state_.now_ms = static_cast<std::int64_t>(now);
+    state_.version = in_.varint();
+    return in_.ok() && now <= std::uint64_t{stamp_ms_max} && version_offset_ <= INT64_MAX &&
+           state_.version <= std::uint64_t{INT64_MAX} - version_offset_;
   }
-  if (!reader.finished()) return ImportResult::Malformed;
-  state.tree = builder.finish();
-  state.now_ms = static_cast<std::int64_t>(now);
-  state.version = version_max + version_offset;
-  return ImportResult::Done;
-}
+
+  ImportResult read_entry(std::size_t table) {
+    const bool is_script = table == scripts_table;
+    key_ = text_of(in_.bytes(is_large_ ? large_value_size_max : key_size_max));
+    const auto type = static_cast<Type>(form_ == third_form ? in_.u8() : 0);
+    std::unique_ptr<Collection> collection;
+    if (type == Type::String) {
+      value_ = text_of(in_.bytes(is_large_ ? large_value_size_max : value_size_max));
+    } else {
+      if (is_script) return ImportResult::Malformed;
+      collection = read_collection(type, in_, state_.quota - used_);
+      if (!collection) return in_.ok() ? ImportResult::OverQuota : ImportResult::Malformed;
+      if (collection->size() == 0 && type != Type::Stream) return ImportResult::Malformed;
+    }
+    std::uint64_t version = in_.varint();
+    const std::uint64_t deadline = in_.varint();
+    const bool well_formed = is_script ? deadline == 0
+                                       : version > 0 && version <= state_.version &&
+                                             deadline < std::uint64_t{no_deadline};
+    if (!in_.ok() || !well_formed) return ImportResult::Malformed;
+    if (!is_script) version += version_offset_;
+    const std::int64_t deadline_ms =
+        deadline == 0 ? no_deadline : static_cast<std::int64_t>(deadline);
+    EntryPointer entry = collection
+                             ? EntryPointer::make(key_, std::move(collection), version, deadline_ms)
+                             : EntryPointer::make(key_, value_, version, deadline_ms);
+    used_ += entry->bytes() + key_charge;
+    if (used_ > state_.quota) return ImportResult::OverQuota;
+    Tree& tree = is_script ? state_.scripts : state_.database_to_change(table);
+    const bool in_order = tree.append_sorted(hash_of(key_), std::move(entry));
+    return in_order ? ImportResult::Done : ImportResult::Malformed;
+  }
+
+  PartReader in_;
+  State& state_;
+  std::uint64_t version_offset_;
+  bool is_large_;
+  std::uint8_t form_ = 0;
+  std::uint64_t used_ = 0;
+  std::string key_;
+  std::string value_;
+};
 
 }  // namespace
 
@@ -88,40 +163,42 @@ void write_snapshot(const State& state, Bytes& out) {
 bool write_snapshot_part(const State& state, Bytes& cursor, std::size_t size, Bytes& out) {
   Writer writer{out};
   const std::size_t begin = out.size();
-  const bool first = cursor.empty();
-  const std::string last{first ? std::string_view{} : text_of(cursor).substr(1)};
-  if (first) {
-    write_head(writer, state);
-    writer.varint(static_cast<std::uint64_t>(state.now_ms));
-    writer.varint(state.version);
-    writer.varint(state.tree.size());
-  }
-  Walk walk{state.tree, first ? 0 : hash_of(last)};
-  const Entry* entry = walk.next();
-  while (!first && entry != nullptr && hash_of(entry->key()) == hash_of(last) &&
-         entry->key() <= last) {
-    entry = walk.next();
-  }
-  for (; entry != nullptr; entry = walk.next()) {
-    write_entry(writer, *entry);
-    if (out.size() - begin < size) continue;
-    cursor = {0};
-    cursor.insert(cursor.end(), entry->key().begin(), entry->key().end());
-    return true;
+  const std::uint8_t form = form_of(state);
+  if (cursor.empty()) write_head(writer, state, form);
+  Reader resumed{cursor};
+  std::size_t table = resumed.varint();
+  std::uint64_t index = resumed.varint();
+  std::uint64_t position = resumed.varint();
+  for (; table < tables_count(form); ++table, index = 0) {
+    for (Tree::Cursor at = table_of(state, table).at(index); at; at.next()) {
+      position = write_entry(writer, *at, form, position, size);
+      if (position == 0) ++index;
+      if (position == 0 && out.size() - begin < size) continue;
+      cursor.clear();
+      for (const std::uint64_t number : {std::uint64_t{table}, index, position}) {
+        Writer{cursor}.varint(number);
+      }
+      return true;
+    }
   }
   return false;
 }
 
 void write_export(const State& state, Bytes& out) {
-  // Growing by doubling would hold up to three times the export.
-  constexpr std::size_t numbers_size_max = 32;
-  out.reserve(out.size() + state.tree.bytes() + numbers_size_max * (state.tree.size() + 1));
-  write_snapshot({.tree = state.tree, .now_ms = state.now_ms, .version = state.version}, out);
+  State exported = state;
+  exported.deletions = {};
+  exported.provisional.reset();
+  // Growing by doubling would hold up to three times the export. Untouched pages cost nothing.
+  constexpr std::size_t head_size_max = 256;
+  out.reserve(out.size() + state.memory_used() + head_size_max);
+  write_snapshot(exported, out);
 }
 
 bool read_snapshot(const NextPart& next, State& state) {
   State read{.cluster_version = state.cluster_version};
-  if (read_state(next, 0, read) != ImportResult::Done) return false;
+  if (StateReader{next, read, 0, version_with_collections}.read() != ImportResult::Done) {
+    return false;
+  }
   read.quota = state.quota;
   state = std::move(read);
   return true;
@@ -131,7 +208,7 @@ ImportResult read_export(const NextPart& next, State& state) {
   State read{.cluster_version = state.cluster_version, .quota = state.quota};
   // A store that has never had a key keeps the versions of the export.
   const std::uint64_t offset = state.version == 0 ? 0 : state.version + 1;
-  const ImportResult result = read_state(next, offset, read);
+  const ImportResult result = StateReader{next, read, offset, state.cluster_version}.read();
   if (result != ImportResult::Done) return result;
   read.deletions = Deletions{read.version};
   read.provisional.reset();

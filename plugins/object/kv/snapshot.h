@@ -2,12 +2,16 @@
 //
 // The state of a store as bytes.
 //
-//   snapshot = 0x81 keys | 0x82 provisional:varint deletions keys
-//   keys     = now:varint version:varint count:varint entry*      in the tree's order
-//   entry    = key value version:varint deadline:varint           0 for none
+//   snapshot = 0x81 time count entry*
+//            | 0x82 provisional:varint deletions time count entry*
+//            | 0x83 provisional:varint deletions time count{17} typed*
+//   time     = now:varint version:varint
+//   entry    = key value version:varint deadline:varint                    0 for no deadline
+//   typed    = key type:u8 (value | collection) version:varint deadline:varint
 //
-// The first form is that of release 0.1.0 and of every export. The second is used exactly when the
-// state has something that the first cannot hold.
+// Entries are in the order of their trees. The third form has the 16 databases and then the
+// scripts. A state is written in the lowest form that can hold it. The first is that of release
+// 0.1.0, and of every export that has only strings in database 0.
 #pragma once
 
 #include "plugins/object/kv/keys.h"
@@ -15,9 +19,9 @@
 namespace parley::kv {
 
 void write_snapshot(const State& state, Bytes& out);
-/// As Object::snapshot_part; the cursor is a byte, then the last key written.
+/// As Object::snapshot_part; the cursor is a table, an index in it and a position in that value.
 bool write_snapshot_part(const State& state, Bytes& cursor, std::size_t size, Bytes& out);
-/// Always in the first form.
+/// Without the deletions and the provisional time.
 void write_export(const State& state, Bytes& out);
 
 /// Total. False, and no effect, unless the bytes are the one encoding of a state. The quota does

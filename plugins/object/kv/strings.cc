@@ -6,6 +6,7 @@
 
 #include "plugins/object/kv/commands.h"
 #include "plugins/object/kv/limits.h"
+#include "plugins/object/kv/numbers.h"
 
 namespace parley::kv {
 namespace {
@@ -73,12 +74,9 @@ std::variant<std::int64_t, CommandReply> deadline_of_option(const Call& call,
 /// The value as a reply, if there is room for it.
 CommandReply value_reply(Call& call, const Entry* entry) {
   if (entry == nullptr) return {};
-  if (!call.take_room(entry->value().size())) return reply_too_large();
+  if (holds_collection(entry)) return wrong_type();
+  if (!call.take_room(entry->value().size())) return call.no_room();
   return text_reply(entry->value());
-}
-
-bool is_failure(const CommandReply& reply) {
-  return std::holds_alternative<CommandReply::Failure>(reply.value);
 }
 
 std::int64_t deadline_of_entry(const Entry* entry) {
@@ -96,6 +94,7 @@ CommandReply set_expiring(Call& call, std::int64_t unit_ms) {
 
 CommandReply add(Call& call, std::int64_t change) {
   const Entry* const entry = call.keys.find(call.words[1]);
+  if (holds_collection(entry)) return wrong_type();
   std::int64_t number = 0;
   if (entry != nullptr) {
     const std::optional<std::int64_t> old = parse_integer(entry->value());
@@ -109,13 +108,20 @@ CommandReply add(Call& call, std::int64_t change) {
   return {number};
 }
 
+/// Writes `part` at `start` of the key's string, which has `size` bytes, and replies with its
+/// length.
+CommandReply overwrite(Call& call, std::size_t size, std::size_t start, std::string_view part) {
+  const std::size_t size_max = call.state.limits().value_size;
+  if (start > size_max || start + part.size() > size_max) return string_too_large();
+  const std::size_t grown = std::max(size, start + part.size());
+  if (!call.may_grow(grown - size)) return {};
+  std::ranges::copy(part, call.keys.resize_string(call.words[1], grown).subspan(start).begin());
+  return number_reply(grown);
+}
+
 /// Whether the words behind the name are pairs.
 bool has_pairs(const Call& call) {
   return call.words.size() % 2 == 1;
-}
-
-CommandReply no_pairs(const Call& call) {
-  return error("wrong number of arguments for '" + std::string{call.name} + "' command");
 }
 
 void put_pairs(Call& call) {
@@ -146,7 +152,10 @@ CommandReply run_set(Call& call) {
     if (auto* wrong = std::get_if<CommandReply>(&said)) return std::move(*wrong);
     deadline = std::get<std::int64_t>(said);
   }
-  const Entry* const entry = call.keys.find(call.words[1]);
+  // A write has logged its time already, so a plain SET need not look at the old entry.
+  const bool reads_old = options->nx || options->xx || options->get || options->keep_ttl ||
+                         !call.state.has_collections();
+  const Entry* const entry = reads_old ? call.keys.find(call.words[1]) : nullptr;
   CommandReply old;
   if (options->get) old = value_reply(call, entry);
   const bool refused = (options->nx && entry != nullptr) || (options->xx && entry == nullptr);
@@ -187,6 +196,7 @@ CommandReply run_getex(Call& call) {
   if (!options) return syntax_error();
   const Entry* const entry = call.keys.find(call.words[1]);
   if (entry == nullptr) return {};
+  if (holds_collection(entry)) return wrong_type();
   std::int64_t deadline = options->persist ? no_deadline : entry->deadline_ms();
   if (!options->expiry.empty()) {
     auto said = deadline_of_option(call, *options);
@@ -203,20 +213,21 @@ CommandReply run_getex(Call& call) {
 CommandReply run_mget(Call& call) {
   CommandReply::Array values;
   for (const std::string_view key : call.words.subspan(1)) {
-    values.push_back(value_reply(call, call.keys.find(key)));
+    const Entry* const entry = call.keys.find(key);
+    values.push_back(value_reply(call, holds_collection(entry) ? nullptr : entry));
     if (is_failure(values.back())) return std::move(values.back());
   }
   return {std::move(values)};
 }
 
 CommandReply run_mset(Call& call) {
-  if (!has_pairs(call)) return no_pairs(call);
+  if (!has_pairs(call)) return wrong_arity(call.name);
   put_pairs(call);
   return ok_reply();
 }
 
 CommandReply run_msetnx(Call& call) {
-  if (!has_pairs(call)) return no_pairs(call);
+  if (!has_pairs(call)) return wrong_arity(call.name);
   for (std::size_t i = 1; i < call.words.size(); i += 2) {
     if (call.keys.find(call.words[i]) != nullptr) return number_reply(0);
   }
@@ -244,18 +255,27 @@ CommandReply run_decrby(Call& call) {
   return add(call, -*change);
 }
 
+CommandReply run_incrbyfloat(Call& call) {
+  const Entry* const entry = call.keys.find(call.words[1]);
+  if (holds_collection(entry)) return wrong_type();
+  const FloatSum sum = add_floats(entry == nullptr ? "0" : entry->value(), call.words[2]);
+  if (sum.status == FloatSum::Status::NotFinite) {
+    return error("increment would produce NaN or Infinity");
+  }
+  if (sum.status != FloatSum::Status::Ok) return not_a_float();
+  call.keys.put(call.words[1], sum.text, deadline_of_entry(entry));
+  return text_reply(sum.text);
+}
+
 CommandReply run_append(Call& call) {
   const Entry* const entry = call.keys.find(call.words[1]);
-  std::string value{entry == nullptr ? std::string_view{} : entry->value()};
-  if (value.size() + call.words[2].size() > value_size_max) return string_too_large();
-  value += call.words[2];
-  call.keys.put(call.words[1], value, deadline_of_entry(entry));
-  return number_reply(value.size());
+  if (holds_collection(entry)) return wrong_type();
+  return overwrite(call, string_of(entry).size(), string_of(entry).size(), call.words[2]);
 }
 
 CommandReply run_strlen(Call& call) {
   const Entry* const entry = call.keys.find(call.words[1]);
-  return number_reply(entry == nullptr ? 0 : entry->value().size());
+  return holds_collection(entry) ? wrong_type() : number_reply(string_of(entry).size());
 }
 
 CommandReply run_getrange(Call& call) {
@@ -263,7 +283,8 @@ CommandReply run_getrange(Call& call) {
   const std::optional<std::int64_t> end = parse_integer(call.words[3]);
   if (!start || !end) return not_an_integer();
   const Entry* const entry = call.keys.find(call.words[1]);
-  const std::string_view value = entry == nullptr ? std::string_view{} : entry->value();
+  if (holds_collection(entry)) return wrong_type();
+  const std::string_view value = string_of(entry);
   const auto size = static_cast<std::int64_t>(value.size());
   // Negative: from the end.
   const auto place = [size](std::int64_t at) {
@@ -275,7 +296,7 @@ CommandReply run_getrange(Call& call) {
   if (crossed || first > last) return text_reply("");
   const std::string_view part =
       value.substr(static_cast<std::size_t>(first), static_cast<std::size_t>(last - first + 1));
-  if (!call.take_room(part.size())) return reply_too_large();
+  if (!call.take_room(part.size())) return call.no_room();
   return text_reply(part);
 }
 
@@ -284,19 +305,15 @@ CommandReply run_setrange(Call& call) {
   if (!offset) return not_an_integer();
   if (*offset < 0) return error("offset is out of range");
   const Entry* const entry = call.keys.find(call.words[1]);
-  const std::string_view part = call.words[3];
-  std::string value{entry == nullptr ? std::string_view{} : entry->value()};
-  if (part.empty()) return number_reply(value.size());
-  const auto start = static_cast<std::size_t>(*offset);
-  if (start > value_size_max || start + part.size() > value_size_max) return string_too_large();
-  value.resize(std::max(value.size(), start + part.size()));
-  value.replace(start, part.size(), part);
-  call.keys.put(call.words[1], value, deadline_of_entry(entry));
-  return number_reply(value.size());
+  if (holds_collection(entry)) return wrong_type();
+  const std::size_t size = string_of(entry).size();
+  if (call.words[3].empty()) return number_reply(size);
+  return overwrite(call, size, static_cast<std::size_t>(*offset), call.words[3]);
 }
 
 CommandReply run_cas(Call& call) {
   const Entry* const entry = call.keys.find(call.words[1]);
+  if (holds_collection(entry)) return wrong_type();
   if (entry == nullptr || entry->value() != call.words[2]) return number_reply(0);
   call.keys.put(call.words[1], call.words[3], entry->deadline_ms());
   return number_reply(1);

@@ -4,363 +4,495 @@
 #include <algorithm>
 #include <cstring>
 #include <new>
+#include <optional>
+#include <type_traits>
 
-#include "core/base/digest.h"
+#include "core/base/assert.h"
 
 namespace parley::kv {
 
-std::uint64_t hash_of(std::string_view key) {
-  std::uint64_t mixed = fingerprint(view_of(key));
-  mixed = (mixed ^ (mixed >> 30)) * 0xBF58476D1CE4E5B9;
-  mixed = (mixed ^ (mixed >> 27)) * 0x94D049BB133111EB;
-  return (mixed ^ (mixed >> 31)) >> 16;
-}
+/// The functions on nodes. Recursion is bounded by the height of the tree.
+struct Tree::Algorithms {
+  /// Only a root that is a leaf has a smaller capacity, so that small collections stay small.
+  static constexpr std::size_t width = 64;
+  static constexpr std::size_t capacity_min = 2;
+  /// A node with fewer items is merged with a neighbour, if both together have at most `merged`.
+  static constexpr std::size_t sparse = width / 4;
+  static constexpr std::size_t merged = width * 3 / 4;
+  static constexpr std::size_t cache_line = 64;
 
-EntryPointer EntryPointer::make(std::string_view key, std::string_view value, std::uint64_t version,
-                                std::int64_t deadline_ms) {
-  void* const memory = ::operator new(sizeof(Entry) + key.size() + value.size());
-  EntryPointer made;
-  made.entry_ = new (memory) Entry{};
-  made.entry_->key_size_ = static_cast<std::uint32_t>(key.size());
-  made.entry_->value_size_ = static_cast<std::uint32_t>(value.size());
-  made.entry_->version_ = version;
-  made.entry_->deadline_ms_ = deadline_ms;
-  char* const text = static_cast<char*>(memory) + sizeof(Entry);
-  if (!key.empty()) std::memcpy(text, key.data(), key.size());
-  if (!value.empty()) std::memcpy(text + key.size(), value.data(), value.size());
-  return made;
-}
+  /// A full node at an end of the tree stays full when it splits, so that lists, streams and
+  /// loaded snapshots fill their nodes.
+  enum class Edge : std::uint8_t { None, Front, Back };
 
-void EntryPointer::release() noexcept {
-  if (entry_ == nullptr || --entry_->owners_ > 0) return;
-  entry_->~Entry();
-  ::operator delete(entry_);
-}
-
-/// The node keeps the upper bits of the hash, which nearly always decide, beside
-/// its count; the rest is computed from the key when they do not.
-struct Tree::Node {
-  std::uint32_t owners = 1;
-  std::uint32_t hash_high = 0;
-  Node* left = nullptr;
-  Node* right = nullptr;
-  std::int64_t first_deadline_ms = no_deadline;  ///< Of this and all below.
-  EntryPointer entry;
-
-  std::uint64_t hash() const { return hash_of(entry->key()); }
-
-  /// The heap's order: whether this must not be below the other. By a bijection of
-  /// the upper bits of the hash (the finaliser of MurmurHash3); where these are
-  /// equal, by another hash of the key, so that keys made to collide stay balanced.
-  bool outranks(const Node& other) const {
-    if (hash_high != other.hash_high) return rank() > other.rank();
-    return second_rank() > other.second_rank();
+  static std::size_t item_size(std::size_t height) {
+    return height == 0 ? sizeof(Slot) : sizeof(Child);
   }
-  std::uint32_t rank() const {
-    std::uint32_t mixed = hash_high;
-    mixed = (mixed ^ (mixed >> 16)) * 0x85EBCA6B;
-    mixed = (mixed ^ (mixed >> 13)) * 0xC2B2AE35;
-    return mixed ^ (mixed >> 16);
-  }
-  std::uint64_t second_rank() const {
-    Fingerprint sum;
-    sum.add(std::uint64_t{0xBB67AE8584CAA73B});
-    sum.add(view_of(entry->key()));
-    return sum.value();
+  static std::span<Slot> slots(Node* node) { return {node->items<Slot>(), node->count}; }
+  static std::span<Child> children(Node* node) { return {node->items<Child>(), node->count}; }
+
+  static Node* allocate(std::size_t height, std::size_t capacity) {
+    void* const memory = ::operator new(sizeof(Node) + capacity * item_size(height));
+    return new (memory)
+        Node{1, static_cast<std::uint8_t>(height), 0, static_cast<std::uint8_t>(capacity)};
   }
 
-  static std::int64_t first_deadline_of(const Node* node) {
-    return node == nullptr ? no_deadline : node->first_deadline_ms;
-  }
-
-  void refresh() {
-    first_deadline_ms =
-        std::min({entry->deadline_ms(), first_deadline_of(left), first_deadline_of(right)});
-  }
-
-  static Node* make(EntryPointer entry, std::uint64_t hash) {
-    Node* const node = new Node;
-    node->hash_high = static_cast<std::uint32_t>(hash >> 16);
-    node->first_deadline_ms = entry->deadline_ms();
-    node->entry = std::move(entry);
-    return node;
-  }
-
-  static Node* share(Node* node) {
-    if (node != nullptr) ++node->owners;
-    return node;
-  }
-
-  /// Effect: what the link holds belongs to it alone.
-  static Node& own(Node*& link) {
-    if (link->owners == 1) return *link;
-    Node* const copy = new Node(*link);
-    copy->owners = 1;
-    share(copy->left);
-    share(copy->right);
-    --link->owners;
-    link = copy;
-    return *copy;
-  }
-
-  /// Effect: gives up one share, and all that nobody else holds. Rotates left
-  /// children up until there are none, so that a list to the right is deleted: no
-  /// memory and no depth are needed. A node without owners is one of that list.
   static void release(Node* node) noexcept {
-    if (node == nullptr || --node->owners > 0) return;
-    while (node != nullptr) {
-      Node* const left = node->left;
-      if (left == nullptr) {
-        Node* next = node->right;
-        delete node;
-        if (next != nullptr && next->owners > 0 && --next->owners > 0) next = nullptr;
-        node = next;
-      } else if (--left->owners > 0) {
-        node->left = nullptr;
-      } else {
-        node->left = left->right;
-        left->right = node;
-        node = left;
-      }
+    if (--node->owners > 0) return;
+    if (node->height == 0) {
+      for (const Slot& slot : slots(node)) slot.entry->release();
+    } else {
+      for (const Child& child : children(node)) release(child.node);
+    }
+    ::operator delete(node);
+  }
+
+  /// Appends the items of `from`, starting at `first`, without counting another owner of them.
+  static void append_items(Node* to, Node* from, std::size_t first) {
+    const std::size_t size = item_size(from->height);
+    const std::size_t count = from->count - first;
+    std::memcpy(to->items<char>() + to->count * size, from->items<char>() + first * size,
+                count * size);
+    to->count = static_cast<std::uint8_t>(to->count + count);
+  }
+
+  /// Makes this the only owner of the child's node.
+  static Node* own(Child& child) {
+    Node* const shared = child.node;
+    if (shared->owners == 1) return shared;
+    Node* const copy = allocate(shared->height, shared->capacity);
+    append_items(copy, shared, 0);
+    if (copy->height == 0) {
+      for (const Slot& slot : slots(copy)) ++slot.entry->owners_;
+    } else {
+      for (const Child& below : children(copy)) ++below.node->owners;
+    }
+    --shared->owners;
+    return child.node = copy;
+  }
+
+  /// Precondition: the node has one owner.
+  static void set_capacity(Child& child, std::size_t capacity) {
+    Node* const resized = allocate(child.node->height, capacity);
+    append_items(resized, child.node, 0);
+    ::operator delete(std::exchange(child.node, resized));
+  }
+
+  static std::uint64_t first_order(Node* node) {
+    return node->height == 0 ? slots(node).front().order : children(node).front().order;
+  }
+
+  static std::int64_t first_deadline(Node* node) {
+    std::int64_t first = no_deadline;
+    if (node->height == 0) {
+      for (const Slot& slot : slots(node)) first = std::min(first, slot.entry->deadline_ms());
+    } else {
+      for (const Child& child : children(node)) first = std::min(first, child.first_deadline_ms);
+    }
+    return first;
+  }
+
+  static Child summarize(Node* node, bool has_deadlines) {
+    Child child{first_order(node), node, node->count,
+                has_deadlines ? first_deadline(node) : no_deadline};
+    if (node->height == 0) return child;
+    child.size = 0;
+    for (const Child& below : children(node)) child.size += below.size;
+    return child;
+  }
+
+  /// An entry with that deadline is no longer below the child.
+  static void forget_deadline(Child& child, std::int64_t deadline_ms) {
+    if (deadline_ms == no_deadline || deadline_ms != child.first_deadline_ms) return;
+    child.first_deadline_ms = first_deadline(child.node);
+  }
+
+  template <class Item>
+  static void insert_item(Node* node, std::size_t index, const Item& item) {
+    Item* const at = node->items<Item>() + index;
+    std::memmove(at + 1, at, (node->count++ - index) * sizeof(Item));
+    *at = item;
+  }
+
+  template <class Item>
+  static void erase_item(Node* node, std::size_t index) {
+    Item* const at = node->items<Item>() + index;
+    std::memmove(at, at + 1, (--node->count - index) * sizeof(Item));
+  }
+
+  /// Adds an item to a node whose summary already counts it. Returns the node that was split off.
+  template <class Item>
+  static std::optional<Child> add(Child& child, std::size_t index, const Item& item, Edge edge) {
+    if (child.node->count == child.node->capacity && child.node->capacity < width) {
+      set_capacity(child, std::size_t{2} * child.node->capacity);
+    }
+    Node* const left = child.node;
+    if (left->count < width) {
+      insert_item(left, index, item);
+      child.order = first_order(left);
+      return std::nullopt;
+    }
+    const std::size_t kept = edge == Edge::Back ? width : edge == Edge::Front ? index : width / 2;
+    Node* const right = allocate(left->height, width);
+    append_items(right, left, kept);
+    left->count = static_cast<std::uint8_t>(kept);
+    if (index <= kept && kept < width) {
+      insert_item(left, index, item);
+    } else {
+      insert_item(right, index - kept, item);
+    }
+    const bool has_deadlines = child.first_deadline_ms != no_deadline;
+    child = summarize(left, has_deadlines);
+    return summarize(right, has_deadlines);
+  }
+
+  static std::optional<Child> insert(Child& child, const Cursor& at, const Slot& slot, Edge edge) {
+    Node* const node = own(child);
+    const std::size_t index = at.slots_[node->height];
+    ++child.size;
+    child.first_deadline_ms = std::min(child.first_deadline_ms, slot.entry->deadline_ms());
+    if (node->height == 0) return add(child, index, slot, edge);
+    const std::optional<Child> split = insert(children(node)[index], at, slot, edge);
+    if (split) return add(child, index + 1, *split, edge);
+    child.order = first_order(node);
+    return std::nullopt;
+  }
+
+  /// Returns the entry that was there, which the caller releases.
+  static const Entry* replace(Child& child, const Cursor& at, const Entry* entry) {
+    Node* const node = own(child);
+    const std::size_t index = at.slots_[node->height];
+    const Entry* const old = node->height == 0 ? std::exchange(slots(node)[index].entry, entry)
+                                               : replace(children(node)[index], at, entry);
+    if (entry->deadline_ms() <= child.first_deadline_ms) {
+      child.first_deadline_ms = entry->deadline_ms();
+    } else {
+      forget_deadline(child, old->deadline_ms());
+    }
+    return old;
+  }
+
+  /// Joins the children at `index` and `index + 1`, if they are small enough.
+  static bool merge(Node* parent, std::size_t index) {
+    Child& left = children(parent)[index];
+    Child& right = children(parent)[index + 1];
+    if (std::size_t{left.node->count} + right.node->count > merged) return false;
+    Node* const into = own(left);
+    append_items(into, own(right), 0);
+    left.size += right.size;
+    left.first_deadline_ms = std::min(left.first_deadline_ms, right.first_deadline_ms);
+    ::operator delete(right.node);
+    erase_item<Child>(parent, index + 1);
+    return true;
+  }
+
+  static void rebalance(Node* parent, std::size_t index) {
+    Node* const node = children(parent)[index].node;
+    if (node->count >= sparse) return;
+    if (node->count == 0) {
+      ::operator delete(node);
+      return erase_item<Child>(parent, index);
+    }
+    if (index > 0 && merge(parent, index - 1)) return;
+    if (index + 1 < parent->count) merge(parent, index);
+  }
+
+  static void erase(Child& child, const Cursor& at, std::int64_t deadline_ms) {
+    Node* const node = own(child);
+    const std::size_t index = at.slots_[node->height];
+    if (node->height == 0) {
+      slots(node)[index].entry->release();
+      erase_item<Slot>(node, index);
+    } else {
+      erase(children(node)[index], at, deadline_ms);
+      rebalance(node, index);
+    }
+    if (--child.size == 0) return;
+    child.order = first_order(node);
+    forget_deadline(child, deadline_ms);
+  }
+
+  static std::string_view key_of(const Slot& slot) { return slot.entry->key(); }
+  static std::string_view key_of(const Child& child) {
+    Node* node = child.node;
+    while (node->height > 0) node = children(node).front().node;
+    return key_of(slots(node).front());
+  }
+
+  /// The number of items whose order is lower. The loop has no branch to mispredict.
+  template <class Item>
+  static std::size_t count_lower(std::span<Item> items, std::uint64_t order) {
+    std::size_t first = 0;
+    for (std::size_t left = items.size(); left > 1;) {
+      const std::size_t half = left / 2;
+      first += half * static_cast<std::size_t>(items[first + half - 1].order < order);
+      left -= half;
+    }
+    return first + static_cast<std::size_t>(items[first].order < order);
+  }
+
+  /// The number of slots before (order, key), or of children that do not start after it.
+  template <class Item>
+  static std::size_t search(std::span<Item> items, std::uint64_t order, std::string_view key) {
+    const auto before = [&](const Item& item) {
+      if (item.order != order) return false;
+      return std::is_same_v<Item, Slot> ? key_of(item) < key : key_of(item) <= key;
+    };
+    const std::size_t lower = count_lower(items, order);
+    if (lower == items.size() || !before(items[lower])) return lower;
+    const std::span<Item> rest = items.subspan(lower + 1);
+    return static_cast<std::size_t>(std::ranges::partition_point(rest, before) - items.begin());
+  }
+
+  /// Requests all cache lines of a leaf at once, rather than one for each step of its search.
+  static void prefetch_leaf(const Child& leaf) {
+    const char* const first = reinterpret_cast<const char*>(leaf.node);
+    const std::size_t size = sizeof(Node) + leaf.size * sizeof(Slot);
+    for (std::size_t at = 0; at < size; at += cache_line) __builtin_prefetch(first + at);
+    __builtin_prefetch(first + size - 1);
+  }
+
+  static std::size_t expired_count(const Child& child, std::int64_t now_ms) {
+    if (child.first_deadline_ms > now_ms) return 0;
+    std::size_t count = 0;
+    if (child.node->height > 0) {
+      for (const Child& below : children(child.node)) count += expired_count(below, now_ms);
+      return count;
+    }
+    for (const Slot& slot : slots(child.node)) count += slot.entry->deadline_ms() <= now_ms ? 1 : 0;
+    return count;
+  }
+
+  static Edge edge_of(const Cursor& at) {
+    if (!at) return Edge::Back;
+    const auto path = std::span{at.slots_}.first(at.depth_);
+    return std::ranges::all_of(path, [](auto slot) { return slot == 0; }) ? Edge::Front
+                                                                          : Edge::None;
+  }
+};
+
+std::size_t Tree::Cursor::rank() const {
+  std::size_t rank = slots_[0];
+  for (std::size_t height = 1; height < depth_; ++height) {
+    for (const Child& child : Algorithms::children(nodes_[height]).first(slots_[height])) {
+      rank += child.size;
     }
   }
-};
-
-namespace {
-
-/// Where a key is or would be.
-struct Place {
-  explicit Place(std::string_view of) : key(of), hash(hash_of(of)) {}
-
-  /// Negative: before the node.
-  template <class Node>
-  int compare(const Node& node) const {
-    const auto high = static_cast<std::uint32_t>(hash >> 16);
-    if (high != node.hash_high) return high < node.hash_high ? -1 : 1;
-    const std::string_view other = node.entry->key();
-    if (key == other) return 0;
-    const std::uint64_t other_hash = node.hash();
-    if (hash != other_hash) return hash < other_hash ? -1 : 1;
-    return key.compare(other);
-  }
-
-  std::string_view key;
-  std::uint64_t hash;
-};
-
-constexpr std::size_t usual_depth = 64;
-
-/// The nodes from the root to a change, whose first deadlines may have changed.
-template <class Node>
-class Path {
- public:
-  Path() { nodes_.reserve(usual_depth); }
-  void push(Node& node) { nodes_.push_back(&node); }
-  void refresh() {
-    for (auto node = nodes_.rbegin(); node != nodes_.rend(); ++node) (*node)->refresh();
-  }
-
- private:
-  std::vector<Node*> nodes_;
-};
-
-}  // namespace
-
-Tree::Tree(const Tree& other) noexcept
-    : root_(Node::share(other.root_)), size_(other.size_), bytes_(other.bytes_) {}
-
-Tree::~Tree() {
-  Node::release(root_);
+  return rank;
 }
 
-const Entry* Tree::find(std::string_view key) const {
-  const Place place{key};
-  const Node* node = root_;
-  while (node != nullptr) {
-    const int order = place.compare(*node);
-    if (order == 0) return node->entry.get();
-    node = order < 0 ? node->left : node->right;
+void Tree::Cursor::next_leaf() {
+  std::size_t height = 1;
+  while (height < depth_ && slots_[height] + 1 == nodes_[height]->count) ++height;
+  if (height >= depth_) return;
+  for (++slots_[height]; height > 0; --height) {
+    nodes_[height - 1] = nodes_[height]->items<Child>()[slots_[height]].node;
+    slots_[height - 1] = 0;
   }
-  return nullptr;
+  // A walk through the tree usually reads every entry.
+  for (const Slot& each : Algorithms::slots(nodes_[0])) __builtin_prefetch(each.entry);
 }
 
-void Tree::put(EntryPointer entry) {
-  bytes_ += entry->bytes();
-  if (const Entry* const old = find(entry->key())) {
-    bytes_ -= old->bytes();
-    replace(std::move(entry));
-  } else {
-    insert(std::move(entry));
+bool Tree::Cursor::previous() {
+  std::size_t height = 0;
+  while (height < depth_ && slots_[height] == 0) ++height;
+  if (height == depth_) return false;
+  for (--slots_[height]; height > 0; --height) {
+    nodes_[height - 1] = nodes_[height]->items<Child>()[slots_[height]].node;
+    slots_[height - 1] = static_cast<std::uint8_t>(nodes_[height - 1]->count - 1);
   }
-}
-
-void Tree::replace(EntryPointer entry) {
-  const Place place{entry->key()};
-  Path<Node> path;
-  for (Node** link = &root_;;) {
-    Node& node = Node::own(*link);
-    path.push(node);
-    const int order = place.compare(node);
-    if (order == 0) {
-      const bool same_deadline = node.entry->deadline_ms() == entry->deadline_ms();
-      node.entry = std::move(entry);
-      if (!same_deadline) path.refresh();
-      return;
-    }
-    link = order < 0 ? &node.left : &node.right;
-  }
-}
-
-void Tree::insert(EntryPointer entry) {
-  const Place place{entry->key()};  // The key lies in the entry, which stays where it is.
-  Node* const made = Node::make(std::move(entry), place.hash);
-  Node** link = &root_;
-  while (*link != nullptr && !made->outranks(**link)) {
-    Node& node = Node::own(*link);
-    node.first_deadline_ms = std::min(node.first_deadline_ms, made->first_deadline_ms);
-    link = place.compare(node) < 0 ? &node.left : &node.right;
-  }
-  // What was there is cut in two by the new key.
-  Node* rest = std::exchange(*link, made);
-  Node** before = &made->left;
-  Node** after = &made->right;
-  Path<Node> path;
-  path.push(*made);
-  while (rest != nullptr) {
-    Node& node = Node::own(rest);
-    path.push(node);
-    const bool comes_after = place.compare(node) < 0;
-    Node**& side = comes_after ? after : before;
-    *side = &node;
-    side = comes_after ? &node.left : &node.right;
-    rest = *side;
-  }
-  *before = nullptr;
-  *after = nullptr;
-  path.refresh();
-  ++size_;
-}
-
-bool Tree::erase(std::string_view key) {
-  if (find(key) == nullptr) return false;
-  const Place place{key};
-  Path<Node> path;
-  Node** link = &root_;
-  for (int order = place.compare(Node::own(*link)); order != 0;
-       order = place.compare(Node::own(*link))) {
-    path.push(**link);
-    link = order < 0 ? &(*link)->left : &(*link)->right;
-  }
-  Node* const gone = *link;
-  Node* left = std::exchange(gone->left, nullptr);
-  Node* right = std::exchange(gone->right, nullptr);
-  while (left != nullptr && right != nullptr) {
-    const std::int64_t first = std::min(left->first_deadline_ms, right->first_deadline_ms);
-    const bool left_is_higher = !right->outranks(*left);
-    Node& node = Node::own(left_is_higher ? left : right);
-    node.first_deadline_ms = first;
-    *link = &node;
-    link = left_is_higher ? &node.right : &node.left;
-    (left_is_higher ? left : right) = *link;
-  }
-  *link = left != nullptr ? left : right;
-  if (gone->entry->expires()) path.refresh();
-  --size_;
-  bytes_ -= gone->entry->bytes();
-  Node::release(gone);  // Last: the key may lie in it.
   return true;
+}
+
+void Tree::Totals::add(const Entry& entry) {
+  bytes += entry.bytes();
+  expiring += entry.expires() ? 1 : 0;
+  collections += entry.collection() != nullptr ? 1 : 0;
+}
+
+void Tree::Totals::subtract(const Entry& entry) {
+  bytes -= entry.bytes();
+  expiring -= entry.expires() ? 1 : 0;
+  collections -= entry.collection() != nullptr ? 1 : 0;
+}
+
+void Tree::release() const noexcept {
+  Algorithms::release(root_.node);
+}
+
+Tree::Cursor Tree::at(std::size_t index) const {
+  Cursor cursor;
+  if (empty()) return cursor;
+  const Child* child = &root_;
+  cursor.depth_ = static_cast<std::uint8_t>(root_.node->height + 1);
+  index = std::min(index, size());
+  for (std::size_t height = root_.node->height; height > 0; --height) {
+    const std::span<Child> children = Algorithms::children(child->node);
+    std::size_t slot = 0;
+    if (index + children.back().size >= child->size) {
+      slot = children.size() - 1;
+      index -= child->size - children.back().size;
+    } else {
+      while (index >= children[slot].size) index -= children[slot++].size;
+    }
+    cursor.nodes_[height] = child->node;
+    cursor.slots_[height] = static_cast<std::uint8_t>(slot);
+    child = &children[slot];
+  }
+  cursor.nodes_[0] = child->node;
+  cursor.slots_[0] = static_cast<std::uint8_t>(index);
+  return cursor;
+}
+
+Tree::Cursor Tree::lower_bound(std::uint64_t order, std::string_view key) const {
+  Cursor cursor;
+  if (empty()) return cursor;
+  Node* node = root_.node;
+  cursor.depth_ = static_cast<std::uint8_t>(node->height + 1);
+  for (std::size_t height = node->height; height > 0; --height) {
+    const std::span<Child> children = Algorithms::children(node);
+    const std::size_t slot = std::max<std::size_t>(Algorithms::search(children, order, key), 1) - 1;
+    cursor.nodes_[height] = node;
+    cursor.slots_[height] = static_cast<std::uint8_t>(slot);
+    if (height == 1) Algorithms::prefetch_leaf(children[slot]);
+    node = children[slot].node;
+  }
+  cursor.nodes_[0] = node;
+  cursor.slots_[0] =
+      static_cast<std::uint8_t>(Algorithms::search(Algorithms::slots(node), order, key));
+  if (!cursor) cursor.next_leaf();
+  return cursor;
+}
+
+const Entry* Tree::find(std::uint64_t order, std::string_view key) const {
+  const Cursor at = lower_bound(order, key);
+  return at.is(order, key) ? &*at : nullptr;
+}
+
+void Tree::prefetch(std::span<const std::uint64_t> orders) const {
+  if (empty()) return;
+  orders = orders.first(std::min(orders.size(), prefetch_max));
+  std::array<const Child*, prefetch_max> path{};
+  path.fill(&root_);
+  // Level by level, so that the cache misses of different searches overlap.
+  for (std::size_t height = root_.node->height; height > 0; --height) {
+    for (std::size_t i = 0; i < orders.size(); ++i) {
+      const std::span<Child> children = Algorithms::children(path[i]->node);
+      const std::size_t not_after = Algorithms::count_lower(children, orders[i] + 1);
+      path[i] = &children[std::max<std::size_t>(not_after, 1) - 1];
+      if (height == 1) Algorithms::prefetch_leaf(*path[i]);
+    }
+  }
+  for (std::size_t i = 0; i < orders.size(); ++i) {
+    const std::span<Slot> slots = Algorithms::slots(path[i]->node);
+    const std::size_t index = Algorithms::count_lower(slots, orders[i]);
+    if (index == slots.size() || slots[index].order != orders[i]) continue;
+    const char* const entry = reinterpret_cast<const char*>(slots[index].entry);
+    for (std::size_t line = 0; line < 3; ++line) {
+      __builtin_prefetch(entry + line * Algorithms::cache_line);
+    }
+  }
+}
+
+bool Tree::put(std::uint64_t order, EntryPointer entry) {
+  const Cursor at = lower_bound(order, entry->key());
+  if (at.is(order, entry->key())) return replace(at, std::move(entry)), false;
+  insert(at, order, std::move(entry));
+  return true;
+}
+
+bool Tree::erase(std::uint64_t order, std::string_view key) {
+  const Cursor at = lower_bound(order, key);
+  if (!at.is(order, key)) return false;
+  erase(at);
+  return true;
+}
+
+bool Tree::append_sorted(std::uint64_t order, EntryPointer entry) {
+  const Cursor after = end();
+  Cursor last = after;
+  if (last.previous() && std::pair{last.order(), last->key()} >= std::pair{order, entry->key()}) {
+    return false;
+  }
+  insert(after, order, std::move(entry));
+  return true;
+}
+
+void Tree::insert(const Cursor& before, std::uint64_t order, EntryPointer entry) {
+  const Algorithms::Edge edge = Algorithms::edge_of(before);
+  if (empty()) root_.node = Algorithms::allocate(0, Algorithms::capacity_min);
+  totals_.add(*entry);
+  const Slot slot{order, std::exchange(entry.entry_, nullptr)};
+  const std::optional<Child> split = Algorithms::insert(root_, before, slot, edge);
+  if (!split) return;
+  const std::size_t height = std::size_t{root_.node->height} + 1;
+  PARLEY_ASSERT(height < depth_max);
+  Node* const root = Algorithms::allocate(height, Algorithms::width);
+  Algorithms::insert_item(root, 0, root_);
+  Algorithms::insert_item(root, 1, *split);
+  root_ = Algorithms::summarize(root, true);
+}
+
+void Tree::replace(const Cursor& at, EntryPointer entry) {
+  totals_.subtract(*at);
+  totals_.add(*entry);
+  entry.entry_ = Algorithms::replace(root_, at, entry.entry_);
+}
+
+void Tree::erase(const Cursor& at) {
+  if (size() == 1) {
+    *this = Tree{};
+    return;
+  }
+  totals_.subtract(*at);
+  Algorithms::erase(root_, at, at->deadline_ms());
+  while (root_.node->height > 0 && root_.node->count == 1) {
+    Node* const old = Algorithms::own(root_);
+    root_ = Algorithms::children(old).front();
+    ::operator delete(old);
+  }
+  if (root_.node->height == 0 && root_.node->count < root_.node->capacity / 4) {
+    Algorithms::set_capacity(root_, Algorithms::own(root_)->capacity / std::size_t{2});
+  }
+}
+
+void Tree::erase_range(std::size_t first, std::size_t count) {
+  if (count == size()) {
+    *this = Tree{};
+    return;
+  }
+  for (; count > 0; --count) erase(at(first));
+}
+
+Entry& Tree::own(const Cursor& at) {
+  Node* node = Algorithms::own(root_);
+  while (node->height > 0) {
+    node = Algorithms::own(Algorithms::children(node)[at.slots_[node->height]]);
+  }
+  const Entry*& entry = Algorithms::slots(node)[at.slots_[0]].entry;
+  if (entry->owners_ > 1) {
+    EntryPointer copy =
+        EntryPointer::make_like(entry->key(), *entry, entry->version(), entry->deadline_ms());
+    std::swap(entry, copy.entry_);
+  }
+  return *const_cast<Entry*>(entry);
 }
 
 const Entry* Tree::first_expired(std::int64_t now_ms) const {
-  const Node* node = root_;
-  if (Node::first_deadline_of(node) > now_ms) return nullptr;
-  while (node != nullptr) {
-    if (Node::first_deadline_of(node->left) <= now_ms) {
-      node = node->left;
-    } else if (node->entry->deadline_ms() <= now_ms) {
-      return node->entry.get();
-    } else {
-      node = node->right;
-    }
+  if (empty() || root_.first_deadline_ms > now_ms) return nullptr;
+  Node* node = root_.node;
+  while (node->height > 0) {
+    node = std::ranges::find_if(Algorithms::children(node), [&](const Child& child) {
+             return child.first_deadline_ms <= now_ms;
+           })->node;
   }
-  return nullptr;
+  return std::ranges::find_if(Algorithms::slots(node),
+                              [&](const Slot& slot) { return slot.entry->deadline_ms() <= now_ms; })
+      ->entry;
 }
 
 std::size_t Tree::expired_count(std::int64_t now_ms) const {
-  std::size_t count = 0;
-  std::vector<const Node*> open{root_};
-  while (!open.empty()) {
-    const Node* const node = open.back();
-    open.pop_back();
-    if (Node::first_deadline_of(node) > now_ms || node == nullptr) continue;
-    count += node->entry->deadline_ms() <= now_ms ? 1 : 0;
-    open.push_back(node->left);
-    open.push_back(node->right);
-  }
-  return count;
-}
-
-Walk::Walk(const Tree& tree, std::uint64_t from) {
-  open_.reserve(usual_depth);
-  const std::uint64_t high = from >> 16;
-  for (const Tree::Node* node = tree.root_; node != nullptr;) {
-    const bool included =
-        node->hash_high > high || (node->hash_high == high && node->hash() >= from);
-    if (included) open_.push_back(node);
-    node = included ? node->left : node->right;
-  }
-}
-
-const Entry* Walk::next() {
-  if (open_.empty()) return nullptr;
-  const Tree::Node* const node = open_.back();
-  open_.pop_back();
-  for (const Tree::Node* below = node->right; below != nullptr; below = below->left) {
-    open_.push_back(below);
-  }
-  return node->entry.get();
-}
-
-TreeBuilder::~TreeBuilder() {
-  if (!spine_.empty()) Tree::Node::release(spine_.front());
-}
-
-/// Effect: whatever is deeper on the right spine has all its children.
-void TreeBuilder::close(std::size_t keep) {
-  while (spine_.size() > keep) {
-    spine_.back()->refresh();
-    spine_.pop_back();
-  }
-}
-
-bool TreeBuilder::append(EntryPointer entry) {
-  const std::uint64_t hash = hash_of(entry->key());
-  if (size_ > 0) {
-    const bool in_order = hash > last_hash_ || (hash == last_hash_ && entry->key() > last_->key());
-    if (!in_order) return false;
-  }
-  last_hash_ = hash;
-  last_ = entry;
-  bytes_ += entry->bytes();
-  Tree::Node* const made = Tree::Node::make(std::move(entry), hash);
-  std::size_t keep = spine_.size();
-  while (keep > 0 && made->outranks(*spine_[keep - 1])) --keep;
-  if (keep < spine_.size()) made->left = spine_[keep];
-  close(keep);
-  if (!spine_.empty()) spine_.back()->right = made;
-  spine_.push_back(made);
-  ++size_;
-  return true;
-}
-
-Tree TreeBuilder::finish() {
-  Tree tree;
-  tree.root_ = spine_.empty() ? nullptr : spine_.front();
-  tree.size_ = std::exchange(size_, 0);
-  tree.bytes_ = std::exchange(bytes_, 0);
-  close(0);
-  last_ = EntryPointer{};
-  return tree;
+  return empty() ? 0 : Algorithms::expired_count(root_, now_ms);
 }
 
 }  // namespace parley::kv

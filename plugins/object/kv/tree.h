@@ -1,151 +1,159 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The keys and values of a store as a persistent treap: a copy is O(1) and shares
-// every node; a change makes in place what only this tree owns, and copies the
-// path to it otherwise. Ordered by (48-bit hash of the key, key). Each node knows
-// the first deadline below it, which finds expired keys without a second index.
+// A persistent B+tree of entries, for the keyspace and for every collection. A copy takes constant
+// time and shares all nodes. A change happens in place where only this tree owns the nodes, and
+// copies the path to its leaf otherwise.
 //
-// Counts are plain numbers: trees that share nodes belong to one thread. An empty
-// tree has no nodes. No function recurses, so that keys chosen to collide make a
-// tree slow and never overflow the stack.
+// Each entry has a 64-bit `order`, such as the hash of its key, which nodes hold inline, so a
+// search reads an entry only when the orders are equal. The functions that take a key need the
+// tree to be sorted by (order, key). A list uses only positions. Every node knows how many entries
+// are below it and the first of their deadlines. All operations take logarithmic time, also for
+// keys whose hashes were chosen to collide.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
-#include <limits>
+#include <span>
 #include <string_view>
 #include <utility>
-#include <vector>
+
+#include "plugins/object/kv/entry.h"
 
 namespace parley::kv {
 
-/// 48 bits, so that every client can hold a hash as a number.
-std::uint64_t hash_of(std::string_view key);
-inline constexpr std::uint64_t hash_max = (std::uint64_t{1} << 48) - 1;
-
-inline constexpr std::int64_t no_deadline = std::numeric_limits<std::int64_t>::max();
-
-/// What is kept for one key, in one allocation with key and value behind it.
-/// Never changes once made.
-class Entry {
- public:
-  std::string_view key() const { return {text(), key_size_}; }
-  std::string_view value() const { return {text() + key_size_, value_size_}; }
-  std::uint64_t version() const { return version_; }
-  std::int64_t deadline_ms() const { return deadline_ms_; }
-  std::uint64_t bytes() const { return std::uint64_t{key_size_} + value_size_; }
-  bool expires() const { return deadline_ms_ != no_deadline; }
-
- private:
-  friend class EntryPointer;
-  Entry() = default;
-  const char* text() const { return reinterpret_cast<const char*>(this + 1); }
-
-  std::uint32_t owners_ = 1;
-  std::uint32_t key_size_ = 0;
-  std::uint32_t value_size_ = 0;
-  std::uint64_t version_ = 0;
-  std::int64_t deadline_ms_ = no_deadline;
-};
-
-/// Shares an entry.
-class EntryPointer {
- public:
-  /// Precondition: both sizes fit in 32 bits.
-  static EntryPointer make(std::string_view key, std::string_view value, std::uint64_t version,
-                           std::int64_t deadline_ms);
-  EntryPointer() = default;
-  EntryPointer(const EntryPointer& other) noexcept : entry_(other.entry_) {
-    if (entry_ != nullptr) ++entry_->owners_;
-  }
-  EntryPointer(EntryPointer&& other) noexcept : entry_(std::exchange(other.entry_, nullptr)) {}
-  EntryPointer& operator=(EntryPointer other) noexcept {
-    std::swap(entry_, other.entry_);
-    return *this;
-  }
-  ~EntryPointer() { release(); }
-  const Entry* get() const { return entry_; }
-  const Entry* operator->() const { return entry_; }
-
- private:
-  void release() noexcept;
-  Entry* entry_ = nullptr;
-};
-
 class Tree {
+  struct Slot {
+    std::uint64_t order;
+    const Entry* entry;
+  };
+  /// Followed by `capacity` Slots in a leaf, or Children otherwise.
+  struct alignas(Slot) Node {
+    std::uint32_t owners;
+    std::uint8_t height;  ///< 0: a leaf.
+    std::uint8_t count;
+    std::uint8_t capacity;
+
+    template <class Item>
+    Item* items() {
+      return reinterpret_cast<Item*>(this + 1);
+    }
+  };
+  struct Child {
+    std::uint64_t order = 0;  ///< Of the first entry below.
+    Node* node = nullptr;
+    std::uint64_t size = 0;
+    std::int64_t first_deadline_ms = no_deadline;
+  };
+  static constexpr std::size_t depth_max = 10;
+  struct Algorithms;
+
  public:
+  /// The position of an entry, or the end. Any change of the tree invalidates it.
+  class Cursor {
+   public:
+    /// False at the end.
+    explicit operator bool() const { return depth_ > 0 && slots_[0] < nodes_[0]->count; }
+    const Entry& operator*() const { return *slot().entry; }
+    const Entry* operator->() const { return slot().entry; }
+    std::uint64_t order() const { return slot().order; }
+    /// Whether the cursor is at exactly this entry.
+    bool is(std::uint64_t wanted, std::string_view key) const {
+      return *this && order() == wanted && slot().entry->key() == key;
+    }
+    /// The number of entries before this position.
+    std::size_t rank() const;
+    /// Precondition: it is not at the end.
+    void next() {
+      if (++slots_[0] == nodes_[0]->count) next_leaf();
+    }
+    /// False, and no effect, at the first position.
+    bool previous();
+
+   private:
+    friend class Tree;
+    const Slot& slot() const { return nodes_[0]->items<Slot>()[slots_[0]]; }
+    void next_leaf();
+
+    std::array<Node*, depth_max> nodes_{};  ///< By height.
+    std::array<std::uint8_t, depth_max> slots_{};
+    std::uint8_t depth_ = 0;
+  };
+
   Tree() = default;
-  Tree(const Tree& other) noexcept;
+  Tree(const Tree& other) noexcept : root_(other.root_), totals_(other.totals_) {
+    if (root_.node != nullptr) ++root_.node->owners;
+  }
   Tree(Tree&& other) noexcept
-      : root_(std::exchange(other.root_, nullptr)),
-        size_(std::exchange(other.size_, 0)),
-        bytes_(std::exchange(other.bytes_, 0)) {}
+      : root_(std::exchange(other.root_, {})), totals_(std::exchange(other.totals_, {})) {}
   Tree& operator=(Tree other) noexcept {
     std::swap(root_, other.root_);
-    std::swap(size_, other.size_);
-    std::swap(bytes_, other.bytes_);
+    std::swap(totals_, other.totals_);
     return *this;
   }
-  ~Tree();
+  constexpr ~Tree() {
+    if (root_.node != nullptr) release();
+  }
 
-  std::size_t size() const { return size_; }
-  /// Of all keys and values.
-  std::uint64_t bytes() const { return bytes_; }
-  /// Null if there is none. The entry lives until this tree changes.
-  const Entry* find(std::string_view key) const;
-  /// Effect: the entry stands for its key, alone.
-  void put(EntryPointer entry);
-  /// Whether there was one.
-  bool erase(std::string_view key);
+  std::size_t size() const { return root_.size; }
+  bool empty() const { return root_.size == 0; }
+  /// The sum of Entry::bytes.
+  std::uint64_t bytes() const { return totals_.bytes; }
+  /// How many entries have a deadline, and how many hold a collection.
+  std::size_t expiring_count() const { return totals_.expiring; }
+  std::size_t collections_count() const { return totals_.collections; }
 
-  /// The first in order whose deadline is not after `now_ms`; null if there is none.
+  /// The end if the index is not below size().
+  Cursor at(std::size_t index) const;
+  Cursor begin() const { return at(0); }
+  Cursor end() const { return at(size()); }
+  /// The first entry that is not before (order, key).
+  Cursor lower_bound(std::uint64_t order, std::string_view key = {}) const;
+  /// Null if there is none. The entry lives until it is replaced or erased.
+  const Entry* find(std::uint64_t order, std::string_view key) const;
+  /// Starts loading what searches for these orders will read. Takes at most `prefetch_max`.
+  void prefetch(std::span<const std::uint64_t> orders) const;
+  static constexpr std::size_t prefetch_max = 16;
+
+  /// Inserts the entry, or replaces the one with its order and key. True if it was inserted.
+  bool put(std::uint64_t order, EntryPointer entry);
+  /// Whether there was such an entry.
+  bool erase(std::uint64_t order, std::string_view key);
+  /// Appends the entry if it sorts after all others. If it does not, the result is false.
+  [[nodiscard]] bool append_sorted(std::uint64_t order, EntryPointer entry);
+
+  /// Inserts before the cursor.
+  void insert(const Cursor& before, std::uint64_t order, EntryPointer entry);
+  /// The position keeps its order.
+  void replace(const Cursor& at, EntryPointer entry);
+  void erase(const Cursor& at);
+  /// Precondition: the entries exist.
+  void erase_range(std::size_t first, std::size_t count);
+  /// The entry, copied first if anything else shares it. The caller may change it until the tree
+  /// is copied, and reports a change of Entry::bytes with `recount`.
+  Entry& own(const Cursor& at);
+  void recount(std::uint64_t bytes_before, const Entry& owned) {
+    totals_.bytes += owned.bytes() - bytes_before;
+  }
+
+  /// The first entry whose deadline is not after `now_ms`; null if there is none.
   const Entry* first_expired(std::int64_t now_ms) const;
   std::size_t expired_count(std::int64_t now_ms) const;
 
  private:
-  friend class Walk;
-  friend class TreeBuilder;
-  struct Node;
+  struct Totals {
+    std::uint64_t bytes = 0;
+    std::uint32_t expiring = 0;
+    std::uint32_t collections = 0;
 
-  void insert(EntryPointer entry);
-  void replace(EntryPointer entry);
+    void add(const Entry& entry);
+    void subtract(const Entry& entry);
+  };
 
-  Node* root_ = nullptr;
-  std::size_t size_ = 0;
-  std::uint64_t bytes_ = 0;
-};
+  void release() const noexcept;
 
-/// Visits entries in order, from the first whose hash is at least `from`. The tree
-/// may not change meanwhile.
-class Walk {
- public:
-  explicit Walk(const Tree& tree, std::uint64_t from = 0);
-  /// Null at the end.
-  const Entry* next();
-
- private:
-  std::vector<const Tree::Node*> open_;
-};
-
-/// Makes a tree of entries that come in order, in linear time.
-class TreeBuilder {
- public:
-  TreeBuilder() = default;
-  TreeBuilder(const TreeBuilder&) = delete;
-  TreeBuilder& operator=(const TreeBuilder&) = delete;
-  ~TreeBuilder();
-  /// Whether the entry comes after all before it; if not, nothing was added.
-  [[nodiscard]] bool append(EntryPointer entry);
-  Tree finish();
-
- private:
-  void close(std::size_t keep);
-
-  std::vector<Tree::Node*> spine_;
-  std::uint64_t last_hash_ = 0;
-  EntryPointer last_;
-  std::size_t size_ = 0;
-  std::uint64_t bytes_ = 0;
+  Child root_{};
+  Totals totals_{};
 };
 
 }  // namespace parley::kv

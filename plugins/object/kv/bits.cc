@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// GETBIT, SETBIT, BITCOUNT, BITPOS and BITOP.
+#include "plugins/object/kv/bits.h"
+
+#include <algorithm>
+#include <bit>
+#include <cstring>
+#include <functional>
+#include <string>
+#include <variant>
+
+#include "plugins/object/kv/commands.h"
+
+namespace parley::kv {
+namespace {
+
+/// Commands that read whole strings count this many bytes as one key that they looked at.
+constexpr std::size_t bytes_per_look = 256;
+
+/// The bits from `first` up to, but not including, `end`.
+struct BitRange {
+  std::uint64_t first = 0;
+  std::uint64_t end = 0;
+};
+
+/// `words` are `[start [end [BYTE | BIT]]]`. Negative positions count from the end.
+std::variant<BitRange, CommandReply> parse_bit_range(Words words, std::size_t size) {
+  if (words.size() > 3) return syntax_error();
+  const std::optional<std::int64_t> start = words.empty() ? 0 : parse_integer(words[0]);
+  const std::optional<std::int64_t> last = words.size() < 2 ? -1 : parse_integer(words[1]);
+  if (!start || !last) return not_an_integer();
+  const bool in_bits = words.size() == 3 && is_word(words[2], "bit");
+  if (words.size() == 3 && !in_bits && !is_word(words[2], "byte")) return syntax_error();
+  const std::uint64_t unit = in_bits ? 1 : 8;
+  const std::uint64_t length = size * 8 / unit;
+  const auto place = [&](std::int64_t at) {
+    const std::int64_t from_start = at < 0 ? at + static_cast<std::int64_t>(length) : at;
+    return static_cast<std::uint64_t>(std::max<std::int64_t>(from_start, 0));
+  };
+  return BitRange{std::min(place(*start), length) * unit,
+                  std::min(place(*last) + 1, length) * unit};
+}
+
+std::uint64_t word_at(std::string_view bytes, std::uint64_t offset) {
+  std::uint64_t word = 0;
+  std::memcpy(&word, bytes.data() + offset / 8, sizeof(word));
+  return word;
+}
+
+bool starts_word(std::uint64_t offset, const BitRange& range) {
+  return offset % 8 == 0 && offset + 64 <= range.end;
+}
+
+template <class Operation>
+void combine(std::string& result, std::string_view operand, Operation operation) {
+  std::transform(operand.begin(), operand.end(), result.begin(), result.begin(), operation);
+}
+
+}  // namespace
+
+CommandReply run_getbit(Call& call) {
+  const std::optional<std::uint64_t> offset = parse_bit_offset(call.words[2]);
+  if (!offset) return bad_bit_offset();
+  const Entry* const entry = call.keys.find(call.words[1]);
+  if (holds_collection(entry)) return wrong_type();
+  return number_reply(bit_at(string_of(entry), *offset) ? 1 : 0);
+}
+
+CommandReply run_setbit(Call& call) {
+  const std::optional<std::uint64_t> offset = parse_bit_offset(call.words[2]);
+  if (!offset) return bad_bit_offset();
+  const bool bit = call.words[3] == "1";
+  if (!bit && call.words[3] != "0") return error("bit is not an integer or out of range");
+  const Entry* const entry = call.keys.find(call.words[1]);
+  if (holds_collection(entry)) return wrong_type();
+  const std::string_view value = string_of(entry);
+  const bool old = bit_at(value, *offset);
+  const std::size_t size = std::max<std::size_t>(value.size(), *offset / 8 + 1);
+  if (size > large_value_size_max) return string_too_large();
+  if ((old != bit || size > value.size()) && call.may_grow(size - value.size())) {
+    set_bit_at(call.keys.resize_string(call.words[1], size), *offset, bit);
+  }
+  return number_reply(old ? 1 : 0);
+}
+
+CommandReply run_bitcount(Call& call) {
+  const Entry* const entry = call.keys.find(call.words[1]);
+  if (entry == nullptr) return number_reply(0);
+  if (holds_collection(entry)) return wrong_type();
+  if (call.words.size() == 3) return syntax_error();
+  const std::string_view value = entry->value();
+  const auto parsed = parse_bit_range(call.words.subspan(2), value.size());
+  if (const auto* wrong = std::get_if<CommandReply>(&parsed)) return *wrong;
+  if (call.words.size() > 3 && call.words[2].starts_with('-') &&
+      parse_integer(call.words[2]) > parse_integer(call.words[3])) {
+    return number_reply(0);
+  }
+  if (!call.keys.may_search()) return search_too_long();
+  const BitRange range = std::get<BitRange>(parsed);
+  std::size_t count = 0;
+  for (std::uint64_t at = range.first; at < range.end;) {
+    const bool whole = starts_word(at, range);
+    count +=
+        whole ? static_cast<std::size_t>(std::popcount(word_at(value, at))) : bit_at(value, at);
+    at += whole ? 64 : 1;
+  }
+  call.moment.looked_at += (range.end - std::min(range.first, range.end)) / 8 / bytes_per_look;
+  return number_reply(count);
+}
+
+CommandReply run_bitpos(Call& call) {
+  const std::optional<std::int64_t> wanted = parse_integer(call.words[2]);
+  if (!wanted) return not_an_integer();
+  if (*wanted != 0 && *wanted != 1) return error("The bit argument must be 1 or 0.");
+  const bool bit = *wanted == 1;
+  const Entry* const entry = call.keys.find(call.words[1]);
+  if (entry == nullptr) return {std::int64_t{bit ? -1 : 0}};
+  if (holds_collection(entry)) return wrong_type();
+  const std::string_view value = entry->value();
+  const auto parsed = parse_bit_range(call.words.subspan(3), value.size());
+  if (const auto* wrong = std::get_if<CommandReply>(&parsed)) return *wrong;
+  if (!call.keys.may_search()) return search_too_long();
+  const BitRange range = std::get<BitRange>(parsed);
+  std::uint64_t at = range.first;
+  while (at < range.end && bit_at(value, at) != bit) {
+    at += starts_word(at, range) && word_at(value, at) == (bit ? 0 : UINT64_MAX) ? 64 : 1;
+  }
+  call.moment.looked_at += (at - range.first) / 8 / bytes_per_look;
+  // Unless the client gave an end, the string counts as padded with zeros.
+  const bool padded = !bit && call.words.size() < 5 && range.first < range.end;
+  return at < range.end || padded ? number_reply(at) : CommandReply{std::int64_t{-1}};
+}
+
+CommandReply run_bitop(Call& call) {
+  const std::string operation = lower_case(printable(call.words[1]));
+  if (operation != "and" && operation != "or" && operation != "xor" && operation != "not") {
+    return syntax_error();
+  }
+  if (operation == "not" && call.words.size() != 4) {
+    return error("BITOP NOT must be called with a single source key.");
+  }
+  std::vector<std::string_view> operands;
+  std::size_t size = 0;
+  std::size_t total = 0;
+  for (const std::string_view key : call.words.subspan(3)) {
+    const Entry* const entry = call.keys.find(key);
+    if (holds_collection(entry)) return wrong_type();
+    operands.push_back(string_of(entry));
+    size = std::max(size, operands.back().size());
+    total += operands.back().size();
+  }
+  constexpr std::size_t operand_bytes_max = std::size_t{1} << 30;
+  if (total > operand_bytes_max) return error("the operands of BITOP exceed 1 GiB");
+  if (size == 0) return call.keys.erase(call.words[2]), number_reply(0);
+  std::string result(size, operation == "and" || operation == "not" ? '\xFF' : '\0');
+  for (const std::string_view operand : operands) {
+    if (operation == "and") {
+      result.resize(std::min(result.size(), operand.size()));
+      combine(result, operand.substr(0, result.size()), std::bit_and<char>{});
+    } else if (operation == "or") {
+      combine(result, operand, std::bit_or<char>{});
+    } else {
+      combine(result, operand, std::bit_xor<char>{});
+    }
+  }
+  result.resize(size);
+  call.keys.put(call.words[2], result);
+  return number_reply(size);
+}
+
+}  // namespace parley::kv

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// COMMAND and its subcommands.
+#include <algorithm>
+#include <string>
+
+#include "plugins/object/kv/commands.h"
+
+namespace parley::kv {
+namespace {
+
+constexpr std::size_t table_line_size = 256;  ///< Of what COMMAND tells of one, about.
+
+std::size_t known_commands_count(const State& state) {
+  const std::span<const CommandSpec> all = command_table();
+  return static_cast<std::size_t>(std::count_if(all.begin(), all.end(), [&](const auto& spec) {
+    return spec.since <= state.cluster_version;
+  }));
+}
+
+CommandReply flags_reply(const CommandSpec& spec) {
+  CommandReply::Array flags;
+  const auto add = [&](CommandFlag flag, const char* name) {
+    if ((spec.flags & flag) != 0) flags.push_back({CommandReply::Status{name}});
+  };
+  add(writes, "write");
+  add(reads, "readonly");
+  add(grows, "denyoom");
+  add(fast, "fast");
+  add(blocks, "blocking");
+  add(not_in_scripts, "noscript");
+  add(nests, "movablekeys");
+  if (spec.key_count_at != 0) flags.push_back({CommandReply::Status{"movablekeys"}});
+  return {std::move(flags)};
+}
+
+CommandReply categories_reply(const CommandSpec& spec) {
+  CommandReply::Array categories;
+  const auto add = [&](std::string name) {
+    categories.push_back({CommandReply::Status{"@" + std::move(name)}});
+  };
+  add((spec.flags & writes) != 0 ? "write" : "read");
+  add(spec.group == "generic"      ? "keyspace"
+      : spec.group == "sorted-set" ? "sortedset"
+                                   : std::string{spec.group});
+  add((spec.flags & fast) != 0 ? "fast" : "slow");
+  return {std::move(categories)};
+}
+
+/// The ten parts that Redis 7 tells of a command; tips, key specifications and
+/// subcommands are empty.
+CommandReply info_reply(const CommandSpec& spec) {
+  const CommandReply nothing{CommandReply::Array{}};
+  return {CommandReply::Array{text_reply(spec.name),
+                              {std::int64_t{spec.arity}},
+                              flags_reply(spec),
+                              {std::int64_t{spec.first_key}},
+                              {std::int64_t{spec.last_key}},
+                              {std::int64_t{spec.key_step}},
+                              categories_reply(spec),
+                              nothing,
+                              nothing,
+                              nothing}};
+}
+
+CommandReply docs_reply(const CommandSpec& spec, bool with_difference) {
+  CommandReply::Map docs{{text_reply("summary"), text_reply(spec.summary)},
+                         {text_reply("group"), text_reply(spec.group)}};
+  if (with_difference && !spec.difference.empty()) {
+    docs.emplace_back(text_reply("difference"), text_reply(spec.difference));
+  }
+  return {std::move(docs)};
+}
+
+/// Visits the commands with these names, or all if there are none; null for a name
+/// that is no command's.
+template <class Visit>
+void for_each_named(const State& state, Words names, Visit&& visit) {
+  for (const std::string_view name : names) visit(known_command(state.cluster_version, name));
+  if (!names.empty()) return;
+  for (const CommandSpec& spec : command_table()) {
+    if (spec.since <= state.cluster_version) visit(&spec);
+  }
+}
+
+CommandReply keys_reply(Call& call, Words words) {
+  if (words.empty()) return wrong_arity("command|getkeys");
+  const CommandSpec* const spec = known_command(call.state.cluster_version, words[0]);
+  if (spec == nullptr) return error("Invalid command specified");
+  if (!has_arity(*spec, words.size())) {
+    return error("Invalid number of arguments specified for command");
+  }
+  CommandReply::Array keys;
+  for (const std::string_view key : keys_of(*spec, words)) {
+    if (!call.take_room(key.size())) return call.no_room();
+    keys.push_back(text_reply(key));
+  }
+  if (keys.empty() && spec->key_count_at == 0) return error("The command has no key arguments");
+  return {std::move(keys)};
+}
+
+}  // namespace
+
+CommandReply run_command_command(Call& call) {
+  const std::string_view what = call.words.size() == 1 ? "info" : call.words[1];
+  const Words names = call.words.subspan(std::min<std::size_t>(call.words.size(), 2));
+  if (is_word(what, "getkeys") && call.state.has_collections()) return keys_reply(call, names);
+  // As much as the whole table, whatever is told of it: EXEC may ask again and again.
+  const std::size_t told = std::max(names.size(), known_commands_count(call.state));
+  if (!call.take_room(told * table_line_size)) return call.no_room();
+  if (is_word(what, "info")) {
+    CommandReply::Array infos;
+    for_each_named(call.state, names, [&](const CommandSpec* spec) {
+      infos.push_back(spec == nullptr ? CommandReply{} : info_reply(*spec));
+    });
+    return {std::move(infos)};
+  }
+  if (is_word(what, "docs")) {
+    CommandReply::Map docs;
+    for_each_named(call.state, names, [&](const CommandSpec* spec) {
+      if (spec != nullptr)
+        docs.emplace_back(text_reply(spec->name), docs_reply(*spec, call.state.has_collections()));
+    });
+    return {std::move(docs)};
+  }
+  const bool counts = is_word(what, "count");
+  if (!counts && !is_word(what, "list")) {
+    return error("unknown subcommand '" + printable(what) +
+                 "'. Try COMMAND COUNT, COMMAND DOCS, COMMAND INFO or COMMAND LIST.");
+  }
+  if (!names.empty()) return wrong_arity(counts ? "command|count" : "command|list");
+  if (counts) return number_reply(known_commands_count(call.state));
+  CommandReply::Array all;
+  for_each_named(call.state, {},
+                 [&](const CommandSpec* spec) { all.push_back(text_reply(spec->name)); });
+  return {std::move(all)};
+}
+
+}  // namespace parley::kv

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "plugins/object/kv/entry.h"
+
+#include <algorithm>
+#include <new>
+
+#include "core/base/digest.h"
+#include "plugins/object/kv/collection.h"
+
+namespace parley::kv {
+namespace {
+
+/// A long value gets up to a sixteenth more room, so that repeated APPENDs take linear time.
+std::size_t value_capacity(std::size_t size) {
+  constexpr std::size_t exact_below = 4096;
+  if (size < exact_below) return size;
+  const std::size_t step = std::bit_floor(size) / 16;
+  return (size + step - 1) / step * step;
+}
+
+}  // namespace
+
+std::uint64_t hash_of(std::string_view key) {
+  std::uint64_t mixed = fingerprint(view_of(key));
+  mixed = (mixed ^ (mixed >> 30)) * 0xBF58476D1CE4E5B9;
+  mixed = (mixed ^ (mixed >> 27)) * 0x94D049BB133111EB;
+  return (mixed ^ (mixed >> 31)) >> 16;
+}
+
+std::uint64_t Entry::bytes() const {
+  const Collection* const held = collection();
+  return std::uint64_t{key_size_} + value_size_ + (held == nullptr ? 0 : held->charged_bytes());
+}
+
+bool Entry::resize_value(std::size_t size) {
+  if (value_capacity(size) != value_capacity(value_size_)) return false;
+  const std::size_t before = std::exchange(value_size_, static_cast<std::uint32_t>(size));
+  if (size > before) std::ranges::fill(value_to_change().subspan(before), '\0');
+  return true;
+}
+
+void Entry::destroy() const noexcept {
+  delete collection_pointer();
+  ::operator delete(const_cast<Entry*>(this));
+}
+
+EntryPointer EntryPointer::allocate(std::string_view key, std::string_view value, std::size_t size,
+                                    Collection* collection, std::uint64_t version,
+                                    std::int64_t deadline_ms) {
+  static_assert(sizeof(Entry) == 20 && sizeof(void*) == Entry::field_size);
+  const bool expires = deadline_ms != no_deadline;
+  const std::size_t fields = (expires ? 1 : 0) + (collection != nullptr ? 1 : 0);
+  void* const memory = ::operator new(sizeof(Entry) + fields * Entry::field_size + key.size() +
+                                      value_capacity(size));
+  auto* const entry = new (memory) Entry{};
+  entry->key_size_ = key.size() & 0x3FFF'FFFF;
+  entry->expires_ = expires;
+  entry->has_collection_ = collection != nullptr;
+  entry->value_size_ = static_cast<std::uint32_t>(size);
+  entry->set_version(version);
+  char* at = static_cast<char*>(memory) + sizeof(Entry);
+  const auto append = [&at](const void* bytes, std::size_t count) {
+    if (count > 0) std::memcpy(at, bytes, count);
+    at += count;
+  };
+  if (expires) append(&deadline_ms, Entry::field_size);
+  if (collection != nullptr) append(&collection, Entry::field_size);
+  append(key.data(), key.size());
+  append(value.data(), std::min(value.size(), size));
+  if (size > value.size()) std::memset(at, 0, size - value.size());
+  EntryPointer made;
+  made.entry_ = entry;
+  return made;
+}
+
+EntryPointer EntryPointer::make(std::string_view key, std::string_view value, std::uint64_t version,
+                                std::int64_t deadline_ms) {
+  return allocate(key, value, value.size(), nullptr, version, deadline_ms);
+}
+
+EntryPointer EntryPointer::make(std::string_view key, std::unique_ptr<Collection> collection,
+                                std::uint64_t version, std::int64_t deadline_ms) {
+  return allocate(key, {}, 0, collection.release(), version, deadline_ms);
+}
+
+EntryPointer EntryPointer::make_sized(std::string_view key, std::string_view value,
+                                      std::size_t size, std::uint64_t version,
+                                      std::int64_t deadline_ms) {
+  return allocate(key, value, size, nullptr, version, deadline_ms);
+}
+
+EntryPointer EntryPointer::make_like(std::string_view key, const Entry& source,
+                                     std::uint64_t version, std::int64_t deadline_ms) {
+  const Collection* const collection = source.collection();
+  if (collection == nullptr) return make(key, source.value(), version, deadline_ms);
+  return make(key, collection->clone(), version, deadline_ms);
+}
+
+}  // namespace parley::kv

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A key with its value, in one allocation that trees share. Entries are the keys of the keyspace,
+// and also the elements of collections. Reference counts are plain numbers, so all trees that
+// share an entry belong to one thread.
+#pragma once
+
+#include <array>
+#include <bit>
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+#include <limits>
+#include <memory>
+#include <span>
+#include <string_view>
+#include <utility>
+
+namespace parley::kv {
+
+class Collection;
+
+/// 48 bits, so that every client can hold a hash as a number.
+std::uint64_t hash_of(std::string_view key);
+inline constexpr std::uint64_t hash_max = (std::uint64_t{1} << 48) - 1;
+
+inline constexpr std::int64_t no_deadline = std::numeric_limits<std::int64_t>::max();
+
+/// The header is followed by the deadline and the collection, if it has them, then key and value.
+class Entry {
+ public:
+  Entry(const Entry&) = delete;
+  Entry& operator=(const Entry&) = delete;
+
+  std::string_view key() const { return {text(), key_size_}; }
+  /// Empty if the entry holds a collection.
+  std::string_view value() const { return {text() + key_size_, value_size_}; }
+  /// Null if the value is a string.
+  const Collection* collection() const { return collection_pointer(); }
+  /// In the keyspace, the version that WATCH compares. A collection may store any number here.
+  std::uint64_t version() const { return std::bit_cast<std::uint64_t>(version_); }
+  bool expires() const { return expires_ != 0; }
+  std::int64_t deadline_ms() const {
+    std::int64_t deadline = no_deadline;
+    if (expires()) std::memcpy(&deadline, tail(), field_size);
+    return deadline;
+  }
+  /// The sizes of key and value, and what its collection is charged.
+  std::uint64_t bytes() const;
+
+  // Only Tree::own returns an entry that may be changed.
+  Collection* collection() { return collection_pointer(); }
+  void set_version(std::uint64_t version) { version_ = std::bit_cast<Halves>(version); }
+  /// Pads with zeros. False, and no effect, if the allocation does not suit the new size.
+  bool resize_value(std::size_t size);
+  std::span<char> value_to_change() {
+    return {reinterpret_cast<char*>(this + 1) + fields_size() + key_size_, value_size_};
+  }
+
+ private:
+  friend class EntryPointer;
+  friend class Tree;
+  /// Keeps the header at 20 bytes.
+  using Halves = std::array<std::uint32_t, 2>;
+  static constexpr std::size_t field_size = 8;
+
+  Entry() = default;
+  const char* tail() const { return reinterpret_cast<const char*>(this + 1); }
+  std::size_t fields_size() const { return field_size * expires_ + field_size * has_collection_; }
+  const char* text() const { return tail() + fields_size(); }
+  Collection* collection_pointer() const {
+    Collection* pointer = nullptr;
+    if (has_collection_ != 0) std::memcpy(&pointer, tail() + field_size * expires_, field_size);
+    return pointer;
+  }
+  void release() const noexcept {
+    if (--owners_ == 0) destroy();
+  }
+  void destroy() const noexcept;
+
+  mutable std::uint32_t owners_ = 1;
+  std::uint32_t key_size_ : 30 = 0;
+  std::uint32_t expires_ : 1 = 0;
+  std::uint32_t has_collection_ : 1 = 0;
+  std::uint32_t value_size_ = 0;
+  Halves version_{};
+};
+
+/// Shares an entry. Precondition of all that make one: key and value are below 1 GiB.
+class EntryPointer {
+ public:
+  static EntryPointer make(std::string_view key, std::string_view value = {},
+                           std::uint64_t version = 0, std::int64_t deadline_ms = no_deadline);
+  static EntryPointer make(std::string_view key, std::unique_ptr<Collection> collection,
+                           std::uint64_t version, std::int64_t deadline_ms);
+  /// The value is cut, or padded with zeros, to `size`.
+  static EntryPointer make_sized(std::string_view key, std::string_view value, std::size_t size,
+                                 std::uint64_t version, std::int64_t deadline_ms);
+  /// With the string or the collection of `source`.
+  static EntryPointer make_like(std::string_view key, const Entry& source, std::uint64_t version,
+                                std::int64_t deadline_ms);
+
+  EntryPointer() = default;
+  /// Another owner of an entry, such as one that a tree holds.
+  explicit EntryPointer(const Entry& entry) noexcept : entry_(&entry) { ++entry.owners_; }
+  EntryPointer(const EntryPointer& other) noexcept : entry_(other.entry_) {
+    if (entry_ != nullptr) ++entry_->owners_;
+  }
+  EntryPointer(EntryPointer&& other) noexcept : entry_(std::exchange(other.entry_, nullptr)) {}
+  EntryPointer& operator=(EntryPointer other) noexcept {
+    std::swap(entry_, other.entry_);
+    return *this;
+  }
+  ~EntryPointer() {
+    if (entry_ != nullptr) entry_->release();
+  }
+  const Entry* get() const { return entry_; }
+  const Entry* operator->() const { return entry_; }
+  const Entry& operator*() const { return *entry_; }
+
+ private:
+  friend class Tree;
+  static EntryPointer allocate(std::string_view key, std::string_view value, std::size_t size,
+                               Collection* collection, std::uint64_t version,
+                               std::int64_t deadline_ms);
+
+  const Entry* entry_ = nullptr;
+};
+
+}  // namespace parley::kv

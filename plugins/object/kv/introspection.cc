@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Commands that describe keys and the store.
+#include <initializer_list>
+#include <string>
+
+#include "plugins/object/kv/commands.h"
+
+namespace parley::kv {
+namespace {
+
+CommandReply help_lines(std::initializer_list<const char*> lines) {
+  CommandReply::Array reply;
+  for (const char* const line : lines) reply.push_back({CommandReply::Status{line}});
+  return {std::move(reply)};
+}
+
+}  // namespace
+
+CommandReply run_object(Call& call) {
+  const std::string what = lower_case(printable(call.words[1]));
+  if (what == "help") {
+    return help_lines({"OBJECT <subcommand> <key>. Subcommands are:",
+                       "ENCODING: the data structure that holds the value.", "REFCOUNT: 1."});
+  }
+  if (what != "encoding" && what != "refcount" && what != "idletime" && what != "freq") {
+    return unknown_subcommand("OBJECT", call.words[1]);
+  }
+  if (call.words.size() != 3) return wrong_arity("object|" + what);
+  const Entry* const entry = call.keys.find(call.words[2]);
+  if (entry == nullptr) return {};
+  if (what == "refcount") return number_reply(1);
+  if (what != "encoding") return error("access times and frequencies of keys are not tracked");
+  return text_reply(holds_collection(entry) ? entry->collection()->encoding() : "raw");
+}
+
+CommandReply run_memory(Call& call) {
+  if (is_word(call.words[1], "help")) {
+    return help_lines({"MEMORY <subcommand> <key>. Subcommands are:",
+                       "USAGE: the bytes of the key that count against the quota."});
+  }
+  if (!is_word(call.words[1], "usage")) return unknown_subcommand("MEMORY", call.words[1]);
+  if (call.words.size() < 3) return wrong_arity("memory|usage");
+  // The size is exact, so the number of samples does not matter.
+  for (Words rest = call.words.subspan(3); !rest.empty(); rest = rest.subspan(2)) {
+    if (rest.size() < 2 || !is_word(rest[0], "samples")) return syntax_error();
+    const std::optional<std::int64_t> samples = parse_integer(rest[1]);
+    if (!samples) return not_an_integer();
+    if (*samples < 0) return syntax_error();
+  }
+  const Entry* const entry = call.keys.find(call.words[2]);
+  return entry == nullptr ? CommandReply{} : number_reply(entry->bytes() + key_charge);
+}
+
+CommandReply run_time(Call& call) {
+  const std::int64_t now_ms = call.keys.now_ms();
+  return {CommandReply::Array{text_reply(std::to_string(now_ms / 1000)),
+                              text_reply(std::to_string(now_ms % 1000 * 1000))}};
+}
+
+// As in Redis, the counts include keys that have expired and are not removed yet.
+CommandReply run_parley_keyspace(Call& call) {
+  CommandReply::Array databases;
+  for (std::size_t number = 0; number < call.state.databases_in_use(); ++number) {
+    const Tree& keys = call.state.database(number);
+    if (keys.empty()) continue;
+    databases.push_back({CommandReply::Array{number_reply(number), number_reply(keys.size()),
+                                             number_reply(keys.expiring_count())}});
+  }
+  return {std::move(databases)};
+}
+
+}  // namespace parley::kv

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "plugins/object/kv/scan.h"
+
+#include <charconv>
+#include <string>
+
+namespace parley::kv {
+
+std::optional<std::uint64_t> parse_cursor(std::string_view word) {
+  std::uint64_t cursor = 0;
+  const char* const last = word.data() + word.size();
+  const auto [end, failure] = std::from_chars(word.data(), last, cursor);
+  if (failure != std::errc{} || end != last) return std::nullopt;
+  return cursor;
+}
+
+std::variant<Scan, CommandReply> parse_scan(Words words, bool takes_type) {
+  Scan scan;
+  const std::optional<std::uint64_t> cursor = parse_cursor(words[0]);
+  if (!cursor) return error("invalid cursor");
+  scan.from = *cursor;
+  for (std::size_t i = 1; i < words.size(); i += 2) {
+    if (i + 1 == words.size()) return syntax_error();
+    const std::string_view argument = words[i + 1];
+    if (is_word(words[i], "match")) {
+      scan.pattern = argument;
+    } else if (takes_type && is_word(words[i], "type")) {
+      scan.type = argument;
+    } else if (is_word(words[i], "count")) {
+      const std::optional<std::int64_t> count = parse_integer(argument);
+      if (!count) return not_an_integer();
+      if (*count < 1) return syntax_error();
+      scan.count = static_cast<std::size_t>(*count);
+    } else {
+      return syntax_error();
+    }
+  }
+  return scan;
+}
+
+CommandReply scan_tree(Call& call, const Scan& scan, const Tree& tree, const AddScanned& add,
+                       const std::function<bool(const Entry&)>& wanted) {
+  if (!call.keys.may_search()) return search_too_long();
+  Glob pattern{scan.pattern, call.moment.looks_again};
+  CommandReply::Array found;
+  Tree::Cursor at = tree.lower_bound(scan.from);
+  std::uint64_t last_hash = 0;
+  for (std::size_t seen = 0; at && (seen < scan.count || at.order() == last_hash); at.next()) {
+    ++seen;
+    last_hash = at.order();
+    if (!wanted) ++call.moment.looked_at;
+    if ((wanted && !wanted(*at)) || !pattern.matches(at->key())) continue;
+    if (!add(*at, found)) return call.no_room();
+  }
+  if (call.moment.looks_again >= looks_again_max) return search_too_long();
+  CommandReply::Array reply{text_reply(std::to_string(at ? at.order() : 0))};
+  reply.push_back({std::move(found)});
+  return {std::move(reply)};
+}
+
+}  // namespace parley::kv
