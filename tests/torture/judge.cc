@@ -9,6 +9,7 @@
 
 #include "apps/lab/history/history.h"
 #include "apps/lab/history/model.h"
+#include "tests/torture/collections.h"
 #include "tests/torture/workload.h"
 
 namespace parley::torture {
@@ -25,8 +26,9 @@ bool read_key(const std::string& key, const std::vector<std::string>& addresses,
   while (Clock::now() < end) {
     if (client.connected() ||
         client.connect(addresses[turn % addresses.size()], std::chrono::milliseconds{500})) {
-      if (perform({.f = "get", .key = key, .argument = {}, .expected = {}}, process, client, file,
-                  ledger, reply) == Outcome::Ok) {
+      if (perform(
+              {.f = is_queue(key) ? "dequeue" : "get", .key = key, .argument = {}, .expected = {}},
+              process, client, file, ledger, reply) == Outcome::Ok) {
         return true;
       }
     }
@@ -60,12 +62,13 @@ FinalReads read_everything(const std::vector<std::string>& addresses, std::int64
   RespClient client;
   std::size_t turn = 0;
   for (const std::string& key : ledger.keys()) {
+    if (is_queue(key)) continue;
     RespReply reply;
     if (!read_key(key, addresses, process, turn, client, file, ledger, reply)) {
       reads.unread.push_back(key);
       continue;
     }
-    if (key.front() != 'l') continue;
+    if (key.front() != 'l' && key.front() != 'L') continue;
     for (std::string& fault : ledger.faults_of(key, reply.text)) {
       reads.lost.push_back(std::move(fault));
     }
@@ -73,7 +76,27 @@ FinalReads read_everything(const std::vector<std::string>& addresses, std::int64
   return reads;
 }
 
-Result<Judged> judge(const std::string& file, std::uint64_t seconds_max) {
+std::vector<std::string> drain_queues(const std::vector<std::string>& addresses,
+                                      std::int64_t process, HistoryFile& file, Ledger& ledger) {
+  std::vector<std::string> unread;
+  RespClient client;
+  std::size_t turn = 0;
+  for (const std::string& key : ledger.keys()) {
+    if (!is_queue(key)) continue;
+    const Clock::time_point end = Clock::now() + 4 * read_patience;
+    RespReply reply;
+    while (reply.kind != RespReply::Kind::Nil) {
+      if (Clock::now() < end &&
+          read_key(key, addresses, process, turn, client, file, ledger, reply))
+        continue;
+      unread.push_back(key);
+      break;
+    }
+  }
+  return unread;
+}
+
+Result<Judged> judge(const std::string& file, std::uint64_t seconds_max, history::Model model) {
   const Clock::time_point begin = Clock::now();
   Diagnostics faults;
   history::Reader reader{faults};
@@ -85,7 +108,7 @@ Result<Judged> judge(const std::string& file, std::uint64_t seconds_max) {
   }
   if (!in.eof()) return Error{ErrorCode::Io, file + ": cannot be read"};
   const history::History history = reader.finish();
-  history::Problem problem = history::understand(history, history::Model::KeyValue, faults);
+  history::Problem problem = history::understand(history, model, faults);
   if (faults.has_errors()) {
     return Error{ErrorCode::BadSource, file + ": " + faults.sorted().front().message};
   }

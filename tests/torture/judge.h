@@ -20,9 +20,13 @@ struct FinalReads {
   std::vector<std::string> unread;  ///< Keys that could not be read.
 };
 
-/// Reads every key that was ever used once, at any of the addresses.
+/// Reads every key that was ever used once, at any of the addresses. Queues are left out.
 FinalReads read_everything(const std::vector<std::string>& addresses, std::int64_t process,
                            HistoryFile& file, Ledger& ledger);
+/// Pops from every queue until it is empty, so that its history shows a lost element. Returns the
+/// queues that could not be emptied.
+std::vector<std::string> drain_queues(const std::vector<std::string>& addresses,
+                                      std::int64_t process, HistoryFile& file, Ledger& ledger);
 
 struct Judged {
   history::Judgement judgement;
@@ -32,6 +36,7 @@ struct Judged {
 };
 
 /// An error: the file is not a history, which is a fault of this program.
-Result<Judged> judge(const std::string& file, std::uint64_t seconds_max);
+Result<Judged> judge(const std::string& file, std::uint64_t seconds_max,
+                     history::Model model = history::Model::KeyValue);
 
 }  // namespace parley::torture

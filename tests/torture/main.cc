@@ -75,9 +75,22 @@ std::string spans_text(std::vector<Clock::duration> spans) {
                      seconds_of(spans.back()));
 }
 
-void print_operations(const HistoryFile& file) {
+/// Queues have a model of their own, and therefore a history of their own.
+struct Histories {
+  explicit Histories(const fs::path& folder)
+      : keys_path(folder / "history.jsonl"), queues_path(folder / "queues.jsonl") {}
+
+  std::string keys_path;
+  std::string queues_path;
+  HistoryFile keys{keys_path};
+  HistoryFile queues{queues_path};
+};
+
+void print_operations(const Histories& histories) {
   fmt::print("operations     ok      fail   unknown\n");
-  for (const auto& [name, count] : file.outcomes()) {
+  std::map<std::string, Outcomes> outcomes = histories.keys.outcomes();
+  outcomes.merge(histories.queues.outcomes());
+  for (const auto& [name, count] : outcomes) {
     fmt::print("  {:<8} {:>8} {:>9} {:>9}\n", name, count.ok, count.fail, count.info);
   }
 }
@@ -124,15 +137,15 @@ int code_of(history::Verdict verdict) {
   return exit_code::undecided;
 }
 
-int judge_and_print(const std::string& file) {
-  const Result<Judged> judged = judge(file, judging_seconds_max);
+int judge_and_print(const char* name, const std::string& file, history::Model model) {
+  const Result<Judged> judged = judge(file, judging_seconds_max, model);
   if (!judged) {
     fmt::print("parley_torture: {}\n", judged.error().message);
     return exit_code::check_failed;
   }
   const history::Judgement& judgement = judged->judgement;
   const char* verdicts[] = {"linearizable", "NOT LINEARIZABLE", "undecided"};
-  fmt::print("history: {} operations, {} partitions: {} ({:.1f} s{}{})\n", judged->operations,
+  fmt::print("{}: {} operations, {} partitions: {} ({:.1f} s{}{})\n", name, judged->operations,
              judgement.partitions, verdicts[static_cast<std::size_t>(judgement.verdict)],
              judged->seconds, judgement.stopped_by.empty() ? "" : ", ran out of ",
              judgement.stopped_by);
@@ -147,33 +160,40 @@ struct Campaign {
   bool hurt = false;   ///< There was a fault.
 };
 
-Campaign hurt(const Options& options, Cluster& cluster, Network& network, HistoryFile& file,
+Campaign hurt(const Options& options, Cluster& cluster, Network& network, Histories& histories,
               Ledger& ledger) {
   Prng prng{options.seed};
   Campaign campaign;
   Nemesis nemesis{options, cluster, network, ledger, prng.fork()};
   Workload workload{{.clients = options.clients,
                      .addresses = cluster.addresses(),
-                     .clocks_jump = cluster.has_clocks()},
+                     .clocks_jump = cluster.has_clocks(),
+                     .queues = options.has_collections() ? &histories.queues : nullptr},
                     prng.fork(),
-                    file,
+                    histories.keys,
                     ledger};
   nemesis.run(Clock::now() + std::chrono::seconds{options.seconds}, interrupted);
   workload.stop();
   if (interrupted) return campaign;
   if (Status serving = cluster.await_serving(); !serving) cluster.note(serving.error().message);
   const auto process = static_cast<std::int64_t>(options.clients) + 1;
-  campaign.reads = read_everything(cluster.addresses(), process, file, ledger);
+  campaign.reads = read_everything(cluster.addresses(), process, histories.keys, ledger);
+  for (std::string& key : drain_queues(cluster.addresses(), process, histories.queues, ledger)) {
+    campaign.reads.unread.push_back(std::move(key));
+  }
   cluster.stop_all();
   campaign.whole = true;
   campaign.hurt = !nemesis.records().empty();
-  print_operations(file);
+  print_operations(histories);
+  if (!options.has_collections()) {
+    fmt::print("only strings were used, because {} has no collections\n", options.backend);
+  }
   print_faults(nemesis);
   return campaign;
 }
 
 int report(const Campaign& campaign, const Cluster& cluster, const Ledger& ledger,
-           const std::string& history) {
+           const Histories& histories) {
   std::vector<std::string> errors;
   for (const auto& [message, count] : ledger.errors()) {
     errors.push_back(fmt::format("{} times: {}", count, message));
@@ -184,7 +204,11 @@ int report(const Campaign& campaign, const Cluster& cluster, const Ledger& ledge
   well = print_findings("UNREAD KEYS", campaign.reads.unread) && well;
   well = print_findings("UNEXPECTED", cluster.unexpected()) && well;
   well = print_findings("ERRORS THAT A CLIENT SHOULD NOT SEE", errors) && well;
-  const int judged = judge_and_print(history);
+  int judged = judge_and_print("history", histories.keys_path, history::Model::KeyValue);
+  if (!histories.queues.outcomes().empty()) {
+    const int queues = judge_and_print("queues", histories.queues_path, history::Model::Queue);
+    if (judged != exit_code::check_failed && queues != exit_code::ok) judged = queues;
+  }
   if (!well) return exit_code::check_failed;
   if (judged != exit_code::ok || campaign.hurt) return judged;
   fmt::print("no fault was injected, so this run is inconclusive\n");
@@ -197,28 +221,28 @@ int torture(const Options& options) {
     fmt::print(stderr, "parley_torture: cannot create a temporary directory\n");
     return exit_code::io;
   }
-  const std::string history = scratch.path() / "history.jsonl";
+  Histories histories{scratch.path()};
+  const std::string& history = histories.keys_path;
   Network network{options.needs_network() ? options.nodes : 0, scratch.path()};
   fmt::print("seed {}; to repeat: {}\n", options.seed, options.as_command());
   std::fflush(stdout);
   int code = exit_code::check_failed;
   {
     Cluster cluster{options, scratch.path(), network};
-    HistoryFile file{history};
     Ledger ledger;
     Status ready = cluster.start_all();
     if (ready) ready = cluster.await_serving();
     if (!ready) {
       fmt::print("parley_torture: {}\n", ready.error().message);
       scratch.keep();
-    } else if (const Campaign campaign = hurt(options, cluster, network, file, ledger);
+    } else if (const Campaign campaign = hurt(options, cluster, network, histories, ledger);
                !campaign.whole) {
       fmt::print("interrupted: the history was not checked\n");
       code = exit_code::undecided;
-    } else if (!file.flush()) {
+    } else if (!histories.keys.flush() || !histories.queues.flush()) {
       fmt::print("parley_torture: {}: cannot be written\n", history);
     } else {
-      code = report(campaign, cluster, ledger, history);
+      code = report(campaign, cluster, ledger, histories);
       if (options.keep || code != exit_code::ok) scratch.keep();
     }
   }

@@ -106,6 +106,11 @@ bool Options::has(FaultClass one) const {
   return std::find(faults.begin(), faults.end(), one) != faults.end();
 }
 
+bool Options::has_collections() const {
+  return backend == "multi_paxos" || backend == "chain" || backend == "primary_backup" ||
+         backend == "vertical_paxos";
+}
+
 bool Options::needs_network() const {
   return has(FaultClass::Partition) || has(FaultClass::OneWay) || has(FaultClass::BlackHole) ||
          has(FaultClass::Bandwidth);

@@ -48,6 +48,8 @@ struct Options {
   bool has(FaultClass one) const;
   /// Whether a fault needs a network namespace for each node.
   bool needs_network() const;
+  /// Whether the backend reaches the cluster version of collections and scripts.
+  bool has_collections() const;
   /// The command that repeats the campaign.
   std::string as_command() const;
 };

@@ -4,6 +4,8 @@
 #include <charconv>
 #include <map>
 
+#include "tests/torture/collections.h"
+
 namespace parley::torture {
 namespace {
 
@@ -16,6 +18,7 @@ constexpr std::chrono::milliseconds connect_patience{500};
 /// More than the port's request_timeout, so that silence is the exception.
 constexpr std::chrono::milliseconds reply_patience{3'000};
 constexpr std::chrono::seconds keys_live{4};
+constexpr std::int64_t first_collection_process = 10'001;
 constexpr std::uint64_t think_time_max_us = 8'000;
 
 /// Kinds of keys: s is set and compared, d is set with a deadline, n counts, l is appended to.
@@ -26,13 +29,14 @@ constexpr std::uint64_t lives_max_ms = 200;
 constexpr std::chrono::milliseconds clock_slack{10};
 
 bool writes(const Operation& operation) {
-  return operation.f != "get";
+  return operation.f != "get" && operation.f != "dequeue";
 }
 
 /// An append reads what came of it, in one transaction: the judge would otherwise
 /// have to try every order of appends between two reads.
 std::vector<RespClient::Words> commands_of(const Operation& operation) {
   const std::string& key = operation.key;
+  if (is_collection(key)) return collection_commands(operation);
   if (operation.f == "get") return {{"GET", key}};
   if (operation.f == "set" && operation.lives.count() > 0) {
     return {{"SET", key, operation.argument, "PX", std::to_string(operation.lives.count())}};
@@ -52,25 +56,28 @@ Value text(const std::string& text) {
 
 /// A counter is read as digits and written down as the number it is.
 Value value_read(const Operation& operation, const RespReply& reply) {
+  if (reply.kind == RespReply::Kind::Integer) return Value{Scalar{reply.integer}};
   if (reply.kind != RespReply::Kind::Text) return Value{Scalar{history::Null{}}};
-  if (operation.key.front() != 'n') return text(reply.text);
+  if (operation.key.find_first_of("nZC") != 0) return text(reply.text);
   std::int64_t number = 0;
   std::from_chars(reply.text.data(), reply.text.data() + reply.text.size(), number);
   return Value{Scalar{number}};
 }
 
 void set_argument(const Operation& operation, Event& event) {
-  if (operation.f == "set" || operation.f == "append") event.value = text(operation.argument);
+  if (operation.f == "set" || operation.f == "append" || operation.f == "enqueue") {
+    event.value = text(operation.argument);
+  }
   if (operation.f == "cas") {
     event.value = Value{std::vector<Value>{text(operation.expected), text(operation.argument)}};
   }
 }
 
 void set_answer(const Operation& operation, const RespReply& reply, Event& event) {
-  if (operation.f == "get" || operation.f == "append") {
+  if (operation.f == "get" || operation.f == "append" || operation.f == "incr" ||
+      operation.f == "dequeue") {
     event.value = value_read(operation, reply);
   }
-  if (operation.f == "incr") event.value = Value{Scalar{reply.integer}};
   if (operation.f == "cas" || operation.f == "del") event.value = Value{Scalar{reply.integer == 1}};
 }
 
@@ -78,17 +85,19 @@ Outcome outcome_of(const RespReply& reply, Ledger& ledger) {
   if (reply.kind == RespReply::Kind::Broken) return Outcome::Info;
   if (reply.kind != RespReply::Kind::Failure) return Outcome::Ok;
   if (reply.text.starts_with("CLUSTERDOWN")) return Outcome::Fail;
+  // The command before it, which creates the consumer group, has failed.
+  if (reply.text.starts_with("NOGROUP")) return Outcome::Fail;
   if (!reply.text.starts_with("UNKNOWN")) ledger.note_error(reply.text);
   return Outcome::Info;
 }
 
-Operation random_operation(Prng& prng, std::int64_t process, std::uint64_t number,
-                           std::int64_t epoch, std::map<std::string, std::string>& seen) {
+Operation random_operation(Prng& prng, std::string argument, std::int64_t epoch,
+                           std::map<std::string, std::string>& seen) {
   const std::uint64_t slot = prng.below(std::size(key_kinds));
   const char kind = key_kinds[slot];
   Operation operation;
   operation.key = std::string{kind} + std::to_string(slot) + "." + std::to_string(epoch);
-  operation.argument = std::to_string(process) + "." + std::to_string(number);
+  operation.argument = std::move(argument);
   const std::uint64_t choice = prng.below(100);
   if (kind == 'n') {
     operation.f = choice < 70 ? "incr" : "get";
@@ -145,7 +154,11 @@ Workload::Workload(WorkloadSetting setting, Prng prng, HistoryFile& file, Ledger
     : setting_(std::move(setting)), file_(file), ledger_(ledger) {
   for (std::size_t i = 0; i < setting_.clients; ++i) {
     threads_.emplace_back(
-        [this, i, own = prng.fork()] { run(static_cast<std::int64_t>(i + 1), own); });
+        [this, i, own = prng.fork()] { run(static_cast<std::int64_t>(i + 1), own, false); });
+  }
+  for (std::size_t i = 0; setting_.queues != nullptr && i <= setting_.clients / 2; ++i) {
+    const std::int64_t process = first_collection_process + static_cast<std::int64_t>(i);
+    threads_.emplace_back([this, process, own = prng.fork()] { run(process, own, true); });
   }
 }
 
@@ -160,7 +173,8 @@ void Workload::stop() {
 Outcome Workload::perform_and_expire(const Operation& operation, std::int64_t process,
                                      RespClient& client, RespReply& reply) {
   if (operation.f != "set" || operation.lives.count() == 0) {
-    return perform(operation, process, client, file_, ledger_, reply);
+    HistoryFile& file = is_queue(operation.key) ? *setting_.queues : file_;
+    return perform(operation, process, client, file, ledger_, reply);
   }
   Event expiry;
   expiry.process = -++deadlines_;
@@ -179,7 +193,7 @@ Outcome Workload::perform_and_expire(const Operation& operation, std::int64_t pr
   return outcome;
 }
 
-void Workload::run(std::int64_t process, Prng prng) {
+void Workload::run(std::int64_t process, Prng prng, bool uses_collections) {
   RespClient client;
   std::map<std::string, std::string> seen;  // Values last read, for a cas to expect.
   for (std::uint64_t number = 1; !stopping_; ++number) {
@@ -187,7 +201,10 @@ void Workload::run(std::int64_t process, Prng prng) {
     const std::string& node = setting_.addresses[prng.below(setting_.addresses.size())];
     if (!client.connected() && !client.connect(node, connect_patience)) continue;
     const std::int64_t epoch = (Clock::now() - begin_) / keys_live;
-    const Operation operation = random_operation(prng, process, number, epoch, seen);
+    std::string unique = std::to_string(process) + "." + std::to_string(number);
+    const Operation operation =
+        uses_collections ? random_collection_operation(prng, std::move(unique), epoch, seen)
+                         : random_operation(prng, std::move(unique), epoch, seen);
     ledger_.use_key(operation.key);
     RespReply reply;
     const Outcome outcome = perform_and_expire(operation, process, client, reply);

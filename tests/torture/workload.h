@@ -25,6 +25,8 @@ struct Operation {
   std::string expected;  ///< Of a cas.
   /// Set: after which the value goes by itself; 0: never.
   std::chrono::milliseconds lives{0};
+  /// Selects among the commands that perform an operation on a collection. 0 never blocks.
+  std::uint64_t variant = 0;
 };
 
 enum class Outcome : std::uint8_t { Ok, Fail, Info };
@@ -39,6 +41,8 @@ struct WorkloadSetting {
   std::vector<std::string> addresses{};
   /// The clocks of the nodes do not agree, so that a deadline may come at any time, or never.
   bool clocks_jump = false;
+  /// If it is set, further clients use collections.h, and write the history of queues there.
+  HistoryFile* queues = nullptr;
 };
 
 class Workload {
@@ -53,7 +57,7 @@ class Workload {
   void stop();
 
  private:
-  void run(std::int64_t process, Prng prng);
+  void run(std::int64_t process, Prng prng, bool uses_collections);
   Outcome perform_and_expire(const Operation& operation, std::int64_t process, RespClient& client,
                              RespReply& reply);
 
