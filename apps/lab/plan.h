@@ -144,6 +144,8 @@ struct WorkloadPlan {
   std::vector<std::string> methods;
   std::uint32_t clients = 5;
   TickRange ticks{};  ///< When callers come; to = 0: until all is healed.
+  /// Of Asking::Call: a variant of the type's calls (apps/lab/history/dialect.h), or empty.
+  std::string variant{};
 };
 
 struct Plan {

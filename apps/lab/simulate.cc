@@ -226,7 +226,11 @@ class Run final : public WorldObserver {
   }
   void on_booted(PrincipalId node) override {
     // Callers are checked against the bytes that are decided, to which settings would be added.
-    if (!simulator_.options_.trusts_stores && callers_.size() == 0) hosts_.on_booted(node);
+    if (!simulator_.options_.trusts_stores && callers_.size() == 0) {
+      hosts_.on_booted(node, std::ranges::any_of(plan_.workloads, [](const WorkloadPlan& workload) {
+                         return !workload.variant.empty();
+                       }));
+    }
     hosts_.tell_time(node);
     callers_.on_booted(node);
     trials_.on_booted(node);

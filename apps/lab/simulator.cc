@@ -103,10 +103,11 @@ std::vector<std::string> find_declared_notes(const Tables& tables) {
 
 /// What callers change, processes could not explain.
 bool asked_both_ways(const Plan& plan, const Deployment& deployment) {
-  std::map<std::size_t, Asking> ways;
+  std::map<std::size_t, std::pair<Asking, std::string>> ways;
   for (const WorkloadPlan& workload : plan.workloads) {
+    const std::pair way{workload.asking, workload.variant};
     for (const std::size_t object : objects_of(workload, deployment)) {
-      if (ways.emplace(object, workload.asking).first->second != workload.asking) return true;
+      if (ways.emplace(object, way).first->second != way) return true;
     }
   }
   return false;
@@ -178,7 +179,11 @@ Status Simulator::check(const WorkloadPlan& workload) const {
   if (Status fits = check_ado_workload(workload, *ado_targets_); !fits) return fits;
   for (const std::size_t position : objects_of(workload, tables_->deployment)) {
     const ObjectEntry& object = tables_->deployment.objects[position];
-    const history::Dialect* dialect = history::dialect_of(object.object.name);
+    const history::Dialect* dialect = history::dialect_of(object.object.name, workload.variant);
+    if (!workload.variant.empty() && (dialect == nullptr || object.is_byzantine())) {
+      return wrong("name", "a kv object with a crash-tolerant log for '" + workload.variant + "'",
+                   object.name);
+    }
     if (workload.asking == Asking::Submit || ado_definition_of(*tables_, position) != nullptr)
       continue;
     if (dialect == nullptr) {
@@ -201,8 +206,8 @@ Status Simulator::check(const Plan& plan) const {
   }
   if (asked_both_ways(plan, tables_->deployment)) {
     return Error{ErrorCode::Configuration,
-                 "[[workload]] name: expected one of 'submit' and 'call' for each object, found "
-                 "both for one"};
+                 "[[workload]] name: expected one kind of workload for each object, found two "
+                 "for one"};
   }
   for (const std::string& note : plan.notes_expected) {
     if (std::binary_search(declared_notes_.begin(), declared_notes_.end(), note)) continue;

@@ -4,7 +4,8 @@
 # `./dev campaign`: the test runs that are too long for CI. Sourced by `dev`.
 
 readonly simulated=(
-  tests/sim/{register,kv_{multi_paxos,caspaxos,chain,primary_backup,vertical_paxos}}.toml)
+  tests/sim/{register,kv_{multi_paxos,caspaxos,chain,primary_backup,vertical_paxos}}.toml
+  tests/sim/kv_{collections,queues}.toml)
 
 verb_campaign() {
   (($# == 1)) || [[ ${1:-} =~ ^(experiments|steady|storms|tlc)$ ]] ||

@@ -2,6 +2,7 @@
 #include "apps/lab/history/dialect.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <string>
 #include <vector>
@@ -74,6 +75,79 @@ std::optional<Value> told_kv(const Event& asked, std::string_view described) {
   return Value{scalar_of(described)};
 }
 
+// The variants of kv use collections and scripts as registers, counters and queues. Only the
+// listed methods are known, because the meaning of a script cannot be read from its words.
+
+struct KnownMethod {
+  std::string_view method;
+  std::string_view f;
+  std::string_view key;
+};
+
+constexpr KnownMethod collection_methods[] = {
+    {"hset hash field {n}", "set", "field"},
+    {"hget hash field", "get", "field"},
+    {"zincrby scores 1 member", "incr", "score"},
+    {"zscore scores member", "get", "score"},
+    {R"lua(eval "redis.call('del', 'set') redis.call('sadd', 'set', ARGV[1])" 0 {n})lua", "set",
+     "set"},
+    {"srandmember set", "get", "set"},
+    // The script keeps one counter in a string and in the length of a list.
+    {R"lua(eval "local n = redis.call('llen', 'list') + 1 redis.call('set', 'count', n) )lua"
+     R"lua(redis.call('rpush', 'list', math.random(99)) return n" 0)lua",
+     "incr", "count"},
+    {"get count", "get", "count"},
+    {R"lua(eval_ro "local n = redis.call('llen', 'list') return n > 0 and n" 0)lua", "get",
+     "count"},
+};
+
+constexpr KnownMethod queue_of_kv_methods[] = {
+    {"rpush list {n}", "enqueue", "list"},
+    {R"lua(eval "return redis.call('rpush', 'list', ARGV[1])" 0 {n})lua", "enqueue", "list"},
+    {"blpop empty list 0", "dequeue", "list"},
+    {"blmove list taken left right 0", "dequeue", "list"},
+    {R"lua(eval "local first = redis.call('lindex', 'list', 0) )lua"
+     R"lua(redis.call('ltrim', 'list', 1, -1) return first" 0)lua",
+     "dequeue", "list"},
+    {"xadd stream * job {n}", "enqueue", "stream"},
+    {R"lua(eval "redis.pcall('xgroup', 'create', 'stream', 'g', 0, 'mkstream') return )lua"
+     R"lua(redis.call('xreadgroup', 'group', 'g', 'c', 'count', 1, 'streams', 'stream', '>')" 0)lua",
+     "dequeue", "stream"},
+};
+
+template <const auto& known>
+constexpr auto words_of = [] {
+  std::array<std::string_view, std::size(known)> words;
+  std::ranges::transform(known, words.begin(), &KnownMethod::method);
+  return words;
+}();
+
+template <const auto& known>
+std::optional<Event> asked_known(std::string_view method) {
+  for (const KnownMethod& one : known) {
+    const std::size_t value_at = one.method.find("{n}");
+    if (value_at == std::string_view::npos) {
+      if (method == one.method) return operation(std::string{one.f}, one.key);
+    } else if (method.starts_with(one.method.substr(0, value_at))) {
+      return operation(std::string{one.f}, one.key, scalar_of(method.substr(value_at)));
+    }
+  }
+  return std::nullopt;
+}
+
+/// The value is the last word of the reply. No history explains an error in its place.
+std::optional<Value> told_last_word(const Event& asked, std::string_view described) {
+  if (asked.f == "set" || asked.f == "enqueue") return std::nullopt;
+  if (described == "(nil)") return Value{};
+  if (described.starts_with("(error)")) return text(described);
+  if (described.ends_with('"')) described.remove_suffix(1);
+  return Value{scalar_of(described.substr(described.find_last_of(" \"") + 1))};
+}
+
+bool is_unknown_command(std::string_view described) {
+  return described.starts_with("(error) ERR unknown command");
+}
+
 // register: written once, so that a put is a swap of nothing for its value, and is
 // told what is there.
 
@@ -115,16 +189,21 @@ std::optional<Value> told_queue(const Event& asked, std::string_view described) 
 
 constexpr Dialect dialects[] = {
     {"kv", Model::KeyValue, kv_methods, asked_kv, told_kv},
+    {"kv", Model::KeyValue, words_of<collection_methods>, asked_known<collection_methods>,
+     told_last_word, "collections", is_unknown_command},
+    {"kv", Model::Queue, words_of<queue_of_kv_methods>, asked_known<queue_of_kv_methods>,
+     told_last_word, "queues", is_unknown_command},
     {"register", Model::KeyValue, register_methods, asked_register, told_register},
     {"queue", Model::Queue, queue_methods, asked_queue, told_queue},
 };
 
 }  // namespace
 
-const Dialect* dialect_of(std::string_view object_type) {
+const Dialect* dialect_of(std::string_view object_type, std::string_view variant) {
   const auto* const found =
-      std::find_if(std::begin(dialects), std::end(dialects),
-                   [&](const Dialect& dialect) { return dialect.type == object_type; });
+      std::find_if(std::begin(dialects), std::end(dialects), [&](const Dialect& dialect) {
+        return dialect.type == object_type && dialect.variant == variant;
+      });
   return found == std::end(dialects) ? nullptr : found;
 }
 

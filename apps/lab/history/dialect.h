@@ -23,9 +23,13 @@ struct Dialect {
   std::optional<Event> (*asked)(std::string_view method);
   /// What an operation was answered, as the object describes it. nullopt: nothing.
   std::optional<Value> (*told)(const Event& asked, std::string_view described);
+  /// Empty for the type's default. The variants of `kv` need the latest cluster version.
+  std::string_view variant{};
+  /// Whether a result says that the cluster version does not have the method yet.
+  bool (*is_too_early)(std::string_view described) = nullptr;
 };
 
 /// Null: histories know nothing of the type.
-const Dialect* dialect_of(std::string_view object_type);
+const Dialect* dialect_of(std::string_view object_type, std::string_view variant = {});
 
 }  // namespace parley::history

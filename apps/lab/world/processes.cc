@@ -71,14 +71,16 @@ Processes::Processes(World& world, const Tables& tables, const Plan& plan, std::
 
 void Processes::add_workload(const WorkloadPlan& workload, const Plan& plan, std::size_t object) {
   const ObjectEntry& entry = tables_.deployment.objects[object];
-  const history::Dialect* dialect = history::dialect_of(entry.object.name);
+  const history::Dialect* dialect = history::dialect_of(entry.object.name, workload.variant);
+  const std::shared_ptr<Object> initial = inner_of(*tables_.objects[object]).clone();
+  if (!workload.variant.empty()) initial->set_cluster_version(cluster_version_supported);
   std::vector<std::string> methods = workload.methods;
   if (methods.empty()) methods.assign(dialect->methods.begin(), dialect->methods.end());
   const std::uint32_t end = last_arrival(workload, plan, prng_);
   for (std::uint32_t i = 0; i < workload.clients; ++i) {
     const auto comes = prng_.between(workload.ticks.from, std::max(workload.ticks.from, end));
     processes_.push_back({.object = object,
-                          .initial = &inner_of(*tables_.objects[object]),
+                          .initial = initial,
                           .dialect = dialect,
                           .methods = methods,
                           .node = draw_node(object),
@@ -162,8 +164,10 @@ void Processes::on_reply(const NodeOutput::Replied& reply) {
   const std::optional<CallResult> result = decode_result(reply.value);
   if (!result || result->kind == CallResultKind::Unknown) return end_call(index, EventType::Info);
   if (result->kind != CallResultKind::Ok) return end_call(index, EventType::Fail);
-  end_call(index, EventType::Ok,
-           process.dialect->told(process.asked, process.initial->describe(result->value)));
+  const std::string described = process.initial->describe(result->value);
+  const auto is_too_early = process.dialect->is_too_early;
+  if (is_too_early != nullptr && is_too_early(described)) return end_call(index, EventType::Fail);
+  end_call(index, EventType::Ok, process.dialect->told(process.asked, described));
 }
 
 void Processes::on_crashed(PrincipalId node) {
@@ -198,8 +202,8 @@ Processes::Judged Processes::judge() const {
     history::Reader reader{faults};
     reader.feed(lines);
     const history::History told = reader.finish();
-    history::Problem problem =
-        history::understand(told, history::dialect_of(entry.object.name)->model, faults);
+    const Process& caller = *std::ranges::find(processes_, object, &Process::object);
+    history::Problem problem = history::understand(told, caller.dialect->model, faults);
     PARLEY_ASSERT(!faults.has_errors() && "the simulator's history");
     const history::Judgement judgement = history::check(
         problem, {.configurations_max = configurations_max, .memory_max = judge_memory_max});

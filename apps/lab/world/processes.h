@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -54,7 +55,7 @@ class Processes {
  private:
   struct Process {
     std::size_t object;
-    const Object* initial;  ///< As its callers see it.
+    std::shared_ptr<const Object> initial;  ///< As its callers see it.
     const history::Dialect* dialect;
     std::vector<std::string> methods;
     PrincipalId node;

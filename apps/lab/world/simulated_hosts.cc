@@ -44,15 +44,16 @@ bool SimulatedHosts::has_clocks(const Tables& tables) {
          std::ranges::any_of(tables.deployment.objects, &ObjectEntry::is_byzantine);
 }
 
-void SimulatedHosts::on_booted(PrincipalId node) {
+void SimulatedHosts::on_booted(PrincipalId node, bool needs_latest_version) {
   for (const InstanceRoute& route : tables_.instances) {
     if (!route.hosts.contains(node) || session_object_of(tables_, route) == nullptr) continue;
     // In a simulation, only the calls of DApps can have ids.
     const Deployment& deployment = tables_.deployment;
     const bool gets_ids = !deployment.dapps.empty() && deployment.is_callable(route.name);
     world_.submit(node, route.id, host_request, port_engine_settings,
-                  SharedBytes{encode_engine_settings(
-                      {}, gets_ids ? cluster_version_supported : cluster_version_baseline)});
+                  SharedBytes{encode_engine_settings({}, gets_ids || needs_latest_version
+                                                             ? cluster_version_supported
+                                                             : cluster_version_baseline)});
   }
   if (timed_ == nullptr || !timed_->hosts.contains(node)) return;
   const AgreedClock clock{node, ++boots_, tables_.deployment.resp.clock_skew_max, mutation_};

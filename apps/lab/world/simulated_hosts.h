@@ -26,7 +26,8 @@ class SimulatedHosts {
   /// Whether some object uses the time of day.
   static bool has_clocks(const Tables& tables);
 
-  void on_booted(PrincipalId node);
+  /// `needs_latest_version`: the workload calls methods that earlier cluster versions lack.
+  void on_booted(PrincipalId node, bool needs_latest_version);
   /// Gives the node's wall clock to its objects that have a Byzantine backend. `poll` repeats it.
   void tell_time(PrincipalId node);
   /// Sets the node's wall clock wrong, unless that would make more than a minority wrong.

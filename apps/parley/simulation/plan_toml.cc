@@ -224,10 +224,11 @@ class Section {
 };
 
 void read_workload(Section& section, Plan& plan) {
-  constexpr std::string_view names[] = {"submit", "call"};
+  constexpr std::string_view names[] = {"submit", "call", "collections", "queues"};
   WorkloadPlan workload;
   const std::optional<std::string> name = section.choice("name", names);
-  workload.asking = name == "call" ? Asking::Call : Asking::Submit;
+  workload.asking = name.value_or("submit") == "submit" ? Asking::Submit : Asking::Call;
+  if (name == "collections" || name == "queues") workload.variant = *name;
   section.text("object", workload.object);
   section.texts("methods", workload.methods);
   section.number("clients", workload.clients, 1, 100'000);

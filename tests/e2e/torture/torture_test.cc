@@ -141,6 +141,7 @@ TEST_F(CampaignTest, FindsAStoreThatForgets) {
   EXPECT_EQ(run.wait(patience_ms), 1) << output();
   EXPECT_NE(output().find("was acknowledged but is lost"), std::string::npos) << output();
   EXPECT_NE(output().find("NOT LINEARIZABLE"), std::string::npos) << output();
+  EXPECT_NE(output().find("\nqueues: "), std::string::npos) << output();
   ASSERT_EQ(left_behind().size(), 1u) << "what failed is kept";
   EXPECT_TRUE(fs::exists(left_behind().front() / "history.jsonl"));
   EXPECT_FALSE(anybody_runs());

@@ -66,6 +66,28 @@ TEST(KvSimulationTest, SeedsThatFoundSomethingHold) {
   }
 }
 
+TEST(KvSimulationTest, CollectionsScriptsAndQueuesAreLinearizable) {
+  for (const std::string backend : {"multi_paxos_3", "chain", "primary_backup", "vertical_paxos"}) {
+    const SimulatedDeployment lab{"kv_" + backend + ".toml"};
+    ASSERT_NE(lab.simulator, nullptr);
+    for (const char* variant : {"collections", "queues"}) {
+      Plan plan = default_plan();
+      plan.workloads = {{.asking = Asking::Call, .clients = 8, .variant = variant}};
+      const std::uint64_t seeds = backend == "multi_paxos_3" ? 60 : 15;
+      const CampaignReport report =
+          run_campaign(*lab.simulator, plan, {.first_seed = 1, .seeds = seeds, .jobs = 2},
+                       [](const CampaignReport&) {});
+      for (const RunReport& run : report.violations) {
+        ADD_FAILURE() << variant << " on " << backend << ", seed " << run.seed << ": "
+                      << run.violation->invariant << ": " << run.violation->message;
+      }
+      // A client is done only after a call has succeeded, which takes the latest cluster version.
+      EXPECT_EQ(report.callers_done, report.callers);
+      EXPECT_EQ(report.callers, 8 * seeds);
+    }
+  }
+}
+
 INSTANTIATE_TEST_SUITE_P(Backends, KvSimulation, ::testing::ValuesIn(rows),
                          [](const auto& row) { return std::string{row.param.backend}; });
 

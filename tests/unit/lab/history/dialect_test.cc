@@ -10,8 +10,9 @@ namespace {
 
 /// One process that calls the methods, one after the other, and is answered so.
 Verdict judged(std::string_view type,
-               const std::vector<std::pair<std::string_view, std::string_view>>& calls) {
-  const Dialect& dialect = *dialect_of(type);
+               const std::vector<std::pair<std::string_view, std::string_view>>& calls,
+               std::string_view variant = {}) {
+  const Dialect& dialect = *dialect_of(type, variant);
   Diagnostics faults;
   Reader reader{faults};
   for (const auto& [method, described] : calls) {
@@ -53,6 +54,33 @@ TEST(DialectTest, AQueueGivesEachValueOnce) {
   EXPECT_EQ(judged("queue", {{"push a", "1"}, {"push b", "2"}, {"pop", "a"}, {"pop", "b"}}),
             Verdict::Linearizable);
   EXPECT_EQ(judged("queue", {{"push a", "1"}, {"pop", "a"}, {"pop", "a"}}), Verdict::Violated);
+}
+
+TEST(DialectTest, AListOfKvLosesRepeatsAndReordersNothing) {
+  const auto popped = [](std::string_view first, std::string_view second) {
+    return judged("kv",
+                  {{"rpush list 1", "(integer) 1"},
+                   {"rpush list 2", "(integer) 2"},
+                   {"blmove list taken left right 0", first},
+                   {"blpop empty list 0", second}},
+                  "queues");
+  };
+  EXPECT_EQ(popped("\"1\"", "1) \"list\"\n2) \"2\""), Verdict::Linearizable);
+  EXPECT_EQ(popped("\"1\"", "(nil)"), Verdict::Violated);
+  EXPECT_EQ(popped("\"1\"", "1) \"list\"\n2) \"1\""), Verdict::Violated);
+  EXPECT_EQ(popped("\"2\"", "1) \"list\"\n2) \"1\""), Verdict::Violated);
+}
+
+TEST(DialectTest, AScriptOfKvWritesAllOfItsKeysOrNone) {
+  const auto methods = dialect_of("kv", "collections")->methods;
+  const std::string_view script = *std::ranges::find_if(
+      methods, [](std::string_view method) { return method.find("rpush") < method.size(); });
+  const auto read = [&](std::string_view count) {
+    return judged("kv", {{script, "(integer) 1"}, {"get count", count}}, "collections");
+  };
+  EXPECT_EQ(read("\"1\""), Verdict::Linearizable);
+  EXPECT_EQ(read("(nil)"), Verdict::Violated);
+  EXPECT_EQ(read("(error) ERR 1"), Verdict::Violated);
 }
 
 TEST(DialectTest, WhatHistoriesDoNotKnowIsNotAsked) {
