@@ -141,35 +141,44 @@ inline std::optional<PushCall> decode_push(ByteView bytes) {
   return call;
 }
 
-inline Bytes encode_outcome(const Outcome& outcome) {
-  Bytes out;
-  out.reserve(outcome.value.size() + 40);
-  Writer writer{out};
+/// Writes all fields but the value, which follows as Writer::bytes.
+inline void write_outcome_head(Writer& writer, const Outcome& outcome) {
   writer.u8(static_cast<std::uint8_t>(outcome.kind));
   writer.varint(outcome.branch);
   writer.varint(outcome.position.time);
   writer.varint(outcome.position.version);
   writer.varint(outcome.owner ? std::uint64_t{outcome.owner->value} + 1 : 0);
+}
+
+inline Bytes encode_outcome(const Outcome& outcome) {
+  Bytes out;
+  out.reserve(outcome.value.size() + 40);
+  Writer writer{out};
+  write_outcome_head(writer, outcome);
   writer.bytes(outcome.value);
   return out;
 }
 
-inline std::optional<Outcome> decode_outcome(ByteView bytes) {
-  Reader reader{bytes};
+/// Reads what write_outcome_head wrote. A malformed head fails the reader.
+inline Outcome read_outcome_head(Reader& reader) {
   Outcome outcome;
   const std::uint8_t kind = reader.u8();
   outcome.branch = reader.varint();
   outcome.position.time = reader.varint();
   const std::uint64_t version = reader.varint();
   const std::uint64_t owner = reader.varint();
-  outcome.value = to_bytes(reader.bytes());
-  if (!reader.finished() || kind > 4 || version > UINT32_MAX || owner > UINT32_MAX) {
-    return std::nullopt;
-  }
+  if (kind > 4 || version > UINT32_MAX || owner > UINT32_MAX) reader.fail();
   if (owner > 0) outcome.owner = PrincipalId{static_cast<std::uint32_t>(owner - 1)};
   outcome.kind = static_cast<OutcomeKind>(kind);
   outcome.position.version = static_cast<std::uint32_t>(version);
   return outcome;
+}
+
+inline std::optional<Outcome> decode_outcome(ByteView bytes) {
+  Reader reader{bytes};
+  Outcome outcome = read_outcome_head(reader);
+  outcome.value = to_bytes(reader.bytes());
+  return reader.finished(std::move(outcome));
 }
 
 /// Translates between what clients write and the bytes of methods and results. Objects have it,

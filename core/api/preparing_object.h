@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/duration.h"
@@ -22,6 +23,9 @@ using ProcessorClock = Duration (*)();
 struct Prepared {
   std::optional<Bytes> method{};  ///< What is logged in place of the original. nullopt: itself.
   Bytes result{};
+  /// Entries that are logged directly before `method`, if the replacement exceeds one entry. Only
+  /// the node's own wrapper of the object splits replacements; a plugin leaves this empty.
+  std::vector<SharedBytes> leading{};
 };
 
 /// What an object keeps from one preparation to the next, such as compiled scripts. It belongs to

@@ -47,11 +47,15 @@ class SharedBytes {
  public:
   SharedBytes() = default;
 
-  explicit SharedBytes(ByteView source) {
-    if (source.empty()) return;
-    void* memory = ::operator new(sizeof(Block) + source.size());
-    block_ = new (memory) Block{.owners = {1}, .size = source.size()};
-    std::memcpy(data(block_), source.data(), source.size());
+  explicit SharedBytes(ByteView source) : SharedBytes(source, {}) {}
+  /// The concatenation of the two.
+  SharedBytes(ByteView head, ByteView tail) {
+    if (head.empty() && tail.empty()) return;
+    const std::size_t size = head.size() + tail.size();
+    void* memory = ::operator new(sizeof(Block) + size);
+    block_ = new (memory) Block{.owners = {1}, .size = size};
+    if (!head.empty()) std::memcpy(data(block_), head.data(), head.size());
+    if (!tail.empty()) std::memcpy(data(block_) + head.size(), tail.data(), tail.size());
   }
 
   SharedBytes(const SharedBytes& other) noexcept : block_(other.block_) {

@@ -140,4 +140,15 @@ SharedBytes written(Write&& write) {
   return SharedBytes{bytes};
 }
 
+/// What `write` writes, and then `tail` as Writer::bytes. The tail is copied only once.
+template <class Write>
+SharedBytes written_before(ByteView tail, Write&& write) {
+  Bytes head;
+  head.reserve(64);
+  Writer out{head};
+  write(out);
+  out.varint(tail.size());
+  return SharedBytes{head, tail};
+}
+
 }  // namespace parley

@@ -13,8 +13,9 @@ set(kinds authenticator disseminator topology backend store program object compo
 set(authenticator_headers authenticator evidence_exchange)
 set(disseminator_headers disseminator membership kit/relay)
 set(topology_headers topology hierarchy kit/topology)
-set(backend_headers backend call configuration managed_object node_delays preparing_object
-    reconfigure recovered_records recovery refinement replica_status kit/backend kit/role)
+set(backend_headers backend call configuration direct_backend managed_object node_delays
+    preparing_object reconfigure recovered_records recovery refinement replica_status kit/backend
+    kit/role)
 set(store_headers store store_damage recovered_records)
 set(program_headers program agents_program recovered_records kit/agent kit/role)
 set(object_headers object command configuration managed_object oracle presence role_object

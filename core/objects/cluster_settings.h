@@ -22,8 +22,11 @@ namespace parley {
 inline constexpr std::uint32_t cluster_version_baseline = 2;
 /// From this version on, the state remembers calls by their ClientCallId (client_calls.h).
 inline constexpr std::uint32_t cluster_version_client_ids = 3;
+/// From this version on, methods and results may be large (large_values.h), and every member of
+/// a backend with follower reads serves them.
+inline constexpr std::uint32_t cluster_version_large_values = 4;
 /// The highest version whose rules this release implements.
-inline constexpr std::uint32_t cluster_version_supported = 3;
+inline constexpr std::uint32_t cluster_version_supported = 4;
 
 /// A quota as one node proposes it.
 struct QuotaProposal {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What goes past the engine, what it asks the backend, and forwarded calls.
+// What goes past the engine, and what it asks the backend.
 #include "core/objects/engine.h"
 
 #include <algorithm>
@@ -9,89 +9,34 @@
 #include "core/api/node_delays.h"
 #include "core/api/reconfigure.h"
 #include "core/base/assert.h"
-#include "core/base/limits.h"
 #include "core/objects/engine_notes.h"
 
 namespace parley {
 namespace {
 
-/// [me, {owner}] "make one attempt of this method".
-struct Forward {
-  ForwardId id{};
-  std::uint32_t ticks = 0;  ///< How long the attempt may take.
-  Bytes method{};           ///< As the backend takes it.
-};
-
-struct ForwardAnswer {
-  ForwardId id{};
-  std::optional<PrincipalId> owner{};  ///< Not applied: who would serve it instead.
-  Bytes result{};                      ///< A CallResult.
-};
-
-void write_id(Writer& writer, const ForwardId& id) {
-  writer.varint(id.life);
-  writer.varint(id.number);
-  writer.varint(id.call);
-}
-
-ForwardId read_id(Reader& reader) {
-  ForwardId id;
-  id.life = reader.varint();
-  id.number = reader.varint();
-  id.call = reader.varint();
-  return id;
-}
-
-SharedBytes encode_forward(const Forward& forward) {
-  Bytes out;
-  Writer writer{out};
-  write_id(writer, forward.id);
-  writer.varint(forward.ticks);
-  writer.bytes(forward.method);
-  return SharedBytes{out};
-}
-
-SharedBytes encode_forward(const ForwardAnswer& answer) {
-  Bytes out;
-  Writer writer{out};
-  write_id(writer, answer.id);
-  writer.varint(answer.owner ? std::uint64_t{answer.owner->value} + 1 : 0);
-  writer.bytes(answer.result);
-  return SharedBytes{out};
-}
-
-std::optional<Forward> decode_forward(ByteView record) {
-  Reader reader{record};
-  Forward forward;
-  forward.id = read_id(reader);
-  const std::uint64_t ticks = reader.varint();
-  forward.method = to_bytes(reader.bytes());
-  const auto ticks_max = static_cast<std::uint64_t>(call_timeout_max / ObjectEngine::tick);
-  if (!reader.finished() || ticks == 0 || ticks > ticks_max) return std::nullopt;
-  forward.ticks = static_cast<std::uint32_t>(ticks);
-  return forward;
-}
-
-std::optional<ForwardAnswer> decode_forward_answer(ByteView record) {
-  Reader reader{record};
-  ForwardAnswer answer;
-  answer.id = read_id(reader);
-  const std::uint64_t owner = reader.varint();
-  answer.result = to_bytes(reader.bytes());
-  if (!reader.finished() || owner > limits::principals_count_max) return std::nullopt;
-  if (owner > 0) answer.owner = PrincipalId{static_cast<std::uint32_t>(owner - 1)};
-  return answer;
-}
-
 // A request of the engine: its bit, 16 bits that tell attempts apart, the call.
 constexpr unsigned call_bits = 46;
 constexpr std::uint64_t no_call = 0;  ///< What the engine asks on its own.
 constexpr std::uint64_t life_numbers = std::uint64_t{1} << 62;
-constexpr std::uint64_t window = 64;
 
 RequestId request_of(std::uint64_t call, std::uint32_t stage_number) {
   PARLEY_ASSERT(call >> call_bits == 0);
   return RequestId{engine_request_bit | (std::uint64_t{stage_number} & 0xFFFF) << call_bits | call};
+}
+
+std::uint64_t call_of(RequestId request) {
+  return request.value & ((std::uint64_t{1} << call_bits) - 1);
+}
+
+/// Whether engines exchange statements of this type about forwarded calls.
+bool is_about_forward(StatementType type) {
+  return type == type_forward || type == type_forward_answer || type == type_result_part ||
+         type == type_fetch_part;
+}
+
+void write_optional_principal(StateWriter& out, std::optional<PrincipalId> principal) {
+  out.flag(principal.has_value());
+  if (principal) out.principal(*principal);
 }
 
 std::uint32_t ticks_of(Duration timeout) {
@@ -119,20 +64,17 @@ void ObjectEngine::step(const Input& input, Effects& effects) {
     }
   }
   if (const Deliver* deliver = std::get_if<Deliver>(&input)) {
-    const bool forwards = deliver->type == type_forward || deliver->type == type_forward_answer;
+    const bool forwards = is_about_forward(deliver->type);
     if (forwards && is_byzantine()) {
       return effects.push_back(Note{&engine_notes::malformed, {deliver->issuer.value}});
     }
     if (deliver->type == type_delay) on_peer_delay(*deliver);
     if (deliver->type == type_host_report) return on_report(*deliver, effects);
-    if (deliver->type == type_forward) {
-      on_forward(*deliver, effects);
-      return drain(effects);
-    }
-    if (deliver->type == type_forward_answer) {
-      on_forward_answer(*deliver, effects);
-      return drain(effects);
-    }
+    if (deliver->type == type_forward) on_forward(*deliver, effects);
+    if (deliver->type == type_forward_answer) on_forward_answer(*deliver, effects);
+    if (deliver->type == type_result_part) on_result_part(*deliver, effects);
+    if (deliver->type == type_fetch_part) on_fetch_part(*deliver, effects);
+    if (forwards) return drain(effects);
   }
   if (const TimerFired* fired = std::get_if<TimerFired>(&input)) {
     if (fired->timer == timer_engine_tick) {
@@ -174,10 +116,43 @@ void ObjectEngine::pass(const Input& input, Effects& effects) {
 /// draws: then the rest follows its Drawn.
 void ObjectEngine::drain(Effects& effects) {
   while (!queue_.empty() && !drawing_) {
-    const Queued next = std::move(queue_.front());
+    Queued next = std::move(queue_.front());
     queue_.pop_front();
+    if (next.port == port_pull && next.value.empty()) {
+      if (call_directly(next.request, effects)) continue;
+      // Callers are at all nodes: the owner is not to run after each of them.
+      next.value = encode_call(PullCall{.moves_owner = false});
+    }
     pass(Submit{next.request, next.port, next.value}, effects);
   }
+}
+
+/// Whether this node's replica answers the read although it does not lead. After a failed attempt
+/// the read is forwarded instead.
+bool ObjectEngine::reads_locally(const ActiveCall& call) const {
+  return call.only_reads && !call.asker.member && call.failures == 0 && direct_ != nullptr &&
+         direct_->takes_follower_reads() && allows_large_values();
+}
+
+/// Gives the backend the whole call in place of its pull. False: the backend has to be pulled.
+bool ObjectEngine::call_directly(RequestId request, Effects& effects) {
+  const CallId id = call_of(request);
+  const auto found = direct_ == nullptr ? calls_.end() : calls_.find(id);
+  if (found == calls_.end()) return false;
+  ActiveCall& call = found->second;
+  const bool leads = direct_->takes_calls();
+  if (!leads && !reads_locally(call)) return false;
+  call.stage = Stage::Pushing;
+  call.pushed = call.pushed || !call.stages_piece();
+  direct_->step_call({.request = request,
+                      .method = wrapped_method(id, call),
+                      .only_reads = call.only_reads,
+                      .skips_uncommitted = call.only_reads && allows_large_values(),
+                      .life = leads ? 0 : life_},
+                     from_backend_);
+  sort_out(from_backend_, effects);
+  from_backend_.clear();
+  return true;
 }
 
 void ObjectEngine::sort_out(Effects& from_backend, Effects& effects) {
@@ -226,10 +201,12 @@ void ObjectEngine::on_proposed(const Outcome& outcome, Effects& effects) {
 }
 
 void ObjectEngine::on_outcome(RequestId request, ByteView value, Effects& effects) {
-  const std::optional<Outcome> outcome = decode_outcome(value);
-  PARLEY_ASSERT(outcome.has_value() && "a backend answers with an Outcome");
-  const CallId id = request.value & ((std::uint64_t{1} << call_bits) - 1);
-  if (id == no_call) return on_proposed(*outcome, effects);
+  Reader in{value};
+  const Outcome outcome = read_outcome_head(in);
+  const ByteView result = in.bytes();
+  PARLEY_ASSERT(in.finished() && "a backend answers with an Outcome");
+  const CallId id = call_of(request);
+  if (id == no_call) return on_proposed(outcome, effects);
   const auto found = calls_.find(id);
   if (found == calls_.end() || request_of(id, found->second.stage_number) != request) {
     effects.push_back(Note{&engine_notes::late, {self_.value}});
@@ -238,14 +215,14 @@ void ObjectEngine::on_outcome(RequestId request, ByteView value, Effects& effect
   ActiveCall& call = found->second;
   switch (call.stage) {
     case Stage::Pulling:
-      return after_pull(id, call, *outcome, effects);
+      return after_pull(id, call, outcome, effects);
     case Stage::Invoking:
-      if (outcome->kind != OutcomeKind::Ok) return attempt_failed(id, call, outcome->kind, effects);
+      if (outcome.kind != OutcomeKind::Ok) return attempt_failed(id, call, outcome.kind, effects);
       call.stage = Stage::Pushing;
-      call.pushed = true;
+      call.pushed = call.pushed || !call.stages_piece();
       return ask(id, call, port_push, encode_call(PushCall{call.branch}));
     case Stage::Pushing:
-      return after_push(id, call, *outcome, effects);
+      return after_push(id, call, outcome, result, effects);
     case Stage::Waiting:
     case Stage::Forwarded:
       break;
@@ -266,46 +243,63 @@ void ObjectEngine::begin_life(const Drawn& drawn, Effects& effects) {
   on_submit(Submit{first.request, first.port, first.value}, effects);
 }
 
+const Object* ObjectEngine::without_sessions(const Object& object) {
+  const auto* const sessions = dynamic_cast<const SessionObject*>(&object);
+  return sessions == nullptr ? &object : &sessions->inner();
+}
+
+std::optional<CallResult> ObjectEngine::refusal_of(const Call& call, Effects& effects) const {
+  const auto refusal = [](CallResultKind kind, std::string_view why = {}) {
+    return CallResult{kind, to_bytes(why)};
+  };
+  if (std::optional<CallResult> refused = call.id ? refusal_of_id(call) : std::nullopt) {
+    return refused;
+  }
+  if (!takes_calls()) {
+    return refusal(CallResultKind::NotSupported,
+                   "a replica of a Byzantine backend takes no calls; call one of the object's "
+                   "`clients`");
+  }
+  if (call.method.size() > call_method_size_max) {
+    const std::size_t limit = allows_large_values() ? large_method_size_max : call_method_size_max;
+    if (call.method.size() > limit) {
+      effects.push_back(Note{&engine_notes::too_large, {call.method.size()}});
+      return refusal(CallResultKind::NotSupported,
+                     "a method of " + std::to_string(call.method.size()) +
+                         " bytes exceeds the limit of " + std::to_string(limit) +
+                         " bytes for one replicated method");
+    }
+  }
+  if (calls_.size() >= calls_max) {
+    effects.push_back(Note{&engine_notes::busy, {calls_.size()}});
+    return refusal(call.id ? CallResultKind::AttemptNotApplied : CallResultKind::NotApplied,
+                   "too many calls are pending");
+  }
+  if (spec_.partitions &&
+      !spec_.object.partition(spec_.memoises ? plain_method(call.method) : call.method)) {
+    return refusal(CallResultKind::NotSupported);
+  }
+  return std::nullopt;
+}
+
 void ObjectEngine::on_call(const Submit& submit, Effects& effects) {
   if (life_ == 0) return draw_life(submit, effects);
-  const auto refuse = [&](CallResultKind kind, std::string_view why = {}) {
-    effects.push_back(
-        Reply{submit.request, SharedBytes{encode_result({.kind = kind, .value = to_bytes(why)})}});
+  const auto refuse = [&](const CallResult& result) {
+    effects.push_back(Reply{submit.request, SharedBytes{encode_result(result)}});
   };
   std::optional<Call> call = decode_call(submit.value);
   if (!call) {
     effects.push_back(Note{&engine_notes::malformed, {self_.value}});
-    return refuse(CallResultKind::NotSupported);
+    return refuse({.kind = CallResultKind::NotSupported});
   }
-  if (const std::optional<CallResult> refusal = call->id ? refusal_of_id(*call) : std::nullopt) {
-    return refuse(refusal->kind, text_of(refusal->value));
-  }
-  if (!takes_calls()) {
-    return refuse(CallResultKind::NotSupported,
-                  "a replica of a Byzantine backend takes no calls; call one of the object's "
-                  "`clients`");
-  }
-  if (call->method.size() > call_method_size_max) {
-    effects.push_back(Note{&engine_notes::too_large, {call->method.size()}});
-    return refuse(CallResultKind::NotSupported,
-                  "a method of " + std::to_string(call->method.size()) +
-                      " bytes exceeds the limit of " + std::to_string(call_method_size_max) +
-                      " bytes for one replicated method");
-  }
-  if (calls_.size() >= calls_max) {
-    effects.push_back(Note{&engine_notes::busy, {calls_.size()}});
-    return refuse(call->id ? CallResultKind::AttemptNotApplied : CallResultKind::NotApplied,
-                  "too many calls are pending");
-  }
-  bool memoised = spec_.memoises && call->mode == CallMode::ExactlyOnce && !call->id;
-  if (memoised || spec_.partitions) {
-    const Bytes plain = spec_.memoises ? plain_method(call->method) : call->method;
-    if (spec_.partitions && !spec_.object.partition(plain)) {
-      return refuse(CallResultKind::NotSupported);
-    }
-    // Reads are idempotent, so they need no memory of them.
-    memoised = memoised && !spec_.object.reads_only(plain);
-  }
+  if (const std::optional<CallResult> refusal = refusal_of(*call, effects)) return refuse(*refusal);
+  // Pieces belong to a session, so a large method is logged and memoised in every mode.
+  const bool uploads = call->method.size() > call_method_size_max;
+  const bool once = spec_.memoises && call->mode == CallMode::ExactlyOnce && !call->id;
+  const bool only_reads = (once || direct_ != nullptr) && !uploads && !call->id &&
+                          bare_object_->reads_only(call->method);
+  // Reads are idempotent, so they need no memory of them.
+  const bool memoised = uploads || (once && !only_reads);
   add({.asker = {.request = submit.request},
        .mode = call->mode,
        .attempts_left = call->mode == CallMode::Retry        ? call->attempts
@@ -314,60 +308,9 @@ void ObjectEngine::on_call(const Submit& submit, Effects& effects) {
        .ticks_left = ticks_of(call->timeout),
        .method = std::move(call->method),
        .memoised = memoised,
-       .id = call->id ? std::make_shared<const ClientCallId>(*std::move(call->id)) : nullptr},
+       .id = call->id ? std::make_shared<const ClientCallId>(*std::move(call->id)) : nullptr,
+       .only_reads = only_reads},
       effects);
-}
-
-void ObjectEngine::on_forward(const Deliver& deliver, Effects& effects) {
-  std::optional<Forward> forward = decode_forward(deliver.record);
-  if (!forward) {
-    effects.push_back(Note{&engine_notes::malformed, {deliver.issuer.value}});
-    return;
-  }
-  if (!take_forward(deliver.issuer, forward->id)) {
-    effects.push_back(Note{&engine_notes::late, {deliver.issuer.value}});
-    return;
-  }
-  if (calls_.size() >= calls_max) {
-    effects.push_back(Note{&engine_notes::busy, {calls_.size()}});
-    return answer_forward(deliver.issuer, forward->id, {.kind = CallResultKind::NotApplied},
-                          std::nullopt, effects);
-  }
-  add({.asker = {.member = deliver.issuer, .forward = forward->id},
-       .mode = CallMode::AtMostOnce,
-       .attempts_left = 1,
-       .ticks_left = forward->ticks,
-       .method = std::move(forward->method),
-       .memoised = false,
-       .wrapped = true},
-      effects);
-}
-
-/// Effect: it is taken. False: it was before, or may have been.
-bool ObjectEngine::take_forward(PrincipalId member, const ForwardId& id) {
-  TakenLives& lives = taken_[member];
-  if (lives[0].life != id.life) {
-    std::swap(lives[0], lives[1]);
-    if (lives[0].life != id.life) lives[0] = Taken{.life = id.life};
-  }
-  return lives[0].take(id.number);
-}
-
-bool ObjectEngine::Taken::take(std::uint64_t number) {
-  if (number > highest) {
-    const std::uint64_t ahead = number - highest;
-    const std::uint64_t kept = ahead < window ? before << ahead : 0;
-    // The one that was the highest moves into the window too.
-    before = ahead <= window ? kept | std::uint64_t{1} << (ahead - 1) : 0;
-    highest = number;
-    return true;
-  }
-  const std::uint64_t behind = highest - number;
-  if (behind == 0 || behind > window) return false;
-  const std::uint64_t bit = std::uint64_t{1} << (behind - 1);
-  if ((before & bit) != 0) return false;
-  before |= bit;
-  return true;
 }
 
 bool ObjectEngine::understands(const ActiveCall& call, ByteView result) const {
@@ -380,117 +323,24 @@ bool ObjectEngine::understands(const ActiveCall& call, ByteView result) const {
   return !call.memoised || decode_memo_result(result).has_value();
 }
 
-void ObjectEngine::forward(CallId id, ActiveCall& call, PrincipalId owner, Effects& effects) {
-  call.stage = Stage::Forwarded;
-  call.pushed = true;  // Until the owner says otherwise.
-  call.wait_ticks = std::min(call.ticks_left, forward_ticks + disk_ticks_);
-  // The answer names the attempt, so that a late one is not taken for the next.
-  call.owner = owner;
-  call.forward = ++forwards_;
-  effects.push_back(Note{&engine_notes::forwarded, {id, owner.value}});
-  // The owner gives up first, so that its answer still counts.
-  const std::uint32_t ticks = std::max(call.wait_ticks - call.wait_ticks / 8, std::uint32_t{1});
-  effects.push_back(Send{
-      owner, type_forward,
-      encode_forward(Forward{
-          .id = {life_, call.forward, id}, .ticks = ticks, .method = wrapped_method(id, call)})});
-}
-
-void ObjectEngine::on_forward_answer(const Deliver& deliver, Effects& effects) {
-  const std::optional<ForwardAnswer> answer = decode_forward_answer(deliver.record);
-  const std::optional<CallResult> result = answer ? decode_result(answer->result) : std::nullopt;
-  if (!result) {
-    effects.push_back(Note{&engine_notes::malformed, {deliver.issuer.value}});
-    return;
-  }
-  const auto found = calls_.find(answer->id.call);
-  const bool awaited = found != calls_.end() && answer->id.life == life_ &&
-                       found->second.stage == Stage::Forwarded &&
-                       found->second.forward == answer->id.number &&
-                       found->second.owner == deliver.issuer;
-  if (!awaited) {
-    effects.push_back(Note{&engine_notes::late, {deliver.issuer.value}});
-    return;
-  }
-  const CallId id = found->first;
-  ActiveCall& call = found->second;
-  switch (result->kind) {
-    case CallResultKind::Ok:
-      // A member of another make may answer what this one does not understand.
-      if (!understands(call, result->value)) {
-        effects.push_back(Note{&engine_notes::malformed, {deliver.issuer.value}});
-        return attempt_failed(id, call, OutcomeKind::Unknown, effects);
-      }
-      ask_from_now_on(deliver.issuer);
-      return succeed(id, call, result->value, effects);
-    case CallResultKind::NotApplied:
-    case CallResultKind::NotSupported: {
-      call.pushed = call.pushed_before;
-      const std::optional<PrincipalId> owner = answer->owner;
-      const bool known = owner && *owner != self_ && spec_.hosts.contains(*owner);
-      // Once only: two members may each take the other for the owner.
-      if (known && !std::exchange(call.redirected, true)) {
-        ask_from_now_on(*owner);
-        return forward(id, call, *owner, effects);
-      }
-      ask_another_than(deliver.issuer);
-      return attempt_failed(id, call, OutcomeKind::Preempted, effects);
-    }
-    default:
-      return attempt_failed(id, call, OutcomeKind::Unknown, effects);
-  }
-}
-
-PrincipalId ObjectEngine::whom_to_ask() {
-  if (!asked_) asked_ = members_->order.front();
-  return *asked_;
-}
-
-/// Effect: that member's word is good for the next calls too, if this node is none.
-void ObjectEngine::ask_from_now_on(PrincipalId server) {
-  if (!stands_outside()) return;
-  asked_ = server;
-  if (!spec_.partitions) standing_.on_owner(server);
-}
-
-/// Effect: the next member is asked, unless somebody else is already. Members may have changed
-/// unheard, so that behind the last of them one of the other hosts has its turn: there may be
-/// hundreds, and members who are only slow must not wait for all of them.
-void ObjectEngine::ask_another_than(PrincipalId silent) {
-  if (!stands_outside() || asked_ != silent) return;
-  const std::vector<PrincipalId>& members = members_->order;
-  const auto at = std::find(members.begin(), members.end(), silent);
-  const auto next = at == members.end() ? members.begin() : at + 1;
-  asked_ = next == members.end() ? members.front() : *next;
-  if (next != members.end()) return;
-  const PrincipalSet others = spec_.hosts - members_->members - PrincipalSet{self_};
-  if (others.empty()) return;
-  const std::uint64_t turn = forwards_ / (members.size() + 1);
-  asked_ = others.members()[turn % others.size()];
-}
-
-void ObjectEngine::end(CallId id, const CallResult& result, Effects& effects) {
-  const auto found = calls_.find(id);
-  const Asker asker = found->second.asker;
-  const std::optional<PrincipalId> owner = found->second.owner;
-  const bool opens = found->second.opens;
-  calls_.erase(found);
-  if (opens) {
+void ObjectEngine::end(CallId id, CallResultKind kind, ByteView value, Effects& effects) {
+  const auto ended = calls_.extract(id);
+  const ActiveCall& call = ended.mapped();
+  if (call.serves_uploads) return;
+  if (call.opens) {
     opening_ = false;
     return;
   }
-  if (!asker.member) {
-    effects.push_back(Reply{asker.request, SharedBytes{encode_result(result)}});
-    return;
+  if (call.asker.member) {
+    effects.push_back(Note{&engine_notes::served, {call.asker.member->value}});
+    return answer_forward(call.asker, kind, value, call.owner, effects);
   }
-  effects.push_back(Note{&engine_notes::served, {asker.member->value}});
-  answer_forward(*asker.member, asker.forward, result, owner, effects);
-}
-
-void ObjectEngine::answer_forward(PrincipalId member, const ForwardId& id, const CallResult& result,
-                                  std::optional<PrincipalId> owner, Effects& effects) const {
-  effects.push_back(Send{member, type_forward_answer,
-                         encode_forward(ForwardAnswer{id, owner, encode_result(result)})});
+  effects.push_back(Reply{call.asker.request, written_before(value, [&](Writer& out) {
+                            out.u8(static_cast<std::uint8_t>(kind));
+                          })});
+  if (call.is_upload() && call.session != 0 && kind != CallResultKind::Ok) {
+    cancel_upload({call.session, id}, effects);
+  }
 }
 
 std::unique_ptr<Machine> ObjectEngine::clone() const {
@@ -501,6 +351,9 @@ std::unique_ptr<Machine> ObjectEngine::clone() const {
   copy->members_ = members_;
   copy->asked_ = asked_;
   copy->session_ = session_;
+  copy->upload_session_ = upload_session_;
+  copy->held_results_ = held_results_;
+  copy->absent_ = absent_;
   copy->opening_ = opening_;
   copy->settings_ = settings_;
   copy->offered_version_ = offered_version_;
@@ -524,25 +377,61 @@ std::unique_ptr<Machine> ObjectEngine::clone() const {
 
 SharedBytes ObjectEngine::rename(StatementType type, const SharedBytes& record,
                                  const Renaming& renaming) const {
-  if (type == type_forward || type == type_forward_answer || type == type_host_report) {
-    return record;
-  }
+  if (is_about_forward(type) || type == type_host_report) return record;
   return backend_->rename(type, record, renaming);
+}
+
+void ObjectEngine::encode_call_state(StateWriter& out, const ActiveCall& call) {
+  write_optional_principal(out, call.asker.member);
+  for (const std::uint64_t number : {call.asker.forward.life, call.asker.forward.number,
+                                     call.asker.forward.call, call.asker.request.value}) {
+    out.varint(number);
+  }
+  out.u8(static_cast<std::uint8_t>(call.mode));
+  out.u8(static_cast<std::uint8_t>(call.stage));
+  const bool large = call.serves_uploads || call.uploaded > 0 || !call.fetched.empty();
+  out.u8(static_cast<std::uint8_t>((call.memoised ? 1 : 0) | (call.opens ? 2 : 0) |
+                                   (call.wrapped ? 4 : 0) | (call.pushed ? 8 : 0) |
+                                   (call.pushed_before ? 16 : 0) | (call.redirected ? 32 : 0) |
+                                   (call.id ? 64 : 0) | (large ? 128 : 0)));
+  if (large) {
+    out.flag(call.serves_uploads);
+    out.varint(call.uploaded);
+    out.bytes(call.fetched);
+  }
+  if (call.id) out.bytes(identified_method(*call.id, call.method));
+  for (const std::uint32_t number :
+       {call.attempts_left, call.ticks_left, call.wait_ticks, call.failures, call.stage_number}) {
+    out.varint(number);
+  }
+  out.varint(call.forward);
+  write_optional_principal(out, call.owner);
+  out.varint(call.session);
+  out.varint(call.branch);
+  out.bytes(call.method);
 }
 
 void ObjectEngine::encode(StateWriter& out) const {
   PARLEY_ASSERT(queue_.empty() && "a step ends with nothing left to say");
-  const auto write_one = [&](std::optional<PrincipalId> principal) {
-    out.flag(principal.has_value());
-    if (principal) out.principal(*principal);
-  };
   out.principals(members_->members);
   out.principals(spec_.hosts);
-  write_one(asked_);
+  write_optional_principal(out, asked_);
   out.varint(session_);
   const bool offers = offered_version_ > cluster_version_baseline || version_checks_ > 0;
+  const bool large = upload_session_ != 0 || !held_results_.empty() || !absent_.empty();
   out.u8(static_cast<std::uint8_t>((opening_ ? 1 : 0) | (ticking_ ? 2 : 0) | (settings_ ? 4 : 0) |
-                                   (offers ? 8 : 0)));
+                                   (offers ? 8 : 0) | (large ? 16 : 0)));
+  if (large) {
+    out.principals(absent_);
+    out.varint(upload_session_);
+    out.varint(held_results_.size());
+    for (const auto& [key, held] : held_results_) {
+      out.principal(key.first);
+      out.bytes(written([&id = key.second](Writer& inside) { id.write(inside); }));
+      out.bytes(held.value);
+      out.varint(held.ticks_left);
+    }
+  }
   if (offers) {
     out.varint(offered_version_);
     out.varint(version_checks_);
@@ -568,27 +457,7 @@ void ObjectEngine::encode(StateWriter& out) const {
   out.varint(calls_.size());
   for (const auto& [id, call] : calls_) {
     out.varint(id);
-    write_one(call.asker.member);
-    for (const std::uint64_t number : {call.asker.forward.life, call.asker.forward.number,
-                                       call.asker.forward.call, call.asker.request.value}) {
-      out.varint(number);
-    }
-    out.u8(static_cast<std::uint8_t>(call.mode));
-    out.u8(static_cast<std::uint8_t>(call.stage));
-    out.u8(static_cast<std::uint8_t>((call.memoised ? 1 : 0) | (call.opens ? 2 : 0) |
-                                     (call.wrapped ? 4 : 0) | (call.pushed ? 8 : 0) |
-                                     (call.pushed_before ? 16 : 0) | (call.redirected ? 32 : 0) |
-                                     (call.id ? 64 : 0)));
-    if (call.id) out.bytes(identified_method(*call.id, call.method));
-    for (const std::uint32_t number :
-         {call.attempts_left, call.ticks_left, call.wait_ticks, call.failures, call.stage_number}) {
-      out.varint(number);
-    }
-    out.varint(call.forward);
-    write_one(call.owner);
-    out.varint(call.session);
-    out.varint(call.branch);
-    out.bytes(call.method);
+    encode_call_state(out, call);
   }
   if (caretaker_) caretaker_->encode(out);
   backend_->encode(out);

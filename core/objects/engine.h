@@ -12,6 +12,9 @@
 // (cluster_settings.h) until the log has them. Before that it writes what release 0.1.0 wrote, so
 // traces of that release replay.
 //
+// From cluster version 4 on, a method that exceeds one log entry is uploaded piece by piece, and a
+// large result of a forwarded call is fetched part by part (engine_large.cc).
+//
 // The loop is around the whole triple, with one request id: once preempted,
 // repeating the push alone never succeeds (the macro on the ADO slides spins).
 #pragma once
@@ -24,6 +27,7 @@
 #include <optional>
 
 #include "core/api/call.h"
+#include "core/api/direct_backend.h"
 #include "core/api/machine.h"
 #include "core/api/object.h"
 #include "core/objects/caretaker.h"
@@ -37,6 +41,8 @@ namespace parley {
 inline constexpr StatementType type_forward{0xFF00};
 inline constexpr StatementType type_forward_answer{0xFF01};
 inline constexpr StatementType type_host_report{0xFF02};
+inline constexpr StatementType type_result_part{0xFF03};
+inline constexpr StatementType type_fetch_part{0xFF04};
 /// The host's ports. Each is answered at once, with no value.
 inline constexpr PortId port_engine_settings{0xFE10};  ///< Takes encode_engine_settings.
 inline constexpr PortId port_host_reports{0xFE11};     ///< Takes any number of append_host_report.
@@ -48,8 +54,9 @@ inline constexpr std::size_t host_report_size_max = 256;
 inline constexpr TimerId timer_engine_tick{0x8000'0000};
 /// Requests of the engine to its backend carry this bit; nobody else's do.
 inline constexpr std::uint64_t engine_request_bit = std::uint64_t{1} << 62;
-/// What every backend takes as one method, less the room for its session.
-inline constexpr std::size_t call_method_size_max = (std::size_t{1} << 20) - 64;
+/// What every backend takes as one method, less the room for its session. From cluster version 4
+/// on, a Call without an id may have up to large_method_size_max.
+inline constexpr std::size_t call_method_size_max = logged_method_size_max - 64;
 
 struct EngineSpec {
   /// Must be the SessionObject that the backend was made with, or outlive both;
@@ -70,9 +77,12 @@ struct EngineSpec {
 };
 
 /// `quota`: what this node proposes from now on. `offered_version`: the cluster version that it
-/// announces, if it supports it.
+/// announces, if it supports it. `agreed_version`: one that another host has seen in the log.
+/// `absent`: members that the cluster version need not wait for.
 Bytes encode_engine_settings(const QuotaProposal& quota,
-                             std::uint32_t offered_version = cluster_version_baseline);
+                             std::uint32_t offered_version = cluster_version_baseline,
+                             std::uint32_t agreed_version = cluster_version_baseline,
+                             const PrincipalSet& absent = {});
 /// `hosts`: the nodes that host the object after a reload has added some.
 Bytes encode_engine_hosts(const PrincipalSet& hosts);
 /// `now_ms`: this host's wall clock. `probes`: an idle client makes an empty call, so that every
@@ -86,6 +96,10 @@ struct ForwardId {
   std::uint64_t life = 0;    ///< The member's.
   std::uint64_t number = 0;  ///< Grows by one within a life.
   std::uint64_t call = 0;    ///< The member's call that makes the attempt.
+
+  void write(Writer& out) const;
+  static ForwardId read(Reader& in);
+  friend auto operator<=>(const ForwardId&, const ForwardId&) = default;
 };
 
 class ObjectEngine final : public Machine {
@@ -93,11 +107,14 @@ class ObjectEngine final : public Machine {
   static constexpr Duration tick = 10ms;
   static constexpr std::size_t calls_max = 4'096;
   static constexpr std::uint32_t forward_ticks = 50;  ///< A forwarded attempt is given up after.
+  /// A larger result of a forwarded call is sent in parts.
+  static constexpr std::size_t forwarded_result_size_max = std::size_t{1} << 20;
 
   ObjectEngine(const EngineSpec& spec, std::unique_ptr<Machine> backend)
       : spec_(spec),
         backend_(std::move(backend)),
         observed_(dynamic_cast<const ObservableBackend*>(backend_.get())),
+        direct_(dynamic_cast<DirectBackend*>(backend_.get())),
         caretaker_(spec.caretaker) {}
 
   void step(const Input& input, Effects& effects) override;
@@ -116,6 +133,7 @@ class ObjectEngine final : public Machine {
   bool supports_ids() const { return spec_.memoises && !spec_.partitions && !is_byzantine(); }
   std::uint32_t version_supported() const { return spec_.version_supported; }
   std::uint32_t offered_version() const { return offered_version_; }
+  const PrincipalSet& absent_members() const { return absent_; }
 
   /// What the host submitted last; nullopt if it has not yet.
   const std::optional<SettingsChange>& settings() const { return settings_; }
@@ -180,6 +198,24 @@ class ObjectEngine final : public Machine {
     bool redirected = false;    ///< In this attempt it was sent on to whoever the first one named.
     /// If there is one, the call needs no session.
     std::shared_ptr<const ClientCallId> id{};
+    bool only_reads = false;
+    /// The engine's own, without an asker: opens the session for uploads, or cancels an upload.
+    bool serves_uploads = false;
+    bool needs_preparing = false;  ///< Of an upload.
+    std::size_t uploaded = 0;      ///< Where its next piece begins.
+    Bytes fetched{};               ///< Forwarded: the parts of a large result so far.
+
+    bool is_upload() const { return !wrapped && method.size() > call_method_size_max; }
+    /// Whether the attempt is a piece that cannot apply the method.
+    bool stages_piece() const {
+      return is_upload() && method.size() - uploaded > method_piece_size;
+    }
+  };
+
+  /// A large result that another member is fetching.
+  struct HeldResult {
+    SharedBytes value;
+    std::uint32_t ticks_left;
   };
 
   // Inputs.
@@ -193,8 +229,22 @@ class ObjectEngine final : public Machine {
   void draw_life(const Submit& submit, Effects& effects);
   void begin_life(const Drawn& drawn, Effects& effects);
   bool take_forward(PrincipalId member, const ForwardId& id);
-  void answer_forward(PrincipalId member, const ForwardId& id, const CallResult& result,
-                      std::optional<PrincipalId> owner, Effects& effects) const;
+  void answer_forward(const Asker& asker, CallResultKind kind, ByteView value,
+                      std::optional<PrincipalId> owner, Effects& effects);
+  ActiveCall* awaiting(const ForwardId& id, PrincipalId issuer, Effects& effects);
+  void on_forwarded_result(CallId id, ActiveCall& call, ByteView result, Effects& effects);
+  std::optional<CallResult> refusal_of(const Call& call, Effects& effects) const;
+
+  // Large methods and results, in engine_large.cc.
+  bool allows_large_values() const;
+  bool admit_upload(CallId id, ActiveCall& call, Effects& effects);
+  void continue_upload(CallId id, ActiveCall& call, ByteView progress, Effects& effects);
+  void cancel_upload(SessionCall call, Effects& effects);
+  SharedBytes next_piece(CallId id, const ActiveCall& call) const;
+  bool hold_result(const Asker& asker, ByteView value, Effects& effects);
+  void send_part(PrincipalId member, const ForwardId& id, std::uint64_t offset, Effects& effects);
+  void on_fetch_part(const Deliver& deliver, Effects& effects);
+  void on_result_part(const Deliver& deliver, Effects& effects);
 
   // For the host, in engine_settings.cc.
   void on_settings(const Submit& submit, Effects& effects);
@@ -224,6 +274,8 @@ class ObjectEngine final : public Machine {
   void drain(Effects& effects);
   void sort_out(Effects& from_backend, Effects& effects);
   void ask(CallId id, ActiveCall& call, PortId port, Bytes value);
+  bool reads_locally(const ActiveCall& call) const;
+  bool call_directly(RequestId request, Effects& effects);
 
   // The members, where they have a caretaker.
   void propose_members();
@@ -234,24 +286,33 @@ class ObjectEngine final : public Machine {
   void add(ActiveCall call, Effects& effects);
   void attempt(CallId id, ActiveCall& call, Effects& effects);
   void after_pull(CallId id, ActiveCall& call, const Outcome& outcome, Effects& effects);
-  void after_push(CallId id, ActiveCall& call, const Outcome& outcome, Effects& effects);
+  void after_push(CallId id, ActiveCall& call, const Outcome& outcome, ByteView result,
+                  Effects& effects);
   void forward(CallId id, ActiveCall& call, PrincipalId owner, Effects& effects);
   void succeed(CallId id, ActiveCall& call, ByteView result, Effects& effects);
   void attempt_failed(CallId id, ActiveCall& call, OutcomeKind why, Effects& effects);
-  void end(CallId id, const CallResult& result, Effects& effects);
+  void end(CallId id, CallResultKind kind, ByteView value, Effects& effects);
+  void end(CallId id, const CallResult& result, Effects& effects) {
+    end(id, result.kind, result.value, effects);
+  }
   void session_forgotten(CallId id, ActiveCall& call, Effects& effects);
   void open_session(Effects& effects);
   Bytes announcement_method() const;
   void resume_waiting(Effects& effects);
   CallResult failure_of(const ActiveCall& call) const;
   bool understands(const ActiveCall& call, ByteView result) const;
-  Bytes wrapped_method(CallId id, const ActiveCall& call) const;
-  std::uint64_t answered_below(SessionId session) const;
+  SharedBytes wrapped_method(CallId id, const ActiveCall& call) const;
+  std::uint64_t answered_below(const ActiveCall& call) const;
   void keep_ticking(Effects& effects);
+  static const Object* without_sessions(const Object& object);
+  static void encode_call_state(StateWriter& out, const ActiveCall& call);
 
   EngineSpec spec_;
   std::unique_ptr<Machine> backend_;
   const ObservableBackend* observed_;  ///< The backend, if it is one.
+  DirectBackend* direct_;              ///< Likewise.
+  /// The deployment's object, without the sessions around it.
+  const Object* bare_object_ = without_sessions(spec_.object);
   std::optional<Caretaker> caretaker_;
   PushHistory pushes_;
   PrincipalId self_{};
@@ -259,9 +320,13 @@ class ObjectEngine final : public Machine {
   std::optional<PrincipalId> asked_{};  ///< By a node that is no member.
 
   SessionId session_ = 0;  ///< 0: none yet.
+  /// Uploads take long. In `session_` they would keep the results of all later calls in the state.
+  SessionId upload_session_ = 0;
+  std::map<std::pair<PrincipalId, ForwardId>, HeldResult> held_results_;
   bool opening_ = false;
   std::optional<SettingsChange> settings_{};
   std::uint32_t offered_version_ = cluster_version_baseline;
+  PrincipalSet absent_{};
   std::uint32_t version_checks_ = 0;  ///< That found it too low for a waiting call with an id.
   Epoch opening_epoch_{};             ///< Of the members when opening_ was set.
   std::optional<Epoch> announced_epoch_{};  ///< The same, of the last announcement in the log.
@@ -284,7 +349,7 @@ class ObjectEngine final : public Machine {
   struct Queued {
     RequestId request;
     PortId port;
-    Bytes value;
+    Bytes value;  ///< Empty for a pull of the whole object, which a direct call may replace.
   };
   std::deque<Queued> queue_;  ///< For the backend; empty between inputs, but for a Draw.
   bool drawing_ = false;      ///< A Draw waits for its Drawn.

@@ -39,6 +39,7 @@ void ObjectEngine::add(ActiveCall call, Effects& effects) {
 void ObjectEngine::attempt(CallId id, ActiveCall& call, Effects& effects) {
   if (call.id && cluster_version() < cluster_version_client_ids)
     return await_version(call, effects);
+  if (call.is_upload() && call.session == 0 && !admit_upload(id, call, effects)) return;
   // All attempts of a call are made under one session, which remembers the first.
   if (call.memoised && call.session == 0) {
     if (session_ == 0) {
@@ -48,16 +49,18 @@ void ObjectEngine::attempt(CallId id, ActiveCall& call, Effects& effects) {
     }
     call.session = session_;
   }
-  --call.attempts_left;
+  if (!call.stages_piece()) --call.attempts_left;
   call.pushed_before = call.pushed;
   call.owner.reset();
   call.redirected = false;
-  if (stands_outside() && !call.asker.member) return forward(id, call, whom_to_ask(), effects);
+  if (stands_outside() && !call.asker.member && !reads_locally(call)) {
+    return forward(id, call, whom_to_ask(), effects);
+  }
   call.stage = Stage::Pulling;
-  // Callers are at all nodes: the owner is not to run after each of them.
-  PullCall pull{.moves_owner = false};
-  if (spec_.partitions)
-    pull.partition = spec_.object.partition(wrapped_method(id, call)).value_or(Bytes{});
+  if (!spec_.partitions) return ask(id, call, port_pull, {});
+  const PullCall pull{
+      .partition = spec_.object.partition(wrapped_method(id, call)).value_or(Bytes{}),
+      .moves_owner = false};
   ask(id, call, port_pull, encode_call(pull));
 }
 
@@ -77,7 +80,8 @@ void ObjectEngine::open_session(Effects& effects) {
 }
 
 Bytes ObjectEngine::announcement_method() const {
-  return announce_method({self_, offered_version_, opening_epoch_.value, members_->members});
+  return announce_method(
+      {self_, offered_version_, opening_epoch_.value, members_->members - absent_});
 }
 
 void ObjectEngine::after_pull(CallId id, ActiveCall& call, const Outcome& outcome,
@@ -86,7 +90,7 @@ void ObjectEngine::after_pull(CallId id, ActiveCall& call, const Outcome& outcom
     call.stage = Stage::Invoking;
     call.branch = outcome.branch;
     return ask(id, call, port_invoke,
-               encode_call(InvokeCall{outcome.branch, wrapped_method(id, call), false}));
+               encode_call(InvokeCall{outcome.branch, to_bytes(wrapped_method(id, call)), false}));
   }
   const bool elsewhere = outcome.owner && *outcome.owner != self_;
   if (elsewhere) standing_.on_owner(*outcome.owner);
@@ -96,19 +100,28 @@ void ObjectEngine::after_pull(CallId id, ActiveCall& call, const Outcome& outcom
   attempt_failed(id, call, outcome.kind, effects);
 }
 
-void ObjectEngine::after_push(CallId id, ActiveCall& call, const Outcome& outcome,
+void ObjectEngine::after_push(CallId id, ActiveCall& call, const Outcome& outcome, ByteView result,
                               Effects& effects) {
   // Only more faulty replicas than the backend tolerates can cause this.
-  if (outcome.kind == OutcomeKind::Ok && is_byzantine() && !understands(call, outcome.value)) {
+  if (outcome.kind == OutcomeKind::Ok && is_byzantine() && !understands(call, result)) {
     return attempt_failed(id, call, OutcomeKind::Unknown, effects);
   }
-  if (outcome.kind == OutcomeKind::Ok) return succeed(id, call, outcome.value, effects);
+  if (outcome.kind == OutcomeKind::Ok) return succeed(id, call, result, effects);
+  // A follower took the read and found that its log lags.
+  if (outcome.kind == OutcomeKind::Preempted && call.only_reads && direct_ != nullptr) {
+    call.pushed = call.pushed_before;
+    return after_pull(id, call, outcome, effects);
+  }
   if (outcome.kind == OutcomeKind::Stale) call.pushed = call.pushed_before;
   attempt_failed(id, call, outcome.kind, effects);
 }
 
 /// `result` is the backend's, here or at the member that the call was sent to.
 void ObjectEngine::succeed(CallId id, ActiveCall& call, ByteView result, Effects& effects) {
+  if (call.serves_uploads) {
+    if (call.opens) upload_session_ = decode_session(result).value_or(0);
+    return end(id, {}, effects);
+  }
   if (call.opens) {
     std::optional<SessionId> opened = decode_session(result);
     if (const std::optional<AnnouncedSession> announced = decode_announced_session(result)) {
@@ -126,11 +139,13 @@ void ObjectEngine::succeed(CallId id, ActiveCall& call, ByteView result, Effects
     return resume_waiting(effects);
   }
   if (call.id) return end_identified(id, call, result, effects);
-  if (!call.memoised) return end(id, {CallResultKind::Ok, to_bytes(result)}, effects);
+  if (!call.memoised) return end(id, CallResultKind::Ok, result, effects);
   const std::optional<MemoResult> memo = decode_memo_result(result);
   PARLEY_ASSERT(memo.has_value() && "our own object memoises");
   if (memo->kind == MemoKind::Forgotten) return session_forgotten(id, call, effects);
-  end(id, {CallResultKind::Ok, to_bytes(memo->value)}, effects);
+  if (memo->kind == MemoKind::Incomplete) return continue_upload(id, call, memo->value, effects);
+  const bool kept = memo->kind == MemoKind::Applied;
+  end(id, kept ? CallResultKind::Ok : CallResultKind::Unknown, memo->value, effects);
 }
 
 void ObjectEngine::session_forgotten(CallId id, ActiveCall& call, Effects& effects) {
@@ -138,11 +153,13 @@ void ObjectEngine::session_forgotten(CallId id, ActiveCall& call, Effects& effec
     effects.push_back(Note{&engine_notes::session_forgotten, {session_}});
     session_ = 0;
   }
+  if (call.session == upload_session_) upload_session_ = 0;
   // This attempt was not applied. One before it may have been, which nothing
   // remembers any more: another could apply the method again.
   call.pushed = call.pushed_before;
   if (call.pushed) return end(id, failure_of(call), effects);
   call.session = 0;
+  call.uploaded = 0;
   attempt_failed(id, call, OutcomeKind::Stale, effects);
 }
 
@@ -183,6 +200,8 @@ void ObjectEngine::on_tick(Effects& effects) {
       attempt_failed(id, call, OutcomeKind::Unknown, effects);
     }
   }
+  for (auto& [key, held] : held_results_) --held.ticks_left;
+  std::erase_if(held_results_, [](const auto& entry) { return entry.second.ticks_left == 0; });
   // Whoever still waits for a session that nobody opens asks for one.
   if (session_ == 0 && !opening_) resume_waiting(effects);
   keep_ticking(effects);
@@ -224,28 +243,30 @@ void ObjectEngine::resume_waiting(Effects& effects) {
 }
 
 /// The method as the backend takes it.
-Bytes ObjectEngine::wrapped_method(CallId id, const ActiveCall& call) const {
-  if (call.wrapped) return call.method;
-  if (call.opens) return call.method.empty() ? open_session_method() : call.method;
-  if (!spec_.memoises) return call.method;
-  if (call.id) return with_settings(identified_method(*call.id, call.method));
-  if (!call.memoised) return with_settings(plain_method(call.method));
-  return with_settings(
-      memoised_method(call.session, id, answered_below(call.session), call.method));
+SharedBytes ObjectEngine::wrapped_method(CallId id, const ActiveCall& call) const {
+  if (call.opens && call.method.empty()) return SharedBytes{open_session_method()};
+  if (call.wrapped || call.opens || !spec_.memoises) return SharedBytes{call.method};
+  if (call.id) return SharedBytes{with_settings(identified_method(*call.id, call.method))};
+  if (call.is_upload()) return next_piece(id, call);
+  // Every wrapper is a prefix, so the method is copied only once.
+  return {with_settings(call.memoised ? memoised_method(call.session, id, answered_below(call), {})
+                                      : plain_method({})),
+          call.method};
 }
 
-/// No attempt of a call below it will follow in that session: it is the oldest
+/// No attempt of a call below it will follow in the call's session: it is the oldest
 /// one that is under way there, or has no session yet and may join.
-std::uint64_t ObjectEngine::answered_below(SessionId session) const {
+std::uint64_t ObjectEngine::answered_below(const ActiveCall& call) const {
   const auto oldest = std::find_if(calls_.begin(), calls_.end(), [&](const auto& entry) {
-    const ActiveCall& call = entry.second;
-    return call.memoised && (call.session == session || call.session == 0);
+    const ActiveCall& other = entry.second;
+    return other.memoised && other.is_upload() == call.is_upload() &&
+           (other.session == call.session || other.session == 0);
   });
   return oldest == calls_.end() ? next_call_ : oldest->first;
 }
 
 void ObjectEngine::keep_ticking(Effects& effects) {
-  if (ticking_ || calls_.empty()) return;
+  if (ticking_ || (calls_.empty() && held_results_.empty())) return;
   ticking_ = true;
   effects.push_back(SetTimer{timer_engine_tick, tick, tick, {}});
 }

@@ -23,6 +23,11 @@ inline constexpr NoteDeclaration busy{"engine_busy",
                                       "A call was refused because too many are pending.", "calls"};
 inline constexpr NoteDeclaration too_large{
     "engine_too_large", "A call was refused because its method exceeds the size limit.", "bytes"};
+inline constexpr NoteDeclaration upload_begun{
+    "engine_upload_begun", "This node began to upload a method that exceeds one log entry.",
+    "call bytes"};
+inline constexpr NoteDeclaration result_split{
+    "engine_result_split", "A large result of a forwarded call is sent in parts.", "to bytes"};
 inline constexpr NoteDeclaration malformed{
     "engine_malformed", "A malformed call or forwarded statement was dropped.", "from"};
 inline constexpr NoteDeclaration late{
@@ -38,6 +43,7 @@ inline constexpr NoteDeclaration members_replaced{
 inline constexpr const NoteDeclaration* all[] = {
     &session_opened, &session_forgotten, &retried,   &forwarded, &served,    &timed_out,
     &busy,           &too_large,         &malformed, &late,      &host_gone, &members_replaced,
+    &upload_begun,   &result_split,
 };
 
 }  // namespace parley::engine_notes

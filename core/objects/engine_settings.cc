@@ -12,11 +12,14 @@
 
 namespace parley {
 
-Bytes encode_engine_settings(const QuotaProposal& quota, std::uint32_t offered_version) {
+Bytes encode_engine_settings(const QuotaProposal& quota, std::uint32_t offered_version,
+                             std::uint32_t agreed_version, const PrincipalSet& absent) {
   Bytes value;
   Writer out{value};
-  write_change(out, {.quota = quota});
-  if (offered_version > cluster_version_baseline) out.varint(offered_version);
+  write_change(out, {agreed_version, quota});
+  if (offered_version <= cluster_version_baseline) return value;
+  out.varint(offered_version);
+  if (!absent.empty()) out.principals(absent);
   return value;
 }
 
@@ -44,14 +47,19 @@ void ObjectEngine::on_settings(const Submit& submit, Effects& effects) {
   Reader in{submit.value};
   const SettingsChange given = read_change(in);
   const std::uint64_t asked = in.remaining() > 0 ? in.varint() : cluster_version_baseline;
-  if (in.finished() && spec_.memoises && asked >= cluster_version_baseline) {
+  const PrincipalSet absent =
+      in.remaining() > 0 ? in.principals(limits::principals_count_max) : PrincipalSet{};
+  if (in.finished() && spec_.memoises && asked >= cluster_version_baseline &&
+      given.version <= spec_.version_supported) {
     const auto offered =
         static_cast<std::uint32_t>(std::min<std::uint64_t>(asked, spec_.version_supported));
     if (std::exchange(offered_version_, offered) != offered) {
       announced_epoch_.reset();
       version_checks_ = 0;
     }
-    settings_ = SettingsChange{settings_.value_or(given).version, given.quota};
+    if (std::exchange(absent_, absent) != absent) announced_epoch_.reset();
+    settings_ =
+        SettingsChange{std::max(settings_.value_or(given).version, given.version), given.quota};
   } else {
     effects.push_back(Note{&engine_notes::malformed, {self_.value}});
   }

@@ -19,10 +19,7 @@ enum class MethodKind : std::uint8_t {
 constexpr std::uint8_t settings_prefix[] = {5, 'C', 'V'};
 constexpr std::uint8_t announce_prefix[] = {6, 'C', 'V'};
 constexpr std::uint8_t identified_prefix[] = {7, 'C', 'V'};
-constexpr std::uint8_t versioned_snapshot_prefix[] = {0, 'C', 'V'};
-
-/// What a cursor of snapshot_part points into; its first byte.
-enum SnapshotSection : std::uint8_t { section_inner, section_upload };
+constexpr std::uint8_t piece_prefix[] = {8, 'C', 'V'};
 
 bool has_method_prefix(ByteView method, ByteView prefix) {
   return method.size() >= prefix.size() && method[0] == prefix[0] &&
@@ -49,6 +46,11 @@ std::optional<VersionAnnouncement> decode_announce_method(ByteView method) {
 std::optional<IdentifiedCall> decode_identified_method(ByteView method) {
   if (!has_method_prefix(method, identified_prefix)) return std::nullopt;
   return decode_identified_call(method.subspan(sizeof(identified_prefix)));
+}
+
+std::optional<MethodPiece> decode_piece_method(ByteView method) {
+  if (!has_method_prefix(method, piece_prefix)) return std::nullopt;
+  return decode_method_piece(method.subspan(sizeof(piece_prefix)));
 }
 
 struct Memoised {
@@ -84,10 +86,22 @@ Bytes memo_result(MemoKind kind, ByteView value) {
   return result;
 }
 
-/// What a result takes to remember: most are smaller than what holds them.
-std::size_t bytes_of(ByteView result) {
-  constexpr std::size_t overhead = 112;
-  return overhead + result.size();
+Bytes incomplete_result(std::uint64_t have) {
+  Bytes result = memo_result(MemoKind::Incomplete, {});
+  Writer{result}.varint(have);
+  return result;
+}
+
+/// Moves all but the last piece of a prepared method to `leading`.
+void split_prepared(Prepared& prepared, const Bytes& method) {
+  MethodPiece piece{.size = method.size()};
+  for (;; piece.offset += method_piece_size) {
+    const ByteView rest = ByteView{method}.subspan(piece.offset);
+    piece.bytes = rest.first(std::min(method_piece_size, rest.size()));
+    if (piece.is_last()) break;
+    prepared.leading.emplace_back(piece_method(piece));
+  }
+  prepared.method = piece_method(piece);
 }
 
 /// The method inside, for what the wrapped object alone can say of it.
@@ -130,6 +144,13 @@ Bytes memoised_method(SessionId session, std::uint64_t sequence, std::uint64_t a
   writer.varint(sequence);
   writer.varint(answered_below);
   writer.raw(inner);
+  return method;
+}
+
+Bytes piece_method(const MethodPiece& piece) {
+  Bytes method = to_bytes(ByteView{piece_prefix});
+  Writer writer{method};
+  write_method_piece(writer, piece);
   return method;
 }
 
@@ -187,7 +208,7 @@ std::optional<SessionId> decode_session(ByteView result) {
 }
 
 std::optional<MemoResult> decode_memo_result(ByteView result) {
-  if (result.empty() || result[0] > 1) return std::nullopt;
+  if (result.empty() || result[0] > 3) return std::nullopt;
   return MemoResult{static_cast<MemoKind>(result[0]), result.subspan(1)};
 }
 
@@ -217,17 +238,33 @@ Bytes SessionObject::apply(ByteView method) {
 bool SessionObject::needs_preparing(ByteView method) const {
   if (preparing_ == nullptr) return false;
   method = without_settings(method);
+  if (const auto piece = decode_piece_method(method)) {
+    return piece->needs_preparing && piece->is_last();
+  }
   std::optional<ByteView> inner = inner_of(method);
   if (const auto call = decode_identified_method(method)) inner = call->method;
   return inner && inner_->needs_preparing(*inner);
 }
 
 Prepared SessionObject::prepare(ByteView method, std::size_t size_max, PreparationCache& cache) {
-  Preparation preparation{method, size_max, cache};
+  // Pieces of the replacement are applied before the settings in front of it take effect.
+  const bool may_split = settings().version() >= cluster_version_large_values;
+  size_max = std::min(size_max, may_split ? large_method_size_max : logged_method_size_max);
+  const ByteView bare = without_settings(method);
+  const ByteView change = method.first(method.size() - bare.size());
+  Preparation preparation{bare, size_max - change.size(), cache};
   if (preparing_ != nullptr) preparation_ = &preparation;
-  Bytes result = apply(method);
+  Prepared prepared{.result = apply(method)};
   preparation_ = nullptr;
-  return {std::move(preparation.replacement), std::move(result)};
+  if (!preparation.replacement) return prepared;
+  Bytes& replacement = *preparation.replacement;
+  replacement.insert(replacement.begin(), change.begin(), change.end());
+  if (replacement.size() > logged_method_size_max) {
+    split_prepared(prepared, replacement);
+  } else {
+    prepared.method = std::move(replacement);
+  }
+  return prepared;
 }
 
 void SessionObject::use_clock(ProcessorClock clock) {
@@ -270,6 +307,8 @@ Bytes SessionObject::apply_with_settings(const SettingsChange& change, ByteView 
 
 Bytes SessionObject::apply_announcement(const VersionAnnouncement& announcement) {
   memory().settings.apply(announcement);
+  // A node announces itself after a restart. If it did not restart, it repeats its uploads.
+  memory().large.drop_uploads_of(announcement.node);
   adopt_settings();
   Bytes result;
   Writer writer{result};
@@ -317,6 +356,10 @@ Bytes SessionObject::apply_bare(ByteView method) {
       call && settings().version() >= cluster_version_client_ids) {
     return apply_identified(*call);
   }
+  if (const std::optional<MethodPiece> piece = decode_piece_method(method);
+      piece && settings().version() >= cluster_version_large_values) {
+    return piece->call.session == 0 ? apply_prepared_piece(*piece) : apply_piece(*piece);
+  }
   // What has no kind is the wrapped object's to refuse.
   return apply_inner(kind == MethodKind::Plain ? method.subspan(1) : method);
 }
@@ -324,22 +367,47 @@ Bytes SessionObject::apply_bare(ByteView method) {
 Bytes SessionObject::apply_memoised(ByteView method) {
   const std::optional<Memoised> call = decode_memoised(method);
   if (!call) return memo_result(MemoKind::Forgotten, {});
-  Memory& kept = memory();
-  Session* known = kept.use(call->session);
-  if (known == nullptr || call->sequence < known->answered_below) {
-    return memo_result(MemoKind::Forgotten, {});
-  }
-  if (const auto before = known->results.find(call->sequence); before != known->results.end()) {
-    return memo_result(MemoKind::Applied, before->second);
-  }
-  kept.drop_below(*known, call->answered_below);
-  if (known->results.size() >= results_per_session_max) {
-    return memo_result(MemoKind::Forgotten, {});
-  }
-  Bytes result = apply_inner(call->inner);
+  const SessionCall name{call->session, call->sequence};
+  Bytes answer;
+  Session* const session = memory().admit(name, call->answered_below, answer);
+  if (session == nullptr) return answer;
+  return apply_admitted(*session, name, call->inner);
+}
+
+Bytes SessionObject::apply_admitted(Session& session, SessionCall call, ByteView inner) {
+  // The leader may have logged a replacement instead of the last piece of an upload.
+  memory_->large.drop_upload(call);
+  Bytes result = apply_inner(inner);
   Bytes answer = memo_result(MemoKind::Applied, result);
-  kept.remember(*known, call->sequence, std::move(result));
+  memory_->remember(session, call, std::move(result));
   return answer;
+}
+
+Bytes SessionObject::apply_piece(const MethodPiece& piece) {
+  Memory& kept = memory();
+  if (piece.size == 0) {
+    kept.large.drop_upload(piece.call);
+    return incomplete_result(0);
+  }
+  Bytes answer;
+  Session* const session = kept.admit(piece.call, piece.answered_below, answer);
+  if (session == nullptr) return answer;
+  const std::uint64_t have = kept.large.add_piece(piece, kept.uses);
+  if (have < piece.size) return incomplete_result(have);
+  // A preparation replaces the last piece with a memoised method, which begins like this one.
+  Bytes whole = memoised_method(piece.call.session, piece.call.sequence, piece.answered_below, {});
+  const std::size_t head_size = whole.size();
+  kept.large.take_method(piece.call, whole);
+  if (preparation_ != nullptr) preparation_->method = whole;
+  return apply_admitted(*session, piece.call, ByteView{whole}.subspan(head_size));
+}
+
+Bytes SessionObject::apply_prepared_piece(const MethodPiece& piece) {
+  const std::uint64_t have = piece.size == 0 ? 0 : memory().large.add_piece(piece, memory_->uses);
+  if (have == 0 || have < piece.size) return incomplete_result(have);
+  Bytes whole;
+  memory().large.take_method(piece.call, whole);
+  return decode_piece_method(without_settings(whole)) ? incomplete_result(0) : apply(whole);
 }
 
 Bytes SessionObject::apply_identified(const IdentifiedCall& call) {
@@ -364,24 +432,50 @@ SessionObject::Session* SessionObject::Memory::use(SessionId id) {
   return &found->second;
 }
 
+SessionObject::Session* SessionObject::Memory::admit(SessionCall call, std::uint64_t answered_below,
+                                                     Bytes& answer) {
+  Session* const known = use(call.session);
+  large.drop_abandoned_uploads(uses);
+  if (known != nullptr && call.sequence >= known->answered_below) {
+    if (const auto before = known->results.find(call.sequence); before != known->results.end()) {
+      answer = memo_result(MemoKind::Applied, before->second);
+      if (large.had_result(call) && !large.read_result(call, answer)) {
+        answer = memo_result(MemoKind::ResultDropped, {});
+      }
+      return nullptr;
+    }
+    drop_below(*known, {call.session, answered_below});
+    if (known->results.size() < results_per_session_max) return known;
+  }
+  answer = memo_result(MemoKind::Forgotten, {});
+  return nullptr;
+}
+
 /// Effect: there is room for it, whatever has to be forgotten: sessions that were
 /// not used for long, and in the end the session's own oldest results.
 /// Precondition: it is the session used last.
-void SessionObject::Memory::remember(Session& session, std::uint64_t sequence, Bytes result) {
+void SessionObject::Memory::remember(Session& session, SessionCall call, Bytes result) {
+  if (result.size() >= LargeValues::result_size_min &&
+      settings.version() >= cluster_version_large_values) {
+    large.add_result(call, std::exchange(result, {}),
+                     std::clamp<std::uint64_t>(settings.quota(), results_bytes_min,
+                                               LargeValues::results_bytes_max));
+  }
   bytes += bytes_of(result);
-  session.results.emplace(sequence, std::move(result));
+  session.results.emplace_hint(session.results.end(), call.sequence, std::move(result));
   const std::uint64_t limit =
       std::clamp<std::uint64_t>(settings.quota(), results_bytes_min, results_bytes_max);
   while (bytes > limit && sessions.size() > 1) forget(unused_longest());
   while (bytes > limit && session.results.size() > 1) {
-    drop_below(session, session.results.begin()->first + 1);
+    drop_below(session, {call.session, session.results.begin()->first + 1});
   }
 }
 
-void SessionObject::Memory::drop_below(Session& session, std::uint64_t sequence) {
-  if (sequence <= session.answered_below) return;
-  session.answered_below = sequence;
-  while (!session.results.empty() && session.results.begin()->first < sequence) {
+void SessionObject::Memory::drop_below(Session& session, SessionCall call) {
+  if (call.sequence <= session.answered_below) return;
+  session.answered_below = call.sequence;
+  large.drop_below(call);
+  while (!session.results.empty() && session.results.begin()->first < call.sequence) {
     bytes -= bytes_of(session.results.begin()->second);
     session.results.erase(session.results.begin());
   }
@@ -395,126 +489,12 @@ SessionObject::Sessions::iterator SessionObject::Memory::unused_longest() {
 
 void SessionObject::Memory::forget(Sessions::iterator session) {
   forgotten_up_to = std::max(forgotten_up_to, session->first);
-  drop_below(session->second, UINT64_MAX);
+  drop_below(session->second, {session->first, UINT64_MAX});
   sessions.erase(session);
 }
 
-void SessionObject::write_memory(Bytes& out) const {
-  Writer writer{out};
-  if (settings().version() > 1) {
-    for (const std::uint8_t byte : versioned_snapshot_prefix) writer.u8(byte);
-    writer.bytes(written([&](Writer& inside) { settings().encode(inside); }));
-  }
-  writer.varint(memory_->next_session);
-  writer.varint(memory_->forgotten_up_to);
-  writer.varint(memory_->uses);
-  writer.varint(memory_->sessions.size());
-  for (const auto& [id, session] : memory_->sessions) {
-    writer.varint(id);
-    writer.varint(session.last_use);
-    writer.varint(session.answered_below);
-    writer.varint(session.results.size());
-    for (const auto& [sequence, result] : session.results) {
-      writer.varint(sequence);
-      writer.bytes(result);
-    }
-  }
-  if (settings().version() >= cluster_version_client_ids) {
-    writer.flag(memory_->client_calls != nullptr);
-    if (memory_->client_calls != nullptr) memory_->client_calls->encode(writer);
-  }
-  upload_.encode_head(writer);
-}
-
-void SessionObject::snapshot(Bytes& out) const {
-  write_memory(out);
-  for (const SharedBytes& piece : upload_.pieces()) Writer{out}.bytes(piece);
-  inner_->snapshot(out);
-}
-
-/// The sessions are the first part, and each piece of an upload is one more. The cursor is a
-/// SnapshotSection, then the number of the next piece or the wrapped object's cursor.
-bool SessionObject::snapshot_part(Bytes& cursor, std::size_t size, Bytes& out) const {
-  if (cursor.empty() || cursor.front() == section_upload) {
-    std::uint64_t next_piece = 0;
-    if (cursor.empty()) {
-      write_memory(out);
-    } else {
-      next_piece = Reader{ByteView{cursor}.subspan(1)}.varint();
-      Writer{out}.bytes(upload_.pieces()[next_piece++]);
-    }
-    const bool more_pieces = next_piece < upload_.pieces().size();
-    cursor.clear();
-    cursor.push_back(more_pieces ? section_upload : section_inner);
-    if (more_pieces) Writer{cursor}.varint(next_piece);
-    return true;
-  }
-  Bytes inner{cursor.begin() + 1, cursor.end()};
-  const bool more = inner_->snapshot_part(inner, size, out);
-  cursor.resize(1);
-  cursor.insert(cursor.end(), inner.begin(), inner.end());
-  return more;
-}
-
-void SessionObject::discard_before(ByteView cursor) {
-  if (cursor.size() > 1 && cursor.front() == section_inner) {
-    inner_->discard_before(cursor.subspan(1));
-  }
-}
-
-/// Effect: the reader is at the inner snapshot. False: malformed.
-bool SessionObject::read_memory(PartReader& reader, Memory& memory, StateUpload& upload) const {
-  if (reader.peek() == versioned_snapshot_prefix[0]) {
-    const ByteView prefix{versioned_snapshot_prefix};
-    if (!equal(reader.raw(prefix.size()), prefix)) return false;
-    std::optional<ClusterSettings> decoded = ClusterSettings::decode(reader.bytes(), supported_);
-    if (!decoded) return false;
-    require_cluster_version(decoded->version(), supported_);
-    memory.settings = *std::move(decoded);
-  }
-  memory.next_session = reader.varint();
-  memory.forgotten_up_to = reader.varint();
-  memory.uses = reader.varint();
-  const std::uint64_t sessions = reader.varint();
-  if (memory.next_session == 0 || sessions > sessions_max) return false;
-  for (std::uint64_t i = 0; i < sessions && reader.ok(); ++i) {
-    const SessionId id = reader.varint();
-    Session session;
-    session.last_use = reader.varint();
-    session.answered_below = reader.varint();
-    const std::uint64_t results = reader.varint();
-    if (id == 0 || results > results_per_session_max) return false;
-    for (std::uint64_t j = 0; j < results && reader.ok(); ++j) {
-      const std::uint64_t sequence = reader.varint();
-      const ByteView result = reader.bytes();
-      memory.bytes += bytes_of(result);
-      session.results.emplace(sequence, to_bytes(result));
-    }
-    memory.sessions.emplace(id, std::move(session));
-  }
-  if (memory.settings.version() >= cluster_version_client_ids) {
-    const std::uint8_t has_calls = reader.u8();
-    if (has_calls == 1) memory.client_calls = std::make_shared<ClientCalls>();
-    if (has_calls > 1 || (has_calls == 1 && !memory.client_calls->decode(reader))) return false;
-  }
-  upload.decode(reader);
-  return reader.ok();
-}
-
-bool SessionObject::restore(ByteView snapshot) {
-  return restore_parts(single_part(snapshot));
-}
-
-bool SessionObject::restore_parts(const NextPart& next) {
-  PartReader reader{next};
-  Memory memory;
-  StateUpload upload;
-  if (!read_memory(reader, memory, upload)) return false;
-  if (!inner_->restore_parts([&reader] { return reader.next_part(); })) return false;
-  upload_ = std::move(upload);
-  memory_ = std::make_shared<Memory>(std::move(memory));
-  adopt_settings();
-  return true;
+bool SessionObject::is_unused() const {
+  return memory_->uses == 0 && managed() != nullptr && managed()->logged_time_ms() == 0;
 }
 
 bool SessionObject::reads_only(ByteView method) const {

@@ -12,10 +12,12 @@
 //          | 5 'C' 'V' change method                     first changes the cluster settings
 //          | 6 'C' 'V' announcement                      opens a session: its number, the version
 //          | 7 'C' 'V' id inner                          once for each id (client_calls.h)
+//          | 8 'C' 'V' piece                             part of a large method (large_values.h)
 //
 // A snapshot of cluster version 1 is `sessions upload inner`. Later versions put
 // `0 'C' 'V' settings:bytes` in front, which no snapshot of version 1 starts with. From
-// version 3 on, the clients' calls follow the sessions.
+// version 3 on, the clients' calls follow the sessions. From version 4 on, the head of the large
+// values follows those, and their pieces follow the upload.
 //
 // A session is a number from a counter in the replicated state, never given out
 // twice. It is remembered from its first method on and forgotten, the longest
@@ -32,6 +34,7 @@
 #include "core/api/preparing_object.h"
 #include "core/objects/client_calls.h"
 #include "core/objects/cluster_settings.h"
+#include "core/objects/large_values.h"
 #include "core/objects/state_upload.h"
 
 namespace parley {
@@ -39,8 +42,10 @@ namespace parley {
 /// How a memoised method was answered; the first byte of its result, the inner
 /// result follows.
 enum class MemoKind : std::uint8_t {
-  Applied = 0,   ///< Now or before; the inner result follows.
-  Forgotten = 1  ///< The session, or this old sequence of it: not applied by this attempt.
+  Applied = 0,        ///< Now or before; the inner result follows.
+  Forgotten = 1,      ///< The session, or this old sequence of it: not applied by this attempt.
+  ResultDropped = 2,  ///< Applied before; its large result is no longer kept.
+  Incomplete = 3,     ///< Answers a piece. The offset of the next piece follows, as a varint.
 };
 
 using SessionId = std::uint64_t;
@@ -50,6 +55,10 @@ Bytes open_session_method();
 /// `answered_below`: no sequence below it will ever be sent again.
 Bytes memoised_method(SessionId session, std::uint64_t sequence, std::uint64_t answered_below,
                       ByteView inner);
+
+/// Its result is for decode_memo_result. Precondition: the log has agreed on
+/// cluster_version_large_values.
+Bytes piece_method(const MethodPiece& piece);
 
 /// Its result is for decode_identified_result. Precondition: the log has agreed on
 /// cluster_version_client_ids.
@@ -124,12 +133,15 @@ class SessionObject final : public Object, public PreparingObject {
   /// The wrapped object if it takes a memory quota, otherwise null.
   const ManagedObject* managed() const { return dynamic_cast<const ManagedObject*>(inner_.get()); }
   const ClusterSettings& settings() const { return memory_->settings; }
+  const LargeValues& large_values() const { return memory_->large; }
+  /// Whether the wrapped object is a ManagedObject that no client has written to yet.
+  bool is_unused() const;
 
  private:
   struct Session {
-    std::uint64_t last_use = 0;        ///< In memoised methods applied.
-    std::uint64_t answered_below = 0;  ///< Results below are dropped.
-    std::map<std::uint64_t, Bytes> results{};
+    std::uint64_t last_use = 0;                ///< In memoised methods applied.
+    std::uint64_t answered_below = 0;          ///< Results below are dropped.
+    std::map<std::uint64_t, Bytes> results{};  ///< Empty for those that are in Memory::large.
   };
   using Sessions = std::map<SessionId, Session>;
   struct Memory {
@@ -141,18 +153,23 @@ class SessionObject final : public Object, public PreparingObject {
     ClusterSettings settings{};
     /// Shared separately, so that calls without ids do not copy it. Null: empty.
     std::shared_ptr<ClientCalls> client_calls{};
+    LargeValues large{};
 
+    /// What a result takes to remember: most are smaller than what holds them.
+    static std::size_t bytes_of(ByteView result) { return 112 + result.size(); }
     Session* use(SessionId id);
-    void remember(Session& session, std::uint64_t sequence, Bytes result);
+    /// The session in which the call is to be applied now; null if `answer` answers it instead.
+    Session* admit(SessionCall call, std::uint64_t answered_below, Bytes& answer);
+    void remember(Session& session, SessionCall call, Bytes result);
     /// Effect: nothing below is remembered of it, now or later.
-    void drop_below(Session& session, std::uint64_t sequence);
+    void drop_below(Session& session, SessionCall call);
     void forget(Sessions::iterator session);
     Sessions::iterator unused_longest();
   };
 
   /// The method that `prepare` is working on.
   struct Preparation {
-    ByteView method;
+    ByteView method;  ///< Without its settings.
     std::size_t size_max;
     PreparationCache& cache;
     std::optional<Bytes> replacement{};
@@ -165,6 +182,9 @@ class SessionObject final : public Object, public PreparingObject {
   Bytes apply_with_settings(const SettingsChange& change, ByteView method);
   Bytes apply_announcement(const VersionAnnouncement& announcement);
   Bytes apply_memoised(ByteView method);
+  Bytes apply_admitted(Session& session, SessionCall call, ByteView inner);
+  Bytes apply_piece(const MethodPiece& piece);
+  Bytes apply_prepared_piece(const MethodPiece& piece);
   Bytes apply_identified(const IdentifiedCall& call);
   void adopt_settings();
   void set_inner_quota(std::uint64_t bytes);

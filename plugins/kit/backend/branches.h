@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/api/direct_backend.h"
 #include "core/api/preparing_object.h"
 #include "plugins/kit/backend/log_replica.h"
 
@@ -29,7 +30,8 @@ struct BranchNotes {
 };
 
 inline Reply answer_to(RequestId request, const Outcome& outcome) {
-  return {request, SharedBytes{encode_outcome(outcome)}};
+  return {request,
+          written_before(outcome.value, [&](Writer& out) { write_outcome_head(out, outcome); })};
 }
 
 class Branches {
@@ -37,6 +39,7 @@ class Branches {
   static constexpr std::size_t count_max = 16'384;
   static constexpr std::size_t branch_bytes_max = std::size_t{8} << 20;
   static constexpr std::size_t bytes_max = std::size_t{64} << 20;
+  static constexpr std::size_t prepared_size_max = std::size_t{128} << 20;
 
   /// What a push commits. Never empty.
   struct Pushed {
@@ -64,10 +67,14 @@ class Branches {
   void invoke(const Submit& submit, const auto& replica, Effects& effects);
   /// Effect: the push's branch is over. nullopt: the push is answered, nothing happens.
   std::optional<Pushed> push(const Submit& submit, const auto& replica, Effects& effects);
+  /// What a pull, an invoke and a push of the call's method would give. nullopt: it is answered.
+  std::optional<Pushed> push(DirectCall& call, const auto& replica, Effects& effects);
   /// Replaces the methods that only the leader runs (core/api/preparing_object.h) with what is
   /// logged for them, and returns whether there were any. Precondition: the caller appends all
-  /// the methods next, and they can only be committed after the present log.
-  bool prepare(std::vector<SharedBytes>& methods, const auto& replica);
+  /// the methods next, and they can only be committed after the present log. One replacement
+  /// has at most `size_max` bytes, and may consist of several methods.
+  bool prepare(std::vector<SharedBytes>& methods, const auto& replica,
+               std::size_t size_max = prepared_size_max);
   /// Answers a call that names no branch of use.
   void refuse(const Submit& submit, Branch branch, Effects& effects) const {
     effects.push_back(Note{notes_.stale_call, {submit.port.value, branch}});
@@ -119,11 +126,11 @@ class Branches {
   }
   Bytes rehearse(Branch id, Methods& branch, const auto& replica);
   /// Applies the method, and replaces it if the object prepares it.
-  Bytes speculate(Object& state, SharedBytes& method) {
-    if (!state.needs_preparing(method)) return state.apply(method);
-    Prepared prepared = state.preparing()->prepare(method, method_size_max, cache_);
+  Prepared speculate(Object& state, SharedBytes& method, std::size_t size_max) {
+    if (!state.needs_preparing(method)) return {.result = state.apply(method)};
+    Prepared prepared = state.preparing()->prepare(method, size_max, cache_);
     if (prepared.method) method = SharedBytes{*prepared.method};
-    return std::move(prepared.result);
+    return prepared;
   }
 
   BranchNotes notes_;
@@ -151,16 +158,19 @@ inline Object& Branches::ahead(const auto& replica) {
   return *ahead_->state;
 }
 
-inline bool Branches::prepare(std::vector<SharedBytes>& methods, const auto& replica) {
+inline bool Branches::prepare(std::vector<SharedBytes>& methods, const auto& replica,
+                              std::size_t size_max) {
   if (ahead_ && ahead_->index < replica.commit()) ahead_.reset();
   const auto needs = [&](ByteView method) { return replica.state().needs_preparing(method); };
   if (std::none_of(methods.begin(), methods.end(), needs)) return false;
   Object& state = ahead(replica);
-  for (SharedBytes& method : methods) {
-    speculate(state, method);
-    ++ahead_->index;
-    ahead_->bytes += method.size();
+  for (SharedBytes& method : std::exchange(methods, {})) {
+    const Prepared prepared = speculate(state, method, size_max);
+    methods.insert(methods.end(), prepared.leading.begin(), prepared.leading.end());
+    methods.push_back(std::move(method));
   }
+  ahead_->index += methods.size();
+  for (const SharedBytes& method : methods) ahead_->bytes += method.size();
   return true;
 }
 
@@ -174,7 +184,8 @@ inline Bytes Branches::rehearse(Branch id, Methods& branch, const auto& replica)
   }
   Bytes result;
   while (rehearsal_->methods < branch.methods.size()) {
-    result = speculate(*rehearsal_->state, branch.methods[rehearsal_->methods++]);
+    SharedBytes& method = branch.methods[rehearsal_->methods++];
+    result = speculate(*rehearsal_->state, method, method_size_max).result;
   }
   return result;
 }
@@ -226,6 +237,20 @@ inline std::optional<Branches::Pushed> Branches::push(const Submit& submit, cons
   effects.push_back(Note{notes_.stale_base, {call->branch}});
   effects.push_back(answer_to(submit.request, {.kind = OutcomeKind::Stale}));
   return std::nullopt;
+}
+
+inline std::optional<Branches::Pushed> Branches::push(DirectCall& call, const auto& replica,
+                                                      Effects& effects) {
+  if (call.method.size() > method_size_max) {
+    effects.push_back(Note{notes_.too_large, {call.method.size()}});
+    effects.push_back(answer_to(call.request, {.kind = OutcomeKind::Stale}));
+    return std::nullopt;
+  }
+  if (ahead_ && ahead_->index <= replica.commit()) ahead_.reset();
+  const bool skips = call.only_reads && call.skips_uncommitted;
+  Pushed pushed{skips ? replica.commit() : replica.log().last(), {}, call.only_reads};
+  pushed.methods.push_back(std::move(call.method));
+  return pushed;
 }
 
 inline void Branches::encode(StateWriter& out) const {
