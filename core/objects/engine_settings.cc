@@ -57,7 +57,7 @@ void ObjectEngine::on_settings(const Submit& submit, Effects& effects) {
       announced_epoch_.reset();
       version_checks_ = 0;
     }
-    if (std::exchange(absent_, absent) != absent) announced_epoch_.reset();
+    if (std::exchange(absent_, absent) != absent && !absent.empty()) announced_epoch_.reset();
     settings_ =
         SettingsChange{std::max(settings_.value_or(given).version, given.version), given.quota};
   } else {

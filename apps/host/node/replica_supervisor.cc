@@ -20,6 +20,8 @@ constexpr Duration supervisor_poll_max = 50ms;
 constexpr Duration supervisor_request_timeout = 1s;
 constexpr Duration host_clock_interval = 200ms;
 constexpr Duration log_time_timeout = 5s;
+/// How long the cluster version of a new cluster waits for a member that has never started.
+constexpr Duration founding_wait = 1s;
 /// The logged time is reported as wrong when it is ahead by this much more than clock_skew_max.
 constexpr Duration logged_time_slack = 5s;
 
@@ -145,7 +147,8 @@ void ReplicaSupervisor::supervise_byzantine(const Membership& membership) {
   parts_.driver.request(route_.id, port_host_reports, reports, supervisor_request_timeout, ignore);
 }
 
-// A report is a ClockReport and a QuotaOffer. What a later release appends is ignored.
+// A report is a ClockReport and a QuotaOffer. Since cluster version 4, the version that the host
+// has seen and whether it is a founder follow. What a later release appends is ignored.
 void ReplicaSupervisor::receive_reports(const ClockReading& now) {
   for (const auto& [peer, bytes] : engine().host_reports()) {
     Reader in{bytes};
@@ -154,6 +157,16 @@ void ReplicaSupervisor::receive_reports(const ClockReading& now) {
     if (!in.ok()) continue;
     clock_->receive(peer, report, now.monotonic);
     offers_.set(peer, offer);
+    const std::uint64_t version = in.varint();
+    if (in.flag()) {
+      founders_.insert(peer);
+    } else {
+      founders_.erase(peer);
+    }
+    // A host without a replica, or one whose backend shows none, learns the version only here.
+    if (version > reported_version_ && version <= version_to_offer()) {
+      reported_version_ = static_cast<std::uint32_t>(version);
+    }
   }
 }
 
@@ -173,18 +186,51 @@ void ReplicaSupervisor::send_reports(const ClockReading& now, const PrincipalSet
                          write_clock_report(out, clock_->report_for(peer, now));
                          out.varint(offer.bytes);
                          out.flag(offer.configured);
+                         out.varint(engine().cluster_version());
+                         out.flag(founders_.contains(parts_.self));
                        }));
   });
   parts_.driver.request(route_.id, port_host_reports, reports, supervisor_request_timeout,
                         [](const std::optional<SharedBytes>&) {});
 }
 
-/// Version 3 adds only request ids. An object that cannot get any stays at version 2, so that an
-/// earlier release can still read its log.
+/// Versions 3 and 4 add only what clients use. An object that they cannot call stays at version 2,
+/// so that an earlier release can still read its log.
 std::uint32_t ReplicaSupervisor::version_to_offer() const {
   const bool gets_ids =
       engine().supports_ids() && parts_.tables.deployment.is_callable(route_.name);
   return gets_ids ? engine().version_supported() : cluster_version_baseline;
+}
+
+/// The members that a new cluster's version does not wait for. A cluster is new if all its running
+/// members started without a client's write. A member that has run with an earlier release still
+/// holds the version back, and one that starts with such a release later exits with status 78.
+PrincipalSet ReplicaSupervisor::members_never_started(const PrincipalSet& members) {
+  const SessionObject* const state = engine().committed_state();
+  const std::uint32_t offered = version_to_offer();
+  if (state == nullptr || !founders_.contains(parts_.self) ||
+      engine().cluster_version() >= offered) {
+    return {};
+  }
+  if (!announced_at_ && engine().has_announced()) announced_at_ = SteadyClock::now();
+  if (!announced_at_ || SteadyClock::now() - *announced_at_ < founding_wait) return {};
+  PrincipalSet absent;
+  for (const PrincipalId member : members.members()) {
+    const std::uint32_t announced = state->settings().announced_by(member);
+    if (announced >= offered && founders_.contains(member)) continue;
+    if (member == parts_.self || announced > cluster_version_baseline ||
+        engine().host_reports().contains(member))
+      return {};
+    absent.insert(member);
+  }
+  return absent;
+}
+
+/// The engine takes its first settings once the replica has read its log.
+void ReplicaSupervisor::on_settings_taken() {
+  if (!std::exchange(submitting_, false) || !engine().settings()) return;
+  const SessionObject* const state = engine().committed_state();
+  if (state != nullptr && state->is_unused()) founders_.insert(parts_.self);
 }
 
 void ReplicaSupervisor::submit_settings(const Membership& membership) {
@@ -195,13 +241,16 @@ void ReplicaSupervisor::submit_settings(const Membership& membership) {
   }
   const std::optional<SettingsChange>& given = engine().settings();
   const std::uint32_t version = version_to_offer();
+  const PrincipalSet absent = members_never_started(membership.members);
   const bool current = given && given->quota == quota && engine().offered_version() == version &&
+                       given->version >= reported_version_ && engine().absent_members() == absent &&
                        !engine().has_to_announce();
   // A node that is starting may put requests off, and they must not pile up meanwhile.
   if (!current && (given || !std::exchange(submitting_, true))) {
-    parts_.driver.request(route_.id, port_engine_settings, encode_engine_settings(quota, version),
+    parts_.driver.request(route_.id, port_engine_settings,
+                          encode_engine_settings(quota, version, reported_version_, absent),
                           supervisor_request_timeout,
-                          [this](const std::optional<SharedBytes>&) { submitting_ = false; });
+                          [this](const std::optional<SharedBytes>&) { on_settings_taken(); });
   }
   const std::uint64_t in_effect = engine().memory_quota();
   if (std::exchange(quota_, in_effect) != in_effect && in_effect != no_memory_quota) {

@@ -61,6 +61,8 @@ class ReplicaSupervisor {
   void receive_reports(const ClockReading& now);
   void send_reports(const ClockReading& now, const PrincipalSet& members);
   std::uint32_t version_to_offer() const;
+  PrincipalSet members_never_started(const PrincipalSet& members);
+  void on_settings_taken();
   void submit_settings(const Membership& membership);
   void update_clock(const ClockReading& now, const PrincipalSet& members);
   void log_time(std::uint64_t stamp);
@@ -76,6 +78,11 @@ class ReplicaSupervisor {
   Duration next_reports_at_{};
   Duration next_clock_at_{};
   bool submitting_ = false;
+  /// The highest cluster version that another host has reported.
+  std::uint32_t reported_version_ = cluster_version_baseline;
+  /// The hosts whose replica had no client's write when they started.
+  PrincipalSet founders_;
+  std::optional<SteadyClock::time_point> announced_at_;
   bool stamped_provisionally_ = false;
   // As last reported to the operator.
   std::string clock_complaint_;

@@ -47,13 +47,17 @@ bool SimulatedHosts::has_clocks(const Tables& tables) {
 void SimulatedHosts::on_booted(PrincipalId node, bool needs_latest_version) {
   for (const InstanceRoute& route : tables_.instances) {
     if (!route.hosts.contains(node) || session_object_of(tables_, route) == nullptr) continue;
-    // In a simulation, only the calls of DApps can have ids.
+    // In a simulation, only the calls of DApps can have ids. A ManagedObject, such as kv, also has
+    // methods that depend on the version.
     const Deployment& deployment = tables_.deployment;
     const bool gets_ids = !deployment.dapps.empty() && deployment.is_callable(route.name);
+    const auto* const engine = dynamic_cast<const ObjectEngine*>(world_.machine(node, route.id));
+    const bool is_managed = session_object_of(tables_, route)->managed() != nullptr;
+    const bool rises = gets_ids || needs_latest_version ||
+                       (is_managed && engine != nullptr && engine->supports_ids());
     world_.submit(node, route.id, host_request, port_engine_settings,
-                  SharedBytes{encode_engine_settings({}, gets_ids || needs_latest_version
-                                                             ? cluster_version_supported
-                                                             : cluster_version_baseline)});
+                  SharedBytes{encode_engine_settings(
+                      {}, rises ? cluster_version_supported : cluster_version_baseline)});
   }
   if (timed_ == nullptr || !timed_->hosts.contains(node)) return;
   const AgreedClock clock{node, ++boots_, tables_.deployment.resp.clock_skew_max, mutation_};

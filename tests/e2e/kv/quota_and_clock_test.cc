@@ -31,13 +31,13 @@ TEST_F(SmallQuotaTest, EveryNodeRefusesTheSameWritesAlsoAfterARestart) {
     EXPECT_TRUE(cli(node, "COPY a c").output.starts_with("OOM ")) << node;
     EXPECT_TRUE(exports(node, "parley_kv_oom_total 1"));
     EXPECT_TRUE(
-        eventually([&] { return exports(node, "parley_cluster_version{object=\"kv\"} 3"); }));
+        eventually([&] { return exports(node, "parley_cluster_version{object=\"kv\"} 4"); }));
     EXPECT_TRUE(exports(node, "parley_kv_memory_quota_bytes{object=\"kv\"} 1048576"));
     EXPECT_TRUE(eventually(
         [&] { return exports(node, "parley_kv_memory_used_bytes{object=\"kv\"} 1000194"); }));
   }
   const std::string info = cli("r1", "INFO").output;
-  for (const char* line : {"used_memory:1000194\r", "maxmemory:1048576\r", "cluster_version:3\r"}) {
+  for (const char* line : {"used_memory:1000194\r", "maxmemory:1048576\r", "cluster_version:4\r"}) {
     EXPECT_NE(info.find(line), std::string::npos) << line;
   }
   EXPECT_EQ(cli("r3", "DEL b").output, "1\n");
