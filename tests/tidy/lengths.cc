@@ -18,7 +18,7 @@ struct LongFunction {
 const std::vector<LongFunction>& long_functions() {
   static const std::vector<LongFunction> table = {
       {"tests/tidy/rules.cc", "rules()", "one table of rules and their examples"},
-      {"plugins/object/kv/command_table.cc", "table", "one row a command"},
+      {"plugins/object/kv/command_table.cc", "basic_commands", "one row a command"},
   };
   return table;
 }

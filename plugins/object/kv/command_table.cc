@@ -136,7 +136,8 @@ constexpr std::array all_commands = merged(
 );
 // clang-format on
 
-static_assert(std::ranges::adjacent_find(all_commands, {}, &CommandSpec::name) == all_commands.end());
+static_assert(std::ranges::adjacent_find(all_commands, {}, &CommandSpec::name) ==
+              all_commands.end());
 
 constexpr std::size_t name_size_max = 32;
 constexpr std::size_t buckets_count = 1024;
@@ -149,7 +150,7 @@ constexpr std::size_t bucket_of(std::string_view name) {
   return hash % buckets_count;
 }
 
-/// A hash all_commands with linear probing. It holds positions in `all_commands`, from 1.
+/// A hash table with linear probing. It holds positions in `all_commands`, from 1.
 constexpr std::array buckets = [] {
   std::array<std::uint16_t, buckets_count> positions{};
   for (std::size_t i = 0; i < all_commands.size(); ++i) {

@@ -23,6 +23,7 @@ class KeyValues final : public ManagedObject {
   bool snapshot_part(Bytes& cursor, std::size_t size, Bytes& out) const override {
     return write_snapshot_part(state_, cursor, size, out);
   }
+  void discard_before(ByteView cursor) override { discard_written(state_, cursor); }
   bool restore(ByteView snapshot) override { return restore_parts(single_part(snapshot)); }
   bool restore_parts(const NextPart& next) override { return read_snapshot(next, state_); }
   void export_snapshot(Bytes& out) const override { write_export(state_, out); }

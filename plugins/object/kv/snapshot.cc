@@ -184,6 +184,15 @@ bool write_snapshot_part(const State& state, Bytes& cursor, std::size_t size, By
   return false;
 }
 
+void discard_written(State& state, ByteView cursor) {
+  Reader resumed{cursor};
+  const std::size_t current = resumed.varint();
+  const std::uint64_t index = resumed.varint();
+  for (std::size_t table = 0; table <= current && table < state.databases_in_use(); ++table) {
+    state.database_to_change(table).discard_before(table < current ? SIZE_MAX : index);
+  }
+}
+
 void write_export(const State& state, Bytes& out) {
   State exported = state;
   exported.deletions = {};

@@ -21,6 +21,8 @@ namespace parley::kv {
 void write_snapshot(const State& state, Bytes& out);
 /// As Object::snapshot_part; the cursor is a table, an index in it and a position in that value.
 bool write_snapshot_part(const State& state, Bytes& cursor, std::size_t size, Bytes& out);
+/// As Object::discard_before.
+void discard_written(State& state, ByteView cursor);
 /// Without the deletions and the provisional time.
 void write_export(const State& state, Bytes& out);
 

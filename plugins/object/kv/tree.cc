@@ -42,7 +42,9 @@ struct Tree::Algorithms {
     if (node->height == 0) {
       for (const Slot& slot : slots(node)) slot.entry->release();
     } else {
-      for (const Child& child : children(node)) release(child.node);
+      for (const Child& child : children(node)) {
+        if (child.node != nullptr) release(child.node);
+      }
     }
     ::operator delete(node);
   }
@@ -65,7 +67,9 @@ struct Tree::Algorithms {
     if (copy->height == 0) {
       for (const Slot& slot : slots(copy)) ++slot.entry->owners_;
     } else {
-      for (const Child& below : children(copy)) ++below.node->owners;
+      for (const Child& below : children(copy)) {
+        if (below.node != nullptr) ++below.node->owners;
+      }
     }
     --shared->owners;
     return child.node = copy;
@@ -462,6 +466,19 @@ void Tree::erase_range(std::size_t first, std::size_t count) {
     return;
   }
   for (; count > 0; --count) erase(at(first));
+}
+
+void Tree::discard_before(std::size_t index) {
+  if (index == 0 || empty()) return;
+  const Cursor kept = at(index);
+  for (Child* child = &root_; child->node->height > 0;) {
+    const std::span<Child> children = Algorithms::children(Algorithms::own(*child));
+    const std::size_t slot = kept.slots_[child->node->height];
+    for (Child& before : children.first(slot)) {
+      if (before.node != nullptr) Algorithms::release(std::exchange(before.node, nullptr));
+    }
+    child = &children[slot];
+  }
 }
 
 Entry& Tree::own(const Cursor& at) {

@@ -129,6 +129,9 @@ class Tree {
   void erase(const Cursor& at);
   /// Precondition: the entries exist.
   void erase_range(std::size_t first, std::size_t count);
+  /// Frees whole nodes before the index. Positions and totals stay as they are. Afterwards the
+  /// tree may only be copied, destroyed, or read by position from that index on.
+  void discard_before(std::size_t index);
   /// The entry, copied first if anything else shares it. The caller may change it until the tree
   /// is copied, and reports a change of Entry::bytes with `recount`.
   Entry& own(const Cursor& at);
