@@ -3,6 +3,11 @@
 
 #include <array>
 
+#include "plugins/object/kv/hash/hash.h"
+#include "plugins/object/kv/list/list.h"
+#include "plugins/object/kv/set/set.h"
+#include "plugins/object/kv/sorted_set/sorted_set.h"
+
 namespace parley::kv {
 
 std::string_view name_of(Type type) {
@@ -15,11 +20,18 @@ Type type_of(const Entry& entry) {
   return entry.collection() == nullptr ? Type::String : entry.collection()->type();
 }
 
-std::unique_ptr<Collection> read_collection(Type type, PartReader& in,
-                                            [[maybe_unused]] std::uint64_t charge_max) {
+std::unique_ptr<Collection> read_collection(Type type, PartReader& in, std::uint64_t charge_max) {
   switch (type) {
     case Type::String:
       break;
+    case Type::List:
+      return List::read(in, charge_max);
+    case Type::Set:
+      return Set::read(in, charge_max);
+    case Type::SortedSet:
+      return SortedSet::read(in, charge_max);
+    case Type::Hash:
+      return Hash::read(in, charge_max);
     default:
       break;
   }

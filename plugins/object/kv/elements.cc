@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "plugins/object/kv/elements.h"
+
+#include <algorithm>
+#include <unordered_map>
+#include <utility>
+
+#include "core/base/prng.h"
+#include "plugins/object/kv/sorted_set/sorted_set.h"
+
+namespace parley::kv {
+namespace {
+
+std::size_t shown_size(const Entry& element, Shown shown) {
+  switch (shown) {
+    case Shown::Key:
+      return reply_item_charge + element.key().size();
+    case Shown::Value:
+      return reply_item_charge + element.value().size();
+    case Shown::KeyAndValue:
+    case Shown::KeyAndScore:
+      break;
+  }
+  return 2 * reply_item_charge + element.key().size() + element.value().size();
+}
+
+CommandReply shown_reply(const Entry& element, Shown shown) {
+  if (shown == Shown::Key) return text_reply(element.key());
+  if (shown == Shown::Value) return text_reply(element.value());
+  return pair_reply(text_reply(element.key()), shown == Shown::KeyAndValue
+                                                   ? text_reply(element.value())
+                                                   : score_reply(SortedSet::score_of(element)));
+}
+
+}  // namespace
+
+IndexRange clamp_range(std::int64_t start, std::int64_t stop, std::size_t size) {
+  const auto length = static_cast<std::int64_t>(size);
+  start = std::max<std::int64_t>(start < 0 ? start + length : start, 0);
+  stop = std::min(stop < 0 ? stop + length : stop, length - 1);
+  if (start > stop) return {};
+  return {static_cast<std::size_t>(start), static_cast<std::size_t>(stop - start + 1)};
+}
+
+Elements elements_of(const Tree& tree, IndexRange range, bool reversed) {
+  Elements elements;
+  elements.reserve(range.count);
+  for (Tree::Cursor at = tree.at(range.first); elements.size() < range.count; at.next()) {
+    elements.push_back(&*at);
+  }
+  if (reversed) std::ranges::reverse(elements);
+  return elements;
+}
+
+// A Fisher-Yates shuffle of the positions that records only those that were swapped.
+Elements sample_of(const Tree& tree, std::size_t count, std::uint64_t chance) {
+  Prng random = Prng{chance}.fork();
+  std::unordered_map<std::size_t, std::size_t> swapped;
+  const auto position_at = [&](std::size_t place) {
+    const auto found = swapped.find(place);
+    return found == swapped.end() ? place : found->second;
+  };
+  Elements sample;
+  sample.reserve(count);
+  for (std::size_t place = 0; place < count; ++place) {
+    const std::size_t other = place + random.below(tree.size() - place);
+    sample.push_back(&*tree.at(position_at(other)));
+    if (place + 1 < count) swapped.insert_or_assign(other, position_at(place));
+  }
+  return sample;
+}
+
+CommandReply element_reply(Call& call, std::string_view text) {
+  return call.take_room(text.size()) ? text_reply(text) : call.no_room();
+}
+
+bool take_room_for(Call& call, const Elements& elements, Shown shown) {
+  std::size_t size = 0;
+  for (const Entry* const element : elements) size += shown_size(*element, shown);
+  return call.take_room(size);
+}
+
+CommandReply elements_reply(Call& call, const Elements& elements, Shown shown) {
+  if (!take_room_for(call, elements, shown)) return call.no_room();
+  CommandReply::Array items;
+  items.reserve(elements.size());
+  for (const Entry* const element : elements) items.push_back(shown_reply(*element, shown));
+  const bool pairs = shown == Shown::KeyAndValue || shown == Shown::KeyAndScore;
+  return {std::move(items), pairs ? CommandReply::Shape::Pairs : CommandReply::Shape::Plain};
+}
+
+CommandReply pair_reply(CommandReply first, CommandReply second) {
+  CommandReply::Array items;
+  items.reserve(2);
+  items.push_back(std::move(first));
+  items.push_back(std::move(second));
+  return {std::move(items)};
+}
+
+}  // namespace parley::kv

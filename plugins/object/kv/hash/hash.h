@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A Redis hash: a tree of fields, ordered by hash_of(field). The version of each entry is a
+// sequence number, from which a small hash recovers the order of insertion.
+#pragma once
+
+#include <vector>
+
+#include "plugins/object/kv/collection.h"
+
+namespace parley::kv {
+
+class Hash final : public Collection {
+ public:
+  static constexpr Type type_id = Type::Hash;
+  /// Redis's default for hash-max-listpack-entries.
+  static constexpr std::size_t small_size_max = 512;
+
+  /// See read_collection.
+  static std::unique_ptr<Hash> read(PartReader& in, std::uint64_t charge_max);
+
+  Type type() const override { return type_id; }
+  std::unique_ptr<Collection> clone() const override { return std::make_unique<Hash>(*this); }
+  std::size_t size() const override { return fields_.size(); }
+  std::uint64_t charged_bytes() const override { return collection_charge + charge_of(fields_); }
+  std::string_view encoding() const override { return "btree"; }
+  std::uint64_t write(Writer& out, std::uint64_t position, std::size_t size) const override;
+
+  /// The key of each entry is a field.
+  const Tree& tree() const { return fields_; }
+  bool is_small() const { return size() <= small_size_max; }
+  /// All fields: in the order of insertion if the hash is small, otherwise in the tree's.
+  std::vector<const Entry*> in_order() const;
+  /// Null if there is no such field.
+  const Entry* find(std::string_view field) const { return fields_.find(hash_of(field), field); }
+
+  /// Sets the field's value. True if the field is new.
+  bool put(std::string_view field, std::string_view value);
+  bool erase(std::string_view field) { return fields_.erase(hash_of(field), field); }
+
+ private:
+  Tree fields_;
+  std::uint64_t next_sequence_ = 0;
+};
+
+}  // namespace parley::kv

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A Redis sorted set: two trees that share their entries. One is ordered by hash_of(member), and
+// the other by score and then by member. A member is the key of its entry, and the entry's version
+// holds the bits of the score. No score is NaN, and -0 is stored as 0.
+#pragma once
+
+#include <bit>
+
+#include "plugins/object/kv/collection.h"
+
+namespace parley::kv {
+
+class SortedSet final : public Collection {
+ public:
+  static constexpr Type type_id = Type::SortedSet;
+  /// Redis's default for zset-max-listpack-entries.
+  static constexpr std::size_t small_size_max = 128;
+  /// What a member is charged on top of its bytes.
+  static constexpr std::uint64_t member_charge = 2 * element_charge;
+
+  /// See read_collection.
+  static std::unique_ptr<SortedSet> read(PartReader& in, std::uint64_t charge_max);
+  static double score_of(const Entry& member) { return std::bit_cast<double>(member.version()); }
+
+  Type type() const override { return type_id; }
+  std::unique_ptr<Collection> clone() const override { return std::make_unique<SortedSet>(*this); }
+  std::size_t size() const override { return by_score_.size(); }
+  std::uint64_t charged_bytes() const override {
+    return collection_charge + by_score_.bytes() + member_charge * size();
+  }
+  std::string_view encoding() const override { return "btree"; }
+  std::uint64_t write(Writer& out, std::uint64_t position, std::size_t size) const override;
+
+  /// The members by rank.
+  const Tree& tree() const { return by_score_; }
+  const Tree& by_member() const { return by_member_; }
+  /// Null if there is no such member.
+  const Entry* find(std::string_view member) const {
+    return by_member_.find(hash_of(member), member);
+  }
+  /// Precondition: the entry is in this set.
+  std::size_t rank_of(const Entry& member) const;
+  /// The number of members with a lower score, and with `or_equal` also those with this score.
+  std::size_t count_below(double score, bool or_equal) const;
+
+  /// Sets the member's score. True if the member is new. Precondition: the score is not NaN.
+  bool put(std::string_view member, double score);
+  bool erase(std::string_view member);
+  /// Precondition: these ranks exist.
+  void erase_ranks(std::size_t first, std::size_t count);
+
+ private:
+  Tree by_member_;
+  Tree by_score_;
+};
+
+}  // namespace parley::kv
