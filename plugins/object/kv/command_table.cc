@@ -99,6 +99,8 @@ constexpr std::array basic_commands = std::to_array<CommandSpec>({
      "Sets a value and its time to live in milliseconds."},
     {"pttl", 2, reads | fast, 1, 1, 1, run_pttl, generic,
      "Returns the time to live of a key in milliseconds."},
+    {"publish", 3, writes | fast, 0, 0, 0, run_publish, "pubsub", "Sends a message to a channel.",
+     4, "The reply counts the subscribers of the node that answers, and is 0 in a script."},
     {"randomkey", 1, reads, 0, 0, 0, run_randomkey, generic, "Returns some key.", 1,
      "Equal states return the same key within one millisecond."},
     {"rename", 3, writes, 1, 2, 1, run_rename, generic, "Renames a key."},

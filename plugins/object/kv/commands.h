@@ -165,6 +165,7 @@ CommandReply run_object(Call& call);
 CommandReply run_memory(Call& call);
 CommandReply run_time(Call& call);
 CommandReply run_parley_keyspace(Call& call);
+CommandReply run_publish(Call& call);
 
 // Deadlines of keys.
 CommandReply run_expire(Call& call);

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "plugins/object/kv/commands.h"
+
 namespace parley::kv {
 
 struct Events::Link {
@@ -61,6 +63,16 @@ bool Events::read(const EventCursor& cursor,
     visit({(*link)->kind, (*link)->database, (*link)->name, (*link)->payload});
   }
   return true;
+}
+
+/// Replicas have different subscribers, so the port puts its own count in place of the 0.
+CommandReply run_publish(Call& call) {
+  if (call.words[1].size() > key_size_max) {
+    return error("channel exceeds maximum allowed size (" + std::to_string(key_size_max) +
+                 " bytes)");
+  }
+  call.state.events.publish(call.words[1], call.words[2]);
+  return number_reply(0);
 }
 
 }  // namespace parley::kv

@@ -16,7 +16,7 @@
 
 namespace parley::kv {
 
-class KeyValues final : public ManagedObject {
+class KeyValues final : public ManagedObject, public EventSource {
  public:
   Bytes apply(ByteView method) override;
   void snapshot(Bytes& out) const override { write_snapshot(state_, out); }
@@ -54,6 +54,12 @@ class KeyValues final : public ManagedObject {
     return static_cast<std::uint64_t>(state_.now_ms);
   }
   Bytes tick_method(std::uint64_t stamp_ms) const override;
+
+  EventCursor events_end() const override { return state_.events.end(); }
+  bool read_events(const EventCursor& cursor,
+                   const std::function<void(const ObjectEvent&)>& visit) const override {
+    return state_.events.read(cursor, visit);
+  }
 
  private:
   State state_;

@@ -221,6 +221,9 @@ ImportResult read_export(const NextPart& next, State& state) {
   if (result != ImportResult::Done) return result;
   read.deletions = Deletions{read.version};
   read.provisional.reset();
+  // Subscribers miss no message through an import, so the history of events goes on.
+  read.events = state.events;
+  read.events.signal_all();
   state = std::move(read);
   return result;
 }
