@@ -96,6 +96,11 @@ find_library(hiredis_library hiredis)
 parley_add_test(e2e kv parley_processes parley_resp object_kv_objects OpenSSL::SSL
   nlohmann_json::nlohmann_json $<$<BOOL:${hiredis_library}>:hiredis>)
 add_dependencies(e2e_kv_test parley ${plugins})
+parley_add_command_test(e2e_redis_command_table e2e 300
+  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/commands.py
+          --build ${CMAKE_BINARY_DIR} --check
+  NEEDS parley every_plugin)
+set_tests_properties(e2e_redis_command_table PROPERTIES SKIP_RETURN_CODE 3)
 # Two of the libraries of `./dev redis applications`, with few jobs.
 foreach(library redis-py bullmq)
   string(REPLACE "-" "_" name e2e_library_${library})

@@ -1,0 +1,131 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Writes docs/clients/redis-commands.md from what redis-server and a Parley node say they have."""
+
+import argparse
+import difflib
+import shutil
+import subprocess
+import sys
+import textwrap
+from collections import defaultdict
+from dataclasses import dataclass
+from pathlib import Path
+
+from servers import Parley, Redis, Reply, as_map, ask, running
+
+PAGE = Path(__file__).resolve().parents[2] / "docs/clients/redis-commands.md"
+GROUP_TITLES = {"generic": "Keys", "pubsub": "Publish/subscribe", "hyperloglog": "HyperLogLog"}
+INTRODUCTION = (
+    "This page lists every command of Redis 7.0, and says whether Parley's [Redis port](redis.md) "
+    "has it. `./dev redis commands` generates the page from the replies of `redis-server` and of a "
+    "Parley node, and a test checks that it is current. "
+    "[Compatibility testing](../testing/redis-compatibility.md) describes how the replies are "
+    "compared.",
+    "Of the {total} commands, {supported} are supported, {different} are supported with a "
+    "[difference](#differences), and {missing} are missing. A command counts as different if it "
+    "lacks a subcommand. The counts are those of the latest "
+    "[cluster version](../upgrading.md#later-upgrades), and the [limits](redis.md#limits) apply to "
+    "every command.",
+)
+
+
+@dataclass
+class Command:
+    name: str
+    group: str
+    is_known: bool
+    difference: str
+
+    def status(self) -> str:
+        return "missing" if not self.is_known else "different" if self.difference else "supported"
+
+
+def items(reply: Reply) -> list[Reply]:
+    if not isinstance(reply, list):
+        raise RuntimeError(f"expected an array, found {reply!r}")
+    return reply
+
+
+def code(names: list[str]) -> str:
+    return ", ".join(f"`{name.upper()}`" for name in sorted(names))
+
+
+def describe_subcommands(name: str, redis: int, parley: int) -> str:
+    """Calls each subcommand, with meaningless arguments, to see whether the node knows it."""
+    known: list[str] = []
+    unknown: list[str] = []
+    for entry in items(items(items(ask(redis, f"COMMAND INFO {name}"))[0])[9]):
+        full_name, arity = map(str, items(entry)[:2])
+        subcommand = full_name.partition("|")[2]
+        if subcommand == "help":
+            continue
+        reply = ask(parley, f"{name} {subcommand}" + " x" * (abs(int(arity)) - 2))
+        is_unknown = str(reply).lower().startswith("-err unknown subcommand")
+        (unknown if is_unknown else known).append(subcommand)
+    if not unknown:
+        return ""
+    return f"Has only {code(known)}." if len(known) < len(unknown) else f"Lacks {code(unknown)}."
+
+
+def generate(redis: int, parley: int) -> str:
+    theirs, ours = (as_map(items(ask(port, "COMMAND DOCS"))) for port in (redis, parley))
+    commands = []
+    for name in sorted(theirs):
+        difference = str(as_map(ours.get(name)).get("difference", ""))
+        if name in ours:
+            difference = f"{difference} {describe_subcommands(name, redis, parley)}".strip()
+        commands.append(Command(name, str(as_map(theirs[name])["group"]), name in ours, difference))
+    statuses = ["supported", "different", "missing"]
+    counts = {status: sum(one.status() == status for one in commands) for status in statuses}
+    lines = ["# Redis commands", ""]
+    for paragraph in INTRODUCTION:
+        lines += [*wrapped(paragraph.format(total=len(commands), **counts)), ""]
+    lines += ["| Group | Supported | Different | Missing |", "|---|---|---|---|"]
+    groups: dict[str, list[Command]] = defaultdict(list)
+    for one in commands:
+        groups[GROUP_TITLES.get(one.group, one.group.replace("-", " ").capitalize())].append(one)
+    for title, members in sorted(groups.items()):
+        cells = [code([one.name for one in members if one.status() == each]) for each in statuses]
+        lines.append(f"| {title} | {' | '.join(cells)} |")
+    lines += ["", "## Differences", "", "| Commands | Difference |", "|---|---|"]
+    differences: dict[str, list[str]] = defaultdict(list)
+    for one in commands:
+        differences[one.difference.replace("|", "\\|")].append(one.name)
+    lines += [f"| {code(names)} | {text} |" for text, names in differences.items() if text]
+    added = code([name for name in ours if name not in theirs])
+    lines += ["", "## Further commands", ""]
+    lines += wrapped(f"Parley also has {added}. `COMMAND DOCS` describes each of them.")
+    return "\n".join(lines) + "\n"
+
+
+def wrapped(paragraph: str) -> list[str]:
+    return textwrap.wrap(paragraph, 120, break_long_words=False, break_on_hyphens=False)
+
+
+def has_redis_7_0() -> bool:
+    program = shutil.which("redis-server")
+    return program is not None and b" v=7.0." in subprocess.check_output([program, "--version"])
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    add = parser.add_argument
+    add("--build", type=Path, default=Path("build"), help="the folder with bin/ and plugins/")
+    add("--check", action="store_true", help="fail if the page is outdated, and write nothing")
+    options = parser.parse_args()
+    if not has_redis_7_0():
+        print("SKIPPED: redis-server 7.0 is not installed; on Debian 12, ./dev test installs it")
+        return 3
+    with running(Redis()) as redis, running(Parley(options.build)) as parley:
+        text = generate(redis.ports[0], parley.ports[0])
+    if not options.check:
+        PAGE.write_text(text)
+    elif changes := list(difflib.unified_diff(PAGE.read_text().split("\n"), text.split("\n"), n=0)):
+        print(*changes, f"{PAGE} is outdated; run './dev redis commands'", sep="\n")
+        return 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
