@@ -50,6 +50,7 @@ pkg_check_modules(botan REQUIRED IMPORTED_TARGET botan-2)
 pkg_check_modules(jemalloc REQUIRED IMPORTED_TARGET jemalloc)
 pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
 pkg_check_modules(libzstd REQUIRED IMPORTED_TARGET libzstd)
+pkg_check_modules(lzf REQUIRED IMPORTED_TARGET liblzf)
 # The C++ build of Lua, whose errors run destructors.
 pkg_check_modules(lua REQUIRED IMPORTED_TARGET lua5.1-c++)
 pkg_check_modules(md4c REQUIRED IMPORTED_TARGET md4c-html)

@@ -98,7 +98,14 @@ target_sources(object_kv_objects PRIVATE
   object/kv/script/msgpack_library.cc object/kv/script/patterns.cc
   object/kv/script/redis_library.cc object/kv/script/standard_libraries.cc
   object/kv/script/struct_library.cc)
-target_link_libraries(object_kv_objects PUBLIC PkgConfig::lua PkgConfig::botan)
+target_sources(object_kv_objects PRIVATE
+  object/kv/stream/commands.cc object/kv/stream/encoding.cc object/kv/stream/entries.cc
+  object/kv/stream/groups.cc object/kv/stream/id.cc object/kv/stream/info.cc
+  object/kv/stream/pending.cc object/kv/stream/reading.cc object/kv/stream/stream.cc
+  object/kv/rdb/commands.cc object/kv/rdb/crc64.cc object/kv/rdb/input.cc object/kv/rdb/output.cc
+  object/kv/rdb/read_file.cc object/kv/rdb/read_stream.cc object/kv/rdb/read_value.cc
+  object/kv/rdb/write_file.cc object/kv/rdb/write_stream.cc object/kv/rdb/write_value.cc)
+target_link_libraries(object_kv_objects PUBLIC PkgConfig::lzf PkgConfig::lua PkgConfig::botan)
 
 parley_add_plugin(store memory
   store/memory/plugin.cc store/memory/memory.cc)

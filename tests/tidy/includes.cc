@@ -141,6 +141,7 @@ const std::vector<Library>& libraries() {
        "Botan",
        {"core/loader/sha256", "apps/host/keys", "plugins/authenticator",
         "plugins/object/kv/script", "tests"}},
+      {"liblzf/", "LibLZF", {"plugins/object/kv/rdb"}},
       {"lua.hpp", "Lua", {"plugins/object/kv/script"}},
       {"openssl/", "OpenSSL", {"apps/host/tls", "apps/libraries/client", "tests"}},
       {"rocksdb/", "RocksDB", {"plugins/store/rocksdb", "tests"}},

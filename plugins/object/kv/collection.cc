@@ -7,6 +7,7 @@
 #include "plugins/object/kv/list/list.h"
 #include "plugins/object/kv/set/set.h"
 #include "plugins/object/kv/sorted_set/sorted_set.h"
+#include "plugins/object/kv/stream/stream.h"
 
 namespace parley::kv {
 
@@ -32,8 +33,8 @@ std::unique_ptr<Collection> read_collection(Type type, PartReader& in, std::uint
       return SortedSet::read(in, charge_max);
     case Type::Hash:
       return Hash::read(in, charge_max);
-    default:
-      break;
+    case Type::Stream:
+      return streams::Stream::read(in, charge_max);
   }
   in.fail();
   return nullptr;

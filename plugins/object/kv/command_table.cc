@@ -3,6 +3,8 @@
 #include <array>
 
 #include "plugins/object/kv/commands.h"
+#include "plugins/object/kv/rdb/commands.h"
+#include "plugins/object/kv/stream/commands.h"
 
 namespace parley::kv {
 namespace {
@@ -134,6 +136,8 @@ constexpr auto merged(const std::array<CommandSpec, sizes>&... tables) {
 
 // clang-format off
 constexpr std::array all_commands = merged(
+    streams::commands,
+    rdb::commands,
     basic_commands
 );
 // clang-format on

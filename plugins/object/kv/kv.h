@@ -12,11 +12,12 @@
 #pragma once
 
 #include "core/api/managed_object.h"
+#include "plugins/object/kv/rdb/file.h"
 #include "plugins/object/kv/snapshot.h"
 
 namespace parley::kv {
 
-class KeyValues final : public ManagedObject, public EventSource {
+class KeyValues final : public ManagedObject, public ConvertibleObject, public EventSource {
  public:
   Bytes apply(ByteView method) override;
   void snapshot(Bytes& out) const override { write_snapshot(state_, out); }
@@ -59,6 +60,14 @@ class KeyValues final : public ManagedObject, public EventSource {
   bool read_events(const EventCursor& cursor,
                    const std::function<void(const ObjectEvent&)>& visit) const override {
     return state_.events.read(cursor, visit);
+  }
+
+  std::string_view foreign_format() const override { return "rdb"; }
+  Result<std::string> read_foreign_file(ByteView file, std::uint64_t now_ms) override {
+    return rdb::read_file(file, static_cast<std::int64_t>(now_ms), state_);
+  }
+  std::unique_ptr<ForeignFileWriter> foreign_file_writer() const override {
+    return rdb::file_writer(state_);
   }
 
  private:

@@ -2,8 +2,8 @@
 //
 // The constants and the checksum of the RDB format, in which Redis saves its data.
 //
-//   file    = "REDIS" version:4 digits (opcode arguments | type key value)* 0xFF checksum
-//   payload = type value version:u16 checksum                    of DUMP and RESTORE
+//   file    = "REDIS" version:4 digits (opcode arguments | encoding key value)* 0xFF checksum
+//   payload = encoding value version:u16 checksum                of DUMP and RESTORE
 #pragma once
 
 #include <cstddef>
@@ -19,7 +19,7 @@ inline constexpr std::size_t checksum_size = 8;
 inline constexpr unsigned version_written = 10;   ///< That of Redis 7.0.
 inline constexpr unsigned version_read_max = 12;  ///< That of Redis 7.4.
 
-enum class Type : std::uint8_t {
+enum class Encoding : std::uint8_t {
   String = 0,
   List = 1,
   Set = 2,

@@ -13,8 +13,6 @@ namespace {
 
 /// The longest back reference of LZF takes 3 bytes and stands for 264.
 constexpr std::uint64_t lzf_ratio_max = 88;
-/// A packed sequence may hold a field and a value of the largest size.
-constexpr std::size_t packed_size_max = std::size_t{192} << 20;
 constexpr std::uint8_t packed_end = 0xFF;
 constexpr std::uint64_t count_unknown = 0xFFFF;
 

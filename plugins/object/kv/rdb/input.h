@@ -9,10 +9,14 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "core/base/bytes.h"
 
 namespace parley::kv::rdb {
+
+/// A packed sequence may hold a field and a value of the largest size.
+inline constexpr std::size_t packed_size_max = std::size_t{192} << 20;
 
 struct Fault {
   enum class Kind : std::uint8_t {

@@ -19,7 +19,7 @@ class Output {
 
   void raw(std::string_view text) { out_.insert(out_.end(), text.begin(), text.end()); }
   void byte(std::uint64_t value) { out_.push_back(static_cast<std::uint8_t>(value)); }
-  void type(Type type) { byte(static_cast<std::uint8_t>(type)); }
+  void encoding(Encoding encoding) { byte(static_cast<std::uint8_t>(encoding)); }
   void opcode(Opcode opcode) { byte(static_cast<std::uint8_t>(opcode)); }
   void little_endian(std::uint64_t number, std::size_t size);
   void big_endian(std::uint64_t number, std::size_t size);

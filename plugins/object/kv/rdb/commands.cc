@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "plugins/object/kv/rdb/commands.h"
+
+#include <algorithm>
+#include <string>
+
+#include "plugins/object/kv/quota.h"
+#include "plugins/object/kv/rdb/value.h"
+
+namespace parley::kv::rdb {
+namespace {
+
+constexpr std::size_t payload_version_size = 2;
+constexpr std::size_t payload_footer_size = payload_version_size + checksum_size;
+constexpr std::size_t payload_part_size = std::size_t{1} << 20;
+/// A compressed payload can stand for much more data, and a store may have no quota.
+constexpr std::uint64_t restored_charge_max = std::uint64_t{1} << 30;
+
+struct RestoreOptions {
+  bool replaces = false;
+  bool absolute = false;
+  std::string_view hint{};  ///< IDLETIME or FREQ, which exclude each other and have no effect.
+};
+
+std::optional<CommandReply> parse_restore_options(Words words, RestoreOptions& options) {
+  for (std::size_t at = 0; at < words.size(); ++at) {
+    const std::string_view hint = is_word(words[at], "idletime") ? "idletime"
+                                  : is_word(words[at], "freq")   ? "freq"
+                                                                 : "";
+    if (is_word(words[at], "replace")) {
+      options.replaces = true;
+    } else if (is_word(words[at], "absttl")) {
+      options.absolute = true;
+    } else if (hint.empty() || at + 1 == words.size() ||
+               (!options.hint.empty() && options.hint != hint)) {
+      return syntax_error();
+    } else {
+      options.hint = hint;
+      const std::optional<std::int64_t> number = parse_integer(words[++at]);
+      if (!number) return not_an_integer();
+      if (hint == "idletime" && *number < 0) return error("Invalid IDLETIME value, must be >= 0");
+      if (hint == "freq" && (*number < 0 || *number > 255)) {
+        return error("Invalid FREQ value, must be >= 0 and <= 255");
+      }
+    }
+  }
+  return std::nullopt;
+}
+
+bool has_valid_footer(ByteView payload) {
+  if (payload.size() < payload_footer_size) return false;
+  Input footer{payload.last(payload_footer_size)};
+  return footer.little_endian(payload_version_size) <= version_read_max &&
+         footer.little_endian(checksum_size) ==
+             crc64(0, payload.first(payload.size() - checksum_size));
+}
+
+CommandReply restore_payload(Call& call, ByteView body, std::int64_t deadline_ms) {
+  const std::string_view key = call.words[1];
+  // The value that is replaced makes room.
+  const Entry* const old = call.keys.find(key);
+  const std::uint64_t others = call.state.memory_used() - (old == nullptr ? 0 : old->bytes());
+  const std::uint64_t room = std::max(call.state.quota, call.state.memory_used()) - others;
+  Input in{body};
+  const auto encoding = static_cast<Encoding>(in.byte());
+  Value value = read_value(in, encoding, std::min(room, restored_charge_max));
+  if (in.remaining() > 0) in.damaged("more data follows the value");
+  if (value.is_empty()) in.damaged("the value has no elements");
+  if (const std::optional<Fault>& fault = in.fault()) {
+    if (fault->kind != Fault::Kind::TooLarge) return error("Bad data format: " + fault->cause);
+    if (room <= restored_charge_max) return out_of_memory();
+    return error("restored value exceeds maximum allowed size (" +
+                 std::to_string(restored_charge_max) + " bytes)");
+  }
+  if (value.collection == nullptr) {
+    call.keys.put(key, value.text, deadline_ms);
+  } else {
+    call.keys.store(key, std::move(value.collection), deadline_ms);
+  }
+  return ok_reply();
+}
+
+}  // namespace
+
+CommandReply run_dump(Call& call) {
+  const Entry* const entry = call.keys.find(call.words[1]);
+  if (entry == nullptr) return {};
+  Bytes payload;
+  Output out{payload};
+  out.encoding(encoding_of(*entry));
+  if (entry->collection() == nullptr) {
+    out.string(entry->value());
+  } else {
+    const std::unique_ptr<ValueWriter> writer = collection_writer(*entry);
+    while (writer->write(out, payload_part_size) && payload.size() <= call.room_left) {
+    }
+  }
+  if (!call.take_room(payload.size() + payload_footer_size)) return call.no_room();
+  out.little_endian(version_written, payload_version_size);
+  out.little_endian(crc64(0, payload), checksum_size);
+  return text_reply(text_of(payload));
+}
+
+CommandReply run_restore(Call& call) {
+  RestoreOptions options;
+  if (auto wrong = parse_restore_options(call.words.subspan(4), options)) return *std::move(wrong);
+  if (!options.replaces && call.keys.find(call.words[1]) != nullptr) {
+    return {CommandReply::Failure{"BUSYKEY Target key name already exists."}};
+  }
+  const std::optional<std::int64_t> time = parse_integer(call.words[2]);
+  if (!time) return not_an_integer();
+  if (*time < 0) return error("Invalid TTL value, must be >= 0");
+  const ByteView payload = view_of(call.words[3]);
+  if (!has_valid_footer(payload)) return error("DUMP payload version or checksum are wrong");
+  const std::optional<std::int64_t> deadline_ms =
+      *time == 0 ? no_deadline : deadline_of(*time, 1, options.absolute ? 0 : call.keys.now_ms());
+  if (!deadline_ms) return invalid_expire_time(call.name);
+  return restore_payload(call, payload.first(payload.size() - payload_footer_size), *deadline_ms);
+}
+
+CommandReply run_parley_revision(Call& call) {
+  return number_reply(call.state.version);
+}
+
+}  // namespace parley::kv::rdb

@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "plugins/object/kv/rdb/file.h"
+#include "plugins/object/kv/rdb/value.h"
+
+namespace parley::kv::rdb {
+namespace {
+
+constexpr unsigned first_version_with_checksum = 5;
+constexpr std::size_t quoted_key_size_max = 64;
+/// `redis-cli --rdb -` cannot remove the mark that ends a transfer from its output.
+constexpr std::size_t transfer_mark_size = 40;
+
+std::string quoted_key(std::string_view key) {
+  std::string text{key.substr(0, quoted_key_size_max)};
+  std::ranges::replace_if(
+      text, [](char c) { return c < ' ' || c > '~'; }, '?');
+  return '\'' + text + (key.size() > text.size() ? "...'" : "'");
+}
+
+std::string keys_text(std::uint64_t count) {
+  return std::to_string(count) + (count == 1 ? " key" : " keys");
+}
+
+bool ends_with_transfer_mark(ByteView bytes) {
+  return bytes.size() >= transfer_mark_size &&
+         text_of(bytes.last(transfer_mark_size)).find_first_not_of("0123456789abcdef") ==
+             std::string_view::npos;
+}
+
+/// Whether the file ends with its checksum, or with the zeros that stand for none.
+bool has_valid_checksum(ByteView file) {
+  if (file.size() < checksum_size) return false;
+  const std::uint64_t stated = Input{file.last(checksum_size)}.little_endian(checksum_size);
+  return stated == 0 || stated == crc64(0, file.first(file.size() - checksum_size));
+}
+
+class FileReader {
+ public:
+  FileReader(ByteView file, std::int64_t now_ms, State& state)
+      : file_(ends_with_transfer_mark(file) ? file.first(file.size() - transfer_mark_size) : file),
+        in_(file_),
+        now_ms_(now_ms),
+        state_(state) {}
+
+  Result<std::string> read() {
+    if (in_.raw(file_magic.size()) != file_magic) {
+      return Error{ErrorCode::BadSource, "expected an RDB file, found another kind of file"};
+    }
+    const std::string_view digits = in_.raw(4);
+    const auto parsed = std::from_chars(digits.data(), digits.data() + digits.size(), version_);
+    if (version_ == 0 || parsed.ptr != digits.data() + digits.size()) {
+      in_.damaged("the header has no version");
+    } else if (version_ > version_read_max) {
+      return Error{ErrorCode::BadSource,
+                   "expected an RDB version up to " + std::to_string(version_read_max) +
+                       " (Redis 7.4), found version " + std::to_string(version_)};
+    }
+    while (in_.ok() && read_record()) {
+    }
+    read_end();
+    if (const std::optional<Fault>& fault = in_.fault()) return error_of(*fault);
+    std::string summary = keys_text(keys_count_);
+    if (expired_count_ > 0)
+      summary += ", without " + keys_text(expired_count_) + " that had expired";
+    return summary;
+  }
+
+ private:
+  /// False at the end of the keys.
+  bool read_record() {
+    const std::uint8_t first = in_.byte();
+    switch (static_cast<Opcode>(first)) {
+      case Opcode::End:
+        return false;
+      case Opcode::Database:
+        database_ = in_.length();
+        break;
+      case Opcode::DeadlineMilliseconds:
+        deadline_ms_ = static_cast<std::int64_t>(in_.little_endian(8));
+        break;
+      case Opcode::DeadlineSeconds:
+        deadline_ms_ = std::int64_t{static_cast<std::int32_t>(in_.little_endian(4))} * 1000;
+        break;
+      case Opcode::Auxiliary:
+        for (int i = 0; i < 2; ++i) in_.string(buffer_, large_value_size_max, "a header field");
+        break;
+      case Opcode::Frequency:
+        in_.byte();
+        break;
+      case Opcode::IdleTime:
+        skip_lengths(1);
+        break;
+      case Opcode::DatabaseSizes:
+        skip_lengths(2);
+        break;
+      case Opcode::SlotSizes:
+        skip_lengths(3);
+        break;
+      case Opcode::Function:
+      case Opcode::EarlyFunction:
+        in_.fail(Fault::Kind::Unsupported,
+                 "it holds a library of functions; save a copy after FUNCTION FLUSH");
+        break;
+      case Opcode::ModuleData:
+        in_.fail(Fault::Kind::Unsupported,
+                 "it holds data of a Redis module; save a copy without the module");
+        break;
+      default:
+        if (in_.ok()) read_key(static_cast<Encoding>(first));
+    }
+    return true;
+  }
+
+  void skip_lengths(int count) {
+    for (; count > 0; --count) in_.length();
+  }
+
+  void read_key(Encoding encoding) {
+    const std::string_view key = in_.string(buffer_, key_size_max, "a key");
+    if (!in_.ok()) return;
+    const std::uint64_t used = state_.memory_used();
+    Value value = read_value(in_, encoding, state_.quota - std::min(state_.quota, used));
+    const std::int64_t deadline_ms = std::exchange(deadline_ms_, no_deadline);
+    if (deadline_ms <= now_ms_) {
+      ++expired_count_;
+    } else if (in_.ok() && !value.is_empty()) {
+      store(key, std::move(value), deadline_ms);
+    }
+    if (!in_.ok()) failed_key_ = "key " + quoted_key(key) + ": ";
+  }
+
+  void store(std::string_view key, Value value, std::int64_t deadline_ms) {
+    if (database_ >= databases_count) {
+      return in_.fail(Fault::Kind::Unsupported, "it is in database " + std::to_string(database_) +
+                                                    ", and the last database is " +
+                                                    std::to_string(databases_count - 1));
+    }
+    Moment moment;
+    Keys keys{state_, moment, database_};
+    if (keys.find(key) != nullptr) return in_.damaged("it occurs twice");
+    if (value.collection == nullptr) {
+      keys.put(key, value.text, deadline_ms);
+    } else {
+      keys.store(key, std::move(value.collection), deadline_ms);
+    }
+    ++keys_count_;
+    if (state_.memory_used() > state_.quota) in_.fail(Fault::Kind::TooLarge, {});
+  }
+
+  void read_end() {
+    if (version_ >= first_version_with_checksum) {
+      in_.raw(checksum_size);
+      if (in_.ok() && !has_valid_checksum(file_.first(in_.offset()))) {
+        in_.damaged("the checksum does not match");
+      }
+    }
+    if (in_.remaining() > 0) {
+      in_.damaged("more data follows the end, as in an append-only file; use a file from SAVE");
+    }
+  }
+
+  Error error_of(const Fault& fault) const {
+    const std::string cause =
+        failed_key_ + fault.cause + " (at byte " + std::to_string(fault.offset) + ')';
+    if (fault.kind == Fault::Kind::Damaged) {
+      return {ErrorCode::BadSource, "the file is damaged: " + cause};
+    }
+    // Damage can look like anything else.
+    const bool intact = version_ < first_version_with_checksum || has_valid_checksum(file_);
+    if (fault.kind == Fault::Kind::Truncated) {
+      return {ErrorCode::BadSource, "the file is truncated or damaged: " + cause};
+    }
+    if (!intact) {
+      return {ErrorCode::BadSource,
+              "the file is truncated or damaged: the checksum does not match"};
+    }
+    if (fault.kind == Fault::Kind::TooLarge) {
+      return {ErrorCode::Configuration, "its data needs more than the " +
+                                            std::to_string(state_.quota) +
+                                            " bytes of memory that are available"};
+    }
+    return {ErrorCode::BadSource, "the file has content that Parley cannot hold: " + cause};
+  }
+
+  ByteView file_;
+  Input in_;
+  std::int64_t now_ms_;
+  State& state_;
+  unsigned version_ = 0;
+  std::uint64_t database_ = 0;
+  std::int64_t deadline_ms_ = no_deadline;  ///< Of the next key.
+  std::uint64_t keys_count_ = 0;
+  std::uint64_t expired_count_ = 0;
+  std::string buffer_;
+  std::string failed_key_;
+};
+
+}  // namespace
+
+Result<std::string> read_file(ByteView file, std::int64_t now_ms, State& state) {
+  if (!state.has_collections()) {
+    return Error{ErrorCode::Configuration,
+                 "RDB files need cluster version " + std::to_string(version_with_collections)};
+  }
+  State read{.cluster_version = state.cluster_version, .quota = state.quota};
+  Result<std::string> summary = FileReader{file, now_ms, read}.read();
+  if (summary) state = std::move(read);
+  return summary;
+}
+
+}  // namespace parley::kv::rdb

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The value of one key in the RDB format, as files and the payloads of DUMP both hold it. Every
+// encoding of Redis 6 and 7 is read. Values are written in the plain encodings, which Redis
+// converts when it loads them.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "plugins/object/kv/collection.h"
+#include "plugins/object/kv/rdb/format.h"
+#include "plugins/object/kv/rdb/input.h"
+#include "plugins/object/kv/rdb/output.h"
+
+namespace parley::kv::rdb {
+
+struct Value {
+  std::string text{};
+  std::unique_ptr<Collection> collection{};  ///< Null for a string.
+
+  /// Redis has no key without elements, except for a stream.
+  bool is_empty() const {
+    return collection != nullptr && collection->size() == 0 && collection->type() != Type::Stream;
+  }
+};
+
+/// The result is meaningless if the input has failed. A collection that is charged more than
+/// `charge_max` fails it.
+Value read_value(Input& in, Encoding encoding, std::uint64_t charge_max);
+std::unique_ptr<Collection> read_stream(Input& in, Encoding encoding, std::uint64_t charge_max);
+/// Whether reading may go on: the input has not failed, and the collection is not too large.
+bool within_charge(Input& in, const Collection& collection, std::uint64_t charge_max);
+
+/// Writes one value in parts. The entry must outlive it, and must not change.
+class ValueWriter {
+ public:
+  virtual ~ValueWriter() = default;
+  /// Appends about `size` bytes, or does a similar amount of work. False: the value is complete.
+  virtual bool write(Output& out, std::size_t size) = 0;
+};
+
+Encoding encoding_of(const Entry& entry);
+/// Precondition: the entry holds a collection. A string is written with Output::string.
+std::unique_ptr<ValueWriter> collection_writer(const Entry& entry);
+std::unique_ptr<ValueWriter> stream_writer(const Collection& stream);
+
+}  // namespace parley::kv::rdb

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "plugins/object/kv/rdb/file.h"
+#include "plugins/object/kv/rdb/value.h"
+
+namespace parley::kv::rdb {
+namespace {
+
+class FileWriter final : public ForeignFileWriter {
+ public:
+  explicit FileWriter(State state) : state_(std::move(state)) {}
+
+  bool write_part(std::size_t size, Bytes& bytes) override {
+    const std::size_t begin = bytes.size();
+    Output out{bytes};
+    const bool more = write_keys(out, size);
+    if (!more) out.opcode(Opcode::End);
+    checksum_ = crc64(checksum_, ByteView{bytes}.subspan(begin));
+    if (!more) out.little_endian(checksum_, checksum_size);
+    return more;
+  }
+
+ private:
+  bool write_keys(Output& out, std::size_t size) {
+    const std::size_t begin = out.size();
+    if (!std::exchange(has_header_, true)) {
+      out.raw(file_magic);
+      out.raw("00" + std::to_string(version_written));
+    }
+    do {
+      if (value_ != nullptr) {
+        if (value_->write(out, size - std::min(size, out.size() - begin))) return true;
+        value_.reset();
+      } else if (at_) {
+        begin_key(out, *at_);
+        at_.next();
+      } else if (next_database_ < state_.databases_in_use()) {
+        begin_database(out, next_database_++);
+      } else {
+        return false;
+      }
+    } while (out.size() - begin < size);
+    return true;
+  }
+
+  void begin_database(Output& out, std::size_t number) {
+    const Tree& keys = state_.database(number);
+    at_ = keys.begin();
+    if (keys.empty()) return;
+    out.opcode(Opcode::Database);
+    out.length(number);
+    out.opcode(Opcode::DatabaseSizes);
+    out.length(keys.size());
+    out.length(keys.expiring_count());
+  }
+
+  /// A key that has expired is written too, with its deadline, and whoever loads it drops it.
+  void begin_key(Output& out, const Entry& entry) {
+    if (entry.expires()) {
+      out.opcode(Opcode::DeadlineMilliseconds);
+      out.little_endian(static_cast<std::uint64_t>(entry.deadline_ms()), 8);
+    }
+    out.encoding(encoding_of(entry));
+    out.string(entry.key());
+    if (entry.collection() == nullptr) return out.string(entry.value());
+    value_ = collection_writer(entry);
+  }
+
+  const State state_;
+  bool has_header_ = false;
+  std::size_t next_database_ = 0;
+  Tree::Cursor at_;
+  std::unique_ptr<ValueWriter> value_;
+  std::uint64_t checksum_ = 0;
+};
+
+}  // namespace
+
+std::unique_ptr<ForeignFileWriter> file_writer(const State& state) {
+  return std::make_unique<FileWriter>(state);
+}
+
+}  // namespace parley::kv::rdb

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <array>
+#include <bit>
+#include <vector>
+
+#include "plugins/object/kv/hash/hash.h"
+#include "plugins/object/kv/list/list.h"
+#include "plugins/object/kv/rdb/value.h"
+#include "plugins/object/kv/set/set.h"
+#include "plugins/object/kv/sorted_set/sorted_set.h"
+
+namespace parley::kv::rdb {
+namespace {
+
+/// Writes a count, and then the key of each entry with what else its type keeps.
+class ElementsWriter final : public ValueWriter {
+ public:
+  ElementsWriter(Type type, const Tree& elements, std::vector<const Entry*> in_order = {})
+      : type_(type),
+        count_(elements.size()),
+        at_(elements.begin()),
+        in_order_(std::move(in_order)) {}
+
+  bool write(Output& out, std::size_t size) override {
+    const std::size_t begin = out.size();
+    if (written_ == 0) out.length(count_);
+    while (written_ < count_) {
+      const Entry& element = in_order_.empty() ? *at_ : *in_order_[written_];
+      out.string(element.key());
+      if (type_ == Type::Hash) out.string(element.value());
+      if (type_ == Type::SortedSet) {
+        out.little_endian(std::bit_cast<std::uint64_t>(SortedSet::score_of(element)), 8);
+      }
+      at_.next();
+      ++written_;
+      if (out.size() - begin >= size) break;
+    }
+    return written_ < count_;
+  }
+
+ private:
+  Type type_;
+  std::size_t count_;
+  std::size_t written_ = 0;
+  Tree::Cursor at_;
+  std::vector<const Entry*> in_order_;  ///< If it is not empty, it replaces the tree's order.
+};
+
+}  // namespace
+
+Encoding encoding_of(const Entry& entry) {
+  constexpr std::array by_type{Encoding::String,    Encoding::List, Encoding::Set,
+                               Encoding::SortedSet, Encoding::Hash, Encoding::Stream2};
+  return by_type[static_cast<std::size_t>(type_of(entry))];
+}
+
+std::unique_ptr<ValueWriter> collection_writer(const Entry& entry) {
+  const Collection& value = *entry.collection();
+  const Type type = value.type();
+  if (type == Type::Stream) return stream_writer(value);
+  if (type == Type::Hash) {
+    // Applications see the fields of a small hash in the order of their insertion.
+    const auto& hash = static_cast<const Hash&>(value);
+    return std::make_unique<ElementsWriter>(
+        type, hash.tree(), hash.is_small() ? hash.in_order() : std::vector<const Entry*>{});
+  }
+  const Tree& elements = type == Type::List  ? static_cast<const List&>(value).tree()
+                         : type == Type::Set ? static_cast<const Set&>(value).tree()
+                                             : static_cast<const SortedSet&>(value).tree();
+  return std::make_unique<ElementsWriter>(type, elements);
+}
+
+}  // namespace parley::kv::rdb

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "plugins/object/kv/stream/commands.h"
+
+#include <string>
+
+namespace parley::kv::streams {
+namespace {
+
+constexpr std::size_t word_room = 16;
+
+CommandReply no_group_error(const std::string& text) {
+  return {CommandReply::Failure{"NOGROUP " + text}};
+}
+
+std::optional<CommandReply> parse_range_bound(std::string_view word, bool is_start, Id& bound) {
+  const std::uint64_t missing_sequence = is_start ? 0 : UINT64_MAX;
+  const bool excluded = word.size() > 1 && word.front() == '(';
+  std::optional<Id> id =
+      excluded ? parse_id(word.substr(1), missing_sequence) : parse_bound(word, missing_sequence);
+  if (!id) return invalid_id();
+  if (excluded) id = is_start ? successor(*id) : predecessor(*id);
+  if (!id) {
+    return error(is_start ? "invalid start ID for the interval"
+                          : "invalid end ID for the interval");
+  }
+  bound = *id;
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::size_t room_of(const Item& item) {
+  return record_room + item.fields.size() + word_room * item.words_count;
+}
+
+CommandReply id_reply(Id id) {
+  return {print_id(id)};
+}
+
+CommandReply item_reply(const Item& item) {
+  CommandReply::Array words;
+  words.reserve(item.words_count);
+  for (Reader reader{view_of(item.fields)}; words.size() < item.words_count;) {
+    words.push_back(text_reply(reader.text()));
+  }
+  return array_of(id_reply(item.id), CommandReply{std::move(words)});
+}
+
+CommandReply items_reply(Call& call, const Run<Item>& items) {
+  for (const Item item : items) {
+    if (!call.take_room(room_of(item))) return call.no_room();
+  }
+  CommandReply::Array replies;
+  replies.reserve(items.size());
+  for (const Item item : items) replies.push_back(item_reply(item));
+  return {std::move(replies)};
+}
+
+CommandReply help_reply(std::span<const std::string_view> lines) {
+  CommandReply::Array replies;
+  for (const std::string_view line : lines) {
+    replies.push_back({CommandReply::Status{std::string{line}}});
+  }
+  return {std::move(replies)};
+}
+
+CommandReply invalid_id() {
+  return error("Invalid stream ID specified as stream command argument");
+}
+
+CommandReply name_too_large() {
+  return error("name of a group or consumer exceeds maximum allowed size (" +
+               std::to_string(name_size_max) + " bytes)");
+}
+
+CommandReply no_key_or_group(std::string_view key, std::string_view group,
+                             std::string_view suffix) {
+  return no_group_error("No such key '" + printable(key) + "' or consumer group '" +
+                        printable(group) + '\'' + std::string{suffix});
+}
+
+CommandReply no_group(std::string_view key, std::string_view group) {
+  return no_group_error("No such consumer group '" + printable(group) + "' for key name '" +
+                        printable(key) + '\'');
+}
+
+CommandReply subcommand_syntax_error(std::string_view command, std::string_view subcommand) {
+  return error("unknown subcommand or wrong number of arguments for '" + printable(subcommand) +
+               "'. Try " + std::string{command} + " HELP.");
+}
+
+std::optional<CommandReply> parse_start(std::string_view word, Id& start) {
+  return parse_range_bound(word, true, start);
+}
+
+std::optional<CommandReply> parse_end(std::string_view word, Id& end) {
+  return parse_range_bound(word, false, end);
+}
+
+}  // namespace parley::kv::streams
