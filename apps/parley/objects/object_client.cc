@@ -2,6 +2,7 @@
 #include "apps/parley/objects/object_client.h"
 
 #include <algorithm>
+#include <charconv>
 #include <chrono>
 #include <nlohmann/json.hpp>
 #include <thread>
@@ -13,6 +14,7 @@ using Clock = std::chrono::steady_clock;
 using Json = nlohmann::json;
 
 constexpr Duration answer_patience = 90s;
+constexpr Duration metrics_patience = 2s;
 constexpr std::chrono::seconds patience{20};
 /// How long to wait for another leader after the current one has refused this caller.
 constexpr std::chrono::seconds remote_leader_patience{2};
@@ -37,7 +39,8 @@ std::string text_in(const HttpAnswer& answer, const char* key) {
 }  // namespace
 
 HttpObjectClient::HttpObjectClient(const Deployment& deployment, const ObjectEntry& object)
-    : path_("/objects/" + object.name + '/') {
+    : path_("/objects/" + object.name + '/'),
+      version_series_("\nparley_cluster_version{object=\"" + object.name + "\"} ") {
   // The word of a single replica of a Byzantine backend proves nothing.
   const PrincipalSet asked = object.is_byzantine() ? object.clients : object.hosts();
   asked.for_each([&](PrincipalId node) { nodes_.emplace_back(deployment, node); });
@@ -49,6 +52,21 @@ bool HttpObjectClient::anybody_listens() const {
   return std::any_of(nodes_.begin(), nodes_.end(), [](const AdminClient& node) {
     return node.ask("GET", "/healthz", {}, answer_patience).ok();
   });
+}
+
+std::optional<std::uint32_t> HttpObjectClient::cluster_version() const {
+  std::optional<std::uint32_t> highest;
+  for (const AdminClient& node : nodes_) {
+    const Result<HttpAnswer> metrics = node.ask("GET", "/metrics", {}, metrics_patience);
+    const std::size_t at = metrics ? metrics->body.find(version_series_) : std::string::npos;
+    if (at == std::string::npos) continue;
+    const std::string_view rest =
+        std::string_view{metrics->body}.substr(at + version_series_.size());
+    std::uint32_t version = 0;
+    std::from_chars(rest.data(), rest.data() + rest.size(), version);
+    highest = std::max(highest.value_or(0), version);
+  }
+  return highest;
 }
 
 HttpAnswer HttpObjectClient::ask(std::string_view method, std::string_view what,

@@ -4,6 +4,8 @@
 // answer callers on their own machine alone.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +26,9 @@ class HttpObjectClient {
   /// Whether any node listens.
   bool anybody_listens() const;
 
+  /// The highest cluster version that a node reports for the object, if any does.
+  std::optional<std::uint32_t> cluster_version() const;
+
   /// Asks one node after the other, the one that is named as the owner next, until
   /// the answer is Ok or such that asking again is of no use. The last answer; its
   /// status is 0 when nobody listened.
@@ -38,6 +43,7 @@ class HttpObjectClient {
   std::size_t after(const HttpAnswer& answer, std::size_t asked) const;
 
   std::string path_;
+  std::string version_series_;  ///< How its line in the metrics begins.
   std::vector<AdminClient> nodes_;
   std::size_t next_ = 0;  ///< Whom to ask first: who answered last.
 };

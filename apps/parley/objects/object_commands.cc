@@ -5,15 +5,19 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <chrono>
 #include <nlohmann/json.hpp>
+#include <thread>
 
 #include "apps/host/os/entropy.h"
 #include "apps/parley/deployment/local_nodes.h"
 #include "apps/parley/failure.h"
 #include "apps/parley/objects/object_client.h"
+#include "apps/parley/objects/rdb_converter.h"
 #include "apps/parley/objects/state_file.h"
 #include "apps/parley/progress_line.h"
 #include "core/base/digest.h"
+#include "core/objects/cluster_settings.h"
 #include "core/objects/state_upload.h"
 #include "core/text/quantity.h"
 #include "core/text/suggestion.h"
@@ -22,13 +26,14 @@ namespace parley {
 namespace {
 
 constexpr std::size_t piece_size_max = std::size_t{512} << 10;
+constexpr std::chrono::seconds version_patience{10};
+constexpr std::chrono::milliseconds version_pause{50};
 
 /// A deployment and one of its objects; its nodes run while this lives.
 class Served {
  public:
   /// The exit code after a failure, which is said.
-  static std::variant<std::unique_ptr<Served>, int> open(const ObjectRequest& request,
-                                                         bool may_start) {
+  static std::variant<std::unique_ptr<Served>, int> open(const ObjectRequest& request) {
     auto opening = open_deployment(request.deployment,
                                    {.directories = request.directories, .json = request.json});
     if (const int* exit = std::get_if<int>(&opening)) return *exit;
@@ -48,11 +53,10 @@ class Served {
     }
     served->object_ = &*found;
     served->client_.emplace(served->opened_.deployment, *found);
-    if (may_start && !served->client_->anybody_listens()) {
-      if (Status started = served->start(); !started) return fail(started.error());
-    }
     return served;
   }
+
+  Status start_unless_running() { return client_->anybody_listens() ? Status{} : start(); }
 
   const Deployment& deployment() const { return opened_.deployment; }
   const ObjectEntry& object() const { return *object_; }
@@ -65,10 +69,50 @@ class Served {
   /// The state that the object has before anything happens to it.
   Bytes initial_state() const {
     Bytes state;
-    opened_.catalogue->object(object_->object.name)
-        ->create(object_->object.config)
-        ->snapshot(state);
+    create()->snapshot(state);
     return state;
+  }
+
+  /// A new instance for this process alone.
+  std::unique_ptr<Object> create() const {
+    return opened_.catalogue->object(object_->object.name)->create(object_->object.config);
+  }
+
+  /// Fails unless the object's type can be converted from and to RDB.
+  Result<RdbConverter> rdb_converter() const {
+    std::optional<RdbConverter> converter =
+        is_of_application() ? std::nullopt : RdbConverter::of(create());
+    if (converter) return *std::move(converter);
+    return Error{ErrorCode::Configuration,
+                 "object " + object_->name +
+                     ": expected an object of type kv for an RDB file, found one of type " +
+                     object_->object.name};
+  }
+
+  /// Nodes that have just started need a moment to agree on their cluster version. Until then they
+  /// would refuse a state that only the newest version can hold.
+  Status await_cluster_version(ByteView state) {
+    if (is_of_application()) return {};
+    const auto holds = [&](std::uint32_t version) {
+      const std::unique_ptr<Object> object = create();
+      auto* const managed = dynamic_cast<ManagedObject*>(object.get());
+      object->set_cluster_version(version);
+      return managed == nullptr || managed->import_parts(single_part(state)) == ImportResult::Done;
+    };
+    const std::uint32_t newest = cluster_version_supported;
+    std::uint32_t version = client_->cluster_version().value_or(newest);
+    if (version >= newest || holds(version) || !holds(newest)) return {};
+    const auto end = std::chrono::steady_clock::now() + version_patience;
+    while (version < newest && std::chrono::steady_clock::now() < end) {
+      std::this_thread::sleep_for(version_pause);
+      version = client_->cluster_version().value_or(version);
+    }
+    if (version >= newest) return {};
+    return Error{ErrorCode::Configuration,
+                 fmt::format("object {}: the data needs cluster version {}, and the object is at "
+                             "version {}; nothing was changed. The object of [resp] reaches that "
+                             "version once every member has run with this release",
+                             object_->name, newest, version)};
   }
 
   /// Fails unless the object can take the state. An ADO also takes that of another version.
@@ -157,14 +201,54 @@ void print_members(const std::string& object, const std::string& body) {
   }
 }
 
+HttpAnswer read_state(Served& served) {
+  return with_progress("reading the state", [&] { return served.client().ask("GET", "state"); });
+}
+
+int export_rdb(Served& served, const std::string& file) {
+  const Result<RdbConverter> converter = served.rdb_converter();
+  if (!converter) return fail(converter.error());
+  if (const Status started = served.start_unless_running(); !started) return fail(started.error());
+  const HttpAnswer answer = read_state(served);
+  if (answer.status != 200) return served.fail_with(answer, "cannot read its state");
+  const Result<std::uint64_t> size = converter->write(file, view_of(answer.body));
+  if (!size) return fail(size.error());
+  fmt::print("{}: object {} of deployment '{}' in the RDB format, {}\n", file, served.object().name,
+             served.deployment().name, quantity(*size, "byte"));
+  return exit_code::ok;
+}
+
+/// A state to import, and how the report names it.
+struct Imported {
+  Bytes state;
+  std::string description;
+};
+
+Result<Imported> read_import(const Served& served, const std::string& file) {
+  if (is_rdb_file(file)) {
+    const Result<RdbConverter> converter = served.rdb_converter();
+    if (!converter) return converter.error();
+    Result<RdbConverter::Converted> converted = converter->read(file);
+    if (!converted) return converted.error();
+    return Imported{std::move(converted->state), "data of " + file + ": " + converted->summary};
+  }
+  Result<StateFile> from = read_state_file(file);
+  if (!from) return from.error();
+  if (const Status fits = served.check_type(*from); !fits) return fits.error();
+  std::string description = fmt::format("state of object {} of '{}', {}", from->object,
+                                        from->deployment, quantity(from->state.size(), "byte"));
+  return Imported{std::move(from->state), std::move(description)};
+}
+
 }  // namespace
 
-int export_object(const ObjectRequest& request, const std::string& file) {
-  const auto opening = Served::open(request, true);
+int export_object(const ObjectRequest& request, const std::string& file, ExportFormat format) {
+  const auto opening = Served::open(request);
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   Served& served = *std::get<std::unique_ptr<Served>>(opening);
-  const HttpAnswer answer =
-      with_progress("reading the state", [&] { return served.client().ask("GET", "state"); });
+  if (format == ExportFormat::Rdb) return export_rdb(served, file);
+  if (const Status started = served.start_unless_running(); !started) return fail(started.error());
+  const HttpAnswer answer = read_state(served);
   if (answer.status != 200) return served.fail_with(answer, "cannot read its state");
   const Status written = write_state_file(file, {.type = served.object().object.name,
                                                  .object = served.object().name,
@@ -177,12 +261,12 @@ int export_object(const ObjectRequest& request, const std::string& file) {
 }
 
 int import_object(const ObjectRequest& request, const std::string& file, bool replace) {
-  const Result<StateFile> from = read_state_file(file);
-  if (!from) return fail(from.error());
-  const auto opening = Served::open(request, true);
+  const auto opening = Served::open(request);
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   Served& served = *std::get<std::unique_ptr<Served>>(opening);
-  if (const Status fits = served.check_type(*from); !fits) return fail(fits.error());
+  const Result<Imported> from = read_import(served, file);
+  if (!from) return fail(from.error());
+  if (const Status started = served.start_unless_running(); !started) return fail(started.error());
   if (!replace && served.is_of_application()) {
     return fail({ErrorCode::Configuration,
                  "object " + request.object +
@@ -199,16 +283,18 @@ int import_object(const ObjectRequest& request, const std::string& file, bool re
                ": expected an empty object, found existing state; use --replace to overwrite it"});
     }
   }
+  if (const Status ready = served.await_cluster_version(from->state); !ready) {
+    return fail(ready.error());
+  }
   const HttpAnswer done = upload(served.client(), from->state);
   if (done.status != 200) return served.fail_with(done, "the import failed");
-  fmt::print("object {} of deployment '{}' now has the state of object {} of '{}', {}\n",
-             request.object, served.deployment().name, from->object, from->deployment,
-             quantity(from->state.size(), "byte"));
+  fmt::print("object {} of deployment '{}' now has the {}\n", request.object,
+             served.deployment().name, from->description);
   return exit_code::ok;
 }
 
 int object_members(const ObjectRequest& request, const std::string& change) {
-  const auto opening = Served::open(request, false);
+  const auto opening = Served::open(request);
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   Served& served = *std::get<std::unique_ptr<Served>>(opening);
   const HttpAnswer answer = served.client().ask(change.empty() ? "GET" : "POST", "members", change);

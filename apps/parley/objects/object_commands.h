@@ -4,6 +4,7 @@
 // read. Each returns the exit code.
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
 #include <string>
 #include <vector>
@@ -18,8 +19,10 @@ struct ObjectRequest {
   bool json = false;                                 ///< Print JSON.
 };
 
-int export_object(const ObjectRequest& request, const std::string& file);
-/// `replace`: also where the object has a state already, which is lost.
+enum class ExportFormat : std::uint8_t { Parley, Rdb };
+
+int export_object(const ObjectRequest& request, const std::string& file, ExportFormat format);
+/// The file may have either format. With `replace`, an existing state is overwritten.
 int import_object(const ObjectRequest& request, const std::string& file, bool replace);
 
 /// `change`: "add NAME", "remove NAME", or nothing, to be told who they are.

@@ -57,15 +57,25 @@ Result<StateFile> decode_state_file(ByteView bytes) {
 }
 
 Status write_state_file(const std::filesystem::path& path, const StateFile& file) {
+  return write_export_file(path, [&](Bytes& part) {
+    part = encode_state_file(file);
+    return false;
+  });
+}
+
+Status write_export_file(const std::filesystem::path& path,
+                         const std::function<bool(Bytes& part)>& next) {
   const std::filesystem::path aside = path.string() + ".new";
-  const Bytes bytes = encode_state_file(file);
   std::ofstream out{aside, std::ios::binary};
   // An export holds all data, like a store. Some file systems have no permissions.
   std::error_code unsupported;
   std::filesystem::permissions(
       aside, std::filesystem::perms::owner_read | std::filesystem::perms::owner_write, unsupported);
-  out.write(reinterpret_cast<const char*>(bytes.data()),
-            static_cast<std::streamsize>(bytes.size()));
+  for (bool more = true; more && out;) {
+    Bytes part;
+    more = next(part);
+    out << text_of(part);
+  }
   out.close();
   std::error_code failure;
   if (out) std::filesystem::rename(aside, path, failure);

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <filesystem>
+#include <functional>
 #include <string>
 
 #include "core/base/bytes.h"
@@ -29,5 +30,9 @@ Result<StateFile> decode_state_file(ByteView bytes);
 /// Whole or not at all: written aside, then renamed.
 Status write_state_file(const std::filesystem::path& path, const StateFile& file);
 Result<StateFile> read_state_file(const std::filesystem::path& path);
+
+/// Like write_state_file, for any content. `next` appends a part, and returns false with the last.
+Status write_export_file(const std::filesystem::path& path,
+                         const std::function<bool(Bytes& part)>& next);
 
 }  // namespace parley

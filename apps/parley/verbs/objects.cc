@@ -13,6 +13,7 @@ struct ObjectsOptions {
   ObjectRequest request;
   std::vector<std::string> directories;
   std::string file;
+  std::string format;
   std::string verb;
   std::string principal;
   bool replace = false;
@@ -35,23 +36,33 @@ ObjectRequest request_of(const ObjectsOptions& options) {
 void add_export(CLI::App& objects, Action& action) {
   CLI::App* verb = objects.add_subcommand("export", "Write an object's whole state to a file");
   verb->footer(
-      "Example:\n  parley objects export configs/kv.toml kv kv.state\n\n"
+      "Examples:\n  parley objects export configs/kv.toml kv kv.state\n"
+      "  parley objects export configs/kv.toml kv dump.rdb\n\n"
       "Uses the nodes that are running on this machine. If none is running, starts all of them\n"
       "for the duration of the command.");
   const auto options = add_object(*verb);
   verb->add_option("file", options->file, "File to write")->required();
+  verb->add_option("--format", options->format,
+                   "parley, or rdb for redis-server (default: rdb if the name ends in .rdb)")
+      ->check(CLI::IsMember({"parley", "rdb"}));
   verb->callback([&action, options] {
-    action = [options] { return export_object(request_of(*options), options->file); };
+    const bool rdb =
+        options->format.empty() ? options->file.ends_with(".rdb") : options->format == "rdb";
+    action = [options, format = rdb ? ExportFormat::Rdb : ExportFormat::Parley] {
+      return export_object(request_of(*options), options->file, format);
+    };
   });
 }
 
 void add_import(CLI::App& objects, Action& action) {
   CLI::App* verb = objects.add_subcommand("import", "Load an object's state from a file");
   verb->footer(
-      "Example:\n  parley objects import configs/kv_chain.toml kv kv.state\n\n"
-      "The file may come from another deployment, backend or store.");
+      "Examples:\n  parley objects import configs/kv_chain.toml kv kv.state\n"
+      "  parley objects import configs/kv.toml kv dump.rdb\n\n"
+      "The file may come from another deployment, backend or store, or from Redis 6 or 7.");
   const auto options = add_object(*verb);
-  verb->add_option("file", options->file, "File written by `parley objects export`")->required();
+  verb->add_option("file", options->file, "File written by `parley objects export`, or an RDB file")
+      ->required();
   verb->add_flag("--replace", options->replace,
                  "Overwrite the object's existing state, which is lost");
   verb->callback([&action, options] {
