@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Pull, invoke and push.
+// Pull, invoke and push, and direct calls.
 #include "apps/assembly/object_role.h"
 #include "core/pool/notes.h"
 
@@ -62,20 +62,37 @@ void ObjectRole::open_branch(const Pull& pull, Effects& effects) {
 
 void ObjectRole::on_push(const Submit& submit, Effects& effects) {
   std::optional<Branches::Pushed> pushed = branches_.push(submit, *replica_, effects);
-  if (!pushed) return;
+  if (pushed) add_to_batch(submit.request, *pushed, effects);
+}
+
+bool ObjectRole::takes_calls() const {
+  return leader_ && replica_->slots >= leader_->first && leader_->term < terms_max &&
+         pulls_.empty();
+}
+
+void ObjectRole::step_call(DirectCall call, Effects& effects) {
+  ++leader_->branches;  // As the pull would, so that earlier traces replay.
+  std::optional<Branches::Pushed> pushed = branches_.push(call, *replica_, effects);
+  if (pushed) add_to_batch(call.request, *pushed, effects);
+  follow_role(false, effects);
+}
+
+void ObjectRole::add_to_batch(RequestId request, Branches::Pushed& pushed, Effects& effects) {
   Batch& batch = leader_->next;
   if (batch.empty()) expect_batch(effects);
-  if (pushed->only_reads) {
-    batch.reads.push_back({{submit.request}, pushed->methods.back()});
+  if (pushed.only_reads) {
+    batch.reads.push_back({{request}, pushed.methods.back()});
   } else {
-    if (branches_.prepare(pushed->methods, *replica_)) batch.prepared = true;
+    // The methods of a slot travel in one frame.
+    if (branches_.prepare(pushed.methods, *replica_, Branches::branch_bytes_max))
+      batch.prepared = true;
     Writer out{batch.methods};
-    for (const SharedBytes& method : pushed->methods) {
+    for (const SharedBytes& method : pushed.methods) {
       out.bytes(method);
       replica_->append(batch.slot, method);
     }
-    batch.methods_count += pushed->methods.size();
-    batch.pushes.push_back({{submit.request}, replica_->log().last()});
+    batch.methods_count += pushed.methods.size();
+    batch.pushes.push_back({{request}, replica_->log().last()});
   }
   expect_calls(effects);
 }

@@ -17,7 +17,7 @@
 
 namespace parley {
 
-class ObjectRole final : public ReplicaRunner {
+class ObjectRole final : public ReplicaRunner, public DirectBackend {
  public:
   /// `snapshot_after` as RoleSpec's.
   ObjectRole(std::unique_ptr<Role> role, const BackendSpec& spec,
@@ -28,6 +28,8 @@ class ObjectRole final : public ReplicaRunner {
   void encode(StateWriter& out) const override;
   std::unique_ptr<Machine> clone() const override { return std::make_unique<ObjectRole>(*this); }
   ReplicaStatus replica_status() const override;
+  bool takes_calls() const override;
+  void step_call(DirectCall call, Effects& effects) override;
 
   // The first inputs and outputs of the role.
   static constexpr PortId input_lead{0};
@@ -143,6 +145,7 @@ class ObjectRole final : public ReplicaRunner {
   void on_submit(const Submit& submit, Effects& effects);
   void on_pull(const Submit& submit, Effects& effects);
   void on_push(const Submit& submit, Effects& effects);
+  void add_to_batch(RequestId request, Branches::Pushed& pushed, Effects& effects);
   static void expect_batch(Effects& effects);
   void propose_batch(Effects& effects);
   void open_branch(const Pull& pull, Effects& effects);
