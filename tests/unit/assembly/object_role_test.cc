@@ -5,6 +5,7 @@
 
 #include "core/pool/notes.h"
 #include "tests/fixtures/counter_object.h"
+#include "tests/fixtures/preparing_counter.h"
 #include "tests/unit/pool/one_machine.h"
 
 namespace parley::object_role_test {
@@ -132,6 +133,9 @@ class LogRole final : public Role {
 
 class ObjectRoleTest : public ::testing::Test {
  protected:
+  explicit ObjectRoleTest(const Object* initial = nullptr)
+      : initial_(initial != nullptr ? *initial : counter_) {}
+
   Outcome call(PortId port, const Bytes& value) {
     machine_.submit(port, value);
     const std::vector<Reply> replies = machine_.all<Reply>();
@@ -160,7 +164,8 @@ class ObjectRoleTest : public ::testing::Test {
     return outcomes;
   }
 
-  const CounterObject initial_{};
+  const CounterObject counter_{};
+  const Object& initial_;
   const Config config_{};
   OneMachine machine_{[this] {
     return serve_object(std::make_unique<LogRole>(), {.initial = initial_, .config = config_});
@@ -258,6 +263,34 @@ TEST_F(ObjectRoleTest, ACrashLosesNothingThatIsDecided) {
     machine_.restart();
     EXPECT_EQ(call(port_push, encode_call(PushCall{old})).kind, OutcomeKind::Stale);
   }
+}
+
+struct OwnsPreparingCounter {
+  const testing::PreparingCounter preparing{};
+};
+
+class PreparingRoleTest : public OwnsPreparingCounter, public ObjectRoleTest {
+ protected:
+  PreparingRoleTest() : ObjectRoleTest(&preparing) {
+    push(open_with("=7"));
+    propose();
+    push(open_with("next"));
+    propose();
+  }
+};
+
+TEST_F(PreparingRoleTest, APreparedMethodIsProposedOnceTheSlotsBeforeItAreDecided) {
+  say(vote);
+  propose();
+  say(vote);
+  ASSERT_EQ(answers().size(), 1u);
+  EXPECT_EQ(text_of(answers().front().value), "8");
+}
+
+TEST_F(PreparingRoleTest, APreparedMethodIsStaleIfASlotBeforeItIsLost) {
+  say(others, "\x01\x02=1");
+  ASSERT_EQ(answers().size(), 2u);
+  EXPECT_EQ(answers()[1].kind, OutcomeKind::Stale);
 }
 
 TEST_F(ObjectRoleTest, ACopyIsDeep) {

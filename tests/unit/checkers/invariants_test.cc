@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/fixtures/preparing_counter.h"
+
 namespace parley::invariants_test {
 namespace {
 
@@ -108,6 +110,16 @@ TEST(InvariantsTest, AnAnswerIsWhatTheDecidedMethodsGive) {
   const auto wrong = invariants.on_result(first, thing, view_of("b"), view_of("?"), initial);
   ASSERT_TRUE(wrong);
   EXPECT_EQ(wrong->invariant, "push_result");
+}
+
+TEST(InvariantsTest, APushIsDecidedInItsPreparedForm) {
+  Invariants invariants;
+  const testing::PreparingCounter initial;
+  EXPECT_FALSE(invariants.on_decide(first, {thing, 1, value("=4"), {}}));
+  EXPECT_TRUE(invariants.on_result(first, thing, view_of("next"), view_of("5"), initial));
+  EXPECT_FALSE(invariants.on_decide(first, {thing, 2, value("=5"), {}}));
+  EXPECT_FALSE(invariants.on_result(first, thing, view_of("next"), view_of("5"), initial));
+  EXPECT_TRUE(invariants.on_result(first, thing, view_of("next"), view_of("6"), initial));
 }
 
 }  // namespace
