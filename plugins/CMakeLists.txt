@@ -85,7 +85,10 @@ parley_add_plugin(object kv
   object/kv/entry.cc object/kv/collection.cc object/kv/describe_commands.cc object/kv/events.cc
   object/kv/numbers.cc object/kv/scan.cc object/kv/bits.cc object/kv/bitfield.cc object/kv/lcs.cc
   object/kv/elements.cc object/kv/hash/hash.cc object/kv/set/set.cc object/kv/list/list.cc
-  object/kv/sorted_set/sorted_set.cc
+  object/kv/sorted_set/sorted_set.cc object/kv/element_commands.cc object/kv/hash/commands.cc
+  object/kv/set/commands.cc object/kv/set/algebra.cc object/kv/list/commands.cc
+  object/kv/sorted_set/commands.cc object/kv/sorted_set/ranges.cc
+  object/kv/sorted_set/combinations.cc object/kv/sort/commands.cc
   object/kv/introspection.cc object/kv/deletions.cc object/kv/quota.cc)
 parley_add_plugin(object queue
   object/queue/plugin.cc object/queue/queue.cc)

@@ -180,6 +180,10 @@ CommandReply not_an_integer() {
   return error("value is not an integer or out of range");
 }
 
+CommandReply key_too_large() {
+  return error("key exceeds maximum allowed size (" + std::to_string(key_size_max) + " bytes)");
+}
+
 CommandReply string_too_large() {
   return error("string exceeds maximum allowed size (proto-max-bulk-len)");
 }

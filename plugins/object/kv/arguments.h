@@ -64,6 +64,7 @@ std::string printable(std::string_view word);
 CommandReply error(std::string text);
 CommandReply syntax_error();
 CommandReply not_an_integer();
+CommandReply key_too_large();
 CommandReply string_too_large();
 CommandReply reply_too_large(std::size_t size_max = large_reply_size_max);
 CommandReply wrong_arity(std::string_view command);

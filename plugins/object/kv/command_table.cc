@@ -4,6 +4,11 @@
 
 #include "plugins/object/kv/commands.h"
 #include "plugins/object/kv/rdb/commands.h"
+#include "plugins/object/kv/hash/commands.h"
+#include "plugins/object/kv/list/commands.h"
+#include "plugins/object/kv/set/commands.h"
+#include "plugins/object/kv/sort/commands.h"
+#include "plugins/object/kv/sorted_set/commands.h"
 #include "plugins/object/kv/stream/commands.h"
 
 namespace parley::kv {
@@ -136,6 +141,11 @@ constexpr auto merged(const std::array<CommandSpec, sizes>&... tables) {
 
 // clang-format off
 constexpr std::array all_commands = merged(
+    hashes::commands,
+    sets::commands,
+    lists::commands,
+    sorted_sets::commands,
+    sorting::commands,
     streams::commands,
     rdb::commands,
     basic_commands

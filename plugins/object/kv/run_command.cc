@@ -65,9 +65,7 @@ std::optional<CommandReply> too_large(const CommandSpec& spec, Words words, std:
   bool large_key = false;
   for_each_key(spec, words,
                [&](std::string_view key) { large_key = large_key || key.size() > key_size_max; });
-  if (large_key) {
-    return error("key exceeds maximum allowed size (" + std::to_string(key_size_max) + " bytes)");
-  }
+  if (large_key) return key_too_large();
   if (longest > value_max) {
     return error("value exceeds maximum allowed size (" + std::to_string(value_max) + " bytes)");
   }

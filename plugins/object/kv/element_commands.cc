@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "plugins/object/kv/element_commands.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+#include <string>
+#include <utility>
+
+#include "core/base/prng.h"
+#include "plugins/object/kv/numbers.h"
+#include "plugins/object/kv/scan.h"
+
+namespace parley::kv {
+
+CommandReply too_many_elements() {
+  return error("command would visit more than " + std::to_string(combined_elements_max) +
+               " elements, use fewer or smaller keys");
+}
+
+std::optional<std::size_t> parse_count(std::string_view word, std::int64_t least) {
+  const std::optional<std::int64_t> count = parse_integer(word);
+  if (!count || *count < least) return std::nullopt;
+  return static_cast<std::size_t>(*count);
+}
+
+CommandReply count_not_positive() {
+  return error("value is out of range, must be positive");
+}
+
+CommandReply numkeys_not_positive() {
+  return error("numkeys should be greater than 0");
+}
+
+bool parse_limit(Words words, std::int64_t& offset, std::int64_t& limit) {
+  const std::optional<std::int64_t> first = parse_integer(words[0]);
+  const std::optional<std::int64_t> second = parse_integer(words[1]);
+  offset = first.value_or(0);
+  limit = second.value_or(0);
+  return first && second;
+}
+
+std::optional<double> parse_lenient_double(std::string_view word, bool saturates) {
+  if (word.empty()) return 0;
+  word.remove_prefix(std::min(word.find_first_not_of(" \t\n\v\f\r"), word.size()));
+  const std::optional<double> number = parse_double(word);
+  if (number || !saturates) return number;
+  if (word.starts_with('+')) word.remove_prefix(1);
+  double unused = 0;
+  const char* const last = word.data() + word.size();
+  const auto [end, failure] = std::from_chars(word.data(), last, unused);
+  if (failure != std::errc::result_out_of_range || end != last) return std::nullopt;
+  const bool has_negative_exponent = word.find('-', 1) != std::string_view::npos;
+  if (has_negative_exponent) return 0;
+  return word.starts_with('-') ? -HUGE_VAL : HUGE_VAL;
+}
+
+std::size_t magnitude_of(std::int64_t number) {
+  const auto bits = static_cast<std::size_t>(number);
+  return number < 0 ? 0 - bits : bits;
+}
+
+Refusal RandomChoice::parse(Words words, std::string_view option, Shown with_option) {
+  if (words.size() == 2) return std::nullopt;
+  if (words.size() > 3 && option.empty()) return syntax_error();
+  count = parse_integer(words[2]);
+  if (!count) return not_an_integer();
+  if (*count == INT64_MIN) {
+    return error("value is out of range, value must between " + std::to_string(-INT64_MAX) +
+                 " and " + std::to_string(INT64_MAX));
+  }
+  if (words.size() == 3) return std::nullopt;
+  if (words.size() > 4 || !is_word(words[3], option)) return syntax_error();
+  if (magnitude_of(*count) > INT64_MAX / 2) return error("value is out of range");
+  shown = with_option;
+  return std::nullopt;
+}
+
+CommandReply RandomChoice::reply(Call& call, const Tree* tree) const {
+  if (tree == nullptr) return count ? CommandReply{CommandReply::Array{}} : CommandReply{};
+  const std::uint64_t chance = call.keys.chance_for_read();
+  if (!count) return element_reply(call, sample_of(*tree, 1, chance).front()->key());
+  const std::size_t wanted =
+      *count < 0 ? magnitude_of(*count) : std::min(magnitude_of(*count), tree->size());
+  if (wanted > call.room_left / reply_item_charge) return call.no_room();
+  if (*count >= 0) return elements_reply(call, sample_of(*tree, wanted, chance), shown);
+  Prng random = Prng{chance}.fork();
+  Elements chosen(wanted);
+  for (const Entry*& element : chosen) element = &*tree->at(random.below(tree->size()));
+  return elements_reply(call, chosen, shown);
+}
+
+CommandReply scan_elements(Call& call, const Scanned& scanned) {
+  if (!parse_cursor(call.words[2])) return error("invalid cursor");
+  if (scanned.wrong_type) return wrong_type();
+  CommandReply::Array items;
+  if (scanned.by_hash == nullptr) return pair_reply(text_reply("0"), {std::move(items)});
+  const std::variant<Scan, CommandReply> parsed = parse_scan(call.words.subspan(2));
+  if (const auto* const refusal = std::get_if<CommandReply>(&parsed)) return *refusal;
+  const Scan& scan = std::get<Scan>(parsed);
+  const auto add = [&](const Entry& element, CommandReply::Array& found) {
+    if (!call.take_room(2 * reply_item_charge + element.bytes())) return false;
+    found.push_back(text_reply(element.key()));
+    if (scanned.second) found.push_back({scanned.second(element)});
+    return true;
+  };
+  if (scanned.all.empty()) return scan_tree(call, scan, *scanned.by_hash, add);
+  Glob pattern{scan.pattern, call.moment.looks_again};
+  for (const Entry* const element : scanned.all) {
+    if (pattern.matches(element->key()) && !add(*element, items)) return call.no_room();
+  }
+  if (call.moment.looks_again >= looks_again_max) return search_too_long();
+  return pair_reply(text_reply("0"), {std::move(items)});
+}
+
+Refusal MultiPop::parse(const Call& call, std::string_view front, std::string_view back) {
+  const bool has_timeout = call.name.starts_with('b');
+  const Words words = call.words.subspan(has_timeout ? 2 : 1);
+  const std::optional<std::size_t> keys_count = parse_count(words[0], 1);
+  if (!keys_count) return numkeys_not_positive();
+  if (*keys_count > words.size() - 2) return syntax_error();
+  keys = words.subspan(1, *keys_count);
+  const Words options = words.subspan(1 + *keys_count);
+  from_front = is_word(options[0], front);
+  if (!from_front && !is_word(options[0], back)) return syntax_error();
+  if (options.size() > 1) {
+    if (options.size() == 2 || !is_word(options[1], "count")) return syntax_error();
+    count = parse_count(options[2], 1).value_or(0);
+    if (count == 0) return error("count should be greater than 0");
+    if (options.size() > 3) return syntax_error();
+  }
+  return has_timeout ? check_timeout(call.words[1], call.keys.now_ms()) : std::nullopt;
+}
+
+IndexRange range_at_end(bool front, std::size_t count, std::size_t size) {
+  const IndexRange range{0, std::min(count, size)};
+  return front ? range : range.mirrored(size);
+}
+
+}  // namespace parley::kv

@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "plugins/object/kv/set/commands.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "plugins/object/kv/set/algebra.h"
+
+namespace parley::kv::sets {
+namespace {
+
+Elements all_members(const Set* set) {
+  return set == nullptr ? Elements{} : elements_of(set->tree(), {0, set->size()});
+}
+
+/// An array with that shape, in numeric order if the members are few and all are integers.
+CommandReply members_reply(Call& call, Elements members,
+                           CommandReply::Shape shape = CommandReply::Shape::Set) {
+  Set::sort_integers(members);
+  CommandReply reply = elements_reply(call, members);
+  if (!is_failure(reply)) reply.shape = shape;
+  return reply;
+}
+
+CommandReply membership_reply(const Set* set, std::string_view member) {
+  return number_reply(set != nullptr && set->contains(member) ? 1 : 0);
+}
+
+/// Appends the result to `members`, until they are `limit`. A limit of 0 is none.
+Refusal combine_keys(const Call& call, Operation operation, Words keys, Elements& members,
+                     std::size_t limit = 0) {
+  std::vector<Operand> operands;
+  for (const std::string_view key : keys) {
+    const Found<Set> set = call.keys.find_as<Set>(key);
+    if (set.wrong_type) return wrong_type();
+    operands.push_back({set.value == nullptr ? Tree{} : set.value->tree()});
+  }
+  const bool done = combine(operation, operands, [&](std::span<const Occurrence> occurrences) {
+    members.push_back(occurrences.front().entry);
+    return members.size() != limit;
+  });
+  return done ? std::nullopt : Refusal{too_many_elements()};
+}
+
+CommandReply reply_combined(Call& call, Operation operation) {
+  Elements members;
+  if (Refusal refusal = combine_keys(call, operation, call.words.subspan(1), members)) {
+    return *refusal;
+  }
+  return members_reply(call, std::move(members));
+}
+
+CommandReply store_combined(Call& call, Operation operation) {
+  Elements members;
+  if (Refusal refusal = combine_keys(call, operation, call.words.subspan(2), members)) {
+    return *refusal;
+  }
+  std::uint64_t charge = 0;
+  for (const Entry* const member : members) charge += element_charge + member->bytes();
+  return store_result(call, call.words[1], charge, [&] {
+    auto set = std::make_unique<Set>();
+    for (const Entry* const member : members) set->share(*member);
+    return set;
+  });
+}
+
+}  // namespace
+
+CommandReply run_sadd(Call& call) {
+  Edit<Set> set = call.keys.edit<Set>(call.words[1]);
+  if (set.wrong_type()) return wrong_type();
+  const std::size_t size_before = set->size();
+  for (const std::string_view member : call.words.subspan(2)) set->add(member);
+  set.set_changed(set->size() > size_before);
+  return number_reply(set->size() - size_before);
+}
+
+CommandReply run_sismember(Call& call) {
+  const Found<Set> set = call.keys.find_as<Set>(call.words[1]);
+  return set.wrong_type ? wrong_type() : membership_reply(set.value, call.words[2]);
+}
+
+CommandReply run_smismember(Call& call) {
+  const Found<Set> set = call.keys.find_as<Set>(call.words[1]);
+  if (set.wrong_type) return wrong_type();
+  if (!call.take_room(reply_item_charge * (call.words.size() - 2))) return call.no_room();
+  CommandReply::Array items;
+  for (const std::string_view member : call.words.subspan(2)) {
+    items.push_back(membership_reply(set.value, member));
+  }
+  return {std::move(items)};
+}
+
+CommandReply run_smembers(Call& call) {
+  const Found<Set> set = call.keys.find_as<Set>(call.words[1]);
+  return set.wrong_type ? wrong_type() : members_reply(call, all_members(set.value));
+}
+
+CommandReply run_smove(Call& call) {
+  const Found<Set> source = call.keys.find_as<Set>(call.words[1]);
+  if (source.wrong_type) return wrong_type();
+  if (source.value == nullptr) return number_reply(0);
+  if (call.keys.find_as<Set>(call.words[2]).wrong_type) return wrong_type();
+  const std::string_view member = call.words[3];
+  if (!source.value->contains(member)) return number_reply(0);
+  if (call.words[1] == call.words[2]) return number_reply(1);
+  call.keys.edit<Set>(call.words[1])->erase(member);
+  Edit<Set> target = call.keys.edit<Set>(call.words[2]);
+  target.set_changed(target->add(member));
+  return number_reply(1);
+}
+
+CommandReply run_spop(Call& call) {
+  if (call.words.size() > 3) return syntax_error();
+  const bool has_count = call.words.size() == 3;
+  const std::optional<std::size_t> count = has_count ? parse_count(call.words[2]) : 1;
+  if (!count) return count_not_positive();
+  const Found<Set> found = call.keys.find_as<Set>(call.words[1]);
+  if (found.wrong_type) return wrong_type();
+  if (found.value == nullptr && !has_count) return {};
+  if (found.value == nullptr || *count == 0) return members_reply(call, {});
+  const bool takes_all = *count >= found.value->size();
+  const Elements members = takes_all ? all_members(found.value)
+                                     : sample_of(found.value->tree(), *count, call.keys.chance());
+  CommandReply reply =
+      has_count ? members_reply(call, members) : element_reply(call, members.front()->key());
+  if (is_failure(reply)) return reply;
+  if (takes_all) {
+    call.keys.erase(call.words[1]);
+  } else {
+    Edit<Set> set = call.keys.edit<Set>(call.words[1]);
+    for (const Entry* const member : members) set->erase(EntryPointer { *member } -> key());
+  }
+  return reply;
+}
+
+CommandReply run_srandmember(Call& call) {
+  RandomChoice choice;
+  if (Refusal refusal = choice.parse(call.words)) return *refusal;
+  const Found<Set> set = call.keys.find_as<Set>(call.words[1]);
+  if (set.wrong_type) return wrong_type();
+  if (set.value == nullptr) return choice.reply(call, nullptr);
+  if (!choice.takes_all(set.value->size())) return choice.reply(call, &set.value->tree());
+  return members_reply(call, all_members(set.value), CommandReply::Shape::Plain);
+}
+
+CommandReply run_sscan(Call& call) {
+  const Found<Set> set = call.keys.find_as<Set>(call.words[1]);
+  if (set.value == nullptr) return scan_elements(call, {.wrong_type = set.wrong_type});
+  Elements all = set.value->size() <= Set::small_size_max ? all_members(set.value) : Elements{};
+  if (!Set::sort_integers(all)) all.clear();
+  return scan_elements(call, {.by_hash = &set.value->tree(), .all = std::move(all)});
+}
+
+CommandReply run_sunion(Call& call) {
+  return reply_combined(call, Operation::Union);
+}
+
+CommandReply run_sinter(Call& call) {
+  return reply_combined(call, Operation::Intersection);
+}
+
+CommandReply run_sdiff(Call& call) {
+  return reply_combined(call, Operation::Difference);
+}
+
+CommandReply run_sunionstore(Call& call) {
+  return store_combined(call, Operation::Union);
+}
+
+CommandReply run_sinterstore(Call& call) {
+  return store_combined(call, Operation::Intersection);
+}
+
+CommandReply run_sdiffstore(Call& call) {
+  return store_combined(call, Operation::Difference);
+}
+
+CommandReply run_sintercard(Call& call) {
+  const std::optional<std::size_t> keys_count = parse_count(call.words[1], 1);
+  if (!keys_count) return numkeys_not_positive();
+  if (*keys_count > call.words.size() - 2) {
+    return error("Number of keys can't be greater than number of args");
+  }
+  std::optional<std::size_t> limit = 0;
+  for (std::size_t i = 2 + *keys_count; i < call.words.size(); i += 2) {
+    if (i + 1 == call.words.size() || !is_word(call.words[i], "limit")) return syntax_error();
+    limit = parse_count(call.words[i + 1]);
+    if (!limit) return error("LIMIT can't be negative");
+  }
+  Elements members;
+  const Words keys = call.words.subspan(2, *keys_count);
+  const Refusal refusal = combine_keys(call, Operation::Intersection, keys, members, *limit);
+  return refusal ? *refusal : number_reply(members.size());
+}
+
+}  // namespace parley::kv::sets

@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "plugins/object/kv/sort/commands.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "plugins/object/kv/element_commands.h"
+#include "plugins/object/kv/hash/hash.h"
+#include "plugins/object/kv/list/list.h"
+#include "plugins/object/kv/set/set.h"
+#include "plugins/object/kv/sorted_set/sorted_set.h"
+
+namespace parley::kv::sorting {
+namespace {
+
+/// Nullopt stands for a key or field that is absent.
+using Text = std::optional<std::string_view>;
+
+/// The argument of BY or GET: `#`, `prefix*suffix` or `prefix*suffix->field`.
+class Pattern {
+ public:
+  explicit Pattern(std::string_view word) : is_element_(word == "#") {
+    const std::size_t star = word.find('*');
+    if (star == std::string_view::npos) return;
+    prefix_ = word.substr(0, star);
+    suffix_ = word.substr(star + 1);
+    const std::size_t arrow = suffix_.find("->");
+    if (arrow == std::string_view::npos || arrow + 2 == suffix_.size()) return;
+    field_ = suffix_.substr(arrow + 2);
+    suffix_ = suffix_.substr(0, arrow);
+  }
+
+  bool names_keys() const { return prefix_.has_value(); }
+  /// The cost of one look-up, in the unit of combined_elements_max.
+  std::size_t steps() const {
+    constexpr std::size_t bytes_per_step = 256;
+    return 1 + (prefix_.value_or("").size() + suffix_.size() + field_.size()) / bytes_per_step;
+  }
+
+  Text look_up(const Keys& keys, std::string_view element) const {
+    if (is_element_) return element;
+    if (!prefix_) return std::nullopt;
+    const std::string key = std::string{*prefix_}.append(element).append(suffix_);
+    const Entry* entry = nullptr;
+    if (field_.empty()) {
+      entry = keys.find(key);
+    } else if (const Hash* const hash = keys.find_as<Hash>(key).value) {
+      entry = hash->find(field_);
+    }
+    return entry != nullptr && entry->collection() == nullptr ? Text{entry->value()} : std::nullopt;
+  }
+
+ private:
+  bool is_element_;
+  Text prefix_{};
+  std::string_view suffix_{};
+  std::string_view field_{};
+};
+
+struct SortOptions {
+  bool descending = false;
+  bool alpha = false;
+  bool sorts = true;
+  std::int64_t offset = 0;
+  std::int64_t limit = -1;
+  Text destination{};
+  Pattern by{"#"};
+  std::vector<Pattern> gets{};
+
+  Refusal parse(Words words, bool may_store) {
+    for (std::size_t i = 0; i < words.size(); ++i) {
+      const std::size_t left = words.size() - i - 1;
+      if (is_word(words[i], "asc") || is_word(words[i], "desc")) {
+        descending = is_word(words[i], "desc");
+      } else if (is_word(words[i], "alpha")) {
+        alpha = true;
+      } else if (left >= 2 && is_word(words[i], "limit")) {
+        if (!parse_limit(words.subspan(i + 1), offset, limit)) return not_an_integer();
+        i += 2;
+      } else if (left >= 1 && may_store && is_word(words[i], "store")) {
+        destination = words[++i];
+      } else if (left >= 1 && is_word(words[i], "by")) {
+        by = Pattern{words[++i]};
+        sorts = sorts && by.names_keys();
+      } else if (left >= 1 && is_word(words[i], "get")) {
+        gets.emplace_back(words[++i]);
+      } else {
+        return syntax_error();
+      }
+    }
+    if (gets.empty()) gets.emplace_back("#");
+    return std::nullopt;
+  }
+
+  IndexRange page_of(std::size_t size) const {
+    const std::size_t first = offset < 0 ? 0 : std::min(magnitude_of(offset), size);
+    return {first, limit < 0 ? size - first : std::min(magnitude_of(limit), size - first)};
+  }
+
+  std::size_t steps(std::size_t size) const {
+    std::size_t per_result = 0;
+    for (const Pattern& get : gets) per_result += get.steps();
+    return (sorts ? size * by.steps() : 0) + page_of(size).count * (per_result - 1);
+  }
+};
+
+/// Null if the key has a type that cannot be sorted.
+const Tree* tree_to_sort(const Entry& entry) {
+  switch (type_of(entry)) {
+    case Type::List:
+      return &static_cast<const List*>(entry.collection())->tree();
+    case Type::Set:
+      return &static_cast<const Set*>(entry.collection())->tree();
+    case Type::SortedSet:
+      return &static_cast<const SortedSet*>(entry.collection())->tree();
+    default:
+      return nullptr;
+  }
+}
+
+/// Sorts the elements by the weights that `weigh` returns. Equal ones keep their order.
+template <class Weigh>
+void sort_by(Elements& elements, bool descending, Weigh&& weigh) {
+  std::vector<std::pair<std::invoke_result_t<Weigh, std::string_view>, const Entry*>> items;
+  items.reserve(elements.size());
+  for (const Entry* const element : elements) items.emplace_back(weigh(element->key()), element);
+  std::stable_sort(items.begin(), items.end(), [&](const auto& one, const auto& other) {
+    return descending ? other.first < one.first : one.first < other.first;
+  });
+  std::ranges::transform(items, elements.begin(), [](const auto& item) { return item.second; });
+}
+
+Refusal sort_elements(const Keys& keys, const SortOptions& options, Elements& elements) {
+  bool all_numbers = true;
+  if (options.alpha) {
+    sort_by(elements, options.descending,
+            [&](std::string_view element) { return options.by.look_up(keys, element); });
+  } else {
+    sort_by(elements, options.descending, [&](std::string_view element) {
+      const std::optional<double> number =
+          parse_lenient_double(options.by.look_up(keys, element).value_or("0"), false);
+      all_numbers = all_numbers && number.has_value();
+      return std::pair{number.value_or(0), element};
+    });
+  }
+  if (all_numbers) return std::nullopt;
+  return error("One or more scores can't be converted into double");
+}
+
+/// Finds the elements that LIMIT keeps, in their final order.
+Refusal select_page(const Keys& keys, const Entry& entry, SortOptions& options, Elements& page) {
+  const Tree* const tree = tree_to_sort(entry);
+  if (tree == nullptr) return wrong_type();
+  if (options.steps(tree->size()) > combined_elements_max) return too_many_elements();
+  const IndexRange range = options.page_of(tree->size());
+  const bool is_set = type_of(entry) == Type::Set;
+  if (!options.sorts && !is_set) {
+    const bool reversed = options.descending;
+    page = elements_of(*tree, reversed ? range.mirrored(tree->size()) : range, reversed);
+    return std::nullopt;
+  }
+  Elements all = elements_of(*tree, {0, tree->size()});
+  const bool is_numeric = is_set && Set::sort_integers(all);
+  if (options.sorts) {
+    if (Refusal refusal = sort_elements(keys, options, all)) return refusal;
+  } else if (options.destination || !is_numeric) {
+    // A set has no order of its own. Redis sorts it in this way for STORE and in scripts.
+    sort_by(all, options.descending, [](std::string_view element) { return element; });
+  }
+  const auto kept = std::span{all}.subspan(range.first, range.count);
+  page.assign(kept.begin(), kept.end());
+  return std::nullopt;
+}
+
+}  // namespace
+
+CommandReply run_sort(Call& call) {
+  SortOptions options;
+  if (Refusal refusal = options.parse(call.words.subspan(2), call.name == "sort")) return *refusal;
+  if (options.destination && options.destination->size() > key_size_max) return key_too_large();
+  Elements page;
+  if (const Entry* const entry = call.keys.find(call.words[1])) {
+    if (Refusal refusal = select_page(call.keys, *entry, options, page)) return *refusal;
+  }
+  std::vector<Text> results;
+  std::size_t bytes = 0;
+  for (const Entry* const element : page) {
+    for (const Pattern& get : options.gets) {
+      bytes += results.emplace_back(get.look_up(call.keys, element->key())).value_or("").size();
+    }
+  }
+  if (options.destination) {
+    return store_result(call, *options.destination, bytes + element_charge * results.size(), [&] {
+      auto list = std::make_unique<List>();
+      for (const Text& result : results) list->push_back(result.value_or(""));
+      return list;
+    });
+  }
+  if (!call.take_room(bytes + reply_item_charge * results.size())) return call.no_room();
+  CommandReply::Array items;
+  items.reserve(results.size());
+  for (const Text& result : results) items.push_back(result ? text_reply(*result) : CommandReply{});
+  return {std::move(items)};
+}
+
+}  // namespace parley::kv::sorting
