@@ -96,11 +96,12 @@ parley_add_plugin(object lock
   object/lock/plugin.cc object/lock/lock.cc)
 target_sources(object_kv_objects PRIVATE
   object/kv/script/base_library.cc object/kv/script/bit_library.cc object/kv/script/conversions.cc
+  object/kv/script/effects.cc object/kv/script/execution.cc object/kv/script/functions.cc
   object/kv/script/interpreter.cc object/kv/script/json_decoder.cc
   object/kv/script/json_library.cc object/kv/script/libraries.cc object/kv/script/meter.cc
-  object/kv/script/msgpack_library.cc object/kv/script/patterns.cc
-  object/kv/script/redis_library.cc object/kv/script/standard_libraries.cc
-  object/kv/script/struct_library.cc)
+  object/kv/script/msgpack_library.cc object/kv/script/patterns.cc object/kv/script/preparation.cc
+  object/kv/script/redis_library.cc object/kv/script/scripts.cc
+  object/kv/script/standard_libraries.cc object/kv/script/struct_library.cc)
 target_sources(object_kv_objects PRIVATE
   object/kv/stream/commands.cc object/kv/stream/encoding.cc object/kv/stream/entries.cc
   object/kv/stream/groups.cc object/kv/stream/id.cc object/kv/stream/info.cc

@@ -9,6 +9,7 @@
 #include "plugins/object/kv/set/commands.h"
 #include "plugins/object/kv/sort/commands.h"
 #include "plugins/object/kv/sorted_set/commands.h"
+#include "plugins/object/kv/script/commands.h"
 #include "plugins/object/kv/stream/commands.h"
 
 namespace parley::kv {
@@ -148,6 +149,7 @@ constexpr std::array all_commands = merged(
     sorting::commands,
     streams::commands,
     rdb::commands,
+    script::script_commands,
     basic_commands
 );
 // clang-format on

@@ -25,6 +25,10 @@
 
 namespace parley::kv {
 
+namespace script {
+class Preparation;
+}
+
 /// Where the state stood when it logged the first of a run of provisional stamps.
 struct ProvisionalTime {
   std::uint64_t after_version = 0;  ///< Keys of later versions were written under such stamps.
@@ -74,7 +78,9 @@ struct Moment {
   /// Nothing more is stored once the state takes more than this; the command is then rolled back.
   std::uint64_t memory_ceiling = no_memory_quota;
   bool over_ceiling = false;
-  std::uint64_t random_reads = 0;  ///< Calls of Keys::chance_for_read.
+  std::uint64_t random_reads = 0;              ///< Calls of Keys::chance_for_read.
+  script::Preparation* preparation = nullptr;  ///< Not null while the leader prepares the method.
+  bool is_prepared = false;                    ///< The method holds the effects of its scripts.
 };
 
 /// A collection that a command reads.

@@ -7,10 +7,13 @@
 #include "core/api/command.h"
 #include "plugins/object/kv/commands.h"
 #include "plugins/object/kv/limits.h"
+#include "plugins/object/kv/script/preparation.h"
 #include "plugins/object/kv/words.h"
 
 namespace parley::kv {
 namespace {
+
+constexpr std::uint64_t stamp_flags = stamp_provisional_bit | script::stamp_prepared_bit;
 
 /// What is wrong with a method before its words are looked at.
 enum class Unusable { Malformed, TooLarge, BadStamp };
@@ -20,7 +23,7 @@ std::variant<CommandView, Unusable> read_method(ByteView method,
   if (method.size() > size_max) return Unusable::TooLarge;
   std::optional<CommandView> command = decode_command_view(method);
   if (!command) return Unusable::Malformed;
-  if ((command->stamp_ms & ~stamp_provisional_bit) > std::uint64_t{stamp_ms_max}) {
+  if ((command->stamp_ms & ~stamp_flags) > std::uint64_t{stamp_ms_max}) {
     return Unusable::BadStamp;
   }
   return *std::move(command);
@@ -78,9 +81,33 @@ Bytes KeyValues::apply(ByteView method) {
   if (const auto* reason = std::get_if<Unusable>(&read)) {
     return encode_command_reply(refusal(*reason, limits.method_size));
   }
-  const auto& command = std::get<CommandView>(read);
+  return run(std::get<CommandView>(read), nullptr);
+}
+
+bool KeyValues::needs_preparing(ByteView method) const {
+  return script::may_have_scripts(method);
+}
+
+Prepared KeyValues::prepare(ByteView method, std::size_t size_max, PreparationCache& cache) {
+  size_max = std::min(size_max, state_.limits().method_size);
+  const auto read = read_method(method);
+  const auto* const command = std::get_if<CommandView>(&read);
+  if (command == nullptr || method.size() + script::Preparation::room_min > size_max) {
+    return {.result = apply(method)};
+  }
+  script::Preparation preparation{*command, size_max - method.size(), cache, clock_};
+  Bytes result = run(*command, &preparation);
+  return {.method = preparation.prepared_method(), .result = std::move(result)};
+}
+
+Bytes KeyValues::run(const CommandView& command, script::Preparation* preparation) {
+  const Limits limits = state_.limits();
+  const bool is_prepared = (command.stamp_ms & script::stamp_prepared_bit) != 0;
+  if (is_prepared && !state_.has_collections()) {
+    return encode_command_reply(refusal(Unusable::BadStamp, limits.method_size));
+  }
   const bool provisional = (command.stamp_ms & stamp_provisional_bit) != 0;
-  const auto stamp = static_cast<std::int64_t>(command.stamp_ms & ~stamp_provisional_bit);
+  const auto stamp = static_cast<std::int64_t>(command.stamp_ms & ~stamp_flags);
   if (provisional != state_.provisional.has_value() && stamp >= state_.now_ms && stamp > 0) {
     if (only_reads(command.words, state_.cluster_version)) {
       if (!provisional) return encode_command_reply(time_not_logged());
@@ -91,7 +118,9 @@ Bytes KeyValues::apply(ByteView method) {
     }
   }
   Moment moment{.now_ms = std::max(state_.now_ms, stamp),
-                .agreed_stamp_ms = provisional ? 0 : stamp};
+                .agreed_stamp_ms = provisional ? 0 : stamp,
+                .preparation = preparation,
+                .is_prepared = is_prepared};
   std::size_t room_left = limits.reply_size;
   CommandReply reply = run_command(state_, moment, command.words, room_left);
   if (moment.ahead_of_state && state_.now_ms < moment.now_ms) {

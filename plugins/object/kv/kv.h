@@ -11,13 +11,18 @@
 // when the next agreed one comes, keys that were written meanwhile keep the time they have left.
 #pragma once
 
+#include "core/api/command.h"
 #include "core/api/managed_object.h"
+#include "core/api/preparing_object.h"
 #include "plugins/object/kv/rdb/file.h"
 #include "plugins/object/kv/snapshot.h"
 
 namespace parley::kv {
 
-class KeyValues final : public ManagedObject, public ConvertibleObject, public EventSource {
+class KeyValues final : public ManagedObject,
+                        public ConvertibleObject,
+                        public EventSource,
+                        public PreparingObject {
  public:
   Bytes apply(ByteView method) override;
   void snapshot(Bytes& out) const override { write_snapshot(state_, out); }
@@ -70,8 +75,16 @@ class KeyValues final : public ManagedObject, public ConvertibleObject, public E
     return rdb::file_writer(state_);
   }
 
+  bool needs_preparing(ByteView method) const override;
+  PreparingObject* preparing() override { return this; }
+  Prepared prepare(ByteView method, std::size_t size_max, PreparationCache& cache) override;
+  void use_clock(ProcessorClock clock) override { clock_ = clock; }
+
  private:
+  Bytes run(const CommandView& command, script::Preparation* preparation);
+
   State state_;
+  ProcessorClock clock_ = nullptr;
 };
 
 }  // namespace parley::kv

@@ -22,6 +22,15 @@ int refuse_unknown_global(lua_State* lua) {
   return luaL_error(lua, "Script attempted to access nonexistent global variable '%s'", name);
 }
 
+void push_list(lua_State* lua, Words words) {
+  lua_createtable(lua, static_cast<int>(words.size()), 0);
+  int index = 0;
+  for (const std::string_view word : words) {
+    push_text(lua, word);
+    lua_rawseti(lua, -2, ++index);
+  }
+}
+
 /// The error on top of the stack, with its code. No code of the script runs.
 std::string error_text(lua_State* lua) {
   const bool has_code = lua_istable(lua, -1);
@@ -56,7 +65,10 @@ class Interpreter::Impl {
     meter_.stop();
   }
   /// Pushes the script's function, or returns the error.
-  std::optional<CommandReply> push_function(const Script& script, Budget& budget);
+  std::optional<CommandReply> push_function(const Script& script, bool is_library, Budget& budget);
+  /// Leaves the table of its callbacks on the stack, or returns the error.
+  std::optional<CommandReply> run_library(const Script& library, std::vector<Function>& functions,
+                                          Budget& budget);
   CommandReply run(const Invocation& invocation, Budget& budget);
   /// Returns false if the state is still too large to keep.
   bool shrink() {
@@ -77,7 +89,10 @@ class Interpreter::Impl {
     return ok;
   }
   void open_libraries();
-  void set_global_list(const char* name, Words words);
+  /// Removes what the previous script left behind.
+  void reset(std::uint64_t seed);
+  /// Pops the two values on top of the stack into KEYS and ARGV.
+  void set_keys_and_arguments();
   static int note_position(lua_State* lua);
 
   Meter meter_;
@@ -145,7 +160,8 @@ int Interpreter::Impl::note_position(lua_State* lua) {
   return 1;
 }
 
-std::optional<CommandReply> Interpreter::Impl::push_function(const Script& script, Budget& budget) {
+std::optional<CommandReply> Interpreter::Impl::push_function(const Script& script, bool is_library,
+                                                             Budget& budget) {
   lua_rawgeti(lua_, LUA_REGISTRYINDEX, functions_);
   lua_pushlstring(lua_, script.sha.data(), script.sha.size());
   lua_pushvalue(lua_, -1);
@@ -154,42 +170,76 @@ std::optional<CommandReply> Interpreter::Impl::push_function(const Script& scrip
   lua_pop(lua_, 1);
   // Whether the script was compiled already must not show in the steps.
   const std::uint64_t steps = budget.steps;
-  const bool compiled = script::compile(lua_, script.body, "@user_script");
+  const bool compiled =
+      script::compile(lua_, script.body, is_library ? "@user_function" : "@user_script");
   budget.allocation_steps += std::exchange(budget.steps, steps) - steps;
   if (!compiled)
-    return error("Error compiling script (new function): " + one_line(text_at(lua_, -1)));
+    return error(
+        (is_library ? "Error compiling function: " : "Error compiling script (new function): ") +
+        one_line(text_at(lua_, -1)));
   lua_pushvalue(lua_, -2);
   lua_pushvalue(lua_, -2);
   lua_rawset(lua_, -5);
   return std::nullopt;
 }
 
-void Interpreter::Impl::set_global_list(const char* name, Words words) {
+void Interpreter::Impl::set_keys_and_arguments() {
   lua_rawgeti(lua_, LUA_REGISTRYINDEX, globals_);
-  lua_createtable(lua_, static_cast<int>(words.size()), 0);
-  int index = 0;
-  for (const std::string_view word : words) {
-    push_text(lua_, word);
-    lua_rawseti(lua_, -2, ++index);
-  }
-  lua_setfield(lua_, -2, name);
+  lua_insert(lua_, -3);
+  lua_setfield(lua_, -3, "ARGV");
+  lua_setfield(lua_, -2, "KEYS");
   lua_pop(lua_, 1);
 }
 
-CommandReply Interpreter::Impl::run(const Invocation& invocation, Budget& budget) {
+void Interpreter::Impl::reset(std::uint64_t seed) {
   if (libraries_.objects_named > 0) forget_object_names(lua_);
-  libraries_ = {.random = invocation.seed};
-  redis_ = {.commands = &invocation.commands};
+  libraries_ = {.random = seed};
+  redis_ = {};
   error_position_.clear();
+}
+
+std::optional<CommandReply> Interpreter::Impl::run_library(const Script& library,
+                                                           std::vector<Function>& functions,
+                                                           Budget& budget) {
+  // A library registers the same functions each time, also if it draws random numbers.
+  reset(0);
+  if (auto refusal = push_function(library, true, budget)) return refusal;
+  lua_pushnil(lua_);
+  lua_pushnil(lua_);
+  set_keys_and_arguments();
+  lua_newtable(lua_);
+  lua_setfield(lua_, LUA_REGISTRYINDEX, callbacks_key);
+  redis_.functions = &functions;
+  const bool ok = lua_pcall(lua_, 0, 0, 0) == 0;
+  redis_.functions = nullptr;
+  if (!ok) return error("Error registering functions: " + error_text(lua_));
+  lua_getfield(lua_, LUA_REGISTRYINDEX, callbacks_key);
+  return std::nullopt;
+}
+
+CommandReply Interpreter::Impl::run(const Invocation& invocation, Budget& budget) {
+  const Script& script = invocation.script;
+  const bool is_function = !script.function.empty();
   lua_rawgeti(lua_, LUA_REGISTRYINDEX, handler_);
   const int handler = lua_gettop(lua_);
-  if (auto refusal = push_function(invocation.script, budget)) return *std::move(refusal);
-  set_global_list("KEYS", invocation.keys);
-  set_global_list("ARGV", invocation.arguments);
-  if (lua_pcall(lua_, 0, 1, handler) == 0) return reply_of_top(lua_, redis_.resp3);
+  if (is_function) {
+    std::vector<Function> functions;
+    if (auto refusal = run_library(script, functions, budget)) return *std::move(refusal);
+    lua_getfield(lua_, -1, lower_case(script.function).c_str());
+    libraries_.random = invocation.seed;
+  } else {
+    reset(invocation.seed);
+    if (auto refusal = push_function(script, false, budget)) return *std::move(refusal);
+  }
+  push_list(lua_, invocation.keys);
+  push_list(lua_, invocation.arguments);
+  if (!is_function) set_keys_and_arguments();
+  redis_ = {.commands = &invocation.commands};
+  if (lua_pcall(lua_, is_function ? 2 : 0, 1, handler) == 0)
+    return reply_of_top(lua_, redis_.resp3);
   charge(lua_, 1'000);
-  return {CommandReply::Failure{
-      error_text(lua_) + " script: " + std::string{invocation.script.sha} + error_position_}};
+  const std::string name{is_function ? script.function : script.sha};
+  return {CommandReply::Failure{error_text(lua_) + " script: " + name + error_position_}};
 }
 
 Interpreter::Interpreter() = default;
@@ -206,7 +256,15 @@ void Interpreter::with_state(Budget& budget, Work&& work) {
 
 std::optional<CommandReply> Interpreter::compile(const Script& script, Budget& budget) {
   std::optional<CommandReply> refusal;
-  with_state(budget, [&] { refusal = impl_->push_function(script, budget); });
+  with_state(budget, [&] { refusal = impl_->push_function(script, false, budget); });
+  return refusal;
+}
+
+std::optional<CommandReply> Interpreter::load_library(const Script& library,
+                                                      std::vector<Function>& functions,
+                                                      Budget& budget) {
+  std::optional<CommandReply> refusal;
+  with_state(budget, [&] { refusal = impl_->run_library(library, functions, budget); });
   return refusal;
 }
 

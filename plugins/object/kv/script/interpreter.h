@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "plugins/object/kv/arguments.h"
 #include "plugins/object/kv/script/budget.h"
@@ -25,7 +26,40 @@ class CommandRunner {
 struct Script {
   std::string_view sha;
   std::string_view body;  ///< The source without its shebang.
+  /// If it is not empty, the source is a library, and this is the function to call.
+  std::string_view function{};
 };
+
+/// What a script or a function declares about itself.
+struct Flags {
+  static constexpr std::string_view names[] = {"no-writes", "allow-oom", "allow-stale",
+                                               "no-cluster", "allow-cross-slot-keys"};
+  static constexpr std::size_t no_writes = 0;
+  static constexpr std::size_t allow_oom = 1;
+
+  std::uint64_t bits = 0;
+
+  bool has(std::size_t flag) const { return (bits >> flag & 1) != 0; }
+  /// Returns false if no flag has this name.
+  bool add(std::string_view name) {
+    for (std::size_t flag = 0; flag < std::size(names); ++flag) {
+      if (!is_word(name, names[flag])) continue;
+      bits |= std::uint64_t{1} << flag;
+      return true;
+    }
+    return false;
+  }
+};
+
+/// What a library registers.
+struct Function {
+  std::string name{};
+  std::optional<std::string> description{};
+  Flags flags{};
+};
+
+/// Whether a function or a library may have this name.
+bool is_valid_name(std::string_view name);
 
 struct Invocation {
   Script script;
@@ -46,7 +80,10 @@ class Interpreter {
 
   /// Returns the error if the script does not compile.
   std::optional<CommandReply> compile(const Script& script, Budget& budget);
-  /// Precondition: `compile` has accepted the script, here or at an earlier leader.
+  /// Runs a library to learn its functions. Returns the error if that fails.
+  std::optional<CommandReply> load_library(const Script& library, std::vector<Function>& functions,
+                                           Budget& budget);
+  /// A library runs again before each call of its function, so its variables keep nothing.
   CommandReply run(const Invocation& invocation, Budget& budget);
 
  private:

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plugins/object/kv/script/redis_library.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "plugins/object/kv/script/libraries.h"
@@ -8,6 +9,7 @@
 namespace parley::kv::script {
 namespace {
 
+constexpr std::size_t description_size_max = 1'024;
 constexpr int log_level_max = 3;
 constexpr int replication_flags_max = 3;
 
@@ -15,6 +17,12 @@ constexpr int replication_flags_max = 3;
 [[noreturn]] void raise_reply(lua_State* lua, const std::string& text) {
   push_field_table(lua, "err", "ERR " + text);
   raise_top(lua);
+}
+
+CommandRunner& runner_of(lua_State* lua) {
+  CommandRunner* const commands = upvalue_of<RedisState>(lua).commands;
+  if (commands == nullptr) raise_reply(lua, "a library cannot call commands while it is loaded");
+  return *commands;
 }
 
 CommandReply run_arguments(lua_State* lua) {
@@ -33,7 +41,7 @@ CommandReply run_arguments(lua_State* lua) {
     size += words.emplace_back(text_at(lua, i)).size();
   }
   charge(lua, steps_per_command + 16 * words.size() + size / bytes_per_step);
-  return upvalue_of<RedisState>(lua).commands->run(words);
+  return runner_of(lua).run(words);
 }
 
 template <bool Raises>
@@ -109,11 +117,62 @@ int check_permission(lua_State* lua) {
   if (lua_gettop(lua) == 0) {
     raise_reply(lua, "Please specify at least one argument for this redis lib call");
   }
-  if (!upvalue_of<RedisState>(lua).commands->knows(text_argument(lua, 1))) {
+  if (!runner_of(lua).knows(text_argument(lua, 1))) {
     raise_reply(lua, "Invalid command passed to redis.acl_check_cmd()");
   }
   lua_pushboolean(lua, 1);
   return 1;
+}
+
+/// Reads the description and the flags from the table of named arguments, and replaces that with
+/// the name and the callback.
+void take_named_arguments(lua_State* lua, Function& function) {
+  const auto push_field = [&](const char* name) {
+    lua_pushstring(lua, name);
+    lua_rawget(lua, 1);
+  };
+  push_field("function_name");
+  push_field("callback");
+  push_field("description");
+  if (lua_isstring(lua, 4) != 0)
+    function.description = text_at(lua, 4).substr(0, description_size_max);
+  push_field("flags");
+  if (!lua_isnil(lua, 5) && !lua_istable(lua, 5)) raise_reply(lua, "flags must be a table");
+  for (int i = 1; lua_istable(lua, 5); ++i, lua_pop(lua, 1)) {
+    charge(lua, 16);
+    lua_rawgeti(lua, 5, i);
+    if (lua_isnil(lua, -1)) break;
+    if (!function.flags.add(text_at(lua, -1))) raise_reply(lua, "unknown flag given");
+  }
+  lua_settop(lua, 3);
+  lua_remove(lua, 1);
+}
+
+int register_function(lua_State* lua) {
+  std::vector<Function>* const functions = upvalue_of<RedisState>(lua).functions;
+  if (functions == nullptr) {
+    raise_reply(lua, "redis.register_function can only be called on FUNCTION LOAD command");
+  }
+  charge(lua, 1'000);
+  Function function;
+  if (lua_gettop(lua) == 1 && lua_istable(lua, 1)) take_named_arguments(lua, function);
+  if (lua_gettop(lua) != 2 || lua_isstring(lua, 1) == 0 || !lua_isfunction(lua, 2)) {
+    raise_reply(lua, "redis.register_function takes a name and a function");
+  }
+  if (!is_valid_name(text_at(lua, 1))) {
+    raise_reply(lua, "a function's name must have 1 to 256 letters, digits or underscores");
+  }
+  function.name = text_at(lua, 1);
+  lua_getfield(lua, LUA_REGISTRYINDEX, callbacks_key);
+  push_text(lua, lower_case(function.name));
+  lua_pushvalue(lua, -1);
+  lua_rawget(lua, 3);
+  if (!lua_isnil(lua, -1)) raise_reply(lua, "Function already exists in the library");
+  lua_pop(lua, 1);
+  lua_pushvalue(lua, 2);
+  lua_rawset(lua, 3);
+  functions->push_back(std::move(function));
+  return 0;
 }
 
 template <bool Value>
@@ -128,6 +187,12 @@ int return_nothing(lua_State* /*lua*/) {
 
 }  // namespace
 
+bool is_valid_name(std::string_view name) {
+  return !name.empty() && name.size() <= 256 && std::ranges::all_of(name, [](char c) {
+    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
+  });
+}
+
 void push_redis_library(lua_State* lua, RedisState& state) {
   lua_newtable(lua);
   // `breakpoint` and `debug` behave as they do in Redis outside of its debugger.
@@ -139,6 +204,7 @@ void push_redis_library(lua_State* lua, RedisState& state) {
                  {"error_reply", make_error_reply},
                  {"log", log_message},
                  {"pcall", call_command<false>},
+                 {"register_function", register_function},
                  {"replicate_commands", return_constant<true>},
                  {"set_repl", set_replication},
                  {"setresp", set_protocol},

@@ -11,9 +11,13 @@ namespace parley::kv::script {
 
 /// Of the script that is running.
 struct RedisState {
-  CommandRunner* commands = nullptr;
+  CommandRunner* commands = nullptr;  ///< Null while a library runs.
+  /// Not null while a library runs. The table `callbacks_key` of the registry gets the callbacks.
+  std::vector<Function>* functions = nullptr;
   bool resp3 = false;  ///< Set by `redis.setresp`.
 };
+
+inline constexpr const char* callbacks_key = "parley.callbacks";
 
 void push_redis_library(lua_State* lua, RedisState& state);
 

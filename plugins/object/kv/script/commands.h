@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The commands for scripts and functions. All of them go through the log, also those that only
+// read, because only the leader runs Lua.
+#pragma once
+
+#include <array>
+
+#include "plugins/object/kv/commands.h"
+
+namespace parley::kv::script {
+
+CommandReply run_eval(Call& call);
+CommandReply run_evalsha(Call& call);
+CommandReply run_script(Call& call);
+CommandReply run_fcall(Call& call);
+CommandReply run_function(Call& call);
+
+inline constexpr std::uint16_t script_flags = amplifies | not_in_scripts;
+inline constexpr std::string_view budget_difference =
+    "A script that exceeds a budget or the memory quota fails, and none of its writes is applied.";
+inline constexpr std::string_view fcall_difference =
+    "It has the budgets of a script, and a library's variables keep nothing between calls.";
+
+inline constexpr std::array script_commands = std::to_array<CommandSpec>({
+    {"eval", -3, script_flags, 0, 0, 0, run_eval, "scripting", "Runs a Lua script.", 4,
+     budget_difference, 2},
+    {"eval_ro", -3, script_flags, 0, 0, 0, run_eval, "scripting",
+     "Runs a Lua script that may not write.", 4, budget_difference, 2},
+    {"evalsha", -3, script_flags, 0, 0, 0, run_evalsha, "scripting",
+     "Runs a stored script by its SHA-1.", 4, budget_difference, 2},
+    {"evalsha_ro", -3, script_flags, 0, 0, 0, run_evalsha, "scripting",
+     "Runs a stored script that may not write.", 4, budget_difference, 2},
+    {"fcall", -3, script_flags, 0, 0, 0, run_fcall, "scripting", "Calls a function.", 4,
+     fcall_difference, 2},
+    {"fcall_ro", -3, script_flags, 0, 0, 0, run_fcall, "scripting",
+     "Calls a function that may not write.", 4, fcall_difference, 2},
+    {"function", -2, script_flags, 0, 0, 0, run_function, "scripting",
+     "Loads, lists and deletes libraries of functions.", 4,
+     "DUMP, RESTORE and STATS are missing, and KILL always answers NOTBUSY."},
+    {"script", -2, script_flags, 0, 0, 0, run_script, "scripting", "Loads and removes scripts.", 4,
+     "Scripts are replicated and durable. There is no debugger, and KILL always answers NOTBUSY."},
+});
+
+}  // namespace parley::kv::script

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "plugins/object/kv/script/execution.h"
+
+#include <algorithm>
+
+#include "plugins/object/kv/quota.h"
+
+namespace parley::kv::script {
+namespace {
+
+/// A full store still takes scripts up to this size in all, because clients delete keys with them.
+constexpr std::uint64_t stored_beyond_quota_max = std::uint64_t{256} << 10;
+
+/// Commands of the Redis port, which the object does not have.
+bool is_port_command(std::string_view name) {
+  constexpr std::string_view names[] = {
+      "acl",        "auth",  "client",    "cluster",      "config",  "debug",
+      "discard",    "exec",  "hello",     "info",         "monitor", "multi",
+      "psubscribe", "psync", "pubsub",    "punsubscribe", "quit",    "reset",
+      "role",       "save",  "sentinel",  "shutdown",     "slowlog", "sync",
+      "unwatch",    "wait",  "subscribe", "unsubscribe",  "watch"};
+  return std::ranges::any_of(names, [&](std::string_view known) { return is_word(name, known); });
+}
+
+CommandReply not_allowed() {
+  return error("This Redis command is not allowed from script");
+}
+
+CommandReply wrong_word_count() {
+  return error("Wrong number of args calling Redis command from script");
+}
+
+/// Redis lets scripts call some blocking commands, which then do not wait.
+std::optional<CommandReply> refuse_blocking(const CommandSpec& spec, Words words) {
+  if (spec.name.ends_with("mpop")) return std::nullopt;
+  if (!spec.name.starts_with("xread")) return not_allowed();
+  for (std::size_t i = 1; i < words.size() && !is_word(words[i], "streams"); ++i) {
+    if (is_word(words[i], "block")) {
+      return error(std::string{spec.name} +
+                   " command is not allowed with BLOCK option from scripts");
+    }
+    if (is_word(words[i], "group")) i += 2;
+  }
+  return std::nullopt;
+}
+
+CommandReply refusal_of(Excess excess, std::size_t room) {
+  if (excess == Excess::Quota) return out_of_memory();
+  const std::string limit =
+      excess == Excess::Steps    ? std::to_string(steps_max) + " instructions"
+      : excess == Excess::Memory ? std::to_string(memory_max) + " bytes of memory"
+      : excess == Excess::Time   ? std::to_string(time_max / 1ms) + " ms of processor time"
+                                 : std::to_string(room) + " bytes for its writes and its reply";
+  return error("script exceeded its budget of " + limit + ". Nothing was applied");
+}
+
+/// A batch and the port repeat a command that gets one of these errors, and a script can return
+/// them after it has written.
+void prevent_retry(const Call& call, CommandReply& reply) {
+  auto* const failure = std::get_if<CommandReply::Failure>(&reply.value);
+  if (failure == nullptr) return;
+  if (failure->text.starts_with("TICK ")) failure->text.insert(0, "ERR ");
+  if (reply == call.no_room() || reply == search_too_long()) failure->text += " (from a script)";
+}
+
+}  // namespace
+
+std::optional<CommandReply> check_key_count(Words words) {
+  const std::optional<std::int64_t> count = parse_integer(words[2]);
+  if (!count) return not_an_integer();
+  if (*count < 0) return error("Number of keys can't be negative");
+  if (*count > std::ssize(words) - 3) {
+    return error("Number of keys can't be greater than number of args");
+  }
+  return std::nullopt;
+}
+
+Execution::Outcome Execution::run_body(Body body, bool may_defer) {
+  State& state = call_.state;
+  const std::uint64_t version_read = state.version;
+  begin_effects(call_);
+  CommandReply reply = body(*this);
+  prevent_retry(call_, reply);
+  Bytes encoded = encode_command_reply(reply);
+  if (state.memory_used() > memory_allowed_) budget_.exceed(Excess::Quota);
+  if (changes_.size() + encoded.size() + room_min / 2 > room_ || encoded.size() > call_.room_left) {
+    budget_.exceed(Excess::Effects);
+  }
+  if (budget_.is_exceeded()) {
+    if (before_) state = *std::move(before_);
+    changes_.clear();
+    const bool defers = may_defer && budget_.excess == Excess::Effects;
+    reply = defers ? call_.no_room() : refusal_of(budget_.excess, room_);
+    encoded = encode_command_reply(reply);
+  }
+  const bool over_quota = budget_.excess == Excess::Quota;
+  end_effects(call_, over_quota, encoded.size());
+  return {std::move(reply), encode_effects(version_read, over_quota, changes_, encoded)};
+}
+
+EntryPointer Execution::stored(std::string_view key) const {
+  const Entry* const entry = call_.state.scripts.find(hash_of(key), key);
+  return entry == nullptr ? EntryPointer{} : EntryPointer{*entry};
+}
+
+bool Execution::may_store(std::uint64_t bytes) const {
+  const State& state = call_.state;
+  const std::uint64_t stored = state.scripts.bytes() + key_charge * state.scripts.size();
+  // A transaction that ends above the quota is refused.
+  const bool in_transaction = call_.moment.memory_ceiling != no_memory_quota;
+  return state.memory_used() + bytes <= state.quota ||
+         (!in_transaction && stored + bytes <= stored_beyond_quota_max);
+}
+
+bool Execution::begin_change() {
+  if (changes_.size() > room_) budget_.exceed(Excess::Effects);
+  if (budget_.is_exceeded()) return false;
+  if (!before_) before_ = call_.state;
+  return true;
+}
+
+void Execution::change_store(const StoreChange& change) {
+  write_store_change(changes_, change);
+  if (begin_change()) apply_store_change(call_.state, change);
+}
+
+CommandReply Execution::invoke(const Script& script, std::optional<Flags> flags) {
+  const State& state = call_.state;
+  read_only_ = call_.name.ends_with("_ro");
+  if (flags && !flags->has(Flags::no_writes)) {
+    if (read_only_) return error("Can not execute a script with write flag using *_ro command.");
+    if (!flags->has(Flags::allow_oom) && state.memory_used() > state.quota) {
+      budget_.exceed(Excess::Quota);
+    }
+  }
+  read_only_ = read_only_ || (flags && flags->has(Flags::no_writes));
+  memory_allowed_ = std::max(state.quota, state.memory_used());
+  const Words rest = call_.words.subspan(3);
+  const auto keys = static_cast<std::size_t>(parse_integer(call_.words[2]).value_or(0));
+  return interpreter_.run(
+      {script, rest.first(keys), rest.subspan(keys), call_.keys.chance(), *this}, budget_);
+}
+
+bool Execution::knows(std::string_view name) const {
+  return find_command(name) != nullptr || is_port_command(name) || is_word(name, "ping") ||
+         is_word(name, "echo") || is_word(name, "select");
+}
+
+std::optional<CommandReply> Execution::run_connection_command(Words words) {
+  if (is_word(words[0], "ping")) {
+    if (words.size() > 2) return wrong_arity("ping");
+    return words.size() == 2 ? text_reply(words[1]) : CommandReply{CommandReply::Status{"PONG"}};
+  }
+  if (is_word(words[0], "echo"))
+    return words.size() == 2 ? text_reply(words[1]) : wrong_word_count();
+  if (!is_word(words[0], "select")) return std::nullopt;
+  if (words.size() != 2) return wrong_word_count();
+  const std::optional<std::int64_t> number = parse_integer(words[1]);
+  if (!number) return not_an_integer();
+  if (static_cast<std::size_t>(*number) >= databases_count) return database_out_of_range();
+  database_ = static_cast<std::size_t>(*number);
+  return ok_reply();
+}
+
+CommandReply Execution::run(Words words) {
+  const CommandSpec* const spec = known_command(call_.state.cluster_version, words[0]);
+  if (spec == nullptr) {
+    if (std::optional<CommandReply> reply = run_connection_command(words)) return *std::move(reply);
+    return is_port_command(words[0]) ? not_allowed()
+                                     : error("Unknown Redis command called from script");
+  }
+  if (!has_arity(*spec, words.size())) return wrong_word_count();
+  if ((spec->flags & not_in_scripts) != 0 || spec->name.starts_with("parley."))
+    return not_allowed();
+  if ((spec->flags & blocks) != 0) {
+    if (std::optional<CommandReply> refusal = refuse_blocking(*spec, words))
+      return *std::move(refusal);
+  }
+  return run_data_command(*spec, words);
+}
+
+CommandReply Execution::run_data_command(const CommandSpec& spec, Words words) {
+  // A write that fails is logged too, because it removes expired keys.
+  if ((spec.flags & reads) == 0) {
+    if (read_only_) return error("Write commands are not allowed from read-only scripts.");
+    write_command_change(changes_, database_, words);
+    if (!begin_change()) return {};
+  }
+  State& state = call_.state;
+  Moment moment = moment_within(call_);
+  moment.memory_ceiling =
+      memory_allowed_ + std::min(overshoot_max, no_memory_quota - memory_allowed_);
+  moment.random_reads = random_reads_;
+  std::size_t room = state.limits().reply_size;
+  const std::uint64_t used = state.memory_used();
+  CommandReply reply = run_command(state, moment, words, room, Within::Transaction, database_);
+  random_reads_ = moment.random_reads;
+  if (moment.over_ceiling) budget_.exceed(Excess::Quota);
+  const std::uint64_t growth = state.memory_used() - std::min(used, state.memory_used());
+  budget_.steps += 4 * moment.looked_at + moment.looks_again +
+                   std::min<std::uint64_t>(growth, large_value_size_max) / bytes_per_step;
+  return reply;
+}
+
+}  // namespace parley::kv::script

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// FCALL and FUNCTION. State::scripts holds the source of each library under its name, and a
+// StoredFunction for each function under its name in lower case. Their versions are 0.
+#include <algorithm>
+#include <map>
+
+#include "plugins/object/kv/script/commands.h"
+#include "plugins/object/kv/script/preparation.h"
+#include "plugins/object/kv/script/source.h"
+
+namespace parley::kv::script {
+namespace {
+
+struct StoredFunction {
+  std::string library;
+  std::string sha;  ///< Of the library's source.
+  Function function;
+
+  std::string encoded() const {
+    Bytes bytes;
+    Writer out{bytes};
+    out.text(library);
+    out.text(sha);
+    out.text(function.name);
+    out.varint(function.flags.bits);
+    if (function.description) out.text(*function.description);
+    return std::string{text_of(bytes)};
+  }
+  static StoredFunction of(const Entry& entry) {
+    Reader in{view_of(entry.value())};
+    StoredFunction stored{std::string{in.text()}, std::string{in.text()}, {std::string{in.text()}}};
+    stored.function.flags.bits = in.varint();
+    if (in.remaining() > 0) stored.function.description = in.text();
+    return stored;
+  }
+};
+
+std::string library_key(std::string_view name) {
+  return library_prefix + std::string{name};
+}
+
+std::string function_key(std::string_view name) {
+  return function_prefix + lower_case(name);
+}
+
+/// The functions of each library, by the library's name.
+std::map<std::string, std::vector<Function>> all_libraries(Execution& execution) {
+  const Tree& store = execution.call().state.scripts;
+  execution.budget().steps += 16 * store.size();
+  std::map<std::string, std::vector<Function>> libraries;
+  for (Tree::Cursor at = store.begin(); at; at.next()) {
+    if (!at->key().starts_with(function_prefix)) continue;
+    StoredFunction stored = StoredFunction::of(*at);
+    libraries[stored.library].push_back(std::move(stored.function));
+  }
+  return libraries;
+}
+
+void erase_library(Execution& execution, const std::string& name,
+                   const std::vector<Function>& functions) {
+  for (const Function& function : functions) {
+    execution.change_store({ChangeKind::Erase, function_key(function.name)});
+  }
+  execution.change_store({ChangeKind::Erase, library_key(name)});
+}
+
+/// Sets `name`, or returns the error.
+std::optional<CommandReply> read_library_name(const Source& source, std::string& name) {
+  if (source.shebang.empty()) return error("Missing library metadata");
+  if (source.body.empty()) return error("Invalid library metadata");
+  if (!is_word(source.shebang[0], "#!lua")) {
+    return error("Engine '" + printable(source.shebang[0].substr(2)) + "' not found");
+  }
+  if (source.shebang.size() == 1) return error("Library name was not given");
+  const std::string_view option = source.shebang.back();
+  if (source.shebang.size() > 2 || !option.starts_with("name=")) {
+    return error("Invalid metadata value given: " + printable(option));
+  }
+  if (!is_valid_name(option.substr(5))) {
+    return error("a library's name must have 1 to 256 letters, digits or underscores");
+  }
+  name = option.substr(5);
+  return std::nullopt;
+}
+
+CommandReply load_library(Execution& execution, std::string_view text, bool replaces) {
+  const Source source{text};
+  std::string name;
+  if (auto wrong = read_library_name(source, name)) return *std::move(wrong);
+  const bool exists = execution.stored(library_key(name)).get() != nullptr;
+  if (exists && !replaces) return error("Library '" + name + "' already exists");
+  const std::string sha = sha1_hex(text);
+  std::vector<Function> functions;
+  if (auto wrong =
+          execution.interpreter().load_library({sha, source.body}, functions, execution.budget())) {
+    return *std::move(wrong);
+  }
+  if (functions.empty()) return error("No functions registered");
+  for (const Function& function : functions) {
+    const EntryPointer other = execution.stored(function_key(function.name));
+    if (other.get() != nullptr && StoredFunction::of(*other).library != name) {
+      return error("Function " + function.name + " already exists");
+    }
+  }
+  if (exists) erase_library(execution, name, all_libraries(execution)[name]);
+  execution.change_store({ChangeKind::Put, library_key(name), text});
+  for (const Function& function : functions) {
+    execution.change_store({ChangeKind::Put, function_key(function.name),
+                            StoredFunction{name, sha, function}.encoded()});
+  }
+  if (!execution.may_store(0)) execution.budget().exceed(Excess::Quota);
+  return text_reply(name);
+}
+
+CommandReply describe_function(const Function& function) {
+  CommandReply::Array flags;
+  for (std::size_t flag = 0; flag < std::size(Flags::names); ++flag) {
+    if (function.flags.has(flag))
+      flags.push_back({CommandReply::Status{std::string{Flags::names[flag]}}});
+  }
+  return {
+      CommandReply::Map{{text_reply("name"), text_reply(function.name)},
+                        {text_reply("description"),
+                         function.description ? text_reply(*function.description) : CommandReply{}},
+                        {text_reply("flags"), {std::move(flags), CommandReply::Shape::Set}}}};
+}
+
+CommandReply list_libraries(Execution& execution, Words options) {
+  bool with_code = false;
+  std::string pattern = "*";
+  for (std::size_t i = 0; i < options.size(); ++i) {
+    if (is_word(options[i], "withcode")) {
+      with_code = true;
+    } else if (!is_word(options[i], "libraryname")) {
+      return error("Unknown argument " + printable(options[i]));
+    } else if (++i < options.size()) {
+      pattern = lower_case(options[i]);
+    } else {
+      return error("library name argument was not given");
+    }
+  }
+  std::size_t looks_again = 0;
+  Glob glob{pattern, looks_again};
+  CommandReply::Array listed;
+  for (const auto& [name, functions] : all_libraries(execution)) {
+    const EntryPointer library = execution.stored(library_key(name));
+    if (library.get() == nullptr || !glob.matches(lower_case(name))) continue;
+    CommandReply::Array described;
+    for (const Function& function : functions) described.push_back(describe_function(function));
+    CommandReply::Map fields{{text_reply("library_name"), text_reply(name)},
+                             {text_reply("engine"), text_reply("LUA")},
+                             {text_reply("functions"), {std::move(described)}}};
+    if (with_code) fields.emplace_back(text_reply("library_code"), text_reply(library->value()));
+    listed.push_back({std::move(fields)});
+  }
+  return {std::move(listed)};
+}
+
+CommandReply manage_functions(Execution& execution) {
+  const std::string_view what = execution.call().words[1];
+  const Words rest = execution.call().words.subspan(2);
+  if (is_word(what, "load")) {
+    if (rest.empty()) return wrong_arity("function|load");
+    for (const std::string_view option : rest.first(rest.size() - 1)) {
+      if (!is_word(option, "replace")) return error("Unknown option given: " + printable(option));
+    }
+    return load_library(execution, rest.back(), rest.size() > 1);
+  }
+  if (is_word(what, "delete")) {
+    if (rest.size() != 1) return wrong_arity("function|delete");
+    if (execution.stored(library_key(rest[0])).get() == nullptr) return error("Library not found");
+    const std::string name{rest[0]};
+    erase_library(execution, name, all_libraries(execution)[name]);
+    return ok_reply();
+  }
+  if (is_word(what, "flush")) {
+    if (!is_flush_mode(rest)) return error("FUNCTION FLUSH only supports SYNC|ASYNC option");
+    for (const auto& [name, functions] : all_libraries(execution))
+      erase_library(execution, name, functions);
+    return ok_reply();
+  }
+  if (is_word(what, "list")) return list_libraries(execution, rest);
+  if (is_word(what, "kill")) return rest.empty() ? not_busy() : wrong_arity("function|kill");
+  if (!is_word(what, "help")) return unknown_subcommand("FUNCTION", what);
+  return help_lines({"FUNCTION <subcommand> [<argument> ...]. The subcommands are:",
+                     "LOAD [REPLACE] <source>", "    Stores a library on all replicas.",
+                     "DELETE <library>", "    Removes a library.", "FLUSH [ASYNC|SYNC]",
+                     "    Removes all libraries.", "LIST [LIBRARYNAME <pattern>] [WITHCODE]",
+                     "    Describes the libraries and their functions.", "KILL",
+                     "    Answers NOTBUSY, because a function stops when it exceeds a budget.",
+                     "HELP", "    Prints this text."});
+}
+
+CommandReply call_function(Execution& execution) {
+  const Words words = execution.call().words;
+  const EntryPointer entry =
+      is_valid_name(words[1]) ? execution.stored(function_key(words[1])) : EntryPointer{};
+  if (entry.get() == nullptr) return error("Function not found");
+  const StoredFunction stored = StoredFunction::of(*entry);
+  const EntryPointer library = execution.stored(library_key(stored.library));
+  if (library.get() == nullptr) return error("Library not found");
+  if (!parse_integer(words[2])) return error("Bad number of keys provided");
+  if (auto wrong = check_key_count(words)) return *std::move(wrong);
+  return execution.invoke({stored.sha, Source{library->value()}.body, stored.function.name},
+                          stored.function.flags);
+}
+
+}  // namespace
+
+CommandReply run_fcall(Call& call) {
+  return run_prepared(call, call_function);
+}
+
+CommandReply run_function(Call& call) {
+  return run_prepared(call, manage_functions);
+}
+
+}  // namespace parley::kv::script

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "plugins/object/kv/script/preparation.h"
+
+#include <algorithm>
+
+#include "plugins/object/kv/script/commands.h"
+
+namespace parley::kv::script {
+namespace {
+
+// A batch ends once its scripts have used this much, and the port submits the rest again.
+constexpr std::uint64_t batch_steps_max = steps_max / 10;
+constexpr Duration batch_time_max = time_max / 4;
+constexpr std::size_t batch_effects_max = std::size_t{1} << 20;
+
+/// What a prepared method may take for the longer stamp, and for the size of one word.
+constexpr std::size_t number_size_max = 10;
+
+bool is_scripting_name(std::string_view word) {
+  if (word.size() < 4 || word.size() > 10) return false;
+  const int initial = word[0] | 0x20;
+  if (initial != 'e' && initial != 'f' && initial != 's') return false;
+  return std::ranges::any_of(script_commands, [&](const CommandSpec& spec) {
+    return word.size() == spec.name.size() && is_word(word, spec.name);
+  });
+}
+
+Interpreter& interpreter_in(PreparationCache& cache) {
+  if (cache.content == nullptr) cache.content = std::make_shared<Interpreter>();
+  return *static_cast<Interpreter*>(cache.content.get());
+}
+
+bool is_batch(Words words) {
+  while (words.size() > 1) {
+    words = address_of(version_with_collections, words).words;
+    if (!is_word(words[0], "parley.tick")) break;
+    words = words.subspan(1);
+  }
+  return !words.empty() && is_word(words[0], "parley.batch");
+}
+
+}  // namespace
+
+bool may_have_scripts(ByteView method) {
+  Reader in{method};
+  if ((in.varint() & stamp_prepared_bit) != 0) return false;
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    if (is_scripting_name(in.text())) return true;
+  }
+  return false;
+}
+
+Preparation::Preparation(const CommandView& command, std::size_t room, PreparationCache& cache,
+                         ProcessorClock clock)
+    : command_(command),
+      room_(std::min(room, effects_max)),
+      interpreter_(interpreter_in(cache)),
+      budget_(Budget::starting_now(clock)),
+      is_batch_(is_batch(command.words)) {}
+
+CommandReply Preparation::run(Call& call, Execution::Body body) {
+  const std::size_t taken = effects_size_ + (replacements_.size() + 2) * number_size_max;
+  const std::size_t room = room_ - std::min(room_, taken);
+  const bool follows_others = is_batch_ && !replacements_.empty();
+  const bool batch_is_over =
+      follows_others && (budget_.steps > batch_steps_max || effects_size_ > batch_effects_max ||
+                         budget_.elapsed() > batch_time_max);
+  const auto first = static_cast<std::size_t>(call.words.data() - command_.words.data());
+  Bytes& effects =
+      replacements_.emplace_back(Replacement{first + 1, first + call.words.size(), {}}).effects;
+  if (batch_is_over || room < Execution::room_min) return apply_effects(call, effects);
+
+  Budget own = Budget::starting_now(budget_.clock);
+  Execution::Outcome outcome =
+      Execution{call, interpreter_, is_batch_ ? own : budget_, room}.run_body(body, follows_others);
+  budget_.steps += own.is_exceeded() && own.excess != Excess::Quota ? steps_max : own.steps;
+  effects = std::move(outcome.effects);
+  effects_size_ += effects.size();
+  return std::move(outcome.reply);
+}
+
+std::optional<Bytes> Preparation::prepared_method() const {
+  if (replacements_.empty()) return std::nullopt;
+  const Words words = command_.words;
+  Bytes method;
+  method.reserve(effects_size_ + 8 * words.size() + 64);
+  Writer out{method};
+  out.varint(command_.stamp_ms | stamp_prepared_bit);
+  out.varint(words.size());
+  std::size_t at = 0;
+  for (const Replacement& replacement : replacements_) {
+    for (; at < replacement.first; ++at) out.text(words[at]);
+    out.bytes(replacement.effects);
+    while (++at < replacement.end) out.text({});
+  }
+  for (; at < words.size(); ++at) out.text(words[at]);
+  return method;
+}
+
+CommandReply run_prepared(Call& call, Execution::Body body) {
+  if (call.moment.is_prepared) return apply_effects(call, view_of(call.words[1]));
+  if (call.moment.preparation == nullptr) {
+    return error(
+        "scripts need a backend whose leader prepares methods, such as multi_paxos, chain, "
+        "primary_backup or vertical_paxos. Nothing was applied");
+  }
+  return call.moment.preparation->run(call, body);
+}
+
+}  // namespace parley::kv::script

@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// EVAL, EVALSHA and SCRIPT. A script in State::scripts has the version 0 if SCRIPT LOAD stored it.
+// If EVAL cached it, it has the state's version at about its last use, and may be evicted.
+#include <algorithm>
+
+#include "plugins/object/kv/script/commands.h"
+#include "plugins/object/kv/script/preparation.h"
+#include "plugins/object/kv/script/source.h"
+
+namespace parley::kv::script {
+namespace {
+
+constexpr std::size_t sha_size = 40;
+constexpr std::size_t cached_scripts_max = 1'000;
+/// Or an eighth of the quota, if that is less.
+constexpr std::uint64_t cached_bytes_max = std::uint64_t{16} << 20;
+/// A use of a cached script is logged once the state has had this many versions since the last.
+constexpr std::uint64_t use_interval = 256;
+
+std::uint64_t script_charge(std::string_view text) {
+  return sha_size + text.size() + key_charge;
+}
+
+/// Sets `flags` if there is a shebang. Returns the error if it is wrong.
+std::optional<CommandReply> read_shebang(const Source& source, std::optional<Flags>& flags) {
+  if (source.shebang.empty()) return std::nullopt;
+  if (source.body.empty()) return error("Invalid script shebang");
+  if (source.shebang[0] != "#!lua") {
+    return error("Unexpected engine in script shebang: " + printable(source.shebang[0]));
+  }
+  Flags declared;
+  for (const std::string_view option : Words{source.shebang}.subspan(1)) {
+    if (!option.starts_with("flags="))
+      return error("Unknown lua shebang option: " + printable(option));
+    for (const std::string_view name : split_at(option.substr(6), ",")) {
+      if (!declared.add(name))
+        return error("Unexpected flag in script shebang: " + printable(name));
+    }
+  }
+  flags = declared;
+  return std::nullopt;
+}
+
+std::optional<CommandReply> check_script(Execution& execution, std::string_view sha,
+                                         std::string_view text) {
+  const Source source{text};
+  std::optional<Flags> flags;
+  if (auto wrong = read_shebang(source, flags)) return wrong;
+  return execution.interpreter().compile({sha, source.body}, execution.budget());
+}
+
+CommandReply invoke_script(Execution& execution, std::string_view sha, std::string_view text) {
+  const Source source{text};
+  std::optional<Flags> flags;
+  if (auto wrong = read_shebang(source, flags)) return *std::move(wrong);
+  return execution.invoke({sha, source.body}, flags);
+}
+
+CommandReply invoke_stored(Execution& execution, const Entry& script) {
+  const std::uint64_t now = execution.call().state.version;
+  if (script.version() != 0 && now - script.version() > use_interval) {
+    execution.change_store({ChangeKind::SetVersion, script.key(), {}, now});
+  }
+  return invoke_script(execution, script.key(), script.value());
+}
+
+/// Evicts the scripts that were used least recently. A script that finds no room is not cached.
+void cache_script(Execution& execution, std::string_view sha, std::string_view text) {
+  const State& state = execution.call().state;
+  const std::uint64_t bytes_max = std::min(cached_bytes_max, state.quota / 8);
+  std::uint64_t bytes = script_charge(text);
+  if (bytes > bytes_max || !execution.may_store(bytes)) return;
+  std::vector<EntryPointer> cached;
+  execution.budget().steps += 4 * state.scripts.size();
+  for (Tree::Cursor at = state.scripts.begin(); at; at.next()) {
+    if (at->version() == 0) continue;
+    cached.emplace_back(*at);
+    bytes += script_charge(at->value());
+  }
+  while (cached.size() >= cached_scripts_max || bytes > bytes_max) {
+    const auto oldest = std::ranges::min_element(
+        cached, {}, [](const EntryPointer& entry) { return entry->version(); });
+    bytes -= script_charge((*oldest)->value());
+    execution.change_store({ChangeKind::Erase, (*oldest)->key()});
+    cached.erase(oldest);
+  }
+  execution.change_store({ChangeKind::Put, sha, text, state.version});
+}
+
+EntryPointer script_named(const Execution& execution, std::string_view sha) {
+  return sha.size() == sha_size ? execution.stored(lower_case(sha)) : EntryPointer{};
+}
+
+CommandReply evaluate_text(Execution& execution) {
+  const Words words = execution.call().words;
+  if (auto wrong = check_key_count(words)) return *std::move(wrong);
+  const std::string sha = sha1_hex(words[1]);
+  if (const EntryPointer known = execution.stored(sha); known.get() != nullptr) {
+    return invoke_stored(execution, *known);
+  }
+  if (auto wrong = check_script(execution, sha, words[1])) return *std::move(wrong);
+  cache_script(execution, sha, words[1]);
+  return invoke_script(execution, sha, words[1]);
+}
+
+CommandReply evaluate_sha(Execution& execution) {
+  const Words words = execution.call().words;
+  const std::optional<CommandReply> wrong = check_key_count(words);
+  if (wrong && words[1].size() == sha_size) return *wrong;
+  const EntryPointer script = script_named(execution, words[1]);
+  if (script.get() != nullptr) return invoke_stored(execution, *script);
+  return {CommandReply::Failure{"NOSCRIPT No matching script. Please use EVAL."}};
+}
+
+CommandReply load_script(Execution& execution, std::string_view text) {
+  const std::string sha = sha1_hex(text);
+  if (const EntryPointer known = execution.stored(sha); known.get() != nullptr) {
+    if (known->version() != 0) execution.change_store({ChangeKind::SetVersion, sha});
+    return text_reply(sha);
+  }
+  if (auto wrong = check_script(execution, sha, text)) return *std::move(wrong);
+  if (!execution.may_store(script_charge(text))) execution.budget().exceed(Excess::Quota);
+  execution.change_store({ChangeKind::Put, sha, text});
+  return text_reply(sha);
+}
+
+CommandReply manage_scripts(Execution& execution) {
+  const std::string_view what = execution.call().words[1];
+  const Words rest = execution.call().words.subspan(2);
+  if (is_word(what, "load")) {
+    return rest.size() == 1 ? load_script(execution, rest[0]) : wrong_arity("script|load");
+  }
+  if (is_word(what, "exists")) {
+    CommandReply::Array found;
+    for (const std::string_view sha : rest) {
+      found.push_back(number_reply(script_named(execution, sha).get() != nullptr ? 1 : 0));
+    }
+    return rest.empty() ? wrong_arity("script|exists") : CommandReply{std::move(found)};
+  }
+  if (is_word(what, "flush")) {
+    if (!is_flush_mode(rest)) return error("SCRIPT FLUSH only support SYNC|ASYNC option");
+    execution.change_store({ChangeKind::EraseScripts});
+    return ok_reply();
+  }
+  if (is_word(what, "kill")) return rest.empty() ? not_busy() : wrong_arity("script|kill");
+  if (is_word(what, "debug")) {
+    if (rest.size() != 1) return wrong_arity("script|debug");
+    return is_word(rest[0], "no") ? ok_reply() : error("Parley has no debugger for scripts");
+  }
+  if (!is_word(what, "help")) return unknown_subcommand("SCRIPT", what);
+  return help_lines({"SCRIPT <subcommand> [<argument> ...]. The subcommands are:",
+                     "EXISTS <sha1> [<sha1> ...]", "    Tells which of these scripts are stored.",
+                     "FLUSH [ASYNC|SYNC]", "    Removes all scripts.", "KILL",
+                     "    Answers NOTBUSY, because a script stops when it exceeds a budget.",
+                     "LOAD <script>", "    Stores a script on all replicas, and returns its SHA-1.",
+                     "HELP", "    Prints this text."});
+}
+
+}  // namespace
+
+CommandReply run_eval(Call& call) {
+  return run_prepared(call, evaluate_text);
+}
+
+CommandReply run_evalsha(Call& call) {
+  return run_prepared(call, evaluate_sha);
+}
+
+CommandReply run_script(Call& call) {
+  return run_prepared(call, manage_scripts);
+}
+
+}  // namespace parley::kv::script
