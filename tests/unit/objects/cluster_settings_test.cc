@@ -107,9 +107,9 @@ TEST(ClusterVersionDeathTest, ANodeStopsAtAVersionThatItDoesNotKnow) {
   const char* const message = "cluster version 4, and this release .* up to 3";
   Replica newer{4};
   newer.announce(a, 4, 1, {a});
-  EXPECT_EXIT(Replica{}.announce(a, 4, 1, {a}), stops, message);
-  EXPECT_EXIT(Replica{}.run("add", 4), stops, message);
-  EXPECT_EXIT(Replica{}.object.restore(newer.snapshot()), stops, message);
+  EXPECT_EXIT(Replica{3}.announce(a, 4, 1, {a}), stops, message);
+  EXPECT_EXIT(Replica{3}.run("add", 4), stops, message);
+  EXPECT_EXIT(Replica{3}.object.restore(newer.snapshot()), stops, message);
 }
 
 TEST(ClusterVersionTest, TruncatedSettingsAreRefused) {

@@ -12,6 +12,7 @@
 #include "core/api/reconfigure.h"
 #include "core/objects/engine_notes.h"
 #include "tests/fixtures/counter_object.h"
+#include "tests/fixtures/sizing_object.h"
 
 namespace parley::engine_test {
 namespace {
@@ -832,6 +833,99 @@ TEST(EngineTest, ACloneBehavesAsItsOriginal) {
   EXPECT_EQ(encoded(engine), encoded(*clone));
   engine.step(TimerFired{timer_engine_tick}, effects);
   EXPECT_NE(encoded(engine), encoded(*clone));
+}
+
+using testing::SizingObject;
+
+/// An engine whose host has seen cluster version 4.
+struct Current : Engine {
+  explicit Current(Cluster& cluster, PrincipalId self = me) : Engine(cluster, self) {
+    call(100, "get");  // Draws the life.
+    step_raw(Submit{RequestId{101}, port_engine_settings, encode_engine_settings({}, 4, 4)});
+  }
+  void add(std::uint64_t request, std::size_t size, CallMode mode = CallMode::ExactlyOnce) {
+    std::string method = "add 0";
+    method.resize(size, ' ');
+    call(request, method, mode);
+  }
+  std::string summary(std::uint64_t request) const {
+    return SizingObject::summary(view_of(text(request)));
+  }
+};
+
+struct LargeCallTest : ::testing::Test {
+  Cluster cluster{.object = SessionObject{std::make_unique<SizingObject>()}};
+  Current engine{cluster};
+};
+
+TEST_F(LargeCallTest, AMethodIsLoggedInPiecesAndAppliedOnce) {
+  engine.add(1, 2'500'000);
+  cluster.forgets_push_answers = true;
+  engine.tick(10);
+  EXPECT_EQ(engine.summary(1), "count 1, method 2500000, padding 0");
+  for (const Bytes& entry : cluster.pushed) EXPECT_LE(entry.size(), logged_method_size_max);
+  engine.add(2, call_method_size_max + 1, CallMode::AtMostOnce);
+  EXPECT_EQ(engine.summary(2), "count 2, method 1048513, padding 0");
+  engine.add(3, large_method_size_max + 1);
+  EXPECT_EQ(engine.text(3), "not supported");
+}
+
+TEST_F(LargeCallTest, AnUploadThatTimesOutWasNotAppliedAndIsCancelled) {
+  // The session opens and one piece commits. The pushes of the second are lost.
+  engine.add(1, 2'500'000);
+  cluster.next[port_pull] = {Outcome{.branch = 900}, preempted()};
+  engine.tick();
+  ASSERT_EQ(cluster.object.large_values().bytes(), method_piece_size);
+  cluster.next[port_push].assign(100, {.kind = OutcomeKind::Unknown});
+  engine.tick(100);
+  EXPECT_EQ(engine.text(1), "not applied");
+  cluster.next.clear();
+  engine.tick(100);
+  EXPECT_EQ(cluster.object.large_values().bytes(), 0U);
+}
+
+TEST_F(LargeCallTest, AnUploadThatTheStateDroppedBeginsAgain) {
+  engine.add(1, 2'500'000);
+  cluster.next[port_pull] = {Outcome{.branch = 900}, Outcome{.branch = 901}, preempted()};
+  engine.tick();
+  ASSERT_EQ(cluster.object.large_values().bytes(), 2 * method_piece_size);
+  cluster.object.apply(announce_method({me, 4, 0, {}}));
+  engine.tick(10);
+  EXPECT_EQ(engine.summary(1), "count 1, method 2500000, padding 0");
+}
+
+TEST_F(LargeCallTest, AnUploadDoesNotKeepTheResultsOfLaterCalls) {
+  engine.add(1, 2'500'000);
+  cluster.next[port_pull] = {preempted()};
+  engine.tick();
+  for (std::uint64_t request = 2; request < 5; ++request) engine.call(request, "add 20000");
+  EXPECT_EQ(engine.text(1), "no answer");
+  EXPECT_LT(cluster.object.large_values().bytes(), 30'000U);
+}
+
+TEST_F(LargeCallTest, AResultIsFetchedInPartsAlsoIfOneIsLost) {
+  Current leader{cluster, other};
+  cluster.next[port_pull] = {preempted(other)};
+  engine.call(1, "add 3000000");
+  // Returns the number of answers.
+  const auto exchange = [&](int limit) {
+    int answers = 0;
+    for (; answers < limit && engine.sent(); ++answers) {
+      const Send asked = engine.sent().value();
+      leader.step(Deliver{me, asked.type, asked.record});
+      const Send answer = leader.sent().value();
+      EXPECT_LT(answer.record.size(), ObjectEngine::forwarded_result_size_max);
+      engine.step(Deliver{other, answer.type, answer.record});
+    }
+    return answers;
+  };
+  EXPECT_EQ(exchange(3), 3);
+  cluster.next[port_pull] = {preempted(other)};
+  do {
+    engine.tick();
+  } while (!engine.sent() && engine.text(1) == "no answer");
+  EXPECT_EQ(exchange(100), 12);
+  EXPECT_EQ(engine.summary(1), "count 1, method 11, padding 3000000");
 }
 
 }  // namespace
