@@ -113,7 +113,7 @@ class StateReader {
 
   ImportResult read_entry(std::size_t table) {
     const bool is_script = table == scripts_table;
-    key_ = text_of(in_.bytes(is_large_ ? large_value_size_max : key_size_max));
+    key_ = text_of(in_.bytes(form_ == third_form ? large_value_size_max : key_size_max));
     const auto type = static_cast<Type>(form_ == third_form ? in_.u8() : 0);
     std::unique_ptr<Collection> collection;
     if (type == Type::String) {
