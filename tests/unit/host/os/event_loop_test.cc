@@ -67,9 +67,13 @@ TEST_F(EventLoopTest, ATaskOfAnotherThreadWakesASleepingLoop) {
 }
 
 // libfaketime shifts an absolute deadline by its wall-clock offset, and no timer fires any more.
-TEST_F(EventLoopTest, AnOverdueTimerIsArmedWithARelativeDeadline) {
+TEST_F(EventLoopTest, ATimerIsArmedWithARelativeDeadline) {
+  LoopTimer distant{loop_, [] {}};
+  distant.start_after(std::chrono::hours{1});
   LoopTimer overdue{loop_, [&] { loop_.stop(); }};
   overdue.start_at(SteadyClock::now() - std::chrono::seconds{1});
+  loop_.run();
+  run_ready();
   std::vector<std::string> flags;
   for (const auto& descriptor : std::filesystem::directory_iterator{"/proc/self/fdinfo"}) {
     std::ifstream info{descriptor.path()};
@@ -77,7 +81,6 @@ TEST_F(EventLoopTest, AnOverdueTimerIsArmedWithARelativeDeadline) {
       if (line.starts_with("settime flags:")) flags.push_back(line);
     }
   }
-  loop_.run();
   if (flags.empty()) GTEST_SKIP() << "this kernel does not show the flags of a timerfd";
   for (const std::string& line : flags) EXPECT_EQ(line, "settime flags: 00");
 }
@@ -187,6 +190,33 @@ TEST_F(EventLoopTest, TheEndOfAConnectionIsReadable) {
   ::close(std::exchange(ends_[1], -1));
   run_ready();
   EXPECT_TRUE(ended);
+}
+
+TEST_F(EventLoopTest, TasksAndTimersThatRepeatThemselvesDoNotStarveADescriptor) {
+  Task again = [&] { loop_.post(again); };
+  loop_.post(again);
+  std::optional<LoopTimer> timer;
+  timer.emplace(loop_, [&] { timer->start_at({}); });
+  timer->start_at({});
+  Descriptor socket = descriptor([&] { loop_.stop(); });
+  socket.await_readable();
+  LoopTimer sender{loop_, [&] { send(); }};
+  sender.start_after(std::chrono::milliseconds{1});
+  loop_.run();
+}
+
+TEST_F(EventLoopTest, ATimerThatAnEarlierOneCancelsOrDestroysDoesNotFire) {
+  int fired = 0;
+  LoopTimer cancelled{loop_, [&] { ++fired; }};
+  std::optional<LoopTimer> destroyed{std::in_place, loop_, [&] { ++fired; }};
+  LoopTimer first{loop_, [&] {
+                    cancelled.cancel();
+                    destroyed.reset();
+                  }};
+  LoopTimer last{loop_, [&] { loop_.stop(); }};
+  for (LoopTimer* timer : {&first, &cancelled, &*destroyed, &last}) timer->start_at({});
+  loop_.run();
+  EXPECT_EQ(fired, 0);
 }
 
 TEST_F(EventLoopTest, SignalsComeToTheLoop) {
