@@ -40,16 +40,17 @@ CommandReply not_applied_reply(std::string_view why, bool has_id) {
 
 }  // namespace
 
-std::unique_ptr<Object> commands_object(const Object& replicated) {
+std::unique_ptr<Object> commands_object(const Object& replicated, std::uint32_t version) {
   const auto* remembering = dynamic_cast<const SessionObject*>(&replicated);
   if (remembering == nullptr) return replicated.clone();
   std::unique_ptr<Object> empty = remembering->inner().clone();
-  empty->set_cluster_version(cluster_version_baseline);
+  empty->set_cluster_version(version);
   return empty;
 }
 
 CallTarget CallTarget::of_object(const Object& replicated) {
-  const std::shared_ptr<const Object> object = commands_object(replicated);
+  const std::shared_ptr<const Object> object =
+      commands_object(replicated, cluster_version_supported);
   CallTarget target{*object};
   target.replicated_ = &replicated;
   target.object_ = object;
@@ -82,22 +83,26 @@ CallTarget::Method CallTarget::parse(std::span<const std::string> words,
   if (!parsed.error.empty()) return {.error = std::move(parsed.error)};
   Method method{.bytes = std::move(parsed.method)};
   method.reads = object_ != nullptr && object_->reads_only(method.bytes);
-  if (commands_) method.reply_bytes_max = resp::reply_bytes_max(words);
+  if (commands_) {
+    const CommandInfo* const info = commands_->find(words.front());
+    method.reply_bytes_max = reply_reservation(info ? info->reply : ReplyClass::Any, words.size());
+  }
   return method;
 }
 
 CallSyntax::ParsedCall CallTarget::parse_words(std::span<const std::string> words,
                                                std::string_view caller) const {
+  const std::vector<std::string_view> views{words.begin(), words.end()};
   if (commands_) {
     const Words command{words.begin(), words.end()};
-    const std::optional<CommandReply> refusal = commands_->judge(command).refusal;
+    const std::optional<CommandReply> refusal =
+        commands_->refusal(commands_->find(views.front()), views);
     const auto* const failed =
         refusal ? std::get_if<CommandReply::Failure>(&refusal->value) : nullptr;
     if (failed == nullptr) return {.method = encode_words(0, command)};
     const bool has_code = failed->text.starts_with("ERR ") && failed->text.size() > 4;
     return {.error = has_code ? failed->text.substr(4) : "invalid command: " + failed->text};
   }
-  const std::vector<std::string_view> views{words.begin(), words.end()};
   std::optional<CallSyntax::ParsedCall> parsed = syntax_->parse_client_call(views, caller);
   return parsed ? *std::move(parsed) : parse_joined(words);
 }

@@ -62,7 +62,7 @@ class CallTarget {
   std::optional<DataCommands> commands_{};  ///< Refers to object_.
 };
 
-/// An empty object that offers the commands that every node knows.
-std::unique_ptr<Object> commands_object(const Object& replicated);
+/// An empty object that offers the commands of that cluster version.
+std::unique_ptr<Object> commands_object(const Object& replicated, std::uint32_t version);
 
 }  // namespace parley::resp

@@ -2,9 +2,13 @@
 #include "apps/kv/data_commands.h"
 
 #include <algorithm>
+#include <array>
+#include <charconv>
+#include <cstdlib>
 
 #include "apps/kv/reply_encoder.h"
 #include "core/base/assert.h"
+#include "core/objects/cluster_settings.h"
 
 namespace parley::resp {
 namespace {
@@ -15,36 +19,90 @@ char lower(char c) {
   return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
 }
 
-/// The name and arity of one entry of COMMAND's answer.
-std::optional<std::pair<std::string, std::int64_t>> entry_of(const CommandReply& reply) {
-  const auto* entry = std::get_if<CommandReply::Array>(&reply.value);
-  if (entry == nullptr || entry->size() < 2) return std::nullopt;
-  const auto* name = std::get_if<std::string>(&entry->front().value);
-  const auto* arity = std::get_if<std::int64_t>(&(*entry)[1].value);
-  if (name == nullptr || arity == nullptr) return std::nullopt;
-  return std::pair{lower_case(*name), *arity};
+CommandReply reply_of_empty(const Object& object, const Words& words) {
+  std::optional<CommandReply> reply =
+      decode_command_reply(object.clone()->apply(encode_words(0, words)));
+  return reply ? *std::move(reply) : failure("ERR the object's answer is malformed");
+}
+
+bool lists_flag(const CommandReply::Array& entry, const char* name) {
+  const auto* flags =
+      entry.size() > 2 ? std::get_if<CommandReply::Array>(&entry[2].value) : nullptr;
+  const CommandReply flag{CommandReply::Status{name}};
+  return flags != nullptr && std::find(flags->begin(), flags->end(), flag) != flags->end();
+}
+
+/// The entries of the object's answer to COMMAND, by name in lower case.
+std::unordered_map<std::string, CommandInfo> listed_commands(const Object& object) {
+  std::unordered_map<std::string, CommandInfo> listed;
+  const CommandReply table = reply_of_empty(object, {"COMMAND"});
+  const auto* entries = std::get_if<CommandReply::Array>(&table.value);
+  if (entries == nullptr) return listed;
+  for (const CommandReply& each : *entries) {
+    const auto* entry = std::get_if<CommandReply::Array>(&each.value);
+    if (entry == nullptr || entry->size() < 2) continue;
+    const auto* name = std::get_if<std::string>(&entry->front().value);
+    const auto* arity = std::get_if<std::int64_t>(&(*entry)[1].value);
+    if (name == nullptr || arity == nullptr) continue;
+    // The flags are meant for clients, so they count only where the object's own judgement agrees.
+    Words example(static_cast<std::size_t>(std::max<std::int64_t>(
+                      std::abs(std::clamp<std::int64_t>(*arity, -64, 64)), 1)),
+                  "1");
+    example.front() = lower_case(*name);
+    const bool reads = object.reads_only(encode_words(0, example));
+    listed.try_emplace(example.front(),
+                       CommandInfo{.arity = *arity,
+                                   .reads = reads && lists_flag(*entry, "readonly"),
+                                   .writes = !reads && lists_flag(*entry, "write") &&
+                                             !example.front().starts_with("parley."),
+                                   .blocks = lists_flag(*entry, "blocking"),
+                                   .reply = reply_class_of(example.front())});
+  }
+  return listed;
+}
+
+void write_number_word(Writer& out, std::size_t number) {
+  std::array<char, 20> digits;
+  const char* const end = std::to_chars(digits.data(), digits.data() + digits.size(), number).ptr;
+  out.text({digits.data(), end});
+}
+
+template <class Range>
+std::size_t count_in_database(const Range& words, std::uint32_t database) {
+  return words.size() + (database == 0 || equal_words(words.front(), "PARLEY.DB") ? 0 : 2);
+}
+
+/// `counted`: the number of words comes first, as a word.
+template <class Range>
+std::size_t append_words(Bytes& out, const Range& words, std::uint32_t database, bool counted) {
+  const std::size_t count = count_in_database(words, database);
+  std::size_t size = out.size() + 32;
+  for (const std::string_view word : words) size += word.size() + 4;
+  if (size > out.capacity()) out.reserve(std::max(size, 2 * out.size()));
+  Writer writer{out};
+  if (counted) write_number_word(writer, count);
+  if (count > words.size()) {
+    writer.text("PARLEY.DB");
+    write_number_word(writer, database);
+  }
+  for (const std::string_view word : words) writer.text(word);
+  return count;
 }
 
 /// As encode_command would, without putting the words together first.
-Bytes encode_joined(std::uint64_t stamp_ms, const std::vector<std::string_view>& first,
-                    const std::vector<const Words*>& commands) {
+Bytes encode_joined(std::uint64_t stamp_ms, const Words& first,
+                    const std::vector<DatabaseCommand>& commands) {
   std::size_t count = first.size() + commands.size();
   std::size_t size = 64;
-  for (const std::string_view word : first) size += word.size() + 4;
-  for (const Words* words : commands) {
-    count += words->size();
+  for (const auto& [words, database] : commands) {
+    count += count_in_database(*words, database);
+    size += 32;
     for (const std::string& word : *words) size += word.size() + 4;
   }
-  Bytes out;
-  out.reserve(size);
-  Writer writer{out};
-  writer.varint(stamp_ms);
-  writer.varint(count);
-  for (const std::string_view word : first) writer.text(word);
-  for (const Words* words : commands) {
-    writer.text(std::to_string(words->size()));
-    for (const std::string& word : *words) writer.text(word);
-  }
+  Bytes out = encode_method_start(stamp_ms, count, false, false);
+  append_words(out, first, 0, false);
+  out.reserve(out.size() + size);
+  for (const auto& [words, database] : commands) append_words(out, *words, database, true);
   return out;
 }
 
@@ -61,36 +119,56 @@ bool equal_words(std::string_view left, std::string_view right) {
                     [](char a, char b) { return lower(a) == lower(b); });
 }
 
-// As encode_command would, without a copy of the words.
-Bytes encode_words(std::uint64_t stamp_ms, const Words& words) {
-  std::size_t size = 16;
-  for (const std::string& word : words) size += word.size() + 4;
+Bytes encode_method_start(std::uint64_t stamp_ms, std::size_t words_count, bool batch, bool ticks) {
   Bytes out;
-  out.reserve(size);
+  out.reserve(48);
   Writer writer{out};
   writer.varint(stamp_ms);
-  writer.varint(words.size());
-  for (const std::string& word : words) writer.text(word);
+  writer.varint(words_count + (batch ? 1 : 0) + (ticks ? 1 : 0));
+  if (ticks) writer.text("PARLEY.TICK");
+  if (batch) writer.text("PARLEY.BATCH");
   return out;
 }
 
+Bytes encode_words(std::uint64_t stamp_ms, const Words& words, std::uint32_t database) {
+  Bytes out = encode_method_start(stamp_ms, count_in_database(words, database), false, false);
+  append_words(out, words, database, false);
+  return out;
+}
+
+std::size_t append_batched(Bytes& out, WordViews words, std::uint32_t database) {
+  return append_words(out, words, database, true);
+}
+
 Bytes encode_exec(std::uint64_t stamp_ms, const std::vector<KeyVersion>& watched,
-                  const std::vector<const Words*>& commands) {
-  const std::string count = std::to_string(watched.size());
-  std::vector<std::string_view> first{"PARLEY.EXEC", count};
-  for (const KeyVersion& each : watched) first.insert(first.end(), {each.key, each.version});
+                  const std::vector<DatabaseCommand>& commands) {
+  Words first{"PARLEY.EXEC", std::to_string(watched.size())};
+  for (const KeyVersion& each : watched) {
+    first.emplace_back(each.key);
+    first.push_back(each.database == 0 ? "" : std::to_string(each.database) + ':');
+    first.back() += each.version;
+  }
   return encode_joined(stamp_ms, first, commands);
 }
 
 Bytes encode_batch(std::uint64_t stamp_ms, const std::vector<const Words*>& commands) {
-  return encode_joined(stamp_ms, {"PARLEY.BATCH"}, commands);
+  std::vector<DatabaseCommand> placed;
+  placed.reserve(commands.size());
+  for (const Words* words : commands) placed.push_back({words});
+  return encode_joined(stamp_ms, {"PARLEY.BATCH"}, placed);
 }
 
 Bytes encode_tick(ByteView method) {
-  std::optional<Command> command = decode_command(method);
-  PARLEY_ASSERT(command.has_value());
-  command->words.insert(command->words.begin(), "PARLEY.TICK");
-  return encode_command(*command);
+  Reader reader{method};
+  const std::uint64_t stamp_ms = reader.varint();
+  Bytes out = encode_method_start(stamp_ms, reader.varint(), false, true);
+  PARLEY_ASSERT(reader.ok());
+  Writer{out}.raw(reader.rest());
+  return out;
+}
+
+bool wants_tick(ByteView encoded_reply) {
+  return encoded_failure(encoded_reply).value_or("").starts_with("TICK ");
 }
 
 bool wants_tick(const CommandReply& reply) {
@@ -113,41 +191,45 @@ void restamp(Bytes& method, std::uint64_t stamp_ms) {
   method = std::move(stamped);
 }
 
-DataCommands::DataCommands(const Object& object) : object_(object) {
-  const CommandReply table = ask_empty({"COMMAND"});
-  const auto* entries = std::get_if<CommandReply::Array>(&table.value);
-  if (entries != nullptr) {
-    for (const CommandReply& each : *entries) {
-      if (auto entry = entry_of(each)) known_.try_emplace(entry->first, Known{0, entry->second});
+DataCommands::DataCommands(const Object& object, const Object* baseline)
+    : object_(object), known_(listed_commands(object)) {
+  for (const auto& [name, info] : known_) names_.push_back(name);
+  std::sort(names_.begin(), names_.end());
+  for (std::size_t i = 0; i < names_.size(); ++i) known_[names_[i]].index = i;
+  if (baseline != nullptr) learn_versions(*baseline);
+}
+
+void DataCommands::learn_versions(const Object& baseline) {
+  const std::unique_ptr<Object> older = baseline.clone();
+  for (std::uint32_t version = cluster_version_baseline; version < cluster_version_supported;
+       ++version) {
+    older->set_cluster_version(version);
+    const auto listed = listed_commands(*older);
+    for (auto& [name, info] : known_) {
+      if (!listed.contains(name)) info.since = version + 1;
     }
-  }
-  for (auto& [name, known] : known_) {
-    known.index = names_.size();
-    names_.push_back(name);
   }
 }
 
-DataCommands::Judgement DataCommands::judge(const Words& words) const {
-  const auto found =
-      known_.find(lower_case(std::string_view{words.front()}.substr(0, command_name_max)));
-  if (found == known_.end()) {
-    Judgement judgement{.index = names_.size()};
-    if (known_.empty()) return judgement;  // The object does not say what it knows.
-    CommandReply reply = ask_empty(words);
-    if (std::holds_alternative<CommandReply::Failure>(reply.value)) judgement.refusal = reply;
-    return judgement;
+const CommandInfo* DataCommands::find(std::string_view name) const {
+  const auto found = known_.find(lower_case(name.substr(0, command_name_max)));
+  return found == known_.end() ? nullptr : &found->second;
+}
+
+std::optional<CommandReply> DataCommands::refusal(const CommandInfo* info, WordViews words) const {
+  if (info == nullptr) {
+    if (known_.empty()) return std::nullopt;  // The object does not say what it knows.
+    CommandReply reply = ask_empty({words.begin(), words.end()});
+    if (std::holds_alternative<CommandReply::Failure>(reply.value)) return reply;
+    return std::nullopt;
   }
-  const Known& known = found->second;
   const auto count = static_cast<std::int64_t>(words.size());
-  if (known.arity >= 0 ? count == known.arity : count >= -known.arity) return {known.index};
-  return {known.index,
-          failure("ERR wrong number of arguments for '" + names_[known.index] + "' command")};
+  if (info->arity >= 0 ? count == info->arity : count >= -info->arity) return std::nullopt;
+  return failure("ERR wrong number of arguments for '" + names_[info->index] + "' command");
 }
 
 CommandReply DataCommands::ask_empty(const Words& words) const {
-  const Bytes answer = object_.clone()->apply(encode_command({.stamp_ms = 0, .words = words}));
-  std::optional<CommandReply> reply = decode_command_reply(answer);
-  return reply ? *std::move(reply) : failure("ERR the object's answer is malformed");
+  return reply_of_empty(object_, words);
 }
 
 }  // namespace parley::resp

@@ -4,13 +4,14 @@
 // is asked once, on an empty copy, what COMMAND answers. Pure.
 #pragma once
 
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
+#include "apps/kv/reply_size.h"
 #include "apps/kv/request_parser.h"
 #include "core/api/command.h"
 #include "core/api/object.h"
@@ -21,18 +22,30 @@ namespace parley::resp {
 std::string lower_case(std::string_view text);
 bool equal_words(std::string_view left, std::string_view right);
 
-/// The method that runs one command.
-Bytes encode_words(std::uint64_t stamp_ms, const Words& words);
+inline constexpr std::uint32_t databases_count = 16;
+
+/// The method that runs one command. PARLEY.DB and the number precede it in a database above 0.
+Bytes encode_words(std::uint64_t stamp_ms, const Words& words, std::uint32_t database = 0);
+/// Appends a command as a batch holds it: its number of words, then the words. Returns that number.
+std::size_t append_batched(Bytes& out, WordViews words, std::uint32_t database);
+/// What precedes `words_count` encoded words in a method: the stamp, the count, and PARLEY.TICK
+/// and PARLEY.BATCH if they are asked for.
+Bytes encode_method_start(std::uint64_t stamp_ms, std::size_t words_count, bool batch, bool ticks);
 
 struct KeyVersion {
   std::string_view key;
   std::string_view version;
+  std::uint32_t database = 0;
+};
+struct DatabaseCommand {
+  const Words* words;
+  std::uint32_t database = 0;
 };
 /// PARLEY.EXEC, the number of watched keys, each with its version, then for each
 /// command its number of words and its words: a method that runs all commands,
 /// unless a watched key has another version.
 Bytes encode_exec(std::uint64_t stamp_ms, const std::vector<KeyVersion>& watched,
-                  const std::vector<const Words*>& commands);
+                  const std::vector<DatabaseCommand>& commands);
 /// PARLEY.BATCH, then the commands in the same form: a method that runs them in
 /// order, at least the first, and as many as there is room for their replies.
 Bytes encode_batch(std::uint64_t stamp_ms, const std::vector<const Words*>& commands);
@@ -42,25 +55,36 @@ Bytes encode_batch(std::uint64_t stamp_ms, const std::vector<const Words*>& comm
 Bytes encode_tick(ByteView method);
 /// Whether an object answers so: a deadline has come that the log does not know of.
 bool wants_tick(const CommandReply& reply);
+bool wants_tick(ByteView encoded_reply);
 bool is_out_of_memory(const CommandReply& reply);
 /// Replaces the stamp. Precondition: the method is one of those above.
 void restamp(Bytes& method, std::uint64_t stamp_ms);
 
+/// What the object's table says of one command.
+struct CommandInfo {
+  std::size_t index = 0;    ///< Position in DataCommands::names().
+  std::int64_t arity = 0;   ///< With the name; negative: at least so many.
+  std::uint32_t since = 0;  ///< The cluster version that it needs; 0: any.
+  bool reads = false;       ///< It changes nothing, whatever its arguments are.
+  bool writes = false;      ///< It is logged. If neither is set, the arguments decide.
+  bool blocks = false;
+  ReplyClass reply = ReplyClass::Any;
+};
+
 class DataCommands {
  public:
-  /// `object` outlives this.
-  explicit DataCommands(const Object& object);
+  /// `object` outlives this. `baseline`, if it is given, is the same object at the lowest cluster
+  /// version, and is used to find out with which version each command begins.
+  explicit DataCommands(const Object& object, const Object* baseline = nullptr);
 
   /// In lower case, sorted.
   const std::vector<std::string>& names() const { return names_; }
+  /// Null if the object does not list the command.
+  const CommandInfo* find(std::string_view name) const;
 
-  struct Judgement {
-    std::size_t index;  ///< Position in names(), or its size for an unknown command.
-    /// Why the object would refuse the command whatever its state is: it does not
-    /// know it, or the number of words is wrong. nullopt: it may take it.
-    std::optional<CommandReply> refusal{};
-  };
-  Judgement judge(const Words& words) const;
+  /// Why the object would refuse the command whatever its state is: it does not know it, or the
+  /// number of words is wrong. nullopt: it may take it. `info` is what `find` returns for it.
+  std::optional<CommandReply> refusal(const CommandInfo* info, WordViews words) const;
   /// Whether the object knows PARLEY.BATCH.
   bool has_batch() const { return known_.contains("parley.batch"); }
   bool has_tick() const { return known_.contains("parley.tick"); }
@@ -69,14 +93,11 @@ class DataCommands {
   CommandReply ask_empty(const Words& words) const;
 
  private:
-  struct Known {
-    std::size_t index;   ///< Position in names().
-    std::int64_t arity;  ///< With the name; negative: at least so many.
-  };
+  void learn_versions(const Object& baseline);
 
   const Object& object_;
   std::vector<std::string> names_;
-  std::map<std::string, Known, std::less<>> known_;
+  std::unordered_map<std::string, CommandInfo> known_;
 };
 
 }  // namespace parley::resp

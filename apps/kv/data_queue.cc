@@ -2,35 +2,32 @@
 #include "apps/kv/data_queue.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
-#include "apps/kv/reply_encoder.h"
 #include "apps/kv/reply_size.h"
-#include "core/objects/engine.h"
 
 namespace parley::resp {
 namespace {
 
 constexpr std::size_t entries_max = 128;
 constexpr std::size_t queue_bytes_max = std::size_t{256} << 10;
-constexpr std::size_t joined_bytes_max = call_method_size_max - 64;
-/// What a word, and a command, takes in a method beside its text, at most.
-constexpr std::size_t word_overhead = 4;
-constexpr std::size_t command_overhead = 8;
+/// What every cluster version takes as one method, less the start of a batch.
+constexpr std::size_t joined_bytes_max = (std::size_t{1} << 20) - 128;
+/// An empty queue keeps buffers of up to this size.
+constexpr std::size_t kept_queue_bytes_max = std::size_t{4} << 10;
 
 /// What may not stand in a batch, or has a form of its own.
-bool stands_alone(const Words& words) {
-  return equal_words(std::string_view{words.front()}.substr(0, 7), "PARLEY.");
+bool stands_alone(std::string_view name) {
+  return name.size() >= 7 && name[6] == '.' && equal_words(name.substr(0, 6), "PARLEY");
 }
 
 bool failed(const CommandReply& reply) {
   return std::holds_alternative<CommandReply::Failure>(reply.value);
 }
 
-void count_refusal(const CommandReply& reply, SessionHost& host) {
+void count_refusal(std::string_view error, SessionHost& host) {
   host.count_error(ErrorKind::Object);
-  if (is_out_of_memory(reply)) host.count_out_of_memory();
+  if (error.starts_with("OOM ")) host.count_out_of_memory();
 }
 
 CommandReply counted(CommandReply reply, ErrorKind kind, SessionHost& host) {
@@ -54,7 +51,9 @@ CommandReply reply_of(const PortFacts& facts, const std::optional<CallResult>& r
     case CallResultKind::Ok: {
       std::optional<CommandReply> reply = decode_command_reply(result->value);
       if (!reply) reply = failure("ERR the object's answer is malformed");
-      if (failed(*reply) && !wants_tick(*reply)) count_refusal(*reply, host);
+      if (failed(*reply) && !wants_tick(*reply)) {
+        count_refusal(std::get<CommandReply::Failure>(reply->value).text, host);
+      }
       return *std::move(reply);
     }
     case CallResultKind::NotApplied: {
@@ -84,83 +83,138 @@ CommandReply reply_of(const PortFacts& facts, const std::optional<CallResult>& r
 }
 
 bool DataQueue::has_room() const {
-  return entries_.size() < entries_max && bytes_ < queue_bytes_max;
+  return entries_.size() < entries_max && encoded_.size() < queue_bytes_max;
 }
 
-std::size_t DataQueue::replies_bytes_max() const {
-  std::size_t sum = 0;
-  std::size_t largest = 0;
-  for (std::size_t i = 0; i < asked_; ++i) {
-    const std::size_t size = reply_bytes_max(entries_[i].words);
-    sum += size;
-    largest = std::max(largest, size);
-  }
-  return std::min({sum, batch_reply_bytes + largest, call_reply_bytes_max});
-}
-
-void DataQueue::push(Words words, bool silent) {
-  std::size_t bytes = command_overhead;
-  for (const std::string& word : words) bytes += word.size() + word_overhead;
-  bytes_ += bytes;
-  entries_.push_back({std::move(words), bytes, silent});
+void DataQueue::push(WordViews words, const CommandInfo* info, std::uint32_t database,
+                     bool silent) {
+  const std::size_t count = append_batched(encoded_, words, database);
+  const std::size_t reply_bytes =
+      reply_reservation(info == nullptr ? ReplyClass::Any : info->reply, words.size());
+  entries_.push_back({.info = info,
+                      .end = encoded_.size(),
+                      .words_count = static_cast<std::uint32_t>(count),
+                      .reply_bytes = static_cast<std::uint32_t>(reply_bytes),
+                      .has_database = count > words.size(),
+                      .alone = stands_alone(words.front()),
+                      .silent = silent});
 }
 
 std::size_t DataQueue::join_count() const {
-  if (!joins_ || stands_alone(entries_.front().words)) return 1;
-  std::size_t bytes = entries_.front().bytes;
+  if (!joins_ || entries_.front().alone) return 1;
   std::size_t count = 1;
-  for (; count < entries_.size(); ++count) {
-    const Entry& next = entries_[count];
-    bytes += next.bytes;
-    if (stands_alone(next.words) || bytes > joined_bytes_max) break;
+  while (count < entries_.size() && !entries_[count].alone &&
+         entries_[count].end <= joined_bytes_max) {
+    ++count;
   }
   return count;
 }
 
-Call DataQueue::take(std::uint64_t stamp_ms) {
-  asked_ = join_count();
-  Bytes method;
-  if (asked_ == 1) {
-    method = encode_words(stamp_ms, entries_.front().words);
-  } else {
-    std::vector<const Words*> commands;
-    for (std::size_t i = 0; i < asked_; ++i) commands.push_back(&entries_[i].words);
-    method = encode_batch(stamp_ms, commands);
-  }
-  reads_ = facts_.object.reads_only(method);
-  return call_of(facts_, std::move(method), reads_, std::exchange(ticks_, false));
+/// The method of the commands asked for is this, followed by `rest`.
+Bytes DataQueue::method_start(std::uint64_t stamp_ms, ByteView& rest) const {
+  Reader commands{ByteView{encoded_}.first(entries_[asked_ - 1].end)};
+  // A single command needs no count.
+  if (asked_ == 1) commands.text();
+  rest = commands.rest();
+  std::size_t words_count = asked_ == 1 ? 0 : asked_;
+  for (std::size_t i = 0; i < asked_; ++i) words_count += entries_[i].words_count;
+  return encode_method_start(stamp_ms, words_count, asked_ > 1, ticks_);
 }
 
-std::vector<DataQueue::Answered> DataQueue::answer(const std::optional<CallResult>& result,
-                                                   SessionHost& host) {
+/// The object parses the method only if the table of commands leaves a doubt.
+bool DataQueue::only_reads(ByteView start, ByteView rest) const {
+  bool all_read = true;
+  for (std::size_t i = 0; i < asked_; ++i) {
+    const CommandInfo* const info = entries_[i].info;
+    if (info != nullptr && info->writes) return false;
+    all_read = all_read && info != nullptr && info->reads;
+  }
+  if (all_read) return true;
+  Bytes method = to_bytes(start);
+  Writer{method}.raw(rest);
+  return facts_.object.reads_only(method);
+}
+
+Ask DataQueue::take(std::uint64_t stamp_ms) {
+  // A repetition with PARLEY.TICK has the same commands.
+  if (!ticks_) asked_ = join_count();
+  ByteView rest;
+  const Bytes start = method_start(stamp_ms, rest);
+  if (!ticks_) reads_ = only_reads(start, rest);
+  std::size_t sum = 0;
+  std::size_t largest = 0;
+  for (std::size_t i = 0; i < asked_; ++i) {
+    sum += entries_[i].reply_bytes;
+    largest = std::max<std::size_t>(largest, entries_[i].reply_bytes);
+  }
+  reply_bytes_ = std::min({sum, batch_reply_bytes + largest, call_reply_bytes_max});
+  const bool batchable = joins_ && !ticks_ && !entries_.front().alone;
+  return {.port = port_call,
+          .value = encode_call_of_parts(reads_ && !ticks_, facts_.request_timeout, start, rest),
+          .batchable = batchable ? static_cast<std::uint32_t>(asked_) : 0,
+          .reads = reads_,
+          .scalar_replies = largest <= scalar_reply_bytes};
+}
+
+std::vector<Words> DataQueue::words_asked() const {
+  std::vector<Words> commands(asked_);
+  Reader reader{encoded_};
+  for (std::size_t i = 0; i < asked_; ++i) {
+    // The count comes first, and then perhaps PARLEY.DB and its number.
+    const std::size_t added = entries_[i].has_database ? 3 : 1;
+    for (std::size_t word = 0; word <= entries_[i].words_count; ++word) {
+      const std::string_view text = reader.text();
+      if (word >= added) commands[i].emplace_back(text);
+    }
+  }
+  return commands;
+}
+
+void DataQueue::answer(std::optional<ByteView> result, SessionHost& host, std::string& out,
+                       Protocol protocol) {
+  const bool ticked = std::exchange(ticks_, false);
   // A backend that keeps keys apart cannot join commands, but may serve each.
-  if (asked_ > 1 && result && result->kind == CallResultKind::NotSupported) {
+  if (asked_ > 1 && value_if(CallResultKind::NotSupported, result)) {
     joins_ = false;
-    return {};
+    return;
   }
-  CommandReply reply = reply_of(facts_, result, reads_, host);
-  if (wants_tick(reply)) {
-    ticks_ = true;
-    return {};
+  if (const std::optional<ByteView> value = value_if(CallResultKind::Ok, result)) {
+    // The error of a single write may be a script's own text, and the write must not run again.
+    ticks_ = !ticked && (reads_ || asked_ > 1) && wants_tick(*value);
+    if (ticks_) return;
+    Reader replies{*value};
+    // Fewer replies: there was no room for more, and the rest was not begun.
+    const std::size_t count = asked_ == 1 ? 1 : enter_encoded_array(replies).value_or(0);
+    if (count > 0 && count <= asked_) return answer_each(replies, count, host, out, protocol);
   }
-  auto* replies = asked_ > 1 ? std::get_if<CommandReply::Array>(&reply.value) : nullptr;
-  // Fewer replies: there was no room for more, and the rest was not begun.
-  const bool one_each = replies != nullptr && !replies->empty() && replies->size() <= asked_;
-  const std::size_t count = one_each ? replies->size() : asked_;
-  std::vector<Answered> answered;
-  answered.reserve(count);
+  const CommandReply reply =
+      reply_of(facts_, result ? decode_result(*result) : std::nullopt, reads_, host);
+  for (std::size_t i = 0; i < asked_; ++i) {
+    if (!entries_[i].silent) append_reply(out, reply, protocol);
+  }
+  drop(asked_);
+}
+
+void DataQueue::answer_each(Reader replies, std::size_t count, SessionHost& host, std::string& out,
+                            Protocol protocol) {
   for (std::size_t i = 0; i < count; ++i) {
-    if (one_each && failed((*replies)[i])) count_refusal((*replies)[i], host);
-    answered.push_back({one_each ? std::move((*replies)[i]) : reply, entries_[i].silent});
+    const std::size_t before = out.size();
+    append_encoded_reply(out, replies, protocol);
+    if (!replies.ok()) append_reply(out, failure("ERR the object's answer is malformed"), protocol);
+    if (out[before] == '-') count_refusal(std::string_view{out}.substr(before + 1), host);
+    if (entries_[i].silent) out.resize(before);
   }
   drop(count);
-  return answered;
 }
 
 void DataQueue::drop(std::size_t count) {
-  for (; count > 0; --count) {
-    bytes_ -= entries_.front().bytes;
-    entries_.pop_front();
+  const std::size_t size = entries_[count - 1].end;
+  encoded_.erase(encoded_.begin(), encoded_.begin() + static_cast<std::ptrdiff_t>(size));
+  entries_.erase(entries_.begin(), entries_.begin() + static_cast<std::ptrdiff_t>(count));
+  for (Entry& entry : entries_) entry.end -= size;
+  asked_ = 0;
+  if (encoded_.capacity() > 2 * encoded_.size() + kept_queue_bytes_max) {
+    Bytes{encoded_}.swap(encoded_);
   }
 }
 

@@ -3,56 +3,67 @@
 // The data commands of one pipeline that wait for the object. Several become one
 // method, PARLEY.BATCH, where the object has it: one round of the backend instead
 // of many. Each still has a reply of its own, they take effect in their order, and
-// nothing is asked for before what was asked earlier has been answered. Pure.
+// nothing is asked for before what was asked earlier has been answered. Commands
+// are kept in the encoding that they have in a batch. Pure.
 #pragma once
 
-#include <deque>
 #include <vector>
 
+#include "apps/kv/ask.h"
+#include "apps/kv/reply_encoder.h"
 #include "apps/kv/session_host.h"
 
 namespace parley::resp {
 
 class DataQueue {
  public:
-  struct Answered {
-    CommandReply reply;
-    bool silent;  ///< The client wants no reply.
-  };
-
   explicit DataQueue(const PortFacts& facts) : facts_(facts), joins_(facts.commands.has_batch()) {}
 
   bool empty() const { return entries_.empty(); }
-  std::size_t bytes() const { return bytes_; }
-  /// An upper bound on the replies to the commands that were last taken.
-  std::size_t replies_bytes_max() const;
+  std::size_t bytes() const { return encoded_.size(); }
+  /// What to reserve for the replies to the commands that were last taken.
+  std::size_t replies_bytes_max() const { return reply_bytes_; }
   bool has_room() const;
-  void push(Words words, bool silent);
+  /// `info` is null if the object does not list the command. `silent`: the client wants no reply.
+  void push(WordViews words, const CommandInfo* info, std::uint32_t database, bool silent);
 
   /// Effect: the first commands of the queue are asked for. Precondition: not
   /// empty, and nothing is being asked for.
-  Call take(std::uint64_t stamp_ms);
-  /// Effect: those commands are answered and leave the queue, or the first of
-  /// them; none, when they have to be asked for in another way. nullopt: no answer came.
-  std::vector<Answered> answer(const std::optional<CallResult>& result, SessionHost& host);
+  Ask take(std::uint64_t stamp_ms);
+  /// The commands that are being asked for, as the client sent them.
+  std::vector<Words> words_asked() const;
+  /// Effect: those commands leave the queue, or the first of them, and their replies are appended
+  /// to `out`; none, when they have to be asked for in another way. `result`: an encoded
+  /// CallResult, or nullopt if no answer came.
+  void answer(std::optional<ByteView> result, SessionHost& host, std::string& out,
+              Protocol protocol);
 
  private:
   struct Entry {
-    Words words;
-    std::size_t bytes;  ///< In a method, at most.
+    const CommandInfo* info;
+    std::size_t end;  ///< In `encoded_`.
+    std::uint32_t words_count;
+    std::uint32_t reply_bytes;
+    bool has_database;
+    bool alone;  ///< It may not be part of a batch.
     bool silent;
   };
 
   std::size_t join_count() const;
+  Bytes method_start(std::uint64_t stamp_ms, ByteView& rest) const;
+  bool only_reads(ByteView start, ByteView rest) const;
+  void answer_each(Reader replies, std::size_t count, SessionHost& host, std::string& out,
+                   Protocol protocol);
   void drop(std::size_t count);
 
   const PortFacts& facts_;
-  std::deque<Entry> entries_;
-  std::size_t bytes_ = 0;
+  Bytes encoded_;
+  std::vector<Entry> entries_;
   bool joins_;
   std::size_t asked_ = 0;  ///< Commands of the queue in the method being asked for.
-  bool reads_ = false;     ///< That method changes nothing.
-  bool ticks_ = false;     ///< The next one logs its time.
+  std::size_t reply_bytes_ = 0;
+  bool reads_ = false;  ///< That method changes nothing.
+  bool ticks_ = false;  ///< It logs its time even so.
 };
 
 /// The call of a method. `reads`: it changes no state. `ticks`: it logs its time even so.

@@ -33,7 +33,7 @@ constexpr OwnCommand table[] = {
     {Own::Ping, "ping", -1, false, true, "Answers PONG."},
     {Own::Quit, "quit", -1, true, true, "Ends the connection."},
     {Own::Reset, "reset", 1, true, true, "Makes the connection as new."},
-    {Own::Select, "select", 2, false, true, "Chooses the database; there is one, 0."},
+    {Own::Select, "select", 2, false, true, "Chooses the database."},
     {Own::Unwatch, "unwatch", 1, false, true, "Watches no key any more."},
     {Own::Watch, "watch", -2, false, false, "Makes EXEC depend on keys being as they are."},
 };
@@ -147,7 +147,7 @@ CommandReply answer_config(const Words& words, std::size_t clients_max, std::siz
   // A write is acknowledged when a quorum's stores have it, whatever these say.
   const std::pair<std::string_view, std::string> settings[] = {
       {"appendonly", "no"},
-      {"databases", "1"},
+      {"databases", std::to_string(databases_count)},
       {"maxclients", std::to_string(clients_max)},
       {"maxmemory", std::to_string(memory_quota)},
       {"maxmemory-policy", "noeviction"},

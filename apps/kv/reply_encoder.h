@@ -3,7 +3,9 @@
 // Replies as bytes of the Redis protocol, version 2 or 3. Pure.
 #pragma once
 
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "core/api/command.h"
 
@@ -15,6 +17,17 @@ enum class Protocol : std::uint8_t { Resp2 = 2, Resp3 = 3 };
 /// truth value, 1 or 0; a number with a point, a string. Line ends in a status or
 /// an error, which would end it early, become spaces.
 void append_reply(std::string& out, const CommandReply& reply, Protocol protocol);
+
+/// The same for the encoded reply that `in` reads next, without decoding it first. If that is
+/// malformed, `in` fails and `out` is unchanged.
+void append_encoded_reply(std::string& out, Reader& in, Protocol protocol);
+/// Moves `in` past one encoded reply, or fails it.
+void skip_encoded_reply(Reader& in);
+/// The number of items, if the reply that `in` reads next is an array. Then `in` moves to the
+/// first.
+std::optional<std::uint64_t> enter_encoded_array(Reader& in);
+/// The text, if `reply` starts with an encoded error.
+std::optional<std::string_view> encoded_failure(ByteView reply);
 
 /// What stands before so many replies that make up an array.
 void append_array_header(std::string& out, std::size_t count);

@@ -1,23 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Upper bounds on the replies of data commands, for which the port reserves memory before it makes
-// a call. They follow from the reply types of Redis and the limits of the kv object. A command that
-// is not listed gets the largest bound.
+// The sizes that the port reserves for the replies of data commands before it makes a call. A
+// reply may have 128 MiB, but a reservation of that size would let only a few commands run at a
+// time. So the sizes are upper bounds only for numbers, statuses and values of up to 512 KiB. A
+// larger reply is charged when it arrives.
 #pragma once
 
 #include <cstddef>
-#include <span>
-#include <string>
-
-#include "apps/kv/request_parser.h"
+#include <cstdint>
+#include <string_view>
 
 namespace parley::resp {
 
-/// Of any one call.
+/// The most that is reserved for one call.
 inline constexpr std::size_t call_reply_bytes_max = std::size_t{8} << 20;
 /// A batch runs no further command once its replies have this size.
 inline constexpr std::size_t batch_reply_bytes = std::size_t{1} << 20;
+inline constexpr std::size_t scalar_reply_bytes = 64;
 
-std::size_t reply_bytes_max(std::span<const std::string> command);
+enum class ReplyClass : std::uint8_t {
+  Scalar,
+  ScalarWithoutOptions,  ///< SET, which returns a value if it has the option GET.
+  Value,                 ///< A value, or elements of one key.
+  ValuePerArgument,
+  Any,
+};
+
+/// `name` is in lower case.
+ReplyClass reply_class_of(std::string_view name);
+std::size_t reply_reservation(ReplyClass kind, std::size_t words_count);
 
 }  // namespace parley::resp

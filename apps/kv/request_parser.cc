@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/kv/request_parser.h"
 
+#include <algorithm>
 #include <charconv>
 #include <utility>
 
@@ -11,6 +12,8 @@ namespace {
 constexpr std::size_t header_max = 32;
 /// The buffer's front is given back when so much of it has been taken.
 constexpr std::size_t taken_max = std::size_t{64} << 10;
+/// An idle connection keeps room for this many words.
+constexpr std::size_t kept_words_max = 256;
 
 bool is_space(char c) {
   return c == ' ' || c == '\t' || c == '\r' || c == '\n' || c == '\v' || c == '\f' || c == '\0';
@@ -68,24 +71,38 @@ bool take_quoted(std::string_view line, std::size_t& at, std::string& word) {
 }  // namespace
 
 void RequestParser::receive(ByteView bytes) {
-  if (fault_.empty()) buffer_.append(text_of(bytes));
+  if (!fault_.empty()) return;
+  // A large word is moved only a few times, but a length alone claims no memory.
+  if (buffer_.size() + bytes.size() > buffer_.capacity() && missing() > taken_max) {
+    buffer_.reserve(buffer_.size() + std::min(missing() + taken_max, 16 * buffer_.size()));
+  }
+  buffer_.append(text_of(bytes));
 }
 
-std::optional<Words> RequestParser::next() {
+std::size_t RequestParser::missing() const {
+  return word_size_ ? *word_size_ + 2 - std::min(*word_size_ + 2, buffered()) : 0;
+}
+
+WordViews RequestParser::next() {
   while (fault_.empty() && at_ < buffer_.size()) {
     if (words_left_ == 0) {
+      start_ = at_;
+      places_.clear();
+      words_bytes_ = 0;
       const bool array = buffer_[at_] == '*';
       if (!(array ? read_count() : read_inline())) break;
     } else if (!read_word()) {
       break;
     }
-    if (words_left_ > 0 || words_.empty() || !fault_.empty()) continue;
-    words_bytes_ = 0;
-    drop_taken();
-    return std::exchange(words_, {});
+    if (words_left_ > 0 || places_.empty()) continue;
+    words_.clear();
+    for (const Place& place : places_) {
+      words_.emplace_back(buffer_.data() + start_ + place.offset, place.size);
+    }
+    return words_;
   }
   drop_taken();
-  return std::nullopt;
+  return {};
 }
 
 /// "*N": an array of so many words begins. False: more bytes are needed, or it is
@@ -100,7 +117,6 @@ bool RequestParser::read_count() {
   }
   // An array of none, or less, is no request at all.
   words_left_ = *count > 0 ? static_cast<std::size_t>(*count) : 0;
-  words_.reserve(words_left_ < 64 ? words_left_ : 64);
   return true;
 }
 
@@ -127,27 +143,39 @@ bool RequestParser::read_word() {
     fail("expected CRLF behind a bulk string of " + std::to_string(*word_size_) + " bytes");
     return false;
   }
-  std::string word = buffer_.substr(at_, *word_size_);
-  at_ += *word_size_ + 2;
+  const std::size_t at = std::exchange(at_, at_ + *word_size_ + 2);
+  const std::size_t size = *word_size_;
   word_size_.reset();
   --words_left_;
-  return add_word(std::move(word));
+  return add_word(at, size);
 }
 
-bool RequestParser::add_word(std::string word) {
-  words_bytes_ += word.size();
-  if (words_bytes_ > limits_.request_max || words_.size() >= limits_.words_max) {
+bool RequestParser::add_word(std::size_t at, std::size_t size) {
+  words_bytes_ += size;
+  if (words_bytes_ > limits_.request_max || places_.size() >= limits_.words_max) {
     fail("request too long: at most " + std::to_string(limits_.request_max) + " bytes in " +
          std::to_string(limits_.words_max) + " words are accepted");
     return false;
   }
-  words_.push_back(std::move(word));
+  places_.push_back({at - start_, size});
   return true;
 }
 
 /// The number between a type's character and the line's end.
 std::optional<std::int64_t> RequestParser::read_number(const char* what) {
   const std::string_view rest = std::string_view{buffer_}.substr(at_, header_max);
+  // Most numbers are short and arrive whole.
+  std::int64_t small = 0;
+  std::size_t digits_end = 1;
+  for (; digits_end < std::min<std::size_t>(rest.size(), 10); ++digits_end) {
+    const char digit = rest[digits_end];
+    if (digit < '0' || digit > '9') break;
+    small = small * 10 + (digit - '0');
+  }
+  if (digits_end > 1 && rest.substr(digits_end).starts_with("\r\n")) {
+    at_ += digits_end + 2;
+    return small;
+  }
   const std::size_t end = rest.find('\n');
   if (end == std::string_view::npos) {
     if (rest.size() == header_max) fail(std::string{"invalid "} + what);
@@ -189,12 +217,14 @@ bool RequestParser::read_inline() {
   return good;
 }
 
+/// Each word is written back over its quoted form, which is at least as long.
 bool RequestParser::split_inline(std::string_view line) {
   for (std::size_t at = 0; at < line.size();) {
     if (is_space(line[at])) {
       ++at;
       continue;
     }
+    const std::size_t word_at = at_ + at;
     std::string word;
     while (at < line.size() && !is_space(line[at])) {
       const bool quoted = line[at] == '"' || line[at] == '\'';
@@ -212,7 +242,8 @@ bool RequestParser::split_inline(std::string_view line) {
            " bytes are accepted, found " + std::to_string(word.size()));
       return false;
     }
-    if (!add_word(std::move(word))) return false;
+    word.copy(buffer_.data() + word_at, word.size());
+    if (!add_word(word_at, word.size())) return false;
   }
   return true;
 }
@@ -223,18 +254,22 @@ void RequestParser::fail(std::string what) {
 
 void RequestParser::drop_taken() {
   if (!fault_.empty()) {
-    buffer_.clear();
-    at_ = 0;
-    words_.clear();
-  } else if (at_ == buffer_.size()) {
-    buffer_.clear();
-    at_ = 0;
-  } else if (at_ > taken_max) {
-    buffer_.erase(0, at_);
-    at_ = 0;
+    at_ = buffer_.size();
+    words_left_ = 0;
+    word_size_.reset();
+  }
+  if (words_left_ == 0) {
+    start_ = at_;
+    if (places_.capacity() > kept_words_max) std::vector<Place>{}.swap(places_);
+  }
+  if (words_.capacity() > kept_words_max) std::vector<std::string_view>{}.swap(words_);
+  if (start_ == buffer_.size() || start_ > taken_max) {
+    buffer_.erase(0, start_);
+    at_ -= std::exchange(start_, 0);
   }
   // An idle connection must not keep the memory of its longest request.
-  if (buffer_.capacity() > 2 * buffer_.size() + taken_max / 4) buffer_.shrink_to_fit();
+  const std::size_t needed = buffer_.size() + missing();
+  if (buffer_.capacity() > 2 * needed + taken_max / 4) buffer_.shrink_to_fit();
 }
 
 }  // namespace parley::resp

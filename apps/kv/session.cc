@@ -11,6 +11,7 @@ namespace {
 /// Before a client has said the password, it may say little.
 constexpr std::size_t stranger_bulk_max = std::size_t{16} << 10;
 constexpr std::size_t stranger_words_max = 16;
+constexpr std::size_t remembered_name_size_max = 64;
 
 constexpr const char* no_data_commands =
     "ERR this port takes no data commands, because [resp] names no `object`; call what it serves "
@@ -54,7 +55,10 @@ std::size_t Session::requests_bytes() const {
 }
 
 std::size_t Session::reply_bytes_max() const {
-  if (std::holds_alternative<Versions>(asked_)) return 64;  // WATCH is answered with a status.
+  // WATCH is answered with a status.
+  if (std::holds_alternative<Versions>(asked_) || std::holds_alternative<AwaitingVersion>(asked_)) {
+    return scalar_reply_bytes;
+  }
   if (const auto* calling = std::get_if<Calling>(&asked_)) return named_reply_bytes(*calling);
   return std::holds_alternative<Data>(asked_) ? data_.replies_bytes_max() : call_reply_bytes_max;
 }
@@ -72,13 +76,10 @@ std::optional<Ask> Session::advance() {
   for (int commands = 0; !waiting() && !closing_; ++commands) {
     pauses_ = output_.size() >= output_max || commands == commands_per_turn_max;
     if (pauses_) return std::nullopt;
-    if (!held_) {
-      if (std::optional<Words> words = parser_.next()) held_ = judge(*std::move(words));
-    }
+    if (!held_ && take_request()) continue;
     if (held_ && defers(*held_) && data_.has_room()) {
-      data_.push(std::move(held_->words), !replies_now());
+      defer(std::vector<std::string_view>{held_->words.begin(), held_->words.end()}, held_->info);
       held_.reset();
-      forget_skip();
       continue;
     }
     if (!data_.empty()) return ask_data();
@@ -89,6 +90,7 @@ std::optional<Ask> Session::advance() {
       closing_ = true;
       return std::nullopt;
     }
+    if (held_->version > 0) return ask_version();
     Judged command = *std::move(held_);
     held_.reset();
     run(std::move(command));
@@ -97,28 +99,56 @@ std::optional<Ask> Session::advance() {
   return std::nullopt;
 }
 
-Session::Judged Session::judge(Words words) {
-  const OwnCommand* own = find_own_command(words.front());
-  if (own != nullptr) {
-    host_.count_command(true, static_cast<std::size_t>(own - own_commands().data()));
-    return {std::move(words), own};
+/// Takes the next request from the parser, if there is one. True: it went straight into the queue
+/// of data commands. Otherwise it is held.
+bool Session::take_request() {
+  const WordViews words = parser_.next();
+  if (words.empty()) return false;
+  Judged command = judge(words);
+  if (defers(command) && data_.has_room()) return defer(words, command.info), true;
+  command.words.assign(words.begin(), words.end());
+  held_ = std::move(command);
+  parser_.drop_taken();
+  return false;
+}
+
+void Session::defer(WordViews words, const CommandInfo* info) {
+  data_.push(words, info, database_, !replies_now());
+  forget_skip();
+}
+
+Session::Judged Session::judge(WordViews words) {
+  if (words.front() != last_name_) {
+    // No command has a name that long.
+    last_name_ = words.front().substr(0, remembered_name_size_max);
+    last_own_ = find_own_command(words.front());
+    last_info_ = last_own_ == nullptr ? facts_.commands.find(words.front()) : nullptr;
+  }
+  Judged command{.own = last_own_};
+  if (command.own != nullptr) {
+    host_.count_command(true, static_cast<std::size_t>(command.own - own_commands().data()));
   }
   // A stranger is not told what there is.
-  if (!authenticated_) return {std::move(words), nullptr};
-  DataCommands::Judgement judgement = facts_.commands.judge(words);
-  host_.count_command(false, judgement.index);
-  if (!facts_.has_object()) judgement.refusal = failure(no_data_commands);
-  return {std::move(words), nullptr, std::move(judgement.refusal)};
+  if (!authenticated_) return command;
+  if (command.own == nullptr) {
+    command.info = last_info_;
+    host_.count_command(false, last_info_ ? last_info_->index : facts_.commands.names().size());
+    command.refusal = facts_.commands.refusal(command.info, words);
+    if (!facts_.has_object()) command.refusal = failure(no_data_commands);
+  }
+  judge_version(command, words);
+  return command;
 }
 
 /// Whether the command goes to the object as it is, and may wait for others.
 bool Session::defers(const Judged& command) const {
-  return authenticated_ && command.own == nullptr && !command.refusal && !transaction_.is_open();
+  return authenticated_ && command.own == nullptr && !command.refusal && command.version == 0 &&
+         !transaction_.is_open();
 }
 
 std::optional<Ask> Session::ask_data() {
   asked_ = Data{};
-  return Ask{port_call, encode_call(data_.take(host_.wall_clock_ms()))};
+  return data_.take(host_.wall_clock_ms());
 }
 
 /// A command that is the port's own, refused, or part of a transaction.
@@ -129,7 +159,7 @@ void Session::run(Judged command) {
     run_own(*command.own, std::move(command.words));
   } else if (command.refusal) {
     transaction_.spoil();
-    host_.count_error(ErrorKind::Object);
+    host_.count_error(command.refusal_kind);
     reply(*command.refusal);
   } else {
     // Otherwise it would have been deferred.
@@ -145,7 +175,8 @@ void Session::queue(Words words, bool own) {
   }
   transaction_.spoil();
   refuse_command(ErrorKind::Command, "ERR the transaction is too long: at most " +
-                                         std::to_string(Transaction::items_max) + " commands and " +
+                                         std::to_string(Transaction::items_max) + " commands, " +
+                                         std::to_string(Transaction::words_max) + " words and " +
                                          std::to_string(facts_.limits.request_max) +
                                          " bytes are accepted");
 }
@@ -248,7 +279,8 @@ void Session::forget_skip() {
 void Session::answer(std::optional<ByteView> value) {
   // Out of the way first: an answer may lead to the next question.
   auto asked = std::exchange(asked_, Idle{});
-  const bool single = !std::holds_alternative<Data>(asked);
+  const bool single =
+      !std::holds_alternative<Data>(asked) && !std::holds_alternative<AwaitingVersion>(asked);
   std::visit([&](auto& each) { on_answer(each, value); }, asked);
   if (single && !ask_) forget_skip();
 }

@@ -11,6 +11,7 @@
 #include <variant>
 #include <vector>
 
+#include "apps/kv/ask.h"
 #include "apps/kv/data_queue.h"
 #include "apps/kv/own_commands.h"
 #include "apps/kv/reply_encoder.h"
@@ -19,14 +20,6 @@
 #include "apps/kv/transaction.h"
 
 namespace parley::resp {
-
-/// A call to submit to an instance.
-struct Ask {
-  PortId port;
-  Bytes value;
-  std::shared_ptr<const Served> served{};  ///< Null: the port's own object.
-  bool has_id = false;
-};
 
 class Session {
  public:
@@ -58,7 +51,9 @@ class Session {
   std::size_t output_bytes() const { return output_.size(); }
   /// The size of the requests that are buffered, queued in a transaction or being answered.
   std::size_t requests_bytes() const;
-  /// An upper bound on the replies to the call that advance returned.
+  /// The bytes that the request being read is known to lack.
+  std::size_t missing_bytes() const { return parser_.missing(); }
+  /// What to reserve for the replies to the call that advance returned.
   std::size_t reply_bytes_max() const;
   bool wants_input() const;
   /// The client is to be left when the output has been sent.
@@ -77,6 +72,7 @@ class Session {
   // What is being asked.
   struct Idle {};
   struct Data {};
+  struct AwaitingVersion {};
   struct Versions {
     Words keys;
   };
@@ -97,13 +93,19 @@ class Session {
 
   /// A command, and what becomes of it.
   struct Judged {
-    Words words;
-    const OwnCommand* own;                  ///< Null: the object's.
+    Words words{};                          ///< Empty while the parser still has them.
+    const OwnCommand* own = nullptr;        ///< Null: the object's.
+    const CommandInfo* info = nullptr;      ///< Null: the port's, or unknown.
     std::optional<CommandReply> refusal{};  ///< Of the object.
+    ErrorKind refusal_kind = ErrorKind::Object;
+    std::uint32_t version = 0;  ///< The cluster version that it waits for; 0: none.
+    bool runs_anyway = false;   ///< Even if that version does not come.
   };
 
   // Flow, in session.cc.
-  Judged judge(Words words);
+  bool take_request();
+  void defer(WordViews words, const CommandInfo* info);
+  Judged judge(WordViews words);
   bool defers(const Judged& command) const;
   std::optional<Ask> ask_data();
   void run(Judged command);
@@ -123,7 +125,6 @@ class Session {
   CommandReply ping(const Words& words) const;
   CommandReply client(const Words& words);
   CommandReply set_information(const Words& words);
-  CommandReply select(const Words& words) const;
   CommandReply status();
   // Commands with more to do.
   void authenticate(const Words& words);
@@ -132,6 +133,14 @@ class Session {
   void client_replies(const Words& words);
   void reset();
   void use_limits();
+
+  // Databases and cluster versions, in session_databases.cc.
+  std::optional<std::uint32_t> database_named(std::string_view word) const;
+  CommandReply select(const Words& words);
+  std::vector<DatabaseCommand> commands_of(const Transaction& transaction) const;
+  void judge_version(Judged& command, WordViews words);
+  Ask ask_version();
+  void on_answer(AwaitingVersion&, const std::optional<ByteView>& value);
 
   // Commands that call the object in their own way, in session_calls.cc.
   void watch(Words words);
@@ -170,9 +179,15 @@ class Session {
   std::string peer_;
   RequestParser parser_;
   std::optional<Judged> held_;  ///< Parsed, and waits for what was sent before it.
+  /// The latest command's name and what was found for it, since most pipelines repeat one.
+  std::string last_name_;
+  const OwnCommand* last_own_ = nullptr;
+  const CommandInfo* last_info_ = nullptr;
   DataQueue data_;
   Transaction transaction_;
-  std::variant<Idle, Data, Versions, Executing, Pulling, Invoking, Pushing, Calling> asked_;
+  std::variant<Idle, Data, Versions, Executing, Pulling, Invoking, Pushing, Calling,
+               AwaitingVersion>
+      asked_;
   std::optional<Ask> ask_;  ///< To be made next.
   std::string output_;
   bool closing_ = false;
@@ -181,6 +196,7 @@ class Session {
   bool authenticated_;
   Protocol protocol_ = Protocol::Resp2;
   Replies replies_ = Replies::On;
+  std::uint32_t database_ = 0;
   std::shared_ptr<const Served> used_;  ///< The object of the branch. Null: the port's own.
   Branch branch_ = 0;
   std::uint64_t stopped_procedures_ = 0;

@@ -38,7 +38,7 @@ void Session::watch(Words words) {
 void Session::ask_versions(Words keys, bool ticks) {
   Words words{facts_.commands.has_watch() ? "PARLEY.WATCH" : "PARLEY.VERSION"};
   words.insert(words.end(), keys.begin(), keys.end());
-  Bytes method = encode_words(host_.wall_clock_ms(), words);
+  Bytes method = encode_words(host_.wall_clock_ms(), words, database_);
   asked_ = Versions{std::move(keys)};
   ask_ = Ask{port_call, encode_call(call_of(facts_, std::move(method), true, ticks))};
 }
@@ -56,7 +56,7 @@ void Session::on_answer(Versions& asked, const std::optional<ByteView>& value) {
     if (!version) {
       return refuse_command(ErrorKind::Object, "ERR the object does not tell versions of keys");
     }
-    if (transaction_.watch(std::move(asked.keys[i]), *std::move(version))) continue;
+    if (transaction_.watch(std::move(asked.keys[i]), *std::move(version), database_)) continue;
     return refuse_command(ErrorKind::Command, "ERR too many keys are watched");
   }
   reply(ok_reply());
@@ -77,12 +77,9 @@ void Session::exec() {
 void Session::ask_executing(Transaction transaction, bool ticks) {
   std::vector<KeyVersion> watched;
   for (const Transaction::Watched& each : transaction.watched()) {
-    watched.push_back({each.key, each.version});
+    watched.push_back({each.key, each.version, each.database});
   }
-  std::vector<const Words*> commands;
-  for (const Transaction::Item& item : transaction.items()) {
-    if (!item.own) commands.push_back(&item.words);
-  }
+  const std::vector<DatabaseCommand> commands = commands_of(transaction);
   if (watched.empty() && commands.empty()) return reply_executed(transaction, {});
   Bytes method = encode_exec(host_.wall_clock_ms(), watched, commands);
   const bool reads = facts_.object.reads_only(method);
@@ -131,9 +128,7 @@ void Session::reply_executed(const Transaction& transaction, const CommandReply:
 }
 
 void Session::on_answer(Data& /*asked*/, const std::optional<ByteView>& value) {
-  for (const DataQueue::Answered& each : data_.answer(result_of(value), host_)) {
-    if (!each.silent) append_reply(output_, each.reply, protocol_);
-  }
+  data_.answer(value, host_, output_, protocol_);
 }
 
 /// PARLEY.PULL [STATE] [FOR command word ...]: a branch, and with STATE what the
@@ -206,6 +201,7 @@ void Session::invoke(Words words) {
     ask_ = Ask{port_invoke, encode_call(InvokeCall{branch_, *std::move(method), true}), used_};
     return;
   }
+  if (database_ > 0) words.insert(words.begin() + 1, {"PARLEY.DB", std::to_string(database_)});
   // What a branch holds is logged anyway, and so can be its time.
   if (facts_.commands.has_tick()) {
     words.front() = "PARLEY.TICK";

@@ -99,12 +99,6 @@ CommandReply Session::ping(const Words& words) const {
   return words.size() == 2 ? text_reply(words[1]) : CommandReply{CommandReply::Status{"PONG"}};
 }
 
-CommandReply Session::select(const Words& words) const {
-  if (words[1] == "0") return ok_reply();
-  return failure(is_integer(words[1]) ? "ERR DB index is out of range"
-                                      : "ERR value is not an integer or out of range");
-}
-
 CommandReply Session::client(const Words& words) {
   const std::string name = lower_case(std::string_view{words[1]}.substr(0, names_bytes_max));
   const auto* const found = std::find_if(std::begin(client_commands), std::end(client_commands),
@@ -160,8 +154,8 @@ void Session::client_replies(const Words& words) {
 std::string Session::text() const {
   const std::size_t queued = transaction_.items().size();
   return "id=" + std::to_string(id_) + " addr=" + peer_ + " laddr=" + facts_.address +
-         " name=" + name_ +
-         " db=0 sub=0 psub=0 multi=" + (transaction_.is_open() ? std::to_string(queued) : "-1") +
+         " name=" + name_ + " db=" + std::to_string(database_) +
+         " sub=0 psub=0 multi=" + (transaction_.is_open() ? std::to_string(queued) : "-1") +
          " resp=" + std::to_string(static_cast<int>(protocol_)) + " lib-name=" + library_name_ +
          " lib-ver=" + library_version_;
 }
@@ -245,6 +239,7 @@ void Session::reset() {
   transaction_.end();
   used_.reset();
   branch_ = 0;
+  database_ = 0;
   name_.clear();
   protocol_ = Protocol::Resp2;
   replies_ = Replies::On;

@@ -27,7 +27,7 @@ struct PortFacts {
   std::string object_type;
   std::string backend;
   std::string version;   ///< Of Parley.
-  const Object& object;  ///< That takes commands.
+  const Object& object;  ///< That takes commands: empty, and at the highest cluster version.
   /// What backends replicate: the same object, or one around it that remembers
   /// what was called, and then takes its methods wrapped.
   const Object& replicated;
@@ -110,6 +110,8 @@ class SessionHost {
   virtual std::uint64_t wall_clock_ms() = 0;
   /// The same for any served object.
   virtual std::uint64_t stamp_ms(InstanceId /*object*/) { return wall_clock_ms(); }
+  /// The cluster version under which the object applies the next command.
+  virtual std::uint32_t cluster_version() { return cluster_version_supported; }
   virtual PortStatus status() = 0;
   virtual ObjectStatus object_status(const Served& /*object*/) { return {}; }
   /// One line a client, as CLIENT LIST has them.

@@ -22,8 +22,11 @@ class Transaction {
   struct Watched {
     std::string key;
     std::string version;
+    std::uint32_t database;
   };
-  static constexpr std::size_t items_max = 16'384;
+  static constexpr std::size_t items_max = 262'144;
+  /// Leaves room in one method for the watched keys.
+  static constexpr std::size_t words_max = 1'048'576 - 4'096;
 
   explicit Transaction(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
@@ -34,20 +37,25 @@ class Transaction {
   bool spoiled() const { return spoiled_; }
   /// False, and no effect: there is no room.
   bool queue(Words words, bool own) {
-    if (items_.size() >= items_max || !takes(size_of(words))) return false;
+    // In the method a command also has its count, and perhaps PARLEY.DB and a number.
+    const std::size_t words_count = words_count_ + words.size() + 3;
+    if (items_.size() >= items_max || words_count > words_max || !takes(size_of(words)))
+      return false;
+    words_count_ = words_count;
     items_.push_back({std::move(words), own});
     return true;
   }
 
-  bool watches(std::string_view key) const {
-    return std::any_of(watched_.begin(), watched_.end(),
-                       [&](const Watched& each) { return each.key == key; });
+  bool watches(std::string_view key, std::uint32_t database) const {
+    return std::any_of(watched_.begin(), watched_.end(), [&](const Watched& each) {
+      return each.key == key && each.database == database;
+    });
   }
   /// Effect: remembers the version of a key; the first one counts. False: no room.
-  bool watch(std::string key, std::string version) {
-    if (watches(key)) return true;
+  bool watch(std::string key, std::string version, std::uint32_t database) {
+    if (watches(key, database)) return true;
     if (watched_.size() >= watched_max || !takes(key.size() + version.size())) return false;
-    watched_.push_back({std::move(key), std::move(version)});
+    watched_.push_back({std::move(key), std::move(version), database});
     return true;
   }
   void unwatch() {
@@ -78,6 +86,7 @@ class Transaction {
 
   std::size_t bytes_max_;
   std::size_t bytes_ = 0;
+  std::size_t words_count_ = 0;
   bool open_ = false;
   bool spoiled_ = false;
   std::vector<Item> items_;

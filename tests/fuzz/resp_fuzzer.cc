@@ -21,7 +21,9 @@ Parsed parse(ByteView bytes, std::size_t piece) {
   Parsed parsed;
   for (std::size_t at = 0; at < bytes.size(); at += piece) {
     parser.receive(bytes.subspan(at, std::min(piece, bytes.size() - at)));
-    while (auto words = parser.next()) parsed.requests.push_back(*std::move(words));
+    for (auto words = parser.next(); !words.empty(); words = parser.next()) {
+      parsed.requests.emplace_back(words.begin(), words.end());
+    }
   }
   parsed.fault = parser.fault();
   return parsed;

@@ -250,7 +250,7 @@ constexpr parley_field resp_fields[] = {
      "Every command gets a reply within this time, even if its outcome is unknown."},
     {"clients_max", PARLEY_FIELD_INT, 0, "10000", 1, 1'000'000,
      "Maximum number of client connections per node."},
-    {"bulk_max", PARLEY_FIELD_SIZE, 0, "1MiB", 1024, std::int64_t{4} << 20,
+    {"bulk_max", PARLEY_FIELD_SIZE, 0, "64MiB", 1024, std::int64_t{64} << 20,
      "Maximum size of a key, value or other command argument."},
     {"idle_timeout", PARLEY_FIELD_DURATION, 0, "0s", 0, 24 * hour,
      "Close a client connection after it has been idle this long; 0s disables the timeout."},

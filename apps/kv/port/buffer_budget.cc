@@ -18,6 +18,7 @@ constexpr Duration stall_before_eviction = 1s;
 BufferBudget::Share::~Share() {
   cancel();
   set(0);
+  excuse(0);
 }
 
 bool BufferBudget::Share::acquire(std::size_t bytes) {
@@ -59,9 +60,15 @@ void BufferBudget::Share::set(std::size_t bytes) {
     holders.pop_back();
   }
   const bool frees = bytes < bytes_;
+  if (bytes < excused_) excuse(bytes);
   budget_.used_ = budget_.used_ - bytes_ + bytes;
   bytes_ = bytes;
   if (frees ? budget_.reviewing_ : budget_.overdrawn()) budget_.serve_soon();
+}
+
+void BufferBudget::Share::excuse(std::size_t bytes) {
+  budget_.excused_ = budget_.excused_ - excused_ + bytes;
+  excused_ = bytes;
 }
 
 void BufferBudget::Share::touch() {

@@ -6,6 +6,7 @@
 // counts bytes; it owns no buffer.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <list>
 #include <vector>
@@ -53,6 +54,9 @@ class BufferBudget {
     void cancel();
     /// Records what the client holds, whether or not it fits.
     void set(std::size_t bytes);
+    /// Records that so many bytes of the share could not be reserved, through no fault of the
+    /// client. Until the share shrinks, they cause no eviction of a client that makes progress.
+    void excuse(std::size_t bytes);
     /// Records progress, which protects the client from eviction for a while.
     void touch();
     std::size_t bytes() const { return bytes_; }
@@ -66,6 +70,7 @@ class BufferBudget {
     Client& client_;
     std::size_t bytes_ = 0;
     std::size_t wanted_ = 0;
+    std::size_t excused_ = 0;
     bool evicted_ = false;
     SteadyClock::time_point active_at_{};
     SteadyClock::time_point waiting_since_{};
@@ -88,11 +93,17 @@ class BufferBudget {
   std::uint64_t evictions() const { return evictions_; }
   /// Whether clients should take no space without acquiring it first.
   bool contended() const { return !urgent_.empty() || used_ > bytes_max_ / 2; }
+  bool exceeded() const { return used_ > bytes_max_; }
 
  private:
+  /// Two replies of the largest size.
+  static constexpr std::size_t excused_max = std::size_t{256} << 20;
+
   std::size_t patient_bytes_max() const { return bytes_max_ - bytes_max_ / 4; }
   /// Not every byte can be reserved ahead, for example those of an ECHO's reply.
-  bool overdrawn() const { return used_ > bytes_max_ + bytes_max_ / 8; }
+  bool overdrawn() const {
+    return used_ > bytes_max_ + bytes_max_ / 8 + std::min(excused_, excused_max);
+  }
   bool fits(const Share& share, std::size_t limit) const;
   void serve_soon();
   void serve();
@@ -103,6 +114,7 @@ class BufferBudget {
   std::size_t bytes_max_;
   Duration wait_max_;
   std::size_t used_ = 0;
+  std::size_t excused_ = 0;
   std::uint64_t evictions_ = 0;
   std::vector<Share*> holders_;
   std::list<Share*> urgent_;

@@ -28,6 +28,10 @@ constexpr std::size_t waiting_spared_bytes = 2 * read_size;
 constexpr auto full_backlog_time_max = std::chrono::seconds{2};
 /// A refused client is disconnected if it reads nothing for this long.
 constexpr auto overflowed_time_max = std::chrono::seconds{5};
+/// A partial request gets at least this much space, and must grow by half of it every second.
+constexpr std::size_t request_reservation_min = std::size_t{2} << 20;
+/// The prediction for a client that has not had a reply that could have been large.
+constexpr std::size_t first_reply_bytes = std::size_t{512} << 10;
 /// OpenSSL keeps a buffer as large as the longest text that it was given.
 constexpr std::size_t tls_slice_size = std::size_t{16} << 10;
 
@@ -57,7 +61,6 @@ Connection::Connection(EventLoop& loop, int fd, Owner& owner, const PortFacts& f
       idle_timeout_(facts.idle_timeout),
       login_timeout_(facts.login_timeout),
       peer_(std::move(peer)),
-      request_max_(facts.limits.request_max),
       session_(facts, host, id, peer_),
       requests_(owner.buffers().requests(), *this),
       replies_(owner.buffers().replies(), *this),
@@ -101,6 +104,11 @@ void Connection::on_readable() {
   const std::ptrdiff_t size = read_some(socket_.fd(), std::span{room}.first(wanted));
   if (size == -1) return socket_.await_readable();
   if (size < 0) return finish();
+  uncredited_bytes_ += static_cast<std::size_t>(size);
+  if (uncredited_bytes_ >= request_reservation_min / 2 && !held_up()) {
+    uncredited_bytes_ = 0;
+    requests_.touch();
+  }
   // Who says nothing more may still listen: what was said is answered.
   ended_ = size == 0 || !receive(ByteView{room}.first(static_cast<std::size_t>(size)));
   advance();
@@ -137,8 +145,22 @@ void Connection::answer(std::optional<ByteView> value) {
   if (!socket_.is_open()) return;
   const auto self = shared_from_this();
   if (value && expected_ > uncharged_bytes) likely_reply_bytes_ = value->size();
+  const std::size_t reserved = replies_.bytes();
   end_call();
   session_.answer(value);
+  if (const std::size_t unread = charged(unread_bytes()); unread > reserved) {
+    replies_.excuse(unread - reserved);
+    replies_.set(unread);
+  }
+  advance();
+}
+
+void Connection::resubmit(Ask ask, SteadyClock::time_point since) {
+  if (!socket_.is_open()) return;
+  const auto self = shared_from_this();
+  end_call();
+  ask_ = std::move(ask);
+  ask_waits_since_ = since;
   advance();
 }
 
@@ -180,19 +202,25 @@ void Connection::serve() {
 }
 
 void Connection::submit_if_room() {
-  const std::size_t expected = session_.reply_bytes_max();
+  if (!ask_) return;
+  std::size_t expected = session_.reply_bytes_max();
+  const std::size_t likely = expected > uncharged_bytes ? likely_reply_bytes_.value_or(0) : 0;
+  expected = std::max(expected, likely);
   if (expected_ == 0 && replies_.acquire(charged(unread_bytes() + expected))) {
     replies_.cancel();
     expected_ = expected;
   }
-  if (expected_ != expected ||
-      !transfer_.acquire(charged(std::min(expected, likely_reply_bytes_)))) {
+  const std::size_t transferred =
+      std::min(expected, likely_reply_bytes_.value_or(first_reply_bytes));
+  if (expected_ != expected || !transfer_.acquire(charged(transferred))) {
     if (!ask_waits_since_) ask_waits_since_ = SteadyClock::now();
     return;
   }
   if (ask_waits_since_) shorten_timeout(*ask_, SteadyClock::now() - *ask_waits_since_);
-  owner_.submit(shared_from_this(), *ask_);
+  Ask ask = std::move(*ask_);
   ask_.reset();
+  ask.likely_reply_bytes = likely;
+  owner_.submit(shared_from_this(), std::move(ask));
 }
 
 void Connection::end_call() {
@@ -201,6 +229,8 @@ void Connection::end_call() {
   transfer_.set(0);
   requests_.touch();
   replies_.touch();
+  // A reservation is kept for the next call only while the budget has not been exceeded.
+  if (owner_.buffers().replies().exceeded()) replies_.set(charged(unread_bytes()));
 }
 
 std::size_t Connection::requests_bytes() const {
@@ -219,8 +249,14 @@ void Connection::charge() {
     return requests_.set(charged(held));
   }
   // Space that was acquired for the rest of a request is kept.
-  const std::size_t useful = std::max(request_max_, charged(held) + read_size);
+  const std::size_t useful = std::max(request_reservation(), charged(held) + read_size);
   requests_.set(std::max(charged(held), std::min(requests_.bytes(), useful)));
+}
+
+/// The space for a partial request, as far as its size is known.
+std::size_t Connection::request_reservation() const {
+  const std::size_t known = charged(requests_bytes()) + session_.missing_bytes() + read_size;
+  return (known / request_reservation_min + 1) * request_reservation_min;
 }
 
 /// How much may be read now. If 0, whatever changes that calls advance.
@@ -240,7 +276,7 @@ std::size_t Connection::next_read_size() {
   if (sparing && session_.waiting()) return 0;
   const std::size_t size = sparing ? uncharged_bytes : read_size;
   // A partial request gets space for all of it, or many could fill the budget and none finish.
-  const std::size_t least = session_.waiting() || held_up() ? 0 : request_max_;
+  const std::size_t least = session_.waiting() || held_up() ? 0 : request_reservation();
   return requests_.acquire(std::max(least, charged(held) + size)) ? size : 0;
 }
 

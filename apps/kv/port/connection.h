@@ -14,20 +14,23 @@
 
 #include "apps/host/os/event_loop.h"
 #include "apps/host/tls/tls_channel.h"
+#include "apps/kv/port/call_batcher.h"
 #include "apps/kv/port/client_buffers.h"
 #include "apps/kv/request_backlog.h"
 #include "apps/kv/session.h"
 
 namespace parley::resp {
 
-class Connection : public std::enable_shared_from_this<Connection>, public BufferBudget::Client {
+class Connection : public std::enable_shared_from_this<Connection>,
+                   public BufferBudget::Client,
+                   public CallBatcher::Caller {
  public:
   /// What a connection needs of its port, which outlives it.
   class Owner {
    public:
     virtual ~Owner() = default;
     /// Effect: the call is made; connection.answer follows, from a task of its own.
-    virtual void submit(const std::shared_ptr<Connection>& connection, const Ask& ask) = 0;
+    virtual void submit(const std::shared_ptr<Connection>& connection, Ask ask) = 0;
     /// The socket is closed.
     virtual void on_gone(const Connection& connection) = 0;
     /// Null: clients speak in the clear.
@@ -40,9 +43,10 @@ class Connection : public std::enable_shared_from_this<Connection>, public Buffe
 
   void start();
   /// The call's answer; nullopt: none came in time.
-  void answer(std::optional<ByteView> value);
+  void answer(std::optional<ByteView> value) override;
   /// The call was not made.
-  void refuse(std::string_view why);
+  void refuse(std::string_view why) override;
+  void resubmit(Ask ask, SteadyClock::time_point since) override;
 
   /// A call is being made, or bytes wait to be sent.
   bool busy() const { return session_.waiting() || sent_ < sending_.size(); }
@@ -62,6 +66,7 @@ class Connection : public std::enable_shared_from_this<Connection>, public Buffe
   bool discards() const { return overflowed_ || session_.closing(); }
   std::size_t requests_bytes() const;
   std::size_t unread_bytes() const;
+  std::size_t request_reservation() const;
   std::size_t next_read_size();
   void charge();
   void watch_pipeline();
@@ -87,7 +92,6 @@ class Connection : public std::enable_shared_from_this<Connection>, public Buffe
   Duration login_timeout_;
   bool stranger_ = false;  ///< The timer is that of the login.
   std::string peer_;
-  std::size_t request_max_;
   Session session_;
   RequestBacklog backlog_;
   std::optional<Ask> ask_;    ///< Waits for space for its reply.
@@ -96,7 +100,8 @@ class Connection : public std::enable_shared_from_this<Connection>, public Buffe
   BufferBudget::Share replies_;
   BufferBudget::Share transfer_;
   /// The size of the last reply that could have been large. It predicts the next one.
-  std::size_t likely_reply_bytes_ = std::size_t{512} << 10;
+  std::optional<std::size_t> likely_reply_bytes_;
+  std::size_t uncredited_bytes_ = 0;  ///< Read since the client last counted as making progress.
   std::optional<SteadyClock::time_point> ask_waits_since_;
   bool at_limit_ = false;            ///< The backlog is full, and `limit_timer_` runs.
   bool overflowed_ = false;          ///< No further request is accepted.

@@ -23,6 +23,7 @@
 #include "apps/kv/port/connection.h"
 #include "apps/kv/port/port_metrics.h"
 #include "apps/kv/port/served_by_node.h"
+#include "apps/kv/port/version_gate.h"
 #include "core/api/replica_status.h"
 #include "core/kernel/dapp_factory.h"
 #include "core/objects/engine.h"
@@ -35,7 +36,7 @@ constexpr Duration answer_grace = 1s;
 constexpr Duration held_calls_interval = 5ms;
 /// How long a procedure with an id waits for the members of a new cluster to agree on a version.
 constexpr Duration cluster_version_wait = 600ms;
-/// Of the words of one request beside its largest one.
+/// Of the words of one request beside its largest one, at least.
 constexpr std::size_t request_bytes_beside = std::size_t{1} << 20;
 constexpr std::size_t clients_listed_max = 10'000;
 /// Descriptors that clients leave to files and links, or a quarter of all there may be.
@@ -83,7 +84,10 @@ Result<PortSecrets> read_port_secrets(const Deployment::Resp& resp) {
   return PortSecrets{std::move(*password), std::make_shared<const TlsIdentity>(std::move(*tls))};
 }
 
-class RespPort final : public ClientPort, public Connection::Owner, public SessionHost {
+class RespPort final : public ClientPort,
+                       public Connection::Owner,
+                       public SessionHost,
+                       public CallBatcher::Host {
  public:
   RespPort(const ClientPortParts& parts, InstanceId instance, PortFacts facts,
            const PortSecrets& secrets, std::unique_ptr<Object> commands_object)
@@ -144,8 +148,9 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
   /// Open connections stay logged in, and keep their certificate, timeouts and request size limit.
   void configure(const Deployment::Resp& resp, const PortSecrets& secrets) {
     facts_.request_timeout = resp.request_timeout;
-    facts_.limits = {.bulk_max = resp.bulk_bytes_max,
-                     .request_max = resp.bulk_bytes_max + request_bytes_beside};
+    facts_.limits = {
+        .bulk_max = resp.bulk_bytes_max,
+        .request_max = resp.bulk_bytes_max + std::max(resp.bulk_bytes_max, request_bytes_beside)};
     facts_.clients_max = resp.clients_max;
     facts_.idle_timeout = resp.idle_timeout;
     facts_.login_timeout = resp.login_timeout;
@@ -173,17 +178,20 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
     made->start();
   }
 
-  void submit(const std::shared_ptr<Connection>& connection, const Ask& ask) override {
+  void submit(const std::shared_ptr<Connection>& connection, Ask ask) override {
     const std::weak_ptr<Connection> weak = connection;
     if (!parts_.service.running()) {
       return parts_.loop.post([weak] {
         if (const auto self = weak.lock()) self->refuse("the node is stopping");
       });
     }
-    if (waits_for_time(ask) || part_without_ids(ask) != nullptr) {
-      if (held_.empty()) held_timer_.start_after(held_calls_interval);
-      return held_.push_back({weak, ask, SteadyClock::now()});
+    if (ask.port == port_await_version || waits_for_time(ask) || part_without_ids(ask) != nullptr) {
+      if (held_.empty())
+        held_timer_.start_after(ask.cluster_version > 0 ? Duration{} : held_calls_interval);
+      return held_.push_back({weak, std::move(ask), SteadyClock::now()});
     }
+    if (ask.batchable > 0 && batches()) return batcher_.add(weak, std::move(ask));
+    batcher_.flush();
     parts_.driver.request(
         instance_of(ask), ask.port, ask.value, facts_.request_timeout + answer_grace,
         [this, weak, began = SteadyClock::now()](std::optional<SharedBytes> value) {
@@ -193,6 +201,25 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
           self->answer(value ? std::optional{value->view()} : std::nullopt);
         });
   }
+
+  /// A backend that keeps keys apart would refuse every batch.
+  bool batches() {
+    if (!batches_) {
+      const Machine* const machine = parts_.driver.node().machine(instance_);
+      const auto* const engine = dynamic_cast<const ObjectEngine*>(machine);
+      if (engine == nullptr) return false;
+      batches_ = engine->supports_ids() || engine->is_byzantine();
+    }
+    return *batches_;
+  }
+
+  void call(ByteView value, CallBatcher::Answer answer) override {
+    parts_.driver.request(instance_, port_call, value, parts_of_call(value).timeout + answer_grace,
+                          std::move(answer));
+  }
+  std::uint64_t batch_stamp_ms() override { return wall_clock_ms(); }
+  void observe_call(Duration took) override { metrics_.observe(took); }
+  std::uint32_t cluster_version() override { return versions_.current(); }
 
   InstanceId instance_of(const Ask& ask) const {
     return ask.served == nullptr ? instance_ : ask.served->instance;
@@ -242,6 +269,11 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
     const Duration waited = SteadyClock::now() - held.since;
     const Duration left = facts_.request_timeout - waited;
     if (left < call_timeout_min) return connection->refuse("no quorum"), true;
+    if (held.ask.port == port_await_version && parts_.service.running()) {
+      const std::optional<CallResult> verdict = versions_.verdict(held.ask.cluster_version, left);
+      if (verdict) connection->answer(encode_result(*verdict));
+      return verdict.has_value();
+    }
     const ReplicaSupervisor* const part = part_without_ids(held.ask);
     if (part != nullptr && parts_.service.running()) {
       // Before the log has answered, this replica may only be behind.
@@ -261,7 +293,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
       }
       held.ask.value = encode_call(call);
     }
-    submit(connection, held.ask);
+    submit(connection, std::move(held.ask));
     return true;
   }
 
@@ -367,6 +399,9 @@ class RespPort final : public ClientPort, public Connection::Owner, public Sessi
   PortMetrics metrics_;
   ClientBuffers buffers_;
   Acceptor acceptor_;
+  VersionGate versions_{supervisor_, facts_.backend};
+  CallBatcher batcher_{parts_.loop, *this};
+  std::optional<bool> batches_;
   SteadyClock::time_point started_ = SteadyClock::now();
   std::uint64_t last_id_ = 0;
   std::deque<HeldCall> held_;
@@ -416,7 +451,8 @@ Status check_resp_port(const Tables& tables) {
   if (const Result<PortSecrets> secrets = read_port_secrets(resp); !secrets) return secrets.error();
   if (instance == nullptr) return {};
   const std::size_t position = instance->id.value - 1u;
-  const std::unique_ptr<Object> object = commands_object(*tables.objects[position]);
+  const std::unique_ptr<Object> object =
+      commands_object(*tables.objects[position], cluster_version_baseline);
   if (DataCommands{*object}.names().empty()) return lacks_commands(deployment.objects[position]);
   return {};
 }
@@ -438,7 +474,8 @@ Result<std::unique_ptr<ClientPort>> make_resp_port(const ClientPortParts& parts)
   const ObjectEntry& entry = deployment.objects[position];
   const Object& replicated = *parts.tables.objects[position];
   const auto* remembering = dynamic_cast<const SessionObject*>(&replicated);
-  std::unique_ptr<Object> empty = commands_object(replicated);
+  std::unique_ptr<Object> empty = commands_object(replicated, cluster_version_supported);
+  const std::unique_ptr<Object> baseline = commands_object(replicated, cluster_version_baseline);
   const Object& object = *empty;
   PortFacts facts{.node = self.name,
                   .deployment = deployment.name,
@@ -449,7 +486,7 @@ Result<std::unique_ptr<ClientPort>> make_resp_port(const ClientPortParts& parts)
                   .object = object,
                   .replicated = replicated,
                   .wrapped = remembering != nullptr,
-                  .commands = DataCommands{object},
+                  .commands = DataCommands{object, remembering ? baseline.get() : nullptr},
                   .is_client = entry.is_byzantine()};
   if (facts.commands.names().empty()) return lacks_commands(entry);
   return std::unique_ptr<ClientPort>{std::make_unique<RespPort>(

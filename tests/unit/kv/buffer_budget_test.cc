@@ -98,14 +98,21 @@ TEST_F(ExpiringBudgetTest, ACallInFlightIsNeverEvictedAndTheWaiterExpires) {
   EXPECT_FALSE(second_.share.waiting());
 }
 
-TEST(ReplySizeTest, TheBoundsCoverWhatTheObjectMayAnswer) {
-  EXPECT_EQ(call_reply_bytes_max, kv::reply_size_max);
+TEST(ReplySizeTest, OnlyCommandsThatReturnValuesReserveSpace) {
+  const auto reserved = [](const char* name, std::size_t words_count) {
+    return reply_reservation(reply_class_of(name), words_count);
+  };
+  constexpr std::size_t value_bytes = 512 << 10;
   EXPECT_EQ(batch_reply_bytes, kv::batch_reply_size);
-  EXPECT_GT(reply_bytes_max(Words{"get", "k"}), kv::value_size_max);
-  EXPECT_GT(reply_bytes_max(Words{"SET", "k", "v", "GET"}), kv::value_size_max);
-  EXPECT_GT(reply_bytes_max(Words{"MGET", "a", "b"}), 2 * kv::value_size_max);
-  EXPECT_EQ(reply_bytes_max(Words{"KEYS", "*"}), kv::reply_size_max);
-  EXPECT_LT(reply_bytes_max(Words{"SET", "k", "v"}), 100u);
+  EXPECT_GT(reserved("get", 2), value_bytes);
+  EXPECT_GT(reserved("set", 4), value_bytes);
+  EXPECT_GT(reserved("mget", 3), 2 * value_bytes);
+  EXPECT_EQ(reserved("mget", 1'000), call_reply_bytes_max);
+  EXPECT_EQ(reserved("keys", 2), call_reply_bytes_max);
+  for (const char* name : {"lrange", "eval", "hgetall"})
+    EXPECT_EQ(reserved(name, 4), reserved("get", 2));
+  for (const char* name : {"set", "append", "lpush", "zunionstore"})
+    EXPECT_LT(reserved(name, 3), 100u);
 }
 
 }  // namespace

@@ -17,7 +17,9 @@ Parsed parse(std::string_view bytes, const RequestLimits& limits = {}, std::size
   const std::size_t step = piece == 0 ? std::max<std::size_t>(bytes.size(), 1) : piece;
   for (std::size_t at = 0; at < bytes.size(); at += step) {
     parser.receive(view_of(bytes.substr(at, step)));
-    while (auto words = parser.next()) parsed.requests.push_back(*std::move(words));
+    for (WordViews words = parser.next(); !words.empty(); words = parser.next()) {
+      parsed.requests.emplace_back(words.begin(), words.end());
+    }
   }
   parsed.fault = parser.fault();
   return parsed;
@@ -106,10 +108,10 @@ TEST(RequestParserTest, LimitsAreOfOneRequest) {
 TEST(RequestParserTest, NothingIsReadBehindAFault) {
   RequestParser parser{{}};
   parser.receive(view_of("*1\r\n:\r\n*1\r\n$4\r\nPING\r\n"));
-  EXPECT_FALSE(parser.next());
+  EXPECT_TRUE(parser.next().empty());
   EXPECT_FALSE(parser.fault().empty());
   parser.receive(view_of("PING\r\n"));
-  EXPECT_FALSE(parser.next());
+  EXPECT_TRUE(parser.next().empty());
   EXPECT_EQ(parser.buffered(), 0u);
 }
 
@@ -119,7 +121,7 @@ TEST(RequestParserTest, TakenBytesAreGivenBack) {
   for (int i = 0; i < 50'000; ++i) many += "PING\r\n";
   parser.receive(view_of(many + "*1\r\n$4\r\nPI"));
   int count = 0;
-  while (parser.next()) ++count;
+  while (!parser.next().empty()) ++count;
   EXPECT_EQ(count, 50'000);
   EXPECT_LE(parser.buffered(), 10u);
 }

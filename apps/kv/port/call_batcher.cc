@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/kv/port/call_batcher.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "apps/kv/data_commands.h"
+#include "apps/kv/reply_encoder.h"
+
+namespace parley::resp {
+namespace {
+
+/// Appends the commands of a call as a batch holds them, and returns their number of words.
+std::size_t append_commands(Bytes& out, const Ask& ask) {
+  Reader method{parts_of_call(ask.value).method};
+  method.varint();
+  const auto count = static_cast<std::size_t>(method.varint());
+  Writer writer{out};
+  if (ask.batchable == 1) {
+    writer.text(std::to_string(count));
+  } else {
+    method.text();
+  }
+  writer.raw(method.rest());
+  return ask.batchable == 1 ? count + 1 : count - 1;
+}
+
+/// The result that a call of its own would have had: one reply, or an array of `count`.
+void encode_part(Bytes& out, ByteView replies, std::size_t count, bool is_array) {
+  Bytes head;
+  if (is_array) {
+    head = encode_command_reply({CommandReply::Array{}});
+    head.pop_back();
+    Writer{head}.varint(count);
+  }
+  out.clear();
+  Writer writer{out};
+  writer.u8(static_cast<std::uint8_t>(CallResultKind::Ok));
+  writer.varint(head.size() + replies.size());
+  writer.raw(head);
+  writer.raw(replies);
+}
+
+}  // namespace
+
+void CallBatcher::add(std::weak_ptr<Caller> caller, Ask ask) {
+  const SteadyClock::time_point now = SteadyClock::now();
+  const SteadyClock::time_point deadline = now + parts_of_call(ask.value).timeout;
+  Lane& lane = ask.reads ? reads_ : writes_;
+  lane.waiting.push_back({std::move(caller), std::move(ask), now, deadline});
+  flush_soon();
+}
+
+void CallBatcher::flush_soon() {
+  if (std::exchange(flushing_soon_, true)) return;
+  loop_.post([this] {
+    flushing_soon_ = false;
+    flush();
+  });
+}
+
+void CallBatcher::flush() {
+  if (reads_.waiting.empty() && writes_.waiting.empty()) return;
+  const SteadyClock::time_point now = SteadyClock::now();
+  // Reads come first, so that they do not wait for the sync of these writes.
+  flush(reads_, now);
+  flush(writes_, now);
+}
+
+void CallBatcher::flush(Lane& lane, SteadyClock::time_point now) {
+  std::shared_ptr<Batch> batch;
+  std::size_t commands = 0;
+  std::size_t bytes = 0;
+  std::size_t reply_bytes = 0;
+  for (std::size_t left = lane.waiting.size(); left > 0; --left) {
+    Member member = std::move(lane.waiting.front());
+    lane.waiting.pop_front();
+    const Ask& ask = member.ask;
+    if (member.deadline + call_timeout_min < now) {
+      loop_.post([caller = std::move(member.caller)] {
+        if (const auto self = caller.lock()) self->refuse("no quorum");
+      });
+      continue;
+    }
+    // A batch ends with its earliest deadline, which must not cut the others' time short.
+    if (batch != nullptr &&
+        (commands + ask.batchable > commands_max || bytes + ask.value.size() > bytes_max ||
+         reply_bytes + ask.likely_reply_bytes > batch_reply_bytes ||
+         std::chrono::abs(member.deadline - batch->deadline) > (member.deadline - now) / 16)) {
+      send(std::exchange(batch, nullptr), now);
+    }
+    const bool joins_unbounded = batch != nullptr && batch->unbounded;
+    if (!ask.scalar_replies && !joins_unbounded && lane.unbounded_calls >= unbounded_calls_max) {
+      lane.waiting.push_back(std::move(member));
+      continue;
+    }
+    if (batch == nullptr) {
+      batch = std::make_shared<Batch>(Batch{.lane = &lane});
+      batch->members.reserve(std::min(left, commands_max));
+      commands = bytes = reply_bytes = 0;
+    }
+    commands += ask.batchable;
+    bytes += ask.value.size();
+    reply_bytes += ask.likely_reply_bytes;
+    if (!ask.scalar_replies && !std::exchange(batch->unbounded, true)) ++lane.unbounded_calls;
+    batch->deadline = std::min(batch->deadline, member.deadline);
+    batch->members.push_back(std::move(member));
+  }
+  if (batch != nullptr) send(std::move(batch), now);
+}
+
+void CallBatcher::send(std::shared_ptr<Batch> batch, SteadyClock::time_point now) {
+  const std::vector<Member>& members = batch->members;
+  const Duration timeout = std::max<Duration>(batch->deadline - now, call_timeout_min);
+  const bool reads = members.front().ask.reads && !batch->ticks;
+  Bytes call;
+  ByteView value = members.front().ask.value;
+  if (members.size() > 1) {
+    std::size_t size = 0;
+    for (const Member& member : members) size += member.ask.value.size();
+    Bytes commands;
+    commands.reserve(size);
+    std::size_t words_count = 0;
+    for (const Member& member : members) words_count += append_commands(commands, member.ask);
+    const Bytes start =
+        encode_method_start(host_.batch_stamp_ms(), words_count, true, batch->ticks);
+    value = call = encode_call_of_parts(reads, timeout, start, commands);
+  } else if (now - members.front().since > timeout / 16) {
+    value = call = encode_call_of_parts(reads, timeout, {}, parts_of_call(value).method);
+  }
+  host_.call(value, [this, batch](std::optional<SharedBytes> result) {
+    on_answer(batch, result ? std::optional{result->view()} : std::nullopt);
+  });
+}
+
+void CallBatcher::on_answer(const std::shared_ptr<Batch>& batch, std::optional<ByteView> result) {
+  const SteadyClock::time_point now = SteadyClock::now();
+  const bool combined = batch->members.size() > 1;
+  const std::optional<ByteView> value = value_if(CallResultKind::Ok, result);
+  // A key has expired. One write logs the time for all of these reads.
+  if (combined && value && wants_tick(*value) && !std::exchange(batch->ticks, true)) {
+    return send(batch, now);
+  }
+  if (batch->unbounded) --batch->lane->unbounded_calls;
+  if (!batch->lane->waiting.empty()) flush_soon();
+  if (!combined) return answer(batch->members.front(), result, now);
+  if (value_if(CallResultKind::NotSupported, result)) {
+    // Nothing was applied, and the cause may be a single client's command.
+    for (Member& member : batch->members) member.ask.batchable = 0;
+    return distribute(*batch, Reader{{}}, 0, now);
+  }
+  Reader replies{value.value_or(ByteView{})};
+  const std::size_t count = enter_encoded_array(replies).value_or(0);
+  if (count > 0) return distribute(*batch, replies, count, now);
+  for (const Member& member : batch->members) answer(member, result, now);
+}
+
+/// The object ends a batch early when its replies are large, and begins none of the rest.
+void CallBatcher::distribute(Batch& batch, Reader replies, std::size_t count,
+                             SteadyClock::time_point now) {
+  std::size_t answered = 0;
+  for (std::size_t before = 0; before < count && answered < batch.members.size(); ++answered) {
+    before += batch.members[answered].ask.batchable;
+  }
+  // Those go first, or a pipeline at the front could keep them waiting for ever.
+  for (std::size_t i = answered; i < batch.members.size(); ++i) {
+    Member& member = batch.members[i];
+    if (const auto caller = member.caller.lock()) {
+      caller->resubmit(std::move(member.ask), member.since);
+    }
+  }
+  const ByteView all = Reader{replies}.rest();
+  Bytes part;
+  for (std::size_t i = 0; i < answered; ++i) {
+    const Member& member = batch.members[i];
+    const std::size_t own = std::min<std::size_t>(count, member.ask.batchable);
+    count -= own;
+    const std::size_t start = all.size() - replies.remaining();
+    for (std::size_t left = own; left > 0; --left) skip_encoded_reply(replies);
+    const ByteView encoded = all.subspan(start, all.size() - replies.remaining() - start);
+    encode_part(part, replies.ok() ? encoded : ByteView{}, own, member.ask.batchable > 1);
+    answer(member, part, now);
+  }
+}
+
+void CallBatcher::answer(const Member& member, std::optional<ByteView> result,
+                         SteadyClock::time_point now) {
+  host_.observe_call(now - member.since);
+  if (const auto caller = member.caller.lock()) caller->answer(result);
+}
+
+}  // namespace parley::resp

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Combines the data commands that several connections sent in one wake-up of the event loop into
+// one PARLEY.BATCH, so that they cost one call, one log entry and one memoised result. Reads and
+// writes go into separate batches. Each connection gets the answer that its own call would have
+// had. A connection has one call at a time, so the order of its commands is kept.
+//
+// Any call but one with only scalar replies may return 128 MiB, so only a few of them are in
+// flight at a time. Others wait here, and form larger batches.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "apps/host/os/event_loop.h"
+#include "apps/kv/ask.h"
+
+namespace parley::resp {
+
+class CallBatcher {
+ public:
+  static constexpr std::size_t commands_max = 1'024;
+  static constexpr std::size_t bytes_max = std::size_t{256} << 10;
+  /// Reads and writes each.
+  static constexpr std::size_t unbounded_calls_max = 16;
+
+  /// Exactly one of these follows each `add`, from a task of its own.
+  class Caller {
+   public:
+    virtual ~Caller() = default;
+    /// An encoded CallResult; nullopt: none came in time.
+    virtual void answer(std::optional<ByteView> value) = 0;
+    /// The call was not made.
+    virtual void refuse(std::string_view why) = 0;
+    /// None of the commands ran. The caller submits them again when it has space for the replies.
+    virtual void resubmit(Ask ask, SteadyClock::time_point since) = 0;
+  };
+
+  using Answer = std::function<void(std::optional<SharedBytes> value)>;
+  class Host {
+   public:
+    virtual ~Host() = default;
+    /// Submits an encoded Call. `answer` follows from a task of its own.
+    virtual void call(ByteView value, Answer answer) = 0;
+    virtual std::uint64_t batch_stamp_ms() = 0;
+    virtual void observe_call(Duration took) = 0;
+  };
+
+  /// The batcher must live as long as the loop runs.
+  CallBatcher(EventLoop& loop, Host& host) : loop_(loop), host_(host) {}
+
+  /// Precondition: `ask.batchable` is not 0.
+  void add(std::weak_ptr<Caller> caller, Ask ask);
+  /// Submits what has been added, so that a call that is made next does not overtake it.
+  void flush();
+
+ private:
+  struct Member {
+    std::weak_ptr<Caller> caller;
+    Ask ask;
+    SteadyClock::time_point since;
+    SteadyClock::time_point deadline;
+  };
+  struct Lane {
+    std::deque<Member> waiting;
+    std::size_t unbounded_calls = 0;
+  };
+  struct Batch {
+    Lane* lane;
+    std::vector<Member> members{};
+    SteadyClock::time_point deadline = SteadyClock::time_point::max();
+    bool unbounded = false;
+    bool ticks = false;
+  };
+
+  void flush_soon();
+  void flush(Lane& lane, SteadyClock::time_point now);
+  void send(std::shared_ptr<Batch> batch, SteadyClock::time_point now);
+  void on_answer(const std::shared_ptr<Batch>& batch, std::optional<ByteView> result);
+  void distribute(Batch& batch, Reader replies, std::size_t count, SteadyClock::time_point now);
+  void answer(const Member& member, std::optional<ByteView> result, SteadyClock::time_point now);
+
+  EventLoop& loop_;
+  Host& host_;
+  Lane reads_;
+  Lane writes_;
+  bool flushing_soon_ = false;
+};
+
+}  // namespace parley::resp

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/kv/port/version_gate.h"
+
+#include "apps/host/node/replica_supervisor.h"
+#include "core/objects/engine.h"
+
+namespace parley::resp {
+namespace {
+
+/// Commands wait this long for the other members, once. Later ones are refused at once.
+constexpr Duration other_members_wait = 3s;
+/// A command that is about to time out is told the reason instead.
+constexpr Duration verdict_margin = 50ms;
+
+}  // namespace
+
+std::uint32_t VersionGate::current() {
+  if (supervisor_ == nullptr) return cluster_version_baseline;
+  if (version_ < cluster_version_supported) version_ = supervisor_->engine().cluster_version();
+  return version_;
+}
+
+std::optional<CallResult> VersionGate::verdict(std::uint32_t needed, Duration left) {
+  if (current() >= needed) return CallResult{};
+  if (supervisor_ == nullptr || !supervisor_->engine().supports_ids()) {
+    return CallResult{CallResultKind::NotSupported,
+                      to_bytes("backend " + backend_ + " stays at version " +
+                               std::to_string(cluster_version_baseline))};
+  }
+  // Before the log has answered, this replica may only be behind.
+  if (!supervisor_->engine().has_announced()) return std::nullopt;
+  const SteadyClock::time_point now = SteadyClock::now();
+  if (!low_since_) low_since_ = now;
+  if (now - *low_since_ < other_members_wait && left > verdict_margin) return std::nullopt;
+  return CallResult{CallResultKind::NotSupported,
+                    to_bytes("the cluster is at version " + std::to_string(current()) +
+                             " until every member has run with this release and this deployment")};
+}
+
+}  // namespace parley::resp

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Decides whether a command that needs a cluster version runs, waits or is refused. The members of
+// a new cluster agree on their version a moment after they have a quorum. A cluster in which a
+// member has not yet run this release stays at its version for as long as that lasts.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "apps/host/os/steady_clock.h"
+#include "core/api/call.h"
+
+namespace parley {
+class ReplicaSupervisor;
+}
+
+namespace parley::resp {
+
+class VersionGate {
+ public:
+  /// `supervisor` is null if the backend keeps no log.
+  VersionGate(const ReplicaSupervisor* supervisor, std::string backend)
+      : supervisor_(supervisor), backend_(std::move(backend)) {}
+
+  std::uint32_t current();
+  /// The answer to port_await_version; nullopt: the command waits. It has the time `left`.
+  std::optional<CallResult> verdict(std::uint32_t needed, Duration left);
+
+ private:
+  const ReplicaSupervisor* supervisor_;
+  std::string backend_;
+  std::uint32_t version_ = 0;  ///< It never goes down.
+  /// When a command first found the version too low, although the log had answered this node.
+  std::optional<SteadyClock::time_point> low_since_;
+};
+
+}  // namespace parley::resp
