@@ -4,6 +4,7 @@
 // without copying them.
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 
@@ -32,6 +33,12 @@ struct Ask {
   /// The size of the client's last reply that could have been large.
   std::size_t likely_reply_bytes = 0;
 };
+
+/// A large method is replicated in pieces, and gets one more second for every 8 MiB.
+inline Duration timeout_for(Duration request_timeout, std::size_t method_size) {
+  const auto seconds = static_cast<std::int64_t>(method_size >> 23);
+  return std::min<Duration>(request_timeout + seconds * Duration{1s}, call_timeout_max);
+}
 
 /// An encoded Call without an id, whose method is `start` followed by `rest`.
 inline Bytes encode_call_of_parts(bool reads, Duration timeout, ByteView start, ByteView rest) {

@@ -40,7 +40,7 @@ CommandReply counted(CommandReply reply, ErrorKind kind, SessionHost& host) {
 Call call_of(const PortFacts& facts, Bytes method, bool reads, bool ticks) {
   if (reads && ticks) method = encode_tick(method);
   return {.mode = reads && !ticks ? CallMode::AtLeastOnce : CallMode::ExactlyOnce,
-          .timeout = facts.request_timeout,
+          .timeout = timeout_for(facts.request_timeout, method.size()),
           .method = std::move(method)};
 }
 
@@ -148,9 +148,11 @@ Ask DataQueue::take(std::uint64_t stamp_ms) {
     largest = std::max<std::size_t>(largest, entries_[i].reply_bytes);
   }
   reply_bytes_ = std::min({sum, batch_reply_bytes + largest, call_reply_bytes_max});
-  const bool batchable = joins_ && !ticks_ && !entries_.front().alone;
+  const bool batchable =
+      joins_ && !ticks_ && !entries_.front().alone && rest.size() <= queue_bytes_max;
   return {.port = port_call,
-          .value = encode_call_of_parts(reads_ && !ticks_, facts_.request_timeout, start, rest),
+          .value = encode_call_of_parts(
+              reads_ && !ticks_, timeout_for(facts_.request_timeout, rest.size()), start, rest),
           .batchable = batchable ? static_cast<std::uint32_t>(asked_) : 0,
           .reads = reads_,
           .scalar_replies = largest <= scalar_reply_bytes};

@@ -193,7 +193,8 @@ class RespPort final : public ClientPort,
     if (ask.batchable > 0 && batches()) return batcher_.add(weak, std::move(ask));
     batcher_.flush();
     parts_.driver.request(
-        instance_of(ask), ask.port, ask.value, facts_.request_timeout + answer_grace,
+        instance_of(ask), ask.port, ask.value,
+        timeout_for(facts_.request_timeout, ask.value.size()) + answer_grace,
         [this, weak, began = SteadyClock::now()](std::optional<SharedBytes> value) {
           metrics_.observe(SteadyClock::now() - began);
           const auto self = weak.lock();
@@ -287,7 +288,7 @@ class RespPort final : public ClientPort,
     if (waits_for_time(held.ask) && parts_.service.running()) return false;
     if (held.ask.port == port_call) {
       Call call = decode_call(held.ask.value).value();
-      call.timeout = left;
+      call.timeout = timeout_for(left, call.method.size());
       if (held.ask.served == nullptr || held.ask.served->target.takes_commands()) {
         restamp(call.method, stamp_ms(instance_of(held.ask)));
       }
