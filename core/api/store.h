@@ -61,6 +61,11 @@ class Store {
 
   /// Like recover, but the records may come as Recovered::stream, which reads them from disk.
   virtual Result<Recovered> recover_as_stream(InstanceId instance) { return recover(instance); }
+
+  /// Hands over what the store no longer needs and is slow to free, such as removed files that are
+  /// still open; null if there is nothing. The caller may destroy it on any thread while it goes on
+  /// using the store, and does so before it destroys the store.
+  virtual std::shared_ptr<void> take_garbage() { return nullptr; }
 };
 
 class StoreFactory {

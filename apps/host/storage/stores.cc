@@ -191,6 +191,7 @@ Status Stores::give_up_store(const std::string& name, const std::string& why) {
 }
 
 Stores::~Stores() {
+  reclaimer_ = {};
   stores_.clear();
   if (lock_ >= 0) ::close(lock_);
 }
@@ -245,6 +246,9 @@ Status Stores::write(std::span<const StoreChange> changes, bool with_guard) {
   for (Opened& opened : stores_) {
     if (!opened.touched) continue;
     if (Status done = opened.store->sync(); !done) return done;
+    if (std::shared_ptr<void> garbage = opened.store->take_garbage()) {
+      reclaimer_ = std::jthread{[garbage = std::move(garbage)]() mutable { garbage.reset(); }};
+    }
   }
   return {};
 }

@@ -13,6 +13,7 @@
 #include <optional>
 #include <set>
 #include <span>
+#include <thread>
 #include <vector>
 
 #include "apps/host/storage/cluster_record.h"
@@ -74,6 +75,7 @@ class Stores {
   bool has_marker_ = false;
   Faults faults_;
   int lock_ = -1;
+  std::jthread reclaimer_;  ///< Destroys what Store::take_garbage returned last.
   bool durable_ = false;
   std::vector<Opened> stores_;
   std::map<InstanceId, std::size_t> store_of_instance_;

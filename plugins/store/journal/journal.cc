@@ -17,6 +17,8 @@ namespace fs = std::filesystem;
 constexpr std::size_t kept_capacity_max = std::size_t{1} << 20;
 /// So many files may be kept although most of what they hold is needed by nobody.
 constexpr std::uint64_t idle_files_max = 4;
+/// Removed files beyond this number are freed at once, to spare file descriptors.
+constexpr std::size_t removed_files_max = 256;
 
 class Journal final : public Store {
  public:
@@ -83,6 +85,11 @@ class Journal final : public Store {
     // Only here does a file end, hence never with anything unsynced in it.
     if (done && file_.end() >= segment_size_) done = next_file();
     return done ? done : fail(done.error());
+  }
+
+  std::shared_ptr<void> take_garbage() override {
+    if (removed_.empty()) return nullptr;
+    return std::make_shared<std::vector<disk::File>>(std::exchange(removed_, {}));
   }
 
  private:
@@ -161,11 +168,24 @@ class Journal final : public Store {
              .boot = disk::current_boot()};
     Status done = mark_file_.is_open() ? mark_file_.write_durably(mark_)
                                        : mark_file_.open(directory_, current_format, mark_);
-    while (done && files_.begin()->first < mark_.oldest_file) {
-      done = disk::remove_file(path_of(directory_, files_.begin()->first));
+    return done ? remove_obsolete_files() : done;
+  }
+
+  /// A snapshot makes as many bytes obsolete as the state has, and freeing them takes milliseconds
+  /// for each file. The last close of a removed file does that work, so take_garbage can move it
+  /// out of the way of the next sync.
+  Status remove_obsolete_files() {
+    removed_.clear();
+    while (files_.begin()->first < mark_.oldest_file) {
+      const fs::path path = path_of(directory_, files_.begin()->first);
+      if (opened_ && removed_.size() < removed_files_max) {
+        Result<disk::File> file = disk::File::open(path, disk::File::Mode::Read);
+        if (file) removed_.push_back(std::move(*file));
+      }
+      if (Status done = disk::remove_file(path); !done) return done;
       files_.erase(files_.begin());
     }
-    return done;
+    return {};
   }
 
   /// An instance that seldom writes must not keep all later files. Once most of what they hold
@@ -191,6 +211,7 @@ class Journal final : public Store {
   disk::SyncMark mark_;
   disk::SyncMarkFile mark_file_;
   std::map<InstanceId, Places> places_;
+  std::vector<disk::File> removed_;  ///< Still open, so that their blocks are not freed yet.
   Bytes buffer_;
   bool opened_ = false;
   std::optional<Error> failed_;
