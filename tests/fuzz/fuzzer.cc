@@ -19,6 +19,7 @@ constexpr std::array table = {
     Fuzzer{"http", fuzz_http, http_seeds, 50'000},
     Fuzzer{"resp", fuzz_resp, resp_seeds, 300'000},
     Fuzzer{"resp_session", fuzz_resp_session, resp_session_seeds, 20'000},
+    Fuzzer{"rdb", fuzz_rdb, rdb_seeds, 50'000},
     Fuzzer{"deployment", fuzz_deployment, deployment_seeds, 50'000},
     Fuzzer{"mommie", fuzz_mommie, mommie_seeds, 10'000},
     Fuzzer{"properties", fuzz_properties, properties_seeds, 10'000},

@@ -60,6 +60,9 @@ std::vector<Bytes> resp_seeds();
 int fuzz_resp_session(ByteView bytes);
 std::vector<Bytes> resp_session_seeds();
 
+int fuzz_rdb(ByteView bytes);
+std::vector<Bytes> rdb_seeds();
+
 int fuzz_mommie(ByteView bytes);
 std::vector<Bytes> mommie_seeds();
 
