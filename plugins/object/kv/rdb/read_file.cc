@@ -183,7 +183,7 @@ class FileReader {
                                             std::to_string(state_.quota) +
                                             " bytes of memory that are available"};
     }
-    return {ErrorCode::BadSource, "the file has content that Parley cannot hold: " + cause};
+    return {ErrorCode::BadSource, "the file has content that cannot be imported: " + cause};
   }
 
   ByteView file_;
