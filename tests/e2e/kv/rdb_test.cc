@@ -55,13 +55,16 @@ XPENDING big_stream g
 class RdbTest : public KvCluster {
  protected:
   void SetUp() override {
-    if (!has_program("redis-server")) GTEST_SKIP() << "redis-server is not installed";
+    if (!has_program("redis-server")) GTEST_SKIP() << "SKIPPED: redis-server is not here";
     KvCluster::SetUp();
     std::ofstream{directory_ / "large.lua"} << large_values;
     std::ofstream{directory_ / "reads"} << ordered_reads;
     source_.emplace(folder("source"));
     shell(redis("source") + " <" + source_root() + "/tests/fixtures/rdb/commands.txt");
     ASSERT_EQ(shell(redis("source") + " --eval large.lua"), "\n");
+    std::ofstream{directory_ / "library.lua"}
+        << "#!lua name=library\nredis.register_function('answer', function() return 42 end)";
+    ASSERT_EQ(shell(redis("source") + " -x FUNCTION LOAD <library.lua"), "library\n");
     ASSERT_EQ(shell(redis("source") + " SAVE"), "OK\n");
   }
 
@@ -88,6 +91,7 @@ class RdbTest : public KvCluster {
   void expect_same_data(const std::string& client) const {
     expect_same_keys(client);
     EXPECT_EQ(shell(client + " PEXPIRETIME expiring"), "99999999999999\n");
+    EXPECT_EQ(shell(client + " FCALL answer 0"), "42\n");
     EXPECT_EQ(shell(client + " -n 15 GET last"), "database\n");
   }
   void expect_redis_loads(const std::string& name) const {

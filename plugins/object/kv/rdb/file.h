@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A whole store as an RDB file: the keys of all databases with their deadlines. The file has no
-// versions of keys and no cached scripts.
+// A whole store as an RDB file: the keys of all databases with their deadlines, and the libraries
+// of functions. The file has no versions of keys and no cached scripts.
 #pragma once
 
 #include <memory>

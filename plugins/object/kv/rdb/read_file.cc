@@ -5,20 +5,21 @@
 
 #include "plugins/object/kv/rdb/file.h"
 #include "plugins/object/kv/rdb/value.h"
+#include "plugins/object/kv/script/preparation.h"
 
 namespace parley::kv::rdb {
 namespace {
 
 constexpr unsigned first_version_with_checksum = 5;
-constexpr std::size_t quoted_key_size_max = 64;
+constexpr std::size_t quoted_size_max = 128;
 /// `redis-cli --rdb -` cannot remove the mark that ends a transfer from its output.
 constexpr std::size_t transfer_mark_size = 40;
 
-std::string quoted_key(std::string_view key) {
-  std::string text{key.substr(0, quoted_key_size_max)};
+std::string quoted_text(std::string_view bytes) {
+  std::string text{bytes.substr(0, quoted_size_max)};
   std::ranges::replace_if(
       text, [](char c) { return c < ' ' || c > '~'; }, '?');
-  return '\'' + text + (key.size() > text.size() ? "...'" : "'");
+  return '\'' + text + (bytes.size() > text.size() ? "...'" : "'");
 }
 
 std::string keys_text(std::uint64_t count) {
@@ -64,6 +65,10 @@ class FileReader {
     read_end();
     if (const std::optional<Fault>& fault = in_.fault()) return error_of(*fault);
     std::string summary = keys_text(keys_count_);
+    if (libraries_count_ > 0) {
+      summary += " and " + std::to_string(libraries_count_) +
+                 (libraries_count_ == 1 ? " library of functions" : " libraries of functions");
+    }
     if (expired_count_ > 0)
       summary += ", without " + keys_text(expired_count_) + " that had expired";
     return summary;
@@ -101,9 +106,11 @@ class FileReader {
         skip_lengths(3);
         break;
       case Opcode::Function:
+        read_library();
+        break;
       case Opcode::EarlyFunction:
         in_.fail(Fault::Kind::Unsupported,
-                 "it holds a library of functions; save a copy after FUNCTION FLUSH");
+                 "it holds functions in the format of a release candidate of Redis 7.0");
         break;
       case Opcode::ModuleData:
         in_.fail(Fault::Kind::Unsupported,
@@ -119,6 +126,23 @@ class FileReader {
     for (; count > 0; --count) in_.length();
   }
 
+  /// Only running a library tells which functions it has.
+  void read_library() {
+    const std::string_view source = in_.string(buffer_, large_value_size_max, "a library");
+    if (!in_.ok()) return;
+    const CommandView command{.words = {"function", "load", source}};
+    script::Preparation preparation{command, SIZE_MAX, interpreter_, nullptr};
+    Moment moment{.preparation = &preparation};
+    std::size_t room = large_reply_size_max;
+    const CommandReply reply = run_command(state_, moment, command.words, room);
+    if (const auto* const failure = std::get_if<CommandReply::Failure>(&reply.value)) {
+      in_.fail(Fault::Kind::Unsupported, "the library of functions " +
+                                             quoted_text(source.substr(0, source.find('\n'))) +
+                                             " does not load: " + quoted_text(failure->text));
+    }
+    ++libraries_count_;
+  }
+
   void read_key(Encoding encoding) {
     const std::string_view key = in_.string(buffer_, key_size_max, "a key");
     if (!in_.ok()) return;
@@ -130,7 +154,7 @@ class FileReader {
     } else if (in_.ok() && !value.is_empty()) {
       store(key, std::move(value), deadline_ms);
     }
-    if (!in_.ok()) failed_key_ = "key " + quoted_key(key) + ": ";
+    if (!in_.ok()) failed_key_ = "key " + quoted_text(key) + ": ";
   }
 
   void store(std::string_view key, Value value, std::int64_t deadline_ms) {
@@ -195,6 +219,8 @@ class FileReader {
   std::int64_t deadline_ms_ = no_deadline;  ///< Of the next key.
   std::uint64_t keys_count_ = 0;
   std::uint64_t expired_count_ = 0;
+  std::uint64_t libraries_count_ = 0;
+  PreparationCache interpreter_;
   std::string buffer_;
   std::string failed_key_;
 };

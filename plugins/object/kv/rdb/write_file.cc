@@ -5,6 +5,7 @@
 
 #include "plugins/object/kv/rdb/file.h"
 #include "plugins/object/kv/rdb/value.h"
+#include "plugins/object/kv/script/effects.h"
 
 namespace parley::kv::rdb {
 namespace {
@@ -34,6 +35,12 @@ class FileWriter final : public ForeignFileWriter {
       if (value_ != nullptr) {
         if (value_->write(out, size - std::min(size, out.size() - begin))) return true;
         value_.reset();
+      } else if (script_) {
+        if (script_->key().starts_with(script::library_prefix)) {
+          out.opcode(Opcode::Function);
+          out.string(script_->value());
+        }
+        script_.next();
       } else if (at_) {
         begin_key(out, *at_);
         at_.next();
@@ -72,6 +79,7 @@ class FileWriter final : public ForeignFileWriter {
   const State state_;
   bool has_header_ = false;
   std::size_t next_database_ = 0;
+  Tree::Cursor script_ = state_.scripts.begin();
   Tree::Cursor at_;
   std::unique_ptr<ValueWriter> value_;
   std::uint64_t checksum_ = 0;

@@ -150,7 +150,7 @@ TEST_F(KvRdbTest, EveryTruncationAndEveryChangedByteIsRefused) {
 }
 
 TEST_F(KvRdbTest, NamesWhatItCannotHold) {
-  EXPECT_THAT(read(file_with("\xF5\x01x")), HasSubstr("library of functions"));
+  EXPECT_THAT(read(file_with("\xF5\x01x")), HasSubstr("library of functions 'x' does not load"));
   EXPECT_THAT(read(file_with("\xF7\x01")), HasSubstr("data of a Redis module"));
   EXPECT_THAT(read(file_with("\x07\x03k\n\x80\x01")), HasSubstr("'k?\?': its type belongs to a"));
   EXPECT_THAT(read(file_with("\x19\x01k\x01")), HasSubstr("a hash whose fields expire"));
@@ -164,6 +164,13 @@ TEST_F(KvRdbTest, NamesWhatItCannotHold) {
   EXPECT_THAT(read(file_with(binary("\x00\x01k\x01v\x00\x01k\x01w"))), HasSubstr("occurs twice"));
   object.set_memory_quota(1000);
   EXPECT_THAT(read(fixture("redis_7_0.rdb")), HasSubstr("more than the 1000 bytes"));
+}
+
+TEST_F(KvRdbTest, KeepsLibrariesOfFunctions) {
+  const std::string source = "#!lua name=l\nredis.register_function('f', function() end)";
+  const std::string library = '\xF5' + (static_cast<char>(source.size()) + source);
+  EXPECT_EQ(read(file_with(library)), "0 keys and 1 library of functions");
+  EXPECT_EQ(written(1), with_checksum("REDIS0010" + library + "\xFF"));
 }
 
 TEST_F(KvRdbTest, AcceptsWhatRedisTolerates) {
