@@ -56,6 +56,7 @@ std::unordered_map<std::string, CommandInfo> listed_commands(const Object& objec
                                    .writes = !reads && lists_flag(*entry, "write") &&
                                              !example.front().starts_with("parley."),
                                    .blocks = lists_flag(*entry, "blocking"),
+                                   .publishes = example.front() == "publish" && *arity == 3,
                                    .reply = reply_class_of(example.front())});
   }
   return listed;

@@ -68,6 +68,7 @@ struct CommandInfo {
   bool reads = false;       ///< It changes nothing, whatever its arguments are.
   bool writes = false;      ///< It is logged. If neither is set, the arguments decide.
   bool blocks = false;
+  bool publishes = false;  ///< The port replaces its reply by the number of receivers.
   ReplyClass reply = ReplyClass::Any;
 };
 

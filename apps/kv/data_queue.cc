@@ -158,22 +158,20 @@ Ask DataQueue::take(std::uint64_t stamp_ms) {
           .scalar_replies = largest <= scalar_reply_bytes};
 }
 
-std::vector<Words> DataQueue::words_asked() const {
-  std::vector<Words> commands(asked_);
-  Reader reader{encoded_};
-  for (std::size_t i = 0; i < asked_; ++i) {
-    // The count comes first, and then perhaps PARLEY.DB and its number.
-    const std::size_t added = entries_[i].has_database ? 3 : 1;
-    for (std::size_t word = 0; word <= entries_[i].words_count; ++word) {
-      const std::string_view text = reader.text();
-      if (word >= added) commands[i].emplace_back(text);
-    }
+Words DataQueue::words_asked(std::size_t index) const {
+  Words words;
+  Reader reader{ByteView{encoded_}.subspan(index == 0 ? 0 : entries_[index - 1].end)};
+  // The count comes first, and then perhaps PARLEY.DB and its number.
+  const std::size_t added = entries_[index].has_database ? 3 : 1;
+  for (std::size_t word = 0; word <= entries_[index].words_count; ++word) {
+    const std::string_view text = reader.text();
+    if (word >= added) words.emplace_back(text);
   }
-  return commands;
+  return words;
 }
 
 void DataQueue::answer(std::optional<ByteView> result, SessionHost& host, std::string& out,
-                       Protocol protocol) {
+                       Protocol protocol, Duration took) {
   const bool ticked = std::exchange(ticks_, false);
   // A backend that keeps keys apart cannot join commands, but may serve each.
   if (asked_ > 1 && value_if(CallResultKind::NotSupported, result)) {
@@ -187,7 +185,13 @@ void DataQueue::answer(std::optional<ByteView> result, SessionHost& host, std::s
     Reader replies{*value};
     // Fewer replies: there was no room for more, and the rest was not begun.
     const std::size_t count = asked_ == 1 ? 1 : enter_encoded_array(replies).value_or(0);
-    if (count > 0 && count <= asked_) return answer_each(replies, count, host, out, protocol);
+    if (count > 0 && count <= asked_) {
+      const Duration share = took / static_cast<std::int64_t>(count);
+      for (const Entry& entry : std::span{entries_}.first(count)) {
+        if (entry.info != nullptr) host.statistics.add(false, entry.info->index, share);
+      }
+      return answer_each(replies, count, host, out, protocol);
+    }
   }
   const CommandReply reply =
       reply_of(facts_, result ? decode_result(*result) : std::nullopt, reads_, host);
@@ -204,6 +208,11 @@ void DataQueue::answer_each(Reader replies, std::size_t count, SessionHost& host
     append_encoded_reply(out, replies, protocol);
     if (!replies.ok()) append_reply(out, failure("ERR the object's answer is malformed"), protocol);
     if (out[before] == '-') count_refusal(std::string_view{out}.substr(before + 1), host);
+    const CommandInfo* const info = entries_[i].info;
+    if (info != nullptr && info->publishes && out[before] == ':' && !host.subscriptions.empty()) {
+      out.resize(before);
+      append_reply(out, number_reply(host.subscriptions.receivers_of(words_asked(i)[1])), protocol);
+    }
     if (entries_[i].silent) out.resize(before);
   }
   drop(count);

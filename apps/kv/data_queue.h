@@ -30,13 +30,13 @@ class DataQueue {
   /// Effect: the first commands of the queue are asked for. Precondition: not
   /// empty, and nothing is being asked for.
   Ask take(std::uint64_t stamp_ms);
-  /// The commands that are being asked for, as the client sent them.
-  std::vector<Words> words_asked() const;
+  /// One of the commands that are being asked for, as the client sent it.
+  Words words_asked(std::size_t index) const;
   /// Effect: those commands leave the queue, or the first of them, and their replies are appended
   /// to `out`; none, when they have to be asked for in another way. `result`: an encoded
-  /// CallResult, or nullopt if no answer came.
+  /// CallResult, or nullopt if no answer came. The commands share `took` in the host's statistics.
   void answer(std::optional<ByteView> result, SessionHost& host, std::string& out,
-              Protocol protocol);
+              Protocol protocol, Duration took = {});
 
  private:
   struct Entry {

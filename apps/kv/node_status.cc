@@ -7,13 +7,11 @@
 #include <utility>
 #include <vector>
 
+#include "apps/kv/own_commands.h"
 #include "apps/kv/reply_encoder.h"
 
 namespace parley::resp {
 namespace {
-
-/// The version of Redis whose form of these commands is served.
-constexpr const char* redis_version = "7.0.0";
 
 /// Lines of one section: "name:value".
 class Lines {
@@ -75,7 +73,57 @@ CommandReply place(Position position) {
 
 using Sections = std::vector<std::pair<const char*, Lines>>;
 
-Sections sections_of(const PortFacts& facts, const PortStatus& now) {
+/// The same as ROLE.
+Lines replication_lines(const PortStatus& now) {
+  Lines lines;
+  if (now.unready_because.empty()) {
+    lines.add("role", "master");
+  } else {
+    lines.add("role", "slave")
+        .add("master_host", "?")
+        .add("master_port", "0")
+        .add("master_link_status", "down");
+  }
+  return lines.add("connected_slaves", std::uint64_t{0});
+}
+
+Lines keyspace_lines(const CommandReply& keyspace) {
+  Lines lines;
+  const auto* const databases = std::get_if<CommandReply::Array>(&keyspace.value);
+  if (databases == nullptr) return lines;
+  for (const CommandReply& database : *databases) {
+    const auto* const fields = std::get_if<CommandReply::Array>(&database.value);
+    if (fields == nullptr || fields->size() < 3) continue;
+    const auto field = [&](std::size_t index) {
+      const auto* const number = std::get_if<std::int64_t>(&(*fields)[index].value);
+      return std::to_string(number == nullptr ? 0 : *number);
+    };
+    // Redis also reports an avg_ttl of 0 while it has no estimate.
+    lines.add("db" + field(0), "keys=" + field(1) + ",expires=" + field(2) + ",avg_ttl=0");
+  }
+  return lines;
+}
+
+Lines command_lines(const PortFacts& facts, const CommandStatistics& statistics) {
+  Lines lines;
+  for (const bool own : {false, true}) {
+    const std::vector<CommandStatistics::Totals>& all = statistics.totals(own);
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      if (all[i].calls == 0) continue;
+      const auto time = static_cast<unsigned long long>(all[i].time / 1us);
+      std::array<char, 128> text;
+      std::snprintf(text.data(), text.size(), "calls=%llu,usec=%llu,usec_per_call=%.2f",
+                    static_cast<unsigned long long>(all[i].calls), time,
+                    static_cast<double>(time) / static_cast<double>(all[i].calls));
+      const std::string_view name = own ? own_commands()[i].name : facts.commands.names()[i];
+      lines.add(std::string{"cmdstat_"}.append(name), text.data());
+    }
+  }
+  return lines;
+}
+
+Sections sections_of(const PortFacts& facts, SessionHost& host, const CommandReply& keyspace) {
+  const PortStatus now = host.status();
   constexpr std::uint64_t day = 86'400;
   const std::uint64_t used = now.object.memory_used.value_or(now.memory_bytes);
   return {{"Server", Lines{}
@@ -90,7 +138,7 @@ Sections sections_of(const PortFacts& facts, const PortStatus& now) {
           {"Clients", Lines{}
                           .add("connected_clients", now.clients)
                           .add("maxclients", std::uint64_t{facts.clients_max})
-                          .add("blocked_clients", std::uint64_t{0})},
+                          .add("blocked_clients", std::uint64_t{host.waiters.blocked_count()})},
           {"Memory", Lines{}
                          .add("used_memory", used)
                          .add("used_memory_human", human_bytes(used))
@@ -98,26 +146,32 @@ Sections sections_of(const PortFacts& facts, const PortStatus& now) {
                          .add("maxmemory", now.object.memory_quota)
                          .add("maxmemory_human", human_bytes(now.object.memory_quota))
                          .add("maxmemory_policy", "noeviction")},
-          {"Persistence", Lines{}.add("loading", std::uint64_t{0})},
+          {"Persistence", Lines{}
+                              .add("loading", "0")
+                              .add("rdb_bgsave_in_progress", "0")
+                              .add("aof_rewrite_in_progress", "0")},
           {"Stats", Lines{}
                         .add("total_connections_received", now.clients_total)
                         .add("total_commands_processed", now.commands_total)
                         .add("total_error_replies", now.errors_total)
                         .add("rejected_connections", now.refused_clients_total)
-                        .add("evicted_keys", std::uint64_t{0})},
-          // Any node takes any command, so to a client each is a master without replicas.
-          {"Replication", Lines{}.add("role", "master").add("connected_slaves", std::uint64_t{0})},
+                        .add("evicted_keys", std::uint64_t{0})
+                        .add("pubsub_channels", host.subscriptions.count(Subscriptions::channels))
+                        .add("pubsub_patterns", host.subscriptions.count(Subscriptions::patterns))},
+          {"Replication", replication_lines(now)},
           {"CPU", Lines{}
                       .add("used_cpu_sys", now.cpu_system_seconds)
                       .add("used_cpu_user", now.cpu_user_seconds)},
+          {"Commandstats", command_lines(facts, host.statistics)},
           {"Cluster", Lines{}.add("cluster_enabled", std::uint64_t{0})},
+          {"Keyspace", keyspace_lines(keyspace)},
           {"Parley", Lines{}
                          .add("node", facts.node)
                          .add("deployment", facts.deployment)
                          .add("object", facts.object_name)
                          .add("object_type", facts.object_type)
                          .add("backend", facts.backend)
-                         .add("role", role_of(facts, now.object))
+                         .add("parley_role", role_of(facts, now.object))
                          .add("owner", now.object.owner)
                          .add("ready", std::uint64_t{now.unready_because.empty()})
                          .add("unready_because", now.unready_because)
@@ -126,16 +180,20 @@ Sections sections_of(const PortFacts& facts, const PortStatus& now) {
 
 }  // namespace
 
-std::string info_text(const PortFacts& facts, const PortStatus& now, const Words& words) {
-  const auto is_asked = [&](const char* section) {
-    return words.size() == 1 || std::any_of(words.begin() + 1, words.end(), [&](const auto& word) {
-             return equal_words(word, section) || equal_words(word, "all") ||
-                    equal_words(word, "everything") || equal_words(word, "default");
-           });
-  };
+bool asks_for_section(const Words& words, std::string_view section) {
+  const bool is_default = section != "Commandstats";
+  if (words.size() == 1) return is_default;
+  return std::any_of(words.begin() + 1, words.end(), [&](const std::string& word) {
+    return equal_words(word, section) || equal_words(word, "all") ||
+           equal_words(word, "everything") || (is_default && equal_words(word, "default"));
+  });
+}
+
+std::string info_text(const PortFacts& facts, SessionHost& host, const CommandReply& keyspace,
+                      const Words& words) {
   std::string out;
-  for (const auto& [name, lines] : sections_of(facts, now)) {
-    if (!is_asked(name)) continue;
+  for (const auto& [name, lines] : sections_of(facts, host, keyspace)) {
+    if (!asks_for_section(words, name)) continue;
     out += (out.empty() ? "# " : "\r\n# ") + std::string{name} + "\r\n" + lines.text();
   }
   return out;

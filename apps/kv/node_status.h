@@ -9,8 +9,15 @@
 
 namespace parley::resp {
 
-/// The sections that the words of INFO ask for, in the form of Redis.
-std::string info_text(const PortFacts& facts, const PortStatus& now, const Words& words);
+/// The version of Redis whose form of the commands is served.
+inline constexpr const char* redis_version = "7.0.0";
+
+/// Whether the words of INFO ask for that section.
+bool asks_for_section(const Words& words, std::string_view section);
+/// The sections that the words of INFO ask for, in the form of Redis. `keyspace` is the reply
+/// to PARLEY.KEYSPACE.
+std::string info_text(const PortFacts& facts, SessionHost& host, const CommandReply& keyspace,
+                      const Words& words);
 
 /// `branch`: that of the connection, 0 for none. `used`: the object that `now` describes; null for
 /// the port's own.

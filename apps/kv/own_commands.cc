@@ -15,14 +15,19 @@ using Map = CommandReply::Map;
 
 constexpr OwnCommand table[] = {
     {Own::Auth, "auth", -2, true, false, "Authenticates the connection."},
-    {Own::Client, "client", -2, false, true, "Names and lists connections."},
+    {Own::Client, "client", -2, false, true, "Names and lists connections.",
+     "It concerns the connections of one node. There is no TRACKING or PAUSE."},
+    {Own::Cluster, "cluster", -2, false, true, "Describes the nodes as a cluster.",
+     "One shard has all slots, and no command is redirected. Nothing can be reconfigured."},
     {Own::Command, "command", -1, false, true, "Describes commands."},
-    {Own::Config, "config", -2, false, true, "Reads settings."},
+    {Own::Config, "config", -2, false, true, "Reads and changes settings.",
+     "SET changes only the slow log of one node. Encoding settings are stored and have no effect."},
     {Own::Discard, "discard", 1, false, true, "Forgets a transaction."},
     {Own::Echo, "echo", 2, false, true, "Answers its argument."},
     {Own::Exec, "exec", 1, false, true, "Runs a transaction as one method."},
     {Own::Hello, "hello", -1, true, false, "Chooses the protocol's version."},
-    {Own::Info, "info", -1, false, true, "Tells about the node."},
+    {Own::Info, "info", -1, false, true, "Tells about the node.",
+     "It has fewer fields, and every node that is ready is a master without replicas."},
     {Own::Multi, "multi", 1, false, true, "Begins a transaction."},
     {Own::Call, "parley.call", -3, false, false, "Calls a served object or DApp."},
     {Own::Invoke, "parley.invoke", -2, false, false, "Adds a command to the branch pulled."},
@@ -31,10 +36,32 @@ constexpr OwnCommand table[] = {
     {Own::Status, "parley.status", 1, false, true, "Tells about node, object and backend."},
     {Own::Use, "parley.use", 2, false, false, "Chooses the object to pull, invoke and push."},
     {Own::Ping, "ping", -1, false, true, "Answers PONG."},
+    {Own::PatternSubscribe, "psubscribe", -2, false, false, "Subscribes to patterns of channels.",
+     "It is refused inside MULTI, and a pattern has at most 1,024 bytes."},
+    {Own::PubSub, "pubsub", -2, false, true, "Lists and counts subscriptions.",
+     "It concerns the subscribers of one node, and there are no shard channels."},
+    {Own::PatternUnsubscribe, "punsubscribe", -1, false, false, "Ends subscriptions to patterns.",
+     "It is refused inside MULTI."},
     {Own::Quit, "quit", -1, true, true, "Ends the connection."},
+    {Own::ReadMode, "readonly", 1, false, true, "Allows reads from a replica.",
+     "It changes nothing, because every node accepts every command."},
+    {Own::ReadMode, "readwrite", 1, false, true, "Undoes READONLY.",
+     "It changes nothing, because every node accepts every command."},
     {Own::Reset, "reset", 1, true, true, "Makes the connection as new."},
+    {Own::Role, "role", 1, false, true, "Tells whether the node accepts writes.",
+     "Every node that is ready is a master, and any other is a disconnected replica."},
     {Own::Select, "select", 2, false, true, "Chooses the database."},
+    {Own::Sentinel, "sentinel", -2, false, true, "Names the leader and the other nodes.",
+     "Every node answers it on its Redis port. Only the subcommands for discovery exist."},
+    {Own::SlowLog, "slowlog", -2, false, true, "Lists the slow commands of the node.",
+     "Durations include replication, and a batch is listed under its first command."},
+    {Own::Subscribe, "subscribe", -2, false, false, "Subscribes to channels.",
+     "It is refused inside MULTI."},
+    {Own::Unsubscribe, "unsubscribe", -1, false, false, "Ends subscriptions to channels.",
+     "It is refused inside MULTI."},
     {Own::Unwatch, "unwatch", 1, false, true, "Watches no key any more."},
+    {Own::Wait, "wait", 3, false, true, "Counts the replicas that have all acknowledged writes.",
+     "It answers at once with the size of a majority, minus one."},
     {Own::Watch, "watch", -2, false, false, "Makes EXEC depend on keys being as they are."},
 };
 
@@ -97,10 +124,13 @@ CommandReply docs_of(const DataCommands& data, const Words& words) {
                          return equal_words(word, command.name);
                        });
     if (!asked) continue;
-    docs.push_back({{std::string{command.name}},
-                    {Map{{{std::string{"summary"}}, {std::string{command.summary}}},
-                         {{std::string{"group"}}, {std::string{"connection"}}},
-                         {{std::string{"arity"}}, {command.arity}}}}});
+    Map fields{{{std::string{"summary"}}, {std::string{command.summary}}},
+               {{std::string{"group"}}, {std::string{"connection"}}},
+               {{std::string{"arity"}}, {command.arity}}};
+    if (command.difference != nullptr) {
+      fields.push_back({{std::string{"difference"}}, {std::string{command.difference}}});
+    }
+    docs.push_back({{std::string{command.name}}, {std::move(fields)}});
   }
   return {std::move(docs)};
 }
@@ -134,59 +164,6 @@ CommandReply answer_command(const DataCommands& data, const Words& words) {
     return {std::move(names)};
   }
   return data.ask_empty(words);
-}
-
-CommandReply answer_config(const Words& words, std::size_t clients_max, std::size_t bulk_max,
-                           std::uint64_t idle_seconds, std::uint64_t memory_quota) {
-  if (!equal_words(words[1], "GET")) {
-    return failure("ERR only CONFIG GET is served: settings are those of the deployment file");
-  }
-  if (words.size() < 3) {
-    return failure("ERR wrong number of arguments for 'config|get' command");
-  }
-  // A write is acknowledged when a quorum's stores have it, whatever these say.
-  const std::pair<std::string_view, std::string> settings[] = {
-      {"appendonly", "no"},
-      {"databases", std::to_string(databases_count)},
-      {"maxclients", std::to_string(clients_max)},
-      {"maxmemory", std::to_string(memory_quota)},
-      {"maxmemory-policy", "noeviction"},
-      {"proto-max-bulk-len", std::to_string(bulk_max)},
-      {"save", ""},
-      {"timeout", std::to_string(idle_seconds)}};
-  Map found;
-  for (const auto& [name, value] : settings) {
-    const std::string_view setting = name;
-    const bool asked = std::any_of(words.begin() + 2, words.end(), [&](const std::string& word) {
-      return matches(lower_case(word), setting);
-    });
-    if (asked) found.push_back({{std::string{name}}, {value}});
-  }
-  return {std::move(found)};
-}
-
-bool matches(std::string_view pattern, std::string_view text) {
-  // The last star and where it has matched up to: a mismatch lets it take one more.
-  std::size_t p = 0;
-  std::size_t t = 0;
-  std::size_t star = std::string_view::npos;
-  std::size_t taken = 0;
-  while (t < text.size()) {
-    if (p < pattern.size() && pattern[p] == '*') {
-      star = p++;
-      taken = t;
-    } else if (p < pattern.size() && (pattern[p] == '?' || pattern[p] == text[t])) {
-      ++p;
-      ++t;
-    } else if (star != std::string_view::npos) {
-      p = star + 1;
-      t = ++taken;
-    } else {
-      return false;
-    }
-  }
-  while (p < pattern.size() && pattern[p] == '*') ++p;
-  return p == pattern.size();
 }
 
 }  // namespace parley::resp

@@ -36,6 +36,17 @@ enum class OwnCommandId : std::uint8_t {
   Unwatch,
   Use,
   Watch,
+  Subscribe,
+  Unsubscribe,
+  PatternSubscribe,
+  PatternUnsubscribe,
+  PubSub,
+  Sentinel,
+  Cluster,
+  ReadMode,
+  Role,
+  Wait,
+  SlowLog,
 };
 
 struct OwnCommand {
@@ -45,6 +56,7 @@ struct OwnCommand {
   bool before_auth;       ///< Answered to a client that has not said the password.
   bool in_transaction;    ///< Otherwise refused between MULTI and EXEC.
   const char* summary;
+  const char* difference = nullptr;  ///< From Redis 7.0, as a sentence.
 };
 
 /// Sorted by name.
@@ -54,10 +66,5 @@ const OwnCommand* find_own_command(std::string_view name);
 /// COMMAND and its subcommands: the object's commands and the port's.
 /// Precondition: words.front() is COMMAND.
 CommandReply answer_command(const DataCommands& data, const Words& words);
-/// CONFIG GET: what tools ask a server before they begin.
-CommandReply answer_config(const Words& words, std::size_t clients_max, std::size_t bulk_max,
-                           std::uint64_t idle_seconds, std::uint64_t memory_quota);
-/// Whether the text matches a pattern of '*', '?' and other characters.
-bool matches(std::string_view pattern, std::string_view text);
 
 }  // namespace parley::resp

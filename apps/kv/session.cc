@@ -55,9 +55,13 @@ std::size_t Session::requests_bytes() const {
 }
 
 std::size_t Session::reply_bytes_max() const {
-  // WATCH is answered with a status.
-  if (std::holds_alternative<Versions>(asked_) || std::holds_alternative<AwaitingVersion>(asked_)) {
+  // WATCH is answered with a status, and INFO needs no reservation either.
+  if (std::holds_alternative<Versions>(asked_) || std::holds_alternative<CountingKeys>(asked_) ||
+      std::holds_alternative<AwaitingVersion>(asked_)) {
     return scalar_reply_bytes;
+  }
+  if (std::holds_alternative<Attempting>(asked_) || std::holds_alternative<Resolving>(asked_)) {
+    return reply_reservation(ReplyClass::Value, 0);
   }
   if (const auto* calling = std::get_if<Calling>(&asked_)) return named_reply_bytes(*calling);
   return std::holds_alternative<Data>(asked_) ? data_.replies_bytes_max() : call_reply_bytes_max;
@@ -135,6 +139,7 @@ Session::Judged Session::judge(WordViews words) {
     host_.count_command(false, last_info_ ? last_info_->index : facts_.commands.names().size());
     command.refusal = facts_.commands.refusal(command.info, words);
     if (!facts_.has_object()) command.refusal = failure(no_data_commands);
+    if (last_info_ != nullptr && last_info_->blocks) command.blocking = blocking_form(words);
   }
   judge_version(command, words);
   return command;
@@ -143,16 +148,19 @@ Session::Judged Session::judge(WordViews words) {
 /// Whether the command goes to the object as it is, and may wait for others.
 bool Session::defers(const Judged& command) const {
   return authenticated_ && command.own == nullptr && !command.refusal && command.version == 0 &&
-         !transaction_.is_open();
+         !transaction_.is_open() && !command.blocking && !only_listens();
 }
 
 std::optional<Ask> Session::ask_data() {
   asked_ = Data{};
+  began_at_ = host_.steady_time();
   return data_.take(host_.wall_clock_ms());
 }
 
-/// A command that is the port's own, refused, or part of a transaction.
+/// A command that is the port's own, refused, blocking, or part of a transaction.
 void Session::run(Judged command) {
+  if (refuses_while_subscribed(command)) return forget_skip();
+  begin_timing(command);
   if (!authenticated_ && (command.own == nullptr || !command.own->before_auth)) {
     refuse_command(ErrorKind::Authentication, "NOAUTH Authentication required.");
   } else if (command.own != nullptr) {
@@ -161,12 +169,19 @@ void Session::run(Judged command) {
     transaction_.spoil();
     host_.count_error(command.refusal_kind);
     reply(*command.refusal);
+  } else if (command.blocking && !transaction_.is_open()) {
+    block({*command.blocking, std::move(command.words), database_});
   } else {
     // Otherwise it would have been deferred.
     queue(std::move(command.words), false);
   }
   // A call's reply comes later, and is then the one to be skipped.
-  if (!ask_) forget_skip();
+  if (!waiting()) end_command();
+}
+
+void Session::end_command() {
+  end_timing();
+  forget_skip();
 }
 
 void Session::queue(Words words, bool own) {
@@ -197,6 +212,8 @@ bool Session::may_run(const OwnCommand& command, Words& words) {
   if (!transaction_.is_open() || speaks_of_it) return true;
   if (command.in_transaction) {
     queue(std::move(words), true);
+  } else if (command.id == Id::Watch) {
+    refuse_command(ErrorKind::Command, "ERR WATCH inside MULTI is not allowed");
   } else {
     transaction_.spoil();
     refuse_command(ErrorKind::Command, "ERR Command not allowed inside a transaction");
@@ -237,6 +254,16 @@ void Session::run_own(const OwnCommand& command, Words words) {
       return;
     case Id::Reset:
       return reset();
+    case Id::Info:
+      return ask_info(std::move(words));
+    case Id::Subscribe:
+      return subscribe(Subscriptions::channels, words);
+    case Id::PatternSubscribe:
+      return subscribe(Subscriptions::patterns, words);
+    case Id::Unsubscribe:
+      return unsubscribe(Subscriptions::channels, words);
+    case Id::PatternUnsubscribe:
+      return unsubscribe(Subscriptions::patterns, words);
     case Id::Client:
       if (equal_words(words[1], "REPLY")) return client_replies(words);
       break;
@@ -282,7 +309,7 @@ void Session::answer(std::optional<ByteView> value) {
   const bool single =
       !std::holds_alternative<Data>(asked) && !std::holds_alternative<AwaitingVersion>(asked);
   std::visit([&](auto& each) { on_answer(each, value); }, asked);
-  if (single && !ask_) forget_skip();
+  if (single && !waiting()) end_command();
 }
 
 void Session::refuse(std::string_view why) {
@@ -294,7 +321,7 @@ void Session::refuse(std::string_view why) {
   }
   asked_ = Idle{};
   refuse_command(ErrorKind::NotApplied, "CLUSTERDOWN " + std::string{why} + ", not applied");
-  forget_skip();
+  end_command();
 }
 
 }  // namespace parley::resp

@@ -61,10 +61,21 @@ class Session {
   std::uint64_t id() const { return id_; }
   /// The client has said the password, if there is one.
   bool authenticated() const { return authenticated_; }
-  /// A call is being made.
+  /// A call is being made, or the session is parked.
   bool waiting() const { return !std::holds_alternative<Idle>(asked_); }
-  /// The client as CLIENT LIST has it, without a line end.
-  std::string text() const;
+  /// Without what only the socket knows.
+  ClientInfo info() const;
+  /// Ends a blocking command without a reply, and all subscriptions. No further command is run.
+  void close();
+
+  /// A blocking command has found nothing, and no call is being made.
+  bool parked() const { return std::holds_alternative<Parked>(asked_); }
+  /// Precondition: the session is parked.
+  void wake(Waiters::Wake wake);
+  /// Ends the blocking command with that error, or as a timeout if it is empty.
+  void unblock(const std::string& error);
+  bool subscribed() const { return subscribed_; }
+  void deliver(const Subscriptions::Delivery& delivery);
 
  private:
   enum class Replies : std::uint8_t { On, Off, SkipNext, Skip };
@@ -90,6 +101,28 @@ class Session {
     CallTarget::Method method{};
     bool ticks = false;
   };
+  /// The ids that `$` stands for in an XREAD.
+  struct Resolving {
+    BlockingCommand command;
+  };
+  /// One attempt of a blocking command.
+  struct Attempting {
+    Words words;
+    bool is_retry = false;
+    bool lost_key = false;  ///< As in Waiters::Wake.
+    bool reads = false;
+  };
+  struct Parked {};
+  struct CountingKeys {
+    Words words;  ///< Of INFO.
+  };
+
+  /// The command that is running, unless it is in the queue of data commands.
+  struct Timed {
+    bool own;
+    std::size_t index;
+    Words words;  ///< For the slow log; empty: it is not logged.
+  };
 
   /// A command, and what becomes of it.
   struct Judged {
@@ -100,6 +133,7 @@ class Session {
     ErrorKind refusal_kind = ErrorKind::Object;
     std::uint32_t version = 0;  ///< The cluster version that it waits for; 0: none.
     bool runs_anyway = false;   ///< Even if that version does not come.
+    std::optional<BlockingForm> blocking{};
   };
 
   // Flow, in session.cc.
@@ -118,6 +152,7 @@ class Session {
   void refuse_command(ErrorKind kind, std::string text);
   bool replies_now() const { return replies_ == Replies::On; }
   void forget_skip();
+  void end_command();
 
   // Commands that are answered at once, in session_commands.cc. They are pure
   // questions, and may stand in a transaction.
@@ -133,6 +168,38 @@ class Session {
   void client_replies(const Words& words);
   void reset();
   void use_limits();
+
+  // Blocking commands, in session_blocking.cc.
+  void block(BlockingCommand command);
+  void join_waiters(BlockingCommand command);
+  void attempt(Attempting attempting, bool ticks);
+  void leave_waiters();
+  void on_answer(Resolving& asked, const std::optional<ByteView>& value);
+  void on_answer(Attempting& asked, const std::optional<ByteView>& value);
+  void on_answer(Parked&, const std::optional<ByteView>&) {}
+
+  // Publish/subscribe, in session_pubsub.cc.
+  bool only_listens() const { return subscribed_ && protocol_ == Protocol::Resp2; }
+  bool refuses_while_subscribed(const Judged& command);
+  void subscribe(Subscriptions::Kind kind, const Words& words);
+  void unsubscribe(Subscriptions::Kind kind, const Words& words);
+  void unsubscribe_all();
+  void confirm_subscription(std::string_view verb, const std::string* name);
+  CommandReply pubsub(const Words& words) const;
+
+  // Other connections, in session_client.cc.
+  CommandReply client_info();
+  CommandReply list_clients(const Words& words);
+  CommandReply kill_clients(const Words& words);
+  CommandReply unblock_client(const Words& words);
+
+  // INFO and the timing of commands, in session_info.cc.
+  void ask_info(Words words);
+  void on_answer(CountingKeys& asked, const std::optional<ByteView>& value);
+  CommandReply info_reply(const Words& words, std::optional<CommandReply> keyspace);
+  void begin_timing(const Judged& command);
+  void end_timing();
+  void log_slow(Words excerpt, Duration took);
 
   // Databases and cluster versions, in session_databases.cc.
   std::optional<std::uint32_t> database_named(std::string_view word) const;
@@ -186,12 +253,15 @@ class Session {
   DataQueue data_;
   Transaction transaction_;
   std::variant<Idle, Data, Versions, Executing, Pulling, Invoking, Pushing, Calling,
-               AwaitingVersion>
+               AwaitingVersion, Resolving, Attempting, Parked, CountingKeys>
       asked_;
   std::optional<Ask> ask_;  ///< To be made next.
   std::string output_;
   bool closing_ = false;
   bool pauses_ = false;
+  std::optional<Timed> timed_;
+  Duration began_at_{};  ///< Of that command, or of the call of the queue.
+  bool subscribed_ = false;
 
   bool authenticated_;
   Protocol protocol_ = Protocol::Resp2;

@@ -112,7 +112,13 @@ void Session::reply_executed(const Transaction& transaction, const CommandReply:
   std::size_t own_bytes = 0;
   for (const Transaction::Item& item : transaction.items()) {
     if (!item.own) {
-      append_reply(all, next == replies.end() ? missing : *next++, protocol_);
+      const CommandReply& answer = next == replies.end() ? missing : *next++;
+      if (item.words.size() == 3 && equal_words(item.words[0], "PUBLISH") &&
+          answer == number_reply(0)) {
+        append_reply(all, number_reply(host_.subscriptions.receivers_of(item.words[1])), protocol_);
+      } else {
+        append_reply(all, answer, protocol_);
+      }
       continue;
     }
     const std::size_t before = all.size();
@@ -128,7 +134,9 @@ void Session::reply_executed(const Transaction& transaction, const CommandReply:
 }
 
 void Session::on_answer(Data& /*asked*/, const std::optional<ByteView>& value) {
-  data_.answer(value, host_, output_, protocol_);
+  const Duration took = host_.steady_time() - began_at_;
+  if (host_.slow_log.is_slow(took)) log_slow(SlowLog::excerpt_of(data_.words_asked(0)), took);
+  data_.answer(value, host_, output_, protocol_, took);
 }
 
 /// PARLEY.PULL [STATE] [FOR command word ...]: a branch, and with STATE what the

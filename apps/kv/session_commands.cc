@@ -2,10 +2,11 @@
 //
 // Session: the commands that need nothing but the connection and the node.
 #include <algorithm>
-#include <charconv>
 #include <string>
 #include <utility>
 
+#include "apps/kv/command_words.h"
+#include "apps/kv/config_command.h"
 #include "apps/kv/node_status.h"
 #include "apps/kv/session.h"
 
@@ -14,22 +15,14 @@ namespace {
 
 constexpr std::size_t names_bytes_max = 256;
 
-/// Subcommands of CLIENT and their number of words; LIST may have more.
-constexpr std::pair<std::string_view, std::size_t> client_commands[] = {
-    {"id", 2},      {"info", 2},    {"list", 2},     {"getname", 2},
-    {"setname", 3}, {"setinfo", 4}, {"no-evict", 3}, {"no-touch", 3}};
+constexpr Subcommand client_commands[] = {
+    {"getname", 2},  {"id", 2},    {"info", 2},    {"kill", -3},   {"list", -2},   {"no-evict", 3},
+    {"no-touch", 3}, {"reply", 3}, {"setinfo", 4}, {"setname", 3}, {"unblock", -3}};
 
 /// Names end up in lines of CLIENT LIST.
 bool is_plain(std::string_view text) {
   return text.size() <= names_bytes_max &&
          std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c <= '~'; });
-}
-
-/// As strictly as Redis reads one.
-bool is_integer(const std::string& word) {
-  int number = 0;
-  std::from_chars(word.data(), word.data() + word.size(), number);
-  return std::to_string(number) == word;
 }
 
 CommandReply not_plain(const char* what, std::string_view text) {
@@ -50,10 +43,6 @@ bool equal_secrets(std::string_view said, std::string_view secret) {
   return difference == 0;
 }
 
-std::uint64_t whole_seconds(Duration duration) {
-  return static_cast<std::uint64_t>(duration.count() / Duration{1s}.count());
-}
-
 CommandReply text_reply(std::string text) {
   return {std::move(text)};
 }
@@ -72,10 +61,23 @@ CommandReply Session::answer_own(const OwnCommand& command, const Words& words) 
     case Id::Command:
       return answer_command(facts_.commands, words);
     case Id::Config:
-      return answer_config(words, facts_.clients_max, facts_.limits.bulk_max,
-                           whole_seconds(facts_.idle_timeout), host_.status().object.memory_quota);
+      return answer_config(facts_, host_, words);
     case Id::Info:
-      return text_reply(info_text(facts_, host_.status(), words));
+      return info_reply(words, std::nullopt);
+    case Id::SlowLog:
+      return host_.slow_log.answer(words);
+    case Id::PubSub:
+      return pubsub(words);
+    case Id::Sentinel:
+      return answer_sentinel(host_.cluster_view(), words);
+    case Id::Cluster:
+      return answer_cluster(host_.cluster_view(), words);
+    case Id::Role:
+      return answer_role(host_.cluster_view());
+    case Id::Wait:
+      return answer_wait(host_.cluster_view(), words);
+    case Id::ReadMode:
+      return ok_reply();
     case Id::Status:
       return status();
     case Id::Select:
@@ -96,23 +98,21 @@ CommandReply Session::status() {
 
 CommandReply Session::ping(const Words& words) const {
   if (words.size() > 2) return failure("ERR wrong number of arguments for 'ping' command");
+  if (only_listens()) {
+    return {CommandReply::Array{text_reply("pong"), text_reply(words.size() == 2 ? words[1] : "")}};
+  }
   return words.size() == 2 ? text_reply(words[1]) : CommandReply{CommandReply::Status{"PONG"}};
 }
 
 CommandReply Session::client(const Words& words) {
-  const std::string name = lower_case(std::string_view{words[1]}.substr(0, names_bytes_max));
-  const auto* const found = std::find_if(std::begin(client_commands), std::end(client_commands),
-                                         [&](const auto& each) { return each.first == name; });
-  if (found == std::end(client_commands)) {
-    return failure("ERR unknown subcommand '" + name + "': expected ID, INFO, LIST, GETNAME, " +
-                   "SETNAME, SETINFO, NO-EVICT, NO-TOUCH or REPLY");
-  }
-  if (words.size() != found->second && name != "list") {
-    return failure("ERR wrong number of arguments for 'client|" + name + "' command");
-  }
+  if (auto refusal = check_subcommand(words, client_commands)) return *std::move(refusal);
+  const std::string name = lower_case(words[1]);
   if (name == "id") return number_reply(id_);
-  if (name == "info") return text_reply(text() + '\n');
-  if (name == "list") return text_reply(host_.clients_text());
+  if (name == "info") return client_info();
+  if (name == "list") return list_clients(words);
+  if (name == "kill") return kill_clients(words);
+  if (name == "unblock") return unblock_client(words);
+  if (name == "reply") return failure("ERR CLIENT REPLY is not allowed inside a transaction");
   if (name == "getname") return name_.empty() ? CommandReply{} : text_reply(name_);
   if (name == "setinfo") return set_information(words);
   if (name == "setname") {
@@ -151,15 +151,6 @@ void Session::client_replies(const Words& words) {
   }
 }
 
-std::string Session::text() const {
-  const std::size_t queued = transaction_.items().size();
-  return "id=" + std::to_string(id_) + " addr=" + peer_ + " laddr=" + facts_.address +
-         " name=" + name_ + " db=" + std::to_string(database_) +
-         " sub=0 psub=0 multi=" + (transaction_.is_open() ? std::to_string(queued) : "-1") +
-         " resp=" + std::to_string(static_cast<int>(protocol_)) + " lib-name=" + library_name_ +
-         " lib-ver=" + library_version_;
-}
-
 bool Session::check_password(std::string_view user, std::string_view password) {
   const bool right = facts_.password.empty() || equal_secrets(password, facts_.password);
   if (user != "default" || !right) {
@@ -191,7 +182,7 @@ void Session::hello(const Words& words) {
     if (words[1] == "3") protocol = Protocol::Resp3;
     if (!protocol) {
       return refuse_command(ErrorKind::Command,
-                            is_integer(words[1])
+                            integer_of(words[1])
                                 ? "NOPROTO unsupported protocol version"
                                 : "ERR Protocol version is not an integer or out of range");
     }
@@ -229,13 +220,15 @@ void Session::hello(const Words& words) {
     return std::pair{text_reply(key), std::move(value)};
   };
   reply({CommandReply::Map{
-      entry("server", text_reply("parley")), entry("version", text_reply(facts_.version)),
+      entry("server", text_reply("parley")), entry("version", text_reply(redis_version)),
       entry("proto", number_reply(static_cast<std::uint64_t>(protocol_))),
       entry("id", number_reply(id_)), entry("mode", text_reply("standalone")),
-      entry("role", text_reply("master")), entry("modules", {CommandReply::Array{}})}});
+      entry("role", text_reply(host_.cluster_view().is_ready() ? "master" : "replica")),
+      entry("modules", {CommandReply::Array{}})}});
 }
 
 void Session::reset() {
+  unsubscribe_all();
   transaction_.end();
   used_.reset();
   branch_ = 0;

@@ -5,13 +5,20 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "apps/kv/client_info.h"
+#include "apps/kv/command_statistics.h"
 #include "apps/kv/data_commands.h"
+#include "apps/kv/discovery.h"
 #include "apps/kv/request_parser.h"
 #include "apps/kv/served_names.h"
+#include "apps/kv/slow_log.h"
+#include "apps/kv/subscriptions.h"
+#include "apps/kv/waiters.h"
 #include "core/api/call.h"
 #include "core/api/object.h"
 #include "core/objects/session_object.h"
@@ -114,8 +121,6 @@ class SessionHost {
   virtual std::uint32_t cluster_version() { return cluster_version_supported; }
   virtual PortStatus status() = 0;
   virtual ObjectStatus object_status(const Served& /*object*/) { return {}; }
-  /// One line a client, as CLIENT LIST has them.
-  virtual std::string clients_text() = 0;
   /// `own`: an index into own_commands; otherwise into DataCommands::names, or
   /// its size for a command nobody knows.
   virtual void count_command(bool own, std::size_t index) = 0;
@@ -123,6 +128,32 @@ class SessionHost {
   /// The object refused a write because of its memory quota.
   virtual void count_out_of_memory() {}
   virtual void count_call(const std::string& /*name*/, CallOutcome /*outcome*/) {}
+  /// Restarts the counts of INFO, and leaves the metrics alone.
+  virtual void reset_statistics() { statistics = {}; }
+
+  /// A clock that never goes back.
+  virtual Duration steady_time() { return {}; }
+  /// The object after all methods that this node knows to be committed, valid until the node's next
+  /// step. Null if the node has no replica that follows the log.
+  virtual const Object* replica() { return nullptr; }
+  /// To be called before a client joins `waiters` or subscribes. It may close any session.
+  virtual void watch_replica() {}
+  /// To be called after a client has parked or has left `waiters`.
+  virtual void review_waiters() {}
+  virtual ClusterView cluster_view() { return {.nodes = {ClusterView::Node{}}}; }
+
+  virtual std::vector<ClientInfo> clients() { return {}; }
+  virtual ClientInfo with_socket_info(ClientInfo info) { return info; }
+  virtual void disconnect(std::uint64_t /*client*/) {}
+  /// Calls Session::unblock. Precondition: the client is parked.
+  virtual void unblock(std::uint64_t /*client*/, const std::string& /*error*/) {}
+
+  // What the sessions of a port share.
+  Waiters waiters;
+  Subscriptions subscriptions;
+  SlowLog slow_log;
+  CommandStatistics statistics;
+  std::map<std::string_view, std::int64_t> encoding_hints;  ///< Of CONFIG SET.
 };
 
 }  // namespace parley::resp

@@ -44,7 +44,6 @@ class Host final : public resp::SessionHost {
  public:
   std::uint64_t wall_clock_ms() override { return 1; }
   resp::PortStatus status() override { return {}; }
-  std::string clients_text() override { return {}; }
   void count_command(bool, std::size_t) override {}
   void count_error(resp::ErrorKind) override {}
 };

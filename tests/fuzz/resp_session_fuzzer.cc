@@ -14,7 +14,6 @@ class QuietHost final : public SessionHost {
  public:
   std::uint64_t wall_clock_ms() override { return 1'000'000; }
   PortStatus status() override { return {}; }
-  std::string clients_text() override { return {}; }
   void count_command(bool, std::size_t) override {}
   void count_error(ErrorKind) override {}
 };

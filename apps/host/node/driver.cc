@@ -300,6 +300,7 @@ void Driver::fail(const Error& error) {
 void Driver::settle() {
   fire_settling_timers();
   if (failed_) return;
+  if (on_settled_) on_settled_();
   begin_commit();
   outlet_->flush();
   arm();

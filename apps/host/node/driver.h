@@ -105,6 +105,8 @@ class Driver final : public LinkReceiver, private Chooser {
   void attach_heartbeats(std::function<void(PrincipalId from, ByteView frame)> take) {
     take_heartbeat_ = std::move(take);
   }
+  /// `task` runs whenever the steps of a wake-up are through. It must not call the driver.
+  void attach_settled(Task task) { on_settled_ = std::move(task); }
   /// The node's first step.
   void boot(const Boot& boot);
 
@@ -181,6 +183,7 @@ class Driver final : public LinkReceiver, private Chooser {
   FrameOutlet* outlet_ = nullptr;
   ProgramWatcher* watcher_ = nullptr;
   std::function<void(PrincipalId, ByteView)> take_heartbeat_;
+  Task on_settled_;
   CheckQueue checks_;
   DriverStatistics statistics_;
   ProtocolMeters meters_;

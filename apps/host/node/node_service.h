@@ -76,6 +76,7 @@ class NodeService {
 
   /// Why the node cannot serve; empty when it can.
   std::string unready_because() const;
+  const NodeHealth& health() const { return health_; }
   std::string metrics() const;
 
  private:

@@ -49,6 +49,10 @@ std::string ClientBuffers::explain(Overflow overflow) const {
     return "request buffers are full: all clients together may have " +
            std::to_string(requests_.bytes_max()) + " bytes of unanswered requests";
   }
+  if (overflow == Overflow::Subscriber) {
+    return "the subscriber has more than " + std::to_string(subscriber_bytes_max) +
+           " bytes of unread messages";
+  }
   return "reply buffers are full: all clients together may have " +
          std::to_string(replies_.bytes_max()) + " bytes of unread replies ([resp] replies_max)";
 }
@@ -74,7 +78,7 @@ void ClientBuffers::add_metrics(MetricsText& out) const {
     out.gauge("parley_resp_buffer_limit_bytes", "The limit of parley_resp_buffer_bytes.",
               {{"kind", kind}}, static_cast<double>(budget->bytes_max()));
   }
-  const char* const limits[] = {"pipeline", "requests", "replies"};
+  const char* const limits[] = {"pipeline", "requests", "replies", "subscriber"};
   for (std::size_t i = 0; i < std::size(limits); ++i) {
     out.counter("parley_resp_evictions_total", "Clients disconnected at a buffer limit.",
                 {{"limit", limits[i]}}, static_cast<double>(overflows_[i]));

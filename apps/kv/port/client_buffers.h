@@ -21,7 +21,10 @@ struct BufferLimits {
 BufferLimits buffer_limits(const Deployment::Resp& settings, std::uint64_t memory_limit);
 
 /// Why a client is disconnected.
-enum class Overflow : std::uint8_t { Pipeline, Requests, Replies };
+enum class Overflow : std::uint8_t { Pipeline, Requests, Replies, Subscriber };
+
+/// A subscriber is disconnected when it has left this many bytes unread.
+inline constexpr std::size_t subscriber_bytes_max = std::size_t{32} << 20;
 
 class ClientBuffers {
  public:
@@ -49,7 +52,7 @@ class ClientBuffers {
   BufferBudget requests_;
   BufferBudget replies_;
   BufferBudget transfers_;
-  std::uint64_t overflows_[3] = {};
+  std::uint64_t overflows_[4] = {};
 };
 
 }  // namespace parley::resp

@@ -2,6 +2,7 @@
 #include "apps/kv/port/connection.h"
 
 #include <linux/sockios.h>
+#include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
@@ -71,7 +72,8 @@ Connection::Connection(EventLoop& loop, int fd, Owner& owner, const PortFacts& f
       timer_(loop,
              [this] {
                // Who waits for the object is not idle.
-               if (!leaving_ && session_.waiting()) return restart_timer();
+               const bool listens = session_.subscribed() && !ended_ && !stranger_;
+               if (!leaving_ && (session_.waiting() || listens)) return restart_timer();
                finish();
              }),
       limit_timer_(loop, [this] { on_limit_timer(); }) {}
@@ -104,6 +106,7 @@ void Connection::on_readable() {
   const std::ptrdiff_t size = read_some(socket_.fd(), std::span{room}.first(wanted));
   if (size == -1) return socket_.await_readable();
   if (size < 0) return finish();
+  read_at_ = SteadyClock::now();
   uncredited_bytes_ += static_cast<std::size_t>(size);
   if (uncredited_bytes_ >= request_reservation_min / 2 && !held_up()) {
     uncredited_bytes_ = 0;
@@ -172,6 +175,36 @@ void Connection::refuse(std::string_view why) {
   advance();
 }
 
+void Connection::resume() {
+  if (!socket_.is_open() || leaving_) return;
+  const auto self = shared_from_this();
+  restart_timer();
+  advance();
+}
+
+void Connection::resume_soon() {
+  if (!socket_.is_open() || leaving_) return;
+  restart_timer();
+  // If the socket is full, the session could not continue anyway.
+  socket_.await_writable();
+}
+
+bool Connection::peer_has_closed() const {
+  pollfd state{.fd = socket_.fd(), .events = POLLRDHUP, .revents = 0};
+  return ended_ || ::poll(&state, 1, 0) > 0;
+}
+
+ClientInfo Connection::info() const {
+  const SteadyClock::time_point now = SteadyClock::now();
+  ClientInfo info = session_.info();
+  info.descriptor = socket_.is_open() ? socket_.fd() : -1;
+  info.age = now - opened_at_;
+  info.idle = now - read_at_;
+  info.requests_bytes = requests_bytes();
+  info.replies_bytes = unread_bytes();
+  return info;
+}
+
 /// Whatever can be done is done: calls, replies, and reading on.
 void Connection::advance() {
   if (leaving_) return;
@@ -186,6 +219,9 @@ void Connection::advance() {
 
 void Connection::serve() {
   if (!ask_) ask_ = session_.advance();
+  if (!socket_.is_open()) return;
+  // A client that may be gone must not take an element.
+  if (session_.parked() && (ended_ || overflowed_)) session_.close();
   if (ask_) submit_if_room();
   if (!send()) return;
   // It is writable at once, in the loop's next turn.
@@ -376,6 +412,7 @@ bool Connection::send() {
 /// reply would be lost: so the client is told first, and then listened to shortly.
 void Connection::begin_leaving() {
   if (std::exchange(leaving_, true)) return;
+  session_.close();
   limit_timer_.cancel();
   requests_.cancel();
   if (tls_ != nullptr) {
@@ -405,6 +442,7 @@ void Connection::finish() {
   replies_.cancel();
   transfer_.cancel();
   if (!socket_.is_open()) return;
+  session_.close();
   socket_.close();
   owner_.on_gone(*this);
 }

@@ -50,8 +50,19 @@ class Connection : public std::enable_shared_from_this<Connection>,
 
   /// A call is being made, or bytes wait to be sent.
   bool busy() const { return session_.waiting() || sent_ < sending_.size(); }
-  std::string text() const { return session_.text(); }
+  ClientInfo info() const;
   std::uint64_t id() const { return session_.id(); }
+  std::size_t unread_bytes() const;
+
+  /// Whoever changes the session from outside must resume the connection afterwards.
+  Session& session() { return session_; }
+  void resume();
+  /// The same from a task of its own.
+  void resume_soon();
+  /// Whether the client has closed its side, even if that has not been read yet.
+  bool peer_has_closed() const;
+  /// Closes the socket at once.
+  void disconnect() { finish(); }
 
  private:
   void on_granted(BufferKind kind) override;
@@ -65,7 +76,6 @@ class Connection : public std::enable_shared_from_this<Connection>,
   /// What the client sends is dropped, so that it gets to read its replies.
   bool discards() const { return overflowed_ || session_.closing(); }
   std::size_t requests_bytes() const;
-  std::size_t unread_bytes() const;
   std::size_t request_reservation() const;
   std::size_t next_read_size();
   void charge();
@@ -92,6 +102,8 @@ class Connection : public std::enable_shared_from_this<Connection>,
   Duration login_timeout_;
   bool stranger_ = false;  ///< The timer is that of the login.
   std::string peer_;
+  SteadyClock::time_point opened_at_ = SteadyClock::now();
+  SteadyClock::time_point read_at_ = opened_at_;
   Session session_;
   RequestBacklog backlog_;
   std::optional<Ask> ask_;    ///< Waits for space for its reply.

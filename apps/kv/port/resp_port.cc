@@ -20,6 +20,7 @@
 #include "apps/host/os/log.h"
 #include "apps/host/os/memory_limits.h"
 #include "apps/host/os/socket.h"
+#include "apps/kv/port/client_services.h"
 #include "apps/kv/port/connection.h"
 #include "apps/kv/port/port_metrics.h"
 #include "apps/kv/port/served_by_node.h"
@@ -38,7 +39,6 @@ constexpr Duration held_calls_interval = 5ms;
 constexpr Duration cluster_version_wait = 600ms;
 /// Of the words of one request beside its largest one, at least.
 constexpr std::size_t request_bytes_beside = std::size_t{1} << 20;
-constexpr std::size_t clients_listed_max = 10'000;
 /// Descriptors that clients leave to files and links, or a quarter of all there may be.
 constexpr rlim_t descriptors_kept = 1'024;
 
@@ -86,12 +86,13 @@ Result<PortSecrets> read_port_secrets(const Deployment::Resp& resp) {
 
 class RespPort final : public ClientPort,
                        public Connection::Owner,
-                       public SessionHost,
+                       public ClientServices,
                        public CallBatcher::Host {
  public:
   RespPort(const ClientPortParts& parts, InstanceId instance, PortFacts facts,
            const PortSecrets& secrets, std::unique_ptr<Object> commands_object)
-      : parts_(parts),
+      : ClientServices(parts, instance),
+        parts_(parts),
         supervisor_(parts.replicas.find(instance)),
         commands_object_(std::move(commands_object)),
         instance_(instance),
@@ -113,7 +114,10 @@ class RespPort final : public ClientPort,
     return {};
   }
 
-  void stop() override { acceptor_.close(); }
+  void stop() override {
+    acceptor_.close();
+    stop_services();
+  }
 
   bool idle() const override {
     return std::none_of(connections_.begin(), connections_.end(),
@@ -324,12 +328,13 @@ class RespPort final : public ClientPort,
             .process = static_cast<std::uint64_t>(::getpid()),
             .cpu_user_seconds = seconds(used.ru_utime),
             .cpu_system_seconds = seconds(used.ru_stime),
-            .errors_total = metrics_.errors_total(),
+            .errors_total = metrics_.errors_total() - counted_before_.errors_total,
             .uptime_seconds = static_cast<std::uint64_t>(up.count()),
             .clients = connections_.size(),
-            .clients_total = metrics_.clients_total(),
-            .commands_total = metrics_.commands_total(),
-            .refused_clients_total = metrics_.errors(ErrorKind::ClientsMax),
+            .clients_total = metrics_.clients_total() - counted_before_.clients_total,
+            .commands_total = metrics_.commands_total() - counted_before_.commands_total,
+            .refused_clients_total =
+                metrics_.errors(ErrorKind::ClientsMax) - counted_before_.refused_clients_total,
             .memory_bytes = resident_bytes()};
   }
 
@@ -374,14 +379,15 @@ class RespPort final : public ClientPort,
     return names;
   }
 
-  std::string clients_text() override {
-    std::string out;
-    std::size_t left = clients_listed_max;
-    for (const auto& [id, connection] : connections_) {
-      if (left-- == 0) break;
-      out += connection->text() + '\n';
-    }
-    return out;
+  const PortFacts& facts() const override { return facts_; }
+  const Connections& connections() const override { return connections_; }
+
+  void reset_statistics() override {
+    ClientServices::reset_statistics();
+    counted_before_ = {.errors_total = metrics_.errors_total(),
+                       .clients_total = metrics_.clients_total(),
+                       .commands_total = metrics_.commands_total(),
+                       .refused_clients_total = metrics_.errors(ErrorKind::ClientsMax)};
   }
 
   void count_command(bool own, std::size_t index) override { metrics_.count_command(own, index); }
@@ -398,6 +404,7 @@ class RespPort final : public ClientPort,
   std::shared_ptr<const TlsIdentity> tls_;
   PortFacts facts_;
   PortMetrics metrics_;
+  PortStatus counted_before_{};  ///< The last CONFIG RESETSTAT.
   ClientBuffers buffers_;
   Acceptor acceptor_;
   VersionGate versions_{supervisor_, facts_.backend};
@@ -407,7 +414,7 @@ class RespPort final : public ClientPort,
   std::uint64_t last_id_ = 0;
   std::deque<HeldCall> held_;
   LoopTimer held_timer_{parts_.loop, [this] { release_held_calls(); }};
-  std::map<std::uint64_t, std::shared_ptr<Connection>> connections_;
+  Connections connections_;
 };
 
 /// Stands in for the object of a port that has none.

@@ -142,7 +142,6 @@ class CountingHost final : public SessionHost {
             .uptime_seconds = 7,
             .clients = 1};
   }
-  std::string clients_text() override { return "id=1\n"; }
   void count_command(bool own, std::size_t index) override { ++commands[{own, index}]; }
   void count_error(ErrorKind kind) override { ++errors[kind]; }
 

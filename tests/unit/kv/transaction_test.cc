@@ -66,7 +66,7 @@ TEST_F(TransactionTest, UnwatchAndDiscardForget) {
 
 TEST_F(TransactionTest, AnErrorWhileQueueingAbortsIt) {
   const std::string abort = "-EXECABORT Transaction discarded because of previous errors.\r\n";
-  for (const char* wrong : {"FROB", "GET", "WATCH k", "ECHO", "PARLEY.PULL", "HELLO 3"}) {
+  for (const char* wrong : {"FROB", "GET", "WATCH", "ECHO", "PARLEY.PULL", "HELLO 3"}) {
     client.say("MULTI\r\nSET k 1\r\n");
     EXPECT_EQ(client.say(std::string{wrong} + "\r\n").front(), '-') << wrong;
     EXPECT_EQ(client.say("EXEC\r\n"), abort) << wrong;

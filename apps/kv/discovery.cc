@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/kv/discovery.h"
+
+#include <algorithm>
+
+#include "apps/kv/command_words.h"
+#include "core/base/digest.h"
+
+namespace parley::resp {
+
+const ClusterView::Node* ClusterView::master() const {
+  if (!is_ready()) return nullptr;
+  if (leader) return &nodes[*leader];
+  const auto first = std::ranges::find_if(nodes, &Node::available);
+  return first == nodes.end() ? nullptr : &*first;
+}
+
+std::vector<std::string> ClusterView::master_names() const {
+  // The name in Redis's sample configuration, and the default of many applications.
+  constexpr const char* customary = "mymaster";
+  if (deployment == customary) return {deployment};
+  return {deployment, customary};
+}
+
+std::string ClusterView::id_of(const Node& node) const {
+  constexpr std::size_t id_size = 40;
+  Fingerprint sum;
+  sum.add(view_of(deployment));
+  sum.add(view_of(node.name));
+  std::string id;
+  while (id.size() < id_size) {
+    sum.add(id.size());
+    id += "0123456789abcdef"[sum.value() >> 60];
+  }
+  return id;
+}
+
+std::string switch_master_message(const std::string& name, const ClusterView::Node& from,
+                                  const ClusterView::Node& to) {
+  return name + " " + from.host + " " + std::to_string(from.port) + " " + to.host + " " +
+         std::to_string(to.port);
+}
+
+/// Every node that is ready accepts writes, so to a client it is a master. Any other node answers
+/// as a replica that has lost its master.
+CommandReply answer_role(const ClusterView& view) {
+  if (view.is_ready()) {
+    return {CommandReply::Array{
+        bulk_reply("master"), number_reply(view.offset), {CommandReply::Array{}}}};
+  }
+  return {CommandReply::Array{bulk_reply("slave"),
+                              bulk_reply("?"),
+                              number_reply(0),
+                              bulk_reply("connect"),
+                              {std::int64_t{-1}}}};
+}
+
+/// A write is acknowledged only when a majority has it, so there is nothing to wait for.
+CommandReply answer_wait(const ClusterView& view, const Words& words) {
+  const std::optional<std::int64_t> timeout = integer_of(words[2]);
+  if (!integer_of(words[1])) return not_an_integer();
+  if (!timeout) return failure("ERR timeout is not an integer or out of range");
+  if (*timeout < 0) return failure("ERR timeout is negative");
+  return number_reply(view.members_count / 2);
+}
+
+}  // namespace parley::resp

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The commands with which clients find a healthy node: SENTINEL, CLUSTER, ROLE and WAIT. Every
+// node acts as a Sentinel, and as a node of a cluster with one shard. It directs clients to the
+// leader, although all nodes accept all commands. A node that is not ready names no master. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "apps/kv/request_parser.h"
+#include "core/api/command.h"
+
+namespace parley::resp {
+
+/// The members that have a Redis port, as one node sees them.
+struct ClusterView {
+  struct Node {
+    std::string name{};
+    std::string host{};  ///< As clients reach it.
+    std::uint16_t port = 0;
+    bool available = false;
+  };
+
+  std::string deployment{};
+  std::vector<Node> nodes{};  ///< In the order of the deployment, and with this node.
+  std::size_t self = 0;
+  std::optional<std::size_t> leader{};
+  std::string unready_because{};  ///< Empty: this node can serve.
+  std::size_t members_count = 1;  ///< With those that have no port.
+  std::uint64_t term = 0;
+  std::uint64_t offset = 0;  ///< The log entries that this node has applied.
+
+  bool is_ready() const { return unready_because.empty(); }
+  /// Where clients should go: to the leader, or else to the first available node. Null while this
+  /// node is not ready.
+  const Node* master() const;
+  /// The names under which SENTINEL knows the master.
+  std::vector<std::string> master_names() const;
+  /// Forty hexadecimal digits that every node derives in the same way.
+  std::string id_of(const Node& node) const;
+};
+
+inline constexpr std::string_view switch_master_channel = "+switch-master";
+std::string switch_master_message(const std::string& name, const ClusterView::Node& from,
+                                  const ClusterView::Node& to);
+
+// Precondition: the words have the command's arity.
+CommandReply answer_sentinel(const ClusterView& view, const Words& words);
+CommandReply answer_cluster(const ClusterView& view, const Words& words);
+CommandReply answer_role(const ClusterView& view);
+CommandReply answer_wait(const ClusterView& view, const Words& words);
+
+}  // namespace parley::resp

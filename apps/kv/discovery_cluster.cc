@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// CLUSTER: one shard that has all slots. No command is redirected, and keys need not share a slot.
+#include <algorithm>
+#include <utility>
+
+#include "apps/kv/command_words.h"
+#include "apps/kv/discovery.h"
+
+namespace parley::resp {
+namespace {
+
+constexpr Subcommand cluster_commands[] = {{"info", 2},  {"keyslot", 3}, {"myid", 2},
+                                           {"nodes", 2}, {"shards", 2},  {"slots", 2}};
+constexpr std::uint64_t cluster_slots_count = 16'384;
+
+/// The Redis Cluster specification: CRC-16/XMODEM of the key, or of its hash tag.
+std::uint64_t cluster_slot_of(std::string_view key) {
+  const std::size_t open = key.find('{');
+  const std::size_t close = key.find('}', open);
+  if (close != std::string_view::npos && close > open + 1) {
+    key = key.substr(open + 1, close - open - 1);
+  }
+  std::uint32_t crc = 0;
+  for (const char c : key) {
+    crc ^= std::uint32_t{static_cast<unsigned char>(c)} << 8;
+    for (int bit = 0; bit < 8; ++bit) crc = (crc << 1) ^ ((crc & 0x8000) != 0 ? 0x11021 : 0);
+  }
+  return crc % cluster_slots_count;
+}
+
+CommandReply cluster_text(const std::string& text) {
+  return {"txt:" + text, CommandReply::Shape::Verbatim};
+}
+
+CommandReply cluster_info(const ClusterView& view) {
+  const bool works = view.master() != nullptr;
+  const std::string all = std::to_string(cluster_slots_count);
+  const std::string term = std::to_string(view.term);
+  const std::pair<const char*, std::string> fields[] = {
+      {"state", works ? "ok" : "fail"},
+      {"slots_assigned", all},
+      {"slots_ok", works ? all : "0"},
+      {"slots_pfail", "0"},
+      {"slots_fail", works ? "0" : all},
+      {"known_nodes", std::to_string(view.nodes.size())},
+      {"size", "1"},
+      {"current_epoch", term},
+      {"my_epoch", term}};
+  std::string text;
+  for (const auto& [name, value] : fields) {
+    text.append("cluster_").append(name).append(":").append(value).append("\r\n");
+  }
+  return cluster_text(text);
+}
+
+/// Clients connect to every node that is listed, so unavailable ones are left out, as in Redis.
+CommandReply cluster_slots(const ClusterView& view, const ClusterView::Node& master) {
+  CommandReply::Array range{number_reply(0), number_reply(cluster_slots_count - 1)};
+  const auto add = [&](const ClusterView::Node& node) {
+    range.push_back({CommandReply::Array{bulk_reply(node.host),
+                                         number_reply(node.port),
+                                         bulk_reply(view.id_of(node)),
+                                         {CommandReply::Map{}}}});
+  };
+  add(master);
+  for (const ClusterView::Node& node : view.nodes) {
+    if (&node != &master && node.available) add(node);
+  }
+  CommandReply::Array ranges;
+  ranges.push_back({std::move(range)});
+  return {std::move(ranges)};
+}
+
+CommandReply cluster_shards(const ClusterView& view, const ClusterView::Node& master) {
+  CommandReply::Array nodes;
+  for (const ClusterView::Node& node : view.nodes) {
+    const bool is_self = &node == &view.nodes[view.self];
+    const bool is_master = &node == &master;
+    nodes.push_back({CommandReply::Map{
+        {bulk_reply("id"), bulk_reply(view.id_of(node))},
+        {bulk_reply("port"), number_reply(node.port)},
+        {bulk_reply("ip"), bulk_reply(node.host)},
+        {bulk_reply("endpoint"), bulk_reply(node.host)},
+        {bulk_reply("role"), bulk_reply(is_master ? "master" : "replica")},
+        {bulk_reply("replication-offset"), number_reply(is_self ? view.offset : 0)},
+        {bulk_reply("health"), bulk_reply(is_master || node.available ? "online" : "fail")}}});
+  }
+  const CommandReply::Array slots{number_reply(0), number_reply(cluster_slots_count - 1)};
+  CommandReply::Array shards;
+  shards.push_back({CommandReply::Map{{bulk_reply("slots"), {slots}},
+                                      {bulk_reply("nodes"), {std::move(nodes)}}}});
+  return {std::move(shards)};
+}
+
+std::string cluster_node_line(const ClusterView& view, const ClusterView::Node& node,
+                              const ClusterView::Node& master) {
+  const bool is_master = &node == &master;
+  const bool is_up = is_master || node.available;
+  return view.id_of(node) + " " + node.host + ":" + std::to_string(node.port) + "@0 " +
+         (&node == &view.nodes[view.self] ? "myself," : "") + (is_master ? "master" : "slave") +
+         (is_up ? " " : ",fail ") + (is_master ? "-" : view.id_of(master)) + " 0 0 " +
+         std::to_string(view.term) + (is_up ? " connected" : " disconnected") +
+         (is_master ? " 0-" + std::to_string(cluster_slots_count - 1) : "") + "\n";
+}
+
+}  // namespace
+
+CommandReply answer_cluster(const ClusterView& view, const Words& words) {
+  if (auto refusal = check_subcommand(words, cluster_commands)) return *std::move(refusal);
+  const auto is = [&](std::string_view name) { return equal_words(words[1], name); };
+  if (is("KEYSLOT")) return number_reply(cluster_slot_of(words[2]));
+  if (is("MYID")) return bulk_reply(view.id_of(view.nodes[view.self]));
+  if (is("INFO")) return cluster_info(view);
+  // The error makes a client ask the next node.
+  const ClusterView::Node* const master = view.master();
+  if (master == nullptr) return failure("CLUSTERDOWN " + view.unready_because);
+  if (is("SLOTS")) return cluster_slots(view, *master);
+  if (is("SHARDS")) return cluster_shards(view, *master);
+  std::string text;
+  for (const ClusterView::Node& node : view.nodes) text += cluster_node_line(view, node, *master);
+  return cluster_text(text);
+}
+
+}  // namespace parley::resp

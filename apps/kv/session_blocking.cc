@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Session: blocking commands. Each attempt is a call of the object. After a nil reply the session
+// is parked, and makes no call until the node's Waiters wake it.
+#include <utility>
+
+#include "apps/kv/command_words.h"
+#include "apps/kv/session.h"
+
+namespace parley::resp {
+namespace {
+
+constexpr const char* cannot_block =
+    "ERR this node cannot wait for elements, because it has no replica that it can read: use a "
+    "member of multi_paxos, chain, primary_backup or vertical_paxos";
+
+CommandReply timed_out() {
+  return {{}, CommandReply::Shape::NullArray};
+}
+
+}  // namespace
+
+void Session::block(BlockingCommand command) {
+  if (!command.needs_last_ids()) return join_waiters(std::move(command));
+  Words words{"PARLEY.LASTID"};
+  words.insert(words.end(), command.keys().begin(), command.keys().end());
+  Bytes method = encode_words(host_.wall_clock_ms(), words, database_);
+  asked_ = Resolving{std::move(command)};
+  // Through the log, so that `$` does not include an entry that this node received later.
+  ask_ = Ask{port_call, encode_call(call_of(facts_, std::move(method), true, true))};
+}
+
+void Session::on_answer(Resolving& asked, const std::optional<ByteView>& value) {
+  const CommandReply answer =
+      reply_of(facts_, value ? decode_result(*value) : std::nullopt, true, host_);
+  const auto* const items = std::get_if<CommandReply::Array>(&answer.value);
+  if (items == nullptr) return reply(answer);
+  Words ids;
+  for (const CommandReply& item : *items) {
+    if (const auto* id = std::get_if<std::string>(&item.value)) ids.push_back(*id);
+  }
+  if (ids.size() != asked.command.keys().size()) {
+    return refuse_command(ErrorKind::Object, "ERR the object's answer is malformed");
+  }
+  asked.command.set_last_ids(ids);
+  join_waiters(std::move(asked.command));
+}
+
+void Session::join_waiters(BlockingCommand command) {
+  host_.watch_replica();
+  if (closing_) return;
+  Words words = command.words;
+  switch (host_.waiters.join(id_, std::move(command), host_.steady_time())) {
+    case Waiters::Joined::Attempts:
+      return attempt({.words = std::move(words)}, false);
+    case Waiters::Joined::Parked:
+      asked_ = Parked{};
+      return host_.review_waiters();
+    case Waiters::Joined::Refused:
+      return refuse_command(ErrorKind::Command,
+                            "ERR the blocked clients of this node wait for too many keys");
+  }
+}
+
+void Session::attempt(Attempting attempting, bool ticks) {
+  Bytes method = encode_words(host_.wall_clock_ms(), attempting.words, database_);
+  const bool reads = attempting.reads = facts_.object.reads_only(method);
+  asked_ = std::move(attempting);
+  ask_ = Ask{port_call, encode_call(call_of(facts_, std::move(method), reads, ticks))};
+  // Clients that are woken together then share one log entry, in their order.
+  ask_->batchable = ticks ? 0 : 1;
+  ask_->reads = reads;
+}
+
+void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value) {
+  CommandReply answer =
+      reply_of(facts_, value ? decode_result(*value) : std::nullopt, asked.reads, host_);
+  if (wants_tick(answer)) return attempt(std::move(asked), true);
+  if (std::holds_alternative<CommandReply::Nil>(answer.value)) {
+    if (host_.replica() == nullptr) return unblock(cannot_block);
+    host_.waiters.park(id_);
+    asked_ = Parked{};
+    return host_.review_waiters();
+  }
+  auto* const failed = std::get_if<CommandReply::Failure>(&answer.value);
+  if (failed != nullptr && asked.is_retry) {
+    const bool lacks_group = failed->text.starts_with("NOGROUP");
+    if (asked.lost_key && (lacks_group || failed->text.starts_with("WRONGTYPE"))) {
+      failed->text = "UNBLOCKED the stream key no longer exists";
+    } else if (lacks_group) {
+      failed->text = "NOGROUP the consumer group this client was blocked on no longer exists";
+    }
+  }
+  leave_waiters();
+  reply(answer);
+}
+
+void Session::leave_waiters() {
+  host_.waiters.leave(id_);
+  host_.review_waiters();
+}
+
+void Session::wake(Waiters::Wake wake) {
+  if (wake.words.empty()) return unblock({});
+  began_at_ = host_.steady_time();
+  attempt({.words = std::move(wake.words), .is_retry = true, .lost_key = wake.lost_key}, false);
+}
+
+void Session::unblock(const std::string& error) {
+  leave_waiters();
+  const bool was_parked = parked();
+  asked_ = Idle{};
+  if (error.empty()) {
+    reply(timed_out());
+  } else {
+    refuse_command(error.starts_with("CLUSTERDOWN") ? ErrorKind::NotApplied : ErrorKind::Command,
+                   error);
+  }
+  if (!was_parked) return;
+  began_at_ = host_.steady_time();
+  end_command();
+}
+
+void Session::close() {
+  leave_waiters();
+  unsubscribe_all();
+  if (parked()) asked_ = Idle{};
+  closing_ = true;
+}
+
+}  // namespace parley::resp

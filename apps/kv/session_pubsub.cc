@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Session: subscriptions, and the messages that they receive. PUBLISH is a command of the object.
+#include <utility>
+
+#include "apps/kv/command_words.h"
+#include "apps/kv/session.h"
+
+namespace parley::resp {
+namespace {
+
+constexpr Subcommand pubsub_commands[] = {{"channels", -2}, {"numpat", 2}, {"numsub", -2}};
+
+constexpr const char* cannot_subscribe =
+    "ERR this node receives no messages, because it has no replica that it can read: use a member "
+    "of multi_paxos, chain, primary_backup or vertical_paxos";
+
+void append_push_header(std::string& out, std::size_t count, Protocol protocol) {
+  const std::size_t start = out.size();
+  append_array_header(out, count);
+  if (protocol == Protocol::Resp3) out[start] = '>';
+}
+
+void append_pushed_text(std::string& out, std::string_view text) {
+  out.append("$").append(std::to_string(text.size())).append("\r\n").append(text).append("\r\n");
+}
+
+CommandReply pattern_too_long() {
+  return failure("ERR a pattern has at most " + std::to_string(Subscriptions::pattern_size_max) +
+                 " bytes");
+}
+
+}  // namespace
+
+/// Like messages, these confirmations are sent even after CLIENT REPLY OFF.
+void Session::confirm_subscription(std::string_view verb, const std::string* name) {
+  const std::size_t count = host_.subscriptions.count_of(id_, Subscriptions::channels) +
+                            host_.subscriptions.count_of(id_, Subscriptions::patterns);
+  subscribed_ = count > 0;
+  append_push_header(output_, 3, protocol_);
+  append_pushed_text(output_, verb);
+  append_reply(output_, name == nullptr ? CommandReply{} : bulk_reply(*name), protocol_);
+  append_reply(output_, number_reply(count), protocol_);
+}
+
+void Session::subscribe(Subscriptions::Kind kind, const Words& words) {
+  // Below version 4 nothing can be published, but the port still announces +switch-master.
+  if (host_.replica() == nullptr && host_.cluster_version() >= 4) {
+    return refuse_command(ErrorKind::NotSupported, cannot_subscribe);
+  }
+  host_.watch_replica();
+  if (closing_) return;
+  const bool to_patterns = kind == Subscriptions::patterns;
+  for (const std::string& name : std::span{words}.subspan(1)) {
+    if (to_patterns && name.size() > Subscriptions::pattern_size_max) {
+      host_.count_error(ErrorKind::Command);
+      return reply(pattern_too_long());
+    }
+    if (!host_.subscriptions.subscribe(id_, kind, name)) {
+      return refuse_command(ErrorKind::Command, "ERR no memory for more subscriptions, so " +
+                                                    quoted_word(name) + " was not subscribed to");
+    }
+    confirm_subscription(to_patterns ? "psubscribe" : "subscribe", &name);
+  }
+}
+
+void Session::unsubscribe(Subscriptions::Kind kind, const Words& words) {
+  const char* const verb = kind == Subscriptions::patterns ? "punsubscribe" : "unsubscribe";
+  const Words names = words.size() == 1 ? host_.subscriptions.names_of(id_, kind)
+                                        : Words{words.begin() + 1, words.end()};
+  if (names.empty()) confirm_subscription(verb, nullptr);
+  for (const std::string& name : names) {
+    host_.subscriptions.unsubscribe(id_, kind, name);
+    confirm_subscription(verb, &name);
+  }
+}
+
+void Session::unsubscribe_all() {
+  host_.subscriptions.leave(id_);
+  subscribed_ = false;
+}
+
+/// In RESP2 a client could not tell other replies from messages.
+bool Session::refuses_while_subscribed(const Judged& command) {
+  if (!only_listens() || command.refusal) return false;
+  using Id = OwnCommandId;
+  for (const Id id : {Id::Subscribe, Id::Unsubscribe, Id::PatternSubscribe, Id::PatternUnsubscribe,
+                      Id::Ping, Id::Quit, Id::Reset}) {
+    if (command.own != nullptr && command.own->id == id) return false;
+  }
+  refuse_command(ErrorKind::Command,
+                 "ERR Can't execute " + quoted_word(lower_case(command.words.front())) +
+                     ": only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed "
+                     "in this context");
+  return true;
+}
+
+void Session::deliver(const Subscriptions::Delivery& delivery) {
+  if (closing_) return;
+  const bool by_pattern = delivery.pattern != nullptr;
+  append_push_header(output_, by_pattern ? 4 : 3, protocol_);
+  append_pushed_text(output_, by_pattern ? "pmessage" : "message");
+  if (by_pattern) append_pushed_text(output_, *delivery.pattern);
+  append_pushed_text(output_, delivery.message->channel);
+  append_pushed_text(output_, delivery.message->payload);
+}
+
+CommandReply Session::pubsub(const Words& words) const {
+  if (auto refusal = check_subcommand(words, pubsub_commands)) return *std::move(refusal);
+  const Subscriptions& all = host_.subscriptions;
+  if (equal_words(words[1], "NUMPAT")) return number_reply(all.count(Subscriptions::patterns));
+  CommandReply::Array items;
+  if (equal_words(words[1], "NUMSUB")) {
+    for (const std::string& channel : std::span{words}.subspan(2)) {
+      items.push_back(bulk_reply(channel));
+      items.push_back(number_reply(all.subscribers_of(channel)));
+    }
+    return {std::move(items)};
+  }
+  if (words.size() > 3)
+    return failure("ERR wrong number of arguments for 'pubsub|channels' command");
+  const std::string_view pattern = words.size() == 3 ? std::string_view{words[2]} : "*";
+  if (pattern.size() > Subscriptions::pattern_size_max) return pattern_too_long();
+  for (std::string& channel : all.channels_matching(pattern)) {
+    items.push_back(bulk_reply(std::move(channel)));
+  }
+  return {std::move(items)};
+}
+
+}  // namespace parley::resp

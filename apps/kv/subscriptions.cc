@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/kv/subscriptions.h"
+
+#include <utility>
+
+#include "apps/kv/command_words.h"
+
+namespace parley::resp {
+namespace {
+
+std::size_t subscription_bytes(const std::string& name) {
+  constexpr std::size_t overhead = 256;
+  return overhead + 2 * name.size();
+}
+
+std::size_t message_bytes(const Subscriptions::Message& message) {
+  return sizeof(message) + message.channel.size() + message.payload.size();
+}
+
+}  // namespace
+
+bool Subscriptions::subscribe(Client client, Kind kind, const std::string& name) {
+  const auto found = clients_.find(client);
+  if (found != clients_.end() && found->second.names[kind].contains(name)) return true;
+  const std::size_t bytes = subscription_bytes(name);
+  const std::size_t own_bytes = found == clients_.end() ? 0 : found->second.bytes;
+  if (own_bytes + bytes > client_bytes_max || bytes_ + bytes > bytes_max) return false;
+  OfClient& own = clients_[client];
+  own.names[kind].insert(name);
+  own.bytes += bytes;
+  bytes_ += bytes;
+  topics_[kind][name].emplace(client, posted_);
+  return true;
+}
+
+void Subscriptions::unsubscribe(Client client, Kind kind, const std::string& name) {
+  const auto own = clients_.find(client);
+  if (own == clients_.end() || own->second.names[kind].erase(name) == 0) return;
+  own->second.bytes -= subscription_bytes(name);
+  bytes_ -= subscription_bytes(name);
+  if (own->second.bytes == 0) clients_.erase(own);
+  const auto topic = topics_[kind].find(name);
+  topic->second.erase(client);
+  if (topic->second.empty()) topics_[kind].erase(topic);
+}
+
+void Subscriptions::leave(Client client) {
+  for (const Kind kind : {channels, patterns}) {
+    for (const std::string& name : names_of(client, kind)) unsubscribe(client, kind, name);
+  }
+}
+
+std::vector<Subscriptions::Client> Subscriptions::clients() const {
+  std::vector<Client> all;
+  all.reserve(clients_.size());
+  for (const auto& [client, own] : clients_) all.push_back(client);
+  return all;
+}
+
+std::vector<std::string> Subscriptions::names_of(Client client, Kind kind) const {
+  const auto own = clients_.find(client);
+  if (own == clients_.end()) return {};
+  return {own->second.names[kind].begin(), own->second.names[kind].end()};
+}
+
+std::size_t Subscriptions::count_of(Client client, Kind kind) const {
+  const auto own = clients_.find(client);
+  return own == clients_.end() ? 0 : own->second.names[kind].size();
+}
+
+std::vector<std::string> Subscriptions::channels_matching(std::string_view pattern) const {
+  std::vector<std::string> found;
+  for (const auto& [channel, subscribers] : topics_[channels]) {
+    if (matches(pattern, channel)) found.push_back(channel);
+  }
+  return found;
+}
+
+std::size_t Subscriptions::subscribers_of(std::string_view channel) const {
+  const auto topic = topics_[channels].find(channel);
+  return topic == topics_[channels].end() ? 0 : topic->second.size();
+}
+
+std::size_t Subscriptions::receivers_of(std::string_view channel) const {
+  std::size_t count = subscribers_of(channel);
+  for (const auto& [pattern, subscribers] : topics_[patterns]) {
+    if (matches(pattern, channel)) count += subscribers.size();
+  }
+  return count;
+}
+
+void Subscriptions::post(std::string_view channel, std::string_view payload) {
+  if (receivers_of(channel) == 0) return;
+  undelivered_.push_back({++posted_, std::string{channel}, std::string{payload}});
+  undelivered_bytes_ += message_bytes(undelivered_.back());
+}
+
+Subscriptions::Deliveries Subscriptions::take(std::uint64_t last, std::size_t deliveries_max) {
+  Deliveries taken;
+  std::size_t count = 0;
+  while (!undelivered_.empty() && undelivered_.front().number <= last && count < deliveries_max) {
+    const Message& message = taken.messages.emplace_back(std::move(undelivered_.front()));
+    undelivered_.pop_front();
+    undelivered_bytes_ -= message_bytes(message);
+    const auto address = [&](const Subscribers& subscribers, const std::string* pattern) {
+      count += subscribers.size();
+      for (const auto& [client, since] : subscribers) {
+        if (since < message.number) taken.by_client[client].push_back({&message, pattern});
+      }
+    };
+    const auto topic = topics_[channels].find(message.channel);
+    if (topic != topics_[channels].end()) address(topic->second, nullptr);
+    for (const auto& [pattern, subscribers] : topics_[patterns]) {
+      if (!matches(pattern, message.channel)) continue;
+      address(subscribers, &*taken.patterns.insert(pattern).first);
+    }
+  }
+  return taken;
+}
+
+}  // namespace parley::resp

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The channels and patterns that the clients of one node have subscribed to, and the messages that
+// are on their way to these clients. A message is posted when the node's replica has applied it,
+// and delivered once that is durable. It goes to the subscriptions that existed at both moments.
+// Pure and bounded.
+#pragma once
+
+#include <array>
+#include <deque>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace parley::resp {
+
+class Subscriptions {
+ public:
+  using Client = std::uint64_t;
+  enum Kind : std::uint8_t { channels, patterns };
+
+  /// Matching takes time proportional to the size of the pattern, for each message.
+  static constexpr std::size_t pattern_size_max = 1'024;
+  /// The memory for the subscriptions of one client, and of all.
+  static constexpr std::size_t client_bytes_max = std::size_t{32} << 20;
+  static constexpr std::size_t bytes_max = std::size_t{256} << 20;
+
+  struct Message {
+    std::uint64_t number;
+    std::string channel;
+    std::string payload;
+  };
+  struct Delivery {
+    const Message* message;
+    const std::string* pattern;  ///< Null: the client has subscribed to the channel itself.
+  };
+  struct Deliveries {
+    std::deque<Message> messages{};
+    std::set<std::string> patterns{};
+    std::map<Client, std::vector<Delivery>> by_client{};  ///< Points into the other two.
+  };
+
+  /// False: there is no memory for it.
+  bool subscribe(Client client, Kind kind, const std::string& name);
+  void unsubscribe(Client client, Kind kind, const std::string& name);
+  void leave(Client client);
+
+  bool empty() const { return clients_.empty(); }
+  std::vector<Client> clients() const;
+  std::vector<std::string> names_of(Client client, Kind kind) const;
+  std::size_t count_of(Client client, Kind kind) const;
+  /// The number of different channels or patterns.
+  std::size_t count(Kind kind) const { return topics_[kind].size(); }
+  std::vector<std::string> channels_matching(std::string_view pattern) const;
+  std::size_t subscribers_of(std::string_view channel) const;
+  /// The reply to PUBLISH: the subscriptions that a message on this channel reaches.
+  std::size_t receivers_of(std::string_view channel) const;
+
+  /// Keeps the message if it has a receiver.
+  void post(std::string_view channel, std::string_view payload);
+  /// The number of the latest message that was kept.
+  std::uint64_t posted() const { return posted_; }
+  std::size_t undelivered_bytes() const { return undelivered_bytes_; }
+  /// Removes the oldest messages with numbers up to `last`, until they have `deliveries_max`
+  /// receivers or more.
+  Deliveries take(std::uint64_t last, std::size_t deliveries_max);
+
+ private:
+  /// Each subscriber, and the number of the last message that was posted before it subscribed.
+  using Subscribers = std::map<Client, std::uint64_t>;
+  struct OfClient {
+    std::array<std::set<std::string>, 2> names{};
+    std::size_t bytes = 0;
+  };
+
+  std::array<std::map<std::string, Subscribers, std::less<>>, 2> topics_;
+  std::map<Client, OfClient> clients_;
+  std::size_t bytes_ = 0;
+  std::deque<Message> undelivered_;
+  std::size_t undelivered_bytes_ = 0;
+  std::uint64_t posted_ = 0;
+};
+
+}  // namespace parley::resp

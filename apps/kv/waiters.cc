@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/kv/waiters.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "apps/kv/data_commands.h"
+
+namespace parley::resp {
+namespace {
+
+std::size_t waiter_bytes(const BlockingCommand& command) {
+  constexpr std::size_t queue_overhead = 256;
+  std::size_t bytes = command.form.keys_count * (queue_overhead + command.pool().size());
+  for (const std::string& word : command.words) bytes += sizeof(word) + 3 * word.size();
+  return bytes;
+}
+
+/// At the replica's own time. A key that has expired since then only causes a needless attempt.
+CommandReply rehearse(Object& copy, std::uint32_t database, const Words& words) {
+  return decode_command_reply(copy.apply(encode_words(0, words, database)))
+      .value_or(CommandReply{});
+}
+
+/// The indexes of the keys that have the command's type.
+std::vector<std::size_t> keys_of_its_type(Object& copy, const BlockingCommand& command) {
+  const CommandReply wanted{CommandReply::Status{std::string{command.key_type()}}};
+  std::vector<std::size_t> found;
+  for (std::size_t i = 0; i < command.keys().size(); ++i) {
+    if (rehearse(copy, command.database, {"TYPE", command.keys()[i]}) == wanted) found.push_back(i);
+  }
+  return found;
+}
+
+}  // namespace
+
+Waiters::Joined Waiters::join(Client client, BlockingCommand command, Duration now) {
+  const std::size_t bytes = waiter_bytes(command);
+  if (bytes > small_bytes && bytes_ + bytes > bytes_max) return Joined::Refused;
+  bytes_ += bytes;
+  const Arrival arrival = ++clock_;
+  arrivals_.emplace(client, arrival);
+  Waiter& waiter =
+      waiters_.emplace(arrival, Waiter{client, std::move(command), bytes}).first->second;
+  const Duration timeout = waiter.command.form.timeout;
+  if (timeout > Duration{}) waiter.deadline = now + timeout;
+  const std::string pool = waiter.command.pool();
+  bool is_behind = false;
+  for (const std::string& key : waiter.command.keys()) {
+    const auto queue = queues_.try_emplace({waiter.command.database, key, pool}).first;
+    if (queue->second.arrivals.insert(arrival).second) waiter.queues.push_back(queue);
+    is_behind = is_behind || queue->second.parked > 0;
+  }
+  if (!is_behind || !waiter.command.consumes()) {
+    begin_attempt(arrival, waiter);
+    return Joined::Attempts;
+  }
+  park(client);
+  return Joined::Parked;
+}
+
+void Waiters::park(Client client) {
+  const Arrival arrival = arrivals_.at(client);
+  Waiter& waiter = waiters_.at(arrival);
+  set_parked(arrival, waiter, true);
+  if (!std::exchange(waiter.has_parked, true)) ++blocked_count_;
+  if (may_retry(waiter)) unexamined_.insert(arrival);
+  if (!waiter.command.consumes()) return;
+  for (const Queues::iterator& queue : waiter.queues) note_change(queue->second);
+}
+
+void Waiters::leave(Client client) {
+  const auto found = arrivals_.find(client);
+  if (found == arrivals_.end()) return;
+  const Arrival arrival = found->second;
+  Waiter& waiter = waiters_.at(arrival);
+  set_parked(arrival, waiter, false);
+  for (const Queues::iterator& queue : waiter.queues) {
+    queue->second.arrivals.erase(arrival);
+    // What was set aside for this client may be left for the next one.
+    if (waiter.command.consumes()) note_change(queue->second);
+    if (!queue->second.arrivals.empty()) continue;
+    changed_.erase(&queue->second);
+    queues_.erase(queue);
+  }
+  if (waiter.has_parked) --blocked_count_;
+  bytes_ -= waiter.bytes;
+  unexamined_.erase(arrival);
+  waiters_.erase(arrival);
+  arrivals_.erase(found);
+}
+
+void Waiters::set_parked(Arrival arrival, Waiter& waiter, bool parked) {
+  if (std::exchange(waiter.parked, parked) == parked) return;
+  for (const Queues::iterator& queue : waiter.queues) {
+    queue->second.parked = parked ? queue->second.parked + 1 : queue->second.parked - 1;
+  }
+  if (!waiter.deadline) return;
+  if (parked) {
+    deadlines_.emplace(*waiter.deadline, arrival);
+  } else {
+    deadlines_.erase({*waiter.deadline, arrival});
+  }
+}
+
+void Waiters::begin_attempt(Arrival arrival, Waiter& waiter) {
+  set_parked(arrival, waiter, false);
+  waiter.tried_at = clock_;
+}
+
+void Waiters::note_change(Queue& queue) {
+  if (queue.parked > 0) changed_.insert(&queue);
+}
+
+void Waiters::signal(std::uint32_t database, std::string_view key) {
+  auto queue = queues_.lower_bound(std::tuple{database, key, std::string_view{}});
+  for (; queue != queues_.end(); ++queue) {
+    if (std::get<0>(queue->first) != database || std::get<1>(queue->first) != key) return;
+    queue->second.signalled_at = ++clock_;
+    note_change(queue->second);
+  }
+}
+
+void Waiters::signal_all() {
+  for (auto& [name, queue] : queues_) {
+    queue.signalled_at = ++clock_;
+    note_change(queue);
+  }
+}
+
+bool Waiters::may_retry(const Waiter& waiter) {
+  if (!waiter.parked) return false;
+  return waiter.tried_at == 0 || std::ranges::any_of(waiter.queues, [&](const auto& queue) {
+           return queue->second.signalled_at > waiter.tried_at;
+         });
+}
+
+std::vector<Waiters::Wake> Waiters::take_ready(const Object& replica) {
+  // The next waiter of each queue, so that all are examined in the order of their arrival.
+  std::multimap<Arrival, const Queue*> next;
+  for (const Queue* queue : std::exchange(changed_, {})) {
+    next.emplace(*queue->arrivals.begin(), queue);
+  }
+  for (const Arrival arrival : std::exchange(unexamined_, {})) next.emplace(arrival, nullptr);
+  std::vector<Wake> wakes;
+  if (next.empty()) return wakes;
+  const std::unique_ptr<Object> copy = replica.clone();
+  Arrival examined = 0;
+  bool may_have_more = false;
+  while (!next.empty()) {
+    const auto [arrival, queue] = *next.begin();
+    next.erase(next.begin());
+    if (std::exchange(examined, arrival) != arrival) may_have_more = examine(arrival, *copy, wakes);
+    if (queue == nullptr || !may_have_more) continue;
+    const auto behind = queue->arrivals.upper_bound(arrival);
+    if (behind != queue->arrivals.end()) next.emplace(*behind, queue);
+  }
+  return wakes;
+}
+
+/// Serves the waiter on the copy. False: its keys have nothing for the waiters behind it either.
+bool Waiters::examine(Arrival arrival, Object& copy, std::vector<Wake>& wakes) {
+  Waiter& waiter = waiters_.at(arrival);
+  const BlockingCommand& command = waiter.command;
+  const bool retries = may_retry(waiter);
+  if (!retries && !command.consumes()) return true;
+  Wake wake{waiter.client, command.words};
+  CommandReply reply = rehearse(copy, command.database, wake.words);
+  const auto* const failed = std::get_if<CommandReply::Failure>(&reply.value);
+  if (failed != nullptr && waiter.tried_at > 0) {
+    const std::vector<std::size_t> kept = keys_of_its_type(copy, command);
+    if (command.form.kind == BlockingForm::Kind::ConsumerGroup) {
+      wake.lost_key = kept.size() < command.keys().size();
+    } else if (failed->text.starts_with("WRONGTYPE")) {
+      // As in Redis, a key that gets another type does not disturb a client that is blocked.
+      wake.words = command.words_for(kept);
+      reply = kept.empty() ? CommandReply{} : rehearse(copy, command.database, wake.words);
+    }
+  }
+  if (std::holds_alternative<CommandReply::Nil>(reply.value)) return !command.consumes();
+  if (retries) {
+    begin_attempt(arrival, waiter);
+    wakes.push_back(std::move(wake));
+  }
+  return true;
+}
+
+std::vector<Waiters::Wake> Waiters::take_expired(Duration now) {
+  std::vector<Wake> wakes;
+  while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
+    const Arrival arrival = deadlines_.begin()->second;
+    Waiter& waiter = waiters_.at(arrival);
+    wakes.push_back({waiter.client, waiter.tried_at == 0 ? waiter.command.words : Words{}});
+    begin_attempt(arrival, waiter);
+  }
+  return wakes;
+}
+
+std::optional<Duration> Waiters::next_deadline() const {
+  if (deadlines_.empty()) return std::nullopt;
+  return deadlines_.begin()->first;
+}
+
+bool Waiters::is_parked(Client client) const {
+  const auto found = arrivals_.find(client);
+  return found != arrivals_.end() && waiters_.at(found->second).parked;
+}
+
+std::vector<Waiters::Client> Waiters::parked_clients() const {
+  std::vector<Client> clients;
+  for (const auto& [arrival, waiter] : waiters_) {
+    if (waiter.parked) clients.push_back(waiter.client);
+  }
+  return clients;
+}
+
+}  // namespace parley::resp

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The clients of one node that are in a blocking command, and the decision which of them try again.
+//
+// An attempt is an ordinary call of the object, so only the log decides who gets an element. A
+// parked client tries again if a commit has signalled one of its keys since its last attempt began,
+// and if a copy of the local replica has something left for it after serving the clients that
+// arrived earlier. The replica can only be behind an attempt that begins, so no signal is missed.
+// Pure: time is an argument.
+#pragma once
+
+#include <map>
+#include <set>
+#include <tuple>
+#include <vector>
+
+#include "apps/kv/blocking_command.h"
+#include "core/api/object.h"
+
+namespace parley::resp {
+
+class Waiters {
+ public:
+  using Client = std::uint64_t;
+
+  /// The memory for all blocking commands. A command below `small_bytes` is never refused.
+  static constexpr std::size_t bytes_max = std::size_t{64} << 20;
+  static constexpr std::size_t small_bytes = std::size_t{8} << 10;
+
+  enum class Joined : std::uint8_t {
+    Attempts,  ///< The client makes its first attempt now.
+    Parked,    ///< It waits behind earlier clients.
+    Refused,   ///< There is no memory for it.
+  };
+  /// The client is to make an attempt with these words, and then to park or leave.
+  struct Wake {
+    Client client;
+    Words words;            ///< Empty: the client has timed out, and makes no attempt.
+    bool lost_key = false;  ///< A stream whose consumer group it waited for is gone.
+  };
+
+  /// Precondition: the client is not here.
+  Joined join(Client client, BlockingCommand command, Duration now);
+  /// The client's attempt found nothing.
+  void park(Client client);
+  /// Has no effect if the client is not here.
+  void leave(Client client);
+
+  void signal(std::uint32_t database, std::string_view key);
+  void signal_all();
+
+  /// Whether take_ready may find somebody.
+  bool has_work() const { return !changed_.empty() || !unexamined_.empty(); }
+  /// The clients that the replica can serve, in the order of their arrival.
+  std::vector<Wake> take_ready(const Object& replica);
+  /// The parked clients whose time is up. A client that has made no attempt yet gets one, because
+  /// only the log can confirm that its keys are empty.
+  std::vector<Wake> take_expired(Duration now);
+  std::optional<Duration> next_deadline() const;
+
+  bool empty() const { return waiters_.empty(); }
+  /// Clients that have parked and are not answered yet.
+  std::size_t blocked_count() const { return blocked_count_; }
+  bool is_parked(Client client) const;
+  std::vector<Client> parked_clients() const;
+
+ private:
+  using Arrival = std::uint64_t;
+  /// The waiters of one key and pool.
+  struct Queue {
+    std::set<Arrival> arrivals{};
+    std::size_t parked = 0;
+    std::uint64_t signalled_at = 0;
+  };
+  using Queues = std::map<std::tuple<std::uint32_t, std::string, std::string>, Queue, std::less<>>;
+  struct Waiter {
+    Client client;
+    BlockingCommand command;
+    std::size_t bytes;
+    std::optional<Duration> deadline{};
+    std::vector<Queues::iterator> queues{};
+    std::uint64_t tried_at = 0;  ///< `clock_` when its last attempt began; 0: it has made none.
+    bool parked = false;
+    bool has_parked = false;
+  };
+
+  void set_parked(Arrival arrival, Waiter& waiter, bool parked);
+  void note_change(Queue& queue);
+  static bool may_retry(const Waiter& waiter);
+  bool examine(Arrival arrival, Object& copy, std::vector<Wake>& wakes);
+  void begin_attempt(Arrival arrival, Waiter& waiter);
+
+  std::map<Arrival, Waiter> waiters_;
+  std::map<Client, Arrival> arrivals_;
+  Queues queues_;
+  std::set<std::pair<Duration, Arrival>> deadlines_;  ///< Of parked waiters.
+  std::set<Queue*> changed_;                          ///< To be examined from their first waiter.
+  std::set<Arrival> unexamined_;                      ///< To be examined wherever they stand.
+  std::uint64_t clock_ = 1;                           ///< Counts signals and arrivals.
+  std::size_t blocked_count_ = 0;
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace parley::resp
