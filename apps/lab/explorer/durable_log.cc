@@ -7,6 +7,26 @@
 
 namespace parley {
 
+void UnsyncedStep::encode(Writer& out) const {
+  out.varint(instance.value);
+  out.varint(reports);
+  out.varint(changes.size());
+  for (const Persist& persist : changes) {
+    out.varint(persist.change.index());
+    std::visit(overloaded{
+                   [&](const Append& append) { out.bytes(append.record); },
+                   [&](const TruncateSuffix& truncate) { out.varint(truncate.index.value); },
+                   [&](const TrimPrefix& trim) { out.varint(trim.index.value); },
+                   [&](const Snapshot& taken) {
+                     out.varint(taken.index.value);
+                     out.varint(taken.chunks.size());
+                     for (const SharedBytes& chunk : taken.chunks) out.bytes(chunk);
+                   },
+               },
+               persist.change);
+  }
+}
+
 void DurableLog::apply(const Persist& persist) {
   std::visit(overloaded{
                  [&](const Append& append) { records_.push_back(append.record); },

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One machine's log and snapshot slot as exploration keeps them: every Persist of
-// a finished step is durable, so there is nothing between memory and disk.
+// One machine's log and snapshot slot as exploration keeps them, and the background
+// writes that have not reached them yet.
 #pragma once
 
 #include <cstdint>
@@ -12,6 +12,15 @@
 #include "core/base/codec.h"
 
 namespace parley {
+
+/// The writes of one step, which become durable together.
+struct UnsyncedStep {
+  InstanceId instance;
+  std::vector<Persist> changes{};
+  std::size_t reports = 0;  ///< How many of them are WriteMode::Reported.
+
+  void encode(Writer& out) const;
+};
 
 class DurableLog {
  public:

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "core/base/digest.h"
+#include "core/text/quantity.h"
 
 namespace parley {
 namespace {
@@ -56,6 +57,9 @@ std::string event_name(const System& system, const Transitions& transitions, con
     }
     case LocalEvent::Kind::Timer: {
       const RunningTimer timer = transitions.timer(step.event.detail());
+      if (timer.timer == timer_durable) {
+        return "learns that a write of " + system.name_of(timer.instance) + " is durable";
+      }
       return "timer " + std::to_string(timer.timer.value) + " of " +
              system.name_of(timer.instance) + " fires";
     }
@@ -67,7 +71,9 @@ std::string event_name(const System& system, const Transitions& transitions, con
     case LocalEvent::Kind::Crash:
       break;
   }
-  return "crashes and restarts from its log";
+  if (done.writes_lost == 0) return "crashes and restarts from its log";
+  return "crashes, loses " + quantity(done.writes_lost, "unsynced write") +
+         " and restarts from its log";
 }
 
 }  // namespace

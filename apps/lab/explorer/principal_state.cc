@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 #include "core/base/assert.h"
 #include "core/base/limits.h"
@@ -68,6 +69,7 @@ PrincipalState::PrincipalState(const PrincipalState& other)
       self_(other.self_),
       timers_(other.timers_),
       client_(other.client_),
+      unsynced_(other.unsynced_),
       inputs_given_(other.inputs_given_),
       branch_predates_crash_(other.branch_predates_crash_) {
   hosted_.reserve(other.hosted_.size());
@@ -76,7 +78,8 @@ PrincipalState::PrincipalState(const PrincipalState& other)
                              .machine = from.machine == nullptr ? nullptr : from.machine->clone(),
                              .membership = from.membership,
                              .decides_next = from.decides_next,
-                             .log = from.log});
+                             .log = from.log,
+                             .reports_due = from.reports_due});
     if (from.component != nullptr) copy_component(*from.component, hosted_.back());
   }
 }
@@ -115,10 +118,11 @@ void PrincipalState::start(Choices& choices, Performed& done) {
     starting.machine = route.create(self_, starting.component.get());
     starting.membership = starting.route->membership;
     starting.decides_next.clear();
+    starting.reports_due = 0;
   }
   for (Hosted& starting : hosted_) {
     const Recovered recovered = starting.log.recover();
-    step(starting, Start{self_, starting.membership, recovered}, run);
+    step(starting, Start{self_, starting.membership, recovered, true}, run);
   }
   drain_locals(run);
 }
@@ -137,6 +141,7 @@ void PrincipalState::fire(InstanceId instance, TimerId timer, Choices& choices, 
   Hosted* target = hosted(instance);
   PARLEY_ASSERT(target != nullptr);
   cancel_timer(instance, timer);
+  if (timer == timer_durable) report_write(*target);
   step(*target, TimerFired{timer}, run);
   drain_locals(run);
 }
@@ -155,6 +160,8 @@ void PrincipalState::call(Choices& choices, Performed& done) {
 
 void PrincipalState::crash(Choices& choices, Performed& done) {
   timers_.clear();
+  if (!unsynced_.empty()) sync(choices.choose(unsynced_.size() + 1));
+  done.writes_lost = std::exchange(unsynced_, {}).size();
   if (client_ && client_->waiting()) {
     client_->on_lost();
     judge_client(done);
@@ -201,7 +208,46 @@ void PrincipalState::step(Hosted& target, const Input& input, Run& run) {
     first = effects.size();
     target.machine->step(Drawn{run.choices.choose(bound)}, effects);
   }
+  write(target, effects);
   for (Effect& effect : effects) perform(target, effect, run);
+}
+
+/// A step with a blocking write ends when all writes are durable. Others stay unsynced.
+void PrincipalState::write(Hosted& from, const Effects& effects) {
+  UnsyncedStep written{from.route->id};
+  bool blocks = false;
+  for (const Effect& effect : effects) {
+    const Persist* persist = std::get_if<Persist>(&effect);
+    if (persist == nullptr) continue;
+    blocks = blocks || persist->mode == WriteMode::Blocking;
+    if (persist->mode == WriteMode::Reported) ++written.reports;
+    if (options_->keeps_logs) written.changes.push_back(*persist);
+  }
+  from.reports_due += written.reports;
+  if (written.reports > 0) set_timer(from.route->id, {timer_durable, {}, {}});
+  if (!written.changes.empty()) unsynced_.push_back(std::move(written));
+  if (blocks) sync(unsynced_.size());
+}
+
+void PrincipalState::sync(std::size_t steps) {
+  const auto end = unsynced_.begin() + static_cast<std::ptrdiff_t>(steps);
+  for (auto step = unsynced_.begin(); step != end; ++step) {
+    for (const Persist& change : step->changes) hosted(step->instance)->log.apply(change);
+  }
+  unsynced_.erase(unsynced_.begin(), end);
+}
+
+/// Makes the oldest unreported write of the instance durable, with all before it.
+void PrincipalState::report_write(Hosted& target) {
+  if (target.reports_due == 0) return;
+  const InstanceId instance = target.route->id;
+  if (--target.reports_due > 0) set_timer(instance, {timer_durable, {}, {}});
+  // The steps that stay unsynced may hold only the reports that are still due.
+  std::size_t later = 0;
+  for (std::size_t steps = unsynced_.size(); steps > 0; --steps) {
+    if (unsynced_[steps - 1].instance == instance) later += unsynced_[steps - 1].reports;
+    if (later > target.reports_due) return sync(steps);
+  }
 }
 
 void PrincipalState::perform(Hosted& from, Effect& effect, Run& run) {
@@ -221,9 +267,7 @@ void PrincipalState::perform(Hosted& from, Effect& effect, Run& run) {
             send(from, {self_, sent.to, instance, sent.type, sent.record}, run);
           },
           [&](const Local& asked) { local(from, asked, run); },
-          [&](const Persist& persist) {
-            if (options_->keeps_logs) from.log.apply(persist);
-          },
+          [](const Persist&) {},
           [&](const SetTimer& timer) { set_timer(instance, timer); },
           [&](const CancelTimer& timer) { cancel_timer(instance, timer.timer); },
           [&](const ChangeMembership& change) { change_membership(from, change, run); },
@@ -349,6 +393,8 @@ void PrincipalState::encode(Bytes& out, const Renaming* renaming) const {
     writer.varint(timer.lease.lease);
     writer.u8(timer.of_no_time ? 1 : 0);
   }
+  writer.varint(unsynced_.size());
+  for (const UnsyncedStep& step : unsynced_) step.encode(writer);
   writer.varint(inputs_given_);
   writer.u8(client_ ? 1 : 0);
   if (!client_) return;
@@ -377,6 +423,7 @@ void PrincipalState::encode_hosted(const Hosted& each, StateWriter& out,
     out.bytes(partition);
     out.varint(next);
   }
+  out.varint(each.reports_due);
   if (options_->keeps_logs) each.log.encode(out);
 }
 

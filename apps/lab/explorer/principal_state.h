@@ -85,6 +85,7 @@ struct Performed {
   /// The method of a client that gave up, refused in every attempt: it must
   /// never be decided.
   std::optional<Bytes> refused;
+  std::size_t writes_lost = 0;         ///< Steps whose background writes a crash lost.
   std::optional<Violation> violation;  ///< Of this principal's own decide order or members.
 };
 
@@ -133,6 +134,7 @@ class PrincipalState {
     /// By partition, the position due next. Absent: none since the start.
     std::map<Bytes, std::uint64_t> decides_next{};
     DurableLog log{};
+    std::size_t reports_due = 0;  ///< How often timer_durable has yet to fire.
   };
   /// A Local effect on its way to its instance, or its answer on the way back.
   struct PendingLocal {
@@ -152,6 +154,9 @@ class PrincipalState {
   Hosted* hosted(InstanceId id);
   void step(Hosted& hosted, const Input& input, Run& run);
   void drain_locals(Run& run);
+  void write(Hosted& from, const Effects& effects);
+  void sync(std::size_t steps);
+  void report_write(Hosted& target);
   void perform(Hosted& hosted, Effect& effect, Run& run);
   static void send(const Hosted& from, Message message, Run& run);
   void local(const Hosted& hosted, const Local& local, Run& run) const;
@@ -172,6 +177,7 @@ class PrincipalState {
   std::vector<Hosted> hosted_;        ///< Sorted by instance.
   std::vector<RunningTimer> timers_;  ///< Sorted by instance and timer.
   std::optional<ObjectClient> client_;
+  std::vector<UnsyncedStep> unsynced_;  ///< Oldest first. A crash keeps any prefix of them.
   std::size_t inputs_given_ = 0;
   /// The client holds a branch from before the last crash. The engine then answers its push with
   /// Unknown instead of Stale, but leaves that knowledge out of its encoding (push_history.h).

@@ -6,8 +6,11 @@
 //             unless duplicates are explored
 //   timer     any running timer fires, except a lease's Wait while the lease
 //             is held anywhere; so often in one behaviour as is allowed
+//   sync      the oldest background write that a machine waits for becomes durable; this is
+//             timer_durable, which is not counted among the timers
 //   call      a client makes its next call
-//   crash     a principal loses its memory and starts again from its log
+//   crash     a principal loses its memory and starts again from its log, which has any
+//             prefix of its unsynced background writes
 //
 // Each is one transition per outcome of its Draws. A message that is never
 // delivered needs no transition of its own.

@@ -48,7 +48,8 @@ void BareNode::step(const NodeInput& input, NodeOutput& out) {
             static const Recovered nothing{};
             const auto found = boot.recovered.find(instance);
             run(Start{self_, setting_.membership,
-                      found == boot.recovered.end() ? nothing : found->second});
+                      found == boot.recovered.end() ? nothing : found->second,
+                      boot.background_writes});
           },
           [&](const Arrived& arrived) {
             run(Deliver{arrived.frame.issuer, arrived.frame.type, arrived.frame.record});

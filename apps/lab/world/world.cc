@@ -49,10 +49,15 @@ struct DiskQueue {
     std::uint64_t batches;  ///< Durable once this many are.
     std::unique_ptr<NodeOutput> output;
   };
+  struct Report {
+    std::uint64_t batches;
+    InstanceId instance;
+  };
   explicit DiskQueue(Disk empty) : disk(std::move(empty)) {}
   Disk disk;
   std::deque<Waiting> waiting;
-  std::uint64_t syncing = 0;  ///< What the sync under way covers; 0: none is.
+  std::vector<Report> reports;  ///< Writes that timer_durable will report, in order.
+  std::uint64_t syncing = 0;    ///< What the sync under way covers; 0: none is.
 };
 
 std::uint64_t World::Choices::choose(InstanceId /*instance*/, std::uint64_t bound) {
@@ -101,7 +106,7 @@ void World::boot(PrincipalId node) {
       *latest = slots_[other].incarnation + (slots_[other].machine == nullptr ? 1 : 0);
     }
   }
-  Boot input;
+  Boot input{.background_writes = true};
   if (slot.disk != nullptr) input.recovered = slot.disk->disk.recover();
   if (setting_.reports_loss) input.loss = disk(node).loss();
   step(node, NodeInput{std::move(input)});
@@ -198,7 +203,15 @@ void World::synced(const Event& event) {
     release(finished.node, *output);
     spare_outputs_.push_back(std::move(output));
   }
-  if (!queue.waiting.empty() && queue.syncing == 0) begin_sync(finished.node, slot);
+  while (!queue.reports.empty() && queue.reports.front().batches <= durable) {
+    const TimerKey key{queue.reports.front().instance, TimerKey::Owner::Machine,
+                       timer_durable.value};
+    queue.reports.erase(queue.reports.begin());
+    step(finished.node, NodeTimerFired{key});
+  }
+  if (queue.disk.synced() < queue.disk.appended() && queue.syncing == 0) {
+    begin_sync(finished.node, slot);
+  }
 }
 
 void World::request(const Event& event) {
@@ -236,8 +249,10 @@ void World::step(PrincipalId node, const NodeInput& input) {
   if (setting_.observe_steps) observer_.on_step(node, input, choices_.chosen, output_);
   if (!output_.notes.empty()) observer_.on_notes(node, output_.notes);
   apply_timers(node, output_);
+  const bool blocks = output_.blocks();
+  if (!output_.persists.empty()) write(node, slot);
   const bool waits = slot.disk != nullptr && !slot.disk->waiting.empty();
-  if (waits || !output_.persists.empty()) return enqueue_durable(node, slot);
+  if (blocks || waits) return enqueue_durable(*slot.disk, blocks);
   release(node, output_);
 }
 
@@ -300,13 +315,23 @@ bool World::has_timer(PrincipalId node,
   return false;
 }
 
-void World::enqueue_durable(PrincipalId node, Slot& slot) {
-  if (!output_.persists.empty()) disk(node).append(std::move(output_.persists));
+void World::write(PrincipalId node, Slot& slot) {
+  const std::uint64_t batches = disk(node).appended() + 1;
   DiskQueue& queue = *slot.disk;
+  for (const StoreChange& change : output_.persists) {
+    if (change.persist.mode != WriteMode::Reported) continue;
+    queue.reports.push_back({batches, change.instance});
+  }
+  queue.disk.append(std::move(output_.persists));
+  if (queue.syncing == 0) begin_sync(node, slot);
+}
+
+/// The output waits for its own writes if it `blocks`, and otherwise for the output before it.
+void World::enqueue_durable(DiskQueue& queue, bool blocks) {
+  const std::uint64_t batches = blocks ? queue.disk.appended() : queue.waiting.back().batches;
   std::unique_ptr<NodeOutput> output = take_spare(spare_outputs_);
   std::swap(*output, output_);
-  queue.waiting.push_back({queue.disk.appended(), std::move(output)});
-  if (queue.syncing == 0) begin_sync(node, slot);
+  queue.waiting.push_back({batches, std::move(output)});
 }
 
 void World::begin_sync(PrincipalId node, Slot& slot) {
@@ -369,6 +394,7 @@ void World::crash(PrincipalId node, bool torn) {
       observer_.on_durable(node, *output);
     }
     slot.disk->waiting.clear();
+    slot.disk->reports.clear();
     slot.disk->syncing = 0;
   }
   observer_.on_crashed(node);

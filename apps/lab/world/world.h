@@ -52,7 +52,8 @@ class WorldObserver {
   virtual void on_released(PrincipalId /*node*/, const NodeOutput& /*output*/) {}
   virtual void on_notes(PrincipalId /*node*/, const std::vector<NodeOutput::Noted>& /*notes*/) {}
   /// No crash can undo the output's steps any more: before anything of it leaves the
-  /// node, or at a crash that it survives on disk. For its notes and decides.
+  /// node, or at a crash that it survives on disk. For its notes and decides. A crash may still
+  /// lose the steps' background writes.
   virtual void on_durable(PrincipalId /*node*/, const NodeOutput& /*output*/) {}
   /// Called once for each on_step that becomes durable, in the same order and before on_durable.
   /// The steps that are still waiting for this call at on_crashed are lost.
@@ -193,7 +194,8 @@ class World {
   void digest_step(PrincipalId node, const NodeInput& input, const NodeOutput& output);
   void apply_timers(PrincipalId node, const NodeOutput& output);
   void cancel_timer(Slot& slot, const TimerKey& key);
-  void enqueue_durable(PrincipalId node, Slot& slot);
+  void write(PrincipalId node, Slot& slot);
+  void enqueue_durable(DiskQueue& queue, bool blocks);
   void begin_sync(PrincipalId node, Slot& slot);
   void release(PrincipalId node, const NodeOutput& output);
   void flip_bits(std::uint32_t seed);

@@ -51,7 +51,7 @@ void TreeHistory::add_step(PrincipalId node, Duration at, const NodeOutput& outp
   ++added_;
   for (const StoreChange& change : output.persists) {
     if (!std::holds_alternative<Append>(change.persist.change)) continue;
-    written_[node].on_append(added_, change.instance, 1);
+    written_[node].on_append(added_, change.instance, 1, output.blocks());
   }
   for (const NodeOutput::Noted& noted : output.notes) {
     if (noted.instance != instance_.id) continue;

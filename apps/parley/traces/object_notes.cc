@@ -65,7 +65,7 @@ void ObjectNotes::on_event(const TraceEvent& event, const NodeInput& input) {
   last_ = began_ + event.at;
   ++step_;
   for (const auto& [instance, records] : event.appended) {
-    written_.on_append(step_, instance, records);
+    written_.on_append(step_, instance, records, !event.in_background);
   }
   for (const NamedNote& note : event.notes) {
     has_gap_ = has_gap_ || note.name == kernel_notes::data_lost.name;

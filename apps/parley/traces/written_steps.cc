@@ -8,8 +8,9 @@
 
 namespace parley {
 
-void WrittenSteps::on_append(std::uint64_t step, InstanceId instance, std::uint64_t records) {
-  written_.push_back({step, instance, last_[instance] += records});
+void WrittenSteps::on_append(std::uint64_t step, InstanceId instance, std::uint64_t records,
+                             bool blocks) {
+  written_.push_back({step, instance, last_[instance] += records, blocks});
 }
 
 std::uint64_t WrittenSteps::begin_life(const Boot& boot) {
@@ -18,7 +19,7 @@ std::uint64_t WrittenSteps::begin_life(const Boot& boot) {
   is_incomplete_ = std::any_of(kept.begin(), kept.end(),
                                [&](const auto& log) { return log.second > last_[log.first]; });
   const auto lost = std::find_if(written_.begin(), written_.end(), [&](const Written& step) {
-    return step.last > kept[step.instance];
+    return step.blocks && step.last > kept[step.instance];
   });
   const std::uint64_t first = lost == written_.end() ? none : lost->step;
   last_ = std::move(kept);
