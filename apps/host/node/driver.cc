@@ -27,17 +27,22 @@ constexpr std::uint64_t request_id_mask = (std::uint64_t{1} << 62) - 1;
 constexpr std::size_t held_bytes_max = std::size_t{64} << 20;
 constexpr std::size_t held_steps_max = 65'536;
 
+/// A sync that has taken this long holds back output even if all its writes are background writes.
+constexpr Duration background_sync_max = 2 * DelayReport::period;
+
+std::size_t size_of(const StoreChange& change) {
+  std::size_t size = sizeof(change);
+  if (const Append* append = std::get_if<Append>(&change.persist.change)) {
+    size += append->record.size();
+  } else if (const Snapshot* snapshot = std::get_if<Snapshot>(&change.persist.change)) {
+    for (const SharedBytes& chunk : snapshot->chunks) size += chunk.size();
+  }
+  return size;
+}
+
 /// About how much memory the outputs of a step take until they may leave.
 std::size_t size_of(const NodeOutput& output) {
   std::size_t size = 0;
-  for (const StoreChange& change : output.persists) {
-    size += sizeof(change);
-    if (const Append* append = std::get_if<Append>(&change.persist.change)) {
-      size += append->record.size();
-    } else if (const Snapshot* snapshot = std::get_if<Snapshot>(&change.persist.change)) {
-      for (const SharedBytes& chunk : snapshot->chunks) size += chunk.size();
-    }
-  }
   for (const NodeOutput::Outgoing& outgoing : output.sends) {
     size += sizeof(outgoing) + frame_size(outgoing.frame);
   }
@@ -199,9 +204,22 @@ void Driver::step(const NodeInput& input) {
   if (watcher_ != nullptr && !output_.notes.empty()) watcher_->on_notes(output_.notes);
 
   // Behind its own writes, or behind those of an earlier step.
-  if (!output_.persists.empty() || !next_.output.persists.empty()) return wait_with(next_);
-  if (committing_) return wait_with(syncing_);
+  take_writes();
+  if (next_.blocks) return wait_with(next_);
+  if (committing_ && !syncing_.blocks) {
+    syncing_.blocks = SteadyClock::now() - commit_began_ >= background_sync_max;
+  }
+  if (syncing_.blocks) return wait_with(syncing_);
   perform(output_);
+}
+
+void Driver::take_writes() {
+  next_.blocks = next_.blocks || output_.blocks();
+  for (StoreChange& change : output_.persists) {
+    if (change.persist.mode == WriteMode::Reported) next_.reports.push_back(change.instance);
+    next_.bytes += size_of(change);
+    next_.output.persists.push_back(std::move(change));
+  }
 }
 
 /// Effect: what the step put out is done when the batch is durable.
@@ -211,7 +229,6 @@ void Driver::wait_with(Batch& batch) {
   };
   ++batch.steps;
   batch.bytes += size_of(output_);
-  move(output_.persists, batch.output.persists);
   move(output_.sends, batch.output.sends);
   move(output_.replies, batch.output.replies);
   move(output_.outputs, batch.output.outputs);
@@ -300,9 +317,12 @@ void Driver::fail(const Error& error) {
 void Driver::settle() {
   fire_settling_timers();
   if (failed_) return;
+<<<<<<< HEAD
   if (on_settled_) on_settled_();
+=======
+  outlet_->flush();  // First, so that peers sync while this node does.
+>>>>>>> 34d7826e (wip multi_paxos)
   begin_commit();
-  outlet_->flush();
   arm();
   if (!settling_timers_.empty()) settle_soon();
 }
@@ -310,6 +330,7 @@ void Driver::settle() {
 void Driver::begin_commit() {
   if (committing_ || next_.output.persists.empty()) return;
   committing_ = true;
+  commit_began_ = SteadyClock::now();
   std::swap(syncing_, next_);
   for (const StoreChange& change : syncing_.output.persists) begin_reports(change.instance);
   reporter_->lend();  // The committer may write on this thread.
@@ -323,11 +344,17 @@ void Driver::on_committed(const Status& status, Duration took) {
   reporter_->reclaim();
   committing_ = false;
   if (!status) return fail(status.error());
-  reporter_->on_synced(took, SteadyClock::now());
+  const auto now = SteadyClock::now();
+  reporter_->on_synced(took, now);
   statistics_.commit_seconds.observe(took);
   const bool was_stalled = stalled();
   perform(syncing_.output);
+  const std::vector<InstanceId> reports = std::move(syncing_.reports);
   syncing_.clear();
+  if (!reports.empty()) fire_due_timers(now);  // A lease may have ended during the sync.
+  for (const InstanceId instance : reports) {
+    step(NodeTimerFired{{instance, TimerKey::Owner::Machine, timer_durable.value}});
+  }
   settle();
   if (!was_stalled || stalled()) return;
   for (std::uint32_t peer = 0; peer < node_.tables().deployment.principals.size(); ++peer) {

@@ -2,9 +2,10 @@
 //
 // Drives one pure node in real time: feeds it frames, requests and timers, and
 // performs what it puts out. What a step sends, answers or decides leaves only
-// when all that it and every step before it wrote is durable. What the steps of one
-// wake-up write is one batch; steps go on while it is synced, and what they write
-// makes up the next (adaptive group commit).
+// when the blocking writes of it and of every step before it are durable. What the steps
+// of one wake-up write is one batch; steps go on while it is synced, and what they write
+// makes up the next (adaptive group commit). Background writes hold nothing back, unless
+// their sync stalls: a node whose disk hangs must not look healthy to its peers.
 //
 // Timers and notes take effect at once: nobody outside can see them. A timer of no
 // time fires when all inputs of the wake-up have been taken in, so that a machine can
@@ -142,11 +143,15 @@ class Driver final : public LinkReceiver, private Chooser {
  private:
   /// What steps wrote, and what they do besides once it is durable.
   struct Batch {
-    NodeOutput output;  ///< Without timers; decides and notes for the guard only.
+    NodeOutput output;                  ///< Without timers; decides and notes for the guard only.
+    std::vector<InstanceId> reports{};  ///< One for each write that is WriteMode::Reported.
+    bool blocks = false;                ///< Later output waits for it.
     std::size_t steps = 0;
     std::size_t bytes = 0;
     void clear() {
       output.clear();
+      reports.clear();
+      blocks = false;
       steps = 0;
       bytes = 0;
     }
@@ -163,6 +168,7 @@ class Driver final : public LinkReceiver, private Chooser {
   void fail(const Error& error);
   void answer(Answer answer, std::optional<SharedBytes> value);
   void settle_soon();
+  void take_writes();
   void wait_with(Batch& batch);
   /// Whether so much waits for a sync that no more frames should be taken in.
   bool stalled() const;
@@ -195,6 +201,7 @@ class Driver final : public LinkReceiver, private Chooser {
   Batch syncing_;  ///< Its writes are with the committer.
   Batch next_;
   bool committing_ = false;
+  SteadyClock::time_point commit_began_{};
   bool settling_soon_ = false;
   bool failed_ = false;
 

@@ -161,6 +161,7 @@ void NodeRuntime::start() {
 }
 
 void NodeRuntime::boot(Boot boot) {
+  boot.background_writes = stores_->durable();  // Otherwise a write is done within its step.
   driver_->boot(boot);
   recovery_->start();
   links_->dial(companions());
