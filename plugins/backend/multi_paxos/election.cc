@@ -134,6 +134,8 @@ void MultiPaxos::remember_promise(Ballot ballot, Duration owed) {
 
 /// Effect: promises the ballot to its owner. The caller remembers it.
 void MultiPaxos::promise(Ballot ballot, Effects& effects) {
+  note_recovered_vote(effects);
+  await_writes(effects);
   promised_ = ballot;
   leader_.reset();
   const Position last = log().tip();

@@ -42,6 +42,8 @@ bool MultiPaxos::obey(PrincipalId issuer, StatementType type, const Heartbeat& h
     follow(effects);
   }
   if (std::holds_alternative<Leader>(role_)) step_down(effects);
+  note_recovered_vote(effects);
+  if (ballot > promised_) await_writes(effects);
   if (verified_ballot_ != ballot) {
     verified_ballot_ = ballot;
     verified_ = commit();  // Every later leader has what is committed.
@@ -90,7 +92,12 @@ void MultiPaxos::on_accept_entries(PrincipalId issuer, AcceptEntries message, Ef
   }
   if (!below && !take_entries(issuer, message, effects)) return;
   verified_ = std::max(verified_, std::min(end, log().last()));
-  effects.push_back(message_to(issuer, Accepted{message.ballot, message.round, true, end}));
+  // on_durable acknowledges entries that are being synced. A heartbeat does not wait for them.
+  const Index synced = mutated(Mutation::AcknowledgesUnsynced) ? end : replica_.synced();
+  if (end <= synced || message.entries.empty()) {
+    effects.push_back(
+        message_to(issuer, Accepted{message.ballot, message.round, true, std::min(end, synced)}));
+  }
   commit_to(std::min(message.commit, verified_), effects);
 }
 
@@ -106,7 +113,7 @@ bool MultiPaxos::take_entries(PrincipalId issuer, AcceptEntries& message, Effect
     return false;
   }
   if (*first == 0) return true;
-  note_place(message.ballot, effects);
+  write_taken(message.ballot, effects);
   announce_members(effects);
   return true;
 }

@@ -68,7 +68,7 @@ void MultiPaxos::step_down(Effects& effects) {
 }
 
 /// Effect: entries of this ballot end the log. Returns the index of the last. They
-/// count, and leave this member, once it accepted them. Precondition: at least one.
+/// leave once they are written, and count once durable. Precondition: at least one.
 Index MultiPaxos::append_own(EntryKind kind, const std::vector<SharedBytes>& methods,
                              Effects& effects) {
   const Ballot ballot = std::get<Leader>(role_).ballot;
@@ -85,15 +85,6 @@ Index MultiPaxos::append_own(EntryKind kind, const std::vector<SharedBytes>& met
     }
   }
   return log().last();
-}
-
-/// Effect: this member votes for all of its log, which is durable with this step.
-void MultiPaxos::accept_own(Effects& effects) {
-  Leader& role = std::get<Leader>(role_);
-  if (role.accepted == log().last()) return;
-  role.accepted = log().last();
-  replica_.persist(effects);
-  note_place(role.ballot, effects);
 }
 
 /// The greatest value that a quorum of the members has reached; of this member it
@@ -113,14 +104,15 @@ Value MultiPaxos::held_by_quorum(const PrincipalSet& members, Value own, Value P
 }
 
 /// Up to where a quorum has the log. What comes before new members is a matter of
-/// those before them.
+/// those before them. The leader is part of every such quorum, because recovery relies on finding
+/// each committed entry on the disk of its proposer.
 Index MultiPaxos::replicated() const {
   const Index own = std::get<Leader>(role_).accepted;
   Index end = log().last();
   const auto& all = replica_.members();
   for (auto at = all.rbegin(); at != all.rend(); ++at) {
     const Index index = held_by_quorum(at->members->members, own, &Peer::match);
-    if (index >= at->index) return std::min(index, end);
+    if (index >= at->index) return std::min({index, end, own});
     end = at->index - 1;
   }
   return 0;
@@ -137,7 +129,7 @@ bool MultiPaxos::awaits_member() const {
 void MultiPaxos::advance_commit(Effects& effects) {
   // Under load own entries wait for the message that takes them to the others, so that
   // many are one record.
-  if (!awaits_member()) accept_own(effects);
+  if (!awaits_member()) write_own(effects);
   const Index index = replicated();
   const Leader& role = std::get<Leader>(role_);
   const bool own = index >= role.first || mutated(Mutation::CommitsInherited);
@@ -284,7 +276,7 @@ bool MultiPaxos::may_send_entries(const Peer& peer) const {
 
 /// Effect: entries go out while the window has room.
 void MultiPaxos::send_entries(PrincipalId to, Peer& peer, Effects& effects) {
-  if (may_send_entries(peer)) accept_own(effects);
+  if (may_send_entries(peer)) write_own(effects);
   while (may_send_entries(peer)) {
     const Index last = end_of_message(peer.next);
     send_accept(to, peer, peer.next - 1, last, effects);

@@ -56,6 +56,7 @@ void MultiPaxos::on_start(const Start& start, Effects& effects) {
   told_ = start.membership;
   told_epoch_ = start.membership->epoch;
   const Bytes facts = replica_.recover(start.recovered, start.membership, effects);
+  if (start.background_writes) replica_.allow_background_writes();
   if (!facts.empty()) {
     Reader kept{facts};
     promised_ = kept.varint();
@@ -113,6 +114,7 @@ void MultiPaxos::on_deliver(const Deliver& deliver, Effects& effects) {
 }
 
 void MultiPaxos::on_timer(TimerId timer, Effects& effects) {
+  if (timer == timer_durable) return on_durable(effects);
   if (timer == timer_heartbeat) return on_heartbeat_timer(effects);
   if (timer == timer_election) return on_election_timer(effects);
   if (timer == timer_hold_even || timer == timer_hold_odd) return on_hold_over(timer, effects);

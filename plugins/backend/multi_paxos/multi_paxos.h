@@ -223,7 +223,6 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
   void lead(Effects& effects);
   void step_down(Effects& effects);
   Index append_own(EntryKind kind, const std::vector<SharedBytes>& methods, Effects& effects);
-  void accept_own(Effects& effects);
   bool awaits_member() const;
   void on_heartbeat_timer(Effects& effects);
   void probe(PrincipalId to, Peer& peer, Effects& effects);
@@ -243,6 +242,15 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
   template <class Value>
   Value held_by_quorum(const PrincipalSet& members, Value own, Value Peer::*field) const;
   Index replicated() const;
+
+  // Writes and votes (durability.cc).
+  void write_own(Effects& effects);
+  void accept_own(Effects& effects);
+  void write_taken(Ballot ballot, Effects& effects);
+  void on_durable(Effects& effects);
+  void acknowledge_synced(Effects& effects) const;
+  void await_writes(Effects& effects);
+  void note_recovered_vote(Effects& effects);
 
   // Images on their way (transfer.cc).
   void begin_transfer(PrincipalId to, Peer& peer, Effects& effects);

@@ -20,6 +20,8 @@ enum class Mutation {
   CommitsInherited,        ///< Entries of older ballots commit without an own one (Raft, figure 8).
   ForgetsPromise,          ///< A vote is not persisted.
   ForgetsEntries,          ///< Accepted entries are not persisted.
+  CountsUnsyncedVote,      ///< The leader counts its own vote before its sync.
+  AcknowledgesUnsynced,    ///< A follower acknowledges entries before its sync.
   TrimsWithoutSnapshot,    ///< The log is trimmed and nothing kept instead.
   SnapshotWithoutTail,     ///< A snapshot leaves out the entries after it.
   ReadsUnconfirmed,        ///< A leader answers reads without lease or question.

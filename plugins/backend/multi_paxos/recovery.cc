@@ -9,8 +9,9 @@
 //   that is newer than the loss, so no vote or acknowledgement that the member forgot can complete
 //   an election or a commit that lacks an earlier entry.
 // - Every other member answers. Each ballot and entry that the member took part in is on the disk
-//   of its proposer, so the maximum of the answers covers them. This needs no leader, and is how a
-//   cluster comes back when a power failure tore the last append of every member.
+//   of its proposer when that answers, or the proposer lost the entry in a crash and never
+//   committed it. The maximum of the answers therefore covers them. This needs no leader, and is
+//   how a cluster comes back when a power failure tore the last append of every member.
 //
 // The only copy of the floor's entry may be lost before the member has fetched it. The member
 // therefore keeps asking, and lowers its floor to the latest log that exists as long as fewer
@@ -26,6 +27,7 @@ void MultiPaxos::on_recovery_request(const Submit& submit, Effects& effects) {
   if (!request) return branches_.refuse(submit, 0, effects);
   if (std::holds_alternative<Leader>(role_)) step_down(effects);
   if (std::holds_alternative<Candidate>(role_)) lose_campaign(0, effects);
+  await_writes(effects);
   recovery_ = Recovery{
       .request = submit.request,
       .loss = *request,
@@ -101,6 +103,8 @@ void MultiPaxos::on_ask_recovery(PrincipalId issuer, AskRecovery message, Effect
       committed_since = log().position_at(commit());
     }
   }
+  // The leader may have sent entries that it has not synced, and the issuer may have taken them.
+  await_writes(effects);
   RecoveryAnswer answer = describe_for_recovery();
   answer.episode = message.episode;
   answer.round = message.round;

@@ -61,6 +61,7 @@ void MultiPaxos::on_took_part(PrincipalId issuer, TookPart message, Effects& eff
 void MultiPaxos::on_send_part(PrincipalId issuer, SendPart message, Effects& effects) {
   const Heartbeat heartbeat{message.ballot, message.round, message.silence};
   if (!obey(issuer, SendPart::type, heartbeat, effects)) return;
+  await_writes(effects);
   set_election_timer(effects);  // The next round of heartbeats waits behind the parts.
   if (remember_leader(heartbeat)) note_place(message.ballot, effects);
   const ImagePart& part = message.part;

@@ -9,6 +9,7 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -39,13 +40,14 @@ struct ClusterOptions {
   std::uint32_t members = 3;
   std::uint32_t hosts = 3;  ///< The rest stands by, or learns.
   PrincipalSet learners{};
-  std::size_t ballast = 0;      ///< Of the object's state, in bytes.
-  std::size_t method_size = 0;  ///< Of what callers write, at least.
-  bool master = true;           ///< Whether it answers at all.
-  std::int64_t drift_ppm = 0;   ///< Of any clock, up or down.
-  bool judged = true;           ///< False: logs contradict each other from the beginning.
-  bool moves_owner = true;      ///< Whether callers may ask an idle leader to make way.
-  bool refined = true;          ///< Notes are replayed; else only what follows is judged.
+  std::size_t ballast = 0;        ///< Of the object's state, in bytes.
+  std::size_t method_size = 0;    ///< Of what callers write, at least.
+  bool master = true;             ///< Whether it answers at all.
+  std::int64_t drift_ppm = 0;     ///< Of any clock, up or down.
+  bool judged = true;             ///< False: logs contradict each other from the beginning.
+  bool moves_owner = true;        ///< Whether callers may ask an idle leader to make way.
+  bool refined = true;            ///< Notes are replayed; else only what follows is judged.
+  bool background_writes = true;  ///< For Start.
 };
 
 /// Members in their order, and learners, by number.
@@ -92,6 +94,8 @@ class Cluster {
     ++node.life;
     node.latest = 0;
     node.timers.clear();
+    node.reports.clear();
+    node.disk.crash(random_, /*torn=*/true);
     for (Caller& caller : callers_) {
       if (caller.node == id && caller.request != 0) end(caller, std::nullopt);
     }
@@ -104,7 +108,8 @@ class Cluster {
     const auto recovered = nodes_[id].disk.recover();
     const auto found = recovered.find(cluster_instance);
     const Recovered nothing;
-    step(id, Start{PrincipalId{id}, first_, found == recovered.end() ? nothing : found->second});
+    step(id, Start{PrincipalId{id}, first_, found == recovered.end() ? nothing : found->second,
+                   options_.background_writes});
   }
   /// Effect: a node that is down has the data of the same node elsewhere.
   void take_disk(std::uint32_t id, const Cluster& other) {
@@ -235,11 +240,13 @@ class Cluster {
     bool skips = false;  ///< An image stands for decisions that it did not see.
     SharedMembership told{};
     SlowHost host{};
-    bool reports = false;  ///< Its host measures its delays.
+    bool measures = false;                ///< Its host measures its delays.
+    Duration held_until{};                ///< What it sends does not leave before.
+    std::deque<std::uint64_t> reports{};  ///< The batches that timer_durable will report.
     std::uint64_t bytes_sent_to = 0;
   };
   struct Event {
-    enum class Kind { Message, Timer, Question, Answer, Wake, Report } kind{};
+    enum class Kind { Message, Timer, Question, Answer, Wake, Report, Synced } kind{};
     std::uint32_t from = 0;
     std::uint32_t to = 0;
     std::uint64_t life = 0;
@@ -315,11 +322,14 @@ class Cluster {
       case Event::Kind::Report:
         post(DelayReport::period, event);
         return report_delay(event.to);
+      case Event::Kind::Synced:
+        if (same_life) on_synced(event.to, event.setting);
+        return;
     }
   }
 
   void begin_reports(std::uint32_t id) {
-    if (std::exchange(nodes_[id].reports, true)) return;
+    if (std::exchange(nodes_[id].measures, true)) return;
     post(DelayReport::period, {.kind = Event::Kind::Report, .to = id});
   }
   void report_delay(std::uint32_t id) {
@@ -384,12 +394,36 @@ class Cluster {
       }
     }
     written_most_ = std::max(written_most_, written);
-    if (!changes.empty()) {
-      nodes_[id].host.write(now_);
-      nodes_[id].disk.append(std::move(changes));
-      nodes_[id].disk.sync(nodes_[id].disk.appended());
-    }
+    if (!changes.empty()) write(id, std::move(changes));
     for (const Effect& effect : effects) perform(id, effect);
+  }
+
+  /// A blocking write survives every later crash. Others take about as long as a message.
+  void write(std::uint32_t id, std::vector<StoreChange> changes) {
+    Node& node = nodes_[id];
+    const std::uint64_t batch = node.disk.appended() + 1;
+    bool blocks = false;
+    for (const StoreChange& change : changes) {
+      blocks = blocks || change.persist.mode == WriteMode::Blocking;
+      if (change.persist.mode == WriteMode::Reported) node.reports.push_back(batch);
+    }
+    node.host.write(now_);
+    node.disk.append(std::move(changes));
+    // The driver also holds messages behind a background write whose sync stalls.
+    if (blocks || node.host.sync >= 100ms) node.held_until = node.host.synced_at;
+    if (blocks) node.disk.sync(batch);
+    if (blocks && node.reports.empty()) return;
+    const Duration usual = 1us * static_cast<std::int64_t>(random_.below(3'000));
+    post(std::max(node.host.synced_at - now_, usual),
+         {.kind = Event::Kind::Synced, .to = id, .life = node.life, .setting = batch});
+  }
+  void on_synced(std::uint32_t id, std::uint64_t batch) {
+    Node& node = nodes_[id];
+    node.disk.sync(batch);
+    while (!node.reports.empty() && node.reports.front() <= batch) {
+      node.reports.pop_front();
+      step(id, TimerFired{timer_durable});
+    }
   }
 
   void perform(std::uint32_t id, const Effect& effect) {
@@ -445,7 +479,7 @@ class Cluster {
     event.type = send.type;
     event.record = send.record;
     nodes_[event.to].bytes_sent_to += send.record.size();
-    const Duration leaves = std::max(now_, nodes_[from].host.synced_at);
+    const Duration leaves = std::max(now_, nodes_[from].held_until);
     if (const auto link = slow_links_.find({from, event.to}); link != slow_links_.end()) {
       return post(link->second.carry(send.record.size(), leaves) - now_, std::move(event));
     }
