@@ -317,11 +317,8 @@ void Driver::fail(const Error& error) {
 void Driver::settle() {
   fire_settling_timers();
   if (failed_) return;
-<<<<<<< HEAD
   if (on_settled_) on_settled_();
-=======
   outlet_->flush();  // First, so that peers sync while this node does.
->>>>>>> 34d7826e (wip multi_paxos)
   begin_commit();
   arm();
   if (!settling_timers_.empty()) settle_soon();
