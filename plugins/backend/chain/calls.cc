@@ -67,7 +67,7 @@ void Chain::on_push(const Submit& submit, Effects& effects) {
 
 void Chain::push_methods(RequestId request, Branches::Pushed& pushed, Effects& effects) {
   const std::uint64_t waiting = log().bytes_between(commit(), log().last());
-  if (waiting > uncommitted_bytes_max || log().tip().version > version_max) {
+  if (waiting > uncommitted_bytes_max || is_exhausted()) {
     const bool full = waiting > uncommitted_bytes_max;
     effects.push_back(full ? Note{&options_.notes->overloaded, {waiting}}
                            : Note{&options_.notes->exhausted, {epoch()}});

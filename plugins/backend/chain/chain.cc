@@ -49,6 +49,8 @@ void Chain::step(const Input& input, Effects& effects) {
 void Chain::on_start(const Start& start, Effects& effects) {
   self_ = start.self;
   const Bytes kept = replica_.recover(start.recovered, start.membership, effects);
+  options_.early_send = options_.early_send && start.background_writes;
+  if (options_.early_send) replica_.allow_background_writes();
   first_ = replica_.members().front().members;
   facts_.epoch = {*first_, first_->epoch.value, first_->members};
   if (!kept.empty()) {
@@ -67,12 +69,15 @@ void Chain::on_start(const Start& start, Effects& effects) {
     note_promise(effects);
     take_over(effects);
   } else {
-    head_ = Head{.first = in_epoch ? log().last() - tip.version + 1 : log().last() + 1};
+    head_ = Head{.first = in_epoch ? log().last() - tip.version + 1 : log().last() + 1,
+                 .closed = facts_.epoch.early && !mutated(Mutation::ResumesEarlyEpoch)};
+    if (membership().members.size() == 1) note_recovered_vote(effects);
     effects.push_back(SetTimer{timer_heartbeat, options_.heartbeat, options_.heartbeat});
   }
   begin_feeds();
   serve_all(effects);
-  advance(0, effects);
+  // In an early epoch the node reports its log when it is asked, after note_recovered_vote.
+  advance(facts_.epoch.early ? stable() : 0, effects);
 }
 
 void Chain::on_deliver(const Deliver& deliver, Effects& effects) {
@@ -82,7 +87,10 @@ void Chain::on_deliver(const Deliver& deliver, Effects& effects) {
     if (!message) return malformed(deliver.issuer, deliver.type, effects);
     (this->*handler)(deliver.issuer, *std::move(message), effects);
   };
+  note_recovered_vote(effects);
   switch (deliver.type.value) {
+    case type_early_entries.value:
+      return handle(&Chain::on_early_entries);
     case Entries::type.value:
       return handle(&Chain::on_entries);
     case Received::type.value:
@@ -105,6 +113,7 @@ void Chain::on_deliver(const Deliver& deliver, Effects& effects) {
 }
 
 void Chain::on_timer(TimerId timer, Effects& effects) {
+  if (timer == timer_durable) return on_durable(effects);
   if (timer == timer_heartbeat) return on_heartbeat_timer(effects);
   if (timer == timer_watch) return on_watch_timer(effects);
   if (timer == NodeDelays::timer) return delays_.on_timer(effects);

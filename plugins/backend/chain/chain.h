@@ -92,6 +92,7 @@ class Chain final : public Machine, public ReplicaReporter, public ObservableBac
     std::uint64_t round = 0;                    ///< Of heartbeats, the latest begun.
     std::uint64_t confirmed = 0;
     std::uint32_t beats = 0;    ///< Since the master was asked for news.
+    bool closed = false;        ///< It has restarted in an early epoch, and appends nothing.
     std::deque<Push> pushes{};  ///< Ascending indices.
     std::deque<Read> reads{};   ///< Neither indices nor rounds fall.
   };
@@ -114,6 +115,8 @@ class Chain final : public Machine, public ReplicaReporter, public ObservableBac
   PrincipalId head_id() const { return membership().order.front(); }
   bool is_member() const { return membership().members.contains(self_); }
   bool links_members() const { return options_.shape == Shape::Chain; }
+  /// Whether members conclude from their place in the chain that an entry is committed.
+  bool infers_commit() const { return links_members() && !facts_.epoch.early; }
   PrincipalId upstream() const;
   std::optional<PrincipalId> successor() const;
   void begin_feeds();
@@ -150,6 +153,7 @@ class Chain final : public Machine, public ReplicaReporter, public ObservableBac
   void on_heartbeat_answer(PrincipalId issuer, HeartbeatAnswer message, Effects& effects);
   void confirm_rounds(Effects& effects);
   bool may_join(PrincipalId joiner, const Listener& listener) const;
+  bool is_exhausted() const { return log().tip().version > version_max || head_->closed; }
   void improve_epoch(Effects& effects);
   Index append_own(EntryKind kind, const std::vector<SharedBytes>& methods, Effects& effects);
 
@@ -157,16 +161,26 @@ class Chain final : public Machine, public ReplicaReporter, public ObservableBac
   void serve(PrincipalId to, Feed& feed, Effects& effects);
   void serve_all(Effects& effects);
   void send_entries(PrincipalId to, Feed& feed, Index last, Effects& effects);
+  Send entries_to(PrincipalId to, const Entries& message) const;
   void probe_feeds(Effects& effects);
   void on_mismatch(PrincipalId issuer, Feed& feed, Index hint, Effects& effects);
   void on_received(PrincipalId issuer, Received message, Effects& effects);
   void advance(Index stable_before, Effects& effects);
 
   // Receiving it (follower.cc).
+  void on_early_entries(PrincipalId issuer, Entries message, Effects& effects);
   void on_entries(PrincipalId issuer, Entries message, Effects& effects);
   bool take_entries(PrincipalId issuer, Entries& message, Effects& effects);
   void on_heartbeat(PrincipalId issuer, Heartbeat message, Effects& effects);
   void note_place(Time voted, Effects& effects) const;
+
+  // Writes and votes (durability.cc).
+  void begin_early();
+  void write_log(Time voted, Effects& effects);
+  Index held() const;
+  void on_durable(Effects& effects);
+  void await_writes(Effects& effects);
+  void note_recovered_vote(Effects& effects);
 
   // Images on their way (transfer.cc).
   void begin_transfer(PrincipalId to, Feed& feed, Effects& effects);

@@ -79,6 +79,8 @@ void Chain::on_answered(const Answered& answered, Effects& effects) {
     facts_.epoch.completed = facts->completed;
     facts_.epoch.eligible = facts->eligible;
   }
+  // The answer shows that a restarted head could get a new epoch.
+  if (head_ && options_.early_send) begin_early();
   act_on_suspicion(effects);
 }
 
@@ -91,7 +93,9 @@ void Chain::note_promise(Effects& effects) const {
 /// Effect: nothing of an earlier epoch is obeyed any more, which is durable with
 /// this step; the new epoch's head goes on with its log.
 void Chain::adopt(EpochFacts facts, Effects& effects) {
+  await_writes(effects);
   facts_.epoch = std::move(facts);
+  facts_.epoch.early = options_.early_send && head_id() == self_;
   suspecting_ = false;
   if (!mutated(Mutation::ForgetsEpoch)) replica_.remember(encode_facts(facts_));
   effects.push_back(

@@ -13,6 +13,7 @@ Bytes encode_facts(const Facts& facts) {
   out.varint(facts.epoch.completed);
   out.principals(facts.epoch.eligible);
   out.bytes(encode_reconfiguration(facts.epoch.membership));
+  if (facts.epoch.early) out.flag(true);
   return bytes;
 }
 
@@ -25,6 +26,8 @@ std::optional<Facts> decode_facts(ByteView bytes) {
   std::optional<Membership> membership = decode_reconfiguration(in.bytes());
   if (!membership) return std::nullopt;
   facts.epoch.membership = *std::move(membership);
+  facts.epoch.early = in.remaining() > 0;
+  if (facts.epoch.early && !in.flag()) in.fail();
   return in.finished(std::move(facts));
 }
 

@@ -17,6 +17,7 @@ struct EpochFacts {
   /// Those who were members in every epoch from the completed one on: each of
   /// them has everything that can have been committed.
   PrincipalSet eligible{};
+  bool early = false;  ///< The head may have sent entries of this epoch before it synced them.
 };
 
 struct Facts {

@@ -23,7 +23,7 @@ void Chain::serve(PrincipalId to, Feed& feed, Effects& effects) {
     send_entries(to, feed, last, effects);
   }
   // Members of a chain know from each other; the rest is told.
-  const bool told = feed.commit_told >= commit() || (links_members() && successor() == to);
+  const bool told = feed.commit_told >= commit() || (infers_commit() && successor() == to);
   if (!told) send_entries(to, feed, feed.next - 1, effects);
 }
 
@@ -41,7 +41,11 @@ void Chain::send_entries(PrincipalId to, Feed& feed, Index last, Effects& effect
   feed.next = last + 1;
   feed.commit_told = commit();
   if (feed.probing) feed.answered = false;
-  effects.push_back(message_to(to, message));
+  effects.push_back(entries_to(to, message));
+}
+
+Send Chain::entries_to(PrincipalId to, const Entries& message) const {
+  return {to, facts_.epoch.early ? type_early_entries : Entries::type, parley::encode(message)};
 }
 
 /// Asks each node that lacks something, and has not answered since the last call, whether it has
@@ -55,7 +59,7 @@ void Chain::probe_feeds(Effects& effects) {
       continue;
     }
     const Index base = log().base();
-    effects.push_back(message_to(id, Entries{epoch(), base, log().time_at(base), commit(), {}}));
+    effects.push_back(entries_to(id, Entries{epoch(), base, log().time_at(base), commit(), {}}));
   }
 }
 
@@ -82,9 +86,11 @@ void Chain::on_received(PrincipalId issuer, Received message, Effects& effects) 
   if (found == feeds_.end()) return late(issuer, Received::type, effects);
   Feed& feed = found->second;
   if (message.index > verified_) {
-    // A log that is longer than this one's may be said not to fit, no more.
-    if (message.matched) return malformed(issuer, Received::type, effects);
+    // A log that is longer than this one's may be said not to fit, no more. In an early epoch it
+    // may also hold entries that this node has lost in a crash.
+    if (message.matched && !facts_.epoch.early) return malformed(issuer, Received::type, effects);
     message.index = verified_;
+    message.stable = std::min(message.stable, verified_);
   }
   feed.answered = true;
   if (!message.matched) return on_mismatch(issuer, feed, message.index, effects);
@@ -102,7 +108,7 @@ void Chain::on_received(PrincipalId issuer, Received message, Effects& effects) 
 /// of it. Entries of earlier epochs commit with one of this epoch after them.
 void Chain::advance(Index stable_before, Effects& effects) {
   const Index index = stable();
-  const bool knows = head_ || (links_members() && is_member());
+  const bool knows = head_ || (infers_commit() && is_member());
   const bool own =
       index > 0 && (log().time_at(std::max(index, log().base())) == epoch() ||
                     mutated(Mutation::AcknowledgesInherited) || mutated(Mutation::NoBarrier));
@@ -112,7 +118,7 @@ void Chain::advance(Index stable_before, Effects& effects) {
     serve_all(effects);
   }
   if (!head_ && is_member() && index > stable_before) {
-    effects.push_back(message_to(upstream(), Received{epoch(), true, verified_, index}));
+    effects.push_back(message_to(upstream(), Received{epoch(), true, held(), index}));
   }
 }
 

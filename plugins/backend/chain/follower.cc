@@ -7,6 +7,11 @@
 
 namespace parley::chain {
 
+void Chain::on_early_entries(PrincipalId issuer, Entries message, Effects& effects) {
+  if (message.epoch == epoch() && !head_ && issuer == upstream()) begin_early();
+  on_entries(issuer, std::move(message), effects);
+}
+
 void Chain::on_entries(PrincipalId issuer, Entries message, Effects& effects) {
   if (!current(issuer, message.epoch, effects)) return;
   const bool obeys = !head_ && (issuer == upstream() || mutated(Mutation::UncheckedEpoch));
@@ -27,15 +32,18 @@ void Chain::on_entries(PrincipalId issuer, Entries message, Effects& effects) {
   if (!below && !take_entries(issuer, message, effects)) return;
   verified_ = std::max(verified_, std::min(end, log().last()));
   const Index index = stable();
-  effects.push_back(
-      message_to(issuer, Received{message.epoch, true, verified_, std::min(index, verified_)}));
+  // Entries that are being synced are answered by `advance`, once they are stable.
+  if (message.entries.empty() || held() == verified_) {
+    effects.push_back(message_to(issuer, Received{message.epoch, true, held(), index}));
+  }
   serve_all(effects);
   advance(index, effects);
   commit_to(std::min(message.commit, verified_), effects);
+  if (facts_.epoch.early) serve_all(effects);
 }
 
 /// Effect: the log goes on with the entries that it does not have, which is
-/// durable before anybody hears of it. False: they contradict what is committed.
+/// durable before this node reports them. False: they contradict what is committed.
 /// Precondition: the logs agree at `previous`.
 bool Chain::take_entries(PrincipalId issuer, Entries& message, Effects& effects) {
   const std::optional<Index> first = replica_.merge(message.previous + 1, message.entries, effects);
@@ -43,7 +51,7 @@ bool Chain::take_entries(PrincipalId issuer, Entries& message, Effects& effects)
     effects.push_back(Note{&options_.notes->conflict, {issuer.value, message.previous}});
     return false;
   }
-  if (*first > 0) note_place(message.epoch, effects);
+  if (*first > 0) write_log(message.epoch, effects);
   return true;
 }
 

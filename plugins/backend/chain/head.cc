@@ -14,7 +14,7 @@ Index Chain::append_own(EntryKind kind, const std::vector<SharedBytes>& methods,
     effects.push_back(Note{&ado_notes::append, {place.time, place.version, 0}, method});
   }
   verified_ = log().last();
-  note_place(epoch(), effects);
+  write_log(epoch(), effects);
   return log().last();
 }
 
@@ -36,7 +36,7 @@ void Chain::on_heartbeat_timer(Effects& effects) {
   } else {
     improve_epoch(effects);
   }
-  if (++head_->beats >= beats_per_look) {
+  if (++head_->beats >= beats_per_look || (options_.early_send && !facts_.epoch.early)) {
     head_->beats = 0;
     look_for_epoch(effects);
   }
@@ -130,8 +130,9 @@ void Chain::improve_epoch(Effects& effects) {
   for (const auto& [id, joiner] : head_->joiners) {
     if (may_join(id, joiner)) order.push_back(id);
   }
-  const bool exhausted = log().tip().version > version_max;
-  if (order.size() > membership().order.size() || exhausted) propose(std::move(order), effects);
+  if (order.size() > membership().order.size() || is_exhausted()) {
+    propose(std::move(order), effects);
+  }
 }
 
 }  // namespace parley::chain

@@ -39,6 +39,9 @@ struct Entries {
   }
 };
 
+/// Entries of an early epoch, which those before the receiver may not have synced yet.
+inline constexpr StatementType type_early_entries{8};
+
 /// Answers Entries. `matched`: the logs agree up to `index`, and up to `stable` all
 /// whom the issuer feeds have it too. Otherwise they agree up to `index` at least,
 /// not at what was sent.

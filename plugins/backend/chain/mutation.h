@@ -18,6 +18,8 @@ enum class Mutation {
   ReadsUnconfirmed,       ///< A head answers reads without asking the members.
   ForgetsEntries,         ///< Entries are not persisted.
   ForgetsEpoch,           ///< An epoch is not persisted.
+  CountsUnsynced,         ///< Entries count before they are synced.
+  ResumesEarlyEpoch,      ///< A restarted head appends in an epoch in which it sent early.
   AcknowledgesInherited,  ///< Inherited entries commit before the barrier does.
   TrimsWithoutSnapshot,   ///< The log is trimmed and nothing kept instead.
   SnapshotWithoutTail,    ///< A snapshot leaves out the entries after it.

@@ -35,7 +35,7 @@ namespace parley::chain {
   note(branch_dropped, "The oldest branch was evicted to open a new one.", "branch") \
   note(method_too_large, "A method over a branch's size limit was not invoked.", "size") \
   note(overloaded, "A push was refused because too much data is uncommitted.", "bytes") \
-  note(exhausted, "An epoch has run out of version numbers.", "epoch") \
+  note(exhausted, "An epoch takes no more entries: it is full, or its head restarted.", "epoch") \
   note(timed_out, "A call timed out.", "port") \
   note(push_unknown, "A push was pending when its head was removed.", "index") \
   note(confirmed_read, \

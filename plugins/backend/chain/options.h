@@ -26,6 +26,7 @@ struct Options {
   std::uint32_t members_min = 1;
   /// Heartbeats without an answer after which a head suspects a member.
   std::uint32_t silent_heartbeats_max = 0;
+  bool early_send = false;
 };
 
 inline Options options_of(const BackendSpec& spec, Shape shape) {
@@ -39,6 +40,7 @@ inline Options options_of(const BackendSpec& spec, Shape shape) {
   options.suspect_after = config.duration("suspect_after");
   options.snapshot_after = static_cast<std::uint64_t>(config.integer("snapshot_after"));
   options.members_min = static_cast<std::uint32_t>(config.integer("members_min"));
+  options.early_send = config.boolean("early_send");
   const std::int64_t beats = options.suspect_after / options.heartbeat;
   options.silent_heartbeats_max = static_cast<std::uint32_t>(beats < 2 ? 2 : beats);
   return options;
@@ -59,6 +61,9 @@ inline constexpr parley_field fields[] = {
      "snapshot if that is larger."},
     {"members_min", PARLEY_FIELD_INT, 0, "1", 1, 65'536,
      "Never propose an epoch with fewer members than this; commits stall instead."},
+    {"early_send", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
+     "Send entries while they are being synced, so that a write takes one sync. A head that "
+     "restarts then needs a new epoch from the master."},
 };
 
 }  // namespace parley::chain

@@ -43,7 +43,7 @@ void Chain::begin_feeds() {
 
 /// Up to where this node and all members that depend on it for it have the log.
 Index Chain::stable() const {
-  Index index = verified_;
+  Index index = held();
   for (const auto& [id, feed] : feeds_) {
     if (!membership().members.contains(id)) continue;
     if (mutated(Mutation::CommitsAfterOneAccept)) return std::min(index, feed.match);

@@ -42,6 +42,7 @@ void Chain::encode_head(StateWriter& out) const {
   out.varint(head_->round);
   out.varint(head_->confirmed);
   out.varint(head_->beats);
+  out.flag(head_->closed);
   for (const auto* listeners : {&head_->members, &head_->joiners}) {
     out.varint(listeners->size());
     for (const auto& [id, listener] : *listeners) {

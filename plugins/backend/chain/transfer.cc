@@ -51,6 +51,7 @@ void Chain::on_send_part(PrincipalId issuer, SendPart message, Effects& effects)
   if (!current(issuer, message.epoch, effects)) return;
   if (head_ || issuer != upstream()) return late(issuer, SendPart::type, effects);
   if (issuer == head_id()) head_heard_ = true;
+  await_writes(effects);
   const ImagePart& part = message.part;
   if (part.index > commit()) take_part(issuer, message, effects);
   if (part.index > commit()) {

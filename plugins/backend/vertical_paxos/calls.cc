@@ -76,7 +76,7 @@ void VerticalPaxos::on_push(const Submit& submit, Effects& effects) {
 
 void VerticalPaxos::push_methods(RequestId request, Branches::Pushed& pushed, Effects& effects) {
   const std::uint64_t waiting = log().bytes_between(commit(), log().last());
-  if (waiting > uncommitted_bytes_max || log().tip().version > version_max) {
+  if (waiting > uncommitted_bytes_max || is_exhausted()) {
     const bool full = waiting > uncommitted_bytes_max;
     effects.push_back(full ? Note{&notes::overloaded, {waiting}}
                            : Note{&notes::exhausted, {epoch()}});

@@ -83,6 +83,7 @@ void VerticalPaxos::on_answered(const Answered& answered, Effects& effects) {
     return;
   }
   learn(*std::move(history), effects);
+  begin_early();
   act_on_suspicion(effects);
 }
 
@@ -107,7 +108,9 @@ void VerticalPaxos::note_promise(Effects& effects) const {
 /// Effect: nothing of an earlier epoch is obeyed any more, which is durable with
 /// this step, and the new leader is promised it.
 void VerticalPaxos::adopt(History history, Effects& effects) {
+  await_writes(effects);
   history_ = std::move(history);
+  early_ = false;
   if (!mutated(Mutation::ForgetsEpoch)) remember();
   suspecting_ = false;
   effects.push_back(

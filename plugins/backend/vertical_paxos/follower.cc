@@ -26,19 +26,22 @@ void VerticalPaxos::on_accept(PrincipalId issuer, Accept message, Effects& effec
   } else {
     effects.push_back(Note{&notes::log_mismatch, {message.previous, log().last()}});
   }
-  answer.index = verified_;
-  effects.push_back(message_to(issuer, answer));
+  answer.index = held();
+  // on_durable acknowledges entries that are being synced.
+  if (!answer.matched || message.entries.empty() || held() == verified_) {
+    effects.push_back(message_to(issuer, answer));
+  }
   commit_to(std::min(message.commit, verified_), effects);
 }
 
 /// Effect: the log goes on with the entries that it does not have, which is durable
-/// before anybody hears of it. False: they contradict what is committed.
+/// before this node reports them. False: they contradict what is committed.
 /// Precondition: the logs agree at `previous`.
 bool VerticalPaxos::take_entries(PrincipalId issuer, Index previous, std::vector<LogEntry>& entries,
                                  Effects& effects) {
   const std::optional<Index> first = replica_.merge(previous + 1, entries, effects);
   if (!first) effects.push_back(Note{&notes::conflict, {issuer.value, previous}});
-  if (first.value_or(0) > 0) note_place(epoch(), effects);
+  if (first.value_or(0) > 0) write_log(effects);
   return first.has_value();
 }
 

@@ -20,7 +20,7 @@ Index VerticalPaxos::append_own(EntryKind kind, const std::vector<SharedBytes>& 
     effects.push_back(Note{&ado_notes::append, {place.time, place.version, 0}, method});
   }
   verified_ = log().last();
-  note_place(epoch(), effects);
+  write_log(effects);
   return log().last();
 }
 
@@ -37,7 +37,7 @@ void VerticalPaxos::on_beat_timer(Effects& effects) {
   }
   for (auto& [id, peer] : leader->peers) tick_transfer(id, peer.transfer, effects);
   improve_epoch(silent_members(), effects);
-  if (++leader->beats >= beats_per_look) {
+  if (++leader->beats >= beats_per_look || wants_early()) {
     leader->beats = 0;
     look_for_epoch(effects);
   }
@@ -100,6 +100,8 @@ void VerticalPaxos::send_entries(PrincipalId to, Peer& peer, Effects& effects) {
 void VerticalPaxos::on_accepted(PrincipalId issuer, Accepted message, Effects& effects) {
   if (!current(issuer, message.epoch, effects)) return;
   Leader* leader = leading();
+  // The node may hold entries that this leader has lost in a crash.
+  if (leader != nullptr && leader->closed) message.index = std::min(message.index, verified_);
   // Beyond what this life knows: a lie, or an answer to an earlier life.
   const bool expected = leader != nullptr && leader->peers.contains(issuer) &&
                         message.index <= verified_ && message.round <= leader->round;
@@ -187,7 +189,8 @@ ReplicaStatus VerticalPaxos::replica_status() const {
 /// with one of this epoch after them.
 void VerticalPaxos::advance_commit(Effects& effects) {
   Leader& leader = *leading();
-  const Index index = held_by_write_quorum(verified_, &Peer::match);
+  // The quorum includes the leader, which answers reads from its own log after a restart.
+  const Index index = std::min(held(), held_by_write_quorum(held(), &Peer::match));
   if (index <= commit() || (index < leader.first && !mutated(Mutation::NoBarrier))) return;
   commit_to(index, effects);
   answer_reads(leader, effects);
@@ -223,8 +226,7 @@ void VerticalPaxos::improve_epoch(const PrincipalSet& silent, Effects& effects) 
     const bool joins = !membership().members.contains(id) && !membership().learners.contains(id);
     if (joins && may_join(id, peer)) order.push_back(id);
   }
-  const bool exhausted = log().tip().version > version_max;
-  if (order.size() > membership().order.size() || exhausted) {
+  if (order.size() > membership().order.size() || is_exhausted()) {
     propose({}, std::move(order), effects);
   }
 }

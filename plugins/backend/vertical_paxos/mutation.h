@@ -21,6 +21,8 @@ enum class Mutation {
   ReadsUnconfirmed,         ///< A leader answers reads without asking anybody.
   ForgetsEntries,           ///< Entries are not persisted.
   ForgetsEpoch,             ///< An epoch is not persisted.
+  CountsUnsynced,           ///< Entries count before they are synced.
+  ResumesEarlyEpoch,        ///< A restarted leader appends in an epoch in which it sent early.
   TrimsWithoutSnapshot,     ///< The log is trimmed and nothing kept instead.
   SnapshotWithoutTail,      ///< A snapshot leaves out the entries after it.
   PushesOnMovedBase,        ///< A push goes on although the log moved since the pull.

@@ -73,8 +73,10 @@ inline constexpr NoteDeclaration method_too_large{
 inline constexpr NoteDeclaration overloaded{
     "vertical_paxos_overloaded", "A push was refused because too much data is uncommitted.",
     "bytes"};
-inline constexpr NoteDeclaration exhausted{"vertical_paxos_exhausted",
-                                           "An epoch has run out of version numbers.", "epoch"};
+inline constexpr NoteDeclaration exhausted{
+    "vertical_paxos_exhausted",
+    "An epoch takes no more entries: it has run out of versions, or its leader has restarted.",
+    "epoch"};
 inline constexpr NoteDeclaration timed_out{"vertical_paxos_timed_out", "A call timed out.", "port"};
 inline constexpr NoteDeclaration push_unknown{"vertical_paxos_push_unknown",
                                               "A push was pending when its epoch ended.", "index"};

@@ -19,6 +19,7 @@ struct Options {
   std::uint32_t members_min = 1;
   /// Heartbeats without an answer after which a leader suspects a member.
   std::uint32_t silent_heartbeats_max = 0;
+  bool early_send = false;
 };
 
 inline Options options_of(const BackendSpec& spec) {
@@ -33,6 +34,7 @@ inline Options options_of(const BackendSpec& spec) {
   options.suspect_after = config.duration("suspect_after");
   options.snapshot_after = static_cast<std::uint64_t>(config.integer("snapshot_after"));
   options.members_min = static_cast<std::uint32_t>(config.integer("members_min"));
+  options.early_send = config.boolean("early_send");
   const std::int64_t beats = options.suspect_after / options.heartbeat;
   options.silent_heartbeats_max = static_cast<std::uint32_t>(beats < 2 ? 2 : beats);
   return options;

@@ -32,6 +32,9 @@ constexpr parley_field fields[] = {
      "snapshot if that is larger."},
     {"members_min", PARLEY_FIELD_INT, 0, "1", 1, 65'536,
      "Never propose an epoch with fewer members than this."},
+    {"early_send", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
+     "Send entries while they are being synced, so that a write takes one sync. A leader that "
+     "restarts then needs a new epoch from the master."},
 };
 
 constexpr PluginDescription description = with_notes(

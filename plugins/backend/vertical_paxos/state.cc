@@ -17,6 +17,7 @@ void write_transfer(StateWriter& out, const std::optional<ImageTransfer>& transf
 void VerticalPaxos::encode(StateWriter& out) const {
   out.principal(self_);
   out.varint(life_);
+  out.flag(early_);
   out.bytes(encode_history(history_));
   replica_.encode(out);
   out.varint(verified_);
@@ -73,6 +74,7 @@ void VerticalPaxos::encode_role(StateWriter& out, const Leader& role) {
   out.varint(role.round);
   out.varint(role.confirmed);
   out.varint(role.beats);
+  out.flag(role.closed);
   encode_pending(out, role.reads);
 }
 

@@ -56,6 +56,7 @@ void VerticalPaxos::on_send_part(PrincipalId issuer, SendPart message, Effects& 
   if (std::holds_alternative<Gathering>(role_)) return on_fetched_part(issuer, part, effects);
   if (!follows() || issuer != leader_id()) return late(issuer, SendPart::type, effects);
   leader_heard_ = true;
+  await_writes(effects);
   if (part.index > commit() && !take_part(issuer, part, effects)) return;
   verified_ = std::max(verified_, part.index);
   effects.push_back(message_to(issuer, Accepted{message.epoch, 0, true, verified_}));

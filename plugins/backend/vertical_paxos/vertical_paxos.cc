@@ -8,6 +8,12 @@
 #include "plugins/backend/vertical_paxos/notes.h"
 
 namespace parley::vertical_paxos {
+namespace {
+
+/// The facts hold `early_` as this bit of the life.
+constexpr std::uint64_t early_bit = std::uint64_t{1} << 62;
+
+}  // namespace
 
 VerticalPaxos::VerticalPaxos(const Object& initial, const Options& options)
     : options_(options),
@@ -54,11 +60,15 @@ void VerticalPaxos::on_start(const Start& start, Effects& effects) {
   self_ = start.self;
   if (!options_.write_quorum_known) effects.push_back(Note{&notes::unknown_write_quorum});
   const Bytes kept = replica_.recover(start.recovered, start.membership, effects);
+  options_.early_send = options_.early_send && start.background_writes;
+  if (options_.early_send) replica_.allow_background_writes();
   first_ = replica_.members().front().members;
   history_ = {{*first_}};
   if (!kept.empty()) {
     Reader facts{kept};
-    life_ = facts.varint();
+    const std::uint64_t life = facts.varint();
+    life_ = life & ~early_bit;
+    early_ = (life & early_bit) != 0;
     std::optional<History> history = decode_history(facts.rest());
     PARLEY_ASSERT(history.has_value() && "our own facts do not decode");
     history_ = *std::move(history);
@@ -71,7 +81,9 @@ void VerticalPaxos::on_start(const Start& start, Effects& effects) {
   if (tip.time == epoch()) {
     // Its barrier was durable with what made it the leader.
     effects.push_back(Note{&notes::resumed, {epoch()}});
-    lead(log().last() - tip.version + 1, effects);
+    Leader& leader = lead(log().last() - tip.version + 1, effects);
+    leader.closed = early_ && !mutated(Mutation::ResumesEarlyEpoch);
+    if (membership().members.size() == 1) note_recovered_vote(effects);
     begin_round(effects);
     return advance_commit(effects);
   }
@@ -90,6 +102,7 @@ void VerticalPaxos::on_deliver(const Deliver& deliver, Effects& effects) {
         if (!message) return malformed(deliver.issuer, deliver.type, effects);
         (this->*handler)(deliver.issuer, *std::move(message), effects);
       };
+  note_recovered_vote(effects);
   switch (deliver.type.value) {
     case Epochs::type.value:
       return handle(&VerticalPaxos::on_epochs);
@@ -117,6 +130,7 @@ void VerticalPaxos::on_deliver(const Deliver& deliver, Effects& effects) {
 }
 
 void VerticalPaxos::on_timer(TimerId timer, Effects& effects) {
+  if (timer == timer_durable) return on_durable(effects);
   if (timer == timer_calls) return on_calls_timer(effects);
   if (timer == NodeDelays::timer) return delays_.on_timer(effects);
   if (timer == timer_reads) {
@@ -131,7 +145,7 @@ void VerticalPaxos::on_timer(TimerId timer, Effects& effects) {
 void VerticalPaxos::remember() {
   Bytes facts;
   Writer out{facts};
-  out.varint(life_);
+  out.varint(early_ ? life_ | early_bit : life_);
   out.raw(encode_history(history_));
   replica_.remember(std::move(facts));
 }

@@ -104,6 +104,7 @@ class VerticalPaxos final : public Machine, public ReplicaReporter, public Obser
     std::uint64_t round = 0;  ///< Of heartbeats, the latest begun.
     std::uint64_t confirmed = 0;
     std::uint32_t beats = 0;   ///< Since the master was asked.
+    bool closed = false;       ///< It has restarted after sending early, and appends nothing.
     std::deque<Read> reads{};  ///< Neither indices nor rounds fall.
   };
   using Role = std::variant<Follower, Gathering, Leader>;
@@ -181,6 +182,9 @@ class VerticalPaxos final : public Machine, public ReplicaReporter, public Obser
   void confirm_rounds(Effects& effects);
   void advance_commit(Effects& effects);
   bool may_join(PrincipalId joiner, const Peer& peer) const;
+  bool is_exhausted() const {
+    return log().tip().version > version_max || std::get<Leader>(role_).closed;
+  }
   void improve_epoch(const PrincipalSet& silent, Effects& effects);
   template <class Value>
   Value held_by_write_quorum(Value own, Value Peer::*field) const;
@@ -190,6 +194,15 @@ class VerticalPaxos final : public Machine, public ReplicaReporter, public Obser
   bool take_entries(PrincipalId issuer, Index previous, std::vector<LogEntry>& entries,
                     Effects& effects);
   void note_place(Time voted, Effects& effects) const;
+
+  // Writes and votes (durability.cc).
+  void begin_early();
+  bool wants_early() const;
+  void write_log(Effects& effects);
+  Index held() const;
+  void on_durable(Effects& effects);
+  void await_writes(Effects& effects);
+  void note_recovered_vote(Effects& effects);
 
   // Images on their way (transfer.cc).
   auto parts_to(PrincipalId to, Effects& effects) const;
@@ -232,6 +245,7 @@ class VerticalPaxos final : public Machine, public ReplicaReporter, public Obser
   // Durable.
   History history_;
   std::uint64_t life_ = 0;  ///< Of those that opened branches.
+  bool early_ = false;  ///< As leader, it may have sent entries of this epoch before their sync.
   LogReplica replica_;
 
   // Volatile.

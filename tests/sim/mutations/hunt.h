@@ -75,8 +75,12 @@ inline Run runs_of_multi_paxos(const Module& module) {
   return [factory = module.factory()](std::uint64_t seed) -> std::optional<Caught> {
     auto caught = caught_in(*multi_paxos::cut_off_leader(seed, factory), seed);
     if (!caught) caught = caught_in(*multi_paxos::inherited_log(seed, factory), seed);
-    if (caught) return caught;
     multi_paxos::Options often = multi_paxos::quick_options();
+    if (!caught) {
+      caught =
+          caught_in(*restarts_during_syncs(multi_paxos::cluster_of(often, factory), seed), seed);
+    }
+    if (caught) return caught;
     often.snapshot_after = 500;
     ClusterOptions options = multi_paxos::cluster_of(often, factory);
     options.hosts = 5;
@@ -101,7 +105,10 @@ inline Run runs_of_vertical_paxos(const Module& module) {
     const auto quorum = static_cast<vertical_paxos::WriteQuorum>(seed % 3);
     const ClusterOptions options =
         vertical_paxos::cluster_of({.write_quorum = quorum, .factory = factory});
-    const auto caught = caught_in(*replaced_leader(options, seed), seed);
+    const ClusterOptions early = vertical_paxos::cluster_of(
+        {.write_quorum = quorum, .factory = factory, .early_send = true});
+    auto caught = caught_in(*replaced_leader(options, seed), seed);
+    if (!caught) caught = caught_in(*restarts_during_syncs(early, seed), seed);
     return caught ? caught : caught_in_storm(options, seed, propose_any);
   };
 }
@@ -110,7 +117,9 @@ inline Run runs_of_vertical_paxos(const Module& module) {
 inline Run runs_of_chain(chain::Shape shape, const Module& module) {
   return [shape, factory = module.factory()](std::uint64_t seed) {
     ClusterOptions options = chain::cluster_of(shape, 512, factory);
-    const auto caught = caught_in(*replaced_leader(options, seed), seed);
+    const ClusterOptions early = chain::cluster_of(shape, 512, factory, true);
+    auto caught = caught_in(*replaced_leader(options, seed), seed);
+    if (!caught) caught = caught_in(*restarts_during_syncs(early, seed), seed);
     options.hosts = 4;
     return caught ? caught : caught_in_storm(options, seed);
   };

@@ -9,7 +9,8 @@ namespace parley::chain {
 /// Three members and nobody else, unless the caller changes it. `factory`: of a module,
 /// instead of the machine as linked.
 inline testing::ClusterOptions cluster_of(Shape shape, std::uint64_t snapshot_after = 4'096,
-                                          const BackendFactory* factory = nullptr) {
+                                          const BackendFactory* factory = nullptr,
+                                          bool early_send = false) {
   const auto make = [=](const Object& initial) -> std::unique_ptr<Machine> {
     const Config config{{
         {"call_timeout", Duration{200ms}},
@@ -17,6 +18,7 @@ inline testing::ClusterOptions cluster_of(Shape shape, std::uint64_t snapshot_af
         {"suspect_after", Duration{120ms}},
         {"snapshot_after", static_cast<std::int64_t>(snapshot_after)},
         {"members_min", std::int64_t{1}},
+        {"early_send", early_send},
     }};
     const BackendSpec spec{
         .initial = initial, .config = config, .instance = testing::cluster_instance};

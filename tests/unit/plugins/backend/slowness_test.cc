@@ -32,6 +32,7 @@ ClusterOptions with_default_timing(const std::string& backend, std::int64_t snap
         {"lease", Duration{200ms}},
         {"snapshot_after", snapshot_after},
         {"members_min", std::int64_t{1}},
+        {"early_send", false},
     }};
     const BackendSpec spec{
         .initial = initial, .config = config, .instance = testing::cluster_instance};

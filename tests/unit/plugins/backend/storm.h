@@ -124,6 +124,27 @@ inline std::unique_ptr<Cluster> replaced_leader(const ClusterOptions& options, s
   return cluster;
 }
 
+/// Under load, one node after another has a slow disk and restarts at once, mostly the leader. It
+/// loses entries that it has passed on.
+inline std::unique_ptr<Cluster> restarts_during_syncs(const ClusterOptions& options,
+                                                      std::uint64_t seed) {
+  auto cluster = std::make_unique<Cluster>(options, seed);
+  Prng random{seed};
+  cluster->run_for(500ms);
+  for (std::uint32_t i = 0; i < 3; ++i) cluster->add_caller(cluster->leader());
+  for (int round = 0; round < 6 && cluster->fault().empty(); ++round) {
+    cluster->run_for(200ms);
+    const auto any = static_cast<std::uint32_t>(random.below(cluster->size()));
+    const std::uint32_t node = round % 3 == 2 ? any : cluster->leader();
+    cluster->slow_disk(node, 20ms);
+    cluster->run_for(1ms * static_cast<std::int64_t>(10 + random.below(30)));
+    cluster->crash(node);
+    cluster->slow_disk(node, {});
+    cluster->start(node);
+  }
+  return cluster;
+}
+
 /// Any members of the first epoch, in any order, by the master's word.
 inline void propose_any(Cluster& cluster, Prng& random) {
   std::vector<PrincipalId> order;

@@ -11,6 +11,7 @@ struct Setting {
   std::uint64_t snapshot_after = 4'096;
   std::uint32_t members_min = 1;
   const BackendFactory* factory = nullptr;  ///< Null: the machine as linked.
+  bool early_send = false;
 };
 
 /// Three members and nobody else, unless the caller changes it.
@@ -24,6 +25,7 @@ inline testing::ClusterOptions cluster_of(const Setting& setting = {}) {
         {"suspect_after", Duration{120ms}},
         {"snapshot_after", static_cast<std::int64_t>(setting.snapshot_after)},
         {"members_min", std::int64_t{setting.members_min}},
+        {"early_send", setting.early_send},
     }};
     const BackendSpec spec{
         .initial = initial, .config = config, .instance = testing::cluster_instance};
