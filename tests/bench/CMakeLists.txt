@@ -110,6 +110,7 @@ if(nghttp2_FOUND)
   add_executable(bench_kv EXCLUDE_FROM_ALL ${sources} chart.cc)
   target_link_libraries(bench_kv PRIVATE parley_processes nlohmann_json::nlohmann_json
     fmt::fmt PkgConfig::nghttp2 Threads::Threads)
+  add_dependencies(bench_kv backend_compiled_paxos)
 endif()
 
 # The pbft program under the rules in deployments/.

@@ -25,7 +25,7 @@ constexpr const char* usage =
     "usage: bench_kv [--quick] [--only PART[,PART...]] [--systems NAME[,NAME...]]\n"
     "                [--store NAME] [--seconds S] [--rounds N] [--keys N]\n"
     "                [--build FOLDER] [--out FOLDER] [--data FOLDER]\n"
-    "parts:   throughput overhead idle memory recovery failover catch_up byzantine ado\n"
+    "parts:   targets throughput overhead idle memory recovery failover catch_up byzantine ado\n"
     "systems: etcd redis multi_paxos chain primary_backup vertical_paxos caspaxos\n"
     "         pbft hotstuff (in the part byzantine only)\n";
 
@@ -33,15 +33,11 @@ struct Part {
   const char* name;
   json (*measure)(const Setting&);
 };
-constexpr Part parts[] = {{"throughput", measure_throughput},
-                          {"overhead", measure_overhead},
-                          {"idle", measure_idle},
-                          {"memory", measure_memory},
-                          {"recovery", measure_recovery},
-                          {"failover", measure_failover},
-                          {"catch_up", measure_catch_up},
-                          {"byzantine", measure_byzantine},
-                          {"ado", measure_ado}};
+constexpr Part parts[] = {{"targets", measure_targets},     {"throughput", measure_throughput},
+                          {"overhead", measure_overhead},   {"idle", measure_idle},
+                          {"memory", measure_memory},       {"recovery", measure_recovery},
+                          {"failover", measure_failover},   {"catch_up", measure_catch_up},
+                          {"byzantine", measure_byzantine}, {"ado", measure_ado}};
 
 std::vector<std::string> split(const std::string& text) {
   std::vector<std::string> words;
@@ -90,7 +86,7 @@ std::optional<std::string> read_arguments(const std::vector<std::string>& words,
   if (std::find(words.begin(), words.end(), "--quick") != words.end()) {
     setting.quick = true;
     setting.rounds = 1;
-    setting.warm_up = Seconds{0.2};
+    setting.warm_up = Seconds{0.1};
     setting.duration = Seconds{0.5};
     setting.keys = 50'000;
   }

@@ -47,7 +47,7 @@ smoke_kv() {
   run_briefly kv --quick --seconds 0.3 --keys 20000 --systems multi_paxos,etcd,redis,pbft \
     --out "$smoke_folder" &&
     expect_values kv '.throughput.rows[].per_second.median' '.idle[].seconds' \
-      '.overhead[].ratio' '.ado[].ratio' \
+      '.targets.rows[].parley[]' '.overhead[].ratio' '.ado[].ratio' \
       '.memory[].keys_written' '.recovery[].seconds' '.failover[].median' \
       '.byzantine.puts[].ratio' '.byzantine.memory[].samples[].replica_bytes' \
       '.catch_up | .seconds, .puts_per_second_after'

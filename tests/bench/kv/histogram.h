@@ -18,6 +18,12 @@ class Histogram {
     sum_ += static_cast<double>(nanoseconds) * static_cast<double>(times);
   }
 
+  void merge(const Histogram& other) {
+    for (std::size_t i = 0; i < counts_.size(); ++i) counts_[i] += other.counts_[i];
+    total_ += other.total_;
+    sum_ += other.sum_;
+  }
+
   std::uint64_t total() const { return total_; }
 
   double mean_us() const { return total_ == 0 ? 0 : sum_ / static_cast<double>(total_) / 1000; }

@@ -192,7 +192,7 @@ json idle_row(System& system, Seconds span) {
 
 json measure_idle(const Setting& setting) {
   fmt::print("\nidle\n");
-  const Seconds span{setting.quick ? 3 : 10};
+  const Seconds span{setting.quick ? 1 : 10};
   json rows = json::array();
   for (const std::string& backend : setting.backends()) {
     Parley system{{.build = setting.build, .backend = backend, .store = setting.store},

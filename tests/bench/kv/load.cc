@@ -43,6 +43,11 @@ std::string random_letters(std::size_t size) {
   return letters;
 }
 
+const std::string& value_pool() {
+  static const std::string pool = random_letters(1 << 20);
+  return pool;
+}
+
 struct Client {
   int fd = -1;
   std::unique_ptr<Protocol> protocol;
@@ -118,7 +123,8 @@ class Generator {
   }
 
   bool ending() const {
-    return now_ >= end_ || (workload_.in_order && next_key_ >= workload_.keys);
+    return now_ >= end_ || (workload_.in_order && next_key_ >= workload_.keys) ||
+           (workload_.requests > 0 && sent_ >= workload_.requests);
   }
 
   void take_events() {
@@ -143,6 +149,7 @@ class Generator {
       client.protocol->request(workload_.operation, key, value_of(number), client.output);
       ++client.awaited;
       ++awaited_;
+      ++sent_;
     }
     write(client);
   }
@@ -203,13 +210,14 @@ class Generator {
   }
 
   const Workload& workload_;
-  const std::string pool_ = random_letters(1 << 20);
+  const std::string& pool_ = value_pool();
   int epoll_ = -1;
   std::vector<Client> clients_;
   std::size_t open_ = 0;
   std::size_t awaited_ = 0;
   std::uint64_t next_key_ = 0;
-  Prng random_{1};
+  std::uint64_t sent_ = 0;
+  Prng random_{workload_.seed};
   Clock::time_point now_ = Clock::now();
   Clock::time_point measure_from_;
   Clock::time_point end_;

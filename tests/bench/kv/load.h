@@ -41,6 +41,8 @@ struct Workload {
   Seconds linger{2};  ///< How long answers are waited for after the end.
   /// Asked some 20 times a second; true ends the run. May be empty.
   std::function<bool(const Measured&)> until{};
+  std::uint64_t requests = 0;  ///< The run ends when so many have been answered. 0: no limit.
+  std::uint64_t seed = 1;      ///< Of the keys that are drawn.
 };
 
 /// "127.0.0.1:port"s, used by the clients in turn, and what is spoken there.

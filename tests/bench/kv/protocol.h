@@ -12,7 +12,9 @@
 
 namespace parley::bench {
 
-enum class Operation : std::uint8_t { Put, Get };
+/// Only make_resp knows those after Get. They change one collection, of which the key names an
+/// element, or run a rate limiter's script on the key.
+enum class Operation : std::uint8_t { Put, Get, ListPush, HashSet, SortedSetAdd, Script };
 
 /// What became of the requests since the last call.
 struct Outcomes {

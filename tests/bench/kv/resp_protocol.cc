@@ -2,6 +2,7 @@
 #include <charconv>
 #include <optional>
 
+#include "core/base/prng.h"
 #include "tests/bench/kv/protocol.h"
 
 namespace parley::bench {
@@ -11,7 +12,16 @@ void append_word(std::string_view word, std::string& out) {
   out.append("$").append(std::to_string(word.size())).append("\r\n").append(word).append("\r\n");
 }
 
-/// One reply of SET or GET: a line, or a line and a bulk.
+void append_request(std::initializer_list<std::string_view> words, std::string& out) {
+  out.append("*").append(std::to_string(words.size())).append("\r\n");
+  for (const std::string_view word : words) append_word(word, out);
+}
+
+constexpr std::string_view counting_script =
+    "local n = redis.call('INCR', KEYS[1]) "
+    "if n == 1 then redis.call('EXPIRE', KEYS[1], ARGV[1]) end return n";
+
+/// One reply: a line, or a line and a bulk.
 struct Reply {
   std::size_t size = 0;  ///< 0: not all of it is here yet.
   bool failed = false;
@@ -23,7 +33,7 @@ Reply read_reply(std::string_view bytes) {
   const std::size_t end = bytes.find("\r\n");
   if (end == std::string_view::npos) return {};
   Reply reply{.size = end + 2, .line = bytes.substr(0, end)};
-  if (bytes.front() == '+') return reply;
+  if (bytes.front() == '+' || bytes.front() == ':') return reply;
   reply.failed = true;
   if (bytes.front() == '-') return reply;
   std::int64_t length = -2;
@@ -45,6 +55,16 @@ class Resp final : public Protocol {
 
   void request(Operation operation, std::string_view key, std::string_view value,
                std::string& out) override {
+    if (operation == Operation::ListPush) return append_request({"LPUSH", "list", value}, out);
+    if (operation == Operation::HashSet) return append_request({"HSET", "hash", key, value}, out);
+    if (operation == Operation::SortedSetAdd) {
+      // Each request has another score, so that it changes the set.
+      return append_request({"ZADD", "ranking", std::to_string(scores_.below(1'000'000)), key},
+                            out);
+    }
+    if (operation == Operation::Script) {
+      return append_request({"EVAL", counting_script, "1", key.substr(1), "3600"}, out);
+    }
     const bool put = operation == Operation::Put;
     if (uses_calls_) {
       out += put ? "*5\r\n" : "*4\r\n";
@@ -77,6 +97,7 @@ class Resp final : public Protocol {
 
  private:
   bool uses_calls_;
+  Prng scores_{reinterpret_cast<std::uintptr_t>(this)};
   std::string input_;
 };
 

@@ -26,7 +26,7 @@ struct Setting {
   Seconds warm_up{0.5};
   Seconds duration{2};
   int rounds = 3;
-  std::uint64_t keys = 1'000'000;  ///< Of the memory and the catch-up part.
+  std::uint64_t keys = 1'000'000;  ///< Of the parts targets, memory and catch_up.
 
   bool wants(const std::string& part) const { return only.empty() || only.contains(part); }
   bool wants_system(const std::string& name) const {
@@ -42,6 +42,7 @@ struct Setting {
 
 /// Each part prints its rows, and answers them for the JSON file. A part that
 /// cannot be measured says why in its rows and goes on.
+nlohmann::json measure_targets(const Setting& setting);
 nlohmann::json measure_throughput(const Setting& setting);
 nlohmann::json measure_overhead(const Setting& setting);
 nlohmann::json measure_idle(const Setting& setting);

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <poll.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <fstream>
 
@@ -88,6 +89,10 @@ void System::start_node(std::size_t node) {
   children_[node] = Child{command(node), directory_ / ("node" + std::to_string(node) + ".log")};
 }
 
+std::size_t System::node_at(const std::string& address) const {
+  return static_cast<std::size_t>(std::ranges::find(addresses_, address) - addresses_.begin());
+}
+
 void System::stop() {
   for (Child& child : children_) child.kill();
   std::error_code ignored;
@@ -124,11 +129,16 @@ Parley::Parley(const ParleyOptions& options, const std::filesystem::path& direct
   toml_ += "\n[[authentication]]\nbetween = \"* <-> *\"\nmechanisms = [\"hmac_sha256\"]\n";
   toml_ += "\n[[link]]\nbetween = \"* <-> *\"\nkind = \"" + options.link + "\"\n";
   toml_ += "\n[log]\nlevel = \"warn\"\n";
+  if (!options.plugin_directory.empty()) {
+    toml_ += fmt::format("\n[plugins]\ndirectories = ['{}']\n",
+                         std::filesystem::absolute(options.plugin_directory).string());
+  }
   if (!options.tables.empty()) {
     toml_ += '\n' + options.tables + "\n[resp]\nserve = [\"store\"]\n";
     return;
   }
-  const std::string store = "store = { use = \"" + options.store + "\" }\n";
+  const std::string store = fmt::format("store = {{ use = \"{}\"{}{} }}\n", options.store,
+                                        options.store_keys.empty() ? "" : ", ", options.store_keys);
   std::string backend = "backend = { use = \"" + options.backend + '"';
   if (!options.backend_keys.empty()) backend += ", " + options.backend_keys;
   backend += " }\n";
@@ -273,6 +283,14 @@ class Redis final : public System {
     return directory_ / "redis";
   }
   std::size_t leader() override { return 0; }
+  /// A child process rewrites the append-only file.
+  void await_background_work() const override {
+    const std::string port = addresses_[0].substr(addresses_[0].rfind(':') + 1);
+    const std::string ask = "redis-cli -p " + port + " info persistence";
+    while (output_of(ask).find("aof_rewrite_in_progress:1") != std::string::npos) {
+      ::poll(nullptr, 0, retry_interval_ms);
+    }
+  }
 
  private:
   std::vector<std::string> command(std::size_t node) const override {

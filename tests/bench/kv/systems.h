@@ -30,6 +30,8 @@ class System {
   virtual std::size_t leader() = 0;
   /// How often the node made something durable so far; 0 if it does not tell.
   virtual double syncs(std::size_t /*node*/) const { return 0; }
+  /// Returns when the system does no more work that the last load has caused.
+  virtual void await_background_work() const {}
 
   /// Effect: every node runs and a put was answered. An error says what a log says.
   std::optional<std::string> start();
@@ -40,6 +42,7 @@ class System {
 
   pid_t pid(std::size_t node) const { return children_[node].pid(); }
   Target at(std::size_t node) const { return {{addresses_[node]}, protocol_}; }
+  std::size_t node_at(const std::string& address) const;
   Target everywhere() const { return {addresses_, protocol_}; }
 
  protected:
@@ -75,6 +78,8 @@ struct ParleyOptions {
   /// TOML that takes the place of the `kv` object. It defines an object or a DApp named "store",
   /// which clients reach with PARLEY.CALL.
   std::string tables{};
+  std::string store_keys{};                  ///< Like `backend_keys`.
+  std::filesystem::path plugin_directory{};  ///< Of plugins beside those of the build.
 };
 
 class Parley final : public System {

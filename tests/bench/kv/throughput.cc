@@ -56,7 +56,10 @@ std::vector<Point> points_of(const Measurement& measurement, const Setting& sett
   for (const bool spread : {false, true}) {
     if (spread && measurement.system->nodes() == 1) continue;
     for (const Operation operation : {Operation::Put, Operation::Get}) {
-      for (const std::size_t clients : counts) points.push_back({spread, operation, clients, 1});
+      for (const std::size_t clients : counts) {
+        if (!setting.quick || !spread || clients > 1)
+          points.push_back({spread, operation, clients, 1});
+      }
       if (measurement.pipelines && !spread) {
         points.push_back({spread, operation, 64, pipelined});
       }
