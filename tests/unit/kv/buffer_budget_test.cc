@@ -54,6 +54,23 @@ TEST_F(BufferBudgetTest, WaitingClientsGetFreedSpaceInOrder) {
   EXPECT_EQ(budget_.used(), 95u);
 }
 
+TEST_F(BufferBudgetTest, OnlyAnExcessThatIsNotExcusedEvictsAtOnce) {
+  const auto let_it_serve = [&] {
+    bool served = false;
+    LoopTimer later{loop_, [&] { served = true; }};
+    later.start_after({});
+    return run_until(loop_, [&] { return served; });
+  };
+  first_.share.set(50);
+  second_.share.excuse(490);
+  second_.share.set(500);
+  ASSERT_TRUE(let_it_serve());
+  EXPECT_FALSE(first_.evicted || second_.evicted);
+  second_.share.set(0);
+  third_.share.set(500);
+  EXPECT_TRUE(run_until(loop_, [&] { return third_.evicted; }));
+}
+
 TEST_F(BufferBudgetTest, TheLargestStalledClientIsEvictedForOneThatWaits) {
   ASSERT_TRUE(first_.share.acquire(60));
   ASSERT_TRUE(second_.share.acquire(35));

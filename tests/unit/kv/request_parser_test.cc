@@ -115,6 +115,20 @@ TEST(RequestParserTest, NothingIsReadBehindAFault) {
   EXPECT_EQ(parser.buffered(), 0u);
 }
 
+TEST(RequestParserTest, ARequestInPiecesSurvivesTheRemovalOfThoseBeforeIt) {
+  const std::string value(300'000, 'v');
+  std::string bytes;
+  for (int i = 0; i < 3; ++i) bytes += "*3\r\n$3\r\nSET\r\n$300000\r\n" + value + "\r\n$1\r\nx\r\n";
+  EXPECT_TRUE(parse(bytes, {}, 65'536).requests == Requests(3, {"SET", value, "x"}));
+}
+
+TEST(RequestParserTest, KnowsHowMuchOfAWordIsMissing) {
+  RequestParser parser{{}};
+  parser.receive(view_of("*1\r\n$1000\r\nabc"));
+  EXPECT_TRUE(parser.next().empty());
+  EXPECT_EQ(parser.missing(), 999u);
+}
+
 TEST(RequestParserTest, TakenBytesAreGivenBack) {
   RequestParser parser{{}};
   std::string many;
