@@ -78,7 +78,6 @@ class ClusterVersionTest : public ::testing::Test {
     std::uint64_t wall_clock_ms() override { return 1'000; }
     std::uint32_t cluster_version() override { return version; }
     PortStatus status() override { return {}; }
-    std::string clients_text() override { return {}; }
     void count_command(bool /*own*/, std::size_t /*index*/) override {}
     void count_error(ErrorKind /*kind*/) override {}
     std::uint32_t version = 3;
