@@ -47,6 +47,8 @@ enum class OwnCommandId : std::uint8_t {
   Role,
   Wait,
   SlowLog,
+  ReplConf,
+  Sync,
 };
 
 struct OwnCommand {

@@ -80,6 +80,7 @@ std::optional<Ask> Session::advance() {
   for (int commands = 0; !waiting() && !closing_; ++commands) {
     pauses_ = output_.size() >= output_max || commands == commands_per_turn_max;
     if (pauses_) return std::nullopt;
+    if (download_) return continue_download(*download_), std::nullopt;
     if (!held_ && take_request()) continue;
     if (held_ && defers(*held_) && data_.has_room()) {
       defer(std::vector<std::string_view>{held_->words.begin(), held_->words.end()}, held_->info);
@@ -248,6 +249,10 @@ void Session::run_own(const OwnCommand& command, Words words) {
       return invoke(std::move(words));
     case Id::Push:
       return push();
+    case Id::ReplConf:
+      return replconf(words);
+    case Id::Sync:
+      return sync();
     case Id::Quit:
       reply(ok_reply());
       closing_ = true;

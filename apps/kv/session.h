@@ -18,6 +18,7 @@
 #include "apps/kv/request_parser.h"
 #include "apps/kv/session_host.h"
 #include "apps/kv/transaction.h"
+#include "core/api/convertible_object.h"
 
 namespace parley::resp {
 
@@ -76,6 +77,8 @@ class Session {
   void unblock(const std::string& error);
   bool subscribed() const { return subscribed_; }
   void deliver(const Subscriptions::Delivery& delivery);
+  /// An RDB file is being written into the output.
+  bool downloads() const { return download_.has_value(); }
 
  private:
   enum class Replies : std::uint8_t { On, Off, SkipNext, Skip };
@@ -113,6 +116,11 @@ class Session {
     bool reads = false;
   };
   struct Parked {};
+  struct Syncing {
+    std::uint64_t began_ms;
+    std::optional<std::int64_t> revision{};  ///< That the replica has to reach.
+    bool ticks = false;
+  };
   struct CountingKeys {
     Words words;  ///< Of INFO.
   };
@@ -187,6 +195,18 @@ class Session {
   void confirm_subscription(std::string_view verb, const std::string* name);
   CommandReply pubsub(const Words& words) const;
 
+  // The download of an RDB file, in session_sync.cc.
+  struct Download {
+    std::unique_ptr<ForeignFileWriter> writer;
+    std::string end_mark;
+    std::shared_ptr<void> token;  ///< SessionHost::download_token.
+  };
+  void replconf(const Words& words);
+  void sync();
+  void ask_revision(Syncing syncing);
+  void on_answer(Syncing& asked, const std::optional<ByteView>& value);
+  void continue_download(Download& download);
+
   // Other connections, in session_client.cc.
   CommandReply client_info();
   CommandReply list_clients(const Words& words);
@@ -253,7 +273,7 @@ class Session {
   DataQueue data_;
   Transaction transaction_;
   std::variant<Idle, Data, Versions, Executing, Pulling, Invoking, Pushing, Calling,
-               AwaitingVersion, Resolving, Attempting, Parked, CountingKeys>
+               AwaitingVersion, Resolving, Attempting, Parked, CountingKeys, Syncing>
       asked_;
   std::optional<Ask> ask_;  ///< To be made next.
   std::string output_;
@@ -262,6 +282,9 @@ class Session {
   std::optional<Timed> timed_;
   Duration began_at_{};  ///< Of that command, or of the call of the queue.
   bool subscribed_ = false;
+  bool takes_end_mark_ = false;   ///< REPLCONF capa eof.
+  bool wants_only_file_ = false;  ///< REPLCONF rdb-only 1.
+  std::optional<Download> download_;
 
   bool authenticated_;
   Protocol protocol_ = Protocol::Resp2;

@@ -65,6 +65,9 @@ void Session::judge_version(Judged& command, WordViews words) {
     if (words.size() == 2 && database_named(words[1]).value_or(0) > 0) {
       command.version = facts_.commands.find("parley.db")->since;
     }
+  } else if (command.own != nullptr && command.own->id == OwnCommandId::Sync) {
+    const CommandInfo* const revision = facts_.commands.find("parley.revision");
+    if (revision != nullptr) command.version = revision->since;
   } else if (command.own != nullptr && command.own->id == OwnCommandId::Exec) {
     bytes =
         transaction_.items().size() > early_version_commands_max ? SIZE_MAX : transaction_.bytes();

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -154,6 +155,8 @@ class SessionHost {
   SlowLog slow_log;
   CommandStatistics statistics;
   std::map<std::string_view, std::int64_t> encoding_hints;  ///< Of CONFIG SET.
+  /// Each download of an RDB file holds a copy, so its use count counts them.
+  std::shared_ptr<void> download_token = std::make_shared<char>();
 };
 
 }  // namespace parley::resp

@@ -33,6 +33,8 @@ constexpr auto overflowed_time_max = std::chrono::seconds{5};
 constexpr std::size_t request_reservation_min = std::size_t{2} << 20;
 /// The prediction for a client that has not had a reply that could have been large.
 constexpr std::size_t first_reply_bytes = std::size_t{512} << 10;
+/// A download keeps old data in memory, so it ends if its client reads nothing for this long.
+constexpr auto download_stall_max = std::chrono::seconds{60};
 /// OpenSSL keeps a buffer as large as the longest text that it was given.
 constexpr std::size_t tls_slice_size = std::size_t{16} << 10;
 
@@ -87,6 +89,7 @@ void Connection::start() {
 void Connection::restart_timer() {
   // It may as well be gone.
   if (ended_) return timer_.start_after(leaving_time_max);
+  if (session_.downloads()) return timer_.start_after(download_stall_max);
   const bool was_stranger = std::exchange(stranger_, !session_.authenticated());
   if (stranger_) {
     if (!was_stranger) timer_.start_after(login_timeout_);
@@ -138,7 +141,7 @@ bool Connection::receive(ByteView bytes) {
 void Connection::on_writable() {
   const auto self = shared_from_this();
   // The client takes something, so it is still there.
-  if (ended_ || !backlog_.empty()) restart_timer();
+  if (ended_ || !backlog_.empty() || session_.downloads()) restart_timer();
   if (overflowed_) limit_timer_.start_after(overflowed_time_max);
   if (std::exchange(at_limit_, false)) limit_timer_.cancel();
   advance();
@@ -151,6 +154,7 @@ void Connection::answer(std::optional<ByteView> value) {
   const std::size_t reserved = replies_.bytes();
   end_call();
   session_.answer(value);
+  if (session_.downloads()) restart_timer();
   if (const std::size_t unread = charged(unread_bytes()); unread > reserved) {
     replies_.excuse(unread - reserved);
     replies_.set(unread);
