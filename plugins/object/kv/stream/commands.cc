@@ -56,9 +56,10 @@ CommandReply items_reply(Call& call, const Run<Item>& items) {
   return {std::move(replies)};
 }
 
-CommandReply help_reply(std::span<const std::string_view> lines) {
+CommandReply help_reply(Call& call, std::span<const std::string_view> lines) {
   CommandReply::Array replies;
   for (const std::string_view line : lines) {
+    if (!call.take_room(line.size())) return call.no_room();
     replies.push_back({CommandReply::Status{std::string{line}}});
   }
   return {std::move(replies)};

@@ -78,7 +78,7 @@ CommandReply item_reply(const Item& item);
 /// An array of the items, or the error if it has no room.
 CommandReply items_reply(Call& call, const Run<Item>& items);
 /// The lines of a HELP subcommand.
-CommandReply help_reply(std::span<const std::string_view> lines);
+CommandReply help_reply(Call& call, std::span<const std::string_view> lines);
 
 /// An array that takes over its items, which an initializer list would copy.
 template <class... Reply>

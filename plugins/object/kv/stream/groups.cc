@@ -134,7 +134,7 @@ CommandReply run_xgroup(Call& call) {
       (words.size() > subcommand->words_count && !subcommand->has_options)) {
     return wrong_arity("xgroup|" + std::string{subcommand->name});
   }
-  if (subcommand->run == nullptr) return help_reply(xgroup_help);
+  if (subcommand->run == nullptr) return help_reply(call, xgroup_help);
   GroupOptions options;
   if (auto wrong = parse_group_options(words, options)) return *std::move(wrong);
   Edit<Stream> stream = call.keys.edit<Stream>(words[2]);

@@ -171,7 +171,7 @@ CommandReply run_xinfo(Call& call) {
   if (words.size() < words_count || (words.size() > words_count && !of_stream)) {
     return wrong_arity("xinfo|" + what);
   }
-  if (what == "help") return help_reply(xinfo_help);
+  if (what == "help") return help_reply(call, xinfo_help);
   const Found<Stream> stream = call.keys.find_as<Stream>(words[2]);
   if (stream.wrong_type) return wrong_type();
   if (stream.value == nullptr) return no_such_key();
