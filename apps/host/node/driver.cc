@@ -319,9 +319,21 @@ void Driver::settle() {
   if (failed_) return;
   if (on_settled_) on_settled_();
   outlet_->flush();  // First, so that peers sync while this node does.
-  begin_commit();
+  commit_soon();
   arm();
   if (!settling_timers_.empty()) settle_soon();
+}
+
+/// A quick sync waits for the end of the loop's turn, so that replies leave before it and the
+/// turn's writes share it. A slow disk is kept busy.
+void Driver::commit_soon() {
+  if (committing_ || committing_soon_ || next_.output.persists.empty()) return;
+  if (!parts_.committer.is_quick()) return begin_commit();
+  committing_soon_ = true;
+  parts_.loop.after_turn([this] {
+    committing_soon_ = false;
+    begin_commit();
+  });
 }
 
 void Driver::begin_commit() {
@@ -330,15 +342,12 @@ void Driver::begin_commit() {
   commit_began_ = SteadyClock::now();
   std::swap(syncing_, next_);
   for (const StoreChange& change : syncing_.output.persists) begin_reports(change.instance);
-  reporter_->lend();  // The committer may write on this thread.
   parts_.committer.commit(
       std::exchange(syncing_.output.persists, {}),
       [this](const Status& status, Duration took) { on_committed(status, took); });
-  reporter_->reclaim();
 }
 
 void Driver::on_committed(const Status& status, Duration took) {
-  reporter_->reclaim();
   committing_ = false;
   if (!status) return fail(status.error());
   const auto now = SteadyClock::now();

@@ -172,6 +172,7 @@ class Driver final : public LinkReceiver, private Chooser {
   void wait_with(Batch& batch);
   /// Whether so much waits for a sync that no more frames should be taken in.
   bool stalled() const;
+  void commit_soon();
   void begin_commit();
   void on_committed(const Status& status, Duration took);
   void fire_due_timers(SteadyClock::time_point now);
@@ -201,6 +202,7 @@ class Driver final : public LinkReceiver, private Chooser {
   Batch syncing_;  ///< Its writes are with the committer.
   Batch next_;
   bool committing_ = false;
+  bool committing_soon_ = false;
   SteadyClock::time_point commit_began_{};
   bool settling_soon_ = false;
   bool failed_ = false;

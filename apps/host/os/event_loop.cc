@@ -18,6 +18,7 @@
 #include <optional>
 #include <utility>
 
+#include "apps/host/os/standby.h"
 #include "core/base/assert.h"
 
 namespace parley {
@@ -94,6 +95,7 @@ struct EventLoop::State {
   /// Tasks may own descriptors and timers, and may post more while they are destroyed.
   void drop_tasks() {
     signal_output.close();
+    std::exchange(after_turn, {}).clear();
     while (!due.empty() || !changed.empty() || !running.empty() || take_posted()) {
       std::exchange(due, {}).clear();
       std::exchange(changed, {}).clear();
@@ -124,6 +126,17 @@ struct EventLoop::State {
     }
   }
 
+  /// Those that they add wait for the next turn.
+  void run_after_turn() {
+    for (std::size_t left = after_turn.size(); left > 0 && !stopped; --left) {
+      const Task task = std::move(after_turn.front());
+      after_turn.pop_front();
+      is_between_turns = true;
+      task();
+      is_between_turns = false;
+    }
+  }
+
   bool take_posted() {
     const std::lock_guard lock{mutex};
     running.swap(posted);
@@ -145,7 +158,7 @@ struct EventLoop::State {
     SteadyClock::time_point polled = SteadyClock::now();
     const bool overdue = !timers.empty() && timers.begin()->first <= polled;
     bool sleeps = false;
-    if (!overdue && due.empty()) {
+    if (!overdue && due.empty() && (after_turn.empty() || is_covered)) {
       const std::lock_guard lock{mutex};
       sleeps = sleeping = posted.empty() && !stopped;
     }
@@ -198,6 +211,10 @@ struct EventLoop::State {
   std::optional<SteadyClock::time_point> armed;
   std::deque<Due> due;
   std::deque<Task> running;
+  std::deque<Task> after_turn;
+  bool is_between_turns = false;
+  bool is_covered = false;  ///< Turns are the standby's.
+  std::optional<Standby> standby;
   std::atomic<bool> stopped = false;
 
   std::mutex mutex;  ///< Guards the next two.
@@ -218,7 +235,33 @@ EventLoop::~EventLoop() {
 
 void EventLoop::run() {
   state_->stopped = false;  // It may have been stopped before.
-  while (!state_->stopped) state_->turn();
+  while (!state_->stopped) {
+    state_->turn();
+    state_->run_after_turn();
+  }
+}
+
+void EventLoop::after_turn(Task task) {
+  state_->after_turn.push_back(std::move(task));
+}
+
+bool EventLoop::is_between_turns() const {
+  return state_->is_between_turns && !state_->is_covered;
+}
+
+void EventLoop::run_blocking(const Task& work) {
+  PARLEY_ASSERT(is_between_turns());
+  State& state = *state_;
+  if (!state.standby) {
+    const auto turn = [&state] {
+      if (!state.stopped) state.turn();
+      return !state.stopped;
+    };
+    state.standby.emplace(turn, [this] { post([] {}); });
+  }
+  state.is_covered = true;
+  state.standby->cover(work);
+  state.is_covered = false;
 }
 
 void EventLoop::stop() {

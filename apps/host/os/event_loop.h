@@ -29,6 +29,14 @@ class EventLoop {
   /// Any thread. Tasks of one thread run in the order they were posted, behind what
   /// the loop has found ready already.
   void post(Task task);
+  /// Runs the task between two turns, when the tasks that are ready now have run.
+  void after_turn(Task task);
+  /// Whether the caller is a task of after_turn.
+  bool is_between_turns() const;
+  /// Runs `work`, which may block, on this thread. If that takes more than a few milliseconds,
+  /// another thread runs the loop's tasks until it returns. `work` must therefore use nothing that
+  /// they use. Precondition: is_between_turns.
+  void run_blocking(const Task& work);
   /// Effect: the process's signals of these numbers come to `handler`, here.
   void handle_signals(const std::vector<int>& signals, std::function<void(int)> handler);
 

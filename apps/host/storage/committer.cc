@@ -10,7 +10,7 @@
 namespace parley {
 namespace {
 
-constexpr Duration quick = 1ms;
+constexpr Duration quick = 500us;
 constexpr std::size_t small = std::size_t{64} << 10;
 
 /// Whether the batch has little to write.
@@ -63,8 +63,9 @@ class ThreadedCommitter final : public Committer {
   }
 
   void commit(std::vector<StoreChange> batch, Done done) override {
-    if (took_ < quick && is_small(batch)) {
-      const Written written = write_timed(batch);
+    if (is_quick() && loop_.is_between_turns() && is_small(batch)) {
+      Written written{};
+      loop_.run_blocking([&] { written = write_timed(batch); });
       took_ = written.took;
       return done(written.status, written.took);
     }
@@ -75,6 +76,8 @@ class ThreadedCommitter final : public Committer {
     }
     wake_.notify_one();
   }
+
+  bool is_quick() const override { return took_ < quick; }
 
   Duration writing_for() const override {
     const SteadyClock::time_point since = writing_since_;

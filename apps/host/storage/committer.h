@@ -29,16 +29,19 @@ class Committer {
   /// Effect: writes and syncs the batch; then `done` is called on the loop's
   /// thread, possibly before this returns. One batch at a time.
   virtual void commit(std::vector<StoreChange> batch, Done done) = 0;
+  /// Whether the next batch should be committed between two turns of the loop, where a small one
+  /// needs no other thread.
+  virtual bool is_quick() const { return false; }
   /// How long the store has been writing the current batch; 0 if it is idle. Any thread.
   virtual Duration writing_for() const { return {}; }
 };
 
 /// Where a sync means nothing: on the caller's thread.
 std::unique_ptr<Committer> make_inline_committer(Stores& stores);
-/// With a thread for what takes long, which hands back through `loop`. Small batches
-/// are written on the caller's thread as long as the disk is quick: to hand one over
-/// and back would take two wake-ups, more than the sync. Both outlive the committer;
-/// its destructor waits for the batch that is being written.
+/// With a thread for what takes long, which hands back through `loop`. While the disk is quick,
+/// small batches are written with EventLoop::run_blocking: to hand one over and back would take
+/// two wake-ups, more than the sync. Both outlive the committer; its destructor waits for the batch
+/// that is being written.
 std::unique_ptr<Committer> make_threaded_committer(Stores& stores, EventLoop& loop);
 
 }  // namespace parley

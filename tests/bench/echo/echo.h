@@ -18,6 +18,8 @@ namespace parley::echo {
 inline constexpr PortId port_ask{1};
 inline constexpr PortId port_write{2};
 inline constexpr PortId port_gather{3};
+/// Writes in the background, sends the value on at once, and replies when the write is durable.
+inline constexpr PortId port_write_early{4};
 inline constexpr StatementType type_ask{1};
 inline constexpr StatementType type_answer{2};
 
@@ -36,7 +38,9 @@ class Echo final : public Machine {
     if (const Start* start = std::get_if<Start>(&input)) return on_start(*start);
     if (const Submit* submit = std::get_if<Submit>(&input)) return on_submit(*submit, effects);
     if (const Deliver* deliver = std::get_if<Deliver>(&input)) on_deliver(*deliver, effects);
-    if (std::holds_alternative<TimerFired>(input)) write_gathered(effects);
+    if (const TimerFired* fired = std::get_if<TimerFired>(&input)) {
+      fired->timer == timer_durable ? on_durable(effects) : write_gathered(effects);
+    }
   }
 
   void encode(StateWriter& out) const override {
@@ -45,6 +49,7 @@ class Echo final : public Machine {
     out.varint(written_);
     out.varint(gathered_.size());
     for (const RequestId request : gathered_) out.varint(request.value);
+    for (const RequestId request : syncing_) out.varint(request.value);
   }
 
   std::unique_ptr<Machine> clone() const override { return std::make_unique<Echo>(*this); }
@@ -61,6 +66,7 @@ class Echo final : public Machine {
   void on_submit(const Submit& submit, Effects& effects) {
     if (submit.port == port_write) return write(submit, effects);
     if (submit.port == port_gather) return gather(submit, effects);
+    if (submit.port == port_write_early) return write_early(submit, effects);
     Reader reader{submit.value};
     unsent_ = unanswered_ = reader.varint();
     const std::uint64_t in_flight = reader.varint();
@@ -76,6 +82,18 @@ class Echo final : public Machine {
     Bytes count;
     Writer{count}.varint(++written_);
     effects.push_back(Reply{submit.request, SharedBytes{count}});
+  }
+
+  void write_early(const Submit& submit, Effects& effects) {
+    effects.push_back(Persist{Append{SharedBytes{submit.value}}, WriteMode::Reported});
+    effects.push_back(Send{next_, type_ask, SharedBytes{submit.value}});
+    syncing_.push_back(submit.request);
+  }
+
+  void on_durable(Effects& effects) {
+    effects.push_back(
+        Reply{syncing_.front(), written([&](Writer& out) { out.varint(++written_); })});
+    syncing_.erase(syncing_.begin());
   }
 
   void gather(const Submit& submit, Effects& effects) {
@@ -114,6 +132,7 @@ class Echo final : public Machine {
   std::uint64_t unsent_ = 0;
   std::uint64_t unanswered_ = 0;
   std::uint64_t written_ = 0;
+  std::vector<RequestId> syncing_;
   std::vector<RequestId> gathered_;
 };
 

@@ -118,6 +118,19 @@ TEST(TraceTest, InputsSurviveTheirEncoding) {
   }
 }
 
+TEST(TraceTest, ABootKeepsItsLossAndWhetherWritesMayBeInTheBackground) {
+  const std::optional<DataLoss> losses[] = {std::nullopt, DataLoss::None, DataLoss::Unbounded};
+  for (const bool background : {false, true}) {
+    for (const std::optional<DataLoss> loss : losses) {
+      const std::optional<NodeInput> decoded =
+          decode_input(encode_input(Boot{.loss = loss, .background_writes = background}), 3);
+      ASSERT_TRUE(decoded.has_value());
+      EXPECT_EQ(std::get<Boot>(*decoded).loss, loss);
+      EXPECT_EQ(std::get<Boot>(*decoded).background_writes, background);
+    }
+  }
+}
+
 TEST(TraceTest, AnyBytesAreReadWithoutHarm) {
   const Bytes whole = file_of(3);
   Prng prng{7};

@@ -143,6 +143,56 @@ TEST_F(DriverTest, ALaterStepDoesNotOvertakeAnUnsyncedOne) {
   EXPECT_EQ(outlet_.sent.size(), 1u);
 }
 
+TEST_F(DriverTest, MessagesLeaveBeforeABackgroundWriteIsDurable) {
+  start();
+  write("x", echo::port_write_early);
+  EXPECT_EQ(outlet_.sent.size(), 1u);
+  run_posted();
+  EXPECT_TRUE(committer_.busy());
+  EXPECT_TRUE(answers_.empty());
+  committer_.finish();
+  run_posted();
+  EXPECT_EQ(answers_, std::vector{1});
+}
+
+TEST_F(DriverTest, AReplyDoesNotWaitForTheSyncOfALaterBatch) {
+  start();
+  for (int i = 0; i < 2; ++i) write("x", echo::port_write_early);
+  run_posted();
+  write("y", echo::port_write_early);
+  run_posted();
+  committer_.finish();
+  EXPECT_EQ(committer_.sizes, (std::vector<std::size_t>{2, 1})) << "the next sync begins at once";
+  run_posted();
+  EXPECT_EQ(answers_, (std::vector{1, 2}));
+  committer_.finish();
+  run_posted();
+  EXPECT_EQ(answers_, (std::vector{1, 2, 3}));
+}
+
+TEST_F(DriverTest, AMessageOfABackgroundWriteWaitsForAnEarlierBlockingOne) {
+  start();
+  write("x");
+  run_posted();
+  write("y", echo::port_write_early);
+  EXPECT_TRUE(outlet_.sent.empty());
+  committer_.finish();
+  EXPECT_EQ(outlet_.sent.size(), 1u);
+}
+
+TEST_F(DriverTest, ABackgroundSyncThatStallsHoldsMessagesBack) {
+  start();
+  write("x", echo::port_write_early);
+  run_posted();
+  std::size_t made = 1;
+  EXPECT_TRUE(run_until(loop_, [&] {
+    driver_->on_frame(b, frame_of(b, "hello", 1));
+    return outlet_.sent.size() < ++made;
+  }));
+  committer_.finish();
+  EXPECT_EQ(outlet_.sent.size(), made);
+}
+
 TEST_F(DriverTest, RequestsOfOneWakeUpAreOneBatch) {
   start();
   for (int i = 0; i < 5; ++i) write("x");

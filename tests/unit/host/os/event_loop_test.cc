@@ -8,6 +8,7 @@
 #include <csignal>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <optional>
 #include <thread>
 
@@ -231,6 +232,58 @@ TEST_F(EventLoopTest, SignalsComeToTheLoop) {
   EXPECT_EQ(came, (std::vector{SIGUSR1, SIGUSR2}));
   std::signal(SIGUSR1, SIG_DFL);
   std::signal(SIGUSR2, SIG_DFL);
+}
+
+TEST_F(EventLoopTest, ATaskAfterTheTurnFollowsThoseThatAreReady) {
+  std::string order;
+  loop_.post([&] {
+    loop_.after_turn([&] {
+      order += loop_.is_between_turns() ? "after" : "within";
+      loop_.stop();
+    });
+    loop_.post([&] { order += loop_.is_between_turns() ? "wrong " : "ready "; });
+  });
+  loop_.run();
+  EXPECT_EQ(order, "ready after");
+}
+
+TEST_F(EventLoopTest, TheLoopGoesOnWhileWorkBlocksItsThread) {
+  std::promise<void> read;
+  Descriptor end = descriptor([&] { read.set_value(); });
+  end.await_readable();
+  std::future_status status{};
+  std::thread::id worker;
+  loop_.after_turn([&] {
+    loop_.run_blocking([&] {
+      worker = std::this_thread::get_id();
+      send();
+      status = read.get_future().wait_for(std::chrono::seconds{20});
+    });
+    loop_.post([&] {
+      EXPECT_EQ(std::this_thread::get_id(), worker) << "the loop is back on its own thread";
+      loop_.stop();
+    });
+  });
+  loop_.run();
+  EXPECT_EQ(status, std::future_status::ready);
+  EXPECT_EQ(worker, std::this_thread::get_id());
+}
+
+TEST_F(EventLoopTest, ALoopThatIsStoppedWaitsForBlockingWork) {
+  std::promise<void> stopped;
+  bool is_done = false;
+  loop_.after_turn([&] {
+    loop_.post([&] {
+      loop_.stop();
+      stopped.set_value();
+    });
+    loop_.run_blocking([&] {
+      is_done =
+          stopped.get_future().wait_for(std::chrono::seconds{20}) == std::future_status::ready;
+    });
+  });
+  loop_.run();
+  EXPECT_TRUE(is_done);
 }
 
 }  // namespace

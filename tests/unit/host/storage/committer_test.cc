@@ -51,14 +51,18 @@ TEST_F(CommitterTest, ALargeBatchIsWrittenBesideTheLoop) {
 
 TEST_F(CommitterTest, ASmallOneOnAQuickDiskIsWrittenAtOnce) {
   open();
-  EXPECT_TRUE(commit(100));
+  bool at_once = false;
+  loop_.after_turn([&] { at_once = commit(100); });
+  EXPECT_TRUE(run_until(loop_, [&] { return done_; }));
+  EXPECT_TRUE(at_once);
   EXPECT_TRUE(well_);
 }
 
 TEST_F(CommitterTest, AFailureIsToldEitherWay) {
   for (const std::size_t size : {std::size_t{100}, std::size_t{1} << 20}) {
     open(/*broken_store=*/true);
-    commit(size);
+    done_ = false;
+    loop_.after_turn([this, size] { commit(size); });
     EXPECT_TRUE(run_until(loop_, [&] { return done_; }));
     EXPECT_FALSE(well_);
     committer_.reset();

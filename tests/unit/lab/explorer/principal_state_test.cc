@@ -56,6 +56,34 @@ TEST(PrincipalStateTest, ALocalEffectBecomesASubmitAndItsReplyIsAnswered) {
   EXPECT_FALSE(done.answered);
 }
 
+// Goal: a crash keeps what was reported as durable, and any prefix of the later background writes.
+TEST(PrincipalStateTest, ACrashMayLoseBackgroundWritesWhoseMessagesHaveLeft) {
+  const System system = toy_system(2, [](const Input& input, ToyMemory&, Effects& effects) {
+    if (const Start* start = std::get_if<Start>(&input)) {
+      effects.push_back(send_to(1, start->recovered.records.size()));
+    } else if (std::get<TimerFired>(input).timer != timer_durable) {
+      effects.push_back(Persist{Append{record_of(1)}, WriteMode::Reported});
+      effects.push_back(send_to(1, 9));
+    }
+  });
+  Performed done;
+  PrincipalState state = started(system, 0, done);
+  Choices choices;
+  for (int i = 0; i < 3; ++i) state.fire(toy_instance, TimerId{1}, choices, done);
+  EXPECT_EQ(done.sends.size(), 4u);
+  state.fire(toy_instance, timer_durable, choices, done);
+  ASSERT_EQ(state.timers().size(), 1u);
+  EXPECT_EQ(state.timers()[0].timer, timer_durable);
+
+  std::vector<SharedBytes> lengths;
+  do {
+    Performed restart;
+    PrincipalState{state}.crash(choices, restart);
+    lengths.push_back(restart.sends.at(0).record);
+  } while (choices.advance());
+  EXPECT_EQ(lengths, (std::vector{record_of(1), record_of(2), record_of(3)}));
+}
+
 /// On a timer, p0 counts itself and p1 as the members of epoch 5; it says whom it hears.
 System shrinking_system(std::uint64_t epoch) {
   return toy_system(3, [epoch](const Input& input, ToyMemory& memory, Effects& effects) {
