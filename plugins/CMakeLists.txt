@@ -49,6 +49,7 @@ parley_add_plugin(backend single_paxos
 
 parley_add_plugin(backend multi_paxos
   backend/multi_paxos/plugin.cc backend/multi_paxos/multi_paxos.cc backend/multi_paxos/delays.cc
+  backend/multi_paxos/read_index.cc
   backend/multi_paxos/applied.cc backend/multi_paxos/calls.cc backend/multi_paxos/election.cc
   backend/multi_paxos/follower.cc backend/multi_paxos/leader.cc backend/multi_paxos/reconfiguration.cc
   backend/multi_paxos/recovery.cc backend/multi_paxos/state.cc backend/multi_paxos/transfer.cc

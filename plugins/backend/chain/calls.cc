@@ -58,6 +58,21 @@ Branch Chain::open_branch(Effects& effects) {
   return branch;
 }
 
+/// The first pull after a start also records the new life.
+bool Chain::takes_calls() const {
+  return head_ && branches_opened_ > 0 && !is_isolated();
+}
+
+void Chain::step_call(DirectCall call, Effects& effects) {
+  replica_.compact(needed_to_catch_up(feeds_, log().base()), effects);
+  ++branches_opened_;  // As the pull would, so that earlier traces replay.
+  if (std::optional<Branches::Pushed> pushed = branches_.push(call, replica_, effects)) {
+    pushed->only_reads ? push_read(call.request, *pushed, effects)
+                       : push_methods(call.request, *pushed, effects);
+  }
+  replica_.persist(effects);
+}
+
 void Chain::on_push(const Submit& submit, Effects& effects) {
   std::optional<Branches::Pushed> pushed = branches_.push(submit, replica_, effects);
   if (!pushed) return;

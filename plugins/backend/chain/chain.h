@@ -52,7 +52,10 @@ inline constexpr std::uint32_t version_max = 0xF000'0000;
 /// Heartbeats after which the head asks the master whether anybody else proposed an epoch.
 inline constexpr std::uint32_t beats_per_look = 64;
 
-class Chain final : public Machine, public ReplicaReporter, public ObservableBackend {
+class Chain final : public Machine,
+                    public ReplicaReporter,
+                    public ObservableBackend,
+                    public DirectBackend {
  public:
   /// `initial` outlives the machine.
   Chain(const Object& initial, const Options& options);
@@ -64,6 +67,8 @@ class Chain final : public Machine, public ReplicaReporter, public ObservableBac
   const Object* committed_state() const override { return &replica_.state(); }
   std::unique_ptr<Machine> clone() const override { return std::make_unique<Chain>(*this); }
   ReplicaStatus replica_status() const override;
+  bool takes_calls() const override;
+  void step_call(DirectCall call, Effects& effects) override;
 
  private:
   /// A call that waits, and whether timer_calls saw it before.

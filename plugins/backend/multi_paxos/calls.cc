@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Pull, invoke and push.
+// Pull, invoke and push, and direct calls.
 #include <algorithm>
 
 #include "core/api/reconfigure.h"
@@ -87,6 +87,23 @@ void MultiPaxos::on_push(const Submit& submit, Effects& effects) {
                      : push_methods(submit.request, *pushed, effects);
 }
 
+bool MultiPaxos::takes_calls() const {
+  const Leader* role = std::get_if<Leader>(&role_);
+  return role != nullptr && role->leaving == 0 && role->branches < branches_per_ballot_max;
+}
+
+void MultiPaxos::step_call(DirectCall call, Effects& effects) {
+  begin_step(effects);
+  if (!takes_calls()) {
+    take_follower_read(std::move(call), effects);
+  } else if (std::optional<Branches::Pushed> pushed = branches_.push(call, replica_, effects)) {
+    ++std::get<Leader>(role_).branches;  // As the pull would, so that earlier traces replay.
+    pushed->only_reads ? push_read(call.request, *pushed, effects)
+                       : push_methods(call.request, *pushed, effects);
+  }
+  end_step(effects);
+}
+
 void MultiPaxos::push_methods(RequestId request, Branches::Pushed& pushed, Effects& effects) {
   const std::uint64_t waiting = log().bytes_between(commit(), log().last());
   if (waiting > uncommitted_bytes_max) {
@@ -115,11 +132,25 @@ void MultiPaxos::push_read(RequestId request, const Branches::Pushed& pushed, Ef
   enqueue_read(role.reads, {{request}, index, role.round + 1, pushed.methods.back()});
   expect_calls(effects);
   answer_reads(effects);
+  confirm_for_reads(effects);
+}
+
+/// Without a lease, begins the round that reads wait for, unless one is under way.
+void MultiPaxos::confirm_for_reads(Effects& effects) {
+  const Leader& role = std::get<Leader>(role_);
   const bool idle = !role.offered && role.round_confirmed == role.round;
-  if (!role.reads.empty() && !role.lease && idle) begin_round(effects);
+  if (reads_need_round() && !role.lease && idle) begin_round(effects);
+}
+
+/// Whether a read, here or at a follower, waits for a round that has not begun.
+bool MultiPaxos::reads_need_round() const {
+  const Leader& role = std::get<Leader>(role_);
+  return (!role.reads.empty() && role.reads.back().round > role.round) ||
+         (!role.index_requests.empty() && role.index_requests.back().round > role.round);
 }
 
 void MultiPaxos::answer_reads(Effects& effects) {
+  answer_index_requests(effects);
   Leader& role = std::get<Leader>(role_);
   // A lease that holds at the answer is as good as a round begun after the call.
   const bool on_lease = role.lease || mutated(Mutation::ReadsUnconfirmed);
@@ -152,9 +183,10 @@ void MultiPaxos::expect_calls(Effects& effects) {
 void MultiPaxos::on_calls_timer(Effects& effects) {
   calls_timer_runs_ = false;
   expire_calls(pulls_, OutcomeKind::NoQuorum, Note{&notes::timed_out, {port_pull.value}}, effects);
-  std::size_t left = pulls_.size();
+  const Note timed_out{&notes::timed_out, {port_push.value}};
+  expire_calls(follower_reads_.reads, OutcomeKind::Stale, timed_out, effects);
+  std::size_t left = pulls_.size() + follower_reads_.reads.size();
   if (Leader* role = std::get_if<Leader>(&role_)) {
-    const Note timed_out{&notes::timed_out, {port_push.value}};
     expire_calls(role->pushes, OutcomeKind::Unknown, timed_out, effects);
     expire_calls(role->reads, OutcomeKind::Stale, timed_out, effects);
     expire_changes(effects);

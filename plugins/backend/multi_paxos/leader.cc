@@ -180,8 +180,7 @@ void MultiPaxos::confirm_rounds(Effects& effects) {
   }
   answer_reads(effects);
   // Reads that came during this round need one that begins after them.
-  const bool wanted = !role.reads.empty() && role.reads.back().round > role.round;
-  if (wanted && !role.lease && round == role.round) begin_round(effects);
+  if (reads_need_round() && !role.lease && round == role.round) begin_round(effects);
 }
 
 void MultiPaxos::on_hold_over(TimerId timer, Effects& effects) {

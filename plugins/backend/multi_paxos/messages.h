@@ -193,4 +193,32 @@ struct TookPart {
   }
 };
 
+/// "What is committed?" A follower asks on behalf of the reads that have arrived so far.
+struct AskReadIndex {
+  static constexpr StatementType type{13};
+  std::uint64_t life = 0;    ///< Differs after each restart of the follower.
+  std::uint64_t number = 0;  ///< Counts its requests in that life.
+
+  static void fields(auto& message, auto&& field) {
+    field(message.life, as_count_from_1);
+    field(message.number, as_count_from_1);
+  }
+};
+
+/// Answers AskReadIndex. Nothing after `index` was committed when that request was sent.
+struct ReadIndex {
+  static constexpr StatementType type{14};
+  Ballot ballot = 0;
+  std::uint64_t life = 0;
+  std::uint64_t number = 0;
+  Index index = 0;
+
+  static void fields(auto& message, auto&& field) {
+    field(message.ballot, as_ballot);
+    field(message.life, as_count_from_1);
+    field(message.number, as_count_from_1);
+    field(message.index, as_entry_index);
+  }
+};
+
 }  // namespace parley::multi_paxos

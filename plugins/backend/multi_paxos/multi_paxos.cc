@@ -24,14 +24,16 @@ MultiPaxos::MultiPaxos(const Object& initial, const Options& options)
                  .too_large = &notes::method_too_large},
                 mutated(Mutation::PushesOnMovedBase)) {}
 
+/// What a snapshot stands for was decided in earlier steps, so that a crash after this one seldom
+/// finds decisions that nobody has seen.
+void MultiPaxos::begin_step(Effects& effects) {
+  const Leader* role = std::get_if<Leader>(&role_);
+  replica_.compact(role != nullptr ? needed_to_catch_up(role->peers, log().base()) : std::nullopt,
+                   effects);
+}
+
 void MultiPaxos::step(const Input& input, Effects& effects) {
-  // Before anything else: what a snapshot stands for was decided in earlier steps,
-  // so that a crash after this one seldom finds decisions that nobody has seen.
-  if (!std::holds_alternative<Start>(input)) {
-    const Leader* role = std::get_if<Leader>(&role_);
-    replica_.compact(role != nullptr ? needed_to_catch_up(role->peers, log().base()) : std::nullopt,
-                     effects);
-  }
+  if (!std::holds_alternative<Start>(input)) begin_step(effects);
   std::visit(
       overloaded{
           [&](const Start& start) { on_start(start, effects); },
@@ -45,6 +47,10 @@ void MultiPaxos::step(const Input& input, Effects& effects) {
           },
       },
       input);
+  end_step(effects);
+}
+
+void MultiPaxos::end_step(Effects& effects) {
   finish_recovery(effects);
   admit_changes(effects);
   // A leader says itself when it votes for its own entries.
@@ -106,6 +112,10 @@ void MultiPaxos::on_deliver(const Deliver& deliver, Effects& effects) {
       return handle(&MultiPaxos::on_send_part);
     case TookPart::type.value:
       return handle(&MultiPaxos::on_took_part);
+    case AskReadIndex::type.value:
+      return handle(&MultiPaxos::on_ask_read_index);
+    case ReadIndex::type.value:
+      return handle(&MultiPaxos::on_read_index);
     case type_delay.value:
       return on_delay(deliver.issuer, deliver.record, effects);
     default:
@@ -128,8 +138,10 @@ void MultiPaxos::on_timer(TimerId timer, Effects& effects) {
   if (timer == NodeDelays::timer) return delays_.on_timer(effects);
   if (timer == timer_reads) {
     if (std::holds_alternative<Leader>(role_)) answer_reads(effects);
-    return;
+    return answer_follower_reads(effects);
   }
+  if (timer == timer_repeat_index) follower_reads_.repeats = false;
+  if (timer == timer_ask_index || timer == timer_repeat_index) return ask_read_index(effects);
   on_calls_timer(effects);
 }
 

@@ -41,6 +41,8 @@ inline constexpr TimerId timer_pushes{7};
 inline constexpr TimerId timer_reads{8};
 inline constexpr TimerId timer_recovery{9};
 inline constexpr TimerId timer_recovery_wait{10};
+inline constexpr TimerId timer_ask_index{11};
+inline constexpr TimerId timer_repeat_index{12};
 
 /// Messages with entries that a follower may owe an answer to.
 inline constexpr std::size_t window_messages = 4;
@@ -49,7 +51,10 @@ inline constexpr std::uint64_t window_bytes = std::uint64_t{4} << 20;
 /// Entries that are not committed, beyond which pushes are refused.
 inline constexpr std::uint64_t uncommitted_bytes_max = std::uint64_t{64} << 20;
 
-class MultiPaxos final : public Machine, public ReplicaReporter, public ObservableBackend {
+class MultiPaxos final : public Machine,
+                         public ReplicaReporter,
+                         public ObservableBackend,
+                         public DirectBackend {
  public:
   /// `initial` outlives the machine.
   MultiPaxos(const Object& initial, const Options& options);
@@ -61,6 +66,9 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
   const Object* committed_state() const override { return &replica_.state(); }
   std::unique_ptr<Machine> clone() const override { return std::make_unique<MultiPaxos>(*this); }
   ReplicaStatus replica_status() const override;
+  bool takes_calls() const override;
+  bool takes_follower_reads() const override;
+  void step_call(DirectCall call, Effects& effects) override;
 
  private:
   /// A call that waits, and whether timer_calls saw it before.
@@ -74,6 +82,21 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
   struct Change : PendingCall {
     Membership next{};
     std::uint64_t round = 0;  ///< The latest heartbeat that had begun when it arrived.
+  };
+
+  /// A follower's request that waits until this leader is confirmed.
+  struct IndexRequest {
+    PrincipalId from{};
+    AskReadIndex ask{};
+    std::uint64_t round = 0;  ///< The first round of heartbeats that begins after it arrived.
+  };
+  /// The reads that this member has taken as a follower.
+  struct FollowerReads {
+    std::uint64_t life = 0;
+    std::uint64_t asked = 0;     ///< The number of the latest request.
+    std::uint64_t answered = 0;  ///< And of the latest that was answered.
+    bool repeats = false;        ///< timer_repeat_index runs.
+    std::deque<Read> reads{};    ///< `round` is the first request that is sent after the read came.
   };
 
   /// What the leader knows of another member or learner, or of one that was removed and
@@ -109,6 +132,7 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
     std::deque<Push> pushes{};  ///< Ascending indices.
     std::deque<Read> reads{};   ///< Neither indices nor rounds fall.
     std::vector<Change> changes{};
+    std::vector<IndexRequest> index_requests{};  ///< Rounds do not fall.
   };
   struct Candidate {
     Ballot ballot = 0;
@@ -154,6 +178,8 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
   };
 
   // Dispatch and start (multi_paxos.cc).
+  void begin_step(Effects& effects);
+  void end_step(Effects& effects);
   void on_start(const Start& start, Effects& effects);
   void on_deliver(const Deliver& deliver, Effects& effects);
   void on_timer(TimerId timer, Effects& effects);
@@ -289,11 +315,23 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
   void push_methods(RequestId request, Branches::Pushed& pushed, Effects& effects);
   void push_read(RequestId request, const Branches::Pushed& pushed, Effects& effects);
   void answer_reads(Effects& effects);
+  void confirm_for_reads(Effects& effects);
+  bool reads_need_round() const;
   void answer_pulls(const Outcome& outcome, Effects& effects);
   void refuse_pulls(std::optional<PrincipalId> owner, Effects& effects);
   void expect_calls(Effects& effects);
   void on_calls_timer(Effects& effects);
   static void reply(RequestId request, const Outcome& outcome, Effects& effects);
+
+  // Reads at followers (read_index.cc).
+  void take_follower_read(DirectCall call, Effects& effects);
+  void ask_read_index(Effects& effects);
+  void on_read_index(PrincipalId issuer, ReadIndex message, Effects& effects);
+  void answer_follower_reads(Effects& effects);
+  void refuse_follower_reads(std::uint64_t number, const Outcome& outcome, Effects& effects);
+  void on_ask_read_index(PrincipalId issuer, AskReadIndex message, Effects& effects);
+  void answer_index_requests(Effects& effects);
+  void encode_read_index(StateWriter& out) const;
 
   // Membership changes (reconfiguration.cc).
   void on_reconfigure(const Submit& submit, Effects& effects);
@@ -339,6 +377,7 @@ class MultiPaxos final : public Machine, public ReplicaReporter, public Observab
   NodeDelays delays_;
   Extension election_extension_;
   Branches branches_;
+  FollowerReads follower_reads_;
   bool calls_timer_runs_ = false;
 };
 

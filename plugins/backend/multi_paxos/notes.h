@@ -61,6 +61,12 @@ inline constexpr NoteDeclaration lease_read{
 inline constexpr NoteDeclaration confirmed_read{
     "multi_paxos_confirmed_read", "A read was answered after a quorum confirmed the leader.",
     "index round"};
+inline constexpr NoteDeclaration follower_read{
+    "multi_paxos_follower_read",
+    "A follower or learner answered a read at the leader's commit index.", "index request"};
+inline constexpr NoteDeclaration read_redirected{
+    "multi_paxos_read_redirected",
+    "Reads were sent to the leader because this replica lacks committed entries.", "index commit"};
 inline constexpr NoteDeclaration lease_expired{
     "multi_paxos_lease_expired", "The leader's lease expired before a quorum renewed it.",
     "ballot"};
@@ -143,6 +149,8 @@ inline constexpr const NoteDeclaration* all[] = {
     &push_unknown,
     &lease_read,
     &confirmed_read,
+    &follower_read,
+    &read_redirected,
     &lease_expired,
     &wait_over,
     &resent,

@@ -44,6 +44,7 @@ void MultiPaxos::encode(StateWriter& out) const {
   branches_.encode(out);
   out.u8(calls_timer_runs_ ? 1 : 0);
   encode_recovery(out);
+  encode_read_index(out);
   out.u8(static_cast<std::uint8_t>(role_.index()));
   std::visit(
       overloaded{[](const Follower&) {}, [&](const Candidate& role) { encode_role(out, role); },

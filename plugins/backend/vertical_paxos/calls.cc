@@ -65,6 +65,22 @@ Branch VerticalPaxos::open_branch(Leader& leader, Effects& effects) {
   return branch;
 }
 
+/// The first pull after a start also records the new life.
+bool VerticalPaxos::takes_calls() const {
+  return leading() != nullptr && branches_opened_ > 0 && !is_isolated();
+}
+
+void VerticalPaxos::step_call(DirectCall call, Effects& effects) {
+  Leader& leader = *leading();
+  replica_.compact(needed_to_catch_up(leader.peers, log().base()), effects);
+  ++branches_opened_;  // As the pull would, so that earlier traces replay.
+  if (std::optional<Branches::Pushed> pushed = branches_.push(call, replica_, effects)) {
+    pushed->only_reads ? push_read(leader, call.request, *pushed, effects)
+                       : push_methods(call.request, *pushed, effects);
+  }
+  replica_.persist(effects);
+}
+
 void VerticalPaxos::on_push(const Submit& submit, Effects& effects) {
   std::optional<Branches::Pushed> pushed = branches_.push(submit, replica_, effects);
   if (!pushed) return;

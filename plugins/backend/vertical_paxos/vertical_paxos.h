@@ -49,7 +49,10 @@ inline constexpr std::uint32_t version_max = 0xF000'0000;
 /// else may have proposed an epoch.
 inline constexpr std::uint32_t beats_per_look = 64;
 
-class VerticalPaxos final : public Machine, public ReplicaReporter, public ObservableBackend {
+class VerticalPaxos final : public Machine,
+                            public ReplicaReporter,
+                            public ObservableBackend,
+                            public DirectBackend {
  public:
   /// `initial` outlives the machine.
   VerticalPaxos(const Object& initial, const Options& options);
@@ -61,6 +64,8 @@ class VerticalPaxos final : public Machine, public ReplicaReporter, public Obser
   const Object* committed_state() const override { return &replica_.state(); }
   std::unique_ptr<Machine> clone() const override { return std::make_unique<VerticalPaxos>(*this); }
   ReplicaStatus replica_status() const override;
+  bool takes_calls() const override;
+  void step_call(DirectCall call, Effects& effects) override;
 
  private:
   /// A call that waits, and whether timer_calls saw it before.

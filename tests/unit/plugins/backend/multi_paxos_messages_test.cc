@@ -44,6 +44,8 @@ TEST(MultiPaxosMessagesTest, EveryMessageDecodesToItselfAndNothingElseDoes) {
   expect_exact(ResignAnswer{b1, false});
   expect_exact(SendPart{b2, 1, {5, b1, 4, 2, true, bytes_of("abc")}, 1s});
   expect_exact(TookPart{b1, 1, {5, 7, 2}});
+  expect_exact(AskReadIndex{9, 3});
+  expect_exact(ReadIndex{b1, 9, 3, 12});
 }
 
 template <class Message>
