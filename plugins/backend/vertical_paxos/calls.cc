@@ -67,7 +67,7 @@ Branch VerticalPaxos::open_branch(Leader& leader, Effects& effects) {
 
 /// The first pull after a start also records the new life.
 bool VerticalPaxos::takes_calls() const {
-  return leading() != nullptr && branches_opened_ > 0 && !is_isolated();
+  return std::holds_alternative<Leader>(role_) && branches_opened_ > 0 && !is_isolated();
 }
 
 void VerticalPaxos::step_call(DirectCall call, Effects& effects) {
