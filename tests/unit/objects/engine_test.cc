@@ -84,11 +84,12 @@ class ToyBackend final : public Machine {
 class Engine {
  public:
   explicit Engine(Cluster& cluster, PrincipalId self = me, bool partitions = false,
-                  std::uint64_t life = 7, const PrincipalSet& hosts = {me, other, third})
+                  std::uint64_t life = 7, const PrincipalSet& hosts = {me, other, third},
+                  std::unique_ptr<Machine> backend = nullptr)
       : life_(life),
         engine_(
             {.object = cluster.object, .memoises = true, .partitions = partitions, .hosts = hosts},
-            std::make_unique<ToyBackend>(cluster)) {
+            backend ? std::move(backend) : std::make_unique<ToyBackend>(cluster)) {
     step(Start{self, std::make_shared<const Membership>(), nothing});
   }
 
@@ -833,6 +834,73 @@ TEST(EngineTest, ACloneBehavesAsItsOriginal) {
   EXPECT_EQ(encoded(engine), encoded(*clone));
   engine.step(TimerFired{timer_engine_tick}, effects);
   EXPECT_NE(encoded(engine), encoded(*clone));
+}
+
+/// Takes direct calls as a leader, or reads as a follower. Pulls go to a ToyBackend.
+class DirectToy final : public Machine, public DirectBackend {
+ public:
+  DirectToy(Cluster& cluster, bool leads) : cluster_(cluster), leads_(leads) {}
+
+  void step(const Input& input, Effects& effects) override {
+    ToyBackend{cluster_}.step(input, effects);
+  }
+  void encode(StateWriter& /*out*/) const override {}
+  std::unique_ptr<Machine> clone() const override { return std::make_unique<DirectToy>(*this); }
+  bool takes_calls() const override { return leads_; }
+  bool takes_follower_reads() const override { return !leads_; }
+  void step_call(DirectCall call, Effects& effects) override {
+    EXPECT_EQ(call.only_reads, cluster_.object.reads_only(call.method));
+    EXPECT_TRUE(leads_ || (call.only_reads && call.life != 0));
+    std::vector<Outcome>& scripted = cluster_.next[port_push];
+    const Outcome outcome =
+        scripted.empty() ? Outcome{.value = cluster_.object.apply(call.method)} : scripted.back();
+    effects.push_back(Reply{call.request, SharedBytes{encode_outcome(outcome)}});
+  }
+
+ private:
+  Cluster& cluster_;
+  bool leads_;
+};
+
+struct DirectEngine : Engine {
+  DirectEngine(Cluster& cluster, bool leads, std::uint32_t version)
+      : Engine(cluster, me, false, 7, {me, other}, std::make_unique<DirectToy>(cluster, leads)) {
+    if (!leads) cluster.next[port_pull].assign(10, preempted(other));
+    call(100, "get");  // Draws the life.
+    step_raw(
+        Submit{RequestId{101}, port_engine_settings, encode_engine_settings({}, version, version)});
+  }
+};
+
+TEST(EngineTest, ADirectBackendIsNotPulled) {
+  Cluster cluster;
+  DirectEngine engine{cluster, true, 2};
+  engine.call(1, "add");
+  engine.call(2, "get");
+  EXPECT_EQ(engine.text(1), "1");
+  EXPECT_EQ(engine.text(2), "1");
+  EXPECT_EQ(cluster.attempts, 0U);
+}
+
+TEST(EngineTest, AFollowerAnswersReadsFromClusterVersion4On) {
+  for (const std::uint32_t version : {3U, 4U}) {
+    Cluster cluster;
+    DirectEngine engine{cluster, false, version};
+    engine.call(1, "get");
+    EXPECT_EQ(engine.text(1), version == 4 ? "0" : "no answer");
+    EXPECT_EQ(engine.sent().has_value(), version == 3);
+  }
+}
+
+TEST(EngineTest, AReadThatAFollowerCannotAnswerIsForwarded) {
+  for (const Outcome& failure : {preempted(other), Outcome{.kind = OutcomeKind::Stale}}) {
+    Cluster cluster;
+    DirectEngine engine{cluster, false, 4};
+    cluster.next[port_push] = {failure};
+    engine.call(1, "get");
+    if (failure.kind == OutcomeKind::Stale) engine.tick();
+    EXPECT_EQ(engine.sent().value_or(Send{}).type, type_forward);
+  }
 }
 
 using testing::SizingObject;

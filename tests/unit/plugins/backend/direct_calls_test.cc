@@ -14,8 +14,8 @@ using testing::seeds_count;
 using testing::with_direct_calls;
 
 TEST(DirectCallsTest, EveryLogBackendStaysLinearizableInStorms) {
-  weather(with_direct_calls(chain::cluster_of(chain::Shape::Chain)), seeds_count(3), {});
-  weather(with_direct_calls(vertical_paxos::cluster_of({})), seeds_count(3), {});
+  weather(with_direct_calls(chain::cluster_of(chain::Shape::Chain)), 3, {});
+  weather(with_direct_calls(vertical_paxos::cluster_of({})), 3, {});
   for (const Duration lease : {Duration{0}, Duration{60ms}}) {
     multi_paxos::Options machine = multi_paxos::quick_options();
     machine.lease = lease;
@@ -24,7 +24,7 @@ TEST(DirectCallsTest, EveryLogBackendStaysLinearizableInStorms) {
     ClusterOptions options = with_direct_calls(multi_paxos::cluster_of(machine));
     options.hosts = 4;
     options.learners = {PrincipalId{3}};
-    weather(options, seeds_count(6), {"multi_paxos_follower_read", "multi_paxos_read_redirected"});
+    weather(options, 6, {"multi_paxos_follower_read", "multi_paxos_read_redirected"});
   }
 }
 
