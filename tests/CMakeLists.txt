@@ -273,6 +273,7 @@ endif()
 parley_add_test(explore backends parley_simulation)
 if(TARGET explore_backends_test)
   add_dependencies(explore_backends_test backend_single_paxos_SmallerQuorum
+    backend_multi_paxos_ReadIgnoresIndex backend_multi_paxos_ReadSharesEarlierRequest
     backend_single_paxos_ForgetsPromise ${plugins})
 endif()
 # What the Oracle makes of everything that can be said to it.

@@ -15,6 +15,7 @@
 #include "tests/sim/smoke/simulated_deployment.h"
 #include "tests/support/directories.h"
 #include "tests/unit/plugins/backend/chain_cluster.h"
+#include "tests/unit/plugins/backend/multi_paxos_reads.h"
 #include "tests/unit/plugins/backend/multi_paxos_recovery.h"
 #include "tests/unit/plugins/backend/vertical_paxos_cluster.h"
 
@@ -74,6 +75,7 @@ inline std::optional<Caught> caught_in_storm(const ClusterOptions& options, std:
 inline Run runs_of_multi_paxos(const Module& module) {
   return [factory = module.factory()](std::uint64_t seed) -> std::optional<Caught> {
     auto caught = caught_in(*multi_paxos::cut_off_leader(seed, factory), seed);
+    if (!caught) caught = caught_in(*multi_paxos::reads_at_a_follower(seed, factory), seed);
     if (!caught) caught = caught_in(*multi_paxos::inherited_log(seed, factory), seed);
     multi_paxos::Options often = multi_paxos::quick_options();
     if (!caught) {
