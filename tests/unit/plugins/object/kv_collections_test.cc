@@ -326,7 +326,8 @@ TEST_F(CollectionsTest, ASnapshotInPartsEqualsTheWholeOne) {
   for (bool more = true; more;) {
     Bytes part;
     more = object.snapshot_part(cursor, 100, part);
-    EXPECT_LT(part.size(), 200U);
+    // A collection that starts at the end of a part adds up to 100 bytes and one element.
+    EXPECT_LT(part.size(), 250U);
     parts.insert(parts.end(), part.begin(), part.end());
   }
   EXPECT_EQ(parts, snapshot_of(object));
