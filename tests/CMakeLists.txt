@@ -101,6 +101,15 @@ parley_add_command_test(e2e_redis_command_table e2e 300
           --build ${CMAKE_BINARY_DIR} --check
   NEEDS parley every_plugin)
 set_tests_properties(e2e_redis_command_table PROPERTIES SKIP_RETURN_CODE 3)
+parley_add_command_test(e2e_redis_notifications e2e 600
+  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/notifications.py
+          --build ${CMAKE_BINARY_DIR}
+  NEEDS parley every_plugin)
+parley_add_command_test(e2e_redis_failover e2e 600
+  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/failover.py
+          --build ${CMAKE_BINARY_DIR}
+  NEEDS parley every_plugin)
+set_tests_properties(e2e_redis_failover PROPERTIES SKIP_RETURN_CODE 3)
 # Two of the libraries of `./dev redis applications`, with few jobs.
 foreach(library redis-py bullmq)
   string(REPLACE "-" "_" name e2e_library_${library})

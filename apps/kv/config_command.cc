@@ -38,12 +38,12 @@ struct ConfigEntry {
 };
 
 std::vector<ConfigEntry> config_entries(const PortFacts& facts, SessionHost& host) {
-  constexpr const char* durable = "every write is synced to the log, whatever this setting says";
+  constexpr const char* durable = "every write is logged in the store of the deployment";
   const ObjectStatus object = host.status().object;
   SlowLog& log = host.slow_log;
   std::vector<ConfigEntry> all{
       {"appendfsync", "always", durable},
-      {"appendonly", "no", durable},
+      {"appendonly", "yes", durable},
       {"cluster-enabled", "no", "CLUSTER is answered without it"},
       {"databases", std::to_string(databases_count), "the number of databases is fixed"},
       {"maxclients", std::to_string(facts.clients_max), "set [resp] clients_max in the deployment"},

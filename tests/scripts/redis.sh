@@ -5,7 +5,8 @@
 
 # Debian's Python packages are installed for this interpreter, which need not be first in PATH.
 readonly python=/usr/bin/python3
-readonly node_applications=(ioredis@5.9.3 bullmq@6.9.0 redlock@4.2.0 rate-limiter-flexible@11.7.1)
+readonly node_applications=(ioredis@5.9.3 redis@5.12.5 bullmq@6.9.0 redlock@4.2.0
+  rate-limiter-flexible@11.7.1)
 readonly redis_source=build/redis_suite/source
 
 # The libraries that the test suite runs.

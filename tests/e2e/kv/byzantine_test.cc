@@ -122,7 +122,7 @@ TEST(ByzantineStoreTest, WithoutAQuorumNoNodeIsReadyAndWritesAreNotApplied) {
   cluster.start_all();
   ASSERT_EQ(cluster.answer("SET key 1"), "OK\n");
   ASSERT_TRUE(cluster.becomes_ready("g1"));
-  EXPECT_THAT(cluster.cli("INFO parley"), HasSubstr("role:client"));
+  EXPECT_THAT(cluster.cli("INFO parley"), HasSubstr("parley_role:client"));
   EXPECT_THAT(cluster.cli("PARLEY.PULL"), StartsWith("ERR not supported by backend pbft"));
   cluster.kill("r3");
   cluster.kill("r4");

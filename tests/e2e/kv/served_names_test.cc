@@ -144,7 +144,7 @@ class PrivateCallsTest : public NamedCallsTest {
 TEST_F(PrivateCallsTest, TheCommandWorksFromAnotherMachineAndTellsOutcomesApart) {
   EXPECT_EQ(cli("r1", "PING").output, "PONG\n");
   EXPECT_THAT(cli("r1", "HELLO 3").output, HasSubstr("parley"));
-  EXPECT_THAT(cli("r1", "INFO").output, HasSubstr("role:none"));
+  EXPECT_THAT(cli("r1", "INFO").output, HasSubstr("parley_role:none"));
   EXPECT_THAT(cli("r1", "GET k").output, StartsWith("ERR this port takes no data commands"));
   EXPECT_THAT(cli("r1", "PARLEY.PULL").output, HasSubstr("PARLEY.USE"));
   EXPECT_EQ(call("kv set k text").output, "OK\n");

@@ -1,0 +1,111 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Checks that unmodified clients find a healthy node when the leader is killed or paused.
+
+Each client increments a key of its own. It must continue while the leader is still away, and its
+results must keep rising.
+"""
+
+import argparse
+import contextlib
+import importlib.util
+import os
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+from pathlib import Path
+
+from servers import Parley, Servers, running, wait_until
+
+LIBRARIES = Path(__file__).resolve().parent / "libraries"
+CLIENTS = [
+    f"{library}-{mode}"
+    for library in ("redis-py", "ioredis", "node-redis")
+    for mode in ("sentinel", "cluster")
+]
+
+
+class Client:
+    def __init__(self, name: str, servers: Servers) -> None:
+        self.name = name
+        self.journal = servers.folder / f"{name}.out"
+        self.errors = servers.folder / f"{name}.err"
+        program = [sys.executable, str(LIBRARIES / "failover_client.py")]
+        if not name.startswith("redis-py"):
+            program = ["node", str(LIBRARIES / "failover_client.cjs")]
+        with open(self.journal, "wb") as out, open(self.errors, "wb") as errors:
+            self.process = subprocess.Popen(
+                [*program, name, *map(str, servers.ports)], stdout=out, stderr=errors
+            )
+
+    def results(self) -> list[int]:
+        return [int(line) for line in self.journal.read_text().split("\n")[:-1]]
+
+    def close(self) -> None:
+        self.process.kill()
+        self.process.wait()
+
+
+def await_progress(clients: list[Client], event: str, seconds: float) -> None:
+    """One reply can have been on its way, so each client must get three."""
+    began = time.monotonic()
+    waiting = {client: len(client.results()) + 3 for client in clients}
+
+    def all_continue() -> bool:
+        for client, count in list(waiting.items()):
+            if len(client.results()) >= count:
+                print(f"{event}: {client.name} continues after {time.monotonic() - began:.1f} s")
+                del waiting[client]
+        return not waiting
+
+    try:
+        wait_until(f"all clients continue ({event})", all_continue, seconds)
+    finally:
+        for client in waiting:
+            print(f"{event}: {client.name} is stuck\n{client.errors.read_text()[-600:]}")
+
+
+@contextlib.contextmanager
+def paused(servers: Servers, index: int) -> Iterator[None]:
+    servers.processes[index].send_signal(signal.SIGSTOP)
+    yield
+    servers.processes[index].send_signal(signal.SIGCONT)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    add = parser.add_argument
+    add("names", nargs="*", default=CLIENTS, help="of: " + " ".join(CLIENTS))
+    add("--build", type=Path, default=Path("build"), help="the folder with bin/ and plugins/")
+    add("--faults", nargs="+", choices=["kill", "pause"], default=["kill", "pause"])
+    add("--patience", type=float, default=120, help="seconds in which a client must continue")
+    options = parser.parse_args()
+    if unknown := set(options.names) - set(CLIENTS):
+        parser.error(f"expected one of {' '.join(CLIENTS)}; found '{min(unknown)}'")
+    default = options.build.resolve() / "node_clients/node_modules"
+    modules = Path(os.environ.setdefault("NODE_PATH", str(default)))
+    has_modules = all((modules / name).exists() for name in ("redis", "ioredis"))
+    if not has_modules or importlib.util.find_spec("redis") is None:
+        print("SKIPPED: the clients are not installed; ./dev test e2e installs them")
+        return 3
+    with running(Parley(options.build)) as servers, contextlib.ExitStack() as stack:
+        clients = [
+            stack.enter_context(contextlib.closing(Client(name, servers))) for name in options.names
+        ]
+        await_progress(clients, "start", options.patience)
+        for fault in options.faults:
+            leader = servers.leader()
+            with servers.killed(leader) if fault == "kill" else paused(servers, leader):
+                await_progress(clients, fault, options.patience)
+        for client in clients:
+            results = client.results()
+            if results != sorted(set(results)):
+                print(f"{client.name} lost an acknowledged increment: {results}")
+                return 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Increments a key for ever, and prints each result. Arguments: the client's name, which is also
+// the key, and the Redis ports.
+const { setTimeout: sleep } = require('node:timers/promises');
+const { Cluster, Redis } = require('ioredis');
+const { createCluster, createSentinel } = require('redis');
+
+const [name, ...ports] = process.argv.slice(2);
+const nodes = ports.map((port) => ({ host: '127.0.0.1', port: Number(port) }));
+const timeoutMs = 1000;
+
+/** @param {unknown} error */
+function report(error) {
+  process.stderr.write(`${error}\n`);
+}
+
+/** @returns {Promise<{incr: (key: string) => Promise<unknown>}>} */
+async function connect() {
+  if (name === 'ioredis-sentinel') {
+    return new Redis({
+      name: 'kv', sentinels: nodes, failoverDetector: true, sentinelCommandTimeout: timeoutMs,
+    }).on('error', report);
+  }
+  if (name === 'ioredis-cluster') {
+    return new Cluster(nodes, { slotsRefreshInterval: timeoutMs }).on('error', report);
+  }
+  if (name === 'node-redis-sentinel') {
+    return createSentinel({ name: 'kv', sentinelRootNodes: nodes }).on('error', report).connect();
+  }
+  const rootNodes = nodes.map((socket) => ({ socket }));
+  return createCluster({ rootNodes }).on('error', report).connect();
+}
+
+async function main() {
+  const client = await connect();
+  for (;;) {
+    const late = sleep(2 * timeoutMs).then(() => Promise.reject(new Error('no reply')));
+    await Promise.race([client.incr(name), late]).then(
+      (value) => process.stdout.write(`${value}\n`), report);
+    await sleep(20);
+  }
+}
+
+main();

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <gmock/gmock.h>
+
+#include "tests/unit/kv/session_node.h"
+
+namespace parley::resp::blocking_test {
+namespace {
+
+using testing::HasSubstr;
+using testing::StartsWith;
+class BlockingTest : public test::SessionNode {};
+
+TEST_F(BlockingTest, OnlyAsManyClientsAreWokenAsThereAreElements) {
+  for (std::size_t client = 1; client <= 3; ++client) EXPECT_EQ(say(client, "BLPOP q 0"), "");
+  EXPECT_EQ(calls, 1) << "later clients wait behind the first";
+  EXPECT_THAT(say(0, "INFO clients"), HasSubstr("blocked_clients:3"));
+  EXPECT_EQ(say(0, "RPUSH q a b"), ":2");
+  EXPECT_EQ(heard(1), "*2 $1 q $1 a");
+  EXPECT_EQ(heard(2), "*2 $1 q $1 b");
+  EXPECT_EQ(heard(3), "");
+  EXPECT_EQ(calls, 4);
+  EXPECT_EQ(waiters.blocked_count(), 1U);
+}
+
+TEST_F(BlockingTest, EveryBlockingCommandIsWoken) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"BRPOP x k 0", "RPUSH k element"},
+      {"BLMOVE k x LEFT LEFT 0", "RPUSH k element"},
+      {"BRPOPLPUSH k x 0", "RPUSH k element"},
+      {"BLMPOP 0 2 x k LEFT COUNT 2", "RPUSH k element"},
+      {"BZPOPMIN k 0", "ZADD k 1 element"},
+      {"BZPOPMAX k 0", "ZADD k 1 element"},
+      {"BZMPOP 0 1 k MIN", "ZADD k 1 element"},
+      {"XREAD COUNT 1 BLOCK 0 STREAMS x k $ $", "XADD k * element 1"},
+      {"BLPOP k 0", "RPUSH x element; RENAME x k"},
+      {"BLPOP k 0", "SELECT 1; RPUSH k element; SWAPDB 0 1; SELECT 0"}};
+  for (const auto& [command, write] : cases) {
+    say(0, "FLUSHALL");
+    EXPECT_EQ(say(1, command), "") << command;
+    say(0, write);
+    EXPECT_THAT(heard(1), HasSubstr("element")) << command;
+  }
+  EXPECT_TRUE(waiters.empty());
+}
+
+TEST_F(BlockingTest, ANewClientDoesNotOvertakeAParkedOne) {
+  say(1, "BLPOP q 0");
+  lags = true;
+  write_elsewhere({"RPUSH", "q", "a"});
+  EXPECT_EQ(say(2, "BLPOP q 0"), "");
+  catch_up();
+  EXPECT_EQ(heard(1), "*2 $1 q $1 a");
+  EXPECT_EQ(heard(2), "");
+}
+
+TEST_F(BlockingTest, AClientBehindOthersStillGetsItsOtherKeysAndItsErrors) {
+  say(1, "BLPOP q 0");
+  say(0, "RPUSH other a; SET text 1");
+  EXPECT_EQ(say(2, "BLPOP q other 0"), "*2 $5 other $1 a");
+  EXPECT_THAT(say(2, "BLPOP q text 0"), StartsWith("-WRONGTYPE"));
+  EXPECT_EQ(say(2, "BLMOVE q other UP DOWN 0"), "-ERR syntax error");
+}
+
+TEST_F(BlockingTest, ATimeoutOnALaggingNodeDoesNotHideAnElement) {
+  say(1, "BLPOP q 0");
+  lags = true;
+  write_elsewhere({"RPUSH", "other", "a"});
+  EXPECT_EQ(say(2, "BLPOP q other 1"), "");
+  now += 1s;
+  review();
+  EXPECT_EQ(heard(2), "*2 $5 other $1 a");
+}
+
+TEST_F(BlockingTest, ALaggingReplicaCausesNoPolling) {
+  say(0, "RPUSH q a");
+  lags = true;
+  write_elsewhere({"LPOP", "q"});
+  EXPECT_EQ(say(1, "BLPOP q 0"), "");
+  EXPECT_FALSE(review());
+  write_elsewhere({"RPUSH", "q", "b"});
+  catch_up();
+  EXPECT_EQ(heard(1), "*2 $1 q $1 b");
+}
+
+TEST_F(BlockingTest, AClientThatLosesAnElementKeepsItsPlace) {
+  say(1, "BLPOP q 0");
+  say(2, "BLPOP q 0");
+  write_elsewhere({"RPUSH", "q", "a"});
+  copy_leader();
+  write_elsewhere({"LPOP", "q"});
+  EXPECT_TRUE(review());
+  EXPECT_EQ(heard(1), "");
+  say(0, "RPUSH q b");
+  EXPECT_EQ(heard(1), "*2 $1 q $1 b");
+  EXPECT_EQ(heard(2), "");
+}
+
+TEST_F(BlockingTest, ASnapshotWakesClients) {
+  say(1, "BLPOP q 0");
+  write_elsewhere({"RPUSH", "q", "a"});
+  install_snapshot();
+  EXPECT_EQ(heard(1), "*2 $1 q $1 a");
+}
+
+TEST_F(BlockingTest, AClosedSessionTakesNothing) {
+  say(1, "BLPOP q 0");
+  session(1).close();
+  EXPECT_EQ(say(0, "RPUSH q a"), ":1");
+  EXPECT_EQ(say(0, "LLEN q"), ":1");
+}
+
+TEST_F(BlockingTest, LaterCommandsWaitForTheTimeout) {
+  EXPECT_EQ(say(1, "BRPOPLPUSH q x 0.5; PING"), "");
+  now += 499ms;
+  EXPECT_FALSE(review());
+  now += 1ms;
+  catch_up();
+  EXPECT_EQ(heard(1), "*-1 +PONG");
+}
+
+TEST_F(BlockingTest, AKeyOfAnotherTypeOrDatabaseLeavesAClientParked) {
+  say(1, "BLPOP p q 0");
+  say(0, "SELECT 1; RPUSH q a; SELECT 0; SADD p a");
+  EXPECT_EQ(heard(1), "");
+  say(0, "RPUSH q b");
+  EXPECT_EQ(heard(1), "*2 $1 q $1 b");
+}
+
+TEST_F(BlockingTest, AnEntryGoesToAllReadersAndToOneConsumerOfEachGroup) {
+  say(0, "XADD s 1 f old; XGROUP CREATE s g $; XGROUP CREATE s h $");
+  for (const std::size_t client : {1U, 2U}) say(client, "XREAD BLOCK 0 STREAMS s $");
+  for (const std::size_t client : {3U, 4U}) say(client, "XREADGROUP GROUP g c BLOCK 0 STREAMS s >");
+  say(5, "XREADGROUP GROUP h c BLOCK 0 STREAMS s >");
+  say(0, "XADD s 2 f new");
+  for (const std::size_t client : {1U, 2U, 3U, 5U}) {
+    EXPECT_EQ(heard(client), "*1 *2 $1 s *1 *2 $3 2-0 *2 $1 f $3 new") << client;
+  }
+  say(0, "XGROUP DESTROY s g");
+  EXPECT_THAT(heard(4), StartsWith("-NOGROUP the consumer group"));
+  say(5, "XREADGROUP GROUP h c BLOCK 0 STREAMS s >");
+  say(0, "DEL s");
+  EXPECT_EQ(heard(5), "-UNBLOCKED the stream key no longer exists");
+}
+
+TEST_F(BlockingTest, MalformedCommandsAndTransactionsDoNotBlock) {
+  for (const char* command : {"BLPOP q -1", "BLPOP q nan", "BLPOP q x", "BLMPOP 0 9 q LEFT",
+                              "XREAD BLOCK 0 STREAMS s", "XREADGROUP BLOCK 0 COUNT 1 GROUP g"}) {
+    EXPECT_THAT(say(1, command), StartsWith("-ERR")) << command;
+  }
+  EXPECT_EQ(say(1, "XREAD STREAMS s 0"), "*-1");
+  EXPECT_EQ(say(1, "MULTI; BLPOP q 0; EXEC"), "+OK +QUEUED *1 *-1");
+  EXPECT_TRUE(waiters.empty());
+}
+
+TEST_F(BlockingTest, ANodeWithoutAReplicaRefusesToWait) {
+  has_replica = false;
+  EXPECT_EQ(say(1, "RPUSH q a; BLPOP q 0"), ":1 *2 $1 q $1 a");
+  EXPECT_THAT(say(1, "BLPOP q 0"), StartsWith("-ERR this node cannot wait"));
+  EXPECT_THAT(say(1, "SUBSCRIBE c"), StartsWith("-ERR this node receives no messages"));
+}
+
+class PubSubTest : public test::SessionNode {};
+
+TEST_F(PubSubTest, MessagesReachChannelsAndPatterns) {
+  EXPECT_EQ(say(1, "SUBSCRIBE ab"), "*3 $9 subscribe $2 ab :1");
+  say(2, "HELLO 3");
+  EXPECT_EQ(say(2, "PSUBSCRIBE a[a-c]; GET k"), ">3 $10 psubscribe $6 a[a-c] :1 _");
+  EXPECT_EQ(say(0, "PUBLISH ab m; GET k; PUBLISH ad m"), ":2 $-1 :0");
+  EXPECT_EQ(heard(1), "*3 $7 message $2 ab $1 m");
+  EXPECT_EQ(heard(2), ">4 $8 pmessage $6 a[a-c] $2 ab $1 m");
+  EXPECT_EQ(say(0, "PUBSUB CHANNELS; PUBSUB NUMSUB ab; PUBSUB NUMPAT"), "*1 $2 ab *2 $2 ab :1 :1");
+}
+
+TEST_F(PubSubTest, ASubscriberInResp2CanOnlyListen) {
+  say(1, "SUBSCRIBE c");
+  EXPECT_THAT(say(1, "GET k"), StartsWith("-ERR Can't execute 'get'"));
+  EXPECT_EQ(say(1, "PING"), "*2 $4 pong $0 ");
+  EXPECT_EQ(say(1, "UNSUBSCRIBE; UNSUBSCRIBE; GET k"),
+            "*3 $11 unsubscribe $1 c :0 *3 $11 unsubscribe $-1 :0 $-1");
+  say(1, "SUBSCRIBE c; RESET");
+  EXPECT_TRUE(subscriptions.empty());
+}
+
+TEST_F(PubSubTest, OnlyATransactionThatRunsPublishes) {
+  say(1, "SUBSCRIBE c");
+  say(0, "WATCH k; SET k 1; MULTI; PUBLISH c lost; EXEC");
+  EXPECT_EQ(heard(1), "");
+  EXPECT_EQ(say(0, "MULTI; PUBLISH c m; EXEC"), "+OK +QUEUED *1 :1");
+  EXPECT_EQ(heard(1), "*3 $7 message $1 c $1 m");
+}
+
+TEST(EventsTest, ACopyKeepsItsEventsToItself) {
+  kv::Events events;
+  const EventCursor start = events.end();
+  events.signal(0, "k");
+  const EventCursor middle = events.end();
+  kv::Events copy = events;
+  copy.signal(0, "k");
+  copy.publish("c", "m");
+  std::string seen;
+  const auto note = [&](const ObjectEvent& event) { seen += event.name; };
+  EXPECT_TRUE(events.read(middle, note));
+  EXPECT_EQ(seen, "");
+  EXPECT_TRUE(copy.read(start, note));
+  EXPECT_EQ(seen, "kkc");
+  EXPECT_FALSE(kv::Events{}.read(start, note));
+}
+
+TEST(EventsTest, AReaderIsToldWhenEventsWereDropped) {
+  kv::Events events;
+  const EventCursor start = events.end();
+  constexpr std::size_t kept = kv::Events::list_bytes_max / kv::Events::event_charge;
+  for (std::size_t i = 0; i <= kept; ++i) events.signal_all();
+  const EventCursor middle = events.end();
+  for (std::size_t i = 0; i < kept; ++i) events.signal_all();
+  std::size_t count = 0;
+  EXPECT_FALSE(events.read(start, [&](const ObjectEvent&) { ++count; }));
+  EXPECT_TRUE(events.read(middle, [&](const ObjectEvent&) { ++count; }));
+  EXPECT_EQ(count, kept);
+}
+
+}  // namespace
+}  // namespace parley::resp::blocking_test
