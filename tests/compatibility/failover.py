@@ -20,6 +20,7 @@ from pathlib import Path
 from servers import Parley, Servers, running, wait_until
 
 LIBRARIES = Path(__file__).resolve().parent / "libraries"
+NODE_FOLDERS = ["node_redis_6", "node_clients"]
 CLIENTS = [
     f"{library}-{mode}"
     for library in ("redis-py", "ioredis", "node-redis")
@@ -84,9 +85,9 @@ def main() -> int:
     options = parser.parse_args()
     if unknown := set(options.names) - set(CLIENTS):
         parser.error(f"expected one of {' '.join(CLIENTS)}; found '{min(unknown)}'")
-    default = options.build.resolve() / "node_clients/node_modules"
-    modules = Path(os.environ.setdefault("NODE_PATH", str(default)))
-    has_modules = all((modules / name).exists() for name in ("redis", "ioredis"))
+    folders = [options.build.resolve() / name / "node_modules" for name in NODE_FOLDERS]
+    search = os.environ.setdefault("NODE_PATH", ":".join(map(str, folders)))
+    has_modules = all(Path(folder).exists() for folder in search.split(":"))
     if not has_modules or importlib.util.find_spec("redis") is None:
         print("SKIPPED: the clients are not installed; ./dev test e2e installs them")
         return 3

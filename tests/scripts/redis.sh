@@ -5,14 +5,15 @@
 
 # Debian's Python packages are installed for this interpreter, which need not be first in PATH.
 readonly python=/usr/bin/python3
-readonly node_applications=(ioredis@5.9.3 redis@5.12.5 bullmq@6.9.0 redlock@4.2.0
-  rate-limiter-flexible@11.7.1)
+readonly node_applications=(ioredis@5.9.3 bullmq@6.9.0 redlock@4.2.0 rate-limiter-flexible@11.7.1)
 readonly redis_source=build/redis_suite/source
 
 # The libraries that the test suite runs.
 ensure_test_applications() {
   ensure_packages python3 python3-redis
   ensure_node_packages node_clients "${node_applications[@]}"
+  # In Cluster mode, node-redis 5 never looks for another node after it has lost a connection.
+  ensure_node_packages node_redis_6 redis@6.4.0
 }
 
 # Unpacks Debian's source package of Redis. apt gets a list of sources and a state of its own, so

@@ -29,7 +29,11 @@ async function connect() {
     return createSentinel({ name: 'kv', sentinelRootNodes: nodes }).on('error', report).connect();
   }
   const rootNodes = nodes.map((socket) => ({ socket }));
-  return createCluster({ rootNodes }).on('error', report).connect();
+  return createCluster({
+    rootNodes,
+    topologyRefreshOnReconnectionAttemptStrategy: 100,
+    defaults: { socket: { socketTimeout: 2 * timeoutMs, reconnectStrategy: () => 100 } },
+  }).on('error', report).connect();
 }
 
 async function main() {
