@@ -89,8 +89,13 @@ bool DataQueue::has_room() const {
 void DataQueue::push(WordViews words, const CommandInfo* info, std::uint32_t database,
                      bool silent) {
   const std::size_t count = append_batched(encoded_, words, database);
-  const std::size_t reply_bytes =
-      reply_reservation(info == nullptr ? ReplyClass::Any : info->reply, words.size());
+  ReplyClass reply = info == nullptr ? ReplyClass::Any : info->reply;
+  if (reply == ReplyClass::ScalarWithoutOptions && words.size() > 3 &&
+      std::none_of(words.begin() + 3, words.end(),
+                   [](std::string_view option) { return equal_words(option, "GET"); })) {
+    reply = ReplyClass::Scalar;
+  }
+  const std::size_t reply_bytes = reply_reservation(reply, words.size());
   entries_.push_back({.info = info,
                       .end = encoded_.size(),
                       .words_count = static_cast<std::uint32_t>(count),

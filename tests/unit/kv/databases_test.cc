@@ -71,6 +71,14 @@ TEST_F(DatabasesTest, AReadOfAnExpiredKeyLogsTheTimeInItsDatabase) {
   EXPECT_EQ(client.last.mode, CallMode::ExactlyOnce);
 }
 
+TEST_F(DatabasesTest, SetReservesSpaceForAValueOnlyWithTheOptionGet) {
+  client.session.receive(view_of("SET k get NX PX 100\r\n"));
+  other.session.receive(view_of("SET k v PX 100 get\r\n"));
+  ASSERT_TRUE(client.session.advance() && other.session.advance());
+  EXPECT_EQ(client.session.reply_bytes_max(), scalar_reply_bytes);
+  EXPECT_GT(other.session.reply_bytes_max(), std::size_t{512} << 10);
+}
+
 /// The port knows the commands of the highest version, and the cluster is at version 3.
 class ClusterVersionTest : public ::testing::Test {
  protected:
