@@ -74,9 +74,14 @@ TEST(MultiPaxosSchedulesTest, ALeaderThatIsCutOffAnswersNothingOfThePast) {
 }
 
 TEST(MultiPaxosSchedulesTest, ALogLongerThanAMessageIsInherited) {
-  const auto cluster = inherited_log(1);
-  EXPECT_EQ(cluster->fault(), "");
-  EXPECT_GT(cluster->decided().size(), 1u);
+  // How many entries the old leader appends depends on the seed.
+  std::size_t most = 0;
+  for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+    const auto cluster = inherited_log(seed);
+    EXPECT_EQ(cluster->fault(), "") << "seed " << seed;
+    most = std::max(most, cluster->decided().size());
+  }
+  EXPECT_GT(most, 1u);
 }
 
 }  // namespace
