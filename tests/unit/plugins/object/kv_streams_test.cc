@@ -193,7 +193,7 @@ TEST_F(KvStreamsTest, LongNamesAreRefused) {
   }
 }
 
-// Goal: the private numbers of groups and consumers, which a restore assigns anew, never show.
+// Goal: the private numbers of groups and consumers, which a restore reassigns, never show.
 TEST_F(KvStreamsTest, ARestoredReplicaAndACloneBehaveLikeTheOriginal) {
   for (std::uint64_t seed = 0; seed < repetitions(60); ++seed) {
     run("del s");
