@@ -57,7 +57,7 @@ TimedNode::TimedNode(Surroundings& around, PrincipalId self, const Keys& keys)
       node_(around.tables, self, keys_, *this) {}
 
 void TimedNode::boot() {
-  post([this] { step(Boot{}); });
+  post([this] { step(Boot{.background_writes = syncs_}); });
 }
 
 void TimedNode::request(InstanceId instance, RequestId request, PortId port, SharedBytes value) {
@@ -116,6 +116,7 @@ void TimedNode::finish_loop() {
   if (next_writes_ && !is_syncing_) {
     is_syncing_ = true;
     next_writes_ = false;
+    sync_blocks_ = std::exchange(next_blocks_, false);
     move_outputs(next_, syncing_);
     commit(std::exchange(next_bytes_, 0));
   }
@@ -125,11 +126,14 @@ void TimedNode::finish_loop() {
 }
 
 void TimedNode::commit(std::size_t bytes) {
-  const auto synced = [this] {
-    post([this] {
+  const auto synced = [this, reports = std::exchange(next_reports_, {})] {
+    post([this, reports] {
       spent_ += Duration{around_.host.wake};
-      is_syncing_ = false;
+      is_syncing_ = sync_blocks_ = false;
       move_outputs(syncing_, ready_);
+      for (const InstanceId instance : reports) {
+        step(NodeTimerFired{{instance, TimerKey::Owner::Machine, timer_durable.value}});
+      }
     });
   };
   const Duration write{around_.host.write + for_bytes(around_.host.write_kib, bytes)};
@@ -226,7 +230,11 @@ void TimedNode::step(const NodeInput& input, Duration took_before) {
   change_timers();
   if (syncs_) next_bytes_ += appended_bytes(output_);
   next_writes_ = next_writes_ || (syncs_ && !output_.persists.empty());
-  move_outputs(output_, next_writes_ ? next_ : is_syncing_ ? syncing_ : ready_);
+  next_blocks_ = next_blocks_ || (syncs_ && output_.blocks());
+  for (const StoreChange& change : output_.persists) {
+    if (change.persist.mode == WriteMode::Reported) next_reports_.push_back(change.instance);
+  }
+  move_outputs(output_, next_blocks_ ? next_ : sync_blocks_ ? syncing_ : ready_);
 }
 
 WorkAmounts TimedNode::work_of(const NodeInput& input) const {

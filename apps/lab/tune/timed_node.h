@@ -118,7 +118,10 @@ class TimedNode final : Chooser {
   NodeOutput syncing_;  ///< Waits for the sync in progress.
   NodeOutput next_;     ///< Waits for the sync after it.
   bool is_syncing_ = false;
+  bool sync_blocks_ = false;
   bool next_writes_ = false;
+  bool next_blocks_ = false;
+  std::vector<InstanceId> next_reports_;  ///< One for each write that is WriteMode::Reported.
   std::size_t next_bytes_ = 0;
   Bytes scratch_;
 };
