@@ -44,7 +44,6 @@ std::vector<ConfigEntry> config_entries(const PortFacts& facts, SessionHost& hos
   std::vector<ConfigEntry> all{
       {"appendfsync", "always", durable},
       {"appendonly", "yes", durable},
-      {"cluster-enabled", "no", "CLUSTER is answered without it"},
       {"databases", std::to_string(databases_count), "the number of databases is fixed"},
       {"maxclients", std::to_string(facts.clients_max), "set [resp] clients_max in the deployment"},
       {"maxmemory", std::to_string(object.memory_quota),

@@ -112,9 +112,10 @@ CommandReply answer_cluster(const ClusterView& view, const Words& words) {
   if (is("KEYSLOT")) return number_reply(cluster_slot_of(words[2]));
   if (is("MYID")) return bulk_reply(view.id_of(view.nodes[view.self]));
   if (is("INFO")) return cluster_info(view);
-  // The error makes a client ask the next node.
+  // The error makes a client ask the next node. redis-py 4 removes the code, and then does that
+  // only if the rest of the text has one.
   const ClusterView::Node* const master = view.master();
-  if (master == nullptr) return failure("CLUSTERDOWN " + view.unready_because);
+  if (master == nullptr) return failure("CLUSTERDOWN " + view.unready_because + " (MASTERDOWN)");
   if (is("SLOTS")) return cluster_slots(view, *master);
   if (is("SHARDS")) return cluster_shards(view, *master);
   std::string text;

@@ -163,7 +163,8 @@ Sections sections_of(const PortFacts& facts, SessionHost& host, const CommandRep
                       .add("used_cpu_sys", now.cpu_system_seconds)
                       .add("used_cpu_user", now.cpu_user_seconds)},
           {"Commandstats", command_lines(facts, host.statistics)},
-          {"Cluster", Lines{}.add("cluster_enabled", std::uint64_t{0})},
+          // redis-py does not ask for CLUSTER SLOTS without this.
+          {"Cluster", Lines{}.add("cluster_enabled", std::uint64_t{facts.has_object()})},
           {"Keyspace", keyspace_lines(keyspace)},
           {"Parley", Lines{}
                          .add("node", facts.node)

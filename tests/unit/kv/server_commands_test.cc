@@ -30,7 +30,7 @@ TEST_F(ServerCommandsTest, ANodeThatIsNotReadyIsNoMaster) {
   view.unready_because = "no quorum";
   EXPECT_EQ(say(0, "SENTINEL get-master-addr-by-name shop"), "*-1");
   EXPECT_THAT(say(0, "SENTINEL MASTERS"), HasSubstr("s_down,o_down"));
-  EXPECT_EQ(say(0, "CLUSTER SHARDS"), "-CLUSTERDOWN no quorum");
+  EXPECT_EQ(say(0, "CLUSTER SHARDS"), "-CLUSTERDOWN no quorum (MASTERDOWN)");
   EXPECT_THAT(say(0, "CLUSTER INFO"), HasSubstr("cluster_state:fail"));
   for (const char* command : {"ROLE", "HELLO", "INFO"}) {
     EXPECT_THAT(say(0, command), AllOf(Not(HasSubstr("master ")), Not(StartsWith("-"))));
