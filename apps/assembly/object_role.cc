@@ -91,7 +91,10 @@ ObjectRole::ObjectRole(const ObjectRole& other)
 void ObjectRole::step(const Input& input, Effects& effects) {
   if (transfers_state() && step_transfer(input, effects)) return;
   dispatch(input, effects);
-  follow_role(std::holds_alternative<Start>(input), effects);
+  const bool starts = std::holds_alternative<Start>(input);
+  // A role that lost decisions in a crash may ask for a state that this replica has already.
+  if (is_behind_own_state() && !starts) restore_role(effects);
+  follow_role(starts, effects);
 }
 
 void ObjectRole::dispatch(const Input& input, Effects& effects) {
@@ -155,7 +158,8 @@ void ObjectRole::on_follows(Reader in, Effects& effects) {
 void ObjectRole::on_decided(Reader in, Effects& effects) {
   const std::uint64_t slot = in.varint();
   const ByteView methods = in.rest();
-  if (replica_->marks && slot < replica_->marks->installed) return;
+  // The state covers the slot: it was transferred, or the role repeats a decision.
+  if (slot < replica_->slots) return;
   if (slot != replica_->slots) {
     effects.push_back(Note{&object_role_notes::out_of_order, {slot, replica_->slots}});
     return;

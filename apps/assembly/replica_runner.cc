@@ -44,6 +44,7 @@ bool ReplicaRunner::hear_behind(const Output& output) {
   const std::uint64_t slot = in.varint();
   if (!in.finished()) return false;
   transfer_marks().wanted = std::max(transfer_marks().wanted, slot);
+  covers_behind_ = slot <= slots_covered();
   heard_behind_ = true;
   return true;
 }
@@ -59,6 +60,12 @@ void ReplicaRunner::follow_role(bool has_started, Effects& effects) {
   // A crash may have come between the installation and the input.
   const bool may_not_know = std::exchange(heard_behind_, false) || has_started;
   if (may_not_know && marks.installed > 0 && offers_left_ == 0) announce_restored(effects);
+}
+
+void ReplicaRunner::restore_role(Effects& effects) {
+  transfer_marks().installed = slots_covered();
+  machine().write_snapshot(effects);
+  announce_restored(effects);
 }
 
 void ReplicaRunner::on_fetched(transfer::FetchedState& state, Effects& effects) {

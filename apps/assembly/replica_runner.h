@@ -34,6 +34,10 @@ class ReplicaRunner : public RoleRunner {
   bool step_transfer(const Input& input, Effects& effects);
   /// Returns false if the output is not `behind`.
   bool hear_behind(const Output& output);
+  /// Whether the role has output `behind` in this step, for a slot that the state covers.
+  bool is_behind_own_state() const { return heard_behind_ && covers_behind_; }
+  /// Stores the replica's state, and lets the role continue after it.
+  void restore_role(Effects& effects);
   /// Starts or stops fetching as the role needs it. To be called after the role has run.
   void follow_role(bool has_started, Effects& effects);
   void keep_checkpoint(transfer::KeptState state) { source_.keep(std::move(state)); }
@@ -57,6 +61,7 @@ class ReplicaRunner : public RoleRunner {
   transfer::StateFetcher fetcher_;
   std::uint32_t offers_left_ = 0;  ///< Of `restored`.
   bool heard_behind_ = false;      ///< In this step.
+  bool covers_behind_ = false;     ///< The state covered its slot then.
 };
 
 }  // namespace parley

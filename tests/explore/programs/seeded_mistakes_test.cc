@@ -31,7 +31,7 @@ void PrintTo(const Count& count, std::ostream* out) {
 // With all reductions. tests/tlc/table.sh checks every test of the examples, also the large ones.
 const Count counts[] = {
     {"paxos", 0, 18197}, {"two_phase_commit", 0, 280}, {"reliable_broadcast", 0, 9509},
-    {"chain", 0, 1535},  {"primary_backup", 0, 29157}, {"multi_paxos", 1, 17401},
+    {"chain", 0, 1535},  {"primary_backup", 0, 29157}, {"multi_paxos", 1, 78001},
 };
 
 class ProgramCountsTest : public ::testing::TestWithParam<Count> {};
@@ -87,7 +87,9 @@ const Mistake mistakes[] = {
     {"multi_paxos", 1, "next <- next + 1;", "", "OneChoice", 10},
     {"multi_paxos", 1, "led <- attempt;", "", "OneChoice", 12},
     {"multi_paxos", 1, "VAR Map<Nat, Vote> votes", "VOLATILE VAR Map<Nat, Vote> votes", "OneLog",
-     10},
+     12},
+    {"multi_paxos", 4, "log_decisions();\n    PUBLISH [ME, R, NOONE] Prepare",
+     "PUBLISH [ME, R, NOONE] Prepare", "OneChoice", 17},
 };
 
 class SeededMistakesTest : public ::testing::TestWithParam<Mistake> {};

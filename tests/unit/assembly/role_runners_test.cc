@@ -7,6 +7,7 @@
 
 #include "apps/assembly/byzantine_client.h"
 #include "apps/assembly/byzantine_replica.h"
+#include "apps/assembly/object_role.h"
 #include "apps/lab/conformance/hand_caller.h"
 #include "apps/lab/conformance/stand_in_hash.h"
 #include "apps/lang/mommie/compile.h"
@@ -272,6 +273,43 @@ TEST(CrashTolerantTransferTest, AReplicaThatMissedDiscardedSlotsFetchesTheStateA
   ASSERT_TRUE(is_ok(pushed));
   EXPECT_EQ(text_of(pushed->value), "201");
   EXPECT_EQ(network.disagreement(), "");
+}
+
+// Goal: a snapshot may cover a decision that the role loses in a crash, and whose vote the others
+// have discarded. Whether it does depends on the number of slots.
+TEST(CrashTolerantTransferTest, AReplicaThatLostItsLatestDecisionCanLead) {
+  std::ifstream file{source_root() + "/apps/examples/multi_paxos/multi_paxos.mommie"};
+  const mommie::InterpretedBackend backend = backend_of({std::istreambuf_iterator<char>{file}, {}});
+  const testing::CounterObject initial;
+  const Config config{{{"KEEP", std::int64_t{1}}}};
+  const PrincipalId leader{0};
+  const PrincipalId late{2};
+  const MakeMember make = [&](PrincipalId self) {
+    return backend.create({.initial = initial,
+                           .config = config,
+                           .hash = stand_in_hash,
+                           .self = self,
+                           .members = {leader, PrincipalId{1}, late},
+                           .role_backend = [](std::unique_ptr<Role> role,
+                                              const BackendSpec& spec) -> std::unique_ptr<Machine> {
+                             return std::make_unique<ObjectRole>(std::move(role), spec, 1);
+                           }});
+  };
+  for (int slots = 1; slots <= 12; ++slots) {
+    MachineNetwork network{make, 3};
+    for (int i = 0; i <= slots; ++i) {
+      if (i == slots) network.crash(late);
+      ASSERT_TRUE(is_ok(HandCaller{network, leader}.run("add")));
+      network.deliver_all();
+    }
+    network.crash(leader);
+    network.restart(late);
+    std::optional<Outcome> pushed;
+    for (int i = 0; i < 3 && !is_ok(pushed); ++i) pushed = HandCaller{network, late}.run("add");
+    ASSERT_TRUE(is_ok(pushed)) << slots;
+    EXPECT_EQ(text_of(pushed->value), std::to_string(slots + 2));
+    EXPECT_EQ(network.disagreement(), "");
+  }
 }
 
 }  // namespace

@@ -311,13 +311,12 @@ TEST(SimulatedPropertiesTest, AProgramThatImplementsAnObjectIsChecked) {
   plan.hurt_ticks = 500;
   plan.workloads.push_back({.asking = Asking::Submit, .methods = {"m{n}"}});
   const auto report = simulate(
-      with("INVARIANT Keeps == FORALL r IN R : OUTPUT decided AT r => Replica[r].known > 0;"), plan,
-      20);
+      with("INVARIANT Keeps == FORALL r IN R : OUTPUT decided AT r => Replica[r].promised > 0;"),
+      plan, 20);
   EXPECT_EQ(first_violation(report), "");
   EXPECT_GT(tally(report, "OneLog").evaluations, 500U);
   EXPECT_EQ(tally(report, "Decides").runs_reached, 20U);
-  const auto broken =
-      simulate(with("INVARIANT Idle == FORALL r IN R : Replica[r].known == 0;"), plan, 1);
+  const auto broken = simulate(with("INVARIANT Idle == FORALL r IN R : DECIDED(r) == 0;"), plan, 1);
   EXPECT_TRUE(first_violation(broken).starts_with("Idle: subject"));
 }
 
