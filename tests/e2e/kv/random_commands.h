@@ -132,9 +132,13 @@ class RandomCommands {
     Request words = expand(line);
     // Without their last word, these would pop a random member or scan only a part.
     if (words[0] == "SPOP" || words[0].ends_with("SCAN")) return words;
+    // Parley checks the arguments of a subcommand when it runs, and Redis before it is queued.
+    if (is_one_of(words[0], " xgroup xinfo ")) return words;
+    if (is_one_of(words[0], " exec discard ")) return words;
     const std::uint64_t fault = prng_.below(60);
     if (fault == 0 && words.size() > 1) words.pop_back();
-    if (fault == 1) words.push_back(word("$number"));
+    // A huge timeout overflows in Redis.
+    if (fault == 1) words.push_back(word(line.ends_with("$timeout") ? "$index" : "$number"));
     if (fault == 2) words[0] = lowered(words[0]);
     return words;
   }
