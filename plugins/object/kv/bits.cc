@@ -88,14 +88,15 @@ CommandReply run_bitcount(Call& call) {
   const Entry* const entry = call.keys.find(call.words[1]);
   if (entry == nullptr) return number_reply(0);
   if (holds_collection(entry)) return wrong_type();
-  if (call.words.size() == 3) return syntax_error();
+  if (call.words.size() == 3 || call.words.size() > 5) return syntax_error();
+  if (call.words.size() > 3) {
+    const std::optional<std::int64_t> start = parse_integer(call.words[2]);
+    const std::optional<std::int64_t> last = parse_integer(call.words[3]);
+    if (start && last && *start < 0 && *start > *last) return number_reply(0);
+  }
   const std::string_view value = entry->value();
   const auto parsed = parse_bit_range(call.words.subspan(2), value.size());
   if (const auto* wrong = std::get_if<CommandReply>(&parsed)) return *wrong;
-  if (call.words.size() > 3 && call.words[2].starts_with('-') &&
-      parse_integer(call.words[2]) > parse_integer(call.words[3])) {
-    return number_reply(0);
-  }
   if (!call.keys.may_search()) return search_too_long();
   const BitRange range = std::get<BitRange>(parsed);
   std::size_t count = 0;

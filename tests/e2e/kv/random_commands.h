@@ -25,7 +25,9 @@ class RandomCommands {
     if (prng_.below(200) == 0) return {make(pick(templates::outside_transactions))};
     if (prng_.below(12) > 0) return {command()};
     std::vector<Request> transaction;
-    if (prng_.below(2) == 0) transaction.push_back(make("WATCH $any $key"));
+    // No stream is watched, because only Parley counts a change of its consumer groups.
+    if (prng_.below(2) == 0)
+      transaction.push_back(make("WATCH key:b|key:c hash:b|list:b|set:b|zset:b"));
     if (prng_.below(2) == 0) transaction.push_back(command());
     transaction.push_back({"MULTI"});
     for (std::uint64_t left = prng_.below(5); left > 0; --left) {
@@ -33,7 +35,7 @@ class RandomCommands {
       transaction.push_back(blocks ? make(pick(templates::blocking)) : command());
     }
     if (prng_.below(10) == 0) transaction.push_back(expand("MULTI"));
-    if (prng_.below(20) == 0) transaction.push_back(expand("WATCH $key"));
+    if (prng_.below(20) == 0) transaction.push_back(expand("WATCH key:b"));
     transaction.push_back(expand("EXEC|EXEC|EXEC|DISCARD"));
     return transaction;
   }
