@@ -30,6 +30,7 @@ struct Ask {
   std::uint32_t batchable = 0;
   bool reads = false;           ///< Those commands change nothing.
   bool scalar_replies = false;  ///< Their replies cannot be large.
+  bool followed_large = false;  ///< A batch has ended before them, because of large replies.
   /// The size of the client's last reply that could have been large.
   std::size_t likely_reply_bytes = 0;
 };

@@ -84,8 +84,10 @@ void CallBatcher::flush(Lane& lane, SteadyClock::time_point now) {
       continue;
     }
     // A batch ends with its earliest deadline, which must not cut the others' time short.
+    // What is left of a batch with large replies probably has more, so new commands do not join it.
     if (batch != nullptr &&
         (commands + ask.batchable > commands_max || bytes + ask.value.size() > bytes_max ||
+         ask.followed_large != batch->members.front().ask.followed_large ||
          reply_bytes + ask.likely_reply_bytes > batch_reply_bytes ||
          std::chrono::abs(member.deadline - batch->deadline) > (member.deadline - now) / 16)) {
       send(std::exchange(batch, nullptr), now);
@@ -166,6 +168,7 @@ void CallBatcher::distribute(Batch& batch, Reader replies, std::size_t count,
   // Those go first, or a pipeline at the front could keep them waiting for ever.
   for (std::size_t i = answered; i < batch.members.size(); ++i) {
     Member& member = batch.members[i];
+    member.ask.followed_large = count > 0;
     if (const auto caller = member.caller.lock()) {
       caller->resubmit(std::move(member.ask), member.since);
     }

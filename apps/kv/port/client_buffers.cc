@@ -25,6 +25,14 @@ BufferLimits buffer_limits(const Deployment::Resp& settings, std::uint64_t memor
           .replies = settings.replies_bytes_max > 0 ? settings.replies_bytes_max : share};
 }
 
+/// A node holds about four copies of a request while it is replicated.
+RequestLimits request_limits(const Deployment::Resp& settings, std::uint64_t memory_limit) {
+  constexpr std::size_t mebibyte = 1 << 20;
+  const std::size_t bearable = std::max<std::size_t>(memory_limit / 16, 4 * mebibyte);
+  const std::size_t bulk_max = std::min(settings.bulk_bytes_max, bearable);
+  return {.bulk_max = bulk_max, .request_max = bulk_max + std::max(bulk_max, mebibyte)};
+}
+
 ClientBuffers::ClientBuffers(EventLoop& loop, std::string node, const BufferLimits& limits,
                              Duration request_timeout)
     : node_(std::move(node)),

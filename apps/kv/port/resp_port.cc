@@ -37,8 +37,6 @@ constexpr Duration answer_grace = 1s;
 constexpr Duration held_calls_interval = 5ms;
 /// How long a procedure with an id waits for the members of a new cluster to agree on a version.
 constexpr Duration cluster_version_wait = 600ms;
-/// Of the words of one request beside its largest one, at least.
-constexpr std::size_t request_bytes_beside = std::size_t{1} << 20;
 /// Descriptors that clients leave to files and links, or a quarter of all there may be.
 constexpr rlim_t descriptors_kept = 1'024;
 
@@ -152,9 +150,7 @@ class RespPort final : public ClientPort,
   /// Open connections stay logged in, and keep their certificate, timeouts and request size limit.
   void configure(const Deployment::Resp& resp, const PortSecrets& secrets) {
     facts_.request_timeout = resp.request_timeout;
-    facts_.limits = {
-        .bulk_max = resp.bulk_bytes_max,
-        .request_max = resp.bulk_bytes_max + std::max(resp.bulk_bytes_max, request_bytes_beside)};
+    facts_.limits = request_limits(resp, lowest_memory_limit());
     facts_.clients_max = resp.clients_max;
     facts_.idle_timeout = resp.idle_timeout;
     facts_.login_timeout = resp.login_timeout;

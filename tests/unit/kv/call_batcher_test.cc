@@ -125,6 +125,16 @@ TEST_F(CallBatcherTest, WritesBehindLargeRepliesRunExactlyOnce) {
   EXPECT_TRUE(greedy.said == ":1\r\n" + reply + reply + reply + ":3\r\n");
 }
 
+TEST_F(CallBatcherTest, ANewCommandDoesNotQueueBehindTheRestOfALargeBatch) {
+  store({"SET", "large", std::string(2'000'000, 'x')});
+  for (int i = 0; i < 5; ++i) send("GET large\r\n");
+  answer_next();
+  Peer& late = send("GET small\r\n");
+  answer_next();
+  answer_next();
+  EXPECT_EQ(late.said, "$-1\r\n");
+}
+
 TEST_F(CallBatcherTest, OneWriteLogsTheTimeForAllReads) {
   store({"SET", "k", "v", "PX", "10"});
   now_ms_ += 1'000;

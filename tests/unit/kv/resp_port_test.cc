@@ -354,6 +354,16 @@ TEST(BufferLimitsTest, DefaultsFollowTheMemoryLimitAndSettingsOverrideThem) {
   EXPECT_EQ(buffer_limits(chosen, 512 << 20).replies, 7u);
 }
 
+TEST(BufferLimitsTest, ANodeWithLittleMemoryTakesSmallerRequests) {
+  Deployment::Resp largest = settings();
+  largest.bulk_bytes_max = 64 << 20;
+  EXPECT_EQ(request_limits(largest, 1 << 30).bulk_max, 64u << 20);
+  EXPECT_EQ(request_limits(largest, 1 << 30).request_max, 128u << 20);
+  EXPECT_EQ(request_limits(largest, 256 << 20).bulk_max, 16u << 20);
+  EXPECT_EQ(request_limits(largest, 1 << 20).bulk_max, 4u << 20);
+  EXPECT_EQ(request_limits(settings(), 1 << 30).request_max, 2u << 20);
+}
+
 // Goal: a client that sends and does not read loses nothing.
 TEST(RespPortTest, AClientThatDoesNotReadIsWaitedFor) {
   RunningPort port{settings()};
