@@ -283,7 +283,7 @@ parley_add_test(explore backends parley_simulation)
 if(TARGET explore_backends_test)
   add_dependencies(explore_backends_test backend_single_paxos_SmallerQuorum
     backend_multi_paxos_ReadIgnoresIndex backend_multi_paxos_ReadSharesEarlierRequest
-    backend_single_paxos_ForgetsPromise ${plugins})
+    backend_multi_paxos_CountsUnsyncedVote backend_single_paxos_ForgetsPromise ${plugins})
 endif()
 # What the Oracle makes of everything that can be said to it.
 parley_add_test(explore oracle parley_kernel object_oracle_objects)

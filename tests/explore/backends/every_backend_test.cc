@@ -19,6 +19,7 @@ struct Row {
   std::uint32_t crashes;
   std::uint64_t states;
   std::uint64_t transitions;
+  bool early_send = false;  ///< The key of that name.
 };
 
 constexpr Row rows[] = {
@@ -43,7 +44,7 @@ constexpr Row rows[] = {
 std::string name_of(const Row& row) {
   return std::string{row.backend} + "_" + std::to_string(row.members) + "members_" +
          std::to_string(row.clients) + "clients_" + std::to_string(row.timers) + "timers_" +
-         std::to_string(row.crashes) + "crashes";
+         std::to_string(row.crashes) + "crashes" + (row.early_send ? "_early" : "");
 }
 
 class EveryBackendTest : public ::testing::TestWithParam<Row> {};
@@ -51,7 +52,9 @@ class EveryBackendTest : public ::testing::TestWithParam<Row> {};
 TEST_P(EveryBackendTest, RefinesTheModelInEveryBehaviour) {
   const Row& row = GetParam();
   const std::filesystem::path plugins = build_root() + "/plugins/backend";
-  const ExploredRegister deployed{plugins / (std::string{row.backend} + ".so"), row.members};
+  std::map<std::string, ConfigValue> keys;
+  if (row.early_send) keys.emplace("early_send", true);
+  const ExploredRegister deployed{plugins / (std::string{row.backend} + ".so"), row.members, keys};
   std::vector<std::string> methods{"put a", "put b"};
   methods.resize(row.clients);
   ExploreOptions options = deployed.options(methods);
@@ -72,6 +75,17 @@ TEST_P(EveryBackendTest, RefinesTheModelInEveryBehaviour) {
 
 INSTANTIATE_TEST_SUITE_P(Backends, EveryBackendTest, ::testing::ValuesIn(rows),
                          [](const auto& row) { return name_of(row.param); });
+
+TEST(EarlySendExplorationTest, AVoteThatCountsBeforeItsSyncIsFound) {
+  const ExploredRegister deployed{
+      build_root() + "/tests/mutations/CountsUnsyncedVote/multi_paxos.so", 2};
+  ExploreOptions options = deployed.options({"put a"});
+  options.timers = 0;
+  options.refinement = true;
+  const Exploration found = explore(deployed.system(), options);
+  ASSERT_TRUE(found.counterexample);
+  EXPECT_EQ(found.counterexample->violation.invariant, "I8_quorum_evidence");
+}
 
 }  // namespace
 }  // namespace parley::testing

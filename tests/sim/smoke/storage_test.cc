@@ -44,6 +44,18 @@ TEST_P(StorageSimulation, NodesThatTrustTheirStoresBreakSafety) {
   }));
 }
 
+// Goal: peers do not count the records that a node may still lose in a crash.
+TEST(StorageSimulationSeeds, LostBackgroundWritesAreNoDataLoss) {
+  const SimulatedDeployment lab{"kv_multi_paxos_3.toml"};
+  Plan plan{.swarm = false, .workloads = {{.asking = Asking::Call, .clients = 30}}};
+  plan.faults = {{.fault = FaultClass::CrashRestart, .every_ticks = 100, .lasts_ticks = {1, 50}},
+                 {.fault = FaultClass::SlowDisk}};
+  const CampaignReport report =
+      run_campaign(*lab.simulator, plan, {.seeds = 30, .jobs = 2}, [](const CampaignReport&) {});
+  EXPECT_TRUE(report.violations.empty());
+  EXPECT_FALSE(report.notes.contains("kernel_data_lost"));
+}
+
 // These seeds roll a node back to the beginning of a recovery, or let a member recover from a
 // leader that crashes before it has written the end of its log.
 TEST(StorageSimulationSeeds, FaultsDuringARecoveryLoseNothingAndEnd) {
