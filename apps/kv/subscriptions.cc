@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/kv/subscriptions.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "apps/kv/command_words.h"
@@ -89,9 +90,12 @@ std::size_t Subscriptions::receivers_of(std::string_view channel) const {
   return count;
 }
 
-void Subscriptions::post(std::string_view channel, std::string_view payload) {
+void Subscriptions::post(std::string_view channel, std::string_view payload,
+                         std::uint64_t audience) {
   if (receivers_of(channel) == 0) return;
-  undelivered_.push_back({++posted_, std::string{channel}, std::string{payload}});
+  ++posted_;
+  undelivered_.push_back(
+      {posted_, std::min(audience, posted_), std::string{channel}, std::string{payload}});
   undelivered_bytes_ += message_bytes(undelivered_.back());
 }
 
@@ -105,7 +109,7 @@ Subscriptions::Deliveries Subscriptions::take(std::uint64_t last, std::size_t de
     const auto address = [&](const Subscribers& subscribers, const std::string* pattern) {
       count += subscribers.size();
       for (const auto& [client, since] : subscribers) {
-        if (since < message.number) taken.by_client[client].push_back({&message, pattern});
+        if (since < message.audience) taken.by_client[client].push_back({&message, pattern});
       }
     };
     const auto topic = topics_[channels].find(message.channel);

@@ -29,6 +29,7 @@ class Subscriptions {
 
   struct Message {
     std::uint64_t number;
+    std::uint64_t audience;  ///< As in post.
     std::string channel;
     std::string payload;
   };
@@ -58,9 +59,12 @@ class Subscriptions {
   /// The reply to PUBLISH: the subscriptions that a message on this channel reaches.
   std::size_t receivers_of(std::string_view channel) const;
 
-  /// Keeps the message if it has a receiver.
-  void post(std::string_view channel, std::string_view payload);
-  /// The number of the latest message that was kept.
+  /// Stands for the subscriptions that exist now.
+  std::uint64_t audience() { return ++posted_; }
+  /// Keeps the message if it has a receiver. An `audience` leaves out later subscriptions.
+  void post(std::string_view channel, std::string_view payload,
+            std::uint64_t audience = UINT64_MAX);
+  /// No message that was kept has a higher number.
   std::uint64_t posted() const { return posted_; }
   std::size_t undelivered_bytes() const { return undelivered_bytes_; }
   /// Removes the oldest messages with numbers up to `last`, until they have `deliveries_max`

@@ -13,6 +13,9 @@ namespace parley::resp {
 namespace {
 
 constexpr Duration listeners_health_interval = 100ms;
+/// The clients of a master that has crashed are reconnecting already, and ioredis closes for good
+/// if +switch-master arrives while it asks a Sentinel. After this time they have subscribed anew.
+constexpr Duration switch_master_delay = 1s;
 /// The loop serves other clients and the links after this many deliveries.
 constexpr std::size_t deliveries_per_turn_max = 65'536;
 /// Of messages that wait for the disk or for their turn.
@@ -267,14 +270,24 @@ void ClientServices::check_health() {
     return;
   }
   unready_since_.reset();
+  announce_master(view, now);
+}
+
+void ClientServices::announce_master(const ClusterView& view, SteadyClock::time_point now) {
   const ClusterView::Node* const master = view.master();
   if (master == nullptr) return;
   const std::optional<ClusterView::Node> before = std::exchange(master_, *master);
-  if (!before || before->name == master->name) return;
-  for (const std::string& name : view.master_names()) {
-    subscriptions.post(switch_master_channel, switch_master_message(name, *before, *master));
+  if (before && before->name != master->name) {
+    switches_.push_back({now + switch_master_delay, subscriptions.audience(), *before, *master});
   }
-  review_soon();
+  for (; !switches_.empty() && switches_.front().due <= now; switches_.pop_front()) {
+    const Switch& next = switches_.front();
+    for (const std::string& name : view.master_names()) {
+      subscriptions.post(switch_master_channel, switch_master_message(name, next.from, next.to),
+                         next.audience);
+    }
+    review_soon();
+  }
 }
 
 }  // namespace parley::resp

@@ -6,6 +6,7 @@
 // blocked or subscribed. Belongs to the node's thread.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <memory>
 
@@ -47,6 +48,14 @@ class ClientServices : public SessionHost {
   void stop_services();
 
  private:
+  /// A change of master that is not announced yet.
+  struct Switch {
+    SteadyClock::time_point due;
+    std::uint64_t audience;
+    ClusterView::Node from;
+    ClusterView::Node to;
+  };
+
   bool has_listeners() const { return !waiters.empty() || !subscriptions.empty(); }
   std::shared_ptr<Connection> find(std::uint64_t client) const;
   const ObjectEngine* engine() const;
@@ -62,6 +71,7 @@ class ClientServices : public SessionHost {
   /// Answers all parked clients with an error, and disconnects all subscribers.
   void release_clients(const std::string& why);
   void check_health();
+  void announce_master(const ClusterView& view, SteadyClock::time_point now);
 
   const ClientPortParts node_;
   InstanceId object_;
@@ -70,7 +80,8 @@ class ClientServices : public SessionHost {
   std::uint64_t awaited_ = 0;  ///< The latest message for which the node was asked to sync.
   std::uint64_t durable_ = 0;  ///< The latest message that may be delivered.
   std::optional<SteadyClock::time_point> unready_since_;
-  std::optional<ClusterView::Node> master_;  ///< As last announced.
+  std::optional<ClusterView::Node> master_;  ///< As last seen.
+  std::deque<Switch> switches_;
   std::optional<Duration> armed_for_;
   bool checks_health_ = false;
   bool stopping_ = false;

@@ -189,6 +189,16 @@ TEST_F(PubSubTest, OnlyATransactionThatRunsPublishes) {
   EXPECT_EQ(heard(1), "*3 $7 message $1 c $1 m");
 }
 
+TEST_F(PubSubTest, ADelayedMessageSkipsLaterSubscribers) {
+  say(1, "SUBSCRIBE c");
+  const std::uint64_t audience = subscriptions.audience();
+  say(2, "SUBSCRIBE c");
+  subscriptions.post("c", "m", audience);
+  review();
+  EXPECT_EQ(heard(1), "*3 $7 message $1 c $1 m");
+  EXPECT_EQ(heard(2), "");
+}
+
 TEST(EventsTest, ACopyKeepsItsEventsToItself) {
   kv::Events events;
   const EventCursor start = events.end();
