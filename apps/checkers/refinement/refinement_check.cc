@@ -99,7 +99,7 @@ std::optional<Violation> RefinementCheck::on_event(const RefinementEvent& event)
       return on_commit_claim(event);
     case Kind::Restored:
       // Its earlier votes stay in the tree, so whatever contradicts them is still found.
-      replicas_[event.node] = {.time = event.time, .log = event.place};
+      replicas_[event.node] = {.time = event.time, .log = event.place, .restored = event.time};
       break;
   }
   return std::nullopt;
@@ -363,6 +363,8 @@ std::optional<Violation> RefinementCheck::commit(Position place) {
   for (const auto& [node, accepted] : term.accepted) {
     if (accepted < place.version) continue;
     Replica& replica = replicas_[node];
+    // The accept that completes a quorum may come after another acceptor has lost its data.
+    if (replica.restored >= place.time && replica.log < place) continue;
     replica.committed = std::max(replica.committed, place);
   }
   for (auto at = tree_.terms().upper_bound(place.time); at != tree_.terms().end(); ++at) {
@@ -452,6 +454,7 @@ void RefinementCheck::encode(Bytes& out) const {
     writer.varint(replica.time);
     place(replica.log);
     place(replica.committed);
+    writer.varint(replica.restored);
   }
   writer.varint(votes_forgotten_);
   writer.varint(votes_.size());

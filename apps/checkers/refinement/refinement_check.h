@@ -75,9 +75,10 @@ class RefinementCheck {
  private:
   /// What is known of one node.
   struct Replica {
-    std::uint64_t time = 0;  ///< The largest time it promised or accepted.
-    Position log{};          ///< Where its log ends.
-    Position committed{};    ///< The latest commit that it is one of the makers of.
+    std::uint64_t time = 0;      ///< The largest time it promised or accepted.
+    Position log{};              ///< Where its log ends.
+    Position committed{};        ///< The latest commit that it is one of the makers of.
+    std::uint64_t restored = 0;  ///< Its promise after its latest loss of data.
   };
   struct Vote {
     PrincipalId candidate;

@@ -221,6 +221,14 @@ TEST(RefinementTest, AnInstallMayShortenALogOnlyForItsOwner) {
             "I9_monotone_logs");
 }
 
+TEST(RefinementTest, ALateAcceptDoesNotPutACommitIntoALogThatWasLost) {
+  const Events accepted = {promise(0, 1, 0), promise(1, 1, 0), elected(0, 1, {}, nodes({0, 1})),
+                           append(0, {1, 1}), accept(0, {1, 1})};
+  const Events late = {accept(1, {1, 1}), install(0, 1, {})};
+  EXPECT_EQ(found(accepted + late), "I10_log_holds_commits");
+  EXPECT_EQ(found(accepted + Events{event(RefinementEvent::Kind::Restored, 0, 1, {})} + late), "");
+}
+
 TEST(RefinementTest, LearnersInstallWithoutVoting) {
   EXPECT_EQ(found({promise(0, 1, 0), promise(1, 1, 0), elected(0, 1, {}, nodes({0, 1})),
                    append(0, {1, 1}), accept(0, {1, 1}), install(9, 1, {1, 1}), claim(0, {1, 1})}),
