@@ -29,6 +29,8 @@ CommandReply flags_reply(const CommandSpec& spec) {
   add(fast, "fast");
   add(blocks, "blocking");
   add(not_in_scripts, "noscript");
+  // In Cluster mode, redis-py sends a command without keys only if it has this flag.
+  if (spec.group == "pubsub") flags.push_back({CommandReply::Status{"pubsub"}});
   add(nests, "movablekeys");
   if (spec.key_count_at != 0) flags.push_back({CommandReply::Status{"movablekeys"}});
   return {std::move(flags)};

@@ -8,6 +8,7 @@ import sys
 import time
 from typing import Any
 
+from redis import Redis
 from redis.cluster import ClusterNode, RedisCluster
 from redis.exceptions import RedisClusterException, RedisError
 from redis.sentinel import Sentinel
@@ -18,7 +19,13 @@ client: Any
 if name == "redis-py-sentinel":
     client = Sentinel(nodes, socket_timeout=1).master_for("kv")
 else:
-    client = RedisCluster(startup_nodes=[ClusterNode(*node) for node in nodes], socket_timeout=1)
+    # Version 4.3 fails with "cannot pickle" when it has to connect to a startup node again.
+    startup = [
+        ClusterNode(*node, redis_connection=Redis(*node, socket_timeout=1, decode_responses=True))
+        for node in nodes
+    ]
+    client = RedisCluster(startup_nodes=startup, dynamic_startup_nodes=False, socket_timeout=1)
+    client.publish(name, "started")
 while True:
     try:
         print(client.incr(name), flush=True)
