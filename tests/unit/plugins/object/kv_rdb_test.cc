@@ -4,6 +4,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "plugins/object/kv/arguments.h"
 #include "plugins/object/kv/rdb/output.h"
 #include "tests/support/directories.h"
 #include "tests/unit/plugins/object/kv_fixture.h"

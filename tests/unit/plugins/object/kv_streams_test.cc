@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 
 #include "core/base/prng.h"
+#include "plugins/object/kv/commands.h"
 #include "tests/support/repetitions.h"
 #include "tests/unit/plugins/object/kv_fixture.h"
 
