@@ -248,12 +248,18 @@ struct Tree::Algorithms {
     return static_cast<std::size_t>(std::ranges::partition_point(rest, before) - items.begin());
   }
 
+  /// GCC drops every call of a function that only prefetches. The empty statement prevents that.
+  static void prefetch_line(const void* address) {
+    __builtin_prefetch(address);
+    asm volatile("");
+  }
+
   /// Requests all cache lines of a leaf at once, rather than one for each step of its search.
   static void prefetch_leaf(const Child& leaf) {
     const char* const first = reinterpret_cast<const char*>(leaf.node);
     const std::size_t size = sizeof(Node) + leaf.size * sizeof(Slot);
-    for (std::size_t at = 0; at < size; at += cache_line) __builtin_prefetch(first + at);
-    __builtin_prefetch(first + size - 1);
+    for (std::size_t at = 0; at < size; at += cache_line) prefetch_line(first + at);
+    prefetch_line(first + size - 1);
   }
 
   static std::size_t expired_count(const Child& child, std::int64_t now_ms) {
@@ -294,7 +300,7 @@ void Tree::Cursor::next_leaf() {
     slots_[height - 1] = 0;
   }
   // A walk through the tree usually reads every entry.
-  for (const Slot& each : Algorithms::slots(nodes_[0])) __builtin_prefetch(each.entry);
+  for (const Slot& each : Algorithms::slots(nodes_[0])) Algorithms::prefetch_line(each.entry);
 }
 
 bool Tree::Cursor::previous() {
@@ -393,7 +399,7 @@ void Tree::prefetch(std::span<const std::uint64_t> orders) const {
     if (index == slots.size() || slots[index].order != orders[i]) continue;
     const char* const entry = reinterpret_cast<const char*>(slots[index].entry);
     for (std::size_t line = 0; line < 3; ++line) {
-      __builtin_prefetch(entry + line * Algorithms::cache_line);
+      Algorithms::prefetch_line(entry + line * Algorithms::cache_line);
     }
   }
 }
