@@ -262,6 +262,25 @@ struct Tree::Algorithms {
     prefetch_line(first + size - 1);
   }
 
+  /// Covers a short key and a value of about 100 bytes.
+  static void prefetch_entry(const Entry* entry) {
+    for (std::size_t line = 0; line < 3; ++line) {
+      prefetch_line(reinterpret_cast<const char*>(entry) + line * cache_line);
+    }
+  }
+
+  /// False, and no effect, in the last leaf.
+  static bool enter_next_leaf(Cursor& at) {
+    std::size_t height = 1;
+    while (height < at.depth_ && at.slots_[height] + 1 == at.nodes_[height]->count) ++height;
+    if (height >= at.depth_) return false;
+    for (++at.slots_[height]; height > 0; --height) {
+      at.nodes_[height - 1] = at.nodes_[height]->items<Child>()[at.slots_[height]].node;
+      at.slots_[height - 1] = 0;
+    }
+    return true;
+  }
+
   static std::size_t expired_count(const Child& child, std::int64_t now_ms) {
     if (child.first_deadline_ms > now_ms) return 0;
     std::size_t count = 0;
@@ -292,15 +311,9 @@ std::size_t Tree::Cursor::rank() const {
 }
 
 void Tree::Cursor::next_leaf() {
-  std::size_t height = 1;
-  while (height < depth_ && slots_[height] + 1 == nodes_[height]->count) ++height;
-  if (height >= depth_) return;
-  for (++slots_[height]; height > 0; --height) {
-    nodes_[height - 1] = nodes_[height]->items<Child>()[slots_[height]].node;
-    slots_[height - 1] = 0;
-  }
+  if (!Algorithms::enter_next_leaf(*this)) return;
   // A walk through the tree usually reads every entry.
-  for (const Slot& each : Algorithms::slots(nodes_[0])) Algorithms::prefetch_line(each.entry);
+  for (const Slot& each : Algorithms::slots(nodes_[0])) Algorithms::prefetch_entry(each.entry);
 }
 
 bool Tree::Cursor::previous() {
@@ -370,7 +383,7 @@ Tree::Cursor Tree::lower_bound(std::uint64_t order, std::string_view key) const 
   cursor.nodes_[0] = node;
   cursor.slots_[0] =
       static_cast<std::uint8_t>(Algorithms::search(Algorithms::slots(node), order, key));
-  if (!cursor) cursor.next_leaf();
+  if (!cursor) Algorithms::enter_next_leaf(cursor);
   return cursor;
 }
 
@@ -397,10 +410,7 @@ void Tree::prefetch(std::span<const std::uint64_t> orders) const {
     const std::span<Slot> slots = Algorithms::slots(path[i]->node);
     const std::size_t index = Algorithms::count_lower(slots, orders[i]);
     if (index == slots.size() || slots[index].order != orders[i]) continue;
-    const char* const entry = reinterpret_cast<const char*>(slots[index].entry);
-    for (std::size_t line = 0; line < 3; ++line) {
-      Algorithms::prefetch_line(entry + line * Algorithms::cache_line);
-    }
+    Algorithms::prefetch_entry(slots[index].entry);
   }
 }
 
