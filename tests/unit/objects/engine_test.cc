@@ -973,6 +973,7 @@ TEST_F(LargeCallTest, AnUploadDoesNotKeepTheResultsOfLaterCalls) {
 
 TEST_F(LargeCallTest, AResultIsFetchedInPartsAlsoIfOneIsLost) {
   Current leader{cluster, other};
+  engine.call(2, "add 0");  // Opens the session.
   cluster.next[port_pull] = {preempted(other)};
   engine.call(1, "add 3000000");
   // Returns the number of answers.
@@ -993,7 +994,7 @@ TEST_F(LargeCallTest, AResultIsFetchedInPartsAlsoIfOneIsLost) {
     engine.tick();
   } while (!engine.sent() && engine.text(1) == "no answer");
   EXPECT_EQ(exchange(100), 12);
-  EXPECT_EQ(engine.summary(1), "count 1, method 11, padding 3000000");
+  EXPECT_EQ(engine.summary(1), "count 2, method 11, padding 3000000");
 }
 
 }  // namespace
