@@ -82,8 +82,13 @@ struct Tree::Algorithms {
     ::operator delete(std::exchange(child.node, resized));
   }
 
+  /// Copies bytes on purpose. GCC 12 merges the loads of Slot::order and Child::order, which have
+  /// the same address, and then moves the merged load ahead of a store to the other type.
   static std::uint64_t first_order(Node* node) {
-    return node->height == 0 ? slots(node).front().order : children(node).front().order;
+    static_assert(offsetof(Slot, order) == 0 && offsetof(Child, order) == 0);
+    std::uint64_t order = 0;
+    std::memcpy(&order, node->items<char>(), sizeof(order));
+    return order;
   }
 
   static std::int64_t first_deadline(Node* node) {
@@ -115,7 +120,7 @@ struct Tree::Algorithms {
   static void insert_item(Node* node, std::size_t index, const Item& item) {
     Item* const at = node->items<Item>() + index;
     std::memmove(at + 1, at, (node->count++ - index) * sizeof(Item));
-    *at = item;
+    std::memcpy(at, &item, sizeof(Item));
   }
 
   template <class Item>

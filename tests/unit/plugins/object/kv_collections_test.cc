@@ -190,6 +190,16 @@ TEST_F(CollectionsTest, ASortedSetFollowsItsModel) {
   });
 }
 
+// Goal: some of these members become the first of a leaf, which its parent must learn at once.
+TEST_F(CollectionsTest, EveryMemberIsFoundRightAfterItWasAdded) {
+  Set set;
+  for (int i = 0; i < 20'000; ++i) {
+    const std::string member = std::to_string(i);
+    ASSERT_TRUE(set.add(member));
+    ASSERT_TRUE(set.contains(member)) << member;
+  }
+}
+
 TEST_F(CollectionsTest, AScanReturnsEveryElementThatStaysWhileOthersChange) {
   fill(700);
   for (const Strings& names : {Strings{"hscan", "hdel", "h"}, Strings{"sscan", "srem", "s"},
