@@ -429,6 +429,11 @@ inline void LogReplica::begin_compaction(Effects& effects) {
   // The image does not have them, and the records that do will go.
   if (!setting_.snapshots_without_tail) durable_ = commit_;
   write_changes(image_mode(), effects);
+  // A large tail must not make the next image due, or every step would write it again until it is
+  // committed. A small one counts, as it does in recorded traces.
+  if (record_bytes_ >= std::max<std::uint64_t>(setting_.snapshot_after, method_size_max)) {
+    record_bytes_ = 0;
+  }
 }
 
 /// Effect: the image in the records after that one stands for it and all before.

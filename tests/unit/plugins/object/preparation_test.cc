@@ -87,6 +87,19 @@ TEST_F(PreparationTest, AStateThatStaysAheadIsClonedAgainFromTimeToTime) {
   EXPECT_LT(counter.counts().clones - clones, 100);
 }
 
+// A prepared method can be many entries, which are appended at once.
+TEST_F(PreparationTest, ALargeTailIsNotWrittenAgainAtEveryStep) {
+  LogReplica log{initial, {.snapshot_after = 1'000, .suffix_dropped = &note, .compacted = &note}};
+  log.recover({}, replica.members().front().members, effects);
+  for (int i = 0; i < 2; ++i)
+    log.append({1, EntryKind::Method, SharedBytes{Bytes(method_size_max)}});
+  log.persist(effects);
+  for (int step = 0; step < 10; ++step) log.compact(std::nullopt, effects);
+  effects.clear();
+  log.compact(std::nullopt, effects);
+  EXPECT_TRUE(effects.empty());
+}
+
 TEST_F(PreparationTest, AnInvokeAnswersWhatItsPushCommits) {
   push(plain("=4"));
   branches.open(1, replica, effects);
