@@ -66,6 +66,9 @@ bool Chain::takes_calls() const {
 void Chain::step_call(DirectCall call, Effects& effects) {
   replica_.compact(needed_to_catch_up(feeds_, log().base()), effects);
   ++branches_opened_;  // As the pull would, so that earlier traces replay.
+  // A head that resumes its epoch after a restart does not know how much of its log it has
+  // committed, so a read must wait for all of it.
+  call.skips_uncommitted = false;
   if (std::optional<Branches::Pushed> pushed = branches_.push(call, replica_, effects)) {
     pushed->only_reads ? push_read(call.request, *pushed, effects)
                        : push_methods(call.request, *pushed, effects);
