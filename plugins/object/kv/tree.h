@@ -23,7 +23,9 @@
 namespace parley::kv {
 
 class Tree {
-  struct Slot {
+  // Slots and Children occupy the same memory, and GCC 12 merges loads of the two. Without
+  // may_alias it then reorders such a load with a store to the other type.
+  struct [[gnu::may_alias]] Slot {
     std::uint64_t order;
     const Entry* entry;
   };
@@ -39,7 +41,7 @@ class Tree {
       return reinterpret_cast<Item*>(this + 1);
     }
   };
-  struct Child {
+  struct [[gnu::may_alias]] Child {
     std::uint64_t order = 0;  ///< Of the first entry below.
     Node* node = nullptr;
     std::uint64_t size = 0;
