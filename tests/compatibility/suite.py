@@ -26,6 +26,7 @@ TYPE_FILES = ["string", "incr", "hash", "list", "set", "zset", "stream"]
 OTHER_FILES = "keyspace expire multi scan protocol other bitops pubsub scripting".split()
 PASSED = "passed"
 TARGET = 0.9
+TEST_SECONDS_MAX = 600
 
 # The options of the suite that leave out what only Redis's implementation can show.
 PORTABLE = "--ignore-encoding --tags '-needs:debug -needs:repl'"
@@ -136,7 +137,7 @@ def run_once(options: argparse.Namespace, unit: str, port: int, flags: list[str]
         with subprocess.Popen(command, cwd=options.source, stdout=subprocess.DEVNULL) as process:
             try:
                 with listener.accept()[0] as connection:
-                    connection.settimeout(options.timeout * 20)
+                    connection.settimeout(TEST_SECONDS_MAX)
                     connection.sendall("".join(f"{len(one)}\n{one}" for one in orders).encode())
                     collect(connection, outcome)
             finally:
