@@ -112,7 +112,8 @@ class Session {
   struct Attempting {
     Words words;
     bool is_retry = false;
-    bool lost_key = false;  ///< As in Waiters::Wake.
+    bool outlasts_type = false;  ///< It stays blocked if its key has got another type.
+    bool lost_key = false;       ///< As in Waiters::Wake.
     bool reads = false;
   };
   struct Parked {};
@@ -179,7 +180,7 @@ class Session {
 
   // Blocking commands, in session_blocking.cc.
   void block(BlockingCommand command);
-  void join_waiters(BlockingCommand command);
+  void join_waiters(BlockingCommand command, bool has_begun);
   void attempt(Attempting attempting, bool ticks);
   void leave_waiters();
   void on_answer(Resolving& asked, const std::optional<ByteView>& value);

@@ -21,7 +21,7 @@ CommandReply timed_out() {
 }  // namespace
 
 void Session::block(BlockingCommand command) {
-  if (!command.needs_last_ids()) return join_waiters(std::move(command));
+  if (!command.needs_last_ids()) return join_waiters(std::move(command), false);
   Words words{"PARLEY.LASTID"};
   words.insert(words.end(), command.keys().begin(), command.keys().end());
   Bytes method = encode_words(host_.wall_clock_ms(), words, database_);
@@ -43,16 +43,18 @@ void Session::on_answer(Resolving& asked, const std::optional<ByteView>& value) 
     return refuse_command(ErrorKind::Object, "ERR the object's answer is malformed");
   }
   asked.command.set_last_ids(ids);
-  join_waiters(std::move(asked.command));
+  join_waiters(std::move(asked.command), true);
 }
 
-void Session::join_waiters(BlockingCommand command) {
+/// `has_begun`: the object has accepted the types of the keys, when it resolved `$`.
+void Session::join_waiters(BlockingCommand command, bool has_begun) {
   host_.watch_replica();
   if (closing_) return;
   Words words = command.words;
+  const bool outlasts_type = has_begun && command.keys().size() == 1;
   switch (host_.waiters.join(id_, std::move(command), host_.steady_time())) {
     case Waiters::Joined::Attempts:
-      return attempt({.words = std::move(words)}, false);
+      return attempt({.words = std::move(words), .outlasts_type = outlasts_type}, false);
     case Waiters::Joined::Parked:
       asked_ = Parked{};
       return host_.review_waiters();
@@ -76,16 +78,18 @@ void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value)
   CommandReply answer =
       reply_of(facts_, value ? decode_result(*value) : std::nullopt, asked.reads, host_);
   if (wants_tick(answer)) return attempt(std::move(asked), true);
-  if (std::holds_alternative<CommandReply::Nil>(answer.value)) {
+  auto* const failed = std::get_if<CommandReply::Failure>(&answer.value);
+  const bool has_wrong_type = failed != nullptr && failed->text.starts_with("WRONGTYPE");
+  if (std::holds_alternative<CommandReply::Nil>(answer.value) ||
+      (has_wrong_type && asked.outlasts_type)) {
     if (host_.replica() == nullptr) return unblock(cannot_block);
     host_.waiters.park(id_);
     asked_ = Parked{};
     return host_.review_waiters();
   }
-  auto* const failed = std::get_if<CommandReply::Failure>(&answer.value);
   if (failed != nullptr && asked.is_retry) {
     const bool lacks_group = failed->text.starts_with("NOGROUP");
-    if (asked.lost_key && (lacks_group || failed->text.starts_with("WRONGTYPE"))) {
+    if (asked.lost_key && (lacks_group || has_wrong_type)) {
       failed->text = "UNBLOCKED the stream key no longer exists";
     } else if (lacks_group) {
       failed->text = "NOGROUP the consumer group this client was blocked on no longer exists";

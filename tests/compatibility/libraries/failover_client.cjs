@@ -26,7 +26,14 @@ async function connect() {
     return new Cluster(nodes, { slotsRefreshInterval: timeoutMs }).on('error', report);
   }
   if (name === 'node-redis-sentinel') {
-    return createSentinel({ name: 'kv', sentinelRootNodes: nodes }).on('error', report).connect();
+    const options = { pingInterval: timeoutMs / 2, socket: { socketTimeout: 2 * timeoutMs } };
+    return createSentinel({
+      name: 'kv',
+      sentinelRootNodes: nodes,
+      scanInterval: timeoutMs,
+      nodeClientOptions: options,
+      sentinelClientOptions: options,
+    }).on('error', report).connect();
   }
   const rootNodes = nodes.map((socket) => ({ socket }));
   return createCluster({

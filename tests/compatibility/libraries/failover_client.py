@@ -8,27 +8,31 @@ import sys
 import time
 from typing import Any
 
-from redis import Redis
+import redis
 from redis.cluster import ClusterNode, RedisCluster
 from redis.exceptions import RedisClusterException, RedisError
 from redis.sentinel import Sentinel
 
 name = sys.argv[1]
 nodes = [("127.0.0.1", int(port)) for port in sys.argv[2:]]
-client: Any
-if name == "redis-py-sentinel":
-    client = Sentinel(nodes, socket_timeout=1).master_for("kv")
-else:
-    # Version 4.3 fails with "cannot pickle" when it has to connect to a startup node again.
-    startup = [
-        ClusterNode(*node, redis_connection=Redis(*node, socket_timeout=1, decode_responses=True))
-        for node in nodes
-    ]
-    client = RedisCluster(startup_nodes=startup, dynamic_startup_nodes=False, socket_timeout=1)
-    client.publish(name, "started")
+
+
+def connect() -> Any:
+    if name == "redis-py-sentinel":
+        return Sentinel(nodes, socket_timeout=1).master_for("kv")
+    cluster = RedisCluster(startup_nodes=[ClusterNode(*node) for node in nodes], socket_timeout=1)
+    cluster.publish(name, "connected")
+    return cluster
+
+
+client = None
 while True:
     try:
+        client = client or connect()
         print(client.incr(name), flush=True)
-    except (RedisError, RedisClusterException) as error:
+    except (RedisError, RedisClusterException, IndexError) as error:
         print(repr(error), file=sys.stderr)
+        # Version 4.3 cannot refresh its nodes when its only master has changed.
+        if name == "redis-py-cluster" and redis.VERSION < (5,):
+            client = None
     time.sleep(0.02)
