@@ -35,10 +35,16 @@ std::string ClusterView::id_of(const Node& node) const {
   return id;
 }
 
-std::string switch_master_message(const std::string& name, const ClusterView::Node& from,
-                                  const ClusterView::Node& to) {
-  return name + " " + from.host + " " + std::to_string(from.port) + " " + to.host + " " +
-         std::to_string(to.port);
+std::vector<std::pair<std::string, std::string>> switch_announcements(const std::string& name,
+                                                                      const ClusterView::Node& from,
+                                                                      const ClusterView::Node& to) {
+  const std::string old_port = std::to_string(from.port);
+  const std::string before = from.host + " " + old_port;
+  const std::string after = to.host + " " + std::to_string(to.port);
+  // node-redis listens to the second channel and not to the first.
+  return {{"+switch-master", name + " " + before + " " + after},
+          {"+slave",
+           "slave " + from.host + ":" + old_port + " " + before + " @ " + name + " " + after}};
 }
 
 /// Every node that is ready accepts writes, so to a client it is a master. Any other node answers

@@ -7,6 +7,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "apps/kv/request_parser.h"
@@ -42,9 +43,10 @@ struct ClusterView {
   std::string id_of(const Node& node) const;
 };
 
-inline constexpr std::string_view switch_master_channel = "+switch-master";
-std::string switch_master_message(const std::string& name, const ClusterView::Node& from,
-                                  const ClusterView::Node& to);
+/// The channels and messages with which a Sentinel announces that the master `name` has moved.
+std::vector<std::pair<std::string, std::string>> switch_announcements(const std::string& name,
+                                                                      const ClusterView::Node& from,
+                                                                      const ClusterView::Node& to);
 
 // Precondition: the words have the command's arity.
 CommandReply answer_sentinel(const ClusterView& view, const Words& words);

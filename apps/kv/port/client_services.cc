@@ -283,8 +283,9 @@ void ClientServices::announce_master(const ClusterView& view, SteadyClock::time_
   for (; !switches_.empty() && switches_.front().due <= now; switches_.pop_front()) {
     const Switch& next = switches_.front();
     for (const std::string& name : view.master_names()) {
-      subscriptions.post(switch_master_channel, switch_master_message(name, next.from, next.to),
-                         next.audience);
+      for (const auto& [channel, message] : switch_announcements(name, next.from, next.to)) {
+        subscriptions.post(channel, message, next.audience);
+      }
     }
     review_soon();
   }

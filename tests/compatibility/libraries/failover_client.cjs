@@ -30,7 +30,6 @@ async function connect() {
     return createSentinel({
       name: 'kv',
       sentinelRootNodes: nodes,
-      scanInterval: timeoutMs,
       nodeClientOptions: options,
       sentinelClientOptions: options,
     }).on('error', report).connect();
