@@ -4,6 +4,7 @@
 
 import argparse
 import difflib
+import re
 import shutil
 import subprocess
 import sys
@@ -24,7 +25,8 @@ INTRODUCTION = (
     "compared.",
     "Of the {total} commands, {supported} are supported, {different} are supported with a "
     "[difference](#differences), and {missing} are missing. A command counts as different if it "
-    "lacks a subcommand. The counts are those of the latest "
+    "[lacks a subcommand](#missing-subcommands). "
+    "The counts are those of the latest "
     "[cluster version](../upgrading.md#later-upgrades), and the [limits](redis.md#limits) apply to "
     "every command.",
 )
@@ -36,9 +38,12 @@ class Command:
     group: str
     is_known: bool
     difference: str
+    missing_subcommands: list[str]
 
     def status(self) -> str:
-        return "missing" if not self.is_known else "different" if self.difference else "supported"
+        if not self.is_known:
+            return "missing"
+        return "different" if self.difference or self.missing_subcommands else "supported"
 
 
 def items(reply: Reply) -> list[Reply]:
@@ -51,21 +56,18 @@ def code(names: list[str]) -> str:
     return ", ".join(f"`{name.upper()}`" for name in sorted(names))
 
 
-def describe_subcommands(name: str, redis: int, parley: int) -> str:
+def missing_subcommands(name: str, redis: int, parley: int) -> list[str]:
     """Calls each subcommand, with meaningless arguments, to see whether the node knows it."""
-    known: list[str] = []
-    unknown: list[str] = []
+    missing = []
     for entry in items(items(items(ask(redis, f"COMMAND INFO {name}"))[0])[9]):
         full_name, arity = map(str, items(entry)[:2])
         subcommand = full_name.partition("|")[2]
         if subcommand == "help":
             continue
         reply = ask(parley, f"{name} {subcommand}" + " x" * (abs(int(arity)) - 2))
-        is_unknown = str(reply).lower().startswith("-err unknown subcommand")
-        (unknown if is_unknown else known).append(subcommand)
-    if not unknown:
-        return ""
-    return f"Has only {code(known)}." if len(known) < len(unknown) else f"Lacks {code(unknown)}."
+        if str(reply).lower().startswith("-err unknown subcommand"):
+            missing.append(subcommand)
+    return missing
 
 
 def generate(redis: int, parley: int) -> str:
@@ -73,9 +75,9 @@ def generate(redis: int, parley: int) -> str:
     commands = []
     for name in sorted(theirs):
         difference = str(as_map(ours.get(name)).get("difference", ""))
-        if name in ours:
-            difference = f"{difference} {describe_subcommands(name, redis, parley)}".strip()
-        commands.append(Command(name, str(as_map(theirs[name])["group"]), name in ours, difference))
+        missing = missing_subcommands(name, redis, parley) if name in ours else []
+        group = str(as_map(theirs[name])["group"])
+        commands.append(Command(name, group, name in ours, difference, missing))
     statuses = ["supported", "different", "missing"]
     counts = {status: sum(one.status() == status for one in commands) for status in statuses}
     lines = ["# Redis commands", ""]
@@ -93,6 +95,10 @@ def generate(redis: int, parley: int) -> str:
     for one in commands:
         differences[one.difference.replace("|", "\\|")].append(one.name)
     lines += [f"| {code(names)} | {text} |" for text, names in differences.items() if text]
+    lines += ["", "## Missing subcommands", "", "| Command | Missing |", "|---|---|"]
+    for one in commands:
+        if one.missing_subcommands:
+            lines.append(f"| {code([one.name])} | {code(one.missing_subcommands)} |")
     added = code([name for name in ours if name not in theirs])
     lines += ["", "## Further commands", ""]
     lines += wrapped(f"Parley also has {added}. `COMMAND DOCS` describes each of them.")
@@ -100,7 +106,10 @@ def generate(redis: int, parley: int) -> str:
 
 
 def wrapped(paragraph: str) -> list[str]:
-    return textwrap.wrap(paragraph, 120, break_long_words=False, break_on_hyphens=False)
+    """Keeps each link on one line."""
+    joined = re.sub(r"\[.*?\]", lambda link: link[0].replace(" ", "\0"), paragraph)
+    lines = textwrap.wrap(joined, 120, break_long_words=False, break_on_hyphens=False)
+    return [line.replace("\0", " ") for line in lines]
 
 
 def has_redis_7_0() -> bool:
