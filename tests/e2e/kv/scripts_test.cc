@@ -15,8 +15,8 @@ class ScriptsTest : public KvCluster {
     std::string sha;
     EXPECT_TRUE(eventually([&] {
       sha = cli("r1",
-                "SCRIPT LOAD \"local n = (redis.call('get', 'n') or 0) + 1 "
-                "redis.call('set', 'n', n) return n\"")
+                "SCRIPT LOAD \"local n = (redis.call([[get]], [[n]]) or 0) + 1 "
+                "redis.call([[set]], [[n]], n) return n\"")
                 .output;
       return sha.size() == 41;
     })) << sha;
@@ -45,10 +45,10 @@ TEST_F(ScriptsTest, ScriptsOnOneKeyLoseNoUpdateAndSurviveTheLossOfAnyNode) {
 
 TEST_F(ScriptsTest, AScriptThatOnlyTheClockStopsAppliesNothing) {
   const std::string call = "EVALSHA " + load_counter() + " 0";
-  const std::string reply =
-      cli("r2",
-          "EVAL \"redis.call('set', 'n', 7) local a = ('1'):rep(1e7) while a + 0 > 0 do end\" 0")
-          .output;
+  const std::string reply = cli("r2",
+                                "EVAL \"redis.call([[set]], [[n]], 7) local a = ([[1]]):rep(1e7) "
+                                "while a + 0 > 0 do end\" 0")
+                                .output;
   // On a loaded machine the port may give up before the leader has had its second.
   EXPECT_TRUE(reply.find("processor time") != std::string::npos || reply.starts_with("UNKNOWN"))
       << reply;

@@ -16,8 +16,9 @@ inline constexpr std::uint64_t steps_max = 50'000'000;
 inline constexpr std::size_t bytes_per_step = 16;
 inline constexpr std::uint64_t steps_per_command = 150;
 inline constexpr std::size_t memory_max = std::size_t{256} << 20;
-/// For the writes and the reply, which the leader appends in one step. The largest value fits.
-inline constexpr std::size_t effects_max = std::size_t{65} << 20;
+/// For the writes and the reply, which the leader appends in one step. A leader that takes too long
+/// to replicate them steps down.
+inline constexpr std::size_t effects_max = std::size_t{33} << 20;
 /// Some instructions and commands take time in proportion to their operands, which steps miss.
 inline constexpr Duration time_max = 1s;
 
