@@ -72,6 +72,7 @@ class RdbTest : public KvCluster {
     std::filesystem::create_directory(directory_ / name);
     return directory_ / name;
   }
+  /// The line must have no single quotes.
   std::string shell(const std::string& line) const {
     return run_shell("cd " + directory_.string() + " && { " + line + "; } 2>&1").output;
   }
@@ -101,8 +102,8 @@ class RdbTest : public KvCluster {
     expect_same_data(redis(name));
   }
   void copy_keys(const std::string& from, const std::string& to) const {
-    EXPECT_EQ(shell("for key in $(" + from + " KEYS '*'); do " + from + " -D '' DUMP $key | " + to +
-                    " -x RESTORE $key 0; done | sort -u"),
+    EXPECT_EQ(shell("for key in $(" + from + " KEYS \\*); do " + from + " -D \"\" DUMP $key | " +
+                    to + " -x RESTORE $key 0; done | sort -u"),
               "OK\n");
   }
 
