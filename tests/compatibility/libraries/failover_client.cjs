@@ -6,7 +6,7 @@ const { setTimeout: sleep } = require('node:timers/promises');
 const { Cluster, Redis } = require('ioredis');
 const { createCluster, createSentinel } = require('redis');
 
-const [name, ...ports] = process.argv.slice(2);
+const [name = '', ...ports] = process.argv.slice(2);
 const nodes = ports.map((port) => ({ host: '127.0.0.1', port: Number(port) }));
 const timeoutMs = 1000;
 

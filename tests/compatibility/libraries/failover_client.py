@@ -20,7 +20,8 @@ nodes = [("127.0.0.1", int(port)) for port in sys.argv[2:]]
 def connect() -> Any:
     if name == "redis-py-sentinel":
         return Sentinel(nodes, socket_timeout=1).master_for("kv")
-    cluster = RedisCluster(startup_nodes=[ClusterNode(*node) for node in nodes], socket_timeout=1)
+    startup = [ClusterNode(*node) for node in nodes]
+    cluster: Any = RedisCluster(startup_nodes=startup, socket_timeout=1)
     cluster.publish(name, "connected")
     return cluster
 
