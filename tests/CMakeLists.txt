@@ -107,7 +107,7 @@ parley_add_command_test(e2e_redis_notifications e2e 600
   NEEDS parley every_plugin)
 parley_add_command_test(e2e_redis_failover e2e 600
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/failover.py
-          --build ${CMAKE_BINARY_DIR}
+          --build ${CMAKE_BINARY_DIR} --faults kill
   NEEDS parley every_plugin)
 set_tests_properties(e2e_redis_failover PROPERTIES SKIP_RETURN_CODE 3)
 # Two of the libraries of `./dev redis applications`, with few jobs.
