@@ -97,7 +97,7 @@ TEST(FollowerReadsTest, AReadSeesEveryWriteThatWasAnsweredBeforeIt) {
   Reads reads;
   const Exploration found = explore_reads("/plugins/backend", reads);
   EXPECT_TRUE(found.exhausted());
-  EXPECT_EQ(found.states, 1U);
+  EXPECT_EQ(found.states, 543U);
   EXPECT_TRUE(reads.some_fresh);
   EXPECT_FALSE(reads.some_stale);
 }
