@@ -15,7 +15,7 @@ constexpr std::uint64_t terms_max = std::uint64_t{1} << (64 - branch_counter_bit
 
 void ObjectRole::on_submit(const Submit& submit, Effects& effects) {
   if (submit.port == port_pull) return on_pull(submit, effects);
-  if (submit.port == port_invoke) return branches_.invoke(submit, *replica_, effects);
+  if (submit.port == port_invoke) return on_invoke(submit, effects);
   if (submit.port == port_push) return on_push(submit, effects);
   if (submit.port == port_abandon) return branches_.abandon(submit, effects);
   branches_.refuse(submit, 0, effects);
@@ -60,6 +60,14 @@ void ObjectRole::open_branch(const Pull& pull, Effects& effects) {
   effects.push_back(answer_to(pull.request, outcome));
 }
 
+void ObjectRole::on_invoke(const Submit& submit, Effects& effects) {
+  const std::optional<InvokeCall> call = decode_invoke(submit.value);
+  if (leader_ && call && replica_->state().needs_preparing(call->method)) {
+    leader_->branch_prepared = true;
+  }
+  branches_.invoke(submit, *replica_, effects);
+}
+
 void ObjectRole::on_push(const Submit& submit, Effects& effects) {
   std::optional<Branches::Pushed> pushed = branches_.push(submit, *replica_, effects);
   if (pushed) add_to_batch(submit.request, *pushed, effects);
@@ -84,8 +92,8 @@ void ObjectRole::add_to_batch(RequestId request, Branches::Pushed& pushed, Effec
     batch.reads.push_back({{request}, pushed.methods.back()});
   } else {
     // The methods of a slot travel in one frame.
-    if (branches_.prepare(pushed.methods, *replica_, Branches::branch_bytes_max))
-      batch.prepared = true;
+    const bool prepared = branches_.prepare(pushed.methods, *replica_, Branches::branch_bytes_max);
+    if (std::exchange(leader_->branch_prepared, false) || prepared) batch.prepared = true;
     Writer out{batch.methods};
     for (const SharedBytes& method : pushed.methods) {
       out.bytes(method);
@@ -189,7 +197,9 @@ void ObjectRole::encode(StateWriter& out) const {
   out.varint(leader_->proposed.size());
   for (const Batch& batch : leader_->proposed) write_batch(batch);
   write_batch(leader_->next);
-  if (leader_->next.prepared) out.flag(true);
+  if (!leader_->next.prepared && !leader_->branch_prepared) return;
+  out.flag(leader_->next.prepared);
+  out.flag(leader_->branch_prepared);
 }
 
 }  // namespace parley

@@ -121,6 +121,8 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend {
     std::uint64_t term = 0;
     std::uint64_t first = 0;     ///< Slots are its own from here on.
     std::uint64_t branches = 0;  ///< Opened so far.
+    /// An invoke may have prepared a method of an open branch. The next write ends all of those.
+    bool branch_prepared = false;
     std::deque<Batch> proposed{};
     Batch next{};  ///< Grows until all that came together is there.
   };
@@ -144,6 +146,7 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend {
   // Callers.
   void on_submit(const Submit& submit, Effects& effects);
   void on_pull(const Submit& submit, Effects& effects);
+  void on_invoke(const Submit& submit, Effects& effects);
   void on_push(const Submit& submit, Effects& effects);
   void add_to_batch(RequestId request, Branches::Pushed& pushed, Effects& effects);
   static void expect_batch(Effects& effects);
