@@ -19,7 +19,7 @@ inline constexpr PortId port_ask{1};
 inline constexpr PortId port_write{2};
 inline constexpr PortId port_gather{3};
 /// Writes in the background, sends the value on at once, and replies when the write is durable.
-inline constexpr PortId port_write_early{4};
+inline constexpr PortId port_write_early{40};
 inline constexpr StatementType type_ask{1};
 inline constexpr StatementType type_answer{2};
 
