@@ -36,7 +36,8 @@ Bytes encode_state_file(const StateFile& file) {
 Result<StateFile> decode_state_file(ByteView bytes) {
   if (bytes.size() < magic.size() + 1 + digest_size ||
       text_of(bytes.first(magic.size())) != magic) {
-    return malformed("a file written by `parley objects export`", "another kind of file");
+    return malformed("a file written by `parley objects export` or an uncompressed RDB file",
+                     "another kind of file");
   }
   if (bytes[magic.size()] != version) {
     return malformed("version " + std::to_string(version) + " of the format",
