@@ -7,6 +7,7 @@ leaves nothing behind.
 
 import contextlib
 import shutil
+import signal
 import socket
 import subprocess
 import tempfile
@@ -218,6 +219,7 @@ store = "journal"
 
 @contextlib.contextmanager
 def running(servers: Servers) -> Iterator[Servers]:
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # Unwinds, as Ctrl-C does.
     with contextlib.closing(servers):
         servers.start(*range(len(servers.ports)))
         yield servers

@@ -43,6 +43,7 @@ inline const std::map<std::string_view, Lines> symbols = {
     {"$group", {"g1", "g1", "g2"}},
     {"$consumer", {"ann", "bob"}},
     {"$type", {"u1", "u8", "i8", "i5", "u63", "i64", "u64"}},
+    {"$large", {"1000", "-1000", "4611686018427387903", "-4611686018427387903", "x"}},
     {"$offset", {"0", "1", "7", "8", "13", "100", "-1"}},
     {"$timeout", {"0", "1", "0.5", "0", "-1", "soon"}},
     {"$ttl", {"1000000", "2000000"}},
@@ -120,7 +121,7 @@ inline const Lines bits_and_floats = {
     "BITPOS $key 0|1 [ $index [ $index [ BYTE|BIT ] ] ]",
     "BITOP AND|OR|XOR $key { $key }",
     "BITOP NOT $key $key",
-    "BITFIELD $key { [ OVERFLOW WRAP|SAT|FAIL ] SET|INCRBY $type $offset $index|$number }",
+    "BITFIELD $key { [ OVERFLOW WRAP|SAT|FAIL ] SET|INCRBY $type $offset $index|$large }",
     "BITFIELD|BITFIELD_RO $key { GET $type $offset }",
 };
 
@@ -151,7 +152,9 @@ inline const Lines lists = {
     "LMOVE $list $list LEFT|RIGHT LEFT|RIGHT",
     "LMPOP 2|2|$count $list $list LEFT|RIGHT [ COUNT $count ]",
     "SORT|SORT_RO $list [ LIMIT $index $index ] [ DESC ] [ ALPHA ]",
-    "SORT list:b BY nosort [ GET key:* ] [ GET hash:*->a ] [ STORE $list ]",
+    // Strings can hold null bytes, at which Redis stops comparing, so this list is never sorted.
+    "SORT list:b BY nosort [ GET key:* ] [ GET hash:*->a ] [ STORE sorted ]",
+    "LRANGE sorted 0 -1",
 };
 
 inline const Lines sets = {
@@ -166,7 +169,7 @@ inline const Lines sets = {
     "SRANDMEMBER $set [ $index ]",
     "SPOP $set 0|0|-1|10000",
     "SSCAN $set 0 COUNT 10000 [ MATCH $pattern ]",
-    "SORT $set ALPHA [ DESC ] [ STORE $list ]",
+    "SORT set:b ALPHA [ DESC ] [ STORE $list ]",
 };
 
 // Lexicographic ranges are defined only if all scores are equal, so they have a key of their own.

@@ -31,6 +31,27 @@ std::string encoded(const Request& request) {
   return bytes;
 }
 
+/// Sends the requests at once, and returns one reply for each.
+std::vector<std::string> send_pipeline(int socket, const std::vector<Request>& requests) {
+  std::string bytes;
+  for (const Request& request : requests) bytes += encoded(request);
+  ::send(socket, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+  bytes.clear();
+  std::vector<std::string> replies;
+  std::array<char, 1 << 16> room;
+  while (replies.size() < requests.size()) {
+    if (const std::optional<std::size_t> end = reply_end(bytes, 0)) {
+      replies.push_back(bytes.substr(0, *end));
+      bytes.erase(0, *end);
+    } else if (const ssize_t size = ::recv(socket, room.data(), room.size(), 0); size > 0) {
+      bytes.append(room.data(), static_cast<std::size_t>(size));
+    } else {
+      replies.resize(requests.size(), "-the server did not reply\r\n");
+    }
+  }
+  return replies;
+}
+
 /// The commands of one seed, and the first reply in which the servers differ.
 class DifferentialRun {
  public:
@@ -51,9 +72,10 @@ class DifferentialRun {
         for (Request& request : commands.next()) requests.push_back(std::move(request));
       }
       const std::vector<std::string> replies = send_(requests);
+      const std::vector<std::string> expected = send_pipeline(redis_.socket(), requests);
       for (std::size_t i = 0; i < requests.size(); ++i) {
         history_.push_back(requests[i]);
-        const std::string theirs = redis_.ask(encoded(requests[i]));
+        const std::string& theirs = expected[i];
         if (!theirs.starts_with('-') && theirs != "+QUEUED\r\n") succeeded.insert(requests[i][0]);
         if (!comparison_.agree(requests[i], theirs, replies[i])) return report(theirs, replies[i]);
       }
@@ -83,9 +105,9 @@ class DifferentialRun {
 };
 
 /// A connection to a node's Redis port.
-class PipelinedConnection {
+class NodeConnection {
  public:
-  explicit PipelinedConnection(const std::string& port) {
+  explicit NodeConnection(const std::string& port) {
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -94,28 +116,10 @@ class PipelinedConnection {
     ::setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
     EXPECT_EQ(::connect(socket_, reinterpret_cast<const sockaddr*>(&address), sizeof(address)), 0);
   }
-  ~PipelinedConnection() { ::close(socket_); }
-  PipelinedConnection(const PipelinedConnection&) = delete;
+  ~NodeConnection() { ::close(socket_); }
+  NodeConnection(const NodeConnection&) = delete;
 
-  std::vector<std::string> send(const std::vector<Request>& requests) const {
-    std::string bytes;
-    for (const Request& request : requests) bytes += encoded(request);
-    ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
-    bytes.clear();
-    std::vector<std::string> replies;
-    std::array<char, 1 << 16> room;
-    while (replies.size() < requests.size()) {
-      if (const std::optional<std::size_t> end = reply_end(bytes, 0)) {
-        replies.push_back(bytes.substr(0, *end));
-        bytes.erase(0, *end);
-      } else if (const ssize_t size = ::recv(socket_, room.data(), room.size(), 0); size > 0) {
-        bytes.append(room.data(), static_cast<std::size_t>(size));
-      } else {
-        replies.resize(requests.size(), "-the node did not reply\r\n");
-      }
-    }
-    return replies;
-  }
+  int socket() const { return socket_; }
 
  private:
   int socket_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -132,8 +136,9 @@ TEST_F(RedisTypesDifferenceTest, CommandsOfEveryTypeAndScriptsHaveTheSameReplies
   // Each type gets both protocols. With --gtest_repeat, each repetition takes the next seeds.
   static std::uint64_t seed = 0;
   for (std::size_t i = 0; i < 2 * types.size() * repetitions(2); ++i, ++seed) {
-    const PipelinedConnection node{port(names[seed % names.size()])};
-    DifferentialRun run{redis, [&](const auto& requests) { return node.send(requests); }};
+    const NodeConnection node{port(names[seed % names.size()])};
+    DifferentialRun run{
+        redis, [&](const auto& requests) { return send_pipeline(node.socket(), requests); }};
     const std::string difference = run.find_difference(seed, types[i / 2 % types.size()], 2'000);
     EXPECT_TRUE(difference.empty()) << "seed " << seed << ":\n" << difference;
     succeeded.merge(run.succeeded);

@@ -76,6 +76,7 @@ class RedisServer {
   RedisServer(const RedisServer&) = delete;
 
   bool serves() const { return socket_ >= 0; }
+  int socket() const { return socket_; }
 
   /// The reply to one request; less of it if the server is gone.
   std::string ask(std::string_view request) {
