@@ -111,7 +111,8 @@ constexpr KnownMethod queue_of_kv_methods[] = {
      "dequeue", "list"},
     {"xadd stream * job {n}", "enqueue", "stream"},
     {R"lua(eval "redis.pcall('xgroup', 'create', 'stream', 'g', 0, 'mkstream') return )lua"
-     R"lua(redis.call('xreadgroup', 'group', 'g', 'c', 'count', 1, 'streams', 'stream', '>')" 0)lua",
+     R"lua(redis.call('xreadgroup', 'group', 'g', 'c', 'count', 1, )lua"
+     R"lua('streams', 'stream', '>')" 0)lua",
      "dequeue", "stream"},
 };
 
