@@ -13,6 +13,7 @@ namespace {
 constexpr const char* cannot_block =
     "ERR this node cannot wait for elements, because it has no replica that it can read: use a "
     "member of multi_paxos, chain, primary_backup or vertical_paxos";
+constexpr const char* not_a_member = "CLUSTERDOWN this node is not a member, not applied";
 
 CommandReply timed_out() {
   return {{}, CommandReply::Shape::NullArray};
@@ -82,7 +83,10 @@ void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value)
   const bool has_wrong_type = failed != nullptr && failed->text.starts_with("WRONGTYPE");
   if (std::holds_alternative<CommandReply::Nil>(answer.value) ||
       (has_wrong_type && asked.outlasts_type)) {
-    if (host_.replica() == nullptr) return unblock(cannot_block);
+    if (host_.replica() == nullptr) {
+      // A configuration master removes a slow node for a while, so the client should try another.
+      return unblock(host_.is_outside_members() ? not_a_member : cannot_block);
+    }
     host_.waiters.park(id_);
     asked_ = Parked{};
     return host_.review_waiters();

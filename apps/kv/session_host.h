@@ -137,6 +137,8 @@ class SessionHost {
   /// The object after all methods that this node knows to be committed, valid until the node's next
   /// step. Null if the node has no replica that follows the log.
   virtual const Object* replica() { return nullptr; }
+  /// Whether `replica` is null only because this node is not among the members at present.
+  virtual bool is_outside_members() { return false; }
   /// To be called before a client joins `waiters` or subscribes. It may close any session.
   virtual void watch_replica() {}
   /// To be called after a client has parked or has left `waiters`.

@@ -59,6 +59,11 @@ const Object* ClientServices::replica() {
   return follows_log ? &state->inner() : nullptr;
 }
 
+bool ClientServices::is_outside_members() {
+  const ObjectEngine* const found = engine();
+  return found != nullptr && found->committed_state() != nullptr && replica() == nullptr;
+}
+
 const EventSource* ClientServices::event_source() {
   return dynamic_cast<const EventSource*>(replica());
 }

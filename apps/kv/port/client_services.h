@@ -29,6 +29,7 @@ class ClientServices : public SessionHost {
 
   Duration steady_time() override { return SteadyClock::now().time_since_epoch(); }
   const Object* replica() override;
+  bool is_outside_members() override;
   void watch_replica() override;
   void review_waiters() override;
   ClusterView cluster_view() override;

@@ -159,6 +159,13 @@ TEST_F(BlockingTest, ANodeWithoutAReplicaRefusesToWait) {
   EXPECT_THAT(say(1, "SUBSCRIBE c"), StartsWith("-ERR this node receives no messages"));
 }
 
+TEST_F(BlockingTest, ANodeThatWasRemovedSendsItsClientToAnother) {
+  has_replica = false;
+  was_removed = true;
+  EXPECT_THAT(say(1, "BLPOP q 0"), StartsWith("-CLUSTERDOWN this node is not a member"));
+  EXPECT_TRUE(waiters.empty());
+}
+
 class PubSubTest : public test::SessionNode {};
 
 TEST_F(PubSubTest, MessagesReachChannelsAndPatterns) {

@@ -86,6 +86,7 @@ class SessionNode : public testing::Test, public SessionHost {
   std::uint32_t cluster_version() override { return 4; }
   Duration steady_time() override { return now; }
   const Object* replica() override { return has_replica ? &replica_ : nullptr; }
+  bool is_outside_members() override { return was_removed; }
   ClusterView cluster_view() override { return view; }
   PortStatus status() override {
     return {.unready_because = view.unready_because, .object = {.cluster_version = 4}};
@@ -100,6 +101,7 @@ class SessionNode : public testing::Test, public SessionHost {
 
   bool lags = false;
   bool has_replica = true;
+  bool was_removed = false;
   int calls = 0;
   Duration now{};
   Duration call_takes{};
