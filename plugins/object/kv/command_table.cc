@@ -3,13 +3,13 @@
 #include <array>
 
 #include "plugins/object/kv/commands.h"
-#include "plugins/object/kv/rdb/commands.h"
 #include "plugins/object/kv/hash/commands.h"
 #include "plugins/object/kv/list/commands.h"
+#include "plugins/object/kv/rdb/commands.h"
+#include "plugins/object/kv/script/commands.h"
 #include "plugins/object/kv/set/commands.h"
 #include "plugins/object/kv/sort/commands.h"
 #include "plugins/object/kv/sorted_set/commands.h"
-#include "plugins/object/kv/script/commands.h"
 #include "plugins/object/kv/stream/commands.h"
 
 namespace parley::kv {

@@ -64,7 +64,7 @@ EntryPointer EntryPointer::allocate(std::string_view key, std::string_view value
     at += count;
   };
   if (expires) append(&deadline_ms, Entry::field_size);
-  if (collection != nullptr) append(&collection, Entry::field_size);
+  if (collection != nullptr) append(static_cast<const void*>(&collection), Entry::field_size);
   append(key.data(), key.size());
   append(value.data(), std::min(value.size(), size));
   if (size > value.size()) std::memset(at, 0, size - value.size());

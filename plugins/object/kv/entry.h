@@ -70,7 +70,9 @@ class Entry {
   const char* text() const { return tail() + fields_size(); }
   Collection* collection_pointer() const {
     Collection* pointer = nullptr;
-    if (has_collection_ != 0) std::memcpy(&pointer, tail() + field_size * expires_, field_size);
+    if (has_collection_ != 0) {
+      std::memcpy(static_cast<void*>(&pointer), tail() + field_size * expires_, field_size);
+    }
     return pointer;
   }
   void release() const noexcept {

@@ -49,7 +49,7 @@ struct Side {
 /// 100000 as "100,000".
 std::string grouped(std::uint64_t number) {
   std::string text = std::to_string(number);
-  for (std::size_t at = text.size(); at > 3; at -= 3) text.insert(at - 3, ",");
+  for (std::size_t at = text.size(); at > 3; at -= 3) text.insert(at - 3, 1, ',');
   return text;
 }
 
@@ -286,7 +286,8 @@ std::vector<Histogram> Run::run_until_snapshot_ends(const Side& side, const Work
 void Run::snapshot_latency(const Side& side, std::uint64_t keys) {
   constexpr std::size_t slices_per_quarter = 8;
   const std::uint64_t slice_size = keys / 4 / slices_per_quarter;
-  const std::optional<Side> postponed = start_parley({.backend_keys = "snapshot_after = \"64GiB\""});
+  const std::optional<Side> postponed =
+      start_parley({.backend_keys = "snapshot_after = \"64GiB\""});
   if (!postponed) return;
   fmt::print(stderr, "targets: latency during a snapshot\n");
   fill(*postponed, keys);

@@ -6,8 +6,8 @@
 namespace parley::resp::blocking_test {
 namespace {
 
-using testing::HasSubstr;
-using testing::StartsWith;
+using ::testing::HasSubstr;
+using ::testing::StartsWith;
 class BlockingTest : public test::SessionNode {};
 
 TEST_F(BlockingTest, OnlyAsManyClientsAreWokenAsThereAreElements) {

@@ -9,12 +9,12 @@
 namespace parley::resp::download_test {
 namespace {
 
-using testing::HasSubstr;
-using testing::StartsWith;
+using ::testing::HasSubstr;
+using ::testing::StartsWith;
 
 constexpr const char* handshake = "REPLCONF capa eof\r\nREPLCONF rdb-only 1\r\n";
 
-class DownloadTest : public testing::Test, public SessionHost {
+class DownloadTest : public ::testing::Test, public SessionHost {
  protected:
   std::uint64_t wall_clock_ms() override { return clock_ms; }
   PortStatus status() override { return {}; }

@@ -7,10 +7,10 @@
 namespace parley::resp::server_commands_test {
 namespace {
 
-using testing::AllOf;
-using testing::HasSubstr;
-using testing::Not;
-using testing::StartsWith;
+using ::testing::AllOf;
+using ::testing::HasSubstr;
+using ::testing::Not;
+using ::testing::StartsWith;
 class ServerCommandsTest : public test::SessionNode {};
 
 TEST_F(ServerCommandsTest, DiscoveryNamesTheLeader) {

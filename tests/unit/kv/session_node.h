@@ -13,7 +13,7 @@
 
 namespace parley::resp::test {
 
-class SessionNode : public testing::Test, public SessionHost {
+class SessionNode : public ::testing::Test, public SessionHost {
  protected:
   SessionNode() { cursor_ = replica_.events_end(); }
 
