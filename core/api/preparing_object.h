@@ -33,8 +33,8 @@ struct Prepared {
 struct PreparationCache {
   PreparationCache() = default;
   PreparationCache(const PreparationCache& /*other*/) {}
-  PreparationCache& operator=(PreparationCache /*other*/) {
-    content.reset();
+  PreparationCache& operator=(const PreparationCache& other) {
+    if (this != &other) content.reset();
     return *this;
   }
   ~PreparationCache() = default;
