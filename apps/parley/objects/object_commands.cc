@@ -246,7 +246,10 @@ int export_object(const ObjectRequest& request, const std::string& file, ExportF
   const auto opening = Served::open(request);
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   Served& served = *std::get<std::unique_ptr<Served>>(opening);
-  if (format == ExportFormat::Rdb) return export_rdb(served, file);
+  if (format == ExportFormat::Rdb ||
+      (format == ExportFormat::RdbIfSupported && served.rdb_converter())) {
+    return export_rdb(served, file);
+  }
   if (const Status started = served.start_unless_running(); !started) return fail(started.error());
   const HttpAnswer answer = read_state(served);
   if (answer.status != 200) return served.fail_with(answer, "cannot read its state");

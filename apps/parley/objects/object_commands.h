@@ -19,7 +19,7 @@ struct ObjectRequest {
   bool json = false;                                 ///< Print JSON.
 };
 
-enum class ExportFormat : std::uint8_t { Parley, Rdb };
+enum class ExportFormat : std::uint8_t { Parley, Rdb, RdbIfSupported };
 
 int export_object(const ObjectRequest& request, const std::string& file, ExportFormat format);
 /// The file may have either format. With `replace`, an existing state is overwritten.

@@ -46,9 +46,11 @@ void add_export(CLI::App& objects, Action& action) {
                    "parley, or rdb for redis-server (default: rdb if the name ends in .rdb)")
       ->check(CLI::IsMember({"parley", "rdb"}));
   verb->callback([&action, options] {
-    const bool rdb =
-        options->format.empty() ? options->file.ends_with(".rdb") : options->format == "rdb";
-    action = [options, format = rdb ? ExportFormat::Rdb : ExportFormat::Parley] {
+    ExportFormat format = options->format == "rdb" ? ExportFormat::Rdb : ExportFormat::Parley;
+    if (options->format.empty() && options->file.ends_with(".rdb")) {
+      format = ExportFormat::RdbIfSupported;
+    }
+    action = [options, format] {
       return export_object(request_of(*options), options->file, format);
     };
   });
