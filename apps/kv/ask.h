@@ -33,6 +33,14 @@ struct Ask {
   bool followed_large = false;  ///< A batch has ended before them, because of large replies.
   /// The size of the client's last reply that could have been large.
   std::size_t likely_reply_bytes = 0;
+  /// If the reply would be larger than this, the object applies nothing. 0: there is no such limit.
+  std::size_t reply_limit = 0;
+  bool exceeded_reply_limit = false;  ///< The call is repeated with space for any reply.
+
+  void allow_large_reply() {
+    exceeded_reply_limit = true;
+    batchable = 0;
+  }
 };
 
 /// A large method is replicated in pieces, and gets one more second for every 8 MiB.

@@ -17,7 +17,8 @@ bool matches_element(std::string_view pattern, std::size_t& at, char wanted) {
   const auto character = static_cast<unsigned char>(wanted);
   if (pattern[at] == '?') return ++at, true;
   if (pattern[at] != '[') return literal() == character;
-  const bool negated = ++at < pattern.size() && pattern[at] == '^';
+  ++at;
+  const bool negated = at < pattern.size() && pattern[at] == '^';
   if (negated) ++at;
   bool found = false;
   while (at < pattern.size() && pattern[at] != ']') {

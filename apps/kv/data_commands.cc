@@ -6,6 +6,7 @@
 #include <charconv>
 #include <cstdlib>
 
+#include "apps/kv/ask.h"
 #include "apps/kv/reply_encoder.h"
 #include "core/base/assert.h"
 #include "core/objects/cluster_settings.h"
@@ -175,6 +176,24 @@ bool wants_tick(ByteView encoded_reply) {
 bool wants_tick(const CommandReply& reply) {
   const auto* failure = std::get_if<CommandReply::Failure>(&reply.value);
   return failure != nullptr && failure->text.starts_with("TICK ");
+}
+
+Bytes with_reply_limit(ByteView call, std::size_t reply_limit, std::uint32_t seed) {
+  const CallParts parts = parts_of_call(call);
+  Reader method{parts.method};
+  const std::uint64_t stamp_ms = method.varint();
+  Bytes start = encode_method_start(stamp_ms, method.varint() + 3, false, false);
+  Writer writer{start};
+  writer.text("PARLEY.WITH");
+  write_number_word(writer, reply_limit);
+  write_number_word(writer, seed);
+  const bool reads = call.front() == static_cast<std::uint8_t>(CallMode::AtLeastOnce);
+  return encode_call_of_parts(reads, parts.timeout, start, method.rest());
+}
+
+bool exceeds_reply_limit(std::optional<ByteView> result) {
+  const std::optional<ByteView> value = value_if(CallResultKind::Ok, result);
+  return value && encoded_failure(*value).value_or("").starts_with("REPLYLIMIT ");
 }
 
 bool is_out_of_memory(const CommandReply& reply) {

@@ -2,8 +2,9 @@
 //
 // The sizes that the port reserves for the replies of data commands before it makes a call. A
 // reply may have 128 MiB, but a reservation of that size would let only a few commands run at a
-// time. So the sizes are upper bounds only for numbers, statuses and values of up to 512 KiB. A
-// larger reply is charged when it arrives.
+// time. So the sizes are upper bounds only for numbers, statuses and values of up to 512 KiB, and
+// the object refuses a call whose reply would be much larger. The port then reserves more space
+// and repeats the call.
 #pragma once
 
 #include <cstddef>
@@ -16,6 +17,10 @@ namespace parley::resp {
 inline constexpr std::size_t call_reply_bytes_max = std::size_t{8} << 20;
 /// A batch runs no further command once its replies have this size.
 inline constexpr std::size_t batch_reply_bytes = std::size_t{1} << 20;
+/// Every call may have a reply of this size at its first attempt.
+inline constexpr std::size_t reply_limit_min = std::size_t{2} << 20;
+/// No reply of the object is larger.
+inline constexpr std::size_t largest_reply_bytes = std::size_t{128} << 20;
 inline constexpr std::size_t scalar_reply_bytes = 64;
 
 enum class ReplyClass : std::uint8_t {

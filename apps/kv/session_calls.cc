@@ -3,6 +3,7 @@
 // Session: the commands that call the object in a way of their own. WATCH reads
 // versions, EXEC is one method that checks them, and PARLEY.PULL, INVOKE and PUSH
 // are the object's own three calls on the connection's branch.
+#include <algorithm>
 #include <utility>
 
 #include "apps/kv/session.h"
@@ -83,8 +84,14 @@ void Session::ask_executing(Transaction transaction, bool ticks) {
   if (watched.empty() && commands.empty()) return reply_executed(transaction, {});
   Bytes method = encode_exec(host_.wall_clock_ms(), watched, commands);
   const bool reads = facts_.object.reads_only(method);
+  const bool scalar_replies = std::ranges::all_of(commands, [this](const DatabaseCommand& each) {
+    const CommandInfo* const info = facts_.commands.find(each.words->front());
+    return info != nullptr &&
+           reply_reservation(info->reply, each.words->size()) <= scalar_reply_bytes;
+  });
   asked_ = Executing{std::move(transaction)};
   ask_ = Ask{port_call, encode_call(call_of(facts_, std::move(method), reads, ticks))};
+  ask_->scalar_replies = scalar_replies;
 }
 
 void Session::on_answer(Executing& asked, const std::optional<ByteView>& value) {

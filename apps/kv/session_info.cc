@@ -59,7 +59,7 @@ void Session::begin_timing(const Judged& command) {
     return;
   }
   const bool own = command.own != nullptr;
-  const bool is_queued = transaction_.is_open() && !(own && command.own->id == OwnCommandId::Exec);
+  const bool is_queued = transaction_.is_open() && (!own || command.own->id != OwnCommandId::Exec);
   timed_ = {
       own,
       own ? static_cast<std::size_t>(command.own - own_commands().data()) : command.info->index,

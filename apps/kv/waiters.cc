@@ -12,7 +12,7 @@ namespace {
 std::size_t waiter_bytes(const BlockingCommand& command) {
   constexpr std::size_t queue_overhead = 256;
   std::size_t bytes = command.form.keys_count * (queue_overhead + command.pool().size());
-  for (const std::string& word : command.words) bytes += sizeof(word) + 3 * word.size();
+  for (const std::string& word : command.words) bytes += sizeof(std::string) + 3 * word.size();
   return bytes;
 }
 
@@ -192,6 +192,24 @@ std::vector<Waiters::Wake> Waiters::take_expired(Duration now) {
     Waiter& waiter = waiters_.at(arrival);
     wakes.push_back({waiter.client, waiter.tried_at == 0 ? waiter.command.words : Words{}});
     begin_attempt(arrival, waiter);
+  }
+  return wakes;
+}
+
+std::vector<Waiters::Wake> Waiters::take_without_stream(const Object& replica,
+                                                        std::uint64_t stamp_ms) {
+  std::vector<Wake> wakes;
+  std::unique_ptr<Object> copy;
+  for (const auto& [name, queue] : queues_) {
+    const Arrival arrival = *queue.arrivals.begin();
+    Waiter& waiter = waiters_.at(arrival);
+    if (!waiter.parked || waiter.command.form.kind != BlockingForm::Kind::ConsumerGroup) continue;
+    if (copy == nullptr) copy = replica.clone();
+    const Words exists{"EXISTS", std::get<1>(name)};
+    const Bytes reply = copy->apply(encode_words(stamp_ms, exists, std::get<0>(name)));
+    if (!wants_tick(reply) && reply != encode_command_reply({std::int64_t{0}})) continue;
+    begin_attempt(arrival, waiter);
+    wakes.push_back({waiter.client, waiter.command.words, true});
   }
   return wakes;
 }

@@ -106,13 +106,14 @@ void CallBatcher::flush(Lane& lane, SteadyClock::time_point now) {
     bytes += ask.value.size();
     reply_bytes += ask.likely_reply_bytes;
     if (!ask.scalar_replies && !std::exchange(batch->unbounded, true)) ++lane.unbounded_calls;
+    batch->reply_limit = std::max(batch->reply_limit, ask.reply_limit);
     batch->deadline = std::min(batch->deadline, member.deadline);
     batch->members.push_back(std::move(member));
   }
-  if (batch != nullptr) send(std::move(batch), now);
+  if (batch != nullptr) send(batch, now);
 }
 
-void CallBatcher::send(std::shared_ptr<Batch> batch, SteadyClock::time_point now) {
+void CallBatcher::send(const std::shared_ptr<Batch>& batch, SteadyClock::time_point now) {
   const std::vector<Member>& members = batch->members;
   const Duration timeout = std::max<Duration>(batch->deadline - now, call_timeout_min);
   const bool reads = members.front().ask.reads && !batch->ticks;
@@ -131,7 +132,7 @@ void CallBatcher::send(std::shared_ptr<Batch> batch, SteadyClock::time_point now
   } else if (now - members.front().since > timeout / 16) {
     value = call = encode_call_of_parts(reads, timeout, {}, parts_of_call(value).method);
   }
-  host_.call(value, [this, batch](std::optional<SharedBytes> result) {
+  host_.call(value, batch->reply_limit, [this, batch](std::optional<SharedBytes> result) {
     on_answer(batch, result ? std::optional{result->view()} : std::nullopt);
   });
 }
@@ -146,6 +147,11 @@ void CallBatcher::on_answer(const std::shared_ptr<Batch>& batch, std::optional<B
   }
   if (batch->unbounded) --batch->lane->unbounded_calls;
   if (!batch->lane->waiting.empty()) flush_soon();
+  if (batch->reply_limit > 0 && exceeds_reply_limit(result)) {
+    // Only the first command of a batch causes this.
+    batch->members.front().ask.allow_large_reply();
+    return distribute(*batch, Reader{{}}, 0, now);
+  }
   if (!combined) return answer(batch->members.front(), result, now);
   if (value_if(CallResultKind::NotSupported, result)) {
     // Nothing was applied, and the cause may be a single client's command.

@@ -5,8 +5,8 @@
 // writes go into separate batches. Each connection gets the answer that its own call would have
 // had. A connection has one call at a time, so the order of its commands is kept.
 //
-// Any call but one with only scalar replies may return 128 MiB, so only a few of them are in
-// flight at a time. Others wait here, and form larger batches.
+// Any call but one with only scalar replies may return more than was reserved for it, so only a few
+// of them are in flight at a time. Others wait here, and form larger batches.
 #pragma once
 
 #include <deque>
@@ -43,8 +43,8 @@ class CallBatcher {
   class Host {
    public:
     virtual ~Host() = default;
-    /// Submits an encoded Call. `answer` follows from a task of its own.
-    virtual void call(ByteView value, Answer answer) = 0;
+    /// Submits an encoded Call with that Ask::reply_limit. `answer` follows from its own task.
+    virtual void call(ByteView value, std::size_t reply_limit, Answer answer) = 0;
     virtual std::uint64_t batch_stamp_ms() = 0;
     virtual void observe_call(Duration took) = 0;
   };
@@ -72,13 +72,14 @@ class CallBatcher {
     Lane* lane;
     std::vector<Member> members{};
     SteadyClock::time_point deadline = SteadyClock::time_point::max();
+    std::size_t reply_limit = 0;
     bool unbounded = false;
     bool ticks = false;
   };
 
   void flush_soon();
   void flush(Lane& lane, SteadyClock::time_point now);
-  void send(std::shared_ptr<Batch> batch, SteadyClock::time_point now);
+  void send(const std::shared_ptr<Batch>& batch, SteadyClock::time_point now);
   void on_answer(const std::shared_ptr<Batch>& batch, std::optional<ByteView> result);
   void distribute(Batch& batch, Reader replies, std::size_t count, SteadyClock::time_point now);
   void answer(const Member& member, std::optional<ByteView> result, SteadyClock::time_point now);

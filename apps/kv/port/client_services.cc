@@ -13,6 +13,7 @@ namespace parley::resp {
 namespace {
 
 constexpr Duration listeners_health_interval = 100ms;
+constexpr Duration streams_check_interval = 1s;
 /// The clients of a master that has crashed are reconnecting already, and ioredis closes for good
 /// if +switch-master arrives while it asks a Sentinel. After this time they have subscribed anew.
 constexpr Duration switch_master_delay = 1s;
@@ -200,15 +201,16 @@ void ClientServices::await_durable() {
     durable_ = last;
     return;
   }
-  node_.driver.request(object_, port_host_reports, {}, facts().request_timeout,
-                       [weak = std::weak_ptr{alive_}, last](std::optional<SharedBytes> answer) {
-                         const auto self = weak.lock();
-                         if (self == nullptr) return;
-                         ClientServices& services = **self;
-                         if (!answer) services.drop_subscribers("the disk has stalled");
-                         services.durable_ = std::max(services.durable_, last);
-                         services.deliver();
-                       });
+  node_.driver.request(
+      object_, port_host_reports, {}, facts().request_timeout,
+      [weak = std::weak_ptr{alive_}, last](const std::optional<SharedBytes>& answer) {
+        const auto self = weak.lock();
+        if (self == nullptr) return;
+        ClientServices& services = **self;
+        if (!answer) services.drop_subscribers("the disk has stalled");
+        services.durable_ = std::max(services.durable_, last);
+        services.deliver();
+      });
 }
 
 void ClientServices::deliver() {
@@ -230,7 +232,7 @@ void ClientServices::deliver() {
     }
     if (!overflows) connection->resume();
     const bool is_slow = connection->unread_bytes() > subscriber_spared_bytes;
-    if (!overflows && !(is_slow && budget.used() > budget.bytes_max())) continue;
+    if (!overflows && (!is_slow || !budget.exceeded())) continue;
     buffers().report(overflows ? Overflow::Subscriber : Overflow::Replies,
                      connection->info().address);
     connection->disconnect();
@@ -276,6 +278,10 @@ void ClientServices::check_health() {
   }
   unready_since_.reset();
   announce_master(view, now);
+  if (replica() != nullptr && now - streams_checked_at_ >= streams_check_interval) {
+    streams_checked_at_ = now;
+    wake(waiters.take_without_stream(*replica(), wall_clock_ms()));
+  }
 }
 
 void ClientServices::announce_master(const ClusterView& view, SteadyClock::time_point now) {

@@ -80,6 +80,7 @@ class ClientServices : public SessionHost {
   bool reviews_soon_ = false;
   std::uint64_t awaited_ = 0;  ///< The latest message for which the node was asked to sync.
   std::uint64_t durable_ = 0;  ///< The latest message that may be delivered.
+  SteadyClock::time_point streams_checked_at_{};
   std::optional<SteadyClock::time_point> unready_since_;
   std::optional<ClusterView::Node> master_;  ///< As last seen.
   std::deque<Switch> switches_;

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "apps/host/os/socket.h"
+#include "apps/kv/reply_size.h"
 
 namespace parley::resp {
 namespace {
@@ -245,14 +246,18 @@ void Connection::submit_if_room() {
   if (!ask_) return;
   std::size_t expected = session_.reply_bytes_max();
   const std::size_t likely = expected > uncharged_bytes ? likely_reply_bytes_.value_or(0) : 0;
-  expected = std::max(expected, likely);
+  const bool is_limited = expected > uncharged_bytes && !ask_->scalar_replies;
+  const bool is_large = ask_->exceeded_reply_limit;
+  // With more than half of the budget, only one reply of unknown size is in flight at a time.
+  const std::size_t most = owner_.buffers().replies().bytes_max() / 2 + 2 * uncharged_bytes;
+  expected = std::max({expected, likely, is_large ? std::min(most, largest_reply_bytes) : 0});
   if (expected_ == 0 && replies_.acquire(charged(unread_bytes() + expected))) {
     replies_.cancel();
     expected_ = expected;
   }
   const std::size_t transferred =
-      std::min(expected, likely_reply_bytes_.value_or(first_reply_bytes));
-  if (expected_ != expected || !transfer_.acquire(charged(transferred))) {
+      is_large ? expected : std::min(expected, likely_reply_bytes_.value_or(first_reply_bytes));
+  if (expected_ == 0 || !transfer_.acquire(charged(transferred))) {
     if (!ask_waits_since_) ask_waits_since_ = SteadyClock::now();
     return;
   }
@@ -260,6 +265,7 @@ void Connection::submit_if_room() {
   Ask ask = std::move(*ask_);
   ask_.reset();
   ask.likely_reply_bytes = likely;
+  ask.reply_limit = is_limited && !is_large ? std::max(reply_limit_min, likely + likely / 4) : 0;
   owner_.submit(shared_from_this(), std::move(ask));
 }
 

@@ -190,8 +190,10 @@ class RespPort final : public ClientPort,
         held_timer_.start_after(ask.cluster_version > 0 ? Duration{} : held_calls_interval);
       return held_.push_back({weak, std::move(ask), SteadyClock::now()});
     }
+    if (ask.reply_limit > 0 && !takes_reply_limit(ask)) ask.reply_limit = 0;
     if (ask.batchable > 0 && batches()) return batcher_.add(weak, std::move(ask));
     batcher_.flush();
+    if (ask.reply_limit > 0) return submit_limited(weak, std::move(ask));
     parts_.driver.request(
         instance_of(ask), ask.port, ask.value,
         timeout_for(facts_.request_timeout, ask.value.size()) + answer_grace,
@@ -201,6 +203,27 @@ class RespPort final : public ClientPort,
           if (self == nullptr) return;
           self->answer(value ? std::optional{value->view()} : std::nullopt);
         });
+  }
+
+  bool takes_reply_limit(const Ask& ask) {
+    return ask.port == port_call && ask.served == nullptr && with_command_ != nullptr &&
+           cluster_version() >= with_command_->since;
+  }
+
+  void submit_limited(const std::weak_ptr<Connection>& weak, Ask ask) {
+    const auto kept = std::make_shared<Ask>(std::move(ask));
+    call(kept->value, kept->reply_limit,
+         [this, weak, kept, began = SteadyClock::now()](std::optional<SharedBytes> value) {
+           const auto self = weak.lock();
+           if (self == nullptr) return;
+           const auto result = value ? std::optional{value->view()} : std::nullopt;
+           if (exceeds_reply_limit(result)) {
+             kept->allow_large_reply();
+             return self->resubmit(std::move(*kept), began);
+           }
+           metrics_.observe(SteadyClock::now() - began);
+           self->answer(result);
+         });
   }
 
   /// A backend that keeps keys apart would refuse every batch.
@@ -214,7 +237,9 @@ class RespPort final : public ClientPort,
     return *batches_;
   }
 
-  void call(ByteView value, CallBatcher::Answer answer) override {
+  void call(ByteView value, std::size_t reply_limit, CallBatcher::Answer answer) override {
+    Bytes limited;
+    if (reply_limit > 0) value = limited = with_reply_limit(value, reply_limit, ++last_seed_);
     parts_.driver.request(instance_, port_call, value, parts_of_call(value).timeout + answer_grace,
                           std::move(answer));
   }
@@ -408,6 +433,8 @@ class RespPort final : public ClientPort,
   std::optional<bool> batches_;
   SteadyClock::time_point started_ = SteadyClock::now();
   std::uint64_t last_id_ = 0;
+  const CommandInfo* with_command_ = facts_.commands.find("parley.with");
+  std::uint16_t last_seed_ = 0;
   std::deque<HeldCall> held_;
   LoopTimer held_timer_{parts_.loop, [this] { release_held_calls(); }};
   Connections connections_;

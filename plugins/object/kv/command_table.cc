@@ -48,6 +48,8 @@ constexpr std::array basic_commands = std::to_array<CommandSpec>({
      "Runs a command in another database.", 4},
     {"parley.keyspace", 1, reads | fast, 0, 0, 0, run_parley_keyspace, server,
      "Counts the keys of each database.", 4},
+    {"parley.with", -4, writes | nests, 0, 0, 0, run_parley_with, transactions,
+     "Runs a command with a limit on its reply and a seed for random reads.", 4},
     {"substr", 4, reads, 1, 1, 1, run_getrange, string, "Returns a part of a string.", 4},
     {"swapdb", 3, writes | fast, 0, 0, 0, run_swapdb, server, "Swaps two databases.", 4},
     {"time", 1, reads | fast, 0, 0, 0, run_time, server, "Returns the time of the store.", 4,

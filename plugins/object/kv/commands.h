@@ -30,7 +30,7 @@ struct Call {
   /// counted.
   bool take_room(std::size_t bytes);
   /// The error for a reply that has no room, under any cluster version.
-  CommandReply no_room() const { return reply_too_large(state.limits().reply_size); }
+  CommandReply no_room() const;
   /// False if growing the state by this much would exceed the quota. The command then returns any
   /// reply at once, and its caller gets the error OOM. Precondition: it has the flag `amplifies`.
   bool may_grow(std::uint64_t bytes);
@@ -42,7 +42,7 @@ enum CommandFlag : std::uint16_t {
   writes = 2,
   grows = 4,    ///< Writes, and may use more memory.
   fast = 8,     ///< Takes constant or logarithmic time.
-  nests = 16,   ///< Its words are commands: PARLEY.EXEC, PARLEY.BATCH, PARLEY.TICK.
+  nests = 16,   ///< Its words are commands: PARLEY.EXEC, BATCH, TICK and WITH.
   blocks = 32,  ///< After a nil reply, the port waits for one of its keys.
   /// Writes, and may use more memory than its words, with key_charge for each, and 8 KiB.
   amplifies = 64,
@@ -85,6 +85,9 @@ struct Addressed {
 };
 /// Words without a valid prefix are returned as they are, with database 0.
 Addressed address_of(std::uint32_t cluster_version, Words words);
+
+/// The command without its prefix `PARLEY.WITH reply_size seed`, if it has one.
+Words without_options(std::uint32_t cluster_version, Words words);
 
 /// Whether the words, run as a command under that cluster version, can never change a state.
 bool only_reads(Words words, std::uint32_t cluster_version = version_with_collections);
@@ -186,6 +189,7 @@ CommandReply run_parley_watch(Call& call);
 CommandReply run_parley_batch(Call& call);
 CommandReply run_parley_exec(Call& call);
 CommandReply run_parley_tick(Call& call);
+CommandReply run_parley_with(Call& call);
 CommandReply run_parley_db(Call& call);
 
 /// The deadline that a time in an option or argument means. Precondition: the unit

@@ -47,9 +47,8 @@ std::optional<double> parse_lenient_double(std::string_view word, bool saturates
   if (number || !saturates) return number;
   if (word.starts_with('+')) word.remove_prefix(1);
   double unused = 0;
-  const char* const last = word.data() + word.size();
-  const auto [end, failure] = std::from_chars(word.data(), last, unused);
-  if (failure != std::errc::result_out_of_range || end != last) return std::nullopt;
+  const auto [end, failure] = std::from_chars(word.begin(), word.end(), unused);
+  if (failure != std::errc::result_out_of_range || end != word.end()) return std::nullopt;
   const bool has_negative_exponent = word.find('-', 1) != std::string_view::npos;
   if (has_negative_exponent) return 0;
   return word.starts_with('-') ? -HUGE_VAL : HUGE_VAL;

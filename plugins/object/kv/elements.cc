@@ -2,7 +2,7 @@
 #include "plugins/object/kv/elements.h"
 
 #include <algorithm>
-#include <unordered_map>
+#include <map>
 #include <utility>
 
 #include "core/base/prng.h"
@@ -55,7 +55,7 @@ Elements elements_of(const Tree& tree, IndexRange range, bool reversed) {
 // A Fisher-Yates shuffle of the positions that records only those that were swapped.
 Elements sample_of(const Tree& tree, std::size_t count, std::uint64_t chance) {
   Prng random = Prng{chance}.fork();
-  std::unordered_map<std::size_t, std::size_t> swapped;
+  std::map<std::size_t, std::size_t> swapped;
   const auto position_at = [&](std::size_t place) {
     const auto found = swapped.find(place);
     return found == swapped.end() ? place : found->second;

@@ -130,11 +130,10 @@ void Keys::clear() {
   tree_to_change() = Tree{};
 }
 
-// Versions are unique across databases, so EXEC notices that a watched key was swapped.
 void Keys::swap_with(std::size_t other_database) {
   Tree& other = state_.database_to_change(other_database);
   std::swap(tree_to_change(), other);
-  ++state_.version;
+  state_.swap_version = ++state_.version;
   state_.events.signal_all();
 }
 

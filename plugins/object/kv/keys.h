@@ -47,6 +47,8 @@ struct State {
   std::vector<Tree> more_databases{};  ///< From database 1 on: all of them, or none.
   Tree scripts{};                      ///< Snapshots keep the key, value and version of each.
   Events events{};                     ///< Not in snapshots.
+  /// The version of the last SWAPDB, which counts as a change of every key. 0: there was none.
+  std::uint64_t swap_version = 0;
   // Set from outside, and not in snapshots.
   std::uint32_t cluster_version = 1;
   std::uint64_t quota = no_memory_quota;
@@ -58,7 +60,14 @@ struct State {
     for (const Tree& keys : more_databases) used += charge(keys);
     return used;
   }
-  Limits limits() const { return limits_of(cluster_version); }
+  /// A node holds several copies of a reply, so its limit follows the quota, which follows the
+  /// memory of the smallest node. Whatever is stored stays readable.
+  Limits limits() const {
+    Limits limits = limits_of(cluster_version);
+    limits.reply_size = std::clamp<std::uint64_t>(std::max(quota / 2, memory_used()),
+                                                  reply_size_max, limits.reply_size);
+    return limits;
+  }
   bool has_collections() const { return cluster_version >= version_with_collections; }
 
   /// Databases from this number on are empty.
@@ -78,6 +87,8 @@ struct Moment {
   /// Nothing more is stored once the state takes more than this; the command is then rolled back.
   std::uint64_t memory_ceiling = no_memory_quota;
   bool over_ceiling = false;
+  bool has_reply_limit = false;                ///< The method began with PARLEY.WITH,
+  std::uint64_t seed = 0;                      ///< which also gave this.
   std::uint64_t random_reads = 0;              ///< Calls of Keys::chance_for_read.
   script::Preparation* preparation = nullptr;  ///< Not null while the leader prepares the method.
   bool is_prepared = false;                    ///< The method holds the effects of its scripts.
@@ -129,7 +140,7 @@ class Keys {
   /// 0 of a key that is not there; else changed by every change of the key.
   std::uint64_t version_of(std::string_view key) const {
     const Entry* const entry = find(key);
-    return entry == nullptr ? 0 : entry->version();
+    return entry == nullptr ? 0 : std::max(entry->version(), state_.swap_version);
   }
   /// A number that differs between states and moments.
   std::uint64_t chance() const {
@@ -137,7 +148,9 @@ class Keys {
   }
   /// The same, but it also differs between the commands of one method. A write must not use it,
   /// because the writes of a script are logged without its reads.
-  std::uint64_t chance_for_read() const { return chance() + (moment_.random_reads++ << 48); }
+  std::uint64_t chance_for_read() const {
+    return chance() + (moment_.seed << 24) + (moment_.random_reads++ << 54);
+  }
   /// Under this hash, Deletions records the key.
   std::uint64_t deletion_hash(std::string_view key) const { return hash_of(key) ^ database_; }
 

@@ -207,10 +207,10 @@ std::optional<double> parse_double(std::string_view word) {
   if (hexadecimal) word.remove_prefix(2);
   if (word.starts_with('-')) return std::nullopt;
   double number = 0;
-  const char* const last = word.data() + word.size();
-  const auto [end, failure] = std::from_chars(
-      word.data(), last, number, hexadecimal ? std::chars_format::hex : std::chars_format::general);
-  if (failure != std::errc{} || end != last || std::isnan(number)) return std::nullopt;
+  const auto [end, failure] =
+      std::from_chars(word.begin(), word.end(), number,
+                      hexadecimal ? std::chars_format::hex : std::chars_format::general);
+  if (failure != std::errc{} || end != word.end() || std::isnan(number)) return std::nullopt;
   return negative ? -number : number;
 }
 

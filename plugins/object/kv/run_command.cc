@@ -132,12 +132,31 @@ bool watched_key_changed(const Call& call, const Transaction& transaction) {
       continue;
     }
     const auto since = static_cast<std::uint64_t>(absence_token(version));
+    if (call.state.swap_version > since) return true;
     // An entry that has expired counts too, if it was written after the watch.
     const Entry* const entry = keys.tree().find(hash_of(key), key);
     if (entry != nullptr && (entry->version() > since || keys.is_live(*entry))) return true;
     absent.emplace_back(keys.deletion_hash(key), since);
   }
   return call.state.deletions.any_after(std::move(absent));
+}
+
+/// Under PARLEY.WITH, a reply that has no room rolls the transaction back, so that the caller can
+/// repeat it. Otherwise only that command fails.
+CommandReply run_transaction(Call& call, const Transaction& transaction) {
+  std::optional<State> before;
+  if (call.moment.has_reply_limit) before = call.state;
+  CommandReply::Array replies;
+  for (const Words words : transaction.commands) {
+    if (call.moment.over_ceiling) break;
+    replies.push_back(run_command(call.state, call.moment, words, call.room_left,
+                                  Within::Transaction, call.keys.database()));
+    if (before && is_failure(replies.back()) && replies.back() == call.no_room()) {
+      call.state = *std::move(before);
+      return call.no_room();
+    }
+  }
+  return {std::move(replies)};
 }
 
 /// What keys a command is about: a conjunction over all its parts.
@@ -167,6 +186,12 @@ bool Call::take_room(std::size_t bytes) {
   return true;
 }
 
+CommandReply Call::no_room() const {
+  if (!moment.has_reply_limit) return reply_too_large(state.limits().reply_size);
+  return {CommandReply::Failure{
+      "REPLYLIMIT the reply exceeds the limit of PARLEY.WITH. Nothing was applied"}};
+}
+
 bool Call::may_grow(std::uint64_t bytes) {
   const std::uint64_t ceiling = moment.memory_ceiling;
   if (ceiling != no_memory_quota && bytes > ceiling - std::min(ceiling, state.memory_used())) {
@@ -190,11 +215,17 @@ Addressed address_of(std::uint32_t cluster_version, Words words) {
   return database ? Addressed{*database, words.subspan(2)} : Addressed{0, words};
 }
 
+Words without_options(std::uint32_t cluster_version, Words words) {
+  const bool has_options = words.size() > 3 && is_word(words[0], "parley.with") &&
+                           cluster_version >= version_with_collections;
+  return has_options ? words.subspan(3) : words;
+}
+
 bool only_reads(Words words, std::uint32_t cluster_version) {
-  words = address_of(cluster_version, words).words;
+  words = address_of(cluster_version, without_options(cluster_version, words)).words;
   const CommandSpec* const spec = usable(words, cluster_version);
   if (spec == nullptr || (spec->flags & reads) != 0) return true;
-  if ((spec->flags & nests) == 0 || spec->run == run_parley_tick) return false;
+  if (spec->run != run_parley_exec && spec->run != run_parley_batch) return false;
   const std::optional<Transaction> transaction = parse_transaction(words, cluster_version);
   if (!transaction) return true;
   return std::all_of(transaction->commands.begin(), transaction->commands.end(), [&](Words nested) {
@@ -293,15 +324,7 @@ CommandReply run_parley_exec(Call& call) {
     if (spec == nullptr) continue;
     growth_max = std::min(growth_max + growth_max_of(call.state, *spec, words), growth_unbounded);
   }
-  return run_within_quota(call, growth_max, [&] {
-    CommandReply::Array replies;
-    for (const Words words : transaction->commands) {
-      if (call.moment.over_ceiling) break;
-      replies.push_back(run_command(call.state, call.moment, words, call.room_left,
-                                    Within::Transaction, call.keys.database()));
-    }
-    return CommandReply{std::move(replies)};
-  });
+  return run_within_quota(call, growth_max, [&] { return run_transaction(call, *transaction); });
 }
 
 /// A command that finds no room has changed nothing and may have it alone, so it
@@ -315,13 +338,14 @@ CommandReply run_parley_batch(Call& call) {
   }
   CommandReply::Array replies;
   replies.reserve(batch->commands.size());
-  const std::size_t room = call.state.limits().reply_size;
+  const std::size_t room = call.room_left;
   for (std::span rest{batch->commands}; !rest.empty(); rest = rest.subspan(1)) {
     if (room - call.room_left >= batch_reply_size) break;
     if (replies.size() % Tree::prefetch_max == 0) prefetch_keys(call.state, rest);
     CommandReply reply = run_command(call.state, call.moment, rest.front(), call.room_left,
                                      Within::Batch, call.keys.database());
     if (!replies.empty() && came_too_late(call, reply)) break;
+    if (call.moment.has_reply_limit && is_failure(reply) && reply == call.no_room()) return reply;
     replies.push_back(std::move(reply));
   }
   return {std::move(replies)};
@@ -337,6 +361,23 @@ CommandReply run_parley_tick(Call& call) {
   call.keys.begin_write();
   return run_command(call.state, call.moment, words, call.room_left, Within::Nothing,
                      call.keys.database());
+}
+
+// PARLEY.WITH reply_size seed word+
+CommandReply run_parley_with(Call& call) {
+  if (call.moment.has_reply_limit) return nested_call(call.name);
+  const std::int64_t size = parse_integer(call.words[1]).value_or(-1);
+  const std::int64_t seed = parse_integer(call.words[2]).value_or(-1);
+  if (size < 0 || seed < 0) return not_an_integer();
+  call.moment.has_reply_limit = true;
+  call.moment.seed = static_cast<std::uint64_t>(seed);
+  const std::size_t withheld =
+      call.room_left - std::min(call.room_left, static_cast<std::size_t>(size));
+  call.room_left -= withheld;
+  CommandReply reply = run_command(call.state, call.moment, call.words.subspan(3), call.room_left,
+                                   Within::Nothing, call.keys.database());
+  call.room_left += withheld;
+  return reply;
 }
 
 // PARLEY.DB number word+. run_command takes a valid prefix off, so this one is wrong.

@@ -8,9 +8,8 @@ namespace parley::kv {
 
 std::optional<std::uint64_t> parse_cursor(std::string_view word) {
   std::uint64_t cursor = 0;
-  const char* const last = word.data() + word.size();
-  const auto [end, failure] = std::from_chars(word.data(), last, cursor);
-  if (failure != std::errc{} || end != last) return std::nullopt;
+  const auto [end, failure] = std::from_chars(word.begin(), word.end(), cursor);
+  if (failure != std::errc{} || end != word.end()) return std::nullopt;
   return cursor;
 }
 

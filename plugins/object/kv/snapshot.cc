@@ -23,6 +23,7 @@ const Tree& table_of(const State& state, std::size_t table) {
 
 std::uint8_t form_of(const State& state) {
   const bool more_keys = !std::ranges::all_of(state.more_databases, &Tree::empty);
+  if (state.swap_version > 0) return third_form;
   if (more_keys || state.tree.collections_count() > 0 || !state.scripts.empty()) return third_form;
   return state.provisional || !state.deletions.empty() ? second_form : first_form;
 }
@@ -37,6 +38,7 @@ void write_head(Writer& writer, const State& state, std::uint8_t form) {
     writer.varint(state.provisional ? state.provisional->after_version + 1 : 0);
     state.deletions.encode(writer);
   }
+  if (form == third_form) writer.varint(state.swap_version);
   writer.varint(static_cast<std::uint64_t>(state.now_ms));
   writer.varint(state.version);
   for (std::size_t table = 0; table < tables_count(form); ++table) {
@@ -104,9 +106,11 @@ class StateReader {
       state_.deletions = Deletions::decode(in_);
     }
     if (form_ == second_form && form_of(state_) != second_form) return false;
+    if (form_ == third_form) state_.swap_version = in_.varint();
     const std::uint64_t now = in_.varint();
     state_.now_ms = static_cast<std::int64_t>(now);
     state_.version = in_.varint();
+    if (state_.swap_version > state_.version) return false;
     return in_.ok() && now <= std::uint64_t{stamp_ms_max} && version_offset_ <= INT64_MAX &&
            state_.version <= std::uint64_t{INT64_MAX} - version_offset_;
   }
@@ -197,6 +201,7 @@ void write_export(const State& state, Bytes& out) {
   State exported = state;
   exported.deletions = {};
   exported.provisional.reset();
+  exported.swap_version = 0;
   // Growing by doubling would hold up to three times the export. Untouched pages cost nothing.
   constexpr std::size_t head_size_max = 256;
   out.reserve(out.size() + state.memory_used() + head_size_max);
@@ -221,6 +226,7 @@ ImportResult read_export(const NextPart& next, State& state) {
   if (result != ImportResult::Done) return result;
   read.deletions = Deletions{read.version};
   read.provisional.reset();
+  read.swap_version = 0;
   // Subscribers miss no message through an import, so the history of events goes on.
   read.events = state.events;
   read.events.signal_all();

@@ -4,7 +4,7 @@
 //
 //   snapshot = 0x81 time count entry*
 //            | 0x82 provisional:varint deletions time count entry*
-//            | 0x83 provisional:varint deletions time count{17} typed*
+//            | 0x83 provisional:varint deletions swap_version:varint time count{17} typed*
 //   time     = now:varint version:varint
 //   entry    = key value version:varint deadline:varint                    0 for no deadline
 //   typed    = key type:u8 (value | collection) version:varint deadline:varint
@@ -23,7 +23,7 @@ void write_snapshot(const State& state, Bytes& out);
 bool write_snapshot_part(const State& state, Bytes& cursor, std::size_t size, Bytes& out);
 /// As Object::discard_before.
 void discard_written(State& state, ByteView cursor);
-/// Without the deletions and the provisional time.
+/// Without the deletions, the last SWAPDB and the provisional time.
 void write_export(const State& state, Bytes& out);
 
 /// Total. False, and no effect, unless the bytes are the one encoding of a state. The quota does

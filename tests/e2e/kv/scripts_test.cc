@@ -27,6 +27,7 @@ class ScriptsTest : public KvCluster {
 TEST_F(ScriptsTest, ScriptsOnOneKeyLoseNoUpdateAndSurviveTheLossOfAnyNode) {
   const std::string call = "EVALSHA " + load_counter() + " 0";
   std::vector<std::future<Finished>> clients;
+  clients.reserve(6);
   for (std::size_t i = 0; i < 6; ++i) {
     clients.push_back(
         std::async(std::launch::async, [&, i] { return cli(names[i % 3], "-r 100 " + call); }));

@@ -50,8 +50,9 @@ class CallBatcherTest : public ::testing::Test, public CallBatcher::Host {
  protected:
   CallBatcherTest() { object_.set_cluster_version(cluster_version_supported); }
 
-  void call(ByteView value, CallBatcher::Answer answer) override {
-    calls_.push_back(decode_call(value).value());
+  void call(ByteView value, std::size_t reply_limit, CallBatcher::Answer answer) override {
+    const Bytes call = reply_limit > 0 ? with_reply_limit(value, reply_limit, 0) : to_bytes(value);
+    calls_.push_back(decode_call(call).value());
     unanswered_.push_back(std::move(answer));
   }
   std::uint64_t batch_stamp_ms() override { return now_ms_; }

@@ -15,7 +15,7 @@ constexpr const char* object_names_key = "parley.object_names";
 
 int protected_call(lua_State* lua) {
   luaL_checkany(lua, 1);
-  const bool ok = lua_pcall(lua, lua_gettop(lua) - 1, LUA_MULTRET, 0) == 0;
+  const bool ok = Meter::of(lua).succeeded(lua_pcall(lua, lua_gettop(lua) - 1, LUA_MULTRET, 0));
   luaL_checkstack(lua, 2, "too many results");
   charge(lua, ok ? 8 : steps_per_error);
   // Scripts that were written before Redis 7 expect the error of a command as a string.
@@ -43,7 +43,7 @@ int protected_call_with_handler(lua_State* lua) {
   lua_settop(lua, 2);
   lua_pushcclosure(lua, handle_unless_exceeded, 1);
   lua_insert(lua, 1);
-  const bool ok = lua_pcall(lua, 0, LUA_MULTRET, 1) == 0;
+  const bool ok = Meter::of(lua).succeeded(lua_pcall(lua, 0, LUA_MULTRET, 1));
   luaL_checkstack(lua, 2, "too many results");
   charge(lua, 8);
   lua_pushboolean(lua, ok ? 1 : 0);
@@ -196,8 +196,10 @@ int resume_coroutine(lua_State* lua) {
   luaL_argcheck(lua, lua_isthread(lua, 1), 1, "coroutine expected");
   int results = 0;
   {
-    const RunningCoroutine running{lua, lua_tothread(lua, 1)};
+    lua_State* const coroutine = lua_tothread(lua, 1);
+    const RunningCoroutine running{lua, coroutine};
     results = call_wrapped(lua);
+    Meter::of(lua).succeeded(lua_status(coroutine));
   }
   luaL_checkstack(lua, 2, "too many results");
   charge(lua, lua_toboolean(lua, -results) != 0 ? 0 : steps_per_error);

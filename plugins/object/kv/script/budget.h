@@ -4,6 +4,7 @@
 // Only the leader applies these limits, and a release may change them without a cluster version.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -22,12 +23,21 @@ inline constexpr std::size_t effects_max = std::size_t{33} << 20;
 /// Some instructions and commands take time in proportion to their operands, which steps miss.
 inline constexpr Duration time_max = 1s;
 
+/// These two budgets are lower under a small memory quota, which stands for a small node.
+constexpr std::size_t memory_budget(std::uint64_t quota) {
+  return std::clamp<std::uint64_t>(quota, std::size_t{16} << 20, memory_max);
+}
+constexpr std::size_t effects_budget(std::uint64_t quota) {
+  return std::clamp<std::uint64_t>(quota / 4, std::size_t{4} << 20, effects_max);
+}
+
 enum class Excess : std::uint8_t { None, Steps, Memory, Time, Quota, Effects };
 
 /// What one script has used, or all scripts of one transaction.
 struct Budget {
   ProcessorClock clock = nullptr;  ///< Null: time is not limited.
   Duration started{};
+  std::size_t memory = memory_max;
   std::uint64_t steps = 0;
   /// Counted apart from `steps`, because it depends on what the interpreter ran before.
   std::uint64_t allocation_steps = 0;

@@ -44,11 +44,12 @@ std::optional<CommandReply> refuse_blocking(const CommandSpec& spec, Words words
   return std::nullopt;
 }
 
-CommandReply refusal_of(Excess excess, std::size_t room) {
+CommandReply refusal_of(const Budget& budget, std::size_t room) {
+  const Excess excess = budget.excess;
   if (excess == Excess::Quota) return out_of_memory();
   const std::string limit =
       excess == Excess::Steps    ? std::to_string(steps_max) + " instructions"
-      : excess == Excess::Memory ? std::to_string(memory_max) + " bytes of memory"
+      : excess == Excess::Memory ? std::to_string(budget.memory) + " bytes of memory"
       : excess == Excess::Time   ? std::to_string(time_max / 1ms) + " ms of processor time"
                                  : std::to_string(room) + " bytes for its writes and its reply";
   return error("script exceeded its budget of " + limit + ". Nothing was applied");
@@ -59,7 +60,9 @@ CommandReply refusal_of(Excess excess, std::size_t room) {
 void prevent_retry(const Call& call, CommandReply& reply) {
   auto* const failure = std::get_if<CommandReply::Failure>(&reply.value);
   if (failure == nullptr) return;
-  if (failure->text.starts_with("TICK ")) failure->text.insert(0, "ERR ");
+  if (failure->text.starts_with("TICK ") || failure->text.starts_with("REPLYLIMIT ")) {
+    failure->text.insert(0, "ERR ");
+  }
   if (reply == call.no_room() || reply == search_too_long()) failure->text += " (from a script)";
 }
 
@@ -83,14 +86,16 @@ Execution::Outcome Execution::run_body(Body body, bool may_defer) {
   prevent_retry(call_, reply);
   Bytes encoded = encode_command_reply(reply);
   if (state.memory_used() > memory_allowed_) budget_.exceed(Excess::Quota);
-  if (changes_.size() + encoded.size() + room_min / 2 > room_ || encoded.size() > call_.room_left) {
+  if (changes_.size() + encoded.size() + room_min / 2 > room_) budget_.exceed(Excess::Effects);
+  if (!budget_.is_exceeded() && encoded.size() > call_.room_left) {
     budget_.exceed(Excess::Effects);
+    may_defer = true;
   }
   if (budget_.is_exceeded()) {
     if (before_) state = *std::move(before_);
     changes_.clear();
     const bool defers = may_defer && budget_.excess == Excess::Effects;
-    reply = defers ? call_.no_room() : refusal_of(budget_.excess, room_);
+    reply = defers ? call_.no_room() : refusal_of(budget_, room_);
     encoded = encode_command_reply(reply);
   }
   const bool over_quota = budget_.excess == Excess::Quota;

@@ -13,14 +13,14 @@ namespace parley::kv::script {
 namespace {
 
 struct StoredFunction {
-  std::string library;
+  std::string library_name;
   std::string sha;  ///< Of the library's source.
   Function function;
 
   std::string encoded() const {
     Bytes bytes;
     Writer out{bytes};
-    out.text(library);
+    out.text(library_name);
     out.text(sha);
     out.text(function.name);
     out.varint(function.flags.bits);
@@ -52,7 +52,7 @@ std::map<std::string, std::vector<Function>> all_libraries(Execution& execution)
   for (Tree::Cursor at = store.begin(); at; at.next()) {
     if (!at->key().starts_with(function_prefix)) continue;
     StoredFunction stored = StoredFunction::of(*at);
-    libraries[stored.library].push_back(std::move(stored.function));
+    libraries[stored.library_name].push_back(std::move(stored.function));
   }
   return libraries;
 }
@@ -99,7 +99,7 @@ CommandReply load_library(Execution& execution, std::string_view text, bool repl
   if (functions.empty()) return error("No functions registered");
   for (const Function& function : functions) {
     const EntryPointer other = execution.stored(function_key(function.name));
-    if (other.get() != nullptr && StoredFunction::of(*other).library != name) {
+    if (other.get() != nullptr && StoredFunction::of(*other).library_name != name) {
       return error("Function " + function.name + " already exists");
     }
   }
@@ -198,7 +198,7 @@ CommandReply call_function(Execution& execution) {
       is_valid_name(words[1]) ? execution.stored(function_key(words[1])) : EntryPointer{};
   if (entry.get() == nullptr) return error("Function not found");
   const StoredFunction stored = StoredFunction::of(*entry);
-  const EntryPointer library = execution.stored(library_key(stored.library));
+  const EntryPointer library = execution.stored(library_key(stored.library_name));
   if (library.get() == nullptr) return error("Library not found");
   if (!parse_integer(words[2])) return error("Bad number of keys provided");
   if (auto wrong = check_key_count(words)) return *std::move(wrong);

@@ -210,7 +210,7 @@ std::optional<CommandReply> Interpreter::Impl::run_library(const Script& library
   lua_newtable(lua_);
   lua_setfield(lua_, LUA_REGISTRYINDEX, callbacks_key);
   redis_.functions = &functions;
-  const bool ok = lua_pcall(lua_, 0, 0, 0) == 0;
+  const bool ok = meter_.succeeded(lua_pcall(lua_, 0, 0, 0));
   redis_.functions = nullptr;
   if (!ok) return error("Error registering functions: " + error_text(lua_));
   lua_getfield(lua_, LUA_REGISTRYINDEX, callbacks_key);
@@ -235,8 +235,9 @@ CommandReply Interpreter::Impl::run(const Invocation& invocation, Budget& budget
   push_list(lua_, invocation.arguments);
   if (!is_function) set_keys_and_arguments();
   redis_ = {.commands = &invocation.commands};
-  if (lua_pcall(lua_, is_function ? 2 : 0, 1, handler) == 0)
+  if (meter_.succeeded(lua_pcall(lua_, is_function ? 2 : 0, 1, handler))) {
     return reply_of_top(lua_, redis_.resp3);
+  }
   charge(lua_, 1'000);
   const std::string name{is_function ? script.function : script.sha};
   return {CommandReply::Failure{error_text(lua_) + " script: " + name + error_position_}};

@@ -121,7 +121,7 @@ bool compile(lua_State* lua, std::string_view source, const char* name) {
   // The parser does not protect the name from the garbage collector.
   lua_pushstring(lua, name);
   SourceReader reader{source};
-  const bool compiled = lua_load(lua, SourceReader::next, &reader, name) == 0;
+  const bool compiled = Meter::of(lua).succeeded(lua_load(lua, SourceReader::next, &reader, name));
   lua_remove(lua, -2);
   charge(lua, 0);
   return compiled;

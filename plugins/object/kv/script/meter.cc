@@ -80,13 +80,21 @@ bool Meter::spend(std::uint64_t steps) {
 
 bool Meter::hold(std::size_t bytes) {
   if (budget_ != nullptr) {
-    if (bytes > memory_max - std::min(growth(), memory_max)) budget_->exceed(Excess::Memory);
+    const std::size_t allowed = budget_->memory;
+    if (bytes > allowed - std::min(growth(), allowed)) budget_->exceed(Excess::Memory);
     budget_->allocation_steps += steps_per_allocation + bytes / (2 * bytes_per_step);
     if (!spend(0)) return false;
   }
   bytes_ += bytes;
   if (budget_ != nullptr && bytes >= large_block_size) set_hook();
   return true;
+}
+
+bool Meter::succeeded(int status) {
+  // Lua catches every C++ exception, and has no code for those that are not its own.
+  const bool is_foreign = status < 0 || status > LUA_ERRERR;
+  if (is_foreign && budget_ != nullptr) budget_->exceed(Excess::Memory);
+  return status == 0;
 }
 
 void raise_top(lua_State* lua) {

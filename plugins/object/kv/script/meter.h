@@ -37,6 +37,10 @@ class Meter {
   bool hold(std::size_t bytes);
   void release(std::size_t bytes) { bytes_ -= bytes; }
 
+  /// Takes the status of a protected call or a coroutine. If the process ran out of memory in it,
+  /// the budget is exceeded, so that the script applies nothing.
+  bool succeeded(int status);
+
   bool is_exceeded() const { return budget_ != nullptr && budget_->is_exceeded(); }
   std::size_t bytes() const { return bytes_; }
   std::size_t growth() const { return bytes_ > bytes_at_start_ ? bytes_ - bytes_at_start_ : 0; }

@@ -300,8 +300,9 @@ int search_text(lua_State* lua, bool gives_range) {
   const lua_Integer given = luaL_optinteger(lua, 3, 1);
   auto start = static_cast<std::size_t>(
       std::clamp<lua_Integer>(given < 0 ? given + size : given - 1, 0, size));
-  if (gives_range &&
-      (lua_toboolean(lua, 4) != 0 || std::strpbrk(pattern.data(), "^$*+?.([%-") == nullptr)) {
+  if (gives_range && (lua_toboolean(lua, 4) != 0 ||
+                      pattern.substr(0, pattern.find('\0')).find_first_of("^$*+?.([%-") ==
+                          std::string_view::npos)) {
     return find_plain(lua, text, pattern, start);
   }
   Matcher matcher{lua, text, pattern};

@@ -31,6 +31,7 @@ Interpreter& interpreter_in(PreparationCache& cache) {
 }
 
 bool is_batch(Words words) {
+  words = without_options(version_with_collections, words);
   while (words.size() > 1) {
     words = address_of(version_with_collections, words).words;
     if (!is_word(words[0], "parley.tick")) break;
@@ -53,14 +54,15 @@ bool may_have_scripts(ByteView method) {
 Preparation::Preparation(const CommandView& command, std::size_t room, PreparationCache& cache,
                          ProcessorClock clock)
     : command_(command),
-      room_(std::min(room, effects_max)),
+      room_(room),
       interpreter_(interpreter_in(cache)),
       budget_(Budget::starting_now(clock)),
       is_batch_(is_batch(command.words)) {}
 
 CommandReply Preparation::run(Call& call, Execution::Body body) {
   const std::size_t taken = effects_size_ + (replacements_.size() + 2) * number_size_max;
-  const std::size_t room = room_ - std::min(room_, taken);
+  const std::size_t room_max = std::min(room_, effects_budget(call.state.quota));
+  const std::size_t room = room_max - std::min(room_max, taken);
   const bool follows_others = is_batch_ && !replacements_.empty();
   const bool batch_is_over =
       follows_others && (budget_.steps > batch_steps_max || effects_size_ > batch_effects_max ||
@@ -71,6 +73,7 @@ CommandReply Preparation::run(Call& call, Execution::Body body) {
   if (batch_is_over || room < Execution::room_min) return apply_effects(call, effects);
 
   Budget own = Budget::starting_now(budget_.clock);
+  own.memory = budget_.memory = memory_budget(call.state.quota);
   Execution::Outcome outcome =
       Execution{call, interpreter_, is_batch_ ? own : budget_, room}.run_body(body, follows_others);
   budget_.steps += own.is_exceeded() && own.excess != Excess::Quota ? steps_max : own.steps;
