@@ -14,7 +14,8 @@ using Array = CommandReply::Array;
 using Map = CommandReply::Map;
 
 constexpr OwnCommand table[] = {
-    {Own::Auth, "auth", -2, true, false, "Authenticates the connection."},
+    {Own::Auth, "auth", -2, true, false, "Authenticates the connection.",
+     "It is refused inside MULTI."},
     {Own::Client, "client", -2, false, true, "Names and lists connections.",
      "It concerns the connections of one node. There is no TRACKING or PAUSE."},
     {Own::Cluster, "cluster", -2, false, true, "Describes the nodes as a cluster.",
@@ -25,7 +26,8 @@ constexpr OwnCommand table[] = {
     {Own::Discard, "discard", 1, false, true, "Forgets a transaction."},
     {Own::Echo, "echo", 2, false, true, "Answers its argument."},
     {Own::Exec, "exec", 1, false, true, "Runs a transaction as one method."},
-    {Own::Hello, "hello", -1, true, false, "Chooses the protocol's version."},
+    {Own::Hello, "hello", -1, true, false, "Chooses the protocol's version.",
+     "It is refused inside MULTI."},
     {Own::Info, "info", -1, false, true, "Tells about the node.",
      "It has fewer fields, and every node that is ready is a master without replicas."},
     {Own::Multi, "multi", 1, false, true, "Begins a transaction."},

@@ -236,5 +236,18 @@ TEST(EventsTest, AReaderIsToldWhenEventsWereDropped) {
   EXPECT_EQ(count, kept);
 }
 
+TEST_F(BlockingTest, AConsumerIsUnblockedWhenItsStreamExpiresInAnIdleStore) {
+  say(0, "XGROUP CREATE s g $ MKSTREAM; PEXPIRE s 100");
+  for (const std::size_t client : {1U, 2U}) say(client, "XREADGROUP GROUP g c BLOCK 0 STREAMS s >");
+  clock_ms += 99;
+  catch_up();
+  EXPECT_EQ(heard(1), "");
+  clock_ms += 1;
+  catch_up();
+  for (const std::size_t client : {1U, 2U}) {
+    EXPECT_EQ(heard(client), "-UNBLOCKED the stream key no longer exists") << client;
+  }
+}
+
 }  // namespace
 }  // namespace parley::resp::blocking_test

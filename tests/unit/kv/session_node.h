@@ -67,6 +67,7 @@ class SessionNode : public ::testing::Test, public SessionHost {
     }
     std::vector<Waiters::Wake> wakes = waiters.take_ready(replica_);
     if (wakes.empty()) wakes = waiters.take_expired(now);
+    if (wakes.empty() && !lags) wakes = waiters.take_without_stream(replica_, clock_ms);
     for (const Waiters::Wake& wake : wakes) {
       session(wake.client).wake(wake);
       serve(wake.client);
@@ -82,7 +83,7 @@ class SessionNode : public ::testing::Test, public SessionHost {
     return sessions_[client];
   }
 
-  std::uint64_t wall_clock_ms() override { return 1'000; }
+  std::uint64_t wall_clock_ms() override { return clock_ms; }
   std::uint32_t cluster_version() override { return 4; }
   Duration steady_time() override { return now; }
   const Object* replica() override { return has_replica ? &replica_ : nullptr; }
@@ -103,6 +104,7 @@ class SessionNode : public ::testing::Test, public SessionHost {
   bool has_replica = true;
   bool was_removed = false;
   int calls = 0;
+  std::uint64_t clock_ms = 1'000;
   Duration now{};
   Duration call_takes{};
   ClusterView view{.deployment = "shop",

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // What cluster version 4 adds to strings and keys: databases, bits and the large limits.
+#include <set>
+
 #include "plugins/object/kv/commands.h"
 #include "tests/unit/plugins/object/kv_fixture.h"
 
@@ -145,6 +147,49 @@ TEST_F(KvDatabasesTest, BitsAndFields) {
   EXPECT_EQ(say("bitfield f overflow fail set u4 0 16"), std::string{"1) "} + nil);
   say("mset a ohmytext b mynewtext");
   EXPECT_EQ(say("lcs a b"), text("mytext"));
+}
+
+TEST_F(KvDatabasesTest, AWatchNoticesASwapThatWasUndone) {
+  say("set present 1");
+  say("parley.db 1 set present 2");
+  const auto exec_after_two_swaps = [&](const std::string& key) {
+    const std::string token = say("parley.watch " + key).substr(sizeof("1) (integer)"));
+    const std::string exec = "parley.exec 1 " + key + " " + token + " 1 dbsize";
+    EXPECT_NE(say(exec), nil) << "earlier swaps do not count";
+    say("swapdb 0 1");
+    say("swapdb 0 1");
+    EXPECT_TRUE(object.restore(snapshot_of(object)));
+    return say(exec);
+  };
+  EXPECT_EQ(exec_after_two_swaps("present"), nil);
+  EXPECT_EQ(exec_after_two_swaps("absent"), nil);
+  EXPECT_EQ(exec_after_two_swaps("present"), nil);
+}
+
+TEST_F(KvDatabasesTest, TheLimitOfAReplyFollowsTheQuotaButNotBelowWhatIsStored) {
+  say("setrange small 999999 x");
+  std::vector<std::string> twelve(13, "small");
+  twelve.front() = "mget";
+  object.set_memory_quota(32 << 20);
+  EXPECT_FALSE(is_failure(call(twelve)));
+  object.set_memory_quota(20 << 20);
+  EXPECT_EQ(call(twelve), reply_too_large(10 << 20));
+  say("setrange large 15000000 x");
+  object.set_memory_quota(1 << 20);
+  EXPECT_FALSE(is_failure(call({"get", "large"})));
+}
+
+TEST_F(KvDatabasesTest, TheSeedVariesARandomReadWithinOneMillisecond) {
+  say("sadd s a b c");
+  std::set<std::string> replies;
+  for (int seed = 0; seed < 40; ++seed) {
+    replies.insert(say("parley.with 1000 " + std::to_string(seed) + " srandmember s"));
+  }
+  EXPECT_EQ(replies.size(), 3u);
+  EXPECT_TRUE(object.reads_only(method(*split_words("parley.with 9 9 parley.batch 2 get k"))));
+  EXPECT_FALSE(object.reads_only(method(*split_words("parley.with 9 9 parley.tick get k"))));
+  EXPECT_EQ(say("parley.with 9 9 parley.tick parley.with 9 9 get k"),
+            "(error) ERR PARLEY.WITH calls can not be nested");
 }
 
 }  // namespace

@@ -139,6 +139,20 @@ TEST(LuaBudgetTest, NoScriptEscapesTheLimitOnMemory) {
   }
 }
 
+TEST(LuaBudgetTest, AProcessThatRunsOutOfMemoryExceedsTheBudget) {
+  class FailingCommands final : public script::CommandRunner {
+    CommandReply run(Words /*words*/) override { throw std::bad_alloc{}; }
+    bool knows(std::string_view /*name*/) const override { return true; }
+  } commands;
+  for (const char* source :
+       {"redis.call('x')", "pcall(redis.call, 'x')", "xpcall(function() redis.call('x') end, type)",
+        "coroutine.resume(coroutine.create(function() redis.call('x') end))"}) {
+    script::Budget budget;
+    script::Interpreter{}.run({{"sha", source}, {}, {}, 1, commands}, budget);
+    EXPECT_EQ(budget.excess, script::Excess::Memory) << source;
+  }
+}
+
 TEST(LuaBudgetTest, TheHostsClockStopsAScriptThatIsWithinItsInstructions) {
   const char* const source = "for i = 1, 1000 do end";
   const ProcessorClock late = [] { return 2 * script::time_max; };

@@ -215,5 +215,29 @@ TEST_F(KvScriptTest, WrongCommandsNameTheirCause) {
   for (const auto& [words, cause] : cases) EXPECT_MENTIONS(call(words), cause);
 }
 
+TEST_F(KvScriptTest, AReplyOverTheCallersLimitAppliesNothing) {
+  const Line script{"eval", "redis.call('incr', 'n') return ('x'):rep(2000)", "0"};
+  const Line count{"eval", "return redis.call('incr', 'n')", "0"};
+  EXPECT_MENTIONS(together({"parley.with", "1000", "0", "parley.exec", "0"}, {count, script}),
+                  "(error) REPLYLIMIT");
+  EXPECT_MENTIONS(together({"parley.with", "1000", "0", "parley.batch"}, {script, count}),
+                  "(error) REPLYLIMIT");
+  EXPECT_EQ(together({"parley.with", "1000", "0", "parley.batch"}, {count, script}),
+            "1) (integer) 1");
+  EXPECT_EQ(say("get n"), text("1"));
+  EXPECT_EQ(eval("return redis.error_reply('REPLYLIMIT forged')"), "(error) ERR REPLYLIMIT forged");
+}
+
+TEST_F(KvScriptTest, BudgetsAreSmallerUnderASmallQuota) {
+  const std::string holds = "local t = {} for i = 1, 20 do t[i] = ('x'):rep(1e6 + i) end return 1";
+  const std::string writes = "for i = 1, 5 do redis.call('set', 'k', ('x'):rep(1e6)) end return 1";
+  set_quota(16 << 20);
+  EXPECT_MENTIONS(eval(holds), "16777216 bytes of memory");
+  EXPECT_MENTIONS(eval(writes), "for its writes and its reply");
+  set_quota(64 << 20);
+  EXPECT_EQ(eval(holds), integer(1));
+  EXPECT_EQ(eval(writes), integer(1));
+}
+
 }  // namespace
 }  // namespace parley::kv::script_test
