@@ -84,7 +84,12 @@ void RecoveryGuard::step(const Input& input, Effects& effects) {
 void RecoveryGuard::begin_start(std::uint64_t token, Effects& effects) {
   own_.lineage.add_start(token);
   own_changed_ = true;
-  at_start_ = record_counts();
+  // The objects have started already. What they appended then must not make up for lost records.
+  for (const Guarded& each : objects_) {
+    at_start_[each.route->id] += appended(each) - each.last;
+  }
+  // Traces from before version 8 were recorded with those records counted.
+  if (!background_writes_) at_start_ = record_counts();
   if (found_ != DataLoss::None) lose_data(found_ == DataLoss::LastAppend);
   if (own_.refused) {
     loss_ = Loss{};

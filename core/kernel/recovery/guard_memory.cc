@@ -109,7 +109,7 @@ bool RecoveryGuard::remember_records(InstanceId instance, PrincipalId peer, std:
 }
 
 void RecoveryGuard::on_recovered(InstanceId instance, LogIndex last) {
-  object(instance).last = last.value;
+  at_start_[instance] = object(instance).last = last.value;
 }
 
 bool RecoveryGuard::on_persist(InstanceId instance, const Persist& persist) {
