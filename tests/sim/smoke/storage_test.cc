@@ -56,6 +56,22 @@ TEST(StorageSimulationSeeds, LostBackgroundWritesAreNoDataLoss) {
   EXPECT_FALSE(report.notes.contains("kernel_data_lost"));
 }
 
+// Goal: the record that a backend appends at its start does not hide one that was lost.
+TEST(StorageSimulationSeeds, ARollbackByOneRecordIsNoticed) {
+  const SimulatedDeployment lab{"byzantine/multi_paxos.toml"};
+  Plan plan = default_plan();
+  plan.swarm = false;
+  plan.hurt_ticks = 375;
+  std::erase_if(plan.faults, [](const auto& each) { return each.fault != FaultClass::RolledBack; });
+  for (WorkloadPlan& workload : plan.workloads) workload.clients = 1;
+  const CampaignReport report =
+      run_campaign(*lab.simulator, plan, {.seeds = 300, .jobs = 2}, [](const CampaignReport&) {});
+  for (const RunReport& run : report.violations) {
+    ADD_FAILURE() << "seed " << run.seed << ": " << run.violation->message;
+  }
+  EXPECT_TRUE(report.notes.contains("kernel_refused"));
+}
+
 // These seeds roll a node back to the beginning of a recovery, or let a member recover from a
 // leader that crashes before it has written the end of its log.
 TEST(StorageSimulationSeeds, FaultsDuringARecoveryLoseNothingAndEnd) {
