@@ -142,7 +142,7 @@ Session::Judged Session::judge(WordViews words) {
     if (!facts_.has_object()) command.refusal = failure(no_data_commands);
     if (last_info_ != nullptr && last_info_->blocks) command.blocking = blocking_form(words);
   }
-  judge_version(command, words);
+  check_version(command, words);
   return command;
 }
 

@@ -226,7 +226,7 @@ class Session {
   std::optional<std::uint32_t> database_named(std::string_view word) const;
   CommandReply select(const Words& words);
   std::vector<DatabaseCommand> commands_of(const Transaction& transaction) const;
-  void judge_version(Judged& command, WordViews words);
+  void check_version(Judged& command, WordViews words);
   Ask ask_version();
   void on_answer(AwaitingVersion&, const std::optional<ByteView>& value);
 

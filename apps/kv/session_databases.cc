@@ -55,7 +55,7 @@ std::vector<DatabaseCommand> Session::commands_of(const Transaction& transaction
 }
 
 /// Leaves `version` at 0 if the cluster has reached the one that the command needs.
-void Session::judge_version(Judged& command, WordViews words) {
+void Session::check_version(Judged& command, WordViews words) {
   if (command.refusal) return;
   std::size_t bytes = 0;
   if (command.info != nullptr) {

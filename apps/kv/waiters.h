@@ -49,7 +49,7 @@ class Waiters {
   void signal(std::uint32_t database, std::string_view key);
   void signal_all();
 
-  /// Whether take_ready may find somebody.
+  /// Whether take_ready may find a client.
   bool has_work() const { return !changed_.empty() || !unexamined_.empty(); }
   /// The clients that the replica can serve, in the order of their arrival.
   std::vector<Wake> take_ready(const Object& replica);

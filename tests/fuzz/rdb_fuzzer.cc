@@ -43,7 +43,7 @@ int fuzz_rdb(ByteView bytes) {
   return rdb_file_of(again, 100) == file ? accepted : 5;
 }
 
-/// Their checksums are zero, which stands for none, so that a mutant is judged by its content.
+/// Their checksums are zero, which stands for none, so that the reader gets to the content.
 std::vector<Bytes> rdb_seeds() {
   std::vector<Bytes> seeds;
   for (const char* version : {"6_2", "7_0", "7_2", "7_4"}) {

@@ -15,7 +15,7 @@ namespace {
 constexpr Duration listeners_health_interval = 100ms;
 constexpr Duration streams_check_interval = 1s;
 /// The clients of a master that has crashed are reconnecting already, and ioredis closes for good
-/// if +switch-master arrives while it asks a Sentinel. After this time they have subscribed anew.
+/// if +switch-master arrives while it asks a Sentinel. After this time they have subscribed again.
 constexpr Duration switch_master_delay = 1s;
 /// The loop serves other clients and the links after this many deliveries.
 constexpr std::size_t deliveries_per_turn_max = 65'536;

@@ -57,7 +57,7 @@ struct DiskQueue {
   Disk disk;
   std::deque<Waiting> waiting;
   std::vector<Report> reports;  ///< Writes that timer_durable will report, in order.
-  std::uint64_t syncing = 0;    ///< What the sync under way covers; 0: none is.
+  std::uint64_t syncing = 0;    ///< What the current sync covers; 0: there is none.
 };
 
 std::uint64_t World::Choices::choose(InstanceId /*instance*/, std::uint64_t bound) {

@@ -135,7 +135,7 @@ void MultiPaxos::push_read(RequestId request, const Branches::Pushed& pushed, Ef
   confirm_for_reads(effects);
 }
 
-/// Without a lease, begins the round that reads wait for, unless one is under way.
+/// Without a lease, begins the round that reads wait for, unless one is in progress.
 void MultiPaxos::confirm_for_reads(Effects& effects) {
   const Leader& role = std::get<Leader>(role_);
   const bool idle = !role.offered && role.round_confirmed == role.round;

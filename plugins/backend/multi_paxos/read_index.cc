@@ -20,7 +20,7 @@ bool MultiPaxos::takes_follower_reads() const {
 void MultiPaxos::take_follower_read(DirectCall call, Effects& effects) {
   FollowerReads& own = follower_reads_;
   own.life = call.life;
-  // The answer to a request that is under way may be older than a write that preceded this read.
+  // The answer to a request in flight may be older than a write that preceded this read.
   const bool shares = mutated(Mutation::ReadSharesEarlierRequest) && own.asked > own.answered;
   const std::uint64_t request = shares ? own.asked : own.asked + 1;
   const bool is_first = own.reads.empty() || own.reads.back().round < request;
@@ -82,7 +82,7 @@ void MultiPaxos::on_ask_read_index(PrincipalId issuer, AskReadIndex message, Eff
     return late(issuer, AskReadIndex::type, effects);
   }
   // An answer also serves the earlier requests of that follower. Only one that waits for a round
-  // under way is kept, so that a stream of requests cannot postpone every answer.
+  // in progress is kept, so that a stream of requests cannot postpone every answer.
   const std::uint64_t round = role->round + 1;
   std::erase_if(role->index_requests, [&](const IndexRequest& earlier) {
     if (earlier.from != issuer) return false;

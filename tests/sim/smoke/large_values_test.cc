@@ -112,7 +112,7 @@ class LargeClient final : public WorldObserver {
     if (is_there && ++read_back_ == rounds) world_.stop();
   }
 
-  /// Crashes one member at a time, mostly while a call is under way.
+  /// Crashes one member at a time, mostly while a call is in progress.
   void inject_fault() {
     world_.alarm(world_.now() + up_to(down_ ? 300ms : 40ms), fault_alarm);
     if (down_) return world_.restart(std::exchange(down_, std::nullopt).value());
