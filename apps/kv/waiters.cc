@@ -167,7 +167,10 @@ bool Waiters::examine(Arrival arrival, Object& copy, std::vector<Wake>& wakes) {
   Wake wake{waiter.client, command.words};
   CommandReply reply = rehearse(copy, command.database, wake.words);
   const auto* const failed = std::get_if<CommandReply::Failure>(&reply.value);
-  if (failed != nullptr && waiter.tried_at > 0) {
+  // A client that was parked behind another has made no attempt, but its only key was there.
+  const bool had_stream =
+      command.form.kind == BlockingForm::Kind::ConsumerGroup && command.keys().size() == 1;
+  if (failed != nullptr && (waiter.tried_at > 0 || had_stream)) {
     const std::vector<std::size_t> kept = keys_of_its_type(copy, command);
     if (command.form.kind == BlockingForm::Kind::ConsumerGroup) {
       wake.lost_key = kept.size() < command.keys().size();

@@ -48,7 +48,7 @@ TEST_F(LargeReplyTest, AWriteWithALargeReplyIsAppliedOnce) {
   int count = 0;
   for (const std::string& node : names) {
     const std::string client = "redis-cli -p " + port(node);
-    EXPECT_EQ(run_shell("printf 'MULTI\\nINCR n\\nGET v\\nEXEC\\n' | " + client + " | tr -d '\\0'")
+    EXPECT_EQ(run_shell(R"(printf "MULTI\nINCR n\nGET v\nEXEC\n" | )" + client + R"( | tr -d "\0")")
                   .output,
               "OK\nQUEUED\nQUEUED\n" + std::to_string(++count) + "\nx\n");
     EXPECT_EQ(cli(node,
