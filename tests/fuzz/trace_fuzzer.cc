@@ -72,8 +72,9 @@ int read_and_write(ByteView bytes) {
   Result<TraceReader> second = TraceReader::open(again);
   if (!second) return 2;
   if (read_all(*second).size() != events.size() || second->torn()) return 3;
-  // A trace of an older version is written in the current one. Its header gains an empty settings
-  // field of one byte, which also changes the header's size and checksum.
+  // A trace of an older version is written in the current one. A header without settings gains
+  // an empty field of one byte, which also changes the header's size and checksum.
+  again[version_offset] = bytes[version_offset];
   if (bytes[version_offset] < first_version_with_settings) {
     again.erase(again.begin() + header_size - 1);
     for (std::size_t at = version_offset; at < header_payload_offset; ++at) again[at] = bytes[at];
