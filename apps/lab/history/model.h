@@ -85,8 +85,9 @@ class StateSpace {
 
   /// The step is possible and gives `after`, but need not be tried: it would put a
   /// value behind one that leaves the queue later, or make a text that nobody saw.
+  /// Or it is unanswered, and would add or take a value of a queue to no purpose.
   /// Returns the position by which that is known.
-  std::optional<std::size_t> hopeless(State after, const Step& step) const;
+  std::optional<std::size_t> hopeless(State before, State after, const Step& step) const;
   /// Of several possible steps the one of the lowest rank is the best guess: the
   /// first that is answered, and the value that leaves a queue first.
   std::size_t rank(const Step& step) const;
@@ -117,6 +118,7 @@ class StateSpace {
     std::size_t end = never;
   };
   void note_departures();
+  std::optional<std::size_t> is_needless(State before, const Step& step) const;
   std::optional<std::size_t> overtakes(State after, const Step& step) const;
 
   /// The texts that were seen of a cell that only ever grows, by their length, each

@@ -298,7 +298,7 @@ class Search {
 
   bool skips(StateSpace::State after, std::uint32_t step) {
     if (!options_.skip_hopeless) return false;
-    const std::optional<std::size_t> known_by = space_.hopeless(after, steps_[step]);
+    const std::optional<std::size_t> known_by = space_.hopeless(state_, after, steps_[step]);
     if (known_by) proof_end_ = std::max(proof_end_, *known_by);
     return known_by.has_value();
   }

@@ -65,8 +65,26 @@ void StateSpace::note_growth() {
   for (const std::uint32_t cell : others) growth_.erase(cell);
 }
 
-std::optional<std::size_t> StateSpace::hopeless(State after, const Step& step) const {
-  return model_ == Model::Queue ? overtakes(after, step) : outgrows(after, step);
+std::optional<std::size_t> StateSpace::hopeless(State before, State after, const Step& step) const {
+  if (model_ != Model::Queue) return outgrows(after, step);
+  const std::optional<std::size_t> known_by = is_needless(before, step);
+  return known_by ? known_by : overtakes(after, step);
+}
+
+/// An unanswered enqueue of a value that no dequeue returned may as well never happen. An
+/// unanswered dequeue must not take the only copy of a value that an answered one returned.
+std::optional<std::size_t> StateSpace::is_needless(State before, const Step& step) const {
+  if (step.answered()) return std::nullopt;
+  const Action& action = step.actions[0];
+  const bool enqueues = action.kind == ActionKind::Enqueue;
+  const ValueId value =
+      enqueues ? action.first : cells_.get(before, values_cell + cells_.get(before, head_cell));
+  if (value == null_value) return std::nullopt;
+  const Leaving& leaving = leaving_.at(value);
+  if (leaving.arrivals != 1) return std::nullopt;
+  if (enqueues && leaving.departures == 0) return 0;
+  if (!enqueues && leaving.end != never) return leaving.end;
+  return std::nullopt;
 }
 
 /// A text that only grows begins every longer one. So many unanswered appends cost
