@@ -10,7 +10,11 @@
 namespace parley {
 namespace {
 
+/// A disk is quick if one of its last syncs took less than `quick`. Other processes that sync to
+/// the same disk make some syncs longer, but only one above `slow` ends it at once.
 constexpr Duration quick = 500us;
+constexpr Duration slow = 2ms;
+constexpr int quick_syncs_remembered = 8;
 constexpr std::size_t small = std::size_t{64} << 10;
 
 /// Whether the batch has little to write.
@@ -66,7 +70,7 @@ class ThreadedCommitter final : public Committer {
     if (is_quick() && loop_.is_between_turns() && is_small(batch)) {
       Written written{};
       loop_.run_blocking([&] { written = write_timed(batch); });
-      took_ = written.took;
+      observe(written.took);
       return done(written.status, written.took);
     }
     {
@@ -77,7 +81,7 @@ class ThreadedCommitter final : public Committer {
     wake_.notify_one();
   }
 
-  bool is_quick() const override { return took_ < quick; }
+  bool is_quick() const override { return quick_syncs_left_ > 0; }
 
   Duration writing_for() const override {
     const SteadyClock::time_point since = writing_since_;
@@ -89,6 +93,14 @@ class ThreadedCommitter final : public Committer {
     std::vector<StoreChange> batch;
     Done done;
   };
+
+  void observe(Duration took) {
+    if (took < quick) {
+      quick_syncs_left_ = quick_syncs_remembered;
+    } else if (quick_syncs_left_ > 0) {
+      quick_syncs_left_ = took < slow ? quick_syncs_left_ - 1 : 0;
+    }
+  }
 
   Written write_timed(const std::vector<StoreChange>& batch) {
     writing_since_ = SteadyClock::now();
@@ -105,7 +117,7 @@ class ThreadedCommitter final : public Committer {
       Job job = *std::exchange(job_, std::nullopt);
       lock.unlock();
       loop_.post([this, done = std::move(job.done), written = write_timed(job.batch)] {
-        took_ = written.took;
+        observe(written.took);
         done(written.status, written.took);
       });
       lock.lock();
@@ -114,7 +126,7 @@ class ThreadedCommitter final : public Committer {
 
   Stores& stores_;
   EventLoop& loop_;
-  Duration took_{};  ///< By the latest batch. Of the loop's thread.
+  int quick_syncs_left_ = 1;  ///< Of the loop's thread.
   std::atomic<SteadyClock::time_point> writing_since_{};
   std::mutex mutex_;
   std::condition_variable wake_;
