@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
 
 namespace parley::history {
 namespace {
@@ -90,6 +91,9 @@ class Search {
     for (const Step& step : steps_) {
       reads_only_.push_back(step.reads_only(values));
       ranks_.push_back(space_.rank(step));
+    }
+    for (std::uint32_t kind = 0; kind < schedule_.of_kind.size(); ++kind) {
+      if (ranks_[schedule_.of_kind[kind][0]] != never) ranked_kinds_.push_back(kind);
     }
     arrive(0);
   }
@@ -222,17 +226,27 @@ class Search {
     return seen_.intern(key_).is_new;
   }
 
+  /// A candidate is a slot, or the number of slots plus a kind.
+  std::size_t rank_of(std::uint32_t candidate) const {
+    return ranks_[candidate < schedule_.slots ? open_[candidate]
+                                              : schedule_.of_kind[candidate - schedule_.slots][0]];
+  }
+
   void push() {
     frames_.push_back({position_, state_, taken_, 0, order_.size(), candidates_.size(), true});
     for (std::uint32_t slot = 0; slot < open_.size(); ++slot) {
       const std::uint32_t step = open_[slot];
       if (step != none && !is_done(slot) && !reads_only_[step]) candidates_.push_back(slot);
     }
-    std::sort(
-        candidates_.begin() + static_cast<std::ptrdiff_t>(frames_.back().candidates),
-        candidates_.end(), [&](std::uint32_t left, std::uint32_t right) {
-          return std::pair{ranks_[open_[left]], left} < std::pair{ranks_[open_[right]], right};
-        });
+    for (const std::uint32_t kind : ranked_kinds_) {
+      if (taken_sets_.get(taken_, kind) < available_[kind]) {
+        candidates_.push_back(schedule_.slots + kind);
+      }
+    }
+    std::ranges::sort(std::span{candidates_}.subspan(frames_.back().candidates), {},
+                      [&](std::uint32_t each) {
+                        return std::pair{rank_of(each), each};
+                      });
     done_stack_.insert(done_stack_.end(), done_.begin(), done_.end());
   }
 
@@ -259,9 +273,11 @@ class Search {
       return;
     }
     const std::size_t candidate = frame.next++;
-    const bool taken = candidate < slots
-                           ? take_open(candidates_[frame.candidates + candidate])
-                           : take_unanswered(static_cast<std::uint32_t>(candidate - slots));
+    const auto chosen =
+        static_cast<std::uint32_t>(candidate < slots ? candidates_[frame.candidates + candidate]
+                                                     : schedule_.slots + candidate - slots);
+    const bool taken =
+        chosen < schedule_.slots ? take_open(chosen) : take_unanswered(chosen - schedule_.slots);
     if (!taken) return;
     frame.stuck = false;
     settle();
@@ -331,6 +347,8 @@ class Search {
   const std::size_t words_;
   std::vector<bool> reads_only_;
   std::vector<std::size_t> ranks_;
+  /// Unanswered enqueues of values that were dequeued. They compete with the answered steps.
+  std::vector<std::uint32_t> ranked_kinds_;
 
   std::uint32_t position_ = 0;
   std::vector<std::uint32_t> open_;  ///< By slot: the step that is in it.

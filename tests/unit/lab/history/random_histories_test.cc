@@ -135,11 +135,8 @@ TEST_P(AgainstPermutations, WhatASequentialObjectAnsweredIsAccepted) {
     RandomShape shape{.model = GetParam(), .operations = 400, .processes = 5, .keys = 5};
     shape.unknown_per_million = 20'000;
     shape.distinct_values = seed % 2 == 0;
-    if (GetParam() == Model::Queue) {
-      // Who left when is a guess otherwise, and the search exponential.
-      shape.distinct_values = true;
-      shape.unknown_per_million = 0;
-    }
+    // Who left when is a guess otherwise, and the search exponential.
+    if (GetParam() == Model::Queue) shape.distinct_values = true;
     const std::vector<Event> events = RandomHistory{shape, seed}.make();
     Diagnostics faults;
     const History history = read_history(as_text(events), faults);
