@@ -61,11 +61,13 @@ struct State {
     return used;
   }
   /// A node holds several copies of a reply, so its limit follows the quota, which follows the
-  /// memory of the smallest node. Whatever is stored stays readable.
+  /// memory of the smallest node. Every stored value stays readable.
   Limits limits() const {
     Limits limits = limits_of(cluster_version);
-    limits.reply_size = std::clamp<std::uint64_t>(std::max(quota / 2, memory_used()),
-                                                  reply_size_max, limits.reply_size);
+    const std::uint64_t one_value =
+        std::min<std::uint64_t>(memory_used(), large_value_size_max + batch_reply_size);
+    limits.reply_size = std::clamp<std::uint64_t>(std::max(quota / 2, one_value), reply_size_max,
+                                                  limits.reply_size);
     return limits;
   }
   bool has_collections() const { return cluster_version >= version_with_collections; }

@@ -166,7 +166,7 @@ TEST_F(KvDatabasesTest, AWatchNoticesASwapThatWasUndone) {
   EXPECT_EQ(exec_after_two_swaps("present"), nil);
 }
 
-TEST_F(KvDatabasesTest, TheLimitOfAReplyFollowsTheQuotaButNotBelowWhatIsStored) {
+TEST_F(KvDatabasesTest, TheLimitOfAReplyFollowsTheQuotaButEveryValueIsReadable) {
   say("setrange small 999999 x");
   std::vector<std::string> twelve(13, "small");
   twelve.front() = "mget";
