@@ -21,6 +21,8 @@ constexpr std::size_t result_part_size = std::size_t{256} << 10;
 /// Beyond these two, the asker is told to try again.
 constexpr std::size_t held_results_max = 64;
 constexpr std::size_t held_results_bytes_max = 4 * large_method_size_max;
+/// A memory quota lowers that limit, down to this.
+constexpr std::size_t held_results_bytes_min = std::size_t{32} << 20;
 /// A result is dropped if no part of it was fetched for this long.
 constexpr std::uint32_t held_result_ticks = 4 * ObjectEngine::forward_ticks;
 
@@ -113,7 +115,10 @@ bool ObjectEngine::hold_result(const Asker& asker, ByteView value, Effects& effe
   });
   std::size_t bytes = value.size();
   for (const auto& [key, held] : held_results_) bytes += held.value.size();
-  if (held_results_.size() >= held_results_max || bytes > held_results_bytes_max) return false;
+  const std::uint64_t bytes_max =
+      std::clamp<std::uint64_t>(std::max<std::uint64_t>(memory_quota(), value.size()),
+                                held_results_bytes_min, held_results_bytes_max);
+  if (held_results_.size() >= held_results_max || bytes > bytes_max) return false;
   effects.push_back(Note{&engine_notes::result_split, {member.value, value.size()}});
   held_results_.insert({{member, asker.forward}, {SharedBytes{value}, held_result_ticks}});
   keep_ticking(effects);
