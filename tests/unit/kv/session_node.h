@@ -94,6 +94,7 @@ class SessionNode : public ::testing::Test, public SessionHost {
   }
   std::vector<ClientInfo> clients() override {
     std::vector<ClientInfo> all;
+    all.reserve(sessions_.size());
     for (const Session& each : sessions_) all.push_back(each.info());
     return all;
   }
