@@ -56,10 +56,16 @@ std::vector<std::string> test_modules(const Program& program, const std::string&
 }  // namespace
 
 std::string TlaNames::local(std::string_view wanted, const std::set<std::string>& taken) const {
-  std::string name = tla_field(wanted);
-  while (taken_.contains(name) || taken.contains(name) || is_one_of(ours, name) ||
-         is_tla_operator(name))
+  // One expression can bind a name thousands of times, so later uses get a number instead.
+  constexpr std::size_t underscores_max = 8;
+  const std::string stem = tla_field(wanted);
+  std::string name = stem;
+  for (std::size_t tries = 0; taken_.contains(name) || taken.contains(name) ||
+                              is_one_of(ours, name) || is_tla_operator(name);
+       ++tries) {
     name += '_';
+    if (tries >= underscores_max) name = stem + '_' + std::to_string(taken.size() + tries);
+  }
   return name;
 }
 

@@ -66,6 +66,16 @@ TEST_F(TlaTest, EveryModuleParses) {
   EXPECT_EQ(run.output, "");
 }
 
+// Goal: the statements of a Byzantine member bind thousands of names in one expression.
+TEST_F(TlaTest, RepeatedNamesStayShort) {
+  const fs::path folder = exported(fs::path{source_root()} / "apps/examples/pbft/pbft.mommie");
+  std::ifstream in{folder / "Pbft.tla"};
+  std::size_t longest = 0;
+  for (std::string word; in >> word;) longest = std::max(longest, word.size());
+  EXPECT_GT(longest, 0U);
+  EXPECT_LE(longest, 100U);
+}
+
 /// What TLC says of random lives of an exported hierarchy, in which `promise` is to hold.
 std::string lives(const fs::path& folder, const std::string& instance, const std::string& promise,
                   int count) {
