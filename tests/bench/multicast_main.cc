@@ -107,10 +107,10 @@ class MulticastRun {
     }
     const std::uint32_t founders = setting_.processes - 2;
     for (std::uint32_t process = 0; process < founders; ++process) start(process);
-    if (!wait_until([&] { return all_have_joined(); })) return "the group did not form";
+    if (!wait_until([&] { return all_are_ready(); })) return "the group did not form";
     if (setting_.warms_up && !wait_until([&] { return is_warm(); })) return "the warm-up stalled";
     churn(founders);
-    if (!wait_until([&] { return all_have_joined(); })) return "a process did not join";
+    if (!wait_until([&] { return all_are_ready(); })) return "a process did not join";
     sleep_seconds(1);
     signal_all(SIGUSR1);
     if (!wait_until([&] { return is_quiet(); })) return "deliveries did not end";
@@ -145,9 +145,10 @@ class MulticastRun {
     }
   }
 
-  bool all_have_joined() const {
+  /// Until the Oracle has recorded a join, the failure of a leader can undo it.
+  bool all_are_ready() const {
     for (std::size_t life = 0; life < lives_.size(); ++life) {
-      if (lives_[life].survived && !fs::exists(record(life) + ".joined")) return false;
+      if (lives_[life].survived && !fs::exists(record(life) + ".ready")) return false;
     }
     return true;
   }

@@ -86,9 +86,10 @@ smoke_components() {
     expect_rows components '^nothing ' 2
 }
 
-# The run is too short for memory to level off, so the limit on its growth is lifted.
+# The run is too short for memory to level off, so the limit on its growth is lifted. Kills are
+# further apart than the failure detector's timeout, or ordered mode would deliver nothing.
 smoke_multicast() {
-  run_briefly multicast --processes 7 --rate 200 --seconds 3 --every 1 --no-warm-up \
+  run_briefly multicast --processes 7 --rate 200 --seconds 12 --every 4 --no-warm-up \
     --growth-max 10000 && expect_rows multicast '^(reliable|ordered) ' 2
 }
 
@@ -140,6 +141,7 @@ bench_smoke() {
   for name in "${names[@]}"; do
     try_smoke "$name" || failed+=("bench_$name")
   done
+  for name in "${failed[@]}"; do tail -v -n 10 "$smoke_folder/${name#bench_}.txt"; done
   ((${#failed[@]} == 0)) || fail "these benchmarks failed or measured nothing: ${failed[*]}"
   say "all ${#names[@]} benchmarks measured something"
 }

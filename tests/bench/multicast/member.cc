@@ -77,8 +77,13 @@ class Application {
   int run() {
     started_.count_down();
     bool has_room = false;
+    bool is_ready = false;
     for (std::uint64_t sent = 0; last_signal != SIGTERM && node_.status().ok();) {
       const auto begin = std::chrono::steady_clock::now();
+      if (!is_ready && has_joined_ && node_.wait_until_ready(std::chrono::milliseconds{10})) {
+        is_ready = true;
+        std::ofstream{setting_.record + ".ready"}.close();
+      }
       const bool is_paced = setting_.rate > 0;
       const bool sends = has_joined_ && last_signal == 0;
       has_room = sends && send_burst(sent, is_paced || !has_room ? 1 : burst_max);
@@ -130,7 +135,6 @@ class Application {
       on_deliver(arguments);
     } else if (output.name == "joined") {
       record(Kind::Joined);
-      std::ofstream{setting_.record + ".joined"}.close();
       has_joined_ = true;
     } else if (output.name == "excluded") {
       record(Kind::Excluded);

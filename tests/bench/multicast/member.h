@@ -41,7 +41,7 @@ struct MemberEvent {
 std::int64_t nanoseconds_now();
 
 /// SIGUSR1 ends the sending. SIGTERM completes the file, and ends the process without leaving the
-/// group. The file RECORD.joined exists once the member has joined, and RECORD.loss finally holds
+/// group. The file RECORD.ready exists once the member is ready, and RECORD.loss finally holds
 /// the numbers of dropped and of all datagrams.
 int run_member(const MemberSetting& setting);
 
