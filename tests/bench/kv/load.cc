@@ -80,9 +80,10 @@ class Generator {
     for (Client& client : clients_) ask(client);
     auto next_poll = start;
     const auto linger = std::chrono::duration_cast<Clock::duration>(workload_.linger);
+    end_max_ = end_ + linger;
     while (open_ > 0 && now_ < end_ + linger) {
       take_events();
-      now_ = Clock::now();
+      read_clock();
       if (ending() && awaited_ == 0) break;
       if (now_ < next_poll) continue;
       next_poll = now_ + poll_interval;
@@ -122,6 +123,12 @@ class Generator {
     return std::string_view{pool_}.substr(number * 7919 % (pool_.size() - value_size), value_size);
   }
 
+  /// One stalled sync can outlast a short run, which therefore continues until its first success.
+  void read_clock() {
+    now_ = Clock::now();
+    if (measured_.done == 0 && now_ >= end_) end_ = std::min(now_ + poll_interval, end_max_);
+  }
+
   bool ending() const {
     return now_ >= end_ || (workload_.in_order && next_key_ >= workload_.keys) ||
            (workload_.requests > 0 && sent_ >= workload_.requests);
@@ -131,7 +138,7 @@ class Generator {
     epoll_event events[256];
     const int wait_ms = static_cast<int>(poll_interval.count());
     const int count = ::epoll_wait(epoll_, events, std::size(events), wait_ms);
-    now_ = Clock::now();
+    read_clock();
     for (int i = 0; i < count; ++i) {
       Client& client = clients_[events[i].data.u64];
       if (client.fd >= 0 && (events[i].events & ~EPOLLOUT) != 0) read(client);
@@ -221,6 +228,7 @@ class Generator {
   Clock::time_point now_ = Clock::now();
   Clock::time_point measure_from_;
   Clock::time_point end_;
+  Clock::time_point end_max_;
   Clock::time_point last_;
   Measured measured_;
 };
