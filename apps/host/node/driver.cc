@@ -318,7 +318,12 @@ void Driver::settle() {
   fire_settling_timers();
   if (failed_) return;
   if (on_settled_) on_settled_();
-  outlet_->flush();  // First, so that peers sync while this node does.
+  if (answered_.empty() || !next_.output.persists.empty()) {
+    outlet_->flush();  // First, so that peers sync while this node does.
+  } else {
+    // Clients get their replies before the peers are told of the commit.
+    parts_.loop.post([this] { outlet_->flush(); });
+  }
   commit_soon();
   arm();
   if (!settling_timers_.empty()) settle_soon();
