@@ -47,9 +47,8 @@ std::string file_system(const std::filesystem::path& directory) {
 }
 
 /// Appends of 4 KiB, each with fdatasync.
-Histogram synced_appends(const std::filesystem::path& directory) {
+Histogram synced_appends(const std::filesystem::path& file) {
   constexpr int appends = 300;
-  const std::filesystem::path file = directory / "sync_probe";
   Histogram latencies;
   const int fd = ::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
   const std::array<char, 4096> block{};
@@ -64,6 +63,13 @@ Histogram synced_appends(const std::filesystem::path& directory) {
   return latencies;
 }
 
+/// The same while two other writers use the disk, as the other nodes of a local cluster do.
+Histogram shared_appends(const std::filesystem::path& directory) {
+  const std::jthread second{synced_appends, directory / "sync_probe_2"};
+  const std::jthread third{synced_appends, directory / "sync_probe_3"};
+  return synced_appends(directory / "sync_probe");
+}
+
 }  // namespace
 
 nlohmann::json machine_facts(const std::filesystem::path& directory) {
@@ -71,7 +77,7 @@ nlohmann::json machine_facts(const std::filesystem::path& directory) {
   ::uname(&kernel);
   std::array<double, 1> load{};
   ::getloadavg(load.data(), 1);
-  const Histogram appends = synced_appends(directory);
+  const Histogram appends = synced_appends(directory / "sync_probe");
   return {{"processor", processor()},
           {"threads", std::thread::hardware_concurrency()},
           {"memory_gib", memory_gib()},
@@ -80,6 +86,7 @@ nlohmann::json machine_facts(const std::filesystem::path& directory) {
           {"load_average_at_start", load[0]},
           {"synced_append_p50_us", appends.quantile_us(0.5)},
           {"synced_append_p99_us", appends.quantile_us(0.99)},
+          {"shared_append_p50_us", shared_appends(directory).quantile_us(0.5)},
           {"build", PARLEY_BUILD_TYPE},
           {"toolchain", PARLEY_TOOLCHAIN}};
 }
