@@ -3,138 +3,53 @@
 
 #include <fcntl.h>
 #include <sys/epoll.h>
-#include <sys/eventfd.h>
-#include <sys/timerfd.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <array>
-#include <atomic>
-#include <cerrno>
-#include <csignal>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/signal_set.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <deque>
-#include <map>
 #include <mutex>
 #include <optional>
 #include <utility>
 
+#include "apps/host/os/descriptor_set.h"
 #include "apps/host/os/standby.h"
 #include "core/base/assert.h"
 
 namespace parley {
-namespace {
 
-constexpr std::size_t events_per_poll_max = 512;
-/// Tasks that were posted by tasks run without a poll between them, but only this many times in a
-/// row and for this long, so that sockets and timers are not kept waiting.
-constexpr int task_rounds_max = 6;
-constexpr auto task_rounds_time_max = std::chrono::microseconds{200};
+namespace asio = boost::asio;
+using Executor = asio::io_context::executor_type;
+using boost::system::error_code;
 
-/// By signal number: the pipe of the loop that handles it, plus one.
-constinit std::array<std::atomic<int>, NSIG> signal_pipes{};
-
-void forward_signal(int number) {
-  const int saved = errno;
-  const auto byte = static_cast<unsigned char>(number);
-  const int pipe = signal_pipes[byte].load() - 1;
-  // A pipe that is full has enough signals in it.
-  if (pipe >= 0) static_cast<void>(::write(pipe, &byte, 1) == 1);
-  errno = saved;
-}
-
-void set_signal_action(int number, void (*handler)(int)) {
-  struct sigaction action {};
-  action.sa_handler = handler;
-  action.sa_flags = SA_RESTART;
-  sigfillset(&action.sa_mask);
-  ::sigaction(number, &action, nullptr);
-}
-
-}  // namespace
-
-/// A descriptor or a timer, which the loop keeps alive while its task is due or running.
-struct LoopSource : std::enable_shared_from_this<LoopSource> {
-  virtual ~LoopSource() = default;
-  /// `what` is the event of a descriptor, or the number of a timer's start.
-  virtual void fire(std::uint64_t what) = 0;
-  /// Before a poll: tells epoll what a descriptor waits for.
-  virtual void update_interest() {}
-  /// After a poll.
-  virtual void on_events(std::uint32_t /*events*/) {}
-  virtual void on_due() {}
-};
-
+/// Asio polls between every two generations of handlers, and one request causes several
+/// generations of tasks. One handler therefore runs all posted tasks, and ends a turn.
 struct EventLoop::State {
-  struct Due {
-    std::shared_ptr<LoopSource> source;
-    std::uint64_t what;
-  };
-  using Timers = std::multimap<SteadyClock::time_point, LoopSource*>;
+  /// These limit a turn, so that tasks which post tasks do not starve sockets and timers.
+  static constexpr int generations_max = 6;
+  static constexpr std::chrono::microseconds generations_time_max{200};
 
-  State() {
-    PARLEY_ASSERT(epoll >= 0 && wake_fd >= 0 && timer_fd >= 0);
-    // Edge-triggered, so neither has to be read.
-    for (int* const fd : {&wake_fd, &timer_fd}) {
-      epoll_event event{.events = EPOLLIN | EPOLLET, .data = {.ptr = fd}};
-      PARLEY_ASSERT(::epoll_ctl(epoll, EPOLL_CTL_ADD, *fd, &event) == 0);
-    }
-  }
+  std::mutex mutex;  ///< Guards the next two.
+  std::deque<Task> posted;
+  bool is_scheduled = false;  ///< run_tasks is queued or running.
+  std::deque<Task> running;
+  std::deque<Task> after_turn;
+  bool turn_has_ended = false;
+  bool is_between_turns = false;
 
-  ~State() {
-    for (const int number : signals) {
-      int own = signal_input + 1;
-      if (signal_pipes[static_cast<std::size_t>(number)].compare_exchange_strong(own, 0)) {
-        set_signal_action(number, SIG_DFL);
-      }
-    }
-    for (const int fd : {signal_input, timer_fd, wake_fd, epoll}) {
-      if (fd >= 0) ::close(fd);
-    }
-  }
+  DescriptorSet descriptors;
+  asio::io_context context{1};
+  asio::posix::basic_stream_descriptor<Executor> any_descriptor{context.get_executor(),
+                                                                descriptors.fd()};
+  asio::basic_signal_set<Executor> signals{context.get_executor()};
+  std::function<void(int)> on_signal;
+  std::optional<Standby> standby;
 
-  /// Tasks may own descriptors and timers, and may post more while they are destroyed.
-  void drop_tasks() {
-    signal_output.close();
-    std::exchange(after_turn, {}).clear();
-    while (!due.empty() || !changed.empty() || !running.empty() || take_posted()) {
-      std::exchange(due, {}).clear();
-      std::exchange(changed, {}).clear();
-      std::exchange(running, {}).clear();
-    }
-  }
-
-  /// Polls once, and runs the tasks of descriptors, then of timers, then those that were posted.
-  /// What a stop has left over comes first.
-  void turn() {
-    if (due.empty() && running.empty()) poll();
-    while (!due.empty() && !stopped) {
-      const Due next = std::move(due.front());
-      due.pop_front();
-      next.source->fire(next.what);
-    }
-    std::optional<SteadyClock::time_point> began;
-    for (int round = 0; round < task_rounds_max && !stopped; ++round) {
-      if (running.empty() && !take_posted()) return;
-      const SteadyClock::time_point now = SteadyClock::now();
-      if (now - began.value_or(now) > task_rounds_time_max) return put_back();
-      if (!began) began = now;
-      while (!running.empty() && !stopped) {
-        const Task task = std::move(running.front());
-        running.pop_front();
-        task();
-      }
-    }
-  }
-
-  /// Those that they add wait for the next turn.
-  void run_after_turn() {
-    for (std::size_t left = after_turn.size(); left > 0 && !stopped; --left) {
-      const Task task = std::move(after_turn.front());
-      after_turn.pop_front();
-      is_between_turns = true;
-      task();
-      is_between_turns = false;
-    }
+  void schedule() {
+    asio::post(context.get_executor(), [this] { run_tasks(); });
   }
 
   bool take_posted() {
@@ -143,223 +58,131 @@ struct EventLoop::State {
     return !running.empty();
   }
 
-  void put_back() {
+  static void run_first(std::deque<Task>& tasks) {
+    const Task task = std::move(tasks.front());
+    tasks.pop_front();
+    task();
+  }
+
+  /// Begins with the tasks that a stop has left over.
+  void run_tasks() {
+    const SteadyClock::time_point end = SteadyClock::now() + generations_time_max;
+    for (int left = generations_max; left > 0 && (!running.empty() || take_posted()); --left) {
+      while (!running.empty() && !context.stopped()) run_first(running);
+      if (SteadyClock::now() > end) break;
+    }
+    turn_has_ended = true;
     const std::lock_guard lock{mutex};
-    for (Task& task : posted) running.push_back(std::move(task));
-    posted.clear();
-    running.swap(posted);
+    is_scheduled = !running.empty() || !posted.empty();
+    if (is_scheduled) schedule();
   }
 
-  void poll() {
-    for (const std::shared_ptr<LoopSource>& source : changed) source->update_interest();
-    changed.clear();
-    // A timer fires only after a poll that ended later than its moment, so that whatever had
-    // arrived by then is read first.
-    SteadyClock::time_point polled = SteadyClock::now();
-    const bool overdue = !timers.empty() && timers.begin()->first <= polled;
-    bool sleeps = false;
-    if (!overdue && due.empty() && (after_turn.empty() || is_covered)) {
-      const std::lock_guard lock{mutex};
-      sleeps = sleeping = posted.empty() && !stopped;
-    }
-    if (sleeps) arm_timer(polled);
-    const int count = ::epoll_wait(epoll, events.data(), events_per_poll_max, sleeps ? -1 : 0);
-    if (sleeps) {
-      const std::lock_guard lock{mutex};
-      sleeping = false;
-    }
-    for (int i = 0; i < count; ++i) {
-      const epoll_event event = events[static_cast<std::size_t>(i)];
-      if (event.data.ptr == &timer_fd) {
-        if (armed) polled = std::max(polled, std::min(*armed, SteadyClock::now()));
-        armed.reset();
-      } else if (event.data.ptr != &wake_fd) {
-        static_cast<LoopSource*>(event.data.ptr)->on_events(event.events);
-      }
-    }
-    while (!timers.empty() && timers.begin()->first <= polled) timers.begin()->second->on_due();
+  /// Runs outside any handler, so that the standby can run the context meanwhile.
+  void run_after_turn() {
+    turn_has_ended = false;
+    is_between_turns = true;
+    std::size_t left = after_turn.size();
+    for (; left > 0 && !context.stopped(); --left) run_first(after_turn);
+    is_between_turns = false;
+    if (left > 0) turn_has_ended = true;
   }
 
-  /// Waking up too early once is cheaper than moving the system's timer each time. The deadline is
-  /// relative, because libfaketime shifts an absolute one by its wall-clock offset.
-  void arm_timer(SteadyClock::time_point now) {
-    if (timers.empty() || (armed && *armed <= timers.begin()->first)) return;
-    armed = timers.begin()->first;
-    const std::int64_t wait = (*armed - now).count();
-    const itimerspec setting{.it_interval = {},
-                             .it_value = {wait / 1'000'000'000, wait % 1'000'000'000}};
-    ::timerfd_settime(timer_fd, 0, &setting, nullptr);
+  /// Tasks may own descriptors and timers, and may post more while they are destroyed.
+  void drop_tasks() {
+    std::exchange(after_turn, {}).clear();
+    while (!running.empty() || take_posted()) std::exchange(running, {}).clear();
   }
 
-  /// Precondition: the mutex is held.
-  void wake() {
-    if (std::exchange(sleeping, false)) ::eventfd_write(wake_fd, 1);
+  void await_descriptors() {
+    any_descriptor.async_wait(asio::posix::descriptor_base::wait_read, [this](const error_code&) {
+      descriptors.run_ready([this] { return context.stopped(); });
+      await_descriptors();
+    });
   }
 
-  void read_signals() {
-    signal_output.await_readable();
-    unsigned char number = 0;
-    if (::read(signal_output.fd(), &number, 1) == 1) on_signal(number);
+  void await_signal() {
+    signals.async_wait([this](const error_code& error, int signal) {
+      if (error) return;
+      await_signal();
+      on_signal(signal);
+    });
   }
-
-  int epoll = ::epoll_create1(EPOLL_CLOEXEC);
-  int wake_fd = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-  int timer_fd = ::timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
-  std::array<epoll_event, events_per_poll_max> events{};
-  std::vector<std::shared_ptr<LoopSource>> changed;  ///< Descriptors that wait for something else.
-  Timers timers;
-  std::optional<SteadyClock::time_point> armed;
-  std::deque<Due> due;
-  std::deque<Task> running;
-  std::deque<Task> after_turn;
-  bool is_between_turns = false;
-  bool is_covered = false;  ///< Turns are the standby's.
-  std::optional<Standby> standby;
-  std::atomic<bool> stopped = false;
-
-  std::mutex mutex;  ///< Guards the next two.
-  std::deque<Task> posted;
-  bool sleeping = false;
-
-  std::vector<int> signals;
-  int signal_input = -1;
-  Descriptor signal_output;
-  std::function<void(int)> on_signal;
 };
 
-EventLoop::EventLoop() : state_(std::make_unique<State>()) {}
+EventLoop::EventLoop() : state_(std::make_unique<State>()) {
+  state_->await_descriptors();
+}
 
 EventLoop::~EventLoop() {
   state_->drop_tasks();
+  state_->any_descriptor.release();
 }
 
 void EventLoop::run() {
-  state_->stopped = false;  // It may have been stopped before.
-  while (!state_->stopped) {
-    state_->turn();
-    state_->run_after_turn();
+  state_->context.restart();  // It may have been stopped before.
+  while (!state_->context.stopped()) {
+    if (state_->turn_has_ended) {
+      state_->run_after_turn();
+    } else {
+      state_->context.run_one();
+    }
   }
+}
+
+void EventLoop::stop() {
+  state_->context.stop();
+}
+
+void EventLoop::post(Task task) {
+  const std::lock_guard lock{state_->mutex};
+  state_->posted.push_back(std::move(task));
+  if (!std::exchange(state_->is_scheduled, true)) state_->schedule();
 }
 
 void EventLoop::after_turn(Task task) {
   state_->after_turn.push_back(std::move(task));
+  const std::lock_guard lock{state_->mutex};
+  if (!std::exchange(state_->is_scheduled, true)) state_->schedule();
 }
 
 bool EventLoop::is_between_turns() const {
-  return state_->is_between_turns && !state_->is_covered;
+  return state_->is_between_turns;
 }
 
 void EventLoop::run_blocking(const Task& work) {
   PARLEY_ASSERT(is_between_turns());
   State& state = *state_;
   if (!state.standby) {
-    const auto turn = [&state] {
-      if (!state.stopped) state.turn();
-      return !state.stopped;
-    };
-    state.standby.emplace(turn, [this] { post([] {}); });
+    state.standby.emplace([&state] { return state.context.run_one() > 0; },
+                          [this] { post([] {}); });
   }
-  state.is_covered = true;
+  state.is_between_turns = false;
   state.standby->cover(work);
-  state.is_covered = false;
-}
-
-void EventLoop::stop() {
-  const std::lock_guard lock{state_->mutex};
-  state_->stopped = true;
-  state_->wake();
-}
-
-void EventLoop::post(Task task) {
-  const std::lock_guard lock{state_->mutex};
-  state_->posted.push_back(std::move(task));
-  state_->wake();
+  state.is_between_turns = true;
 }
 
 void EventLoop::handle_signals(const std::vector<int>& signals, std::function<void(int)> handler) {
-  State& state = *state_;
-  state.on_signal = std::move(handler);
-  if (state.signal_input < 0) {
-    std::array<int, 2> ends{};
-    PARLEY_ASSERT(::pipe2(ends.data(), O_CLOEXEC | O_NONBLOCK) == 0);
-    state.signal_input = ends[1];
-    state.signal_output = Descriptor{*this, ends[0], [&state] { state.read_signals(); }, [] {}};
-    state.signal_output.await_readable();
-  }
-  for (const int number : signals) {
-    signal_pipes.at(static_cast<std::size_t>(number)) = state.signal_input + 1;
-    set_signal_action(number, forward_signal);
-    state.signals.push_back(number);
-  }
+  state_->on_signal = std::move(handler);
+  for (const int signal : signals) state_->signals.add(signal);
+  state_->await_signal();
 }
 
-/// Level-triggered. A descriptor stays registered for reading until it is found readable while
-/// nobody waits, so that the usual cycle of waiting, reading and waiting again changes nothing.
-struct Descriptor::State final : LoopSource {
-  State(EventLoop::State& owner, int descriptor, Task readable, Task writable)
-      : loop(owner),
-        fd(descriptor),
-        on_readable(std::move(readable)),
-        on_writable(std::move(writable)) {
-    const int flags = ::fcntl(fd, F_GETFL);
-    if (flags >= 0 && (flags & O_NONBLOCK) == 0) ::fcntl(fd, F_SETFL, flags | O_NONBLOCK);
+struct Descriptor::State : DescriptorSet::Member {
+  State(EventLoop::State& owner, int descriptor, Task readable, Task writable) : loop(owner) {
+    fd = descriptor;
+    on_readable = std::move(readable);
+    on_writable = std::move(writable);
+    ::fcntl(fd, F_SETFL, ::fcntl(fd, F_GETFL) | O_NONBLOCK);
   }
 
   void await(std::uint32_t event) {
-    awaited |= event;
-    if ((registered & event) == 0) mark_changed();
-  }
-
-  void mark_changed() {
-    if (!std::exchange(is_changed, true)) loop.changed.push_back(shared_from_this());
-  }
-
-  void update_interest() override {
-    is_changed = false;
-    if (fd < 0 || awaited == registered) return;
-    epoll_event event{.events = awaited, .data = {.ptr = static_cast<LoopSource*>(this)}};
-    const int change = registered == 0 ? EPOLL_CTL_ADD
-                       : awaited == 0  ? EPOLL_CTL_DEL
-                                       : EPOLL_CTL_MOD;
-    if (::epoll_ctl(loop.epoll, change, fd, &event) == 0) {
-      registered = awaited;
-    } else {
-      // A regular file, for example. The task finds out whether it can read or write.
-      add_due(awaited);
-    }
-  }
-
-  void on_events(std::uint32_t events) override {
-    const std::uint32_t ready = (events & (EPOLLERR | EPOLLHUP)) != 0 ? registered : events;
-    if ((ready & (~awaited | EPOLLOUT)) != 0) mark_changed();
-    add_due(ready & awaited);
-  }
-
-  void add_due(std::uint32_t events) {
-    for (const std::uint32_t event : {EPOLLIN, EPOLLOUT}) {
-      if ((events & event) != 0) loop.due.push_back({shared_from_this(), event});
-    }
-  }
-
-  void fire(std::uint64_t event) override {
-    if (fd < 0) return;
-    awaited &= ~static_cast<std::uint32_t>(event);
-    (event == EPOLLIN ? on_readable : on_writable)();
-  }
-
-  void close() {
-    // A child process may still have a copy, which would keep the registration alive.
-    if (registered != 0) ::epoll_ctl(loop.epoll, EPOLL_CTL_DEL, fd, nullptr);
-    ::close(std::exchange(fd, -1));
+    if (loop.descriptors.await(*this, event)) return;
+    // A regular file, for example. The task finds out whether it can read or write.
+    asio::post(loop.context.get_executor(),
+               [self = shared_from_this(), event] { DescriptorSet::notify(*self, event); });
   }
 
   EventLoop::State& loop;
-  int fd;
-  Task on_readable;
-  Task on_writable;
-  std::uint32_t awaited = 0;
-  std::uint32_t registered = 0;
-  bool is_changed = false;
 };
 
 Descriptor::Descriptor() = default;
@@ -389,31 +212,33 @@ int Descriptor::fd() const {
 }
 
 void Descriptor::close() {
-  if (const std::shared_ptr<State> state = std::exchange(state_, nullptr)) state->close();
+  if (const auto state = std::exchange(state_, nullptr)) state->loop.descriptors.close(*state);
 }
 
-struct LoopTimer::State final : LoopSource {
-  State(EventLoop::State& owner, Task run) : loop(owner), task(std::move(run)) {}
+/// Asio arms its timerfd with an absolute deadline when a wait is zero. libfaketime shifts that
+/// deadline by its wall-clock offset, which stops all timers. A positive wait is always relative.
+struct PositiveWaits {
+  static SteadyClock::duration to_wait_duration(SteadyClock::duration wait) {
+    return std::max<SteadyClock::duration>(wait, std::chrono::microseconds{1});
+  }
+};
 
-  void cancel() {
-    ++starts;
-    if (place) loop.timers.erase(*place);
-    place.reset();
+struct LoopTimer::State : std::enable_shared_from_this<LoopTimer::State> {
+  using Timer = asio::basic_waitable_timer<SteadyClock, PositiveWaits, Executor>;
+
+  State(EventLoop::State& loop, Task run)
+      : timer(loop.context.get_executor()), task(std::move(run)) {}
+
+  void start(SteadyClock::time_point moment) {
+    timer.expires_at(moment);
+    timer.async_wait([self = shared_from_this(), number = ++starts](const error_code& error) {
+      // A wait that was already queued when the timer moved is not an error.
+      if (!error && number == self->starts) self->task();
+    });
   }
 
-  void on_due() override {
-    cancel();
-    loop.due.push_back({shared_from_this(), starts});
-  }
-
-  /// An earlier task of the same turn may have moved or cancelled the timer.
-  void fire(std::uint64_t start) override {
-    if (start == starts) task();
-  }
-
-  EventLoop::State& loop;
+  Timer timer;
   Task task;
-  std::optional<EventLoop::State::Timers::iterator> place;
   std::uint64_t starts = 0;
 };
 
@@ -425,8 +250,7 @@ LoopTimer::~LoopTimer() {
 }
 
 void LoopTimer::start_at(SteadyClock::time_point moment) {
-  state_->cancel();
-  state_->place = state_->loop.timers.emplace(moment, state_.get());
+  state_->start(moment);
 }
 
 void LoopTimer::start_after(std::chrono::nanoseconds delay) {
@@ -434,7 +258,8 @@ void LoopTimer::start_after(std::chrono::nanoseconds delay) {
 }
 
 void LoopTimer::cancel() {
-  state_->cancel();
+  ++state_->starts;
+  state_->timer.cancel();
 }
 
 }  // namespace parley

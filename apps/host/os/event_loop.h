@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // One thread's event loop: tasks, timers, descriptors that become ready, signals.
-// It uses epoll directly, so that waiting again for a descriptor costs no system call.
-// Everything but post and stop is for the loop's own thread (or before it runs).
+// Boost.Asio lies behind it and is seen nowhere else. Everything but post and
+// stop is for the loop's own thread (or before it runs).
 #pragma once
 
 #include <chrono>

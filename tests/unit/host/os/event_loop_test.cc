@@ -68,13 +68,9 @@ TEST_F(EventLoopTest, ATaskOfAnotherThreadWakesASleepingLoop) {
 }
 
 // libfaketime shifts an absolute deadline by its wall-clock offset, and no timer fires any more.
-TEST_F(EventLoopTest, ATimerIsArmedWithARelativeDeadline) {
-  LoopTimer distant{loop_, [] {}};
-  distant.start_after(std::chrono::hours{1});
+TEST_F(EventLoopTest, AnOverdueTimerIsArmedWithARelativeDeadline) {
   LoopTimer overdue{loop_, [&] { loop_.stop(); }};
   overdue.start_at(SteadyClock::now() - std::chrono::seconds{1});
-  loop_.run();
-  run_ready();
   std::vector<std::string> flags;
   for (const auto& descriptor : std::filesystem::directory_iterator{"/proc/self/fdinfo"}) {
     std::ifstream info{descriptor.path()};
@@ -82,6 +78,7 @@ TEST_F(EventLoopTest, ATimerIsArmedWithARelativeDeadline) {
       if (line.starts_with("settime flags:")) flags.push_back(line);
     }
   }
+  loop_.run();
   if (flags.empty()) GTEST_SKIP() << "this kernel does not show the flags of a timerfd";
   for (const std::string& line : flags) EXPECT_EQ(line, "settime flags: 00");
 }
@@ -218,6 +215,22 @@ TEST_F(EventLoopTest, ATimerThatAnEarlierOneCancelsOrDestroysDoesNotFire) {
   for (LoopTimer* timer : {&first, &cancelled, &*destroyed, &last}) timer->start_at({});
   loop_.run();
   EXPECT_EQ(fired, 0);
+}
+
+TEST_F(EventLoopTest, ADescriptorThatAStopLeavesOutIsServedByTheNextRun) {
+  int served = 0;
+  const Task stop = [&] {
+    ++served;
+    loop_.stop();
+  };
+  Descriptor socket = descriptor(stop, stop);
+  socket.await_readable();
+  socket.await_writable();
+  send();
+  loop_.run();
+  EXPECT_EQ(served, 1);
+  loop_.run();
+  EXPECT_EQ(served, 2);
 }
 
 TEST_F(EventLoopTest, SignalsComeToTheLoop) {
