@@ -60,8 +60,10 @@ TEST_F(TlaTest, EveryModuleParses) {
   for (const fs::path& program : programs(".pf")) {
     files += " " + exported(program).string() + "/*.tla";
   }
-  const Finished run = run_shell("NODE_PATH=" + modules + " node " + source_root() +
-                                 "/tests/e2e/mommie/parse_tla.cjs" + files);
+  const std::string parser = source_root() + "/tests/e2e/mommie/parse_tla.cjs";
+  // The grammar needs about half a minute of processor time, which other tests compete for.
+  const Finished run =
+      run_shell("NODE_PATH=" + modules + " node " + parser + files, std::chrono::minutes{5});
   EXPECT_EQ(run.status, 0);
   EXPECT_EQ(run.output, "");
 }
