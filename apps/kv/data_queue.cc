@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/kv/client_workarounds.h"
 #include "apps/kv/reply_size.h"
 
 namespace parley::resp {
@@ -201,7 +202,10 @@ void DataQueue::answer(std::optional<ByteView> result, SessionHost& host, std::s
   const CommandReply reply =
       reply_of(facts_, result ? decode_result(*result) : std::nullopt, reads_, host);
   for (std::size_t i = 0; i < asked_; ++i) {
-    if (!entries_[i].silent) append_reply(out, reply, protocol);
+    if (entries_[i].silent) continue;
+    // The words of a large command are not copied, and need no workaround.
+    const bool is_small = entries_[i].end <= joined_bytes_max;
+    append_reply(out, is_small ? adapt_cluster_error(words_asked(i), reply) : reply, protocol);
   }
   drop(asked_);
 }

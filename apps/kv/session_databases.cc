@@ -3,6 +3,7 @@
 // Session: SELECT, and the commands that wait until the cluster version allows them.
 #include <charconv>
 
+#include "apps/kv/client_workarounds.h"
 #include "apps/kv/session.h"
 
 namespace parley::resp {
@@ -104,6 +105,7 @@ void Session::on_answer(AwaitingVersion& /*asked*/, const std::optional<ByteView
         value_if(CallResultKind::NotApplied, value).value_or(view_of("no quorum"));
     command.refusal = failure("CLUSTERDOWN " + std::string{text_of(reason)} + ", not applied");
   }
+  command.refusal = adapt_cluster_error(command.words, *std::move(command.refusal));
   command.refusal_kind = why ? ErrorKind::NotSupported : ErrorKind::NotApplied;
   command.own = nullptr;
 }

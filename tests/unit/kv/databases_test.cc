@@ -136,6 +136,21 @@ TEST_F(ClusterVersionTest, OnlyNewCommandsAreRefused) {
             "-CLUSTERDOWN no quorum, not applied\r\n");
 }
 
+TEST_F(ClusterVersionTest, DjangoRedisGetsAConnectionErrorWhenTheClusterFailsItsIncrement) {
+  const std::string rest = "return redis.call('INCRBY', KEYS[1], ARGV[1])\\n\" 1 n 1\r\n";
+  const std::string django = "EVAL \"" + std::string(20, ' ') + rest;
+  EXPECT_EQ(say(django, stays), "-LOADING ERR 'eval' needs cluster version 4, but it stays\r\n");
+  EXPECT_EQ(say("RPUSH list a\r\n", {}), ":1\r\n");
+  const auto unanswered = [&](const std::string& command) {
+    session.receive(view_of(command));
+    EXPECT_TRUE(session.advance());
+    session.answer(std::nullopt);
+    return say("", {});
+  };
+  EXPECT_TRUE(unanswered(django).starts_with("-LOADING UNKNOWN outcome unknown"));
+  EXPECT_TRUE(unanswered("EVAL \"" + rest).starts_with("-UNKNOWN outcome unknown"));
+}
+
 TEST_F(ClusterVersionTest, ARefusedCommandAbortsItsTransaction) {
   EXPECT_NE(say("MULTI\r\nSET k v\r\nHSET h f v\r\nEXEC\r\n", stays).find("-EXECABORT"),
             std::string::npos);
