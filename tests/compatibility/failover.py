@@ -25,7 +25,7 @@ CLIENTS = [
     f"{library}-{mode}"
     for library in ("redis-py", "ioredis", "node-redis")
     for mode in ("sentinel", "cluster")
-]
+] + ["node-redis-5-sentinel"]
 
 
 class Client:
@@ -36,9 +36,15 @@ class Client:
         program = [sys.executable, str(LIBRARIES / "failover_client.py")]
         if not name.startswith("redis-py"):
             program = ["node", str(LIBRARIES / "failover_client.cjs")]
+        environment = dict(os.environ)
+        if name.startswith("node-redis-5"):
+            environment["NODE_PATH"] = environment["NODE_PATH"].split(":")[-1]
         with open(self.journal, "wb") as out, open(self.errors, "wb") as errors:
             self.process = subprocess.Popen(
-                [*program, name, *map(str, servers.ports)], stdout=out, stderr=errors
+                [*program, name, *map(str, servers.ports)],
+                stdout=out,
+                stderr=errors,
+                env=environment,
             )
 
     def results(self) -> list[int]:

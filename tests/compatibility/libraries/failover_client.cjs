@@ -15,6 +15,9 @@ function report(error) {
   process.stderr.write(`${error}\n`);
 }
 
+// node-redis 5 logs its failed connections to the standard output, which is for the results.
+console.log = report;
+
 /** @returns {Promise<{incr: (key: string) => Promise<unknown>}>} */
 async function connect() {
   if (name === 'ioredis-sentinel') {
@@ -25,8 +28,9 @@ async function connect() {
   if (name === 'ioredis-cluster') {
     return new Cluster(nodes, { slotsRefreshInterval: timeoutMs }).on('error', report);
   }
-  if (name === 'node-redis-sentinel') {
-    const options = { pingInterval: timeoutMs / 2, socket: { socketTimeout: 2 * timeoutMs } };
+  if (name.endsWith('-sentinel')) {
+    const socket = { socketTimeout: 2 * timeoutMs, reconnectStrategy: false };
+    const options = { pingInterval: timeoutMs / 2, socket };
     return createSentinel({
       name: 'kv',
       sentinelRootNodes: nodes,
