@@ -13,6 +13,8 @@ constexpr Duration slow_sync_min = 100ms;
 constexpr Duration sustained_after = 500ms;
 /// Slow syncs that are further apart than this are separate incidents.
 constexpr Duration slow_sync_gap_max = 2s;
+/// Members write batches of different sizes, so a long sync of a large batch is no sign of a fault.
+constexpr Duration credit_per_mebibyte = 100ms;
 
 }  // namespace
 
@@ -47,10 +49,15 @@ void DelayReporter::report_to(InstanceId instance, SharedMembership membership,
   thread_ = std::thread{[this] { watch_loop(); }};
 }
 
+void DelayReporter::on_sync_begun(std::size_t bytes) {
+  size_credit_ = credit_per_mebibyte * static_cast<std::int64_t>(bytes >> 20);
+}
+
 void DelayReporter::on_synced(Duration took, TimePoint now) {
   sync_news_ = sync_news_ || std::max({took, last_sync_, sync_before_}) >= DelayReport::period;
   if (now - took - synced_at_ > slow_sync_gap_max) slow_for_ = {};
-  slow_for_ = took >= slow_sync_min ? slow_for_ + took : Duration{};
+  const Duration excess = took - size_credit_;
+  slow_for_ = excess >= slow_sync_min ? slow_for_ + excess : Duration{};
   sync_before_ = std::exchange(last_sync_, took);
   synced_at_ = now;
 }
@@ -59,7 +66,7 @@ DelayReport DelayReporter::measure(TimePoint now) const {
   // The committer measures the disk alone, without the time until the loop takes the result.
   const Duration writing = committer_.writing_for();
   Duration slow_for = now - writing - synced_at_ > slow_sync_gap_max ? Duration{} : slow_for_;
-  if (writing >= slow_sync_min) slow_for += writing;
+  if (writing - size_credit_ >= slow_sync_min) slow_for += writing - size_credit_;
   const Duration late = now - ticked_at_.load() - DelayReport::period;
   return {
       .busy = std::clamp(late, Duration{}, DelayReport::duration_max),

@@ -42,6 +42,8 @@ class DelayReporter {
   /// Seals with the new keys and rules from now on.
   void reload(const Reload& next) { sealer_.emplace(next, self_); }
 
+  /// A larger batch may take longer before the disk counts as slow.
+  void on_sync_begun(std::size_t bytes);
   void on_synced(Duration took, TimePoint now);
   /// The loop calls this once every DelayReport::period. Returns the report that it sent, if any.
   std::optional<DelayReport> on_tick(TimePoint now);
@@ -73,6 +75,7 @@ class DelayReporter {
   TimePoint sent_at_{};
   Duration last_sync_{};
   Duration sync_before_{};
+  Duration size_credit_{};  ///< The time that the size of the latest batch accounts for.
   Duration slow_for_{};     ///< The sum of the latest syncs, if all of them were slow.
   TimePoint synced_at_{};   ///< When the last one ended.
   bool sync_news_ = false;  ///< A slow sync has ended since the last tick, or the first fast ones.

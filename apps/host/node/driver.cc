@@ -346,7 +346,12 @@ void Driver::begin_commit() {
   committing_ = true;
   commit_began_ = SteadyClock::now();
   std::swap(syncing_, next_);
-  for (const StoreChange& change : syncing_.output.persists) begin_reports(change.instance);
+  std::size_t bytes = 0;
+  for (const StoreChange& change : syncing_.output.persists) {
+    begin_reports(change.instance);
+    bytes += size_of(change);
+  }
+  reporter_->on_sync_begun(bytes);
   parts_.committer.commit(
       std::exchange(syncing_.output.persists, {}),
       [this](const Status& status, Duration took) { on_committed(status, took); });

@@ -162,6 +162,21 @@ TEST_F(DelayReporterTest, ReportsOfASlowSyncOvertakeWhatWaitsForIt) {
   EXPECT_FALSE(outlet_.last.sustained);
 }
 
+TEST_F(DelayReporterTest, ALargeBatchMayTakeLongerBeforeTheDiskCountsAsSlow) {
+  DelayReport own;
+  start(guarantee_takes_delay_reports, [&](const Input& input, Effects& effects) {
+    if (is_submit(input, port_delay)) own = *decode<DelayReport>(std::get<Submit>(input).value);
+    if (!is_submit(input, port_test)) return;
+    effects.push_back(Persist{Append{SharedBytes{Bytes(std::size_t{8} << 20)}}});
+  });
+  submit();
+  for (const Duration writing : {Duration{1200ms}, Duration{1400ms}}) {
+    committer_.writing = writing;
+    ASSERT_TRUE(run_until(loop_, [&] { return own.sync == writing; }));
+    EXPECT_EQ(own.sustained, writing == 1400ms);
+  }
+}
+
 TEST_F(DelayReporterTest, ATimeoutWaitsForTheInputsThatCameDuringAStall) {
   EXPECT_EQ(inputs_after_a_stall(guarantee_takes_delay_reports),
             "request heartbeat request timeout ");
