@@ -144,7 +144,9 @@ void ObjectEngine::forward(CallId id, ActiveCall& call, PrincipalId owner, Effec
   call.stage = Stage::Forwarded;
   call.pushed = call.pushed || !call.stages_piece();  // Until the owner says otherwise.
   call.fetched = Bytes{};
-  call.wait_ticks = std::min(call.ticks_left, forward_ticks + disk_ticks_);
+  // A repeated piece is logged again, which would slow down a busy leader even more.
+  const std::uint32_t patience = call.is_upload() ? 4 * forward_ticks : forward_ticks;
+  call.wait_ticks = std::min(call.ticks_left, patience + disk_ticks_);
   // The answer names the attempt, so that a late one is not taken for the next.
   call.owner = owner;
   call.forward = ++forwards_;
