@@ -294,6 +294,7 @@ class MultiPaxos final : public Machine,
   void ask_recovery(Effects& effects);
   void on_recovery_wait_over(Effects& effects);
   void deliver_while_abstaining(const Deliver& deliver, Effects& effects);
+  Index last_counted() const;
   RecoveryAnswer describe_for_recovery() const;
   RecoveryAnswer latest_answer() const;
   void on_ask_recovery(PrincipalId issuer, AskRecovery message, Effects& effects);

@@ -66,10 +66,19 @@ void MultiPaxos::deliver_while_abstaining(const Deliver& deliver, Effects& effec
   set_election_timer(effects);
 }
 
+/// The end of the entries that a commit may have relied on this node for.
+Index MultiPaxos::last_counted() const {
+  // A leader counts its own entries only once they are synced.
+  if (const Leader* role = std::get_if<Leader>(&role_)) return role->accepted;
+  if (is_member()) return log().last();
+  // Only members commit the entries from a change of members on. This node cannot lead, so a floor
+  // that only its log reaches would block all elections.
+  const Index change = replica_.members().back().index;
+  return change > commit() ? change - 1 : commit();
+}
+
 RecoveryAnswer MultiPaxos::describe_for_recovery() const {
-  // A leader has sent no entry that it has not written, and may never write it.
-  const Leader* role = std::get_if<Leader>(&role_);
-  const Position last = role != nullptr ? log().position_at(role->accepted) : log().tip();
+  const Position last = log().position_at(last_counted());
   RecoveryAnswer answer{
       .promised = promised_, .last = last, .floor = restored_.floor, .quorum = UINT64_MAX};
   const auto& all = replica_.members();

@@ -27,7 +27,7 @@ struct RecoveryAnswer {
   std::uint64_t episode = 1;
   std::uint64_t round = 1;
   Ballot promised = 0;
-  Position last{};   ///< The end of the issuer's log.
+  Position last{};   ///< The end of the issuer's log, as far as commits may have counted it.
   Position floor{};  ///< The issuer votes for no log that ends before this.
   /// The issuer leads in `promised`, and has committed up to here since it was first asked,
   /// without the asker. Time 0: it has not.

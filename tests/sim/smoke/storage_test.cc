@@ -72,6 +72,25 @@ TEST(StorageSimulationSeeds, ARollbackByOneRecordIsNoticed) {
   EXPECT_TRUE(report.notes.contains("kernel_refused"));
 }
 
+// Goal: no entry blocks elections because only a removed member has it. The leader loses entries
+// that it has sent, in a crash during a change of members.
+TEST(StorageSimulationSeeds, ACrashDuringAChangeOfMembersLeavesALeaderToElect) {
+  const SimulatedDeployment lab{"kv_multi_paxos_3.toml"};
+  Plan plan = default_plan();
+  plan.swarm = false;
+  const FaultClass wanted[] = {FaultClass::CrashRestart, FaultClass::ChangeMembers,
+                               FaultClass::SlowDisk, FaultClass::Loss, FaultClass::Reorder};
+  std::erase_if(plan.faults,
+                [&](const auto& each) { return std::ranges::count(wanted, each.fault) == 0; });
+  for (WorkloadPlan& workload : plan.workloads) workload.clients = 2;
+  const CampaignReport report =
+      run_campaign(*lab.simulator, plan, {.seeds = 550, .jobs = 2}, [](const CampaignReport&) {});
+  for (const RunReport& run : report.violations) {
+    ADD_FAILURE() << "seed " << run.seed << ": " << run.violation->message;
+  }
+  EXPECT_TRUE(report.notes.contains("ado_reconfigure"));
+}
+
 // These seeds roll a node back to the beginning of a recovery, or let a member recover from a
 // leader that crashes before it has written the end of its log.
 TEST(StorageSimulationSeeds, FaultsDuringARecoveryLoseNothingAndEnd) {
