@@ -15,9 +15,7 @@ namespace parley::multi_paxos {
 /// Writes the leader's new entries, which it may then send.
 void MultiPaxos::write_own(Effects& effects) {
   if (replica_.durable() == log().last()) return;
-  // A member that holds the only copy of its own removal would neither vote nor run for leader.
-  const bool changes_members = replica_.members().back().index > replica_.durable();
-  if (changes_members || !replica_.persist_in_background(effects)) return accept_own(effects);
+  if (!replica_.persist_in_background(effects)) return accept_own(effects);
   if (mutated(Mutation::CountsUnsyncedVote)) std::get<Leader>(role_).accepted = log().last();
 }
 

@@ -222,6 +222,13 @@ void MultiPaxos::on_heartbeat_timer(Effects& effects) {
 
 // Replication.
 
+/// A node learns of its removal only once that is committed. It cannot lead from then on, so it
+/// must not be left with the only copy of an entry that an election or a recovery needs.
+Index MultiPaxos::last_to_send(PrincipalId to) const {
+  const Index change = replica_.members().back().index;
+  return change > commit() && !membership().members.contains(to) ? change - 1 : log().last();
+}
+
 /// Where a message that begins at `first` ends, for its bytes to be bounded.
 Index MultiPaxos::end_of_message(Index first) const {
   Index last = first;
@@ -254,7 +261,9 @@ void MultiPaxos::send_heartbeat(PrincipalId to, Peer& peer, Effects& effects) {
     send_accept(to, peer, log().base(), log().base(), effects);
     return send_parts(to, peer, effects);
   }
-  if (peer.in_flight.empty() && peer.next <= log().last()) return send_entries(to, peer, effects);
+  if (peer.in_flight.empty() && peer.next <= last_to_send(to)) {
+    return send_entries(to, peer, effects);
+  }
   probe(to, peer, effects);
 }
 
@@ -265,8 +274,8 @@ void MultiPaxos::probe(PrincipalId to, Peer& peer, Effects& effects) {
 
 /// While logs are compared, one message at a time. Otherwise entries wait for an answer, so that
 /// many are one message, unless they fill a message already.
-bool MultiPaxos::may_send_entries(const Peer& peer) const {
-  if (peer.next > log().last()) return false;
+bool MultiPaxos::may_send_entries(const Peer& peer, Index end) const {
+  if (peer.next > end) return false;
   if (peer.probing) return peer.in_flight.empty();
   if (peer.in_flight.size() < window_messages) return true;
   return log().bytes_between(peer.next - 1, log().last()) >= message_bytes_max &&
@@ -275,9 +284,10 @@ bool MultiPaxos::may_send_entries(const Peer& peer) const {
 
 /// Effect: entries go out while the window has room.
 void MultiPaxos::send_entries(PrincipalId to, Peer& peer, Effects& effects) {
-  if (may_send_entries(peer)) write_own(effects);
-  while (may_send_entries(peer)) {
-    const Index last = end_of_message(peer.next);
+  const Index end = last_to_send(to);
+  if (may_send_entries(peer, end)) write_own(effects);
+  while (may_send_entries(peer, end)) {
+    const Index last = std::min(end_of_message(peer.next), end);
     send_accept(to, peer, peer.next - 1, last, effects);
     peer.in_flight.push_back(last);
     peer.next = last + 1;

@@ -253,7 +253,8 @@ class MultiPaxos final : public Machine,
   void on_heartbeat_timer(Effects& effects);
   void probe(PrincipalId to, Peer& peer, Effects& effects);
   void send_heartbeat(PrincipalId to, Peer& peer, Effects& effects);
-  bool may_send_entries(const Peer& peer) const;
+  Index last_to_send(PrincipalId to) const;
+  bool may_send_entries(const Peer& peer, Index end) const;
   void send_entries(PrincipalId to, Peer& peer, Effects& effects);
   void send_accept(PrincipalId to, Peer& peer, Index previous, Index last, Effects& effects);
   void serve(PrincipalId to, Peer& peer, Effects& effects);
