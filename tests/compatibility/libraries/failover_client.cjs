@@ -29,6 +29,7 @@ async function connect() {
     return new Cluster(nodes, { slotsRefreshInterval: timeoutMs }).on('error', report);
   }
   if (name.endsWith('-sentinel')) {
+    /** @type {{socketTimeout: number, reconnectStrategy: false}} */
     const socket = { socketTimeout: 2 * timeoutMs, reconnectStrategy: false };
     const options = { pingInterval: timeoutMs / 2, socket };
     return createSentinel({
