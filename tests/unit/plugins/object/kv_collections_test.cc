@@ -171,7 +171,8 @@ TEST_F(CollectionsTest, ASortedSetFollowsItsModel) {
     if (choice < 22) {
       EXPECT_EQ(brief(call({"zadd", "z", std::to_string(score), member})),
                 count_text(1 - erase_member()));
-      const auto rank = std::distance(ranked.begin(), ranked.emplace(score, member).first);
+      const auto added = ranked.emplace(score, member).first;
+      const auto rank = std::distance(ranked.begin(), added);
       EXPECT_EQ(brief(call({"zrank", "z", member})), ":" + std::to_string(rank));
     } else if (choice < 26) {
       EXPECT_EQ(brief(call({"zrem", "z", member})), count_text(erase_member()));
