@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 parley_add_library(parley_lang lang PURE LIBRARIES parley_api parley_text)
 # The emitters of C++ and TLA+ run once for a program, unlike the interpreters.
-parley_glob(emitters RECURSE lang/cpp*.cc lang/tla*.cc)
+parley_glob(emitters lang/cpp/*.cc lang/tla/*.cc lang/*/cpp/*.cc lang/*/tla/*.cc)
 set_property(SOURCE ${emitters} PROPERTY COMPILE_OPTIONS ${PARLEY_LESS_OPTIMIZED})
+parley_add_library(parley_trace trace PURE LIBRARIES parley_kernel)
+parley_add_library(parley_service service PURE LIBRARIES parley_kernel parley_objects)
 parley_add_library(parley_checkers checkers PURE
-  LIBRARIES parley_kernel parley_objects parley_pool)
+  LIBRARIES parley_trace parley_objects parley_pool)
 parley_add_library(parley_assembly assembly PURE
-  LIBRARIES parley_kernel parley_objects parley_pool parley_hierarchy)
+  LIBRARIES parley_trace parley_service parley_pool parley_hierarchy)
 target_link_libraries(parley_assembly PRIVATE PkgConfig::libzstd)
 
 parley_add_library(parley_dapp dapp PURE LIBRARIES parley_kernel parley_objects parley_lang)
@@ -42,7 +44,7 @@ set(replay_sources ${lab_sources})
 list(FILTER replay_sources INCLUDE REGEX "/lab/(replay|recorded_components)[.]cc$")
 list(REMOVE_ITEM lab_sources ${replay_sources})
 add_library(parley_replay STATIC ${replay_sources})
-target_link_libraries(parley_replay PUBLIC parley_kernel parley_hierarchy)
+target_link_libraries(parley_replay PUBLIC parley_trace parley_hierarchy)
 
 add_library(parley_lab STATIC ${lab_sources})
 target_link_libraries(parley_lab
@@ -51,7 +53,7 @@ target_link_libraries(parley_lab
 # The Redis port: what is said on a connection, and the sockets around it.
 parley_glob(resp_sources kv/*.cc)
 add_library(parley_resp STATIC ${resp_sources})
-target_link_libraries(parley_resp PUBLIC parley_objects)
+target_link_libraries(parley_resp PUBLIC parley_service)
 parley_add_library(parley_resp_port kv/port LIBRARIES parley_resp parley_host)
 set_property(GLOBAL APPEND PROPERTY PARLEY_PURE_LIBRARIES parley_lab parley_replay parley_resp)
 
@@ -91,12 +93,7 @@ add_dependencies(generated_headers parley_api_digest)
 include(host/dashboard/embed_page.cmake)
 
 # From a deployment file to a running host, for the command and for parley::node.
-set(opening_sources ${parley_sources})
-list(FILTER opening_sources INCLUDE REGEX
-  "/(failure|deployment/(host_setup|local_nodes|opened_deployment|reloadable_deployment))[.]cc$")
-list(REMOVE_ITEM parley_sources ${opening_sources})
-add_library(parley_opening STATIC ${opening_sources})
-target_link_libraries(parley_opening PUBLIC parley_host parley_resp_port fmt::fmt)
+parley_add_library(parley_opening startup LIBRARIES parley_host parley_resp_port fmt::fmt)
 
 # The command is two programs: `parley` has every verb, `parley_node` those that a server
 # needs. Without the laboratory it is built in two thirds of the steps.

@@ -6,9 +6,9 @@
 
 #include <span>
 
+#include "apps/trace/trace.h"
 #include "core/kernel/catalogue.h"
 #include "core/kernel/node.h"
-#include "core/kernel/trace.h"
 
 namespace parley {
 

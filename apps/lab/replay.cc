@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "apps/lab/recorded_components.h"
+#include "apps/trace/settings.h"
 #include "core/base/overloaded.h"
-#include "core/kernel/settings.h"
 #include "core/text/quantity.h"
 
 namespace parley {

@@ -20,10 +20,10 @@
 #include "apps/lab/world/invented_inputs.h"
 #include "apps/lab/world/keys.h"
 #include "apps/lab/world/rollout.h"
+#include "apps/service/agreed_clock.h"
 #include "core/base/result.h"
 #include "core/kernel/node.h"
 #include "core/kernel/tables.h"
-#include "core/objects/agreed_clock.h"
 
 namespace parley {
 

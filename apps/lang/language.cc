@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lang/language.h"
 
-#include "apps/lang/mommie/token.h"
-#include "apps/lang/properties/token.h"
+#include "apps/lang/mommie/front/token.h"
+#include "apps/lang/properties/front/token.h"
 
 namespace parley {
 namespace {

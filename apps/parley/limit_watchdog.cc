@@ -14,7 +14,7 @@
 #include <string>
 
 #include "apps/host/os/memory_limits.h"
-#include "apps/parley/exit_codes.h"
+#include "apps/startup/exit_codes.h"
 #include "core/base/assert.h"
 
 namespace parley {

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "apps/parley/exit_codes.h"
 #include "apps/parley/verbs/verb.h"
+#include "apps/startup/exit_codes.h"
 #include "core/text/suggestion.h"
 #include "parley_version.h"
 

@@ -10,7 +10,7 @@
 
 namespace parley::fuzz {
 
-/// The trace with the lengths and checksums that its parts should have, as core/kernel/trace.h
+/// The trace with the lengths and checksums that its parts should have, as apps/trace/trace.h
 /// says, so that whatever else is wrong is looked at.
 inline Bytes mended_trace(ByteView trace) {
   constexpr std::size_t before_parts = 9;

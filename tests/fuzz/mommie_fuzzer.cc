@@ -4,7 +4,7 @@
 
 #include "apps/lang/ado/compile.h"
 #include "apps/lang/mommie/format.h"
-#include "apps/lang/mommie/parser.h"
+#include "apps/lang/mommie/front/parser.h"
 #include "apps/parley/language/frame_reader.h"
 #include "apps/parley/language/server.h"
 #include "tests/fuzz/fuzzer.h"

@@ -2,7 +2,7 @@
 #include "apps/lang/mommie/compile.h"
 #include "apps/lang/mommie/interpreted_program.h"
 #include "apps/parley/traces/trace_check.h"
-#include "core/kernel/trace.h"
+#include "apps/trace/trace.h"
 #include "tests/fuzz/fuzzer.h"
 #include "tests/fuzz/mended_trace.h"
 

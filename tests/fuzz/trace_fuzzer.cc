@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/kernel/trace.h"
+#include "apps/trace/trace.h"
 
-#include "core/kernel/settings.h"
+#include "apps/trace/settings.h"
 #include "tests/fuzz/fuzzer.h"
 #include "tests/fuzz/mended_trace.h"
 

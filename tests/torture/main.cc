@@ -12,7 +12,7 @@
 #include <atomic>
 #include <filesystem>
 
-#include "apps/parley/exit_codes.h"
+#include "apps/startup/exit_codes.h"
 #include "core/text/text.h"
 #include "tests/torture/cluster.h"
 #include "tests/torture/judge.h"

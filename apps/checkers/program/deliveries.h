@@ -8,10 +8,10 @@
 #include <span>
 #include <vector>
 
+#include "apps/trace/trace.h"
 #include "core/base/limits.h"
 #include "core/kernel/kernel_notes.h"
 #include "core/kernel/node.h"
-#include "core/kernel/trace.h"
 
 namespace parley {
 

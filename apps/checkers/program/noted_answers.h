@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "apps/trace/trace.h"
 #include "core/api/component.h"
-#include "core/kernel/trace.h"
 #include "core/pool/fired_detail.h"
 
 namespace parley {

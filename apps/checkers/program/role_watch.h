@@ -14,9 +14,9 @@
 #include <vector>
 
 #include "apps/checkers/program/noted_answers.h"
+#include "apps/trace/trace.h"
 #include "core/api/program.h"
 #include "core/kernel/node.h"
-#include "core/kernel/trace.h"
 #include "core/pool/role_machine.h"
 
 namespace parley {

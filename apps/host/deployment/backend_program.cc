@@ -6,10 +6,10 @@
 #include "apps/host/deployment/reading.h"
 #include "apps/host/deployment/source_file.h"
 #include "apps/lang/joined_files.h"
+#include "apps/lang/mommie/front/token.h"
 #include "apps/lang/mommie/interpreted_backend.h"
 #include "apps/lang/mommie/interpreted_program.h"
 #include "apps/lang/mommie/logged_constants.h"
-#include "apps/lang/mommie/token.h"
 #include "core/loader/sha256.h"
 
 namespace parley {

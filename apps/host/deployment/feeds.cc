@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "apps/host/deployment/reading.h"
-#include "apps/lang/mommie/analyze.h"
+#include "apps/lang/mommie/front/analyze.h"
 #include "apps/lang/mommie/interpreted_program.h"
 #include "apps/lang/properties/interpreted_protocols.h"
 #include "core/kernel/loss_ports.h"

@@ -11,9 +11,9 @@
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
 #include "apps/host/storage/trace_writer.h"
+#include "apps/trace/trace.h"
 #include "core/base/overloaded.h"
 #include "core/kernel/kernel_notes.h"
-#include "core/kernel/trace.h"
 
 namespace parley {
 namespace {

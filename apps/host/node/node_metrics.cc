@@ -6,7 +6,7 @@
 #include <set>
 
 #include "apps/assembly/engine_of_program.h"
-#include "apps/assembly/runner_notes.h"
+#include "apps/assembly/runners/runner_notes.h"
 #include "apps/dapp/notes.h"
 #include "apps/host/guards/program_guard.h"
 #include "apps/host/node/node_health.h"

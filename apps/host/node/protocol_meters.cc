@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <string>
 
-#include "apps/assembly/role_runner.h"
+#include "apps/assembly/runners/role_runner.h"
 #include "apps/host/os/metrics.h"
 #include "core/kernel/kernel_notes.h"
 #include "core/objects/engine.h"

@@ -10,7 +10,7 @@
 #include "apps/host/node/node_runtime.h"
 #include "apps/host/os/log.h"
 #include "apps/host/storage/cluster_record.h"
-#include "core/kernel/settings.h"
+#include "apps/trace/settings.h"
 
 namespace parley {
 namespace {

@@ -18,8 +18,8 @@
 #include "apps/host/node/driver.h"
 #include "apps/host/os/event_loop.h"
 #include "apps/host/os/metrics.h"
-#include "core/objects/agreed_clock.h"
-#include "core/objects/quota_offers.h"
+#include "apps/service/agreed_clock.h"
+#include "apps/service/quota_offers.h"
 
 namespace parley {
 

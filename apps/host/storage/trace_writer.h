@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A node's trace file, in the format of core/kernel/trace.h. Buffered: a killed
+// A node's trace file, in the format of apps/trace/trace.h. Buffered: a killed
 // process loses its last second. Each life of a node is a file of its own; the
 // file of an earlier life is renamed, not overwritten.
 #pragma once
@@ -10,8 +10,8 @@
 #include <string>
 
 #include "apps/host/os/steady_clock.h"
+#include "apps/trace/trace.h"
 #include "core/base/result.h"
-#include "core/kernel/trace.h"
 
 namespace parley {
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Checks one TEST of an .ado source. The search runs on the TEST's model (apps/lang/ado/model.h),
-// and its report speaks only of the source: its properties, clients, objects and lines.
+// Checks one TEST of an .ado source. The search runs on the TEST's model
+// (apps/lang/ado/model/model.h), and its report speaks only of the source: its properties, clients,
+// objects and lines.
 #pragma once
 
 #include <memory>
@@ -9,7 +10,7 @@
 #include <vector>
 
 #include "apps/lab/check/search.h"
-#include "apps/lang/ado/model.h"
+#include "apps/lang/ado/model/model.h"
 
 namespace parley::mommie::check {
 

@@ -2,7 +2,7 @@
 #include "apps/lab/check/application_steps.h"
 
 #include "apps/lab/check/value_text.h"
-#include "apps/lang/ado/model.h"
+#include "apps/lang/ado/model/model.h"
 
 namespace parley::mommie::check {
 namespace {

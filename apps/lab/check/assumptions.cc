@@ -6,7 +6,7 @@
 
 #include "apps/lab/check/byzantine.h"
 #include "apps/lab/check/values_of.h"
-#include "apps/lang/mommie/analyze.h"
+#include "apps/lang/mommie/front/analyze.h"
 #include "apps/lang/mommie/uses.h"
 #include "apps/lang/mommie/walk.h"
 

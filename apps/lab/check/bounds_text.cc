@@ -2,7 +2,7 @@
 #include "apps/lab/check/bounds_text.h"
 
 #include "apps/lab/check/value_text.h"
-#include "apps/lang/mommie/analyze.h"
+#include "apps/lang/mommie/front/analyze.h"
 
 namespace parley::mommie::check {
 

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "apps/lang/ado/model.h"
+#include "apps/lang/ado/model/model.h"
 #include "apps/lang/mommie/undefined.h"
 #include "apps/lang/mommie/walk.h"
 

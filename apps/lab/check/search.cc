@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "apps/lab/check/pool_search.h"
+#include "apps/lab/check/compositional/pool_search.h"
 #include "apps/lab/check/reduction.h"
 #include "apps/lab/check/search_state.h"
 #include "apps/lang/mommie/undefined.h"

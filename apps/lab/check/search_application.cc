@@ -5,7 +5,7 @@
 
 #include "apps/lab/check/application_steps.h"
 #include "apps/lab/check/search_state.h"
-#include "apps/lang/ado/model.h"
+#include "apps/lang/ado/model/model.h"
 
 namespace parley::mommie::check {
 namespace {

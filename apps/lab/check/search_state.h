@@ -5,7 +5,7 @@
 #pragma once
 
 #include "apps/lab/check/claims.h"
-#include "apps/lab/check/list_table.h"
+#include "apps/lab/check/compositional/list_table.h"
 #include "apps/lab/check/orbits.h"
 #include "apps/lab/check/search.h"
 

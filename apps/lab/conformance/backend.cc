@@ -4,7 +4,7 @@
 // push on a network that works, and agrees on one that does not. The object it
 // serves here is a write-once cell, which every backend can: its first method
 // decides everything.
-#include "apps/assembly/object_role.h"
+#include "apps/assembly/runners/object_role.h"
 #include "apps/lab/conformance/branches.h"
 #include "apps/lab/conformance/cell.h"
 #include "apps/lab/conformance/conformance.h"

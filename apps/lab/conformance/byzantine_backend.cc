@@ -2,7 +2,7 @@
 //
 // The rules of a Byzantine backend, with four replicas and one client that serve a write-once
 // cell. `parley simulate` injects the Byzantine faults themselves.
-#include "apps/assembly/role_runner.h"
+#include "apps/assembly/runners/role_runner.h"
 #include "apps/lab/conformance/cell.h"
 #include "apps/lab/conformance/conformance.h"
 #include "apps/lab/conformance/default_config.h"

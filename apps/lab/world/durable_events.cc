@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "apps/assembly/role_runner.h"
+#include "apps/assembly/runners/role_runner.h"
 #include "core/objects/engine.h"
 
 namespace parley {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "apps/assembly/reload_rules.h"
-#include "core/kernel/settings.h"
+#include "apps/trace/settings.h"
 
 namespace parley {
 

@@ -2,7 +2,7 @@
 //
 // What the host of a real node does for its objects, in virtual time: it lets the engine raise the
 // cluster version, and keeps the time that the members agree on
-// (core/objects/agreed_clock.h). Clock reports travel through the engine and the simulated
+// (apps/service/agreed_clock.h). Clock reports travel through the engine and the simulated
 // network, and the wall clocks of a minority may jump.
 #pragma once
 
@@ -11,8 +11,8 @@
 
 #include "apps/checkers/invariants.h"
 #include "apps/lab/world/world.h"
+#include "apps/service/agreed_clock.h"
 #include "core/kernel/tables.h"
-#include "core/objects/agreed_clock.h"
 
 namespace parley {
 

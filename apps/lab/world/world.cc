@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
+#include "apps/trace/trace.h"
 #include "core/base/overloaded.h"
-#include "core/kernel/trace.h"
 
 namespace parley {
 

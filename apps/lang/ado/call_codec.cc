@@ -5,8 +5,8 @@
 #include <cctype>
 #include <charconv>
 
-#include "apps/lang/mommie/analyze.h"
 #include "apps/lang/mommie/encode.h"
+#include "apps/lang/mommie/front/analyze.h"
 #include "apps/lang/mommie/words.h"
 #include "core/text/quantity.h"
 #include "core/text/suggestion.h"

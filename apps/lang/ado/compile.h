@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "apps/lang/ado/module.h"
-#include "apps/lang/mommie/analyze.h"
-#include "apps/lang/mommie/token.h"
+#include "apps/lang/mommie/front/analyze.h"
+#include "apps/lang/mommie/front/token.h"
 
 namespace parley::ado {
 

@@ -6,7 +6,7 @@
 
 #include "apps/lang/ado/call_codec.h"
 #include "apps/lang/mommie/encode.h"
-#include "apps/lang/mommie/token.h"
+#include "apps/lang/mommie/front/token.h"
 #include "apps/lang/mommie/walk.h"
 #include "core/base/digest.h"
 

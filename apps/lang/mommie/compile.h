@@ -3,9 +3,9 @@
 // The front end as one function: source -> tokens -> tree -> program.
 #pragma once
 
-#include "apps/lang/mommie/analyze.h"
+#include "apps/lang/mommie/front/analyze.h"
+#include "apps/lang/mommie/front/parser.h"
 #include "apps/lang/mommie/imports.h"
-#include "apps/lang/mommie/parser.h"
 
 namespace parley::mommie {
 

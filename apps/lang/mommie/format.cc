@@ -8,7 +8,7 @@
 #include <span>
 
 #include "apps/lang/mommie/format_lines.h"
-#include "apps/lang/mommie/parser.h"
+#include "apps/lang/mommie/front/parser.h"
 
 namespace parley::mommie {
 namespace {

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "apps/lang/layout.h"
-#include "apps/lang/mommie/token.h"
+#include "apps/lang/mommie/front/token.h"
 
 namespace parley::mommie {
 

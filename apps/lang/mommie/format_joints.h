@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "apps/lang/mommie/token.h"
+#include "apps/lang/mommie/front/token.h"
 
 namespace parley::mommie {
 

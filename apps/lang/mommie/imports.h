@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "apps/lang/joined_files.h"
-#include "apps/lang/mommie/parser.h"
+#include "apps/lang/mommie/front/parser.h"
 
 namespace parley::mommie {
 

@@ -3,10 +3,10 @@
 
 #include <algorithm>
 
-#include "apps/lang/mommie/analyze.h"
 #include "apps/lang/mommie/encode.h"
 #include "apps/lang/mommie/evaluate.h"
-#include "apps/lang/mommie/token.h"
+#include "apps/lang/mommie/front/analyze.h"
+#include "apps/lang/mommie/front/token.h"
 #include "core/base/digest.h"
 #include "core/text/suggestion.h"
 #include "core/text/text.h"

@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <iterator>
 
-#include "apps/lang/properties/analyze.h"
 #include "apps/lang/properties/files.h"
-#include "apps/lang/properties/parser.h"
+#include "apps/lang/properties/front/analyze.h"
+#include "apps/lang/properties/front/parser.h"
 
 namespace parley::properties {
 

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "apps/lang/properties/analyzer.h"
+#include "apps/lang/properties/front/analyzer.h"
 
 namespace parley::properties {
 

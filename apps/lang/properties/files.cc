@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "apps/lang/properties/token.h"
+#include "apps/lang/properties/front/token.h"
 
 namespace parley::properties {
 

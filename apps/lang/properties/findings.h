@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "apps/lang/properties/analyze.h"
+#include "apps/lang/properties/front/analyze.h"
 
 namespace parley::properties {
 

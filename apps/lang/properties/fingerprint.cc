@@ -3,7 +3,7 @@
 
 #include <type_traits>
 
-#include "apps/lang/properties/analyze.h"
+#include "apps/lang/properties/front/analyze.h"
 
 namespace parley::properties {
 namespace {

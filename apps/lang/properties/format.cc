@@ -9,7 +9,7 @@
 #include "apps/lang/layout.h"
 #include "apps/lang/mommie/format.h"
 #include "apps/lang/properties/format_joints.h"
-#include "apps/lang/properties/parser.h"
+#include "apps/lang/properties/front/parser.h"
 
 namespace parley::properties {
 namespace {

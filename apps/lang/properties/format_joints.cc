@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <initializer_list>
 
-#include "apps/lang/properties/analyze.h"
+#include "apps/lang/properties/front/analyze.h"
 
 namespace parley::properties {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "apps/lang/properties/token.h"
+#include "apps/lang/properties/front/token.h"
 
 namespace parley::properties {
 

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "apps/lang/properties/analyze.h"
 #include "apps/lang/properties/fingerprint.h"
+#include "apps/lang/properties/front/analyze.h"
 #include "apps/lang/properties/interpreted_agent.h"
 
 namespace parley::properties {

@@ -15,9 +15,9 @@
 #include "apps/host/os/processor_time.h"
 #include "apps/libraries/node/local_port.h"
 #include "apps/libraries/node/object_adapter.h"
-#include "apps/parley/deployment/host_setup.h"
-#include "apps/parley/deployment/local_nodes.h"
-#include "apps/parley/exit_codes.h"
+#include "apps/startup/exit_codes.h"
+#include "apps/startup/host_setup.h"
+#include "apps/startup/local_nodes.h"
 #include "core/kernel/dapp_factory.h"
 #include "core/text/suggestion.h"
 

@@ -11,17 +11,17 @@
 
 #include "apps/host/deployment/text_file.h"
 #include "apps/lang/ado/compile.h"
-#include "apps/lang/ado/cpp.h"
+#include "apps/lang/ado/cpp/cpp.h"
 #include "apps/lang/language.h"
 #include "apps/lang/mommie/compile.h"
-#include "apps/lang/mommie/cpp.h"
+#include "apps/lang/mommie/cpp/cpp.h"
 #include "apps/lang/properties/compile.h"
-#include "apps/lang/properties/cpp.h"
+#include "apps/lang/properties/cpp/cpp.h"
 #include "apps/parley/building/plugin_build.h"
-#include "apps/parley/deployment/opened_deployment.h"
-#include "apps/parley/failure.h"
 #include "apps/parley/language/source_file.h"
 #include "apps/parley/progress_line.h"
+#include "apps/startup/failure.h"
+#include "apps/startup/opened_deployment.h"
 #include "core/text/text.h"
 
 namespace parley {

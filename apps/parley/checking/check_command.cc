@@ -15,10 +15,10 @@
 #include "apps/lang/language.h"
 #include "apps/lang/mommie/compile.h"
 #include "apps/parley/checking/test_runner.h"
-#include "apps/parley/deployment/opened_deployment.h"
-#include "apps/parley/failure.h"
 #include "apps/parley/language/source_file.h"
 #include "apps/parley/limit_watchdog.h"
+#include "apps/startup/failure.h"
+#include "apps/startup/opened_deployment.h"
 #include "core/text/suggestion.h"
 
 namespace parley {

@@ -7,9 +7,9 @@
 #include "apps/lab/hierarchy_check/search.h"
 #include "apps/lang/properties/compile.h"
 #include "apps/parley/checking/test_runner.h"
-#include "apps/parley/deployment/opened_deployment.h"
-#include "apps/parley/failure.h"
 #include "apps/parley/language/source_file.h"
+#include "apps/startup/failure.h"
+#include "apps/startup/opened_deployment.h"
 #include "core/text/suggestion.h"
 
 namespace parley {

@@ -9,8 +9,8 @@
 
 #include "apps/parley/checking/second_thread.h"
 #include "apps/parley/exploration/search_watch.h"
-#include "apps/parley/failure.h"
 #include "apps/parley/limit_watchdog.h"
+#include "apps/startup/failure.h"
 
 namespace parley {
 namespace {

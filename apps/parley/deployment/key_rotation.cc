@@ -16,7 +16,7 @@
 #include "apps/host/keys/list_keys.h"
 #include "apps/host/keys/set_key_epoch.h"
 #include "apps/parley/deployment/reload_client.h"
-#include "apps/parley/failure.h"
+#include "apps/startup/failure.h"
 #include "core/text/quantity.h"
 #include "core/text/text.h"
 

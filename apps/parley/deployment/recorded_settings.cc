@@ -10,7 +10,7 @@
 #include "apps/host/keys/key_plan.h"
 #include "apps/host/keys/load_keys.h"
 #include "apps/lab/world/rollout.h"
-#include "core/kernel/settings.h"
+#include "apps/trace/settings.h"
 
 namespace parley {
 namespace {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "apps/lab/replay.h"
-#include "apps/parley/deployment/opened_deployment.h"
+#include "apps/startup/opened_deployment.h"
 
 namespace parley {
 

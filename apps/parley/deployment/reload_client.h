@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "apps/parley/deployment/opened_deployment.h"
+#include "apps/startup/opened_deployment.h"
 
 namespace parley {
 

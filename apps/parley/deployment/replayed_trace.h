@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "apps/lab/replay_together.h"
-#include "apps/parley/deployment/opened_deployment.h"
+#include "apps/startup/opened_deployment.h"
 
 namespace parley {
 

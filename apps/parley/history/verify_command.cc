@@ -12,10 +12,10 @@
 #include <set>
 
 #include "apps/lab/history/check.h"
-#include "apps/parley/failure.h"
 #include "apps/parley/history/verify_report.h"
 #include "apps/parley/limit_watchdog.h"
 #include "apps/parley/progress_line.h"
+#include "apps/startup/failure.h"
 #include "core/text/suggestion.h"
 
 namespace parley {

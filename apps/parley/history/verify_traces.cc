@@ -13,9 +13,9 @@
 
 #include "apps/host/deployment/text_file.h"
 #include "apps/lang/mommie/imports.h"
-#include "apps/parley/exit_codes.h"
 #include "apps/parley/progress_line.h"
 #include "apps/parley/traces/trace_check.h"
+#include "apps/startup/exit_codes.h"
 #include "core/text/json_writer.h"
 #include "core/text/quantity.h"
 #include "core/text/text.h"

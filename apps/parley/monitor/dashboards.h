@@ -4,8 +4,8 @@
 // that cannot have data, and one dashboard for each program and each backend written in MOMMIE.
 #pragma once
 
-#include "apps/parley/deployment/opened_deployment.h"
 #include "apps/parley/monitor/panel.h"
+#include "apps/startup/opened_deployment.h"
 
 namespace parley {
 

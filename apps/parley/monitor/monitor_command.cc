@@ -12,9 +12,9 @@
 #include <system_error>
 
 #include "apps/host/http/http_client.h"
-#include "apps/parley/failure.h"
 #include "apps/parley/monitor/monitoring_files.h"
 #include "apps/parley/monitor/prometheus_server.h"
+#include "apps/startup/failure.h"
 #include "core/text/text.h"
 
 namespace parley {

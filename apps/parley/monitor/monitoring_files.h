@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/parley/deployment/opened_deployment.h"
+#include "apps/startup/opened_deployment.h"
 
 namespace parley {
 

@@ -10,7 +10,7 @@
 #include "apps/host/deployment/address.h"
 #include "apps/host/deployment/secret_file.h"
 #include "apps/libraries/parley/client.h"
-#include "apps/parley/failure.h"
+#include "apps/startup/failure.h"
 #include "core/api/call.h"
 #include "core/text/json_writer.h"
 #include "core/text/units.h"

@@ -10,12 +10,12 @@
 #include <thread>
 
 #include "apps/host/os/entropy.h"
-#include "apps/parley/deployment/local_nodes.h"
-#include "apps/parley/failure.h"
 #include "apps/parley/objects/object_client.h"
 #include "apps/parley/objects/rdb_converter.h"
 #include "apps/parley/objects/state_file.h"
 #include "apps/parley/progress_line.h"
+#include "apps/startup/failure.h"
+#include "apps/startup/local_nodes.h"
 #include "core/base/digest.h"
 #include "core/objects/cluster_settings.h"
 #include "core/objects/state_upload.h"

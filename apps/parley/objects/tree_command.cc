@@ -6,10 +6,10 @@
 #include <fstream>
 #include <regex>
 
-#include "apps/parley/deployment/opened_deployment.h"
 #include "apps/parley/deployment/recorded_settings.h"
 #include "apps/parley/deployment/replayed_trace.h"
-#include "apps/parley/failure.h"
+#include "apps/startup/failure.h"
+#include "apps/startup/opened_deployment.h"
 #include "core/text/quantity.h"
 
 namespace parley {

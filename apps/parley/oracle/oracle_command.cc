@@ -7,10 +7,10 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
-#include "apps/parley/deployment/opened_deployment.h"
-#include "apps/parley/failure.h"
 #include "apps/parley/objects/object_client.h"
 #include "apps/parley/oracle/map_drawing.h"
+#include "apps/startup/failure.h"
+#include "apps/startup/opened_deployment.h"
 #include "core/api/agents_program.h"
 #include "core/text/quantity.h"
 #include "core/text/suggestion.h"

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <array>
 
-#include "apps/parley/exit_codes.h"
+#include "apps/startup/exit_codes.h"
 #include "core/base/digest.h"
 #include "core/loader/loader.h"
 #include "core/loader/plugin_file.h"

@@ -13,8 +13,8 @@
 
 #include "apps/host/keys/system_entropy.h"
 #include "apps/lab/conformance/conformance.h"
-#include "apps/parley/exit_codes.h"
 #include "apps/parley/plugins/child.h"
+#include "apps/startup/exit_codes.h"
 #include "core/base/codec.h"
 #include "core/base/digest.h"
 #include "core/loader/loader.h"

@@ -16,8 +16,8 @@
 #include "apps/lang/mommie/compile.h"
 #include "apps/lang/mommie/encode.h"
 #include "apps/lang/mommie/words.h"
-#include "apps/parley/deployment/opened_deployment.h"
-#include "apps/parley/failure.h"
+#include "apps/startup/failure.h"
+#include "apps/startup/opened_deployment.h"
 #include "core/kernel/evidence.h"
 #include "core/text/json_writer.h"
 

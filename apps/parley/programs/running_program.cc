@@ -11,9 +11,9 @@
 #include <optional>
 
 #include "apps/host/admin/admin_client.h"
-#include "apps/parley/deployment/opened_deployment.h"
-#include "apps/parley/failure.h"
 #include "apps/parley/objects/object_client.h"
+#include "apps/startup/failure.h"
+#include "apps/startup/opened_deployment.h"
 #include "core/base/digest.h"
 #include "core/loader/loader.h"
 #include "core/text/json_writer.h"

@@ -11,8 +11,6 @@
 #include <variant>
 
 #include "apps/host/os/replace_file.h"
-#include "apps/parley/deployment/opened_deployment.h"
-#include "apps/parley/failure.h"
 #include "apps/parley/progress_line.h"
 #include "apps/parley/simulation/byzantine_options.h"
 #include "apps/parley/simulation/campaign.h"
@@ -20,7 +18,9 @@
 #include "apps/parley/simulation/plan_toml.h"
 #include "apps/parley/simulation/simulate_report.h"
 #include "apps/parley/simulation/trace_files.h"
-#include "core/kernel/trace.h"
+#include "apps/startup/failure.h"
+#include "apps/startup/opened_deployment.h"
+#include "apps/trace/trace.h"
 #include "core/loader/sha256.h"
 #include "core/text/text.h"
 #include "parley_version.h"

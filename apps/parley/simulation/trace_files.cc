@@ -3,8 +3,8 @@
 
 #include <fstream>
 
-#include "core/kernel/settings.h"
-#include "core/kernel/trace.h"
+#include "apps/trace/settings.h"
+#include "apps/trace/trace.h"
 
 namespace parley {
 

@@ -7,11 +7,11 @@
 #include <cerrno>
 #include <cstring>
 
-#include "apps/parley/deployment/opened_deployment.h"
-#include "apps/parley/failure.h"
 #include "apps/parley/objects/state_file.h"
 #include "apps/parley/stores/node_directory.h"
 #include "apps/parley/stores/salvaged_state.h"
+#include "apps/startup/failure.h"
+#include "apps/startup/opened_deployment.h"
 #include "core/kernel/log_entry.h"
 #include "core/text/quantity.h"
 #include "core/text/suggestion.h"

@@ -7,9 +7,9 @@
 #include <nlohmann/json.hpp>
 
 #include "apps/lab/conformance/default_config.h"
-#include "apps/parley/failure.h"
 #include "apps/parley/progress_line.h"
 #include "apps/parley/stores/node_directory.h"
+#include "apps/startup/failure.h"
 #include "core/loader/loader.h"
 #include "core/text/quantity.h"
 

@@ -10,8 +10,8 @@
 
 #include "apps/checkers/invariants.h"
 #include "apps/parley/traces/written_steps.h"
+#include "apps/trace/trace.h"
 #include "core/kernel/node.h"
-#include "core/kernel/trace.h"
 
 namespace parley {
 

@@ -11,8 +11,8 @@
 
 #include "apps/parley/traces/object_notes.h"
 #include "apps/parley/traces/traced_role.h"
+#include "apps/trace/trace.h"
 #include "core/base/result.h"
-#include "core/kernel/trace.h"
 
 namespace parley {
 

@@ -10,8 +10,6 @@
 
 #include "apps/host/deployment/text_file.h"
 #include "apps/lab/tune/mechanism_timing.h"
-#include "apps/parley/deployment/opened_deployment.h"
-#include "apps/parley/failure.h"
 #include "apps/parley/progress_line.h"
 #include "apps/parley/tuning/candidates.h"
 #include "apps/parley/tuning/costs_file.h"
@@ -19,6 +17,8 @@
 #include "apps/parley/tuning/network_file.h"
 #include "apps/parley/tuning/tune_report.h"
 #include "apps/parley/tuning/workload_options.h"
+#include "apps/startup/failure.h"
+#include "apps/startup/opened_deployment.h"
 #include "core/loader/sha256.h"
 
 namespace parley::tune {

@@ -5,9 +5,9 @@
 #include <string_view>
 #include <vector>
 
-#include "apps/parley/failure.h"
 #include "apps/parley/language/explanation.h"
 #include "apps/parley/verbs/verb.h"
+#include "apps/startup/failure.h"
 #include "core/text/json_writer.h"
 #include "core/text/suggestion.h"
 #include "parley_codes.h"

@@ -3,10 +3,10 @@
 
 #include <memory>
 
-#include "apps/parley/deployment/local_nodes.h"
 #include "apps/parley/deployment/reload_client.h"
-#include "apps/parley/failure.h"
 #include "apps/parley/verbs/verb.h"
+#include "apps/startup/failure.h"
+#include "apps/startup/local_nodes.h"
 
 namespace parley::verbs {
 namespace {

@@ -7,11 +7,11 @@
 
 #include "apps/host/os/log.h"
 #include "apps/host/os/processor_time.h"
-#include "apps/parley/deployment/host_setup.h"
-#include "apps/parley/deployment/local_nodes.h"
-#include "apps/parley/deployment/reloadable_deployment.h"
-#include "apps/parley/failure.h"
 #include "apps/parley/verbs/verb.h"
+#include "apps/startup/failure.h"
+#include "apps/startup/host_setup.h"
+#include "apps/startup/local_nodes.h"
+#include "apps/startup/reloadable_deployment.h"
 
 namespace parley::verbs {
 namespace {

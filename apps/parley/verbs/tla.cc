@@ -10,16 +10,16 @@
 #include "apps/host/deployment/text_file.h"
 #include "apps/lab/check/replay.h"
 #include "apps/lang/ado/compile.h"
-#include "apps/lang/ado/model.h"
+#include "apps/lang/ado/model/model.h"
 #include "apps/lang/language.h"
 #include "apps/lang/mommie/compile.h"
-#include "apps/lang/mommie/tla.h"
+#include "apps/lang/mommie/tla/tla.h"
 #include "apps/lang/properties/compile.h"
-#include "apps/lang/properties/tla.h"
-#include "apps/parley/deployment/opened_deployment.h"
-#include "apps/parley/failure.h"
+#include "apps/lang/properties/tla/tla.h"
 #include "apps/parley/language/source_file.h"
 #include "apps/parley/verbs/verb.h"
+#include "apps/startup/failure.h"
+#include "apps/startup/opened_deployment.h"
 
 namespace parley::verbs {
 namespace {

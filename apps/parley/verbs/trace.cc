@@ -5,8 +5,8 @@
 #include <sstream>
 
 #include "apps/lab/replay.h"
-#include "apps/parley/failure.h"
 #include "apps/parley/verbs/verb.h"
+#include "apps/startup/failure.h"
 #include "core/base/limits.h"
 #include "core/text/json_writer.h"
 #include "core/text/text.h"

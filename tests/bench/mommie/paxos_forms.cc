@@ -4,7 +4,7 @@
 #include <fstream>
 #include <iterator>
 
-#include "apps/assembly/object_role.h"
+#include "apps/assembly/runners/object_role.h"
 #include "apps/lang/mommie/compile.h"
 #include "apps/lang/mommie/interpreted_backend.h"
 #include "core/loader/loader.h"

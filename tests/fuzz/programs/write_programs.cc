@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "apps/lang/mommie/compile.h"
-#include "apps/lang/mommie/cpp.h"
+#include "apps/lang/mommie/cpp/cpp.h"
 #include "apps/lang/properties/compile.h"
-#include "apps/lang/properties/cpp.h"
+#include "apps/lang/properties/cpp/cpp.h"
 #include "core/text/text.h"
 #include "tests/fixtures/properties/source_files.h"
 #include "tests/fuzz/programs/random_program.h"

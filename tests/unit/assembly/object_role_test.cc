@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/assembly/object_role.h"
+#include "apps/assembly/runners/object_role.h"
 
 #include <gtest/gtest.h>
 

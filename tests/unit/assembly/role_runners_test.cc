@@ -5,9 +5,9 @@
 
 #include <fstream>
 
-#include "apps/assembly/byzantine_client.h"
-#include "apps/assembly/byzantine_replica.h"
-#include "apps/assembly/object_role.h"
+#include "apps/assembly/runners/byzantine_client.h"
+#include "apps/assembly/runners/byzantine_replica.h"
+#include "apps/assembly/runners/object_role.h"
 #include "apps/lab/conformance/hand_caller.h"
 #include "apps/lab/conformance/stand_in_hash.h"
 #include "apps/lang/mommie/compile.h"

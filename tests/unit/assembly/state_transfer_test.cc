@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <gtest/gtest.h>
 
-#include "apps/assembly/runner_notes.h"
-#include "apps/assembly/state_fetcher.h"
-#include "apps/assembly/state_source.h"
+#include "apps/assembly/runners/runner_notes.h"
+#include "apps/assembly/runners/state_fetcher.h"
+#include "apps/assembly/runners/state_source.h"
 #include "apps/lab/conformance/cell.h"
 #include "core/base/prng.h"
 #include "tests/support/repetitions.h"

@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "apps/assembly/make_tables.h"
-#include "core/kernel/settings.h"
-#include "core/kernel/trace.h"
+#include "apps/trace/settings.h"
+#include "apps/trace/trace.h"
 #include "tests/fixtures/fake_deployment.h"
 
 namespace parley::reload_test {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/kernel/trace.h"
+#include "apps/trace/trace.h"
 
 #include <gtest/gtest.h>
 

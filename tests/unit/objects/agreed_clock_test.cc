@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // A seeded simulation of nodes whose wall clocks jump, with restarts, lost and delayed reports.
-#include "core/objects/agreed_clock.h"
+#include "apps/service/agreed_clock.h"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "core/objects/quota_offers.h"
+#include "apps/service/quota_offers.h"
 #include "core/objects/session_object.h"
 #include "tests/fixtures/counter_object.h"
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "apps/lang/ado/front/tree.h"
-#include "apps/lang/mommie/parser_state.h"
+#include "apps/lang/mommie/front/parser_state.h"
 
 namespace parley::ado::front {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "apps/lang/ado/front/tree.h"
-#include "apps/lang/mommie/analyzer.h"
+#include "apps/lang/mommie/front/analyzer.h"
 
 namespace parley::ado::front {
 

@@ -9,8 +9,8 @@
 #include <span>
 #include <vector>
 
-#include "apps/lang/mommie/syntax.h"
-#include "apps/lang/mommie/token.h"
+#include "apps/lang/mommie/front/syntax.h"
+#include "apps/lang/mommie/front/token.h"
 
 namespace parley::ado::front {
 

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "apps/lang/mommie/analyze.h"
+#include "apps/lang/mommie/front/analyze.h"
 #include "apps/lang/mommie/walk.h"
 #include "apps/lang/properties/checks/cells.h"
 #include "apps/lang/properties/checks/prelude.h"

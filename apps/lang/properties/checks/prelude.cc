@@ -5,8 +5,8 @@
 #include <map>
 #include <set>
 
-#include "apps/lang/mommie/analyze.h"
-#include "apps/lang/mommie/parser.h"
+#include "apps/lang/mommie/front/analyze.h"
+#include "apps/lang/mommie/front/parser.h"
 
 namespace parley::checks {
 namespace {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lang/properties/checks/section.h"
 
-#include "apps/lang/mommie/parser_state.h"
+#include "apps/lang/mommie/front/parser_state.h"
 
 namespace parley::checks {
 namespace {

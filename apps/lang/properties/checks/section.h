@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/lang/mommie/syntax.h"
+#include "apps/lang/mommie/front/syntax.h"
 #include "apps/lang/token.h"
 
 namespace parley::checks {

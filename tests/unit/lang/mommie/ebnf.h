@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/lang/mommie/token.h"
+#include "apps/lang/mommie/front/token.h"
 #include "core/base/prng.h"
 
 namespace parley::mommie {

@@ -13,7 +13,7 @@
 #include <sstream>
 
 #include "apps/lang/mommie/compile.h"
-#include "apps/lang/mommie/tla.h"
+#include "apps/lang/mommie/tla/tla.h"
 #include "tests/support/directories.h"
 
 namespace parley::mommie {

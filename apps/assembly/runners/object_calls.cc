@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Pull, invoke and push, and direct calls.
+#include "apps/assembly/runners/object_role.h"
+#include "core/pool/notes.h"
+
+namespace parley {
+namespace {
+
+// Branches carry the term in their upper bits.
+constexpr unsigned branch_counter_bits = 36;
+constexpr std::uint64_t terms_max = std::uint64_t{1} << (64 - branch_counter_bits);
+
+}  // namespace
+
+void ObjectRole::on_submit(const Submit& submit, Effects& effects) {
+  if (submit.port == port_pull) return on_pull(submit, effects);
+  if (submit.port == port_invoke) return on_invoke(submit, effects);
+  if (submit.port == port_push) return on_push(submit, effects);
+  if (submit.port == port_abandon) return branches_.abandon(submit, effects);
+  branches_.refuse(submit, 0, effects);
+}
+
+void ObjectRole::on_pull(const Submit& submit, Effects& effects) {
+  const std::optional<PullCall> call = decode_pull(submit.value);
+  if (!call) {
+    effects.push_back(Note{&object_role_notes::stale_call, {submit.port.value, 0}});
+    effects.push_back(answer_to(submit.request, {.kind = OutcomeKind::Preempted}));
+    return;
+  }
+  if (!leader_ && other_ && !call->moves_owner) {
+    effects.push_back(answer_to(submit.request, {.kind = OutcomeKind::Preempted, .owner = other_}));
+    return;
+  }
+  pulls_.push_back({{submit.request}, call->with_state});
+  if (leader_) {
+    serve_pulls(effects);
+  } else {
+    ask(input_lead, {}, effects);
+  }
+  if (!pulls_.empty()) expect_calls(effects);
+}
+
+/// Effect: pulls have their branches, if this member can give any.
+void ObjectRole::serve_pulls(Effects& effects) {
+  if (!leader_ || replica_->slots < leader_->first) return;
+  for (const Pull& pull : std::exchange(pulls_, {})) open_branch(pull, effects);
+}
+
+/// Precondition: this member leads, and knows all that was decided before.
+void ObjectRole::open_branch(const Pull& pull, Effects& effects) {
+  if (leader_->term >= terms_max) {
+    effects.push_back(answer_to(pull.request, {.kind = OutcomeKind::Preempted}));
+    return;
+  }
+  const Branch branch = (leader_->term << branch_counter_bits) | ++leader_->branches;
+  branches_.open(branch, *replica_, effects);
+  Outcome outcome{.branch = branch, .position = replica_->log().tip()};
+  if (pull.with_state) branches_.ahead(*replica_).snapshot(outcome.value);
+  effects.push_back(answer_to(pull.request, outcome));
+}
+
+void ObjectRole::on_invoke(const Submit& submit, Effects& effects) {
+  const std::optional<InvokeCall> call = decode_invoke(submit.value);
+  if (leader_ && call && replica_->state().needs_preparing(call->method)) {
+    leader_->branch_prepared = true;
+  }
+  branches_.invoke(submit, *replica_, effects);
+}
+
+void ObjectRole::on_push(const Submit& submit, Effects& effects) {
+  std::optional<Branches::Pushed> pushed = branches_.push(submit, *replica_, effects);
+  if (pushed) add_to_batch(submit.request, *pushed, effects);
+}
+
+bool ObjectRole::takes_calls() const {
+  return leader_ && replica_->slots >= leader_->first && leader_->term < terms_max &&
+         pulls_.empty();
+}
+
+void ObjectRole::step_call(DirectCall call, Effects& effects) {
+  ++leader_->branches;  // As the pull would, so that earlier traces replay.
+  std::optional<Branches::Pushed> pushed = branches_.push(call, *replica_, effects);
+  if (pushed) add_to_batch(call.request, *pushed, effects);
+  follow_role(false, effects);
+}
+
+void ObjectRole::add_to_batch(RequestId request, Branches::Pushed& pushed, Effects& effects) {
+  Batch& batch = leader_->next;
+  if (batch.empty()) expect_batch(effects);
+  if (pushed.only_reads) {
+    batch.reads.push_back({{request}, pushed.methods.back()});
+  } else {
+    // The methods of a slot travel in one frame.
+    const bool prepared = branches_.prepare(pushed.methods, *replica_, Branches::branch_bytes_max);
+    if (std::exchange(leader_->branch_prepared, false) || prepared) batch.prepared = true;
+    Writer out{batch.methods};
+    for (const SharedBytes& method : pushed.methods) {
+      out.bytes(method);
+      replica_->append(batch.slot, method);
+    }
+    batch.methods_count += pushed.methods.size();
+    batch.pushes.push_back({{request}, replica_->log().last()});
+  }
+  expect_calls(effects);
+}
+
+/// Effect: the next slot is proposed when all that came together is there.
+void ObjectRole::expect_batch(Effects& effects) {
+  effects.push_back(SetTimer{timer_batch, Duration{0}, Duration{0}});
+}
+
+/// Effect: all that came together is one slot, if there is room for one.
+void ObjectRole::propose_batch(Effects& effects) {
+  if (!leader_ || leader_->next.empty() || leader_->proposed.size() >= proposed_max) return;
+  if (leader_->next.prepared && !leader_->proposed.empty()) return;
+  Batch batch = std::exchange(leader_->next, {});
+  Bytes methods;
+  methods.reserve(batch.methods.size() + 4);
+  Writer out{methods};
+  out.varint(batch.methods_count);
+  out.raw(batch.methods);
+  batch.methods = methods;
+  leader_->next.slot = batch.slot + 1;
+  const std::uint64_t term = leader_->term;
+  // It may be decided at once, and is expected by then.
+  leader_->proposed.push_back(std::move(batch));
+  if (ask(input_propose, methods, effects) || !leader_ || leader_->term != term) return;
+  refuse(leader_->proposed.back(), OutcomeKind::Stale, effects);
+  leader_->proposed.pop_back();
+  stop_leading(effects);
+}
+
+void ObjectRole::answer_pulls(const Outcome& outcome, Effects& effects) {
+  for (const Pull& pull : std::exchange(pulls_, {})) {
+    effects.push_back(answer_to(pull.request, outcome));
+  }
+}
+
+// One timer for all calls: a call that it finds twice has waited long enough.
+
+void ObjectRole::expect_calls(Effects& effects) {
+  if (std::exchange(calls_timer_runs_, true)) return;
+  effects.push_back(SetTimer{timer_calls, call_timeout, call_timeout + call_timeout / 4});
+}
+
+void ObjectRole::on_calls_timer(Effects& effects) {
+  calls_timer_runs_ = false;
+  std::size_t left = 0;
+  const auto expire = [&](auto& calls, PortId port, OutcomeKind kind) {
+    std::erase_if(calls, [&](auto& call) {
+      if (!std::exchange(call.aged, true)) return false;
+      effects.push_back(Note{&object_role_notes::timed_out, {port.value}});
+      effects.push_back(answer_to(call.request, {.kind = kind}));
+      return true;
+    });
+    left += calls.size();
+  };
+  expire(pulls_, port_pull, OutcomeKind::NoQuorum);
+  const auto expire_batch = [&](Batch& batch) {
+    expire(batch.pushes, port_push, OutcomeKind::Unknown);
+    expire(batch.reads, port_push, OutcomeKind::Stale);
+  };
+  if (leader_) {
+    for (Batch& batch : leader_->proposed) expire_batch(batch);
+    expire_batch(leader_->next);  // What it has is proposed nevertheless.
+  }
+  if (left > 0) expect_calls(effects);
+}
+
+void ObjectRole::encode(StateWriter& out) const {
+  role_machine().encode(out);
+  if (transfers_state()) encode_transfer(out);
+  branches_.encode(out);
+  const auto write_calls = [&](const auto& calls, const auto& write) {
+    out.varint(calls.size());
+    for (const auto& call : calls) {
+      out.varint(call.request.value);
+      out.flag(call.aged);
+      write(call);
+    }
+  };
+  const auto write_batch = [&](const Batch& batch) {
+    out.varint(batch.slot);
+    out.bytes(batch.methods);
+    write_calls(batch.pushes, [&](const Push& push) { out.varint(push.last); });
+    write_calls(batch.reads, [&](const Read& read) { out.bytes(read.method); });
+  };
+  write_calls(pulls_, [&](const Pull& pull) { out.flag(pull.with_state); });
+  out.varint(other_ ? std::uint64_t{other_->value} + 1 : 0);
+  out.flag(calls_timer_runs_);
+  out.flag(leader_.has_value());
+  if (!leader_) return;
+  for (const std::uint64_t number : {leader_->term, leader_->first, leader_->branches}) {
+    out.varint(number);
+  }
+  out.varint(leader_->proposed.size());
+  for (const Batch& batch : leader_->proposed) write_batch(batch);
+  write_batch(leader_->next);
+  if (!leader_->next.prepared && !leader_->branch_prepared) return;
+  out.flag(leader_->next.prepared);
+  out.flag(leader_->branch_prepared);
+}
+
+}  // namespace parley

@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What the role says, and what is decided.
+#include "apps/assembly/runners/object_role.h"
+
+#include "core/base/overloaded.h"
+#include "core/pool/notes.h"
+
+namespace parley {
+
+Bytes ObjectRole::Replica::decide(std::uint64_t slot, SharedBytes method, Effects& effects) {
+  if (log_.last() == commit_) append(slot, method);
+  log_.drop_through(++commit_);
+  Bytes result = state_->apply(method);
+  effects.push_back(Decide{commit_, std::move(method)});
+  return result;
+}
+
+Bytes ObjectRole::Replica::head() const {
+  Bytes bytes;
+  Writer out{bytes};
+  out.varint(slots);
+  out.varint(commit_);
+  const Position position = log_.position_at(commit_);
+  out.varint(position.time);
+  out.varint(position.version);
+  return bytes;
+}
+
+void ObjectRole::Replica::begin_at(Reader& in) {
+  slots = in.varint();
+  commit_ = in.varint();
+  const Position position{in.varint(), static_cast<std::uint32_t>(in.varint())};
+  if (in.ok()) log_.begin_after(commit_, position);
+}
+
+Bytes ObjectRole::Replica::snapshot() const {
+  Bytes bytes = head();
+  Writer out{bytes};
+  if (marks) marks->write(out);
+  state_->snapshot(bytes);
+  return bytes;
+}
+
+bool ObjectRole::Replica::restore(ByteView snapshot) {
+  Replica read{*state_};
+  Reader in{snapshot};
+  read.begin_at(in);
+  if (marks) read.marks = TransferMarks::read(in);
+  if (!in.ok() || !read.state_->restore(in.rest())) return false;
+  *this = read;
+  return true;
+}
+
+bool ObjectRole::Replica::install(transfer::FetchedState& state) {
+  Replica read{*state_};
+  const Bytes head = state.restore(*read.state_).value_or(Bytes{});
+  Reader in{head};
+  read.begin_at(in);
+  if (!in.finished() || read.slots != state.slot) return false;
+  read.marks = marks;
+  *this = read;
+  return true;
+}
+
+ObjectRole::ObjectRole(std::unique_ptr<Role> role, const BackendSpec& spec,
+                       std::uint64_t snapshot_after)
+    : ReplicaRunner({.role = std::move(role), .hash = spec.hash, .snapshot_after = snapshot_after},
+                    spec, 1),
+      replica_(std::make_unique<Replica>(spec.initial)),
+      branches_({.stale_call = &object_role_notes::stale_call,
+                 .stale_base = &object_role_notes::stale_base,
+                 .dropped = &object_role_notes::branch_dropped,
+                 .too_large = &object_role_notes::method_too_large}) {
+  if (transfers_state()) replica_->marks.emplace();
+  machine().attach(replica_.get());
+}
+
+ObjectRole::ObjectRole(const ObjectRole& other)
+    : ReplicaRunner(other),
+      replica_(std::make_unique<Replica>(*other.replica_)),
+      branches_(other.branches_),
+      leader_(other.leader_),
+      other_(other.other_),
+      pulls_(other.pulls_),
+      starting_(other.starting_),
+      calls_timer_runs_(other.calls_timer_runs_) {
+  machine().attach(replica_.get());
+}
+
+void ObjectRole::step(const Input& input, Effects& effects) {
+  if (transfers_state() && step_transfer(input, effects)) return;
+  dispatch(input, effects);
+  const bool starts = std::holds_alternative<Start>(input);
+  // A role that lost decisions in a crash may ask for a state that this replica has already.
+  if (is_behind_own_state() && !starts) restore_role(effects);
+  follow_role(starts, effects);
+}
+
+void ObjectRole::dispatch(const Input& input, Effects& effects) {
+  if (const Submit* submit = std::get_if<Submit>(&input)) return on_submit(*submit, effects);
+  const TimerFired* fired = std::get_if<TimerFired>(&input);
+  if (fired != nullptr && fired->timer == timer_batch) return propose_batch(effects);
+  if (fired != nullptr && fired->timer == timer_calls) return on_calls_timer(effects);
+  starting_ = std::holds_alternative<Start>(input);
+  run(input, effects);
+  starting_ = false;
+}
+
+ReplicaStatus ObjectRole::replica_status() const {
+  return {.leads = leader_.has_value(),
+          .follows = leader_ ? std::nullopt : other_,
+          .term = leader_ ? leader_->term : 0,
+          .committed = replica_->commit(),
+          .last = replica_->log().last()};
+}
+
+std::optional<transfer::KeptState> ObjectRole::current_state() const {
+  return transfer::KeptState{replica_->slots, replica_->head(), OwnObject{replica_->state()}};
+}
+
+bool ObjectRole::install(transfer::FetchedState& state, Effects& effects) {
+  // The state covers slots of this leader's own, and it cannot tell what they hold.
+  if (leader_ && state.slot > leader_->first) stop_leading(effects);
+  if (!replica_->install(state)) return false;
+  serve_pulls(effects);
+  return true;
+}
+
+bool ObjectRole::hear(const Output& output, Effects& effects) {
+  if (output.port > output_decided) return hear_behind(output);
+  Reader in{output.value};
+  if (output.port == output_decided) {
+    on_decided(in, effects);
+  } else if (!starting_) {  // Nobody leads because he did before a crash.
+    output.port == output_leads ? on_leads(in, effects) : on_follows(in, effects);
+  }
+  return true;
+}
+
+void ObjectRole::on_leads(Reader in, Effects& effects) {
+  stop_leading(effects);
+  leader_ = Leader{};
+  leader_->term = in.varint();
+  leader_->first = in.varint();
+  leader_->next.slot = leader_->first;
+  effects.push_back(Note{&object_role_notes::leads, {leader_->term, leader_->first}});
+  serve_pulls(effects);
+}
+
+void ObjectRole::on_follows(Reader in, Effects& effects) {
+  stop_leading(effects);
+  other_ = PrincipalId{static_cast<std::uint32_t>(in.varint())};
+  effects.push_back(Note{&object_role_notes::follows, {other_->value}});
+  answer_pulls({.kind = OutcomeKind::Preempted, .owner = other_}, effects);
+}
+
+void ObjectRole::on_decided(Reader in, Effects& effects) {
+  const std::uint64_t slot = in.varint();
+  const ByteView methods = in.rest();
+  // The state covers the slot: it was transferred, or the role repeats a decision.
+  if (slot < replica_->slots) return;
+  if (slot != replica_->slots) {
+    effects.push_back(Note{&object_role_notes::out_of_order, {slot, replica_->slots}});
+    return;
+  }
+  const Batch batch = take_batch(slot, methods, effects);
+  auto waiting = batch.pushes.begin();
+  Reader list{methods};
+  for (std::uint64_t left = list.varint(); left > 0 && list.ok(); --left) {
+    Bytes result = replica_->decide(slot, SharedBytes{list.bytes()}, effects);
+    if (waiting == batch.pushes.end() || waiting->last != replica_->commit()) continue;
+    const Position position = replica_->log().position_at(replica_->commit());
+    effects.push_back(
+        answer_to(waiting->request, {.position = position, .value = std::move(result)}));
+    ++waiting;
+  }
+  ++replica_->slots;
+  for (const Read& read : batch.reads) {
+    effects.push_back(
+        answer_to(read.request, {.position = replica_->log().position_at(replica_->commit()),
+                                 .value = replica_->read(read.method)}));
+  }
+  if (leader_ && !leader_->next.empty()) expect_batch(effects);
+  serve_pulls(effects);
+}
+
+/// Effect: if this member proposed it, nobody else waits for the slot. Another one's methods
+/// in a slot of its own show that it does not lead any more.
+ObjectRole::Batch ObjectRole::take_batch(std::uint64_t slot, ByteView methods, Effects& effects) {
+  if (!leader_ || slot < leader_->first) {
+    replica_->give_up();
+    return {};
+  }
+  if (!leader_->proposed.empty()) {
+    Batch batch = std::move(leader_->proposed.front());
+    leader_->proposed.pop_front();
+    if (equal(batch.methods, methods)) return batch;
+    refuse(batch, OutcomeKind::Unknown, effects);
+  }
+  stop_leading(effects);
+  return {};
+}
+
+void ObjectRole::stop_leading(Effects& effects) {
+  if (!leader_) return;
+  if (!leader_->proposed.empty() || !leader_->next.empty()) {
+    effects.push_back(Note{&object_role_notes::lost, {leader_->term}});
+  }
+  for (const Batch& batch : leader_->proposed) refuse(batch, OutcomeKind::Unknown, effects);
+  refuse(leader_->next, OutcomeKind::Stale, effects);
+  leader_.reset();
+  replica_->give_up();
+  branches_.clear();
+}
+
+/// Answers whoever waits for the batch. A read changes nothing, whatever became of it.
+void ObjectRole::refuse(const Batch& batch, OutcomeKind kind, Effects& effects) {
+  for (const Push& push : batch.pushes) effects.push_back(answer_to(push.request, {.kind = kind}));
+  for (const Read& read : batch.reads) {
+    effects.push_back(answer_to(read.request, {.kind = OutcomeKind::Stale}));
+  }
+}
+
+}  // namespace parley

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A role that IMPLEMENTS OBJECT, as a consensus backend: pull, invoke and push in front of a
+// machine that agrees on a log of batches (docs/protocols/mommie-objects.md says what it must do).
+//
+// The object's state is what was decided. It is written with the role's snapshots, and what
+// came after them the role tells again.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "apps/assembly/runners/replica_runner.h"
+#include "plugins/kit/backend/branches.h"
+
+namespace parley {
+
+class ObjectRole final : public ReplicaRunner, public DirectBackend {
+ public:
+  /// `snapshot_after` as RoleSpec's.
+  ObjectRole(std::unique_ptr<Role> role, const BackendSpec& spec,
+             std::uint64_t snapshot_after = RoleSpec{}.snapshot_after);
+  ObjectRole(const ObjectRole& other);
+
+  void step(const Input& input, Effects& effects) override;
+  void encode(StateWriter& out) const override;
+  std::unique_ptr<Machine> clone() const override { return std::make_unique<ObjectRole>(*this); }
+  ReplicaStatus replica_status() const override;
+  bool takes_calls() const override;
+  void step_call(DirectCall call, Effects& effects) override;
+
+  // The first inputs and outputs of the role.
+  static constexpr PortId input_lead{0};
+  static constexpr PortId input_propose{1};
+  static constexpr PortId output_leads{0};
+  static constexpr PortId output_follows{1};
+  static constexpr PortId output_decided{2};
+
+  // A program's timers are below.
+  static constexpr TimerId timer_batch{0xFFFFFFFE};
+  static constexpr TimerId timer_calls{0xFFFFFFFD};
+  static constexpr Duration call_timeout = 500ms;
+  /// Slots that are under way at a time. What comes meanwhile shares the next one, so that the
+  /// more callers there are, the less each of them pays for messages and syncs.
+  static constexpr std::size_t proposed_max = 4;
+
+ private:
+  /// The object as far as it is decided, and what this member proposed after that. Kept with
+  /// the role as if it were its component.
+  class Replica final : public Component {
+   public:
+    explicit Replica(const Object& initial) : state_(initial) {}
+
+    const ReplicatedLog& log() const { return log_; }
+    EntryIndex commit() const { return commit_; }
+    const Object& state() const { return *state_; }
+    Bytes read(ByteView method) { return state_->apply(method); }
+
+    std::uint64_t slots = 0;  ///< Decided so far.
+    /// Set, and part of the snapshot, only if the role transfers state.
+    std::optional<TransferMarks> marks{};
+
+    /// Where the state stands in the log.
+    Bytes head() const;
+    /// Takes the position that `head` wrote. The reader fails if it is malformed.
+    void begin_at(Reader& in);
+    bool install(transfer::FetchedState& state);
+
+    /// Effect: the log ends with the method. A slot is a logical time: one member's, for ever.
+    void append(std::uint64_t slot, SharedBytes method) {
+      log_.append({slot + 1, EntryKind::Method, std::move(method)});
+    }
+    /// Effect: the log ends where it is decided.
+    void give_up() {
+      if (log_.last() > commit_) log_.truncate(commit_ + 1);
+    }
+    /// Effect: the next method is decided; the log has it already or ends before it. Returns
+    /// its result.
+    Bytes decide(std::uint64_t slot, SharedBytes method, Effects& effects);
+
+    Bytes call(std::string_view /*function*/, ByteView /*arguments*/) override { return {}; }
+    void upcall(std::string_view /*name*/, ByteView /*value*/, ProgramInputs& /*in*/) override {}
+    Bytes snapshot() const override;
+    bool restore(ByteView snapshot) override;
+
+   private:
+    ReplicatedLog log_;
+    EntryIndex commit_ = 0;
+    OwnObject state_;
+  };
+
+  /// A call that waits, and whether timer_calls saw it before.
+  struct Waiting {
+    RequestId request{};
+    bool aged = false;
+  };
+  struct Pull : Waiting {
+    bool with_state = false;
+  };
+  struct Push : Waiting {
+    EntryIndex last = 0;  ///< Of its methods.
+  };
+  struct Read : Waiting {
+    SharedBytes method{};
+  };
+  /// What one slot is for.
+  struct Batch {
+    std::uint64_t slot = 0;
+    Bytes methods{};  ///< As they are proposed, without their count.
+    std::uint64_t methods_count = 0;
+    std::vector<Push> pushes{};  ///< Ascending.
+    std::vector<Read> reads{};   ///< Answered from the state after it.
+    /// A method was prepared on the state after the earlier slots. Another leader may still fill
+    /// those differently, so the batch is not proposed until they are decided.
+    bool prepared = false;
+    bool empty() const { return methods_count == 0 && reads.empty(); }
+  };
+  struct Leader {
+    std::uint64_t term = 0;
+    std::uint64_t first = 0;     ///< Slots are its own from here on.
+    std::uint64_t branches = 0;  ///< Opened so far.
+    /// An invoke may have prepared a method of an open branch. The next write ends all of those.
+    bool branch_prepared = false;
+    std::deque<Batch> proposed{};
+    Batch next{};  ///< Grows until all that came together is there.
+  };
+
+  // The role.
+  void dispatch(const Input& input, Effects& effects);
+  bool hear(const Output& output, Effects& effects) override;
+  void on_leads(Reader in, Effects& effects);
+  void on_follows(Reader in, Effects& effects);
+  void on_decided(Reader in, Effects& effects);
+  Batch take_batch(std::uint64_t slot, ByteView methods, Effects& effects);
+  void stop_leading(Effects& effects);
+  static void refuse(const Batch& batch, OutcomeKind kind, Effects& effects);
+
+  // State transfer.
+  TransferMarks& transfer_marks() override { return replica_->marks.value(); }
+  std::uint64_t slots_covered() const override { return replica_->slots; }
+  std::optional<transfer::KeptState> current_state() const override;
+  bool install(transfer::FetchedState& state, Effects& effects) override;
+
+  // Callers.
+  void on_submit(const Submit& submit, Effects& effects);
+  void on_pull(const Submit& submit, Effects& effects);
+  void on_invoke(const Submit& submit, Effects& effects);
+  void on_push(const Submit& submit, Effects& effects);
+  void add_to_batch(RequestId request, Branches::Pushed& pushed, Effects& effects);
+  static void expect_batch(Effects& effects);
+  void propose_batch(Effects& effects);
+  void open_branch(const Pull& pull, Effects& effects);
+  void serve_pulls(Effects& effects);
+  void answer_pulls(const Outcome& outcome, Effects& effects);
+  void expect_calls(Effects& effects);
+  void on_calls_timer(Effects& effects);
+
+  std::unique_ptr<Replica> replica_;  ///< The machine points to it.
+  Branches branches_;
+  std::optional<Leader> leader_{};      ///< This member leads.
+  std::optional<PrincipalId> other_{};  ///< Who else does.
+  std::vector<Pull> pulls_{};
+  bool starting_ = false;  ///< Whatever the role tells may be of an earlier life.
+  bool calls_timer_runs_ = false;
+};
+
+}  // namespace parley

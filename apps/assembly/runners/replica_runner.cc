@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/assembly/runners/replica_runner.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "apps/assembly/runners/runner_notes.h"
+
+namespace parley {
+namespace {
+
+/// A role that has more to fire than one step allows takes no input, so it gets several chances.
+constexpr std::uint32_t restored_offers_max = 4;
+
+}  // namespace
+
+ReplicaRunner::ReplicaRunner(RoleSpec role, const BackendSpec& spec, std::size_t attestations)
+    : RoleRunner(std::move(role)),
+      behind_(find_role_port(spec.role_outputs, "behind")),
+      restored_(find_role_port(spec.role_inputs, "restored")),
+      source_((spec.members | spec.clients) - PrincipalSet{spec.self}, spec.hash),
+      fetcher_(spec.members - PrincipalSet{spec.self}, attestations, spec.hash) {}
+
+bool ReplicaRunner::step_transfer(const Input& input, Effects& effects) {
+  if (transfer::is_for_source(input)) {
+    const auto current = [this] { return current_state(); };
+    source_.step(input, current, effects);
+    return true;
+  }
+  if (transfer::is_for_fetcher(input)) {
+    std::optional<transfer::FetchedState> state = fetcher_.step(input, effects);
+    if (state) on_fetched(*state, effects);
+    return true;
+  }
+  const auto* fired = std::get_if<TimerFired>(&input);
+  if (fired == nullptr || fired->timer != transfer::timer_restored) return false;
+  offer_restored(effects);
+  return true;
+}
+
+bool ReplicaRunner::hear_behind(const Output& output) {
+  if (!transfers_state() || output.port != behind_) return false;
+  Reader in{output.value};
+  const std::uint64_t slot = in.varint();
+  if (!in.finished()) return false;
+  transfer_marks().wanted = std::max(transfer_marks().wanted, slot);
+  covers_behind_ = slot <= slots_covered();
+  heard_behind_ = true;
+  return true;
+}
+
+void ReplicaRunner::follow_role(bool has_started, Effects& effects) {
+  if (!transfers_state()) return;
+  const TransferMarks& marks = transfer_marks();
+  if (marks.wanted > slots_covered()) {
+    fetcher_.want(marks.wanted, effects);
+  } else {
+    fetcher_.stop(effects);
+  }
+  // A crash may have come between the installation and the input.
+  const bool may_not_know = std::exchange(heard_behind_, false) || has_started;
+  if (may_not_know && marks.installed > 0 && offers_left_ == 0) announce_restored(effects);
+}
+
+void ReplicaRunner::restore_role(Effects& effects) {
+  transfer_marks().installed = slots_covered();
+  machine().write_snapshot(effects);
+  announce_restored(effects);
+}
+
+void ReplicaRunner::on_fetched(transfer::FetchedState& state, Effects& effects) {
+  if (state.slot > slots_covered()) {
+    if (install(state, effects)) {
+      transfer_marks().installed = state.slot;
+      // The role's log cannot reproduce this state, so it must be stored before the role hears
+      // of it and discards its votes.
+      machine().write_snapshot(effects);
+      effects.push_back(Note{&runner_notes::transfer_installed, {state.slot}});
+      announce_restored(effects);
+    } else {
+      effects.push_back(Note{&runner_notes::transfer_unusable, {state.slot}});
+    }
+  }
+  follow_role(false, effects);
+}
+
+void ReplicaRunner::announce_restored(Effects& effects) {
+  offers_left_ = restored_offers_max;
+  effects.push_back(SetTimer{transfer::timer_restored, Duration{0}, Duration{0}});
+}
+
+void ReplicaRunner::offer_restored(Effects& effects) {
+  const std::uint64_t slot = transfer_marks().installed;
+  // A role that has gone past the installed state knows of it.
+  const bool is_known = slots_covered() > slot || tell(restored_, slot, effects);
+  offers_left_ = is_known || offers_left_ == 0 ? 0 : offers_left_ - 1;
+  heard_behind_ = false;
+  follow_role(false, effects);
+  if (offers_left_ > 0) {
+    effects.push_back(SetTimer{transfer::timer_restored, transfer::tick, transfer::tick});
+  }
+}
+
+void ReplicaRunner::encode_transfer(StateWriter& out) const {
+  source_.encode(out);
+  fetcher_.encode(out);
+  out.varint(offers_left_);
+}
+
+}  // namespace parley

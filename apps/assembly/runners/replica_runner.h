@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A RoleRunner that keeps a replica of the object. If the role declares `behind` and `restored`,
+// the runner fetches states for it and serves states to its peers. Crash-tolerant and Byzantine
+// backends differ only in how many replicas must attest a state.
+#pragma once
+
+#include "apps/assembly/runners/role_runner.h"
+#include "apps/assembly/runners/state_fetcher.h"
+#include "apps/assembly/runners/state_source.h"
+
+namespace parley {
+
+class ReplicaRunner : public RoleRunner {
+ protected:
+  /// What a replica must remember of a transfer across a restart. The subclass stores it in its
+  /// component's snapshot.
+  struct TransferMarks {
+    std::uint64_t wanted = 0;     ///< The greatest slot of a `behind`.
+    std::uint64_t installed = 0;  ///< The slot of the last state that was installed.
+
+    void write(Writer& out) const {
+      out.varint(wanted);
+      out.varint(installed);
+    }
+    static TransferMarks read(Reader& in) { return {in.varint(), in.varint()}; }
+  };
+
+  /// `attestations`: how many other members must attest a state.
+  ReplicaRunner(RoleSpec role, const BackendSpec& spec, std::size_t attestations);
+
+  bool transfers_state() const { return behind_ && restored_; }
+  /// Returns false if the input is not for state transfer.
+  bool step_transfer(const Input& input, Effects& effects);
+  /// Returns false if the output is not `behind`.
+  bool hear_behind(const Output& output);
+  /// Whether the role has output `behind` in this step, for a slot that the state covers.
+  bool is_behind_own_state() const { return heard_behind_ && covers_behind_; }
+  /// Stores the replica's state, and lets the role continue after it.
+  void restore_role(Effects& effects);
+  /// Starts or stops fetching as the role needs it. To be called after the role has run.
+  void follow_role(bool has_started, Effects& effects);
+  void keep_checkpoint(transfer::KeptState state) { source_.keep(std::move(state)); }
+  void encode_transfer(StateWriter& out) const;
+
+  virtual TransferMarks& transfer_marks() = 0;
+  /// The state covers the slots below this one.
+  virtual std::uint64_t slots_covered() const = 0;
+  virtual std::optional<transfer::KeptState> current_state() const = 0;
+  /// Replaces the replica's state. Returns false, and changes nothing, if it is malformed.
+  virtual bool install(transfer::FetchedState& state, Effects& effects) = 0;
+
+ private:
+  void on_fetched(transfer::FetchedState& state, Effects& effects);
+  void announce_restored(Effects& effects);
+  void offer_restored(Effects& effects);
+
+  std::optional<PortId> behind_;
+  std::optional<PortId> restored_;
+  transfer::StateSource source_;
+  transfer::StateFetcher fetcher_;
+  std::uint32_t offers_left_ = 0;  ///< Of `restored`.
+  bool heard_behind_ = false;      ///< In this step.
+  bool covers_behind_ = false;     ///< The state covered its slot then.
+};
+
+}  // namespace parley

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/assembly/runners/role_runner.h"
+
+#include <algorithm>
+
+#include "apps/assembly/runners/byzantine_client.h"
+#include "apps/assembly/runners/byzantine_replica.h"
+#include "apps/assembly/runners/object_role.h"
+
+namespace parley {
+
+std::unique_ptr<Machine> serve_object(std::unique_ptr<Role> role, const BackendSpec& spec) {
+  if (spec.clients.contains(spec.self)) {
+    return std::make_unique<ByzantineClient>(std::move(role), spec);
+  }
+  if (!spec.clients.empty()) return std::make_unique<ByzantineReplica>(std::move(role), spec);
+  return std::make_unique<ObjectRole>(std::move(role), spec);
+}
+
+std::optional<PortId> find_role_port(const std::vector<std::string_view>& names,
+                                     std::string_view name) {
+  const auto found = std::find(names.begin(), names.end(), name);
+  if (found == names.end()) return std::nullopt;
+  return PortId{static_cast<std::uint16_t>(found - names.begin())};
+}
+
+void RoleRunner::run(const Input& input, Effects& effects) {
+  Effects own;
+  so_far_ = &own;
+  machine_.step(input, own);
+  so_far_ = nullptr;
+  drawing_ = !own.empty() && std::holds_alternative<Draw>(own.back());
+  for (Effect& effect : own) {
+    const Output* output = std::get_if<Output>(&effect);
+    if (output != nullptr && hear(*output, effects)) continue;
+    if (const Reply* reply = std::get_if<Reply>(&effect)) {
+      taken_ = equal(reply->value, RoleMachine::answer({}, InputAnswer::Taken).value);
+    } else {
+      effects.push_back(std::move(effect));
+    }
+  }
+}
+
+bool RoleRunner::ask(PortId input, ByteView arguments, Effects& effects) {
+  taken_ = false;
+  run(Submit{{}, input, arguments}, effects);
+  machine_.withdraw_inputs();
+  return taken_;
+}
+
+bool RoleRunner::tell(std::optional<PortId> input, std::uint64_t number, Effects& effects) {
+  return input && ask(*input, written([&](Writer& out) { out.varint(number); }), effects);
+}
+
+}  // namespace parley
