@@ -5,6 +5,7 @@
 #include <set>
 #include <tuple>
 
+#include "apps/service/resp_settings.h"
 #include "core/kernel/clock_drift.h"
 #include "core/kernel/dapp_factory.h"
 #include "core/kernel/wires.h"
@@ -113,8 +114,8 @@ class ReloadCheck {
     require(was_.trace.file == now_.trace.file, "[trace] file");
     require(was_.check.refinement == now_.check.refinement, "[check] refinement");
     require(was_.check.programs == now_.check.programs, "[check] programs");
-    require(was_.resp.object == now_.resp.object, "[resp] object");
-    require(was_.resp.clock_skew_max == now_.resp.clock_skew_max, "[resp] clock_skew_max");
+    require(resp_of(was_).object == resp_of(now_).object, "[resp] object");
+    require(resp_of(was_).clock_skew_max == resp_of(now_).clock_skew_max, "[resp] clock_skew_max");
   }
 
   template <class Entry>
@@ -377,7 +378,7 @@ std::vector<std::string> changed_tables(const Deployment& running, const Deploym
   });
   compare("log", [](D d) { return std::tie(d.log_level, d.log_format); });
   compare("resp", [](D d) {
-    const Deployment::Resp& r = d.resp;
+    const RespSettings& r = resp_of(d);
     return std::tie(r.request_timeout, r.clients_max, r.bulk_bytes_max, r.idle_timeout,
                     r.login_timeout, r.auth_file, r.tls_certificate_file, r.tls_key_file,
                     r.memory_quota, r.pipeline_bytes_max, r.replies_bytes_max, r.serve);

@@ -168,6 +168,7 @@ struct ProgramEntry {
 };
 
 class DAppFactory;
+struct RespSettings;
 
 /// Procedures over several objects. It runs on every node that hosts all of its parts.
 struct DAppEntry {
@@ -225,34 +226,7 @@ struct Deployment {
     bool refinement = false;  ///< Every step of every object, while it runs.
     bool programs = false;    ///< Every firing of every program, likewise.
   } check;
-  /// The Redis port of every node that has an address for one.
-  struct Resp {
-    std::string object;  ///< Empty: no node has a port.
-    Duration request_timeout{};
-    std::size_t clients_max = 0;
-    std::size_t bulk_bytes_max = 0;
-    Duration idle_timeout{};             ///< 0: clients may be silent for ever.
-    Duration login_timeout{};            ///< Until the password is said.
-    std::string auth_file;               ///< Empty: no password.
-    std::string tls_certificate_file;    ///< Empty: no TLS.
-    std::string tls_key_file;            ///< With the certificate.
-    std::uint64_t memory_quota = 0;      ///< 0: derived from the members' memory limits.
-    Duration clock_skew_max = 1s;        ///< How far wall clocks may differ and still agree.
-    std::size_t pipeline_bytes_max = 0;  ///< Unanswered requests of one client.
-    std::size_t replies_bytes_max = 0;   ///< Unread replies of all clients of a node.
-    std::vector<std::string> serve{};    ///< The objects and DApps that PARLEY.CALL reaches.
-  } resp;
-
-  /// Whether calls from clients can reach the object, directly or as a part of a DApp.
-  bool is_callable(const std::string& object) const {
-    const auto lists = [&](const std::vector<std::string>& names) {
-      return std::ranges::find(names, object) != names.end();
-    };
-    return resp.object == object || lists(resp.serve) ||
-           std::ranges::any_of(dapps, [&](const DAppEntry& dapp) {
-             return std::ranges::any_of(dapp.parts, lists, &DAppEntry::Part::objects);
-           });
-  }
+  std::shared_ptr<const RespSettings> resp{};  ///< Null: the deployment has no [resp] section.
 };
 
 /// The instance of the deployment's object number `position`. Programs come after all objects,

@@ -6,6 +6,7 @@
 #include "apps/host/deployment/address.h"
 #include "apps/host/deployment/secret_file.h"
 #include "apps/host/os/socket.h"
+#include "apps/service/resp_settings.h"
 
 namespace parley {
 namespace {
@@ -23,7 +24,7 @@ AdminClient::AdminClient(const Deployment& deployment, PrincipalId node)
       socket_(admin_socket_path(deployment, node)),
       address_(reachable_address(deployment.principals[node.value],
                                  deployment.principals[node.value].metrics)),
-      auth_file_(deployment.resp.auth_file) {}
+      auth_file_(resp_of(deployment).auth_file) {}
 
 bool AdminClient::has_socket() const {
   std::error_code ignored;

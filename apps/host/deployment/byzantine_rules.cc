@@ -2,6 +2,7 @@
 //
 // What an object with a Byzantine backend needs, and what it cannot be combined with.
 #include "apps/host/deployment/reading.h"
+#include "apps/service/resp_settings.h"
 #include "core/base/limits.h"
 
 namespace parley {
@@ -114,7 +115,7 @@ void check_byzantine_objects(Reading& reading) {
                      "': a Byzantine backend needs frames of 16MiB for batches and their results")
           .suggest("remove `frame_size_max` from [limits]");
     }
-    if (deployment.resp.object != object.name) continue;
+    if (resp_of(deployment).object != object.name) continue;
     object.membership.members.for_each([&](PrincipalId member) {
       const PrincipalEntry& principal = deployment.principals[member.value];
       if (principal.resp.empty()) return;

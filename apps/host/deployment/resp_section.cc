@@ -2,6 +2,7 @@
 //
 // [resp]: the objects and DApps that nodes serve over the Redis protocol, and how.
 #include "apps/host/deployment/reading.h"
+#include "apps/service/resp_settings.h"
 #include "core/text/suggestion.h"
 
 namespace parley {
@@ -12,7 +13,7 @@ Duration duration_of(TableReader& table, std::string_view key) {
   return found ? std::get<Duration>(*found) : Duration{};
 }
 
-void read_keys(TableReader& table, Deployment::Resp& resp) {
+void read_keys(TableReader& table, RespSettings& resp) {
   resp.object = table.text("object");
   resp.request_timeout = duration_of(table, "request_timeout");
   resp.clients_max = static_cast<std::size_t>(table.integer("clients_max"));
@@ -108,7 +109,7 @@ void check_served(Reading& reading, const TomlValue& item) {
       .suggest("give one of them a `resp` address in [principals], or remove the name");
 }
 
-void read_serve(Reading& reading, TableReader& table) {
+void read_serve(Reading& reading, TableReader& table, RespSettings& resp) {
   const TomlEntry* entry = table.entry("serve");
   table.record("serve", entry);
   if (entry == nullptr) return;
@@ -121,7 +122,7 @@ void read_serve(Reading& reading, TableReader& table) {
       report_type(reading, "serve", "the name of an object or a DApp", item);
       continue;
     }
-    reading.deployment.resp.serve.push_back(item.text);
+    resp.serve.push_back(item.text);
     if (!reading.rules_doubtful) check_served(reading, item);
   }
 }
@@ -132,7 +133,7 @@ void check_without_object(Reading& reading, TableReader& table) {
         .error(codes::missing_key, table.place(),
                "[resp] serves nothing; missing key: object or serve")
         .suggest("object = \"NAME\" for Redis commands, or serve = [\"NAME\"] for PARLEY.CALL");
-  } else if (reading.deployment.resp.memory_quota > 0) {
+  } else if (resp_of(reading.deployment).memory_quota > 0) {
     reading.diagnostics
         .error(codes::missing_key, table.entry("memory_quota")->value.span,
                "memory_quota applies to the port's object; missing key: object")
@@ -145,11 +146,13 @@ void check_without_object(Reading& reading, TableReader& table) {
 void read_resp(Reading& reading, TableReader& root) {
   if (root.entry("resp") != nullptr) {
     read_table(reading, root, "resp", [&](TableReader& table) {
-      read_keys(table, reading.deployment.resp);
-      read_serve(reading, table);
+      const auto resp = std::make_shared<RespSettings>();
+      reading.deployment.resp = resp;
+      read_keys(table, *resp);
+      read_serve(reading, table, *resp);
       check_tls(reading, table);
       if (table.entry("object") == nullptr) check_without_object(reading, table);
-      if (!reading.rules_doubtful) check_object(reading, table, reading.deployment.resp.object);
+      if (!reading.rules_doubtful) check_object(reading, table, resp->object);
     });
     return;
   }

@@ -13,6 +13,7 @@
 #include "apps/host/keys/key_file.h"
 #include "apps/host/keys/key_plan.h"
 #include "apps/host/os/replace_file.h"
+#include "apps/service/resp_settings.h"
 
 namespace parley {
 namespace {
@@ -158,9 +159,9 @@ Result<std::filesystem::path> write_key_bundle(const Deployment& deployment,
     bundle.add_file(paths.certificate, KeyPrivacy::Public, "parley");
     bundle.add_file(paths.key, KeyPrivacy::Secret, "parley");
   }
-  bundle.add_file(deployment.resp.auth_file, KeyPrivacy::Secret, "parley");
-  bundle.add_file(deployment.resp.tls_certificate_file, KeyPrivacy::Public, "parley");
-  bundle.add_file(deployment.resp.tls_key_file, KeyPrivacy::Secret, "parley");
+  bundle.add_file(resp_of(deployment).auth_file, KeyPrivacy::Secret, "parley");
+  bundle.add_file(resp_of(deployment).tls_certificate_file, KeyPrivacy::Public, "parley");
+  bundle.add_file(resp_of(deployment).tls_key_file, KeyPrivacy::Secret, "parley");
   const Result<std::string> archive = bundle.archive();
   if (!archive) return archive.error();
   if (Status made = make_directory_durably(directory); !made) return made.error();

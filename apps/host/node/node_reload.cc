@@ -17,6 +17,7 @@
 #include "apps/host/node/object_call.h"
 #include "apps/host/node/replica_supervisor.h"
 #include "apps/host/os/log.h"
+#include "apps/service/resp_settings.h"
 #include "core/objects/engine.h"
 
 namespace parley {
@@ -48,7 +49,7 @@ Result<Task> NodeRuntime::prepare_reload(const Reload& next, const std::string& 
     parts.push_back(std::move(*port));
   }
   // As at the start, a node without a Redis port does not need the password.
-  const Result<std::string> password = read_password_file(deployment.resp.auth_file);
+  const Result<std::string> password = read_password_file(resp_of(deployment).auth_file);
   parts.emplace_back([this, password] { use_password(password); });
   return Task{[this, next, config_hash, parts = std::move(parts)] {
     process_.config_hash = config_hash;
@@ -73,7 +74,7 @@ void NodeRuntime::use_keys(const Reload& next) {
 
 void NodeRuntime::after_reload() {
   const Deployment& deployment = tables_.deployment;
-  if (!deployment.resp.auth_file.empty()) {
+  if (!resp_of(deployment).auth_file.empty()) {
     // As at the start: readable stores or traces would bypass the password.
     ::chmod(directory().c_str(), S_IRWXU);
     if (trace_ != nullptr) {

@@ -9,6 +9,7 @@
 #include "apps/host/node/replica_supervisor.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
+#include "apps/service/resp_settings.h"
 #include "oracle/hierarchy/hierarchy_route.h"
 
 namespace parley {
@@ -55,7 +56,7 @@ Status NodeRuntime::open_parts() {
     // A trace contains the data that the password protects.
     Result<std::unique_ptr<TraceWriter>> trace = TraceWriter::create(
         trace_path(deployment.trace.file, name()), trace_header(setup_.tables, setup_.self),
-        !deployment.resp.auth_file.empty());
+        !resp_of(deployment).auth_file.empty());
     if (!trace) return trace.error();
     trace_ = std::move(*trace);
   }
@@ -127,13 +128,14 @@ Status NodeRuntime::open_http() {
   }
   const std::string& address = deployment.principals[setup_.self.value].metrics;
   if (address.empty()) return {};
-  use_password(read_password_file(deployment.resp.auth_file));
+  use_password(read_password_file(resp_of(deployment).auth_file));
   return http_->listen(address);
 }
 
 void NodeRuntime::use_password(const Result<std::string>& password) {
   const std::string& address = tables_.deployment.principals[setup_.self.value].metrics;
-  if (tables_.deployment.resp.auth_file.empty()) return service_->require_password(std::nullopt);
+  if (resp_of(tables_.deployment).auth_file.empty())
+    return service_->require_password(std::nullopt);
   if (!password && !address.empty()) {
     log_warning(name(), "/objects and /programs at " + address +
                             " refuse every caller: " + password.error().message);

@@ -10,6 +10,7 @@
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
 #include "apps/host/os/memory_limits.h"
+#include "apps/service/resp_settings.h"
 #include "core/objects/engine.h"
 
 namespace parley {
@@ -51,17 +52,17 @@ ReplicaSupervisor::ReplicaSupervisor(const Parts& parts, const InstanceRoute& ro
     : parts_(parts),
       route_(route),
       managed_(object.managed()),
-      poll_interval_(std::clamp(parts.tables.deployment.resp.clock_skew_max / 20,
+      poll_interval_(std::clamp(resp_of(parts.tables.deployment).clock_skew_max / 20,
                                 supervisor_poll_min, supervisor_poll_max)),
       timer_(parts.loop, [this] { on_timer(); }) {
-  const Deployment::Resp& resp = parts.tables.deployment.resp;
+  const RespSettings& resp = resp_of(parts.tables.deployment);
   if (has_quota() || resp.object == route.name) {
     clock_.emplace(parts.self, random_number() | 1, resp.clock_skew_max);
   }
 }
 
 void ReplicaSupervisor::start(std::uint64_t derived_quota) {
-  const Deployment::Resp& resp = parts_.tables.deployment.resp;
+  const RespSettings& resp = resp_of(parts_.tables.deployment);
   const bool configured = resp.object == route_.name && resp.memory_quota > 0;
   offers_.set(parts_.self, {configured ? resp.memory_quota : derived_quota, configured});
   on_timer();
@@ -198,7 +199,7 @@ void ReplicaSupervisor::send_reports(const ClockReading& now, const PrincipalSet
 /// so that an earlier release can still read its log.
 std::uint32_t ReplicaSupervisor::version_to_offer() const {
   const bool gets_ids =
-      engine().supports_ids() && parts_.tables.deployment.is_callable(route_.name);
+      engine().supports_ids() && is_callable(parts_.tables.deployment, route_.name);
   return gets_ids ? engine().version_supported() : cluster_version_baseline;
 }
 
@@ -277,7 +278,7 @@ void ReplicaSupervisor::log_time(std::uint64_t stamp) {
 
 void ReplicaSupervisor::report_clock_changes(const ClockReading& now) {
   if (clock_->source() == TimeSource::Unknown) return;
-  const Duration skew_max = parts_.tables.deployment.resp.clock_skew_max;
+  const Duration skew_max = resp_of(parts_.tables.deployment).clock_skew_max;
   const bool agreed = clock_->source() == TimeSource::Agreed;
   const char* const complaint =
       clock_->own_clock_agrees() ? ""

@@ -14,6 +14,7 @@
 #include "apps/host/os/log.h"
 #include "apps/host/os/replace_file.h"
 #include "apps/host/storage/data_loss.h"
+#include "apps/service/resp_settings.h"
 #include "core/api/store_damage.h"
 #include "core/kernel/recovery/policy.h"
 
@@ -68,7 +69,7 @@ Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId s
                                              const std::filesystem::path& directory) {
   if (Status made = make_directory_durably(directory); !made) return made.error();
   // A store's files may be readable by all, which would bypass the password.
-  if (!tables.deployment.resp.auth_file.empty() && ::chmod(directory.c_str(), S_IRWXU) != 0) {
+  if (!resp_of(tables.deployment).auth_file.empty() && ::chmod(directory.c_str(), S_IRWXU) != 0) {
     log_warning(tables.deployment.principals[self.value].name,
                 directory.string() + ": cannot restrict it to its owner: " + std::strerror(errno));
   }

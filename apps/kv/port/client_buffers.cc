@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "apps/host/os/log.h"
+#include "apps/service/resp_settings.h"
 
 namespace parley::resp {
 namespace {
@@ -13,7 +14,7 @@ constexpr std::size_t transfers_bytes_max = std::size_t{8} << 20;
 
 }  // namespace
 
-BufferLimits buffer_limits(const Deployment::Resp& settings, std::uint64_t memory_limit) {
+BufferLimits buffer_limits(const RespSettings& settings, std::uint64_t memory_limit) {
   constexpr std::uint64_t mebibyte = 1 << 20;
   const std::size_t share = std::clamp(memory_limit / 8, 16 * mebibyte, 1024 * mebibyte);
   const std::size_t pipeline = settings.pipeline_bytes_max > 0
@@ -26,7 +27,7 @@ BufferLimits buffer_limits(const Deployment::Resp& settings, std::uint64_t memor
 }
 
 /// A node holds about four copies of a request while it is replicated.
-RequestLimits request_limits(const Deployment::Resp& settings, std::uint64_t memory_limit) {
+RequestLimits request_limits(const RespSettings& settings, std::uint64_t memory_limit) {
   constexpr std::size_t mebibyte = 1 << 20;
   const std::size_t bearable = std::max<std::size_t>(memory_limit / 16, 4 * mebibyte);
   const std::size_t bulk_max = std::min(settings.bulk_bytes_max, bearable);

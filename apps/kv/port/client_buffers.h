@@ -8,6 +8,7 @@
 #include "apps/host/os/metrics.h"
 #include "apps/kv/port/buffer_budget.h"
 #include "apps/kv/request_parser.h"
+#include "apps/service/resp_settings.h"
 #include "core/kernel/deployment.h"
 
 namespace parley::resp {
@@ -19,10 +20,10 @@ struct BufferLimits {
 };
 
 /// The configured limits; those that are 0 are derived from `memory_limit`.
-BufferLimits buffer_limits(const Deployment::Resp& settings, std::uint64_t memory_limit);
+BufferLimits buffer_limits(const RespSettings& settings, std::uint64_t memory_limit);
 
 /// The sizes of a request that `bulk_max` allows, as far as a node with that memory can bear them.
-RequestLimits request_limits(const Deployment::Resp& settings, std::uint64_t memory_limit);
+RequestLimits request_limits(const RespSettings& settings, std::uint64_t memory_limit);
 
 /// Why a client is disconnected.
 enum class Overflow : std::uint8_t { Pipeline, Requests, Replies, Subscriber };

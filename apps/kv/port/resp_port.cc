@@ -25,6 +25,7 @@
 #include "apps/kv/port/port_metrics.h"
 #include "apps/kv/port/served_by_node.h"
 #include "apps/kv/port/version_gate.h"
+#include "apps/service/resp_settings.h"
 #include "core/api/replica_status.h"
 #include "core/kernel/dapp_factory.h"
 #include "core/objects/engine.h"
@@ -73,7 +74,7 @@ struct PortSecrets {
   std::shared_ptr<const TlsIdentity> tls{};  ///< Null: no TLS.
 };
 
-Result<PortSecrets> read_port_secrets(const Deployment::Resp& resp) {
+Result<PortSecrets> read_port_secrets(const RespSettings& resp) {
   Result<std::string> password = read_password_file(resp.auth_file);
   if (!password) return password.error();
   if (resp.tls_certificate_file.empty()) return PortSecrets{std::move(*password)};
@@ -97,12 +98,12 @@ class RespPort final : public ClientPort,
         facts_(std::move(facts)),
         metrics_(facts_.commands),
         buffers_(parts.loop, facts_.node,
-                 buffer_limits(parts.tables.deployment.resp, lowest_memory_limit()),
-                 parts.tables.deployment.resp.request_timeout),
+                 buffer_limits(resp_of(parts.tables.deployment), lowest_memory_limit()),
+                 resp_of(parts.tables.deployment).request_timeout),
         acceptor_(parts.loop, facts_.node,
                   [this](int fd, const SocketAddress& peer) { on_connection(fd, peer); }) {
     facts_.life = random_number();
-    configure(parts.tables.deployment.resp, secrets);
+    configure(resp_of(parts.tables.deployment), secrets);
   }
 
   Status listen() override {
@@ -128,9 +129,9 @@ class RespPort final : public ClientPort,
   }
 
   Result<Task> prepare_reload(const Deployment& next) override {
-    const Result<PortSecrets> secrets = read_port_secrets(next.resp);
+    const Result<PortSecrets> secrets = read_port_secrets(resp_of(next));
     if (!secrets) return secrets.error();
-    return Task{[this, resp = next.resp, read = *secrets] {
+    return Task{[this, resp = resp_of(next), read = *secrets] {
       configure(resp, read);
       buffers_.set_limits(buffer_limits(resp, lowest_memory_limit()), resp.request_timeout);
     }};
@@ -148,7 +149,7 @@ class RespPort final : public ClientPort,
   };
 
   /// Open connections stay logged in, and keep their certificate, timeouts and request size limit.
-  void configure(const Deployment::Resp& resp, const PortSecrets& secrets) {
+  void configure(const RespSettings& resp, const PortSecrets& secrets) {
     facts_.request_timeout = resp.request_timeout;
     facts_.limits = request_limits(resp, lowest_memory_limit());
     facts_.clients_max = resp.clients_max;
@@ -475,7 +476,7 @@ Error lacks_commands(const ObjectEntry& entry) {
 
 Status check_resp_port(const Tables& tables) {
   const Deployment& deployment = tables.deployment;
-  const Deployment::Resp& resp = deployment.resp;
+  const RespSettings& resp = resp_of(deployment);
   const InstanceRoute* instance = tables.instance(resp.object);
   const auto has_port = [](const PrincipalEntry& principal) { return !principal.resp.empty(); };
   if (std::ranges::none_of(deployment.principals, has_port)) return {};
@@ -492,7 +493,7 @@ Result<std::unique_ptr<ClientPort>> make_resp_port(const ClientPortParts& parts)
   const Deployment& deployment = parts.tables.deployment;
   const PrincipalEntry& self = deployment.principals[parts.self.value];
   if (self.resp.empty()) return std::unique_ptr<ClientPort>{};
-  const Deployment::Resp& resp = deployment.resp;
+  const RespSettings& resp = resp_of(deployment);
   const Result<PortSecrets> secrets = read_port_secrets(resp);
   if (!secrets) return secrets.error();
   if (resp.object.empty()) return port_without_object(parts, *secrets);

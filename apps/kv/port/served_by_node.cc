@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "apps/service/resp_settings.h"
 #include "core/kernel/dapp_factory.h"
 
 namespace parley::resp {
@@ -51,7 +52,7 @@ std::shared_ptr<const Served> resolve_served(const Tables& tables, const std::st
 
 }  // namespace
 
-ServedNames served_by_node(const Tables& tables, const Deployment::Resp& resp, PrincipalId self) {
+ServedNames served_by_node(const Tables& tables, const RespSettings& resp, PrincipalId self) {
   ServedNames names;
   const auto add = [&](const std::string& name) {
     if (auto served = resolve_served(tables, name, self)) names.emplace(name, std::move(served));

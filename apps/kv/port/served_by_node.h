@@ -4,11 +4,12 @@
 #pragma once
 
 #include "apps/kv/served_names.h"
+#include "apps/service/resp_settings.h"
 #include "core/kernel/tables.h"
 
 namespace parley::resp {
 
 /// `tables` outlives the result. Names that are neither an object nor a DApp are left out.
-ServedNames served_by_node(const Tables& tables, const Deployment::Resp& resp, PrincipalId self);
+ServedNames served_by_node(const Tables& tables, const RespSettings& resp, PrincipalId self);
 
 }  // namespace parley::resp

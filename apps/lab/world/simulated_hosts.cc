@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "apps/service/resp_settings.h"
 #include "core/api/managed_object.h"
 #include "core/objects/engine.h"
 
@@ -50,7 +51,7 @@ void SimulatedHosts::on_booted(PrincipalId node, bool needs_latest_version) {
     // In a simulation, only the calls of DApps can have ids. A ManagedObject, such as kv, also has
     // methods that depend on the version.
     const Deployment& deployment = tables_.deployment;
-    const bool gets_ids = !deployment.dapps.empty() && deployment.is_callable(route.name);
+    const bool gets_ids = !deployment.dapps.empty() && is_callable(deployment, route.name);
     const auto* const engine = dynamic_cast<const ObjectEngine*>(world_.machine(node, route.id));
     const bool is_managed = session_object_of(tables_, route)->managed() != nullptr;
     const bool rises = gets_ids || needs_latest_version ||
@@ -60,7 +61,7 @@ void SimulatedHosts::on_booted(PrincipalId node, bool needs_latest_version) {
                       {}, rises ? cluster_version_supported : cluster_version_baseline)});
   }
   if (timed_ == nullptr || !timed_->hosts.contains(node)) return;
-  const AgreedClock clock{node, ++boots_, tables_.deployment.resp.clock_skew_max, mutation_};
+  const AgreedClock clock{node, ++boots_, resp_of(tables_.deployment).clock_skew_max, mutation_};
   hosts_.insert_or_assign(node, Host{clock, world_.now()});
 }
 
@@ -128,7 +129,7 @@ std::optional<Violation> SimulatedHosts::poll() {
     if (host.clock.source() < TimeSource::Holdover) continue;
     const Duration time = host.clock.time_at(read(node).monotonic);
     const Duration error = std::chrono::abs(time - (simulated_epoch + world_.now()));
-    if (error <= 2 * tables_.deployment.resp.clock_skew_max) continue;
+    if (error <= 2 * resp_of(tables_.deployment).clock_skew_max) continue;
     return Violation{"agreed_time",
                      "node " + tables_.deployment.principals[node.value].name +
                          ": expected its clock to agree with the majority, found it " +

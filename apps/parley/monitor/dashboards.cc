@@ -9,6 +9,7 @@
 
 #include "apps/parley/monitor/embedded_sources.h"
 #include "apps/parley/monitor/program_panels.h"
+#include "apps/service/resp_settings.h"
 #include "core/base/digest.h"
 
 namespace parley {
@@ -30,7 +31,7 @@ std::vector<std::string> absent_metrics(const Deployment& deployment) {
       std::count_if(deployment.programs.begin(), deployment.programs.end(),
                     [](const ProgramEntry& program) { return !program.topology.empty(); }));
   std::vector<std::string> absent;
-  if (deployment.resp.object.empty() && deployment.resp.serve.empty())
+  if (resp_of(deployment).object.empty() && resp_of(deployment).serve.empty())
     absent.emplace_back("parley_resp_");
   if (hierarchies == 0) absent.emplace_back("parley_properties_");
   if (!deployment.objects.empty()) return absent;

@@ -10,6 +10,7 @@
 #include "apps/host/deployment/address.h"
 #include "apps/host/deployment/secret_file.h"
 #include "apps/libraries/parley/client.h"
+#include "apps/service/resp_settings.h"
 #include "apps/startup/failure.h"
 #include "core/api/call.h"
 #include "core/text/json_writer.h"
@@ -49,10 +50,10 @@ Result<std::string> call_password(const Deployment& deployment, const CallReques
   if (!request.password_file.empty()) {
     return read_password_file(request.password_file, "--password-file");
   }
-  if (deployment.resp.auth_file.empty()) return std::string{};
+  if (resp_of(deployment).auth_file.empty()) return std::string{};
   // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread runs yet.
   if (const char* const given = std::getenv("REDISCLI_AUTH")) return std::string{given};
-  const Result<std::string> password = read_password_file(deployment.resp.auth_file);
+  const Result<std::string> password = read_password_file(resp_of(deployment).auth_file);
   if (password) return *password;
   return Error{ErrorCode::Configuration,
                password.error().message +
@@ -60,7 +61,7 @@ Result<std::string> call_password(const Deployment& deployment, const CallReques
 }
 
 std::optional<client::Tls> call_tls(const Deployment& deployment, const CallRequest& request) {
-  const std::string& certificate = deployment.resp.tls_certificate_file;
+  const std::string& certificate = resp_of(deployment).tls_certificate_file;
   client::Tls tls{.ca_file = request.ca_file, .server_name = request.server_name};
   if (certificate.empty() && tls.ca_file.empty() && tls.server_name.empty()) return std::nullopt;
   std::error_code error;
@@ -71,7 +72,7 @@ std::optional<client::Tls> call_tls(const Deployment& deployment, const CallRequ
 Result<client::Options> call_options(const Deployment& deployment, const CallRequest& request) {
   // A node without a quorum says so only after its own timeout.
   const std::optional<Duration> timeout =
-      request.timeout.empty() ? std::max<Duration>(2 * deployment.resp.request_timeout, 10s)
+      request.timeout.empty() ? std::max<Duration>(2 * resp_of(deployment).request_timeout, 10s)
                               : parse_duration(request.timeout);
   if (!timeout || *timeout < 1ms || *timeout > 2 * call_timeout_max) {
     return wrong_call_option("--timeout: expected a duration from 1ms to 2h, found '" +

@@ -9,6 +9,7 @@
 #include "apps/lab/example_methods.h"
 #include "apps/lab/explorer/explored_program.h"
 #include "apps/parley/tuning/network_file.h"
+#include "apps/service/resp_settings.h"
 #include "core/api/call.h"
 #include "core/base/prng.h"
 #include "core/kernel/dapp_factory.h"
@@ -66,7 +67,8 @@ Result<const InstanceRoute*> choose_instance(const TuneRequest& request, const T
   for (const InstanceRoute& route : tables.instances) {
     if (dapp_of(tables.deployment, route.id) == nullptr) names.push_back(route.name);
   }
-  std::string name = request.instance.empty() ? tables.deployment.resp.object : request.instance;
+  std::string name =
+      request.instance.empty() ? resp_of(tables.deployment).object : request.instance;
   if (name.empty() && names.size() == 1) name = names.front();
   if (std::ranges::find(names, name) != names.end()) return tables.instance(name);
   if (names.empty()) return bad_option("expected a deployment with an object or a program");
@@ -173,7 +175,7 @@ Result<Workload> make_workload(const TuneRequest& request, const Tables& tables)
     return bad_option(
         "expected --clients times --pipeline times --value-size to be at most 32 MiB");
   }
-  if (load.commands > 1 && (*instance)->name != tables.deployment.resp.object) {
+  if (load.commands > 1 && (*instance)->name != resp_of(tables.deployment).object) {
     return bad_option("--pipeline: expected the object of the Redis port, found '" +
                       (*instance)->name + '\'');
   }

@@ -15,6 +15,7 @@
 
 #include "apps/host/node/host.h"
 #include "apps/kv/port/client_buffers.h"
+#include "apps/service/resp_settings.h"
 #include "tests/fixtures/tls_identity.h"
 #include "tests/unit/host/node/host_fixture.h"
 #include "tests/unit/kv/fake_store.h"
@@ -91,8 +92,7 @@ class FakeFactory final : public ObjectFactory {
 /// never there.
 class RunningPort {
  public:
-  explicit RunningPort(const Deployment::Resp& resp, std::uint32_t members = 1)
-      : cluster_{members} {
+  explicit RunningPort(const RespSettings& resp, std::uint32_t members = 1) : cluster_{members} {
     add<ObjectFactory>(object_, std::make_shared<FakeFactory>());
     add<BackendFactory>(backend_, std::make_shared<LocalFactory>());
     cluster_.give_addresses();
@@ -101,8 +101,9 @@ class RunningPort {
     deployment.objects.front().object = {"fake", {}};
     deployment.objects.front().backend = {"local", {}};
     deployment.principals.front().resp = address_.text();
-    deployment.resp = resp;
-    deployment.resp.object = "traffic";
+    const auto settings = std::make_shared<RespSettings>(resp);
+    settings->object = "traffic";
+    deployment.resp = settings;
     HostOptions options{.tables = cluster_.shared_tables(),
                         .nodes = {PrincipalId{0}},
                         .keys = [](PrincipalId) -> Result<std::unique_ptr<Keys>> {
@@ -148,7 +149,7 @@ class RunningPort {
   std::future<Status> running_;
 };
 
-Deployment::Resp settings() {
+RespSettings settings() {
   return {.object = {},
           .request_timeout = 5s,
           .clients_max = 100,
@@ -257,7 +258,7 @@ TEST(RespPortTest, APipelineThatIsSentBeforeAnyReplyIsReadIsServed) {
 TEST(RespPortTest, APipelineThatIsSentBeforeAnyReplyIsReadIsServedOverTls) {
   host_test::TemporaryDirectory directory;
   const testing::TlsFiles files = testing::make_tls_files(directory.path().string());
-  Deployment::Resp secure = settings();
+  RespSettings secure = settings();
   secure.tls_certificate_file = files.certificate;
   secure.tls_key_file = files.key;
   RunningPort port{secure};
@@ -278,7 +279,7 @@ TEST(RespPortTest, APipelineThatIsSentBeforeAnyReplyIsReadIsServedOverTls) {
 }
 
 TEST(RespPortTest, APipelineOverTheLimitEndsWithAnErrorAfterWholeReplies) {
-  Deployment::Resp limited = settings();
+  RespSettings limited = settings();
   limited.pipeline_bytes_max = 1 << 20;
   RunningPort port{limited};
   const LargePipeline pipeline;
@@ -290,7 +291,7 @@ TEST(RespPortTest, APipelineOverTheLimitEndsWithAnErrorAfterWholeReplies) {
 }
 
 TEST(RespPortTest, AClientThatReadsWhileItSendsIsNotBoundByThePipelineLimit) {
-  Deployment::Resp limited = settings();
+  RespSettings limited = settings();
   limited.pipeline_bytes_max = 1 << 20;
   RunningPort port{limited};
   const LargePipeline pipeline;
@@ -301,7 +302,7 @@ TEST(RespPortTest, AClientThatReadsWhileItSendsIsNotBoundByThePipelineLimit) {
 
 TEST(RespPortTest, AnUnauthenticatedClientIsNotReadAhead) {
   host_test::TemporaryDirectory directory;
-  Deployment::Resp guarded = settings();
+  RespSettings guarded = settings();
   guarded.auth_file = directory.path() / "password";
   std::ofstream{guarded.auth_file} << "secret\n";
   ::chmod(guarded.auth_file.c_str(), 0600);
@@ -323,7 +324,7 @@ TEST(RespPortTest, AnUnauthenticatedClientIsNotReadAhead) {
 }
 
 TEST(RespPortTest, ClientsThatDoNotReadCannotStarveOneThatDoes) {
-  Deployment::Resp limited = settings();
+  RespSettings limited = settings();
   limited.replies_bytes_max = 4 << 20;
   limited.request_timeout = 60s;
   RunningPort port{limited};
@@ -347,7 +348,7 @@ TEST(BufferLimitsTest, DefaultsFollowTheMemoryLimitAndSettingsOverrideThem) {
   EXPECT_EQ(large.pipeline, 256u << 20);
   EXPECT_EQ(large.requests, 1u << 30);
   EXPECT_EQ(large.replies, 1u << 30);
-  Deployment::Resp chosen = settings();
+  RespSettings chosen = settings();
   chosen.pipeline_bytes_max = 5;
   chosen.replies_bytes_max = 7;
   EXPECT_EQ(buffer_limits(chosen, 512 << 20).pipeline, 5u);
@@ -355,7 +356,7 @@ TEST(BufferLimitsTest, DefaultsFollowTheMemoryLimitAndSettingsOverrideThem) {
 }
 
 TEST(BufferLimitsTest, ANodeWithLittleMemoryTakesSmallerRequests) {
-  Deployment::Resp largest = settings();
+  RespSettings largest = settings();
   largest.bulk_bytes_max = 64 << 20;
   EXPECT_EQ(request_limits(largest, 1 << 30).bulk_max, 64u << 20);
   EXPECT_EQ(request_limits(largest, 1 << 30).request_max, 128u << 20);
@@ -414,7 +415,7 @@ TEST(RespPortTest, AProtocolErrorArrivesBeforeTheEnd) {
 }
 
 TEST(RespPortTest, ConnectionsAreBounded) {
-  Deployment::Resp few = settings();
+  RespSettings few = settings();
   few.clients_max = 2;
   RunningPort port{few};
   Socket one{port.address()};
@@ -454,7 +455,7 @@ TEST(RespPortTest, ClientsDoNotTakeTheLastDescriptors) {
 }
 
 TEST(RespPortTest, AnIdleClientIsLeft) {
-  Deployment::Resp hurried = settings();
+  RespSettings hurried = settings();
   hurried.idle_timeout = 20ms;
   RunningPort port{hurried};
   Socket client{port.address()};
@@ -462,7 +463,7 @@ TEST(RespPortTest, AnIdleClientIsLeft) {
 }
 
 TEST(RespPortTest, WhatIsNotAnsweredInTimeIsUnknown) {
-  Deployment::Resp hurried = settings();
+  RespSettings hurried = settings();
   hurried.request_timeout = 1ms;
   RunningPort port{hurried};
   Socket client{port.address()};
@@ -473,7 +474,7 @@ TEST(RespPortTest, ThePasswordIsReadFromASecretFile) {
   host_test::TemporaryDirectory directory;
   const std::string file = directory.path() / "password";
   std::ofstream{file} << "secret\n";
-  Deployment::Resp guarded = settings();
+  RespSettings guarded = settings();
   guarded.auth_file = file;
   ::chmod(file.c_str(), 0644);
   EXPECT_NE(RunningPort{guarded}.error.find("other users can read"), std::string::npos);
@@ -491,7 +492,7 @@ TEST(RespPortTest, AStrangerIsLeftInTime) {
   const std::string file = directory.path() / "password";
   std::ofstream{file} << "secret\n";
   ::chmod(file.c_str(), 0600);
-  Deployment::Resp hurried = settings();
+  RespSettings hurried = settings();
   hurried.auth_file = file;
   hurried.login_timeout = 20ms;
   RunningPort port{hurried};

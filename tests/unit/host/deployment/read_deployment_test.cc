@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "apps/service/resp_settings.h"
 #include "core/api/call.h"
 #include "core/api/configuration.h"
 #include "core/base/limits.h"
@@ -50,11 +51,11 @@ TEST(ReadDeploymentTest, AcceptsEveryTable) {
   EXPECT_EQ(deployment.limits.frame_bytes, std::size_t{4} << 20);
   EXPECT_EQ(deployment.log_level, "warn");
   EXPECT_EQ(deployment.key_epoch, 2u);
-  EXPECT_EQ(deployment.resp.object, "decision");
-  EXPECT_EQ(deployment.resp.request_timeout, 2s);
-  EXPECT_EQ(deployment.resp.clients_max, 100u);
-  EXPECT_EQ(deployment.resp.bulk_bytes_max, 64u << 10);
-  EXPECT_EQ(deployment.resp.idle_timeout, 300s);
+  EXPECT_EQ(resp_of(deployment).object, "decision");
+  EXPECT_EQ(resp_of(deployment).request_timeout, 2s);
+  EXPECT_EQ(resp_of(deployment).clients_max, 100u);
+  EXPECT_EQ(resp_of(deployment).bulk_bytes_max, 64u << 10);
+  EXPECT_EQ(resp_of(deployment).idle_timeout, 300s);
 }
 
 // Leases rest on it, and no clock keeps time with another.

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The [resp] section of a deployment: the objects that clients reach, and the limits of their
+// calls. The kernel carries it without reading it.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/kernel/deployment.h"
+
+namespace parley {
+
+struct RespSettings {
+  std::string object;  ///< Empty: no node has a port.
+  Duration request_timeout{};
+  std::size_t clients_max = 0;
+  std::size_t bulk_bytes_max = 0;
+  Duration idle_timeout{};             ///< 0: idle clients stay connected.
+  Duration login_timeout{};            ///< Until the client has logged in.
+  std::string auth_file;               ///< Empty: no password.
+  std::string tls_certificate_file;    ///< Empty: no TLS.
+  std::string tls_key_file;            ///< With the certificate.
+  std::uint64_t memory_quota = 0;      ///< 0: derived from the members' memory limits.
+  Duration clock_skew_max = 1s;        ///< How far wall clocks may differ and still agree.
+  std::size_t pipeline_bytes_max = 0;  ///< Unanswered requests of one client.
+  std::size_t replies_bytes_max = 0;   ///< Unread replies of all clients of a node.
+  std::vector<std::string> serve{};    ///< The objects and DApps that PARLEY.CALL reaches.
+};
+
+/// The defaults, if the deployment has no such section.
+inline const RespSettings& resp_of(const Deployment& deployment) {
+  static const RespSettings absent;
+  return deployment.resp == nullptr ? absent : *deployment.resp;
+}
+
+/// Whether calls from clients can reach the object, directly or as a part of a DApp.
+inline bool is_callable(const Deployment& deployment, const std::string& object) {
+  const auto lists = [&](const std::vector<std::string>& names) {
+    return std::ranges::find(names, object) != names.end();
+  };
+  const RespSettings& resp = resp_of(deployment);
+  return resp.object == object || lists(resp.serve) ||
+         std::ranges::any_of(deployment.dapps, [&](const DAppEntry& dapp) {
+           return std::ranges::any_of(dapp.parts, lists, &DAppEntry::Part::objects);
+         });
+}
+
+}  // namespace parley
