@@ -24,6 +24,8 @@ struct ObjectEvent {
   std::uint32_t database = 0;
   std::string_view name{};
   std::string_view payload{};
+  /// Of a message: what PARLEY.REVISION answers right after it was published. 0: not known.
+  std::uint64_t revision = 0;
 };
 
 /// A reader's position in the events of an object and its clones.
