@@ -18,6 +18,10 @@ inline constexpr std::uint64_t no_memory_quota = UINT64_MAX;
 /// Set in Command::stamp_ms if the stamp was counted on from the logged time, because no majority
 /// of clocks has agreed since the cluster started. Only a ManagedObject is given such stamps.
 inline constexpr std::uint64_t stamp_provisional_bit = std::uint64_t{1} << 62;
+/// Set in Command::stamp_ms if the caller can repeat the method. The object may then defer it: it
+/// applies none of its commands, and returns an empty result. Only an object that lists
+/// PARLEY.WAIT is given such stamps.
+inline constexpr std::uint64_t stamp_deferrable_bit = std::uint64_t{1} << 60;
 
 enum class ImportResult : std::uint8_t { Done, Malformed, OverQuota };
 
