@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 cmake_minimum_required(VERSION 3.25)
-project(parley VERSION 0.1.0 LANGUAGES CXX)
+# The only definition of the release. tests/tidy checks the files that must repeat it.
+project(parley VERSION 0.3.0 LANGUAGES CXX)
 
 option(PARLEY_WERROR "Warnings are errors" ${PROJECT_IS_TOP_LEVEL})
 option(PARLEY_BENCH "Build the benchmarks" OFF)
@@ -42,6 +43,7 @@ include(core/cmake/parley_add_library.cmake)
 include(core/cmake/parley_add_plugin.cmake)
 include(core/cmake/parley_add_program.cmake)
 include(core/cmake/parley_unity.cmake)
+include(core/cmake/parley_version.cmake)
 
 find_package(Threads REQUIRED)
 find_package(Boost 1.81 CONFIG REQUIRED)

@@ -57,8 +57,6 @@ target_link_libraries(parley_resp PUBLIC parley_service)
 parley_add_library(parley_resp_port kv/port LIBRARIES parley_resp parley_host)
 set_property(GLOBAL APPEND PROPERTY PARLEY_PURE_LIBRARIES parley_lab parley_replay parley_resp)
 
-configure_file(parley/parley_version.h.in ${PROJECT_BINARY_DIR}/generated/parley_version.h @ONLY)
-
 # Files that the command carries as strings: the templates of `parley plugins new`, and what
 # `parley explain` prints.
 function(parley_embed name root ending)
@@ -125,7 +123,7 @@ parley_sanitize_unoptimized(parley_host parley_lang parley_lab parley_replay par
   parley_language parley_traces parley_simulation parley_resp_port parley_opening)
 
 add_library(parley_command OBJECT ${command_sources})
-target_link_libraries(parley_command PUBLIC parley_opening CLI11::CLI11)
+target_link_libraries(parley_command PUBLIC parley_opening parley_commit CLI11::CLI11)
 target_precompile_headers(parley_command PRIVATE <CLI/CLI.hpp> ${PARLEY_STANDARD_HEADERS})
 
 add_executable(parley_node parley/node_verbs.cc)

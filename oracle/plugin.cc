@@ -2,6 +2,7 @@
 #include "core/api/object.h"
 #include "core/api/plugin_export.h"
 #include "oracle/oracle.h"
+#include "parley_version.h"
 
 namespace parley::oracle {
 namespace {
@@ -35,7 +36,7 @@ constexpr parley_field fields[] = {
 constexpr PluginDescription description = with_fields(
     {.kind = PARLEY_KIND_OBJECT,
      .name = "oracle",
-     .version = "0.1.0",
+     .version = PARLEY_VERSION,
      .maturity = PARLEY_MATURITY_BETA,
      .fault_model = PARLEY_FAULT_MODEL_ANY,
      .guarantees = PARLEY_GUARANTEE_NEEDS_LOG,

@@ -14,7 +14,7 @@ function(parley_add_public_library name)
   # parley::node finds the plugins relative to its own file, as the command does.
   set_target_properties(${target} PROPERTIES OUTPUT_NAME parley_${name} LINK_DEPENDS ${exports}
     LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/lib VERSION ${PROJECT_VERSION}
-    SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR})
+    SOVERSION ${PARLEY_SOVERSION})
   # `cmake --install` has always needed only parley, parley_node and every_plugin to be built.
   add_dependencies(parley_node ${target})
 endfunction()

@@ -27,7 +27,8 @@ install(DIRECTORY core/base core/api ${PROJECT_BINARY_DIR}/generated/core/api
 install(FILES core/api/parley_c_plugin.h DESTINATION include COMPONENT development)
 install(DIRECTORY plugins/kit DESTINATION include/parley/plugins COMPONENT development
         FILES_MATCHING PATTERN "*.h")
-install(FILES ${PROJECT_BINARY_DIR}/generated/parley_api_digest.h DESTINATION include/parley
+install(FILES ${PROJECT_BINARY_DIR}/generated/parley_api_digest.h
+        ${PROJECT_BINARY_DIR}/generated/parley_version.h DESTINATION include/parley
         COMPONENT development)
 install(TARGETS parley_base ARCHIVE DESTINATION lib COMPONENT development)
 
@@ -41,7 +42,7 @@ function(parley_write_package folder)
   configure_package_config_file(core/cmake/ParleyConfig.cmake.in ${folder}/ParleyConfig.cmake
     INSTALL_DESTINATION ${package_destination})
   write_basic_package_version_file(${folder}/ParleyConfigVersion.cmake
-    COMPATIBILITY SameMinorVersion)
+    COMPATIBILITY AnyNewerVersion)
 endfunction()
 
 set(PARLEY_LIBRARY_INCLUDES ${PROJECT_SOURCE_DIR}/apps/libraries)

@@ -9,6 +9,7 @@
 #include "core/loader/facts.h"
 #include "core/text/json_writer.h"
 #include "parley_api_digest.h"
+#include "parley_commit.h"
 #include "parley_version.h"
 
 namespace parley::verbs {
@@ -17,7 +18,7 @@ namespace {
 int print_version(bool json) {
   if (json) {
     JsonWriter facts;
-    facts.begin_object().key("version").text(PARLEY_VERSION);
+    facts.begin_object().key("version").text(PARLEY_VERSION).key("commit").text(source_commit());
     facts.key("abi_major").number(parley_abi_major).key("abi_minor").number(parley_abi_minor);
     facts.key("api_digest").text(PARLEY_API_DIGEST).key("toolchain").text(PARLEY_TOOLCHAIN);
     facts.key("c_abi").number(PARLEY_C_ABI);
@@ -30,14 +31,14 @@ int print_version(bool json) {
   }
   fmt::print("parley {}\nplugin ABI {}.{}\napi digest {}\ntoolchain {}\n", PARLEY_VERSION,
              parley_abi_major, parley_abi_minor, PARLEY_API_DIGEST, PARLEY_TOOLCHAIN);
-  fmt::print("C plugin ABI {}\n", PARLEY_C_ABI);
+  fmt::print("C plugin ABI {}\ncommit {}\n", PARLEY_C_ABI, source_commit());
   return exit_code::ok;
 }
 
 }  // namespace
 
 void add_version(CLI::App& app, Action& action) {
-  CLI::App* verb = app.add_subcommand("version", "Print version, plugin ABI and toolchain");
+  CLI::App* verb = app.add_subcommand("version", "Print version, commit, plugin ABI and toolchain");
   verb->footer("Example:\n  parley version --json");
   auto json = std::make_shared<bool>(false);
   verb->add_flag("--json", *json, "Print JSON");

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/authenticator/batch_signature/batch_signature.h"
 #include "plugins/authenticator/crypto/batch_fields.h"
 
@@ -15,7 +16,7 @@ constexpr parley::PluginDescription description = parley::with_notes(
         {
             .kind = PARLEY_KIND_AUTHENTICATOR,
             .name = "batch_signature",
-            .version = "0.1.0",
+            .version = PARLEY_VERSION,
             .maturity = PARLEY_MATURITY_BETA,
             .fault_model = PARLEY_FAULT_MODEL_BYZANTINE,
             .guarantees = PARLEY_GUARANTEE_AUTHENTICATES | PARLEY_GUARANTEE_CONVINCES_AUDITORS |

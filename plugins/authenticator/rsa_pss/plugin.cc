@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/authenticator/rsa_pss/rsa_pss.h"
 
 namespace {
@@ -7,7 +8,7 @@ namespace {
 constexpr parley::PluginDescription description{
     .kind = PARLEY_KIND_AUTHENTICATOR,
     .name = "rsa_pss",
-    .version = "0.1.0",
+    .version = PARLEY_VERSION,
     .maturity = PARLEY_MATURITY_BETA,
     .fault_model = PARLEY_FAULT_MODEL_BYZANTINE,
     .guarantees = PARLEY_GUARANTEE_AUTHENTICATES | PARLEY_GUARANTEE_CONVINCES_AUDITORS,

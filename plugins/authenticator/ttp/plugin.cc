@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/authenticator/crypto/batch_fields.h"
 #include "plugins/authenticator/ttp/ttp.h"
 
@@ -17,7 +18,7 @@ constexpr parley::PluginDescription description = parley::with_notes(
         {
             .kind = PARLEY_KIND_AUTHENTICATOR,
             .name = "ttp",
-            .version = "0.1.0",
+            .version = PARLEY_VERSION,
             .maturity = PARLEY_MATURITY_EXPERIMENTAL,
             .fault_model = PARLEY_FAULT_MODEL_BYZANTINE,
             .guarantees = PARLEY_GUARANTEE_AUTHENTICATES | PARLEY_GUARANTEE_CONVINCES_AUDITORS |

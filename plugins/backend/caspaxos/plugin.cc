@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/api/backend.h"
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/backend/caspaxos/caspaxos.h"
 #include "plugins/backend/caspaxos/notes.h"
 
@@ -35,7 +36,7 @@ constexpr PluginDescription description = with_notes(
     with_fields(
         {.kind = PARLEY_KIND_BACKEND,
          .name = "caspaxos",
-         .version = "0.1.0",
+         .version = PARLEY_VERSION,
          .maturity = PARLEY_MATURITY_BETA,
          .fault_model = PARLEY_FAULT_MODEL_CRASH,
          .guarantees =

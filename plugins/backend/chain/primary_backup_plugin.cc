@@ -2,6 +2,7 @@
 //
 // primary_backup: the machine of chain with the head at the centre of a star.
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/backend/chain/chain.h"
 
 namespace parley::chain {
@@ -19,7 +20,7 @@ constexpr PluginDescription description = with_notes(
     with_fields(
         {.kind = PARLEY_KIND_BACKEND,
          .name = "primary_backup",
-         .version = "0.1.0",
+         .version = PARLEY_VERSION,
          .maturity = PARLEY_MATURITY_EXPERIMENTAL,
          .fault_model = PARLEY_FAULT_MODEL_CRASH,
          .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/backend/multi_paxos/multi_paxos.h"
 #include "plugins/backend/multi_paxos/notes.h"
 
@@ -36,7 +37,7 @@ constexpr PluginDescription description = with_notes(
     with_fields(
         {.kind = PARLEY_KIND_BACKEND,
          .name = "multi_paxos",
-         .version = "0.1.0",
+         .version = PARLEY_VERSION,
          .maturity = PARLEY_MATURITY_BETA,
          .fault_model = PARLEY_FAULT_MODEL_CRASH,
          .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/api/backend.h"
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/backend/single_paxos/notes.h"
 #include "plugins/backend/single_paxos/single_paxos.h"
 
@@ -23,7 +24,7 @@ constexpr parley_field fields[] = {
 constexpr PluginDescription description =
     with_notes(with_fields({.kind = PARLEY_KIND_BACKEND,
                             .name = "single_paxos",
-                            .version = "0.1.0",
+                            .version = PARLEY_VERSION,
                             .maturity = PARLEY_MATURITY_BETA,
                             .fault_model = PARLEY_FAULT_MODEL_CRASH,
                             .guarantees = PARLEY_GUARANTEE_LINEARIZABLE,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/backend/vertical_paxos/notes.h"
 #include "plugins/backend/vertical_paxos/vertical_paxos.h"
 
@@ -40,7 +41,7 @@ constexpr parley_field fields[] = {
 constexpr PluginDescription description = with_notes(
     with_fields({.kind = PARLEY_KIND_BACKEND,
                  .name = "vertical_paxos",
-                 .version = "0.1.0",
+                 .version = PARLEY_VERSION,
                  .maturity = PARLEY_MATURITY_EXPERIMENTAL,
                  .fault_model = PARLEY_FAULT_MODEL_CRASH,
                  .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |

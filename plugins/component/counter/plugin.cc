@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/api/component.h"
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/component/counter/counter.h"
 
 namespace parley::counter {
@@ -16,7 +17,7 @@ class Factory final : public ComponentFactory {
 constexpr PluginDescription description{
     .kind = PARLEY_KIND_COMPONENT,
     .name = "counter",
-    .version = "0.1.0",
+    .version = PARLEY_VERSION,
     .maturity = PARLEY_MATURITY_BETA,
     .fault_model = PARLEY_FAULT_MODEL_ANY,
     .summary = "Answers `execute` with the number of calls so far.",

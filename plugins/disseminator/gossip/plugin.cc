@@ -5,6 +5,7 @@
 // hops and survives failures. The statement seeds the choices, so that every node can compute them.
 #include "core/api/plugin_export.h"
 #include "core/base/prng.h"
+#include "parley_version.h"
 #include "plugins/kit/relay/stateless_relay.h"
 
 namespace parley::gossip {
@@ -48,7 +49,7 @@ constexpr parley_field fields[] = {
 constexpr PluginDescription description = with_fields(
     {.kind = PARLEY_KIND_DISSEMINATOR,
      .name = "gossip",
-     .version = "0.1.0",
+     .version = PARLEY_VERSION,
      .maturity = PARLEY_MATURITY_BETA,
      .fault_model = PARLEY_FAULT_MODEL_ANY,
      .guarantees = PARLEY_GUARANTEE_RELAYS,

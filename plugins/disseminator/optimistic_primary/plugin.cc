@@ -3,6 +3,7 @@
 // OPTIMISTIC(PRIMARY) of the MOMMIE paper: the issuer sends only to the primary, which is one of
 // the verifiers and forwards the statement to the others.
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/kit/relay/stateless_relay.h"
 
 namespace parley::optimistic_primary {
@@ -33,7 +34,7 @@ constexpr parley_field fields[] = {
 constexpr PluginDescription description =
     with_fields({.kind = PARLEY_KIND_DISSEMINATOR,
                  .name = "optimistic_primary",
-                 .version = "0.1.0",
+                 .version = PARLEY_VERSION,
                  .maturity = PARLEY_MATURITY_BETA,
                  .fault_model = PARLEY_FAULT_MODEL_ANY,
                  .guarantees = PARLEY_GUARANTEE_RELAYS | PARLEY_GUARANTEE_TAKES_TARGET,

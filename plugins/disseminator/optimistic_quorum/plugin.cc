@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/disseminator/optimistic_quorum/optimistic_quorum.h"
 
 namespace parley::optimistic_quorum {
@@ -22,7 +23,7 @@ constexpr parley_field fields[] = {
 constexpr PluginDescription description =
     with_fields({.kind = PARLEY_KIND_DISSEMINATOR,
                  .name = "optimistic_quorum",
-                 .version = "0.1.0",
+                 .version = PARLEY_VERSION,
                  .maturity = PARLEY_MATURITY_BETA,
                  .fault_model = PARLEY_FAULT_MODEL_ANY,
                  .summary = "Sends to just enough verifiers, preferring those that reply fastest."},

@@ -3,6 +3,7 @@
 // The verifiers form a complete tree below the issuer. They take its places in ascending order,
 // starting after the issuer, so that different issuers load different nodes.
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/kit/relay/stateless_relay.h"
 
 namespace parley::tree {
@@ -34,7 +35,7 @@ constexpr parley_field fields[] = {
 constexpr PluginDescription description =
     with_fields({.kind = PARLEY_KIND_DISSEMINATOR,
                  .name = "tree",
-                 .version = "0.1.0",
+                 .version = PARLEY_VERSION,
                  .maturity = PARLEY_MATURITY_BETA,
                  .fault_model = PARLEY_FAULT_MODEL_ANY,
                  .guarantees = PARLEY_GUARANTEE_RELAYS,

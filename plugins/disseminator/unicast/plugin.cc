@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/disseminator/unicast/unicast.h"
 
 namespace parley::unicast {
@@ -15,7 +16,7 @@ class Factory final : public DisseminatorFactory {
 constexpr PluginDescription description{
     .kind = PARLEY_KIND_DISSEMINATOR,
     .name = "unicast",
-    .version = "0.1.0",
+    .version = PARLEY_VERSION,
     .maturity = PARLEY_MATURITY_BETA,
     .fault_model = PARLEY_FAULT_MODEL_ANY,
     .summary = "Sends to every verifier at once.",

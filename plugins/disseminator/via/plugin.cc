@@ -2,6 +2,7 @@
 //
 // One relay, which need not be a verifier, passes the statement to all verifiers.
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/kit/relay/stateless_relay.h"
 
 namespace parley::via {
@@ -23,7 +24,7 @@ class Via final : public StatelessRelay<Via> {
 constexpr PluginDescription description{
     .kind = PARLEY_KIND_DISSEMINATOR,
     .name = "via",
-    .version = "0.1.0",
+    .version = PARLEY_VERSION,
     .maturity = PARLEY_MATURITY_BETA,
     .fault_model = PARLEY_FAULT_MODEL_ANY,
     .guarantees = PARLEY_GUARANTEE_RELAYS | PARLEY_GUARANTEE_TAKES_TARGET,

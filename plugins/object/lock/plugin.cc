@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/api/object.h"
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/object/lock/lock.h"
 
 namespace parley::lock {
@@ -14,7 +15,7 @@ class Factory final : public ObjectFactory {
 constexpr PluginDescription description{
     .kind = PARLEY_KIND_OBJECT,
     .name = "lock",
-    .version = "0.1.0",
+    .version = PARLEY_VERSION,
     .maturity = PARLEY_MATURITY_BETA,
     .fault_model = PARLEY_FAULT_MODEL_ANY,
     .guarantees = PARLEY_GUARANTEE_NEEDS_LOG,

@@ -2,6 +2,7 @@
 #include <iterator>
 
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/program/carrier/carrier.h"
 #include "plugins/program/carrier/notes.h"
 
@@ -58,7 +59,7 @@ class Factory final : public ProgramFactory {
 constexpr PluginDescription description{
     .kind = PARLEY_KIND_PROGRAM,
     .name = "carrier",
-    .version = "0.1.0",
+    .version = PARLEY_VERSION,
     .maturity = PARLEY_MATURITY_BETA,
     .fault_model = PARLEY_FAULT_MODEL_CRASH,
     .summary = "Carries the messages of a reliable or totally ordered multicast.",

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/store/journal/journal.h"
 
 namespace {
@@ -13,7 +14,7 @@ constexpr parley::PluginDescription description = parley::with_fields(
     {
         .kind = PARLEY_KIND_STORE,
         .name = "journal",
-        .version = "0.1.0",
+        .version = PARLEY_VERSION,
         .maturity = PARLEY_MATURITY_BETA,
         .fault_model = PARLEY_FAULT_MODEL_CRASH,
         .guarantees = PARLEY_GUARANTEE_DURABLE,

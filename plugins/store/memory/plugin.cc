@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/store/memory/memory.h"
 
 namespace {
@@ -7,7 +8,7 @@ namespace {
 constexpr parley::PluginDescription description{
     .kind = PARLEY_KIND_STORE,
     .name = "memory",
-    .version = "0.1.0",
+    .version = PARLEY_VERSION,
     .maturity = PARLEY_MATURITY_BETA,
     .fault_model = PARLEY_FAULT_MODEL_ANY,
     .guarantees = 0,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/topology/tree/tree.h"
 
 namespace parley::tree {
@@ -27,7 +28,7 @@ constexpr parley_field fields[] = {
 constexpr PluginDescription description =
     with_fields({.kind = PARLEY_KIND_TOPOLOGY,
                  .name = "tree",
-                 .version = "0.1.0",
+                 .version = PARLEY_VERSION,
                  .maturity = PARLEY_MATURITY_BETA,
                  .fault_model = PARLEY_FAULT_MODEL_CRASH,
                  .guarantees = PARLEY_GUARANTEE_FOLDS_ONCE | PARLEY_GUARANTEE_RELAYS,

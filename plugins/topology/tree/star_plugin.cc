@@ -2,6 +2,7 @@
 //
 // star: a tree with everybody right below the leader.
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/topology/tree/tree.h"
 
 namespace parley::tree {
@@ -20,7 +21,7 @@ constexpr parley_field fields[] = {patience, eager};
 constexpr PluginDescription description =
     with_fields({.kind = PARLEY_KIND_TOPOLOGY,
                  .name = "star",
-                 .version = "0.2.0",
+                 .version = PARLEY_VERSION,
                  .maturity = PARLEY_MATURITY_BETA,
                  .fault_model = PARLEY_FAULT_MODEL_CRASH,
                  .guarantees = PARLEY_GUARANTEE_FOLDS_ONCE | PARLEY_GUARANTEE_RELAYS,

@@ -6,6 +6,7 @@
 #include "apps/lang/mommie/cpp/cpp_program.h"
 #include "apps/lang/mommie/cpp/cpp_records.h"
 #include "apps/lang/mommie/cpp/cpp_role.h"
+#include "parley_version.h"
 
 namespace parley::ado {
 namespace {
@@ -37,7 +38,8 @@ void write_object_description(const CompiledObject& compiled, const std::string&
   if (!constants.empty()) mommie::write_fields(constants, program, out);
   const std::string description =
       "PluginDescription{.kind = PARLEY_KIND_OBJECT, .name = " + cpp_literal(name) +
-      ", .version = \"0.1.0\", .fault_model = PARLEY_FAULT_MODEL_ANY, .guarantees = "
+      ", .version = \"" PARLEY_VERSION
+      "\", .fault_model = PARLEY_FAULT_MODEL_ANY, .guarantees = "
       "PARLEY_GUARANTEE_NEEDS_LOG, .summary = " +
       cpp_column("ADO " + compiled.type().name + ", compiled from " + file + '.') + '}';
   out.line("constexpr PluginDescription description = " +

@@ -7,6 +7,7 @@
 #include "apps/lang/mommie/cpp/cpp_program.h"
 #include "apps/lang/mommie/front/analyze.h"
 #include "core/text/text.h"
+#include "parley_version.h"
 
 namespace parley::mommie {
 namespace {
@@ -186,7 +187,7 @@ std::string description(const Program& program, const SourceText& source) {
   return std::string{"PluginDescription{.kind = "} +
          (object ? "PARLEY_KIND_BACKEND" : "PARLEY_KIND_PROGRAM") +
          ", .name = " + cpp_literal(plugin_name(program)) +
-         ", .version = \"0.1.0\", .fault_model = PARLEY_FAULT_MODEL_" +
+         ", .version = \"" PARLEY_VERSION "\", .fault_model = PARLEY_FAULT_MODEL_" +
          (byzantine ? "BYZANTINE" : "CRASH") +
          (object ? ", .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG" : "") +
          (object && has_clients ? " | PARLEY_GUARANTEE_BYZANTINE" : "") +
