@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/kv/client_workarounds.h"
 
-#include "apps/kv/data_commands.h"
+#include "apps/service/data_commands.h"
 
 namespace parley::resp {
 namespace {

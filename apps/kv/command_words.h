@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
-#include "apps/kv/data_commands.h"
 #include "apps/kv/reply_encoder.h"
+#include "apps/service/data_commands.h"
 
 namespace parley::resp {
 

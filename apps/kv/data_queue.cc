@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "apps/kv/client_workarounds.h"
-#include "apps/kv/reply_size.h"
+#include "apps/service/reply_size.h"
 
 namespace parley::resp {
 namespace {
@@ -38,9 +38,8 @@ CommandReply counted(CommandReply reply, ErrorKind kind, SessionHost& host) {
 
 }  // namespace
 
-Call call_of(const PortFacts& facts, Bytes method, bool reads, bool ticks) {
-  if (reads && ticks) method = encode_tick(method);
-  return {.mode = reads && !ticks ? CallMode::AtLeastOnce : CallMode::ExactlyOnce,
+Call call_of(const PortFacts& facts, Bytes method, bool reads) {
+  return {.mode = reads ? CallMode::AtLeastOnce : CallMode::ExactlyOnce,
           .timeout = timeout_for(facts.request_timeout, method.size()),
           .method = std::move(method)};
 }
@@ -52,7 +51,7 @@ CommandReply reply_of(const PortFacts& facts, const std::optional<CallResult>& r
     case CallResultKind::Ok: {
       std::optional<CommandReply> reply = decode_command_reply(result->value);
       if (!reply) reply = failure("ERR the object's answer is malformed");
-      if (failed(*reply) && !wants_tick(*reply)) {
+      if (failed(*reply)) {
         count_refusal(std::get<CommandReply::Failure>(reply->value).text, host);
       }
       return *std::move(reply);
@@ -117,14 +116,14 @@ std::size_t DataQueue::join_count() const {
 }
 
 /// The method of the commands asked for is this, followed by `rest`.
-Bytes DataQueue::method_start(std::uint64_t stamp_ms, ByteView& rest) const {
+Bytes DataQueue::method_start(ByteView& rest) const {
   Reader commands{ByteView{encoded_}.first(entries_[asked_ - 1].end)};
   // A single command needs no count.
   if (asked_ == 1) commands.text();
   rest = commands.rest();
   std::size_t words_count = asked_ == 1 ? 0 : asked_;
   for (std::size_t i = 0; i < asked_; ++i) words_count += entries_[i].words_count;
-  return encode_method_start(stamp_ms, words_count, asked_ > 1, ticks_);
+  return encode_method_start(unstamped, words_count, asked_ > 1);
 }
 
 /// The object parses the method only if the table of commands leaves a doubt.
@@ -141,12 +140,11 @@ bool DataQueue::only_reads(ByteView start, ByteView rest) const {
   return facts_.object.reads_only(method);
 }
 
-Ask DataQueue::take(std::uint64_t stamp_ms) {
-  // A repetition with PARLEY.TICK has the same commands.
-  if (!ticks_) asked_ = join_count();
+Ask DataQueue::take() {
+  asked_ = join_count();
   ByteView rest;
-  const Bytes start = method_start(stamp_ms, rest);
-  if (!ticks_) reads_ = only_reads(start, rest);
+  const Bytes start = method_start(rest);
+  reads_ = only_reads(start, rest);
   std::size_t sum = 0;
   std::size_t largest = 0;
   for (std::size_t i = 0; i < asked_; ++i) {
@@ -154,11 +152,10 @@ Ask DataQueue::take(std::uint64_t stamp_ms) {
     largest = std::max<std::size_t>(largest, entries_[i].reply_bytes);
   }
   reply_bytes_ = std::min({sum, batch_reply_bytes + largest, call_reply_bytes_max});
-  const bool batchable =
-      joins_ && !ticks_ && !entries_.front().alone && rest.size() <= queue_bytes_max;
+  const bool batchable = joins_ && !entries_.front().alone && rest.size() <= queue_bytes_max;
   return {.port = port_call,
-          .value = encode_call_of_parts(
-              reads_ && !ticks_, timeout_for(facts_.request_timeout, rest.size()), start, rest),
+          .value = encode_call_of_parts(reads_, timeout_for(facts_.request_timeout, rest.size()),
+                                        start, rest),
           .batchable = batchable ? static_cast<std::uint32_t>(asked_) : 0,
           .reads = reads_,
           .scalar_replies = largest <= scalar_reply_bytes};
@@ -178,16 +175,12 @@ Words DataQueue::words_asked(std::size_t index) const {
 
 void DataQueue::answer(std::optional<ByteView> result, SessionHost& host, std::string& out,
                        Protocol protocol, Duration took) {
-  const bool ticked = std::exchange(ticks_, false);
   // A backend that keeps keys apart cannot join commands, but may serve each.
   if (asked_ > 1 && value_if(CallResultKind::NotSupported, result)) {
     joins_ = false;
     return;
   }
   if (const std::optional<ByteView> value = value_if(CallResultKind::Ok, result)) {
-    // The error of a single write may be a script's own text, and the write must not run again.
-    ticks_ = !ticked && (reads_ || asked_ > 1) && wants_tick(*value);
-    if (ticks_) return;
     Reader replies{*value};
     // Fewer replies: there was no room for more, and the rest was not begun.
     const std::size_t count = asked_ == 1 ? 1 : enter_encoded_array(replies).value_or(0);

@@ -29,7 +29,7 @@ class DataQueue {
 
   /// Effect: the first commands of the queue are asked for. Precondition: not
   /// empty, and nothing is being asked for.
-  Ask take(std::uint64_t stamp_ms);
+  Ask take();
   /// One of the commands that are being asked for, as the client sent it.
   Words words_asked(std::size_t index) const;
   /// Effect: those commands leave the queue, or the first of them, and their replies are appended
@@ -50,7 +50,7 @@ class DataQueue {
   };
 
   std::size_t join_count() const;
-  Bytes method_start(std::uint64_t stamp_ms, ByteView& rest) const;
+  Bytes method_start(ByteView& rest) const;
   bool only_reads(ByteView start, ByteView rest) const;
   void answer_each(Reader replies, std::size_t count, SessionHost& host, std::string& out,
                    Protocol protocol);
@@ -63,11 +63,10 @@ class DataQueue {
   std::size_t asked_ = 0;  ///< Commands of the queue in the method being asked for.
   std::size_t reply_bytes_ = 0;
   bool reads_ = false;  ///< That method changes nothing.
-  bool ticks_ = false;  ///< It logs its time even so.
 };
 
-/// The call of a method. `reads`: it changes no state. `ticks`: it logs its time even so.
-Call call_of(const PortFacts& facts, Bytes method, bool reads, bool ticks);
+/// The call of a method. `reads`: it changes no state.
+Call call_of(const PortFacts& facts, Bytes method, bool reads);
 
 /// What a call of the object tells a client. `reads`: it changes no state.
 CommandReply reply_of(const PortFacts& facts, const std::optional<CallResult>& result, bool reads,

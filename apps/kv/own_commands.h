@@ -9,7 +9,7 @@
 #include <span>
 #include <string_view>
 
-#include "apps/kv/data_commands.h"
+#include "apps/service/data_commands.h"
 
 namespace parley::resp {
 

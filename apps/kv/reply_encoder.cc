@@ -202,12 +202,6 @@ std::optional<std::uint64_t> enter_encoded_array(Reader& in) {
   return count;
 }
 
-std::optional<std::string_view> encoded_failure(ByteView reply) {
-  Reader in{reply};
-  if (read_head(in).type != ReplyType::Failure) return std::nullopt;
-  return in.text();
-}
-
 void append_array_header(std::string& out, std::size_t count) {
   append_count(out, '*', count);
 }

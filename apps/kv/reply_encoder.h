@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "apps/service/command_values.h"
 #include "core/api/command.h"
 
 namespace parley::resp {
@@ -26,24 +27,11 @@ void skip_encoded_reply(Reader& in);
 /// The number of items, if the reply that `in` reads next is an array. Then `in` moves to the
 /// first.
 std::optional<std::uint64_t> enter_encoded_array(Reader& in);
-/// The text, if `reply` starts with an encoded error.
-std::optional<std::string_view> encoded_failure(ByteView reply);
 
 /// What stands before so many replies that make up an array.
 void append_array_header(std::string& out, std::size_t count);
 
 /// The answer of an EXEC that a WATCH prevented: no array.
 void append_null_array(std::string& out, Protocol protocol);
-
-// Replies in short.
-inline CommandReply ok_reply() {
-  return {CommandReply::Status{"OK"}};
-}
-inline CommandReply failure(std::string text) {
-  return {CommandReply::Failure{std::move(text)}};
-}
-inline CommandReply number_reply(std::uint64_t number) {
-  return {static_cast<std::int64_t>(number)};
-}
 
 }  // namespace parley::resp

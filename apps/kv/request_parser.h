@@ -13,12 +13,10 @@
 #include <string_view>
 #include <vector>
 
+#include "apps/service/command_values.h"
 #include "core/base/bytes.h"
 
 namespace parley::resp {
-
-using Words = std::vector<std::string>;
-using WordViews = std::span<const std::string_view>;
 
 struct RequestLimits {
   std::size_t bulk_max = std::size_t{1} << 20;     ///< Bytes of one word.

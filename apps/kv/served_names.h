@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "apps/kv/call_target.h"
+#include "apps/service/call_target.h"
 
 namespace parley::resp {
 

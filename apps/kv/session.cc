@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "apps/kv/reply_size.h"
+#include "apps/service/reply_size.h"
 
 namespace parley::resp {
 namespace {
@@ -155,7 +155,7 @@ bool Session::defers(const Judged& command) const {
 std::optional<Ask> Session::ask_data() {
   asked_ = Data{};
   began_at_ = host_.steady_time();
-  return data_.take(host_.wall_clock_ms());
+  return data_.take();
 }
 
 /// A command that is the port's own, refused, blocking, or part of a transaction.

@@ -102,7 +102,6 @@ class Session {
     std::shared_ptr<const Served> served{};
     std::optional<ClientCallId> id{};
     CallTarget::Method method{};
-    bool ticks = false;
   };
   /// The ids that `$` stands for in an XREAD.
   struct Resolving {
@@ -120,7 +119,6 @@ class Session {
   struct Syncing {
     std::uint64_t began_ms;
     std::optional<std::int64_t> revision{};  ///< That the replica has to reach.
-    bool ticks = false;
   };
   struct CountingKeys {
     Words words;  ///< Of INFO.
@@ -181,7 +179,7 @@ class Session {
   // Blocking commands, in session_blocking.cc.
   void block(BlockingCommand command);
   void join_waiters(BlockingCommand command, bool has_begun);
-  void attempt(Attempting attempting, bool ticks);
+  void attempt(Attempting attempting);
   void leave_waiters();
   void on_answer(Resolving& asked, const std::optional<ByteView>& value);
   void on_answer(Attempting& asked, const std::optional<ByteView>& value);
@@ -232,9 +230,8 @@ class Session {
 
   // Commands that call the object in their own way, in session_calls.cc.
   void watch(Words words);
-  void ask_versions(Words keys, bool ticks);
   void exec();
-  void ask_executing(Transaction transaction, bool ticks);
+  void ask_executing(Transaction transaction);
   void pull(const Words& words);
   void invoke(Words words);
   void push();
@@ -253,8 +250,6 @@ class Session {
   std::shared_ptr<const Served> find_served(const std::string& name);
   std::string caller_of(const std::optional<ClientCallId>& id) const;
   void call(const Words& words);
-  void ask_calling(Calling calling);
-  std::uint64_t stamp_for(const Served& served);
   std::size_t named_reply_bytes(const Calling& calling) const;
   void on_answer(Calling& asked, const std::optional<ByteView>& value);
   void use(const std::string& name);

@@ -25,10 +25,10 @@ void Session::block(BlockingCommand command) {
   if (!command.needs_last_ids()) return join_waiters(std::move(command), false);
   Words words{"PARLEY.LASTID"};
   words.insert(words.end(), command.keys().begin(), command.keys().end());
-  Bytes method = encode_words(host_.wall_clock_ms(), words, database_);
+  const Bytes method = encode_words(unstamped, words, database_);
   asked_ = Resolving{std::move(command)};
   // Through the log, so that `$` does not include an entry that this node received later.
-  ask_ = Ask{port_call, encode_call(call_of(facts_, std::move(method), true, true))};
+  ask_ = Ask{port_call, encode_call(call_of(facts_, encode_tick(method), false))};
 }
 
 void Session::on_answer(Resolving& asked, const std::optional<ByteView>& value) {
@@ -55,7 +55,7 @@ void Session::join_waiters(BlockingCommand command, bool has_begun) {
   const bool outlasts_type = has_begun && command.keys().size() == 1;
   switch (host_.waiters.join(id_, std::move(command), host_.steady_time())) {
     case Waiters::Joined::Attempts:
-      return attempt({.words = std::move(words), .outlasts_type = outlasts_type}, false);
+      return attempt({.words = std::move(words), .outlasts_type = outlasts_type});
     case Waiters::Joined::Parked:
       asked_ = Parked{};
       return host_.review_waiters();
@@ -65,20 +65,19 @@ void Session::join_waiters(BlockingCommand command, bool has_begun) {
   }
 }
 
-void Session::attempt(Attempting attempting, bool ticks) {
-  Bytes method = encode_words(host_.wall_clock_ms(), attempting.words, database_);
+void Session::attempt(Attempting attempting) {
+  Bytes method = encode_words(unstamped, attempting.words, database_);
   const bool reads = attempting.reads = facts_.object.reads_only(method);
   asked_ = std::move(attempting);
-  ask_ = Ask{port_call, encode_call(call_of(facts_, std::move(method), reads, ticks))};
+  ask_ = Ask{port_call, encode_call(call_of(facts_, std::move(method), reads))};
   // Clients that are woken together then share one log entry, in their order.
-  ask_->batchable = ticks ? 0 : 1;
+  ask_->batchable = 1;
   ask_->reads = reads;
 }
 
 void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value) {
   CommandReply answer =
       reply_of(facts_, value ? decode_result(*value) : std::nullopt, asked.reads, host_);
-  if (wants_tick(answer)) return attempt(std::move(asked), true);
   auto* const failed = std::get_if<CommandReply::Failure>(&answer.value);
   const bool has_wrong_type = failed != nullptr && failed->text.starts_with("WRONGTYPE");
   if (std::holds_alternative<CommandReply::Nil>(answer.value) ||
@@ -111,7 +110,7 @@ void Session::leave_waiters() {
 void Session::wake(Waiters::Wake wake) {
   if (wake.words.empty()) return unblock({});
   began_at_ = host_.steady_time();
-  attempt({.words = std::move(wake.words), .is_retry = true, .lost_key = wake.lost_key}, false);
+  attempt({.words = std::move(wake.words), .is_retry = true, .lost_key = wake.lost_key});
 }
 
 void Session::unblock(const std::string& error) {

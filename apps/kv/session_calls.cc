@@ -32,21 +32,15 @@ constexpr const char* branch_is_over =
 }  // namespace
 
 void Session::watch(Words words) {
+  words.front() = facts_.commands.has_watch() ? "PARLEY.WATCH" : "PARLEY.VERSION";
+  Bytes method = encode_words(unstamped, words, database_);
   words.erase(words.begin());
-  ask_versions(std::move(words), false);
-}
-
-void Session::ask_versions(Words keys, bool ticks) {
-  Words words{facts_.commands.has_watch() ? "PARLEY.WATCH" : "PARLEY.VERSION"};
-  words.insert(words.end(), keys.begin(), keys.end());
-  Bytes method = encode_words(host_.wall_clock_ms(), words, database_);
-  asked_ = Versions{std::move(keys)};
-  ask_ = Ask{port_call, encode_call(call_of(facts_, std::move(method), true, ticks))};
+  asked_ = Versions{std::move(words)};
+  ask_ = Ask{port_call, encode_call(call_of(facts_, std::move(method), true))};
 }
 
 void Session::on_answer(Versions& asked, const std::optional<ByteView>& value) {
   CommandReply answer = reply_of(facts_, result_of(value), true, host_);
-  if (wants_tick(answer)) return ask_versions(std::move(asked.keys), true);
   if (std::holds_alternative<CommandReply::Failure>(answer.value)) return reply(answer);
   const auto* versions = std::get_if<CommandReply::Array>(&answer.value);
   if (versions == nullptr || versions->size() != asked.keys.size()) {
@@ -72,17 +66,17 @@ void Session::exec() {
     return refuse_command(ErrorKind::Command,
                           "EXECABORT Transaction discarded because of previous errors.");
   }
-  ask_executing(std::move(transaction), false);
+  ask_executing(std::move(transaction));
 }
 
-void Session::ask_executing(Transaction transaction, bool ticks) {
+void Session::ask_executing(Transaction transaction) {
   std::vector<KeyVersion> watched;
   for (const Transaction::Watched& each : transaction.watched()) {
     watched.push_back({each.key, each.version, each.database});
   }
   const std::vector<DatabaseCommand> commands = commands_of(transaction);
   if (watched.empty() && commands.empty()) return reply_executed(transaction, {});
-  Bytes method = encode_exec(host_.wall_clock_ms(), watched, commands);
+  Bytes method = encode_exec(unstamped, watched, commands);
   const bool reads = facts_.object.reads_only(method);
   const bool scalar_replies = std::ranges::all_of(commands, [this](const DatabaseCommand& each) {
     const CommandInfo* const info = facts_.commands.find(each.words->front());
@@ -90,13 +84,12 @@ void Session::ask_executing(Transaction transaction, bool ticks) {
            reply_reservation(info->reply, each.words->size()) <= scalar_reply_bytes;
   });
   asked_ = Executing{std::move(transaction)};
-  ask_ = Ask{port_call, encode_call(call_of(facts_, std::move(method), reads, ticks))};
+  ask_ = Ask{port_call, encode_call(call_of(facts_, std::move(method), reads))};
   ask_->scalar_replies = scalar_replies;
 }
 
 void Session::on_answer(Executing& asked, const std::optional<ByteView>& value) {
   CommandReply answer = reply_of(facts_, result_of(value), false, host_);
-  if (wants_tick(answer)) return ask_executing(std::move(asked.transaction), true);
   if (const auto* replies = std::get_if<CommandReply::Array>(&answer.value)) {
     return reply_executed(asked.transaction, *replies);
   }
@@ -167,8 +160,7 @@ void Session::pull(const Words& words) {
   if (at + 1 < words.size() && equal_words(words[at], "FOR")) {
     const Words method{words.begin() + static_cast<std::ptrdiff_t>(at) + 1, words.end()};
     const std::optional<Bytes> wanted =
-        used_ == nullptr ? replicated_method(facts_, {host_.wall_clock_ms(), method})
-                         : used_method(method);
+        used_ == nullptr ? replicated_method(facts_, {unstamped, method}) : used_method(method);
     if (!wanted) return;
     call.partition = branch_object().partition(*wanted).value_or(Bytes{});
     at = words.size();
@@ -216,15 +208,9 @@ void Session::invoke(Words words) {
     ask_ = Ask{port_invoke, encode_call(InvokeCall{branch_, *std::move(method), true}), used_};
     return;
   }
-  if (database_ > 0) words.insert(words.begin() + 1, {"PARLEY.DB", std::to_string(database_)});
-  // What a branch holds is logged anyway, and so can be its time.
-  if (facts_.commands.has_tick()) {
-    words.front() = "PARLEY.TICK";
-  } else {
-    words.erase(words.begin());
-  }
-  const InvokeCall call{branch_,
-                        replicated_method(facts_, {host_.wall_clock_ms(), std::move(words)}), true};
+  words.erase(words.begin());
+  if (database_ > 0) words.insert(words.begin(), {"PARLEY.DB", std::to_string(database_)});
+  const InvokeCall call{branch_, replicated_method(facts_, {unstamped, std::move(words)}), true};
   asked_ = Invoking{};
   ask_ = Ask{port_invoke, encode_call(call)};
 }

@@ -13,13 +13,15 @@
 
 #include "apps/kv/client_info.h"
 #include "apps/kv/command_statistics.h"
-#include "apps/kv/data_commands.h"
 #include "apps/kv/discovery.h"
 #include "apps/kv/request_parser.h"
 #include "apps/kv/served_names.h"
 #include "apps/kv/slow_log.h"
 #include "apps/kv/subscriptions.h"
 #include "apps/kv/waiters.h"
+#include "apps/service/data_commands.h"
+#include "apps/service/object_status.h"
+#include "apps/service/service_driver.h"
 #include "core/api/call.h"
 #include "core/api/object.h"
 #include "core/objects/session_object.h"
@@ -51,6 +53,7 @@ struct PortFacts {
   bool is_client = false;  ///< The node calls a Byzantine backend, and has no replica.
   ServedNames served{};
   std::uint64_t life = 0;  ///< Differs between the starts of the node.
+  InstanceId instance{};   ///< Of the object, if there is one.
 
   bool has_object() const { return !object_name.empty(); }
 };
@@ -81,20 +84,6 @@ enum class CallOutcome : std::uint8_t { Ok, Refused, NotApplied, Unknown, Reject
 inline constexpr const char* call_outcome_words[] = {"ok", "refused", "not_applied", "unknown",
                                                      "rejected"};
 
-/// How the node stands to the object, for people. Principals by name.
-struct ObjectStatus {
-  std::vector<std::string> members{};  ///< Those in force.
-  std::vector<std::string> learners{};
-  std::uint64_t epoch = 0;
-  std::string owner{};  ///< Of the latest time; empty: this node does not know.
-  std::uint64_t time = 0;
-  Position log{};
-  Position committed{};
-  std::uint32_t cluster_version = 1;
-  std::optional<std::uint64_t> memory_used{};  ///< Nullopt: the object or backend does not say.
-  std::uint64_t memory_quota = 0;              ///< 0: none.
-};
-
 /// The moment's figures, for INFO and PARLEY.STATUS.
 struct PortStatus {
   std::string unready_because;  ///< Empty: the node can serve.
@@ -114,10 +103,8 @@ struct PortStatus {
 class SessionHost {
  public:
   virtual ~SessionHost() = default;
-  /// For Command::stamp_ms: the time that the members agree on.
+  /// The time that the members agree on, as in Command::stamp_ms.
   virtual std::uint64_t wall_clock_ms() = 0;
-  /// The same for any served object.
-  virtual std::uint64_t stamp_ms(InstanceId /*object*/) { return wall_clock_ms(); }
   /// The cluster version under which the object applies the next command.
   virtual std::uint32_t cluster_version() { return cluster_version_supported; }
   virtual PortStatus status() = 0;

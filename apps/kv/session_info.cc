@@ -13,8 +13,8 @@ namespace {
 /// INFO must also answer during a failover, and then counts the keys of the local replica.
 constexpr Duration keyspace_wait_max = 250ms;
 
-Bytes keyspace_method(std::uint64_t stamp_ms) {
-  return encode_words(stamp_ms, {"PARLEY.KEYSPACE"});
+Bytes keyspace_method() {
+  return encode_words(unstamped, {"PARLEY.KEYSPACE"});
 }
 
 }  // namespace
@@ -29,7 +29,7 @@ void Session::ask_info(Words words) {
     asks = view.is_ready() && (view.leader != view.self || host_.replica() == nullptr);
   }
   if (!asks) return reply(info_reply(words, std::nullopt));
-  Call call = call_of(facts_, keyspace_method(host_.wall_clock_ms()), true, false);
+  Call call = call_of(facts_, keyspace_method(), true);
   call.timeout = std::min(call.timeout, keyspace_wait_max);
   asked_ = CountingKeys{std::move(words)};
   ask_ = Ask{port_call, encode_call(call)};
@@ -47,7 +47,7 @@ CommandReply Session::info_reply(const Words& words, std::optional<CommandReply>
     // The copy also answers while the cluster is at a version that lacks the command.
     const std::unique_ptr<Object> copy = replica->clone();
     copy->set_cluster_version(cluster_version_supported);
-    keyspace = decode_command_reply(copy->apply(keyspace_method(0)));
+    keyspace = decode_command_reply(copy->apply(keyspace_method()));
   }
   return {"txt:" + info_text(facts_, host_, keyspace.value_or(CommandReply{}), words),
           CommandReply::Shape::Verbatim};

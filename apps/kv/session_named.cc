@@ -95,22 +95,10 @@ void Session::call(const Words& words) {
     host_.count_call(calling.served->name, CallOutcome::Rejected);
     return refuse_command(ErrorKind::Command, "BADCALL " + calling.method.error);
   }
-  ask_calling(std::move(calling));
-}
-
-void Session::ask_calling(Calling calling) {
-  const Served& served = *calling.served;
-  const Call call = served.target.call_of(calling.method, facts_.request_timeout, stamp_for(served),
-                                          calling.id, calling.ticks);
-  ask_ = Ask{.port = port_call,
-             .value = encode_call(call),
-             .served = calling.served,
-             .has_id = calling.id.has_value()};
+  const Call call =
+      calling.served->target.call_of(calling.method, facts_.request_timeout, calling.id);
+  ask_ = Ask{port_call, encode_call(call), calling.served};
   asked_ = std::move(calling);
-}
-
-std::uint64_t Session::stamp_for(const Served& served) {
-  return served.target.takes_commands() ? host_.stamp_ms(served.instance) : 0;
 }
 
 std::size_t Session::named_reply_bytes(const Calling& calling) const {
@@ -122,7 +110,6 @@ void Session::on_answer(Calling& asked, const std::optional<ByteView>& value) {
   const Served& served = *asked.served;
   const CommandReply answer = served.target.reply_of(value ? decode_result(*value) : std::nullopt,
                                                      asked.method.reads, asked.id.has_value());
-  if (wants_tick(answer) && !std::exchange(asked.ticks, true)) return ask_calling(std::move(asked));
   if (value) last_result_size_ = value->size();
   const CallOutcome outcome = outcome_of_reply(answer);
   host_.count_call(served.name, outcome);
@@ -162,7 +149,7 @@ bool Session::may_branch() {
 /// The method as the object in use takes it on a branch; nullopt after an error reply.
 std::optional<Bytes> Session::used_method(std::span<const std::string> words) {
   const CallTarget::Method method = used_->target.parse(words, caller_of(std::nullopt));
-  if (method.error.empty()) return used_->target.invoked_method(method, stamp_for(*used_));
+  if (method.error.empty()) return used_->target.invoked_method(method.bytes);
   refuse_command(ErrorKind::Command, "BADCALL " + method.error);
   return std::nullopt;
 }

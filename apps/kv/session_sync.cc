@@ -29,13 +29,13 @@ std::string make_end_mark(std::uint64_t seed) {
   return mark;
 }
 
-Bytes revision_method(std::uint64_t stamp_ms) {
-  return encode_words(stamp_ms, {"PARLEY.REVISION"});
+Bytes revision_method() {
+  return encode_words(unstamped, {"PARLEY.REVISION"});
 }
 
 bool has_reached(const Object& replica, std::int64_t revision) {
   const std::optional<CommandReply> reply =
-      decode_command_reply(replica.clone()->apply(revision_method(0)));
+      decode_command_reply(replica.clone()->apply(revision_method()));
   const auto* const reached = reply ? std::get_if<std::int64_t>(&reply->value) : nullptr;
   return reached != nullptr && *reached >= revision;
 }
@@ -68,14 +68,12 @@ void Session::sync() {
 
 void Session::ask_revision(Syncing syncing) {
   asked_ = syncing;
-  ask_ = Ask{port_call, encode_call(call_of(facts_, revision_method(host_.wall_clock_ms()), true,
-                                            syncing.ticks))};
+  ask_ = Ask{port_call, encode_call(call_of(facts_, revision_method(), true))};
 }
 
 void Session::on_answer(Syncing& asked, const std::optional<ByteView>& value) {
   const CommandReply answer =
       reply_of(facts_, value ? decode_result(*value) : std::nullopt, true, host_);
-  if (wants_tick(answer) && !std::exchange(asked.ticks, true)) return ask_revision(asked);
   const auto* const revision = std::get_if<std::int64_t>(&answer.value);
   if (revision == nullptr) return reply(answer);
   const Object* const replica = host_.replica();

@@ -16,6 +16,9 @@
 
 namespace parley::resp {
 
+/// A subscriber is disconnected when it has left this many bytes unread.
+inline constexpr std::size_t subscriber_bytes_max = std::size_t{32} << 20;
+
 class Subscriptions {
  public:
   using Client = std::uint64_t;

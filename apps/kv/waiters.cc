@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "apps/kv/data_commands.h"
+#include "apps/service/data_commands.h"
 
 namespace parley::resp {
 namespace {

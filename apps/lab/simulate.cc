@@ -27,7 +27,6 @@ constexpr std::uint32_t boot_stagger_ticks = 5;
 constexpr std::uint32_t ticks_between_inputs = 100;
 constexpr std::uint32_t grace_ticks = 100;  ///< What goes on after the last caller's end.
 constexpr std::uint32_t storage_poll_ticks = 25;
-constexpr std::uint32_t clock_poll_ticks = 100;
 
 NetworkSetting draw_network(Prng& prng) {
   NetworkSetting network;
@@ -72,10 +71,8 @@ class Run final : public WorldObserver {
         storage_(
             world_, *simulator.tables_,
             has_fault(plan_, [](FaultClass fault) { return fault == FaultClass::ChangeMembers; })),
-        hosts_(
-            world_, *simulator.tables_,
-            has_fault(plan_, [](FaultClass fault) { return fault == FaultClass::WallClockJump; }),
-            simulator.options_.clock_mutation),
+        callers_(world_, *simulator.tables_, plan_, seed, faulty_),
+        hosts_(world_, *simulator.tables_, service_options(), no_memory_quota),
         injector_(world_,
                   {.faults = plan_.faults,
                    .seed = seed,
@@ -87,7 +84,6 @@ class Run final : public WorldObserver {
                    .damage_disk = [this](FaultClass fault, PrincipalId node,
                                          Prng& prng) { return storage_.inject(fault, node, prng); },
                    .hosts = &hosts_}),
-        callers_(world_, *simulator.tables_, plan_, seed, faulty_),
         processes_(world_, *simulator.tables_, plan_, seed, faulty_),
         ado_clients_(world_, *simulator.tables_, *simulator.ado_targets_, plan_, seed, faulty_,
                      why_safety_is_off(simulator.options_, plan_)),
@@ -116,7 +112,6 @@ class Run final : public WorldObserver {
       set_alarm(Duration{invention_.between(0, ticks(plan_.hurt_ticks).count())}, What::Ask, i);
     }
     if (simulator_.loses_data_) set_alarm(ticks(storage_poll_ticks), What::PollStorage);
-    if (simulator_.has_clocks_) set_alarm(ticks(clock_poll_ticks), What::PollClocks);
     if (!rollout_.done()) set_alarm(rollout_.draw_pause(), What::Reload);
     injector_.begin();
     callers_.begin();
@@ -187,6 +182,7 @@ class Run final : public WorldObserver {
     if (judged()) violate(trials_.violation());
     upcalls_.on_released(node, output.outputs);
     for (const NodeOutput::Replied& reply : output.replies) {
+      hosts_.on_reply(node, reply);
       processes_.on_reply(reply);
       ado_clients_.on_reply(reply);
       const std::optional<Callers::Pushed> pushed = callers_.on_reply(reply);
@@ -214,6 +210,7 @@ class Run final : public WorldObserver {
   }
 
   void on_crashed(PrincipalId node) override {
+    hosts_.on_crashed(node);
     if (faulty_.contains(node)) return;
     invariants_.on_restart(node);
     refinement_.on_restart(node);
@@ -225,13 +222,7 @@ class Run final : public WorldObserver {
     violate(programs_.violation());
   }
   void on_booted(PrincipalId node) override {
-    // Callers are checked against the bytes that are decided, to which settings would be added.
-    if (!simulator_.options_.trusts_stores && callers_.size() == 0) {
-      hosts_.on_booted(node, std::ranges::any_of(plan_.workloads, [](const WorkloadPlan& workload) {
-                         return !workload.variant.empty();
-                       }));
-    }
-    hosts_.tell_time(node);
+    hosts_.on_booted(node);
     callers_.on_booted(node);
     trials_.on_booted(node);
   }
@@ -249,6 +240,9 @@ class Run final : public WorldObserver {
         return processes_.on_alarm(alarm);
       case Alarm::Owner::AdoClients:
         return ado_clients_.on_alarm(alarm);
+      case Alarm::Owner::Hosts:
+        hosts_.on_alarm(alarm);
+        return violate_if_judged(hosts_.violation());
       case Alarm::Owner::Trials:
         trials_.on_alarm(alarm);
         violate_if_judged(trials_.violation());
@@ -258,17 +252,7 @@ class Run final : public WorldObserver {
   }
 
  private:
-  enum class What : std::uint8_t {
-    Boot,
-    Heal,
-    Deadline,
-    End,
-    Ask,
-    AskOn,
-    PollStorage,
-    PollClocks,
-    Reload
-  };
+  enum class What : std::uint8_t { Boot, Heal, Deadline, End, Ask, AskOn, PollStorage, Reload };
 
   static WorldSetting setting(const Simulator& simulator, const Plan& plan, std::uint64_t seed,
                               const StepListener* listener) {
@@ -280,6 +264,16 @@ class Run final : public WorldObserver {
     drawn.reports_loss = !simulator.options_.trusts_stores;
     drawn.keeps_disk_history = simulator.loses_data_ && has_fault(plan, is_storage_fault);
     return drawn;
+  }
+
+  ServiceOptions service_options() const {
+    // Callers are checked against the bytes that are decided, to which settings would be added.
+    // Probes would keep a program from ever becoming idle.
+    return {.proposes_settings = !simulator_.options_.trusts_stores && callers_.size() == 0,
+            .probes_replicas = false,
+            .serves_managed_objects = true,
+            .clock_mutation = simulator_.options_.clock_mutation,
+            .mutation = simulator_.options_.service_mutation};
   }
 
   World::MakeNode node_maker() {
@@ -372,9 +366,6 @@ class Run final : public WorldObserver {
         return ask_on();
       case What::Reload:
         return roll_on();
-      case What::PollClocks:
-        violate_if_judged(hosts_.poll());
-        return set_alarm(world_.now() + ticks(clock_poll_ticks), What::PollClocks);
       case What::PollStorage:
         storage_.poll();
         if (healed_ && all_done()) end_soon();
@@ -455,6 +446,7 @@ class Run final : public WorldObserver {
     report_.inputs_offered += trials_.inputs_given() + upcalls_.inputs_given();
     covered_.submitters = callers_.size();
     covered_.damaged_frames = world_.damaged_frames();
+    covered_.clock_readings = hosts_.times_checked();
     covered_.is_healed = healed_;
     report_.checks = built_in_checks(simulator_, plan_, report_, covered_);
     trials_.add_tallies(why_safety_is_off(simulator_.options_, plan_), report_.checks);
@@ -478,9 +470,9 @@ class Run final : public WorldObserver {
   World world_;
   MemberChanges members_;
   StorageFaults storage_;
+  Callers callers_;
   SimulatedHosts hosts_;
   Injector injector_;
-  Callers callers_;
   Processes processes_;
   AdoClients ado_clients_;
   Trials trials_;

@@ -20,7 +20,7 @@
 #include "apps/lab/world/invented_inputs.h"
 #include "apps/lab/world/keys.h"
 #include "apps/lab/world/rollout.h"
-#include "apps/service/agreed_clock.h"
+#include "apps/service/service_driver.h"
 #include "core/base/result.h"
 #include "core/kernel/node.h"
 #include "core/kernel/tables.h"
@@ -39,6 +39,7 @@ struct SimulateOptions {
   /// Nodes run without their recovery guard, to show that the checks notice what it prevents.
   bool trusts_stores = false;
   ClockMutation clock_mutation = ClockMutation::None;  ///< For the same purpose.
+  ServiceMutation service_mutation = ServiceMutation::None;
   /// The .mommie sources of compiled backends, by plugin name, for checking their properties.
   std::map<std::string, std::string> backend_sources{};
   /// Later versions of the deployment, which every run rolls through its nodes by reloads.

@@ -114,6 +114,11 @@ const std::vector<Room>& rooms() {
 
 bool may_include(const Source& source, const Room& room, std::string_view target) {
   if (within(target, "core/base") || is_generated(target)) return true;
+  // Entry points reach an object only through apps/service.
+  if (target == "core/objects/engine.h" &&
+      (source.in("apps/kv") || source.in("apps/host") || source.in("apps/libraries"))) {
+    return false;
+  }
   // The installed headers find each other in their own folder, wherever that is.
   if (source.in("apps/libraries/parley")) return target.find('/') == std::string_view::npos;
   // The stores share their code for files, which is no plugin.

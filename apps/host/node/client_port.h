@@ -17,7 +17,7 @@
 namespace parley {
 
 class NodeService;
-class ReplicaSupervisors;
+class ObjectService;
 struct ProcessFacts;
 
 /// What the dashboard shows of a port.
@@ -51,7 +51,7 @@ struct ClientPortParts {
   Driver& driver;
   const NodeService& service;
   const ProcessFacts& process;
-  const ReplicaSupervisors& replicas;
+  ObjectService& objects;
 };
 
 /// Null: the node has no such port.

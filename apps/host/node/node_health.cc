@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "apps/host/os/log.h"
+#include "apps/service/object_status.h"
 #include "core/kernel/dapp_factory.h"
-#include "core/objects/engine.h"
 #include "core/text/quantity.h"
 #include "oracle/hierarchy/hierarchy_health.h"
 #include "oracle/hierarchy/hierarchy_route.h"
@@ -28,8 +28,7 @@ std::string label_of(const InstanceRoute& route) {
 }
 
 const ReplicaReporter* reporter_of(const Machine* machine) {
-  const auto* engine = dynamic_cast<const ObjectEngine*>(machine);
-  return engine == nullptr ? nullptr : dynamic_cast<const ReplicaReporter*>(&engine->backend());
+  return dynamic_cast<const ReplicaReporter*>(backend_in(machine));
 }
 
 bool is_byzantine_object(const Tables& tables, const InstanceRoute& route) {

@@ -13,7 +13,7 @@
 #include "apps/host/node/node_service.h"
 #include "apps/host/node/recovery_monitor.h"
 #include "apps/host/node/reload_status.h"
-#include "apps/host/node/replica_supervisor.h"
+#include "apps/host/node/service_host.h"
 #include "apps/host/os/metrics.h"
 #include "core/kernel/kernel_notes.h"
 #include "core/objects/engine_notes.h"
@@ -245,7 +245,7 @@ std::string NodeService::metrics() const {
   add_notes(out, tables_, self_, driver);
   add_links(out, tables_, self_, links_);
   if (client_port_ != nullptr) client_port_->add_metrics(out);
-  if (replicas_ != nullptr) replicas_->add_metrics(out);
+  objects_.add_metrics(out);
   if (recovery_ != nullptr) recovery_->add_metrics(out);
   if (reloads_ != nullptr) reloads_->add_metrics(out);
   out.process();

@@ -15,10 +15,8 @@
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/node/node_runtime.h"
 #include "apps/host/node/object_call.h"
-#include "apps/host/node/replica_supervisor.h"
 #include "apps/host/os/log.h"
 #include "apps/service/resp_settings.h"
-#include "core/objects/engine.h"
 
 namespace parley {
 namespace {
@@ -81,14 +79,7 @@ void NodeRuntime::after_reload() {
       ::chmod(trace_path(deployment.trace.file, name()).c_str(), S_IRUSR | S_IWUSR);
     }
   }
-  // The engines forward calls and send reports only to nodes that they know as hosts.
-  for (std::size_t i = 0; i < deployment.objects.size(); ++i) {
-    const PrincipalSet hosts = deployment.objects[i].hosts();
-    if (!hosts.contains(setup_.self)) continue;
-    driver_->request(object_instance(i), port_engine_hosts, encode_engine_hosts(hosts), 1s,
-                     [](const std::optional<SharedBytes>&) {});
-  }
-  if (!stopping_) replicas_->start(setup_.nodes_in_process);  // Offers the new memory quota.
+  objects_->reload();
   reload_status_.on_reload(true);
 }
 

@@ -10,9 +10,8 @@
 #include "apps/host/dashboard/summary.h"
 #include "apps/host/node/node_health.h"
 #include "apps/host/node/object_call.h"
-#include "apps/host/node/replica_supervisor.h"
+#include "apps/service/object_service.h"
 #include "core/kernel/dapp_factory.h"
-#include "core/objects/engine.h"
 #include "oracle/hierarchy/agent_machine.h"
 #include "oracle/hierarchy/hierarchy_route.h"
 #include "oracle/hierarchy/map.h"
@@ -185,12 +184,11 @@ dashboard::InstanceView NodeReporter::view_of_instance(const InstanceRoute& rout
     }
     view.groups.push_back(std::move(group));
   }
-  const ReplicaSupervisor* replica = parts_.replicas.find(route.id);
-  if (replica != nullptr && replica->has_quota()) {
-    const std::optional<std::uint64_t> used = replica->engine().memory_used();
-    if (used && replica->engine().memory_quota() != no_memory_quota) {
-      view.quota_bytes = replica->engine().memory_quota();
-      view.quota_used_bytes = *used;
+  if (route.id.value <= parts_.tables.objects.size() && route.hosts.contains(parts_.self)) {
+    const ObjectStatus status = parts_.objects.status(route.id);
+    if (status.memory_used && status.memory_quota > 0) {
+      view.quota_bytes = status.memory_quota;
+      view.quota_used_bytes = *status.memory_used;
     }
   }
   for (const ProtocolMeters::Transition& transition : parts_.driver.meters().transitions()) {

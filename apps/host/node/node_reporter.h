@@ -26,7 +26,7 @@ class NodeReporter {
     Links& links;
     const NodeHealth& health;
     const NodeService& service;
-    const ReplicaSupervisors& replicas;
+    const ObjectService& objects;
     const ProcessFacts& process;
   };
 

@@ -6,7 +6,6 @@
 #include "apps/host/deployment/secret_file.h"
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/node/node_reporter.h"
-#include "apps/host/node/replica_supervisor.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
 #include "apps/service/resp_settings.h"
@@ -83,20 +82,19 @@ Status NodeRuntime::open_parts() {
   driver_->attach_heartbeats([this](PrincipalId from, ByteView frame) {
     if (!reporter_->on_frame(from, frame)) health_->on_heartbeat(from, frame);
   });
-  service_ =
-      std::make_unique<NodeService>(tables_, setup_.self, *driver_, *links_, *health_, process_);
+  objects_ =
+      std::make_unique<ServiceHost>(loop_, tables_, setup_.self, *driver_, setup_.nodes_in_process);
+  service_ = std::make_unique<NodeService>(*objects_, *driver_, *links_, *health_, process_);
   recovery_ = std::make_unique<RecoveryMonitor>(loop_, tables_, *driver_, *stores_,
                                                 [this](const Error& error) { finish(error); });
   service_->tell_of(*recovery_);
   service_->tell_of(reload_status_);
   programs_ = std::make_unique<ProgramPorts>(tables_, setup_.self, *driver_, loop_);
-  replicas_ = std::make_unique<ReplicaSupervisors>(
-      ReplicaSupervisor::Parts{loop_, tables_, setup_.self, *driver_});
-  service_->tell_of(*replicas_);
   driver_->attach(*programs_);
   service_->serve(*programs_);
-  reporter_ = std::make_unique<NodeReporter>(NodeReporter::Parts{
-      loop_, tables_, setup_.self, *driver_, *links_, *health_, *service_, *replicas_, process_});
+  reporter_ = std::make_unique<NodeReporter>(
+      NodeReporter::Parts{loop_, tables_, setup_.self, *driver_, *links_, *health_, *service_,
+                          objects_->service(), process_});
   service_->serve(*reporter_);
   if (Status listening = links_->listen(); !listening) return listening;
   // Posted before anybody can ask anything of this node.
@@ -167,7 +165,7 @@ void NodeRuntime::boot(Boot boot) {
   driver_->boot(boot);
   recovery_->start();
   links_->dial(companions());
-  replicas_->start(setup_.nodes_in_process);
+  objects_->start();
   service_->set_running(true);
   health_->start();
   reporter_->start(client_port_.get());
@@ -208,7 +206,7 @@ void NodeRuntime::begin_stop() {
   admin_->stop_listening();
   programs_->answer_all();
   programs_->leave();
-  replicas_->stop();
+  objects_->service().stop();
   if (client_port_ != nullptr) client_port_->stop();
   continue_stop();
 }

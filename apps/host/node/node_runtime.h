@@ -20,13 +20,13 @@
 #include "apps/host/node/recovery_monitor.h"
 #include "apps/host/node/reload_status.h"
 #include "apps/host/node/reloader.h"
+#include "apps/host/node/service_host.h"
 #include "apps/host/storage/stores.h"
 #include "apps/host/storage/trace_writer.h"
 
 namespace parley {
 
 class NodeReporter;
-class ReplicaSupervisors;
 
 class NodeRuntime {
  public:
@@ -64,7 +64,7 @@ class NodeRuntime {
   void post(Task task) { loop_.post(std::move(task)); }
   /// For an application in the same process: on the node's thread, or before it starts.
   ClientPortParts parts() {
-    return {loop_, tables_, setup_.self, *driver_, *service_, process_, *replicas_};
+    return {loop_, tables_, setup_.self, *driver_, *service_, process_, objects_->service()};
   }
   ProgramPorts& programs() { return *programs_; }
 
@@ -118,7 +118,7 @@ class NodeRuntime {
   std::unique_ptr<Links> links_;
   std::unique_ptr<NodeHealth> health_;
   std::unique_ptr<ProgramPorts> programs_;
-  std::unique_ptr<ReplicaSupervisors> replicas_;
+  std::unique_ptr<ServiceHost> objects_;
   std::unique_ptr<NodeService> service_;
   std::unique_ptr<NodeReporter> reporter_;
   std::unique_ptr<HttpListener> http_;

@@ -15,7 +15,7 @@
 namespace parley {
 namespace {
 
-constexpr Duration answer_time_max = 10s;
+constexpr Duration answer_time_max = 9s;  // The service waits one more second for an outcome.
 constexpr std::string_view objects_prefix = "/objects/";
 constexpr std::string_view programs_prefix = "/programs/";
 
@@ -140,11 +140,12 @@ void NodeService::call_object(const InstanceRoute& instance, PortId port,
     const auto& principals = tables_.deployment.principals;
     return who.value < principals.size() ? principals[who.value].name : std::to_string(who.value);
   };
-  driver_.request(instance.id, call->port, call->value, answer_time_max,
-                  [&object, name_of, port = call->port, answers_value = call->answers_value,
-                   respond = std::move(respond)](std::optional<SharedBytes> value) {
-                    respond(outcome_response(object, port, answers_value, value, name_of));
-                  });
+  objects_.service().submit(
+      {instance.id, port, std::move(call->value), answer_time_max},
+      [&object, name_of, port, answers_value = call->answers_value,
+       respond = std::move(respond)](const ServiceAnswer& answer) {
+        respond(outcome_response(object, port, answers_value, answer.value, name_of));
+      });
 }
 
 void NodeService::serve_members(const InstanceRoute& instance, const HttpRequest& request,
@@ -162,9 +163,9 @@ void NodeService::serve_state(const InstanceRoute& instance, const HttpRequest& 
                                          " does not keep a single log for the whole object"));
   }
   if (request.method == "GET") {
-    return read_object_state(tables_, driver_, instance, std::move(respond));
+    return read_object_state(objects_.service(), instance, std::move(respond));
   }
-  write_object_state(tables_, driver_, instance, request.body, std::move(respond));
+  write_object_state(objects_.service(), instance, request.body, std::move(respond));
 }
 
 }  // namespace parley

@@ -27,6 +27,7 @@
 #include "apps/host/node/driver.h"
 #include "apps/host/node/object_members.h"
 #include "apps/host/node/program_ports.h"
+#include "apps/host/node/service_host.h"
 #include "core/kernel/tables.h"
 
 namespace parley {
@@ -45,15 +46,16 @@ struct ProcessFacts {
 
 class NodeService {
  public:
-  NodeService(const Tables& tables, PrincipalId self, Driver& driver, const Links& links,
-              NodeHealth& health, const ProcessFacts& process)
-      : tables_(tables),
-        self_(self),
+  NodeService(ServiceHost& objects, Driver& driver, const Links& links, NodeHealth& health,
+              const ProcessFacts& process)
+      : objects_(objects),
+        tables_(objects.service().tables()),
+        self_(objects.service().self()),
         driver_(driver),
         links_(links),
         health_(health),
         process_(process),
-        members_(tables, driver) {}
+        members_(tables_, driver) {}
 
   /// Answers a request to the `metrics` address.
   void handle(const HttpRequest& request, bool loopback, HttpListener::Respond respond);
@@ -66,7 +68,6 @@ class NodeService {
   bool running() const { return running_; }
   /// Effect: the port's metrics are told with the node's. It outlives this.
   void tell_of(const ClientPort& port) { client_port_ = &port; }
-  void tell_of(const ReplicaSupervisors& replicas) { replicas_ = &replicas; }
   void tell_of(const RecoveryMonitor& recovery) { recovery_ = &recovery; }
   void tell_of(const ReloadStatus& reloads) { reloads_ = &reloads; }
 
@@ -92,6 +93,7 @@ class NodeService {
   void serve_state(const InstanceRoute& instance, const HttpRequest& request,
                    HttpListener::Respond respond);
 
+  ServiceHost& objects_;
   const Tables& tables_;
   PrincipalId self_;
   Driver& driver_;
@@ -102,7 +104,6 @@ class NodeService {
   ObjectMembers members_;
   bool running_ = false;
   const ClientPort* client_port_ = nullptr;
-  const ReplicaSupervisors* replicas_ = nullptr;
   const RecoveryMonitor* recovery_ = nullptr;
   const ReloadStatus* reloads_ = nullptr;
   ProgramPorts* programs_ = nullptr;

@@ -18,9 +18,9 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
  public:
   using Respond = std::function<void(HttpResponse response)>;
 
-  Attempt(const Tables& tables, Driver& driver, InstanceId instance, Bytes method, Respond respond)
-      : tables_(tables),
-        driver_(driver),
+  Attempt(ObjectService& objects, InstanceId instance, Bytes method, Respond respond)
+      : tables_(objects.tables()),
+        objects_(objects),
         instance_(instance),
         method_(std::move(method)),
         respond_(std::move(respond)) {}
@@ -38,13 +38,15 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
 
  private:
   /// Calls `then` with an outcome that is Ok; any other is the answer.
-  void ask(PortId port, const Bytes& call, std::function<void(const Outcome&)> then) {
-    driver_.request(instance_, port, call, state_time_max,
-                    [self = shared_from_this(), port, then = std::move(then)](const auto& value) {
-                      const auto outcome = value ? decode_outcome(*value) : std::nullopt;
-                      if (outcome && outcome->kind == OutcomeKind::Ok) return then(*outcome);
-                      self->fail(port, value);
-                    });
+  void ask(PortId port, Bytes call, std::function<void(const Outcome&)> then) {
+    objects_.submit(
+        {instance_, port, std::move(call), state_time_max},
+        [self = shared_from_this(), port, then = std::move(then)](const ServiceAnswer& answer) {
+          const std::optional<SharedBytes>& value = answer.value;
+          const auto outcome = value ? decode_outcome(*value) : std::nullopt;
+          if (outcome && outcome->kind == OutcomeKind::Ok) return then(*outcome);
+          self->fail(port, value);
+        });
   }
 
   void succeed(ByteView result) {
@@ -58,7 +60,7 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
   }
 
   const Tables& tables_;
-  Driver& driver_;
+  ObjectService& objects_;
   InstanceId instance_;
   Bytes method_;
   Respond respond_;
@@ -66,17 +68,16 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
 
 }  // namespace
 
-void read_object_state(const Tables& tables, Driver& driver, const InstanceRoute& instance,
+void read_object_state(ObjectService& objects, const InstanceRoute& instance,
                        std::function<void(HttpResponse)> respond) {
-  std::make_shared<Attempt>(tables, driver, instance.id, read_state_method(), std::move(respond))
-      ->run();
+  std::make_shared<Attempt>(objects, instance.id, read_state_method(), std::move(respond))->run();
 }
 
-void write_object_state(const Tables& tables, Driver& driver, const InstanceRoute& instance,
+void write_object_state(ObjectService& objects, const InstanceRoute& instance,
                         std::string_view piece, std::function<void(HttpResponse)> respond) {
   const std::optional<StatePiece> decoded = decode_state_piece(view_of(piece));
   if (!decoded) return respond(json_failure(400, "expected a chunk of an object's state"));
-  std::make_shared<Attempt>(tables, driver, instance.id, replace_state_method(*decoded),
+  std::make_shared<Attempt>(objects, instance.id, replace_state_method(*decoded),
                             std::move(respond))
       ->run();
 }

@@ -11,17 +11,17 @@
 #include <string_view>
 
 #include "apps/host/http/http_message.h"
-#include "apps/host/node/driver.h"
+#include "apps/service/object_service.h"
 #include "core/kernel/tables.h"
 
 namespace parley {
 
 /// Calls `respond` once. Precondition: this node hosts the instance, whose backend
 /// keeps a log of the whole object.
-void read_object_state(const Tables& tables, Driver& driver, const InstanceRoute& instance,
+void read_object_state(ObjectService& objects, const InstanceRoute& instance,
                        std::function<void(HttpResponse response)> respond);
 /// The same; `piece` is an encoded StatePiece.
-void write_object_state(const Tables& tables, Driver& driver, const InstanceRoute& instance,
+void write_object_state(ObjectService& objects, const InstanceRoute& instance,
                         std::string_view piece, std::function<void(HttpResponse response)> respond);
 
 /// Whether the backend keeps a log of the whole object, so that it has one state.

@@ -6,8 +6,8 @@
 
 #include "apps/assembly/runners/role_runner.h"
 #include "apps/host/os/metrics.h"
+#include "apps/service/object_status.h"
 #include "core/kernel/kernel_notes.h"
-#include "core/objects/engine.h"
 #include "core/pool/role_machine.h"
 
 namespace parley {
@@ -18,9 +18,8 @@ constexpr std::uint64_t final_stage = 0;
 
 /// Null unless the machine runs a role, as a program or as the backend of an object.
 const RoleMachine* role_machine_of(const Machine* machine) {
-  const auto* engine = dynamic_cast<const ObjectEngine*>(machine);
-  if (engine == nullptr) return dynamic_cast<const RoleMachine*>(machine);
-  const auto* backend = dynamic_cast<const RoleRunner*>(&engine->backend());
+  if (const auto* program = dynamic_cast<const RoleMachine*>(machine)) return program;
+  const auto* backend = dynamic_cast<const RoleRunner*>(backend_in(machine));
   return backend == nullptr ? nullptr : &backend->role_machine();
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "apps/host/os/log.h"
+#include "apps/kv/subscriptions.h"
 #include "apps/service/resp_settings.h"
 
 namespace parley::resp {

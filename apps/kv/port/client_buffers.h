@@ -28,9 +28,6 @@ RequestLimits request_limits(const RespSettings& settings, std::uint64_t memory_
 /// Why a client is disconnected.
 enum class Overflow : std::uint8_t { Pipeline, Requests, Replies, Subscriber };
 
-/// A subscriber is disconnected when it has left this many bytes unread.
-inline constexpr std::size_t subscriber_bytes_max = std::size_t{32} << 20;
-
 class ClientBuffers {
  public:
   /// `node` is the name for the log.

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "apps/host/os/socket.h"
-#include "apps/kv/reply_size.h"
+#include "apps/service/reply_size.h"
 
 namespace parley::resp {
 namespace {
@@ -46,10 +46,8 @@ std::size_t charged(std::size_t bytes) {
 /// Time spent waiting for space counts against the call's timeout.
 void shorten_timeout(Ask& ask, Duration waited) {
   if (ask.port != port_call) return;
-  std::optional<Call> call = decode_call(ask.value);
-  if (!call) return;
-  call->timeout = std::max<Duration>(call->timeout - waited, call_timeout_min);
-  ask.value = encode_call(*call);
+  const Duration left = parts_of_call(ask.value).timeout - waited;
+  stamp_call(ask.value, std::max(left, call_timeout_min), std::nullopt);
 }
 
 void clear_and_free(std::string& buffer) {
@@ -163,12 +161,12 @@ void Connection::answer(std::optional<ByteView> value) {
   advance();
 }
 
-void Connection::resubmit(Ask ask, SteadyClock::time_point since) {
+void Connection::resubmit(Ask ask, Duration since) {
   if (!socket_.is_open()) return;
   const auto self = shared_from_this();
   end_call();
   ask_ = std::move(ask);
-  ask_waits_since_ = since;
+  ask_waits_since_ = SteadyClock::time_point{since};
   advance();
 }
 

@@ -14,16 +14,16 @@
 
 #include "apps/host/os/event_loop.h"
 #include "apps/host/tls/tls_channel.h"
-#include "apps/kv/port/call_batcher.h"
+#include "apps/kv/client_link.h"
 #include "apps/kv/port/client_buffers.h"
 #include "apps/kv/request_backlog.h"
 #include "apps/kv/session.h"
 
 namespace parley::resp {
 
-class Connection : public std::enable_shared_from_this<Connection>,
-                   public BufferBudget::Client,
-                   public CallBatcher::Caller {
+class Connection final : public std::enable_shared_from_this<Connection>,
+                         public BufferBudget::Client,
+                         public ClientLink {
  public:
   /// What a connection needs of its port, which outlives it.
   class Owner {
@@ -46,23 +46,18 @@ class Connection : public std::enable_shared_from_this<Connection>,
   void answer(std::optional<ByteView> value) override;
   /// The call was not made.
   void refuse(std::string_view why) override;
-  void resubmit(Ask ask, SteadyClock::time_point since) override;
+  void resubmit(Ask ask, Duration since) override;
 
-  /// A call is being made, or bytes wait to be sent.
-  bool busy() const { return session_.waiting() || sent_ < sending_.size(); }
-  ClientInfo info() const;
+  bool busy() const override { return session_.waiting() || sent_ < sending_.size(); }
+  ClientInfo info() const override;
   std::uint64_t id() const { return session_.id(); }
-  std::size_t unread_bytes() const;
+  std::size_t unread_bytes() const override;
 
-  /// Whoever changes the session from outside must resume the connection afterwards.
-  Session& session() { return session_; }
-  void resume();
-  /// The same from a task of its own.
-  void resume_soon();
-  /// Whether the client has closed its side, even if that has not been read yet.
-  bool peer_has_closed() const;
-  /// Closes the socket at once.
-  void disconnect() { finish(); }
+  Session& session() override { return session_; }
+  void resume() override;
+  void resume_soon() override;
+  bool peer_has_closed() const override;
+  void disconnect() override { finish(); }
 
  private:
   void on_granted(BufferKind kind) override;

@@ -8,7 +8,7 @@
 namespace parley {
 
 struct Alarm {
-  enum class Owner : std::uint8_t { Run, Injector, Callers, Processes, Trials, AdoClients };
+  enum class Owner : std::uint8_t { Run, Injector, Callers, Processes, Trials, AdoClients, Hosts };
 
   Owner owner = Owner::Run;
   std::uint8_t what = 0;

@@ -69,7 +69,9 @@ std::vector<CheckTally> built_in_checks(const Simulator& simulator, const Plan& 
       add(name, covered.decisions > 0 ? 1 : 0, "run", "the Oracle decided nothing");
     }
   }
-  if (SimulatedHosts::timed_object(simulator.tables()) != nullptr) add("agreed_time", 1, "run", "");
+  if (SimulatedHosts::timed_object(simulator.tables()) != nullptr) {
+    add("agreed_time", covered.clock_readings, "clock reading", "no node had an agreed time");
+  }
 
   disabled.clear();
   if (covered.damaged_frames > 0) add("forged_frame", covered.damaged_frames, "damaged frame", "");

@@ -17,6 +17,7 @@ struct BuiltInCoverage {
   std::uint64_t submitters = 0;
   std::uint64_t backend_events = 0;
   std::uint64_t damaged_frames = 0;
+  std::uint64_t clock_readings = 0;
   bool is_healed = false;
 };
 

@@ -5,7 +5,7 @@
 
 #include "apps/service/resp_settings.h"
 #include "core/api/managed_object.h"
-#include "core/objects/engine.h"
+#include "core/objects/session_object.h"
 
 namespace parley {
 namespace {
@@ -14,8 +14,8 @@ namespace {
 constexpr Duration simulated_epoch = std::chrono::hours{24 * 365 * 50};
 /// Jumps are between 2 s and about two years, forwards or backwards.
 constexpr std::uint64_t jump_doublings = 26;
-/// No caller has this request, so nobody waits for the reply.
-constexpr RequestId host_request{0xFFFF'FFFF};
+/// The low half of the id of a host's request. No workload uses it.
+constexpr std::uint64_t host_request = 0xFFFF'FFF0;
 
 const SessionObject* session_object_of(const Tables& tables, const InstanceRoute& route) {
   if (route.id.value > tables.objects.size()) return nullptr;
@@ -24,12 +24,84 @@ const SessionObject* session_object_of(const Tables& tables, const InstanceRoute
 
 }  // namespace
 
-SimulatedHosts::SimulatedHosts(World& world, const Tables& tables, bool with_clocks,
-                               ClockMutation mutation)
+class SimulatedHosts::Host final : public ServiceDriver {
+ public:
+  Host(SimulatedHosts& all, PrincipalId node)
+      : all_(all), node_(node), service_(*this, all.tables_, node, all.targets_, all.options_) {}
+
+  ObjectService& service() { return service_; }
+  PrincipalId node() const { return node_; }
+  std::uint64_t incarnation() const { return incarnation_; }
+
+  Duration now() const override { return all_.world_.now() - booted_ + 1s; }
+  Duration wall_clock() const override { return all_.wall_time(node_); }
+  std::uint64_t draw_number() override { return ++all_.last_number_ << 1; }
+  void post(Task task) override { after({}, std::move(task)); }
+  std::unique_ptr<Timer> make_timer(Task task) override {
+    return std::make_unique<VirtualTimer>(*this, std::move(task));
+  }
+  const Machine* machine(InstanceId instance) const override {
+    return all_.world_.machine(node_, instance);
+  }
+  SharedMembership membership(InstanceId instance) const override {
+    return all_.world_.kernel(node_)->membership(instance);
+  }
+  void on_supervised(const ReplicaSupervisor& supervisor) override {
+    all_.check_time(*this, supervisor);
+  }
+
+  void request(InstanceId instance, PortId port, ByteView value, Duration timeout,
+               Answer answer) override {
+    const RequestId id{++all_.last_number_ << 32 | host_request};
+    requests_.emplace(id, std::move(answer));
+    all_.world_.submit(node_, instance, id, port, SharedBytes{value});
+    after(timeout, [this, id] { finish(id, std::nullopt); });
+  }
+
+  void finish(RequestId id, const std::optional<SharedBytes>& value) {
+    auto pending = requests_.extract(id);
+    if (!pending.empty()) post([answer = std::move(pending.mapped()), value] { answer(value); });
+  }
+
+ private:
+  class VirtualTimer final : public Timer {
+   public:
+    VirtualTimer(Host& host, Task task) : host_(host), task_(std::move(task)) {}
+    void start_after(Duration delay) override {
+      armed_ = std::make_shared<Task>(task_);
+      host_.after(delay, [armed = std::weak_ptr{armed_}] {
+        if (const std::shared_ptr<Task> task = armed.lock()) (*task)();
+      });
+    }
+    void cancel() override { armed_.reset(); }
+
+   private:
+    Host& host_;
+    Task task_;
+    std::shared_ptr<Task> armed_;
+  };
+
+  void after(Duration delay, Task task) {
+    all_.schedule_on(node_, incarnation_, delay, std::move(task));
+  }
+
+  SimulatedHosts& all_;
+  PrincipalId node_;
+  std::uint64_t incarnation_ = ++all_.last_number_;
+  Duration booted_ = all_.world_.now();
+  std::map<RequestId, Answer> requests_;
+  ObjectService service_;
+};
+
+SimulatedHosts::SimulatedHosts(World& world, const Tables& tables, const ServiceOptions& options,
+                               std::uint64_t quota)
     : world_(world),
       tables_(tables),
-      timed_(with_clocks ? timed_object(tables) : nullptr),
-      mutation_(mutation) {}
+      options_(options),
+      quota_(quota),
+      timed_(timed_object(tables)) {}
+
+SimulatedHosts::~SimulatedHosts() = default;
 
 const InstanceRoute* SimulatedHosts::timed_object(const Tables& tables) {
   for (const InstanceRoute& route : tables.instances) {
@@ -45,24 +117,43 @@ bool SimulatedHosts::has_clocks(const Tables& tables) {
          std::ranges::any_of(tables.deployment.objects, &ObjectEntry::is_byzantine);
 }
 
-void SimulatedHosts::on_booted(PrincipalId node, bool needs_latest_version) {
-  for (const InstanceRoute& route : tables_.instances) {
-    if (!route.hosts.contains(node) || session_object_of(tables_, route) == nullptr) continue;
-    // In a simulation, only the calls of DApps can have ids. A ManagedObject, such as kv, also has
-    // methods that depend on the version.
-    const Deployment& deployment = tables_.deployment;
-    const bool gets_ids = !deployment.dapps.empty() && is_callable(deployment, route.name);
-    const auto* const engine = dynamic_cast<const ObjectEngine*>(world_.machine(node, route.id));
-    const bool is_managed = session_object_of(tables_, route)->managed() != nullptr;
-    const bool rises = gets_ids || needs_latest_version ||
-                       (is_managed && engine != nullptr && engine->supports_ids());
-    world_.submit(node, route.id, host_request, port_engine_settings,
-                  SharedBytes{encode_engine_settings(
-                      {}, rises ? cluster_version_supported : cluster_version_baseline)});
-  }
-  if (timed_ == nullptr || !timed_->hosts.contains(node)) return;
-  const AgreedClock clock{node, ++boots_, resp_of(tables_.deployment).clock_skew_max, mutation_};
-  hosts_.insert_or_assign(node, Host{clock, world_.now()});
+void SimulatedHosts::on_booted(PrincipalId node) {
+  if (tables_.objects.empty()) return;
+  hosts_[node] = std::make_unique<Host>(*this, node);
+  service(node).start(quota_);
+}
+
+void SimulatedHosts::on_crashed(PrincipalId node) {
+  hosts_.erase(node);
+}
+
+void SimulatedHosts::on_reply(PrincipalId node, const NodeOutput::Replied& reply) {
+  const auto found = hosts_.find(node);
+  if (found != hosts_.end()) found->second->finish(reply.request, reply.value);
+}
+
+ObjectService& SimulatedHosts::service(PrincipalId node) {
+  return hosts_.at(node)->service();
+}
+
+void SimulatedHosts::schedule(Duration delay, Task task) {
+  const Alarm alarm{.owner = Alarm::Owner::Hosts, .detail = tasks_.add(std::move(task))};
+  world_.alarm(world_.now() + delay, alarm.token());
+}
+
+void SimulatedHosts::schedule_on(PrincipalId node, std::uint64_t incarnation, Duration delay,
+                                 Task task) {
+  schedule(delay, [this, node, incarnation, kept = std::move(task)]() mutable {
+    const auto found = hosts_.find(node);
+    if (found == hosts_.end() || found->second->incarnation() != incarnation) return;
+    const Duration pause = world_.paused_until(node) - world_.now();
+    if (pause > Duration{}) return schedule_on(node, incarnation, pause, std::move(kept));
+    kept();
+  });
+}
+
+void SimulatedHosts::on_alarm(const Alarm& alarm) {
+  tasks_.take(alarm.detail)();
 }
 
 /// A report of a wrong clock counts for a while after the clock is corrected, so the minority is
@@ -88,54 +179,18 @@ Duration SimulatedHosts::wall_time(PrincipalId node) const {
   return simulated_epoch + world_.now() + (error == errors_.end() ? Duration{} : error->second);
 }
 
-ClockReading SimulatedHosts::read(PrincipalId node) const {
-  return {world_.now() - hosts_.at(node).booted + 1s, wall_time(node)};
-}
-
-void SimulatedHosts::tell_time(PrincipalId node) {
-  const std::vector<ObjectEntry>& objects = tables_.deployment.objects;
-  for (std::size_t position = 0; position < objects.size(); ++position) {
-    if (!objects[position].is_byzantine() || !objects[position].hosts().contains(node)) continue;
-    const auto now_ms = static_cast<std::uint64_t>(wall_time(node) / 1ms);
-    world_.submit(node, object_instance(position), host_request, port_host_clock,
-                  SharedBytes{encode_host_clock(now_ms, false)});
-  }
-}
-
-void SimulatedHosts::exchange_reports(PrincipalId node, Host& host) {
-  const auto& engine = dynamic_cast<const ObjectEngine&>(*world_.machine(node, timed_->id));
-  const ClockReading now = read(node);
-  for (const auto& [peer, bytes] : engine.host_reports()) {
-    Reader in{bytes};
-    host.clock.receive(peer, read_clock_report(in), now.monotonic);
-  }
-  // The first members, whatever they are by now: the minority is counted among these.
-  host.clock.update(now, timed_->membership->members, {});
-  if (!engine.settings()) return;
-  Bytes reports;
-  (timed_->hosts - PrincipalSet{node}).for_each([&](PrincipalId peer) {
-    append_host_report(reports, peer, written([&](Writer& out) {
-                         write_clock_report(out, host.clock.report_for(peer, now));
-                       }));
-  });
-  world_.submit(node, timed_->id, host_request, port_host_reports, SharedBytes{reports});
-}
-
-std::optional<Violation> SimulatedHosts::poll() {
-  for (std::uint32_t node = 0; node < world_.nodes_count(); ++node) tell_time(PrincipalId{node});
-  for (auto& [node, host] : hosts_) {
-    if (!world_.alive(node)) continue;
-    exchange_reports(node, host);
-    if (host.clock.source() < TimeSource::Holdover) continue;
-    const Duration time = host.clock.time_at(read(node).monotonic);
-    const Duration error = std::chrono::abs(time - (simulated_epoch + world_.now()));
-    if (error <= 2 * resp_of(tables_.deployment).clock_skew_max) continue;
-    return Violation{"agreed_time",
-                     "node " + tables_.deployment.principals[node.value].name +
-                         ": expected its clock to agree with the majority, found it " +
-                         std::to_string(error / 1ms) + " ms off"};
-  }
-  return std::nullopt;
+void SimulatedHosts::check_time(const Host& host, const ReplicaSupervisor& supervisor) {
+  if (&supervisor.route() != timed_ || violation_) return;
+  const PrincipalSet members = host.membership(timed_->id)->members;
+  has_wrong_majority_ = has_wrong_majority_ || 2 * (members & ever_wrong_).size() > members.size();
+  if (has_wrong_majority_ || supervisor.clock()->source() < TimeSource::Holdover) return;
+  ++times_checked_;
+  const Duration time = supervisor.clock()->time_at(host.now());
+  const Duration error = std::chrono::abs(time - (simulated_epoch + world_.now()));
+  if (error <= 2 * resp_of(tables_.deployment).clock_skew_max) return;
+  violation_ = {"agreed_time", "node " + tables_.deployment.principals[host.node().value].name +
+                                   ": expected its clock to agree with the majority, found it " +
+                                   std::to_string(error / 1ms) + " ms off"};
 }
 
 }  // namespace parley

@@ -1,60 +1,76 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What the host of a real node does for its objects, in virtual time: it lets the engine raise the
-// cluster version, and keeps the time that the members agree on
-// (apps/service/agreed_clock.h). Clock reports travel through the engine and the simulated
-// network, and the wall clocks of a minority may jump.
+// Runs the production ObjectService on every node of a world. Each incarnation of a node gets a
+// driver in virtual time: its tasks wait while the node is paused, and end when it crashes. The
+// wall clocks of a minority of the nodes may jump.
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 
 #include "apps/checkers/invariants.h"
+#include "apps/lab/world/alarm.h"
 #include "apps/lab/world/world.h"
-#include "apps/service/agreed_clock.h"
-#include "core/kernel/tables.h"
+#include "apps/service/object_service.h"
 
 namespace parley {
 
 class SimulatedHosts {
  public:
-  /// `world` and `tables` outlive it. Without `with_clocks` no reports are exchanged.
-  SimulatedHosts(World& world, const Tables& tables, bool with_clocks, ClockMutation mutation);
+  using Task = ServiceDriver::Task;
+
+  /// `world` and `tables` outlive it. Each node offers `quota` unless the deployment sets one.
+  SimulatedHosts(World& world, const Tables& tables, const ServiceOptions& options,
+                 std::uint64_t quota);
+  ~SimulatedHosts();
 
   /// The object whose hosts agree on the time; null if the deployment has none.
   static const InstanceRoute* timed_object(const Tables& tables);
   /// Whether some object uses the time of day.
   static bool has_clocks(const Tables& tables);
 
-  /// `needs_latest_version`: the workload calls methods that earlier cluster versions lack.
-  void on_booted(PrincipalId node, bool needs_latest_version);
-  /// Gives the node's wall clock to its objects that have a Byzantine backend. `poll` repeats it.
-  void tell_time(PrincipalId node);
+  void on_booted(PrincipalId node);
+  void on_crashed(PrincipalId node);
+  void on_reply(PrincipalId node, const NodeOutput::Replied& reply);
+  void on_alarm(const Alarm& alarm);
+
+  /// Precondition: the node is running, and the deployment has an object.
+  ObjectService& service(PrincipalId node);
+  /// Runs a task that belongs to no node, so that no fault delays it.
+  void schedule(Duration delay, Task task);
+
   /// Sets the node's wall clock wrong, unless that would make more than a minority wrong.
   bool jump(PrincipalId node, Prng& prng);
   void correct(PrincipalId node) { errors_.erase(node); }
   void correct_all() { errors_.clear(); }
-  /// Exchanges reports, and checks that no node takes a wrong time for agreed. From an alarm.
-  std::optional<Violation> poll();
+  /// Whether a change of members has made the wrong clocks a majority, whose time then counts.
+  bool has_wrong_majority() const { return has_wrong_majority_; }
+  /// How often a node's agreed time was compared with the true time, and the first mismatch.
+  std::uint64_t times_checked() const { return times_checked_; }
+  const std::optional<Violation>& violation() const { return violation_; }
 
  private:
-  struct Host {
-    AgreedClock clock;
-    Duration booted;
-  };
+  class Host;
 
   Duration wall_time(PrincipalId node) const;
-  ClockReading read(PrincipalId node) const;
-  void exchange_reports(PrincipalId node, Host& host);
+  void schedule_on(PrincipalId node, std::uint64_t incarnation, Duration delay, Task task);
+  void check_time(const Host& host, const ReplicaSupervisor& supervisor);
 
   World& world_;
   const Tables& tables_;
+  ServiceOptions options_;
+  std::uint64_t quota_;
   const InstanceRoute* timed_;
-  ClockMutation mutation_;
-  std::map<PrincipalId, Host> hosts_;
+  resp::CallTargets targets_{tables_};
+  Payloads<Task> tasks_;
+  std::map<PrincipalId, std::unique_ptr<Host>> hosts_;
   std::map<PrincipalId, Duration> errors_;  ///< Of the wall clocks that are wrong.
   PrincipalSet ever_wrong_;
-  std::uint64_t boots_ = 0;
+  bool has_wrong_majority_ = false;
+  std::uint64_t last_number_ = 0;
+  std::uint64_t times_checked_ = 0;
+  std::optional<Violation> violation_;
 };
 
 }  // namespace parley

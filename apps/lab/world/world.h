@@ -98,6 +98,7 @@ class World {
     Duration& end = slots_[node.value].paused_until;
     if (until > end) end = until;
   }
+  Duration paused_until(PrincipalId node) const { return slots_[node.value].paused_until; }
   /// From now on the node's clock gains this many parts per million.
   void drift(PrincipalId node, std::int32_t ppm) { slots_[node.value].drift_ppm = ppm; }
   /// From now on a sync takes this many times as long as the setting says.

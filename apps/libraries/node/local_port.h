@@ -5,9 +5,7 @@
 #pragma once
 
 #include <atomic>
-#include <deque>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -15,7 +13,6 @@
 #include <vector>
 
 #include "apps/host/node/node_runtime.h"
-#include "apps/kv/call_target.h"
 #include "apps/libraries/node/callback_queue.h"
 #include "apps/libraries/parley/node.h"
 
@@ -50,7 +47,7 @@ class LocalPort {
   using State = std::shared_ptr<const AnyObject>;
 
   /// Precondition: the node has not started. All arguments outlive the port.
-  LocalPort(NodeRuntime& runtime, const Tables& tables, CallbackQueue& callbacks,
+  LocalPort(NodeRuntime& runtime, CallbackQueue& callbacks,
             const std::function<void(const Output&)>& on_output);
 
   /// Any thread.
@@ -70,11 +67,8 @@ class LocalPort {
 
  private:
   struct LocalCall {
-    InstanceId instance;
-    resp::CallTarget::Method method;
     std::size_t caller;
     SharedReply reply;
-    bool ticks = false;
   };
   struct Watch {
     InstanceId object;
@@ -84,25 +78,17 @@ class LocalPort {
     std::atomic<bool> is_busy = false;
   };
 
-  const resp::CallTarget& target_of(InstanceId instance);
   const ObjectAdapter* replica_of(InstanceId object) const;
   std::size_t take_caller();
-  void send(LocalCall call);
-  void on_result(LocalCall call, const std::optional<SharedBytes>& value);
   void finish(const LocalCall& call, CallReply reply);
-  void release_held();
   void check_watches();
 
   NodeRuntime& runtime_;
-  const Tables& first_tables_;  ///< Unlike those of `parts_`, no reload replaces them.
   CallbackQueue& callbacks_;
   const ClientPortParts parts_;
   const std::string name_;
-  std::map<InstanceId, resp::CallTarget> targets_;
   std::vector<std::string> callers_;  ///< Each has one call at a time.
   std::set<std::size_t> free_callers_;
-  std::deque<LocalCall> held_;
-  LoopTimer held_timer_;
   std::vector<std::shared_ptr<Watch>> watches_;
   LoopTimer watch_timer_;
 };

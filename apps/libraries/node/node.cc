@@ -285,8 +285,8 @@ class Node::Impl {
     host_ = std::move(*host);
     nodes_ = *nodes;
     for (const PrincipalId id : nodes_) {
-      ports_.emplace(id, std::make_unique<LocalPort>(host_->node(id), *tables_, callbacks,
-                                                     options_.on_output));
+      ports_.emplace(id,
+                     std::make_unique<LocalPort>(host_->node(id), callbacks, options_.on_output));
     }
     return {};
   }

@@ -6,7 +6,7 @@
 #include <new>
 #include <utility>
 
-#include "apps/kv/call_words.h"
+#include "apps/service/call_words.h"
 #include "core/text/text.h"
 
 namespace parley::node {

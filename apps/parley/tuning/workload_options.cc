@@ -5,10 +5,10 @@
 
 #include <algorithm>
 
-#include "apps/kv/data_commands.h"
 #include "apps/lab/example_methods.h"
 #include "apps/lab/explorer/explored_program.h"
 #include "apps/parley/tuning/network_file.h"
+#include "apps/service/data_commands.h"
 #include "apps/service/resp_settings.h"
 #include "core/api/call.h"
 #include "core/base/prng.h"

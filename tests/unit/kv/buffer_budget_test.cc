@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "apps/kv/reply_size.h"
+#include "apps/service/reply_size.h"
 #include "plugins/object/kv/limits.h"
 #include "tests/unit/host/node/host_fixture.h"
 

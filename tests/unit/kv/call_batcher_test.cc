@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Sessions whose calls go through one batcher to the real key-value object.
-#include "apps/kv/port/call_batcher.h"
+#include "apps/kv/call_batcher.h"
 
 #include <gtest/gtest.h>
 
@@ -35,7 +35,7 @@ struct Peer final : CallBatcher::Caller, std::enable_shared_from_this<Peer> {
     client.session.refuse(why);
     advance();
   }
-  void resubmit(Ask ask, SteadyClock::time_point /*since*/) override {
+  void resubmit(Ask ask, Duration /*since*/) override {
     if (ask.batchable > 0) return batcher.add(weak_from_this(), std::move(ask));
     client.serve(ask);
     advance();
@@ -50,12 +50,14 @@ class CallBatcherTest : public ::testing::Test, public CallBatcher::Host {
  protected:
   CallBatcherTest() { object_.set_cluster_version(cluster_version_supported); }
 
-  void call(ByteView value, std::size_t reply_limit, CallBatcher::Answer answer) override {
-    const Bytes call = reply_limit > 0 ? with_reply_limit(value, reply_limit, 0) : to_bytes(value);
-    calls_.push_back(decode_call(call).value());
+  void call(Bytes value, std::size_t reply_limit, ObjectService::Done answer) override {
+    if (reply_limit > 0) value = with_reply_limit(value, reply_limit, 0);
+    stamp_call(value, parts_of_call(value).timeout, now_ms_);
+    calls_.push_back(decode_call(value).value());
     unanswered_.push_back(std::move(answer));
   }
-  std::uint64_t batch_stamp_ms() override { return now_ms_; }
+  Duration now() const override { return {}; }
+  void post(std::function<void()> task) override { tasks_.push_back(std::move(task)); }
   void observe_call(Duration /*took*/) override {}
 
   Peer& connect() { return *peers_.emplace_back(std::make_shared<Peer>(object_, batcher_)); }
@@ -65,15 +67,18 @@ class CallBatcherTest : public ::testing::Test, public CallBatcher::Host {
     return peer;
   }
   void end_wake_up() {
-    loop_.post([this] { loop_.stop(); });
-    loop_.run();
+    for (const auto& task : std::exchange(tasks_, {})) task();
   }
   void answer_next(CallResultKind kind = CallResultKind::Ok) {
     end_wake_up();
     ASSERT_LT(answered_, calls_.size());
     const std::size_t at = answered_++;
     const Bytes value = kind == CallResultKind::Ok ? object_.apply(calls_[at].method) : Bytes{};
-    std::exchange(unanswered_[at], {})(SharedBytes{encode_result({kind, value})});
+    const SharedBytes result{encode_result({kind, value})};
+    const ObjectService::Done done = std::exchange(unanswered_[at], {});
+    Bytes made = encode_call(calls_[at]);
+    if (log_time_if_asked(made, result.view())) return call(made, 0, done);
+    done({result});
   }
   void answer_all() {
     for (end_wake_up(); answered_ < calls_.size(); end_wake_up()) answer_next();
@@ -81,11 +86,11 @@ class CallBatcherTest : public ::testing::Test, public CallBatcher::Host {
   void store(const Words& words) { static_cast<void>(object_.apply(encode_words(1'000, words))); }
 
   kv::KeyValues object_;
-  EventLoop loop_;
-  CallBatcher batcher_{loop_, *this};
+  std::vector<std::function<void()>> tasks_;
+  CallBatcher batcher_{*this};
   std::vector<std::shared_ptr<Peer>> peers_;
   std::vector<Call> calls_;
-  std::vector<CallBatcher::Answer> unanswered_;
+  std::vector<ObjectService::Done> unanswered_;
   std::size_t answered_ = 0;
   std::uint64_t now_ms_ = 1'000;
 };

@@ -180,16 +180,20 @@ struct Client {
     return said;
   }
 
-  void serve(const Ask& ask) {
+  /// Stamps and repeats the call as ObjectService does.
+  void serve(Ask ask) {
     ++calls;
     ASSERT_EQ(ask.port.value, port_call.value);
+    stamp_call(ask.value, parts_of_call(ask.value).timeout, host.clock_ms);
     const std::optional<Call> call = decode_call(ask.value);
     ASSERT_TRUE(call.has_value());
     last = *call;
     const CallResultKind kind = next.empty() ? CallResultKind::Ok : next.front();
     if (!next.empty()) next.erase(next.begin());
     const Bytes value = kind == CallResultKind::Ok ? object.apply(call->method) : Bytes{};
-    session.answer(encode_result({kind, value}));
+    const Bytes result = encode_result({kind, value});
+    if (log_time_if_asked(ask.value, result)) return serve(std::move(ask));
+    session.answer(result);
   }
 
   Object& object;

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "apps/kv/call_words.h"
+#include "apps/service/call_words.h"
 #include "plugins/object/kv/kv.h"
 #include "tests/fixtures/counter_object.h"
 #include "tests/unit/kv/fake_store.h"
@@ -51,6 +51,11 @@ class NamedCallsTest : public ::testing::Test {
     std::optional<Ask> asked = client.session.advance();
     EXPECT_TRUE(asked) << client.session.output();
     return std::move(asked).value_or(Ask{});
+  }
+  Call stamped_call(const Words& words) {
+    Bytes made = ask(words).value;
+    stamp_call(made, 1s, client.host.clock_ms);
+    return decode_call(made).value_or(Call{});
   }
   Call call(const Words& words) { return decode_call(ask(words).value).value_or(Call{}); }
   std::string answer(CallResultKind kind, std::string_view value = {}) {
@@ -131,10 +136,10 @@ TEST_F(NamedCallsTest, TheCallerChangesAfterAStoppedProcedureUnlessItHasAnId) {
 
 TEST_F(NamedCallsTest, ARetriedCommandHasANewTimestampAndTheSameId) {
   const Words words{"PARLEY.CALL", "ID", "c", "1", "store", "GET", "k"};
-  const Call first = call(words);
+  const Call first = stamped_call(words);
   answer(CallResultKind::Unknown);
   client.host.clock_ms += 500;
-  const Call second = call(words);
+  const Call second = stamped_call(words);
   answer(CallResultKind::Unknown);
   EXPECT_EQ(first.id, second.id);
   EXPECT_EQ(decode_command(second.method), (Command{1'500, {"PARLEY.TICK", "GET", "k"}}));
@@ -142,9 +147,12 @@ TEST_F(NamedCallsTest, ARetriedCommandHasANewTimestampAndTheSameId) {
 }
 
 TEST_F(NamedCallsTest, AReadThatMeetsADeadlineIsRepeatedWithItsTimeLogged) {
-  EXPECT_EQ(call({"PARLEY.CALL", "store", "GET", "k"}).mode, CallMode::AtLeastOnce);
-  EXPECT_EQ(answer(CallResultKind::Ok, text_of(encode_command_reply(failure("TICK now")))), "");
-  const Call again = decode_call(client.session.advance().value_or(Ask{}).value).value_or(Call{});
+  Bytes made = encode_call(stamped_call({"PARLEY.CALL", "store", "GET", "k"}));
+  EXPECT_EQ(parts_of_call(made).mode, CallMode::AtLeastOnce);
+  const Bytes tick = encode_result({CallResultKind::Ok, encode_command_reply(failure("TICK now"))});
+  EXPECT_TRUE(log_time_if_asked(made, tick));
+  EXPECT_FALSE(log_time_if_asked(made, tick)) << "a write is never repeated";
+  const Call again = decode_call(made).value_or(Call{});
   EXPECT_EQ(decode_command(again.method), (Command{1'000, {"PARLEY.TICK", "GET", "k"}}));
   EXPECT_EQ(answer(CallResultKind::Ok, text_of(encode_command_reply({}))), "$-1\r\n");
 }

@@ -123,9 +123,10 @@ class SessionNode : public ::testing::Test, public SessionHost {
   }
 
   void serve(std::size_t client) {
-    while (const std::optional<Ask> ask = session(client).advance()) {
+    while (std::optional<Ask> ask = session(client).advance()) {
       ++calls;
       now += call_takes;
+      stamp_call(ask->value, 1s, clock_ms);
       const Bytes result = leader_.apply(decode_call(ask->value).value().method);
       session(client).answer(encode_result({CallResultKind::Ok, result}));
     }

@@ -146,7 +146,7 @@ TEST_F(BranchTest, PullInvokeAndPushAreTheObjectsOwn) {
   const auto invoked = decode_invoke(asked);
   ASSERT_TRUE(invoked);
   EXPECT_EQ(invoked->branch, 7u);
-  EXPECT_EQ(invoked->method, encode_command({1'000, {"SET", "k", "1"}}));
+  EXPECT_EQ(invoked->method, encode_command({unstamped, {"SET", "k", "1"}}));
   EXPECT_EQ(answer("PARLEY.PUSH", port_push, {.position = {3, 1}, .value = ok}),
             "*6\r\n$4\r\ntime\r\n:3\r\n$7\r\nversion\r\n:1\r\n$6\r\nresult\r\n+OK\r\n");
   EXPECT_EQ(decode_push(asked)->branch, 7u);

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/kv/call_target.h"
+#include "apps/service/call_target.h"
 
 #include <algorithm>
 #include <utility>
 #include <vector>
 
-#include "apps/kv/call_words.h"
-#include "apps/kv/reply_encoder.h"
-#include "apps/kv/reply_size.h"
+#include "apps/service/call_words.h"
+#include "apps/service/reply_size.h"
 #include "core/api/reply_syntax.h"
 #include "core/base/digest.h"
 #include "core/objects/session_object.h"
@@ -38,8 +37,7 @@ CommandReply not_applied_reply(std::string_view why, bool has_id) {
   return failure("TRYAGAIN " + reason + ", so this request had no effect");
 }
 
-}  // namespace
-
+/// An empty object that offers the commands of that cluster version.
 std::unique_ptr<Object> commands_object(const Object& replicated, std::uint32_t version) {
   const auto* remembering = dynamic_cast<const SessionObject*>(&replicated);
   if (remembering == nullptr) return replicated.clone();
@@ -48,15 +46,21 @@ std::unique_ptr<Object> commands_object(const Object& replicated, std::uint32_t 
   return empty;
 }
 
+}  // namespace
+
 CallTarget CallTarget::of_object(const Object& replicated) {
   const std::shared_ptr<const Object> object =
       commands_object(replicated, cluster_version_supported);
   CallTarget target{*object};
   target.replicated_ = &replicated;
   target.object_ = object;
+  target.has_sessions_ = dynamic_cast<const SessionObject*>(&replicated) != nullptr;
   const std::string_view probe[] = {"COMMAND"};
   if (object->parse_client_call(probe, {})) return target;
-  if (target.commands_.emplace(*object).names().empty()) target.commands_.reset();
+  const std::unique_ptr<Object> baseline =
+      target.has_sessions_ ? commands_object(replicated, cluster_version_baseline) : nullptr;
+  target.commands_ = std::make_shared<const DataCommands>(*object, baseline.get());
+  if (target.commands_->names().empty()) target.commands_.reset();
   return target;
 }
 
@@ -123,28 +127,19 @@ CallSyntax::ParsedCall CallTarget::parse_joined(std::span<const std::string> wor
   return {.method = *std::move(method)};
 }
 
-Bytes CallTarget::stamped(const Method& method, std::uint64_t stamp_ms, bool ticks) const {
-  if (!commands_) return method.bytes;
-  Bytes bytes =
-      ticks && method.reads && commands_->has_tick() ? encode_tick(method.bytes) : method.bytes;
-  restamp(bytes, stamp_ms);
-  return bytes;
-}
-
-Call CallTarget::call_of(const Method& method, Duration timeout, std::uint64_t stamp_ms,
-                         std::optional<ClientCallId> id, bool ticks) const {
+Call CallTarget::call_of(const Method& method, Duration timeout,
+                         std::optional<ClientCallId> id) const {
   if (id) id->request = std::max<std::uint64_t>(fingerprint(method.bytes), 1);
   // A read with an id is logged anyway, and so can be its time.
-  const bool logged = ticks || id.has_value();
-  return {.mode = method.reads && !logged ? CallMode::AtLeastOnce : CallMode::ExactlyOnce,
+  const bool ticks = id && method.reads && commands_ && commands_->has_tick();
+  return {.mode = method.reads && !id ? CallMode::AtLeastOnce : CallMode::ExactlyOnce,
           .timeout = timeout,
-          .method = stamped(method, stamp_ms, logged),
+          .method = ticks ? encode_tick(method.bytes) : method.bytes,
           .id = std::move(id)};
 }
 
-Bytes CallTarget::invoked_method(const Method& method, std::uint64_t stamp_ms) const {
-  Bytes bytes = stamped(method, stamp_ms, true);
-  return dynamic_cast<const SessionObject*>(replicated_) == nullptr ? bytes : plain_method(bytes);
+Bytes CallTarget::invoked_method(ByteView method) const {
+  return has_sessions_ ? plain_method(method) : to_bytes(method);
 }
 
 CommandReply CallTarget::value_reply(ByteView result) const {

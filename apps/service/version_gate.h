@@ -8,14 +8,11 @@
 #include <optional>
 #include <string>
 
-#include "apps/host/os/steady_clock.h"
 #include "core/api/call.h"
 
 namespace parley {
-class ReplicaSupervisor;
-}
 
-namespace parley::resp {
+class ReplicaSupervisor;
 
 class VersionGate {
  public:
@@ -24,15 +21,15 @@ class VersionGate {
       : supervisor_(supervisor), backend_(std::move(backend)) {}
 
   std::uint32_t current();
-  /// The answer to port_await_version; nullopt: the command waits. It has the time `left`.
-  std::optional<CallResult> verdict(std::uint32_t needed, Duration left);
+  /// Ok, or NotSupported with the reason; nullopt: the command waits. It has the time `left`.
+  std::optional<CallResult> verdict(std::uint32_t needed, Duration now, Duration left);
 
  private:
   const ReplicaSupervisor* supervisor_;
   std::string backend_;
   std::uint32_t version_ = 0;  ///< It never goes down.
   /// When a command first found the version too low, although the log had answered this node.
-  std::optional<SteadyClock::time_point> low_since_;
+  std::optional<Duration> low_since_;
 };
 
-}  // namespace parley::resp
+}  // namespace parley

@@ -3,65 +3,69 @@
 // The part of a port that acts on connections other than the one that is being served. It reads the
 // events of the committed replica to wake blocked clients and deliver messages, and it releases
 // these clients when the node has been unready for too long. It does nothing while no client is
-// blocked or subscribed. Belongs to the node's thread.
+// blocked or subscribed. Pure: the service supplies its time and its timers.
 #pragma once
 
 #include <deque>
 #include <map>
 #include <memory>
 
-#include "apps/host/node/client_port.h"
+#include "apps/kv/call_router.h"
+#include "apps/kv/client_link.h"
 #include "apps/kv/session_host.h"
 #include "core/api/event_source.h"
 
-namespace parley {
-class ObjectEngine;
-}
-
 namespace parley::resp {
-
-class ClientBuffers;
-class Connection;
 
 class ClientServices : public SessionHost {
  public:
-  using Connections = std::map<std::uint64_t, std::shared_ptr<Connection>>;
+  const PortFacts& facts() const { return facts_; }
+  CallRouter& router() { return router_; }
+  /// To be called whenever the node has taken steps. It does not call the node.
+  void on_settled();
 
-  Duration steady_time() override { return SteadyClock::now().time_since_epoch(); }
+  std::uint64_t wall_clock_ms() override { return service_.stamp_ms(facts_.instance); }
+  std::uint32_t cluster_version() override;
+  ObjectStatus object_status(const Served& object) override {
+    return service_.status(object.instance);
+  }
+  Duration steady_time() override { return service_.driver().now(); }
   const Object* replica() override;
   bool is_outside_members() override;
   void watch_replica() override;
   void review_waiters() override;
-  ClusterView cluster_view() override;
   std::vector<ClientInfo> clients() override;
   ClientInfo with_socket_info(ClientInfo info) override;
   void disconnect(std::uint64_t client) override;
   void unblock(std::uint64_t client, const std::string& error) override;
 
  protected:
-  /// `object`: the instance of the port's object, if it has one.
-  ClientServices(const ClientPortParts& parts, InstanceId object);
+  /// It must live as long as the service's driver runs tasks.
+  ClientServices(ObjectService& service, PortFacts facts);
 
-  virtual const PortFacts& facts() const = 0;
-  virtual const Connections& connections() const = 0;
-  virtual ClientBuffers& buffers() = 0;
+  virtual void observe_call(Duration /*took*/) {}
+  virtual void log_warning(const std::string& /*text*/) {}
+  virtual bool has_full_reply_buffers() { return false; }
+  /// `overflows`: it has exceeded subscriber_bytes_max. Otherwise the reply buffers are full.
+  virtual void on_subscriber_evicted(const ClientLink& /*link*/, bool /*overflows*/) {}
   /// From now on no client stays parked or subscribed.
   void stop_services();
+
+  PortFacts facts_;
+  std::map<std::uint64_t, std::shared_ptr<ClientLink>> connections_;
 
  private:
   /// A change of master that is not announced yet.
   struct Switch {
-    SteadyClock::time_point due;
+    Duration due;
     std::uint64_t audience;
     ClusterView::Node from;
     ClusterView::Node to;
   };
 
   bool has_listeners() const { return !waiters.empty() || !subscriptions.empty(); }
-  std::shared_ptr<Connection> find(std::uint64_t client) const;
-  const ObjectEngine* engine() const;
+  std::shared_ptr<ClientLink> find(std::uint64_t client) const;
   const EventSource* event_source();
-  void on_settled();
   void review_soon();
   void review();
   void read_events();
@@ -72,25 +76,23 @@ class ClientServices : public SessionHost {
   /// Answers all parked clients with an error, and disconnects all subscribers.
   void release_clients(const std::string& why);
   void check_health();
-  void announce_master(const ClusterView& view, SteadyClock::time_point now);
+  void announce_master(const ClusterView& view, Duration now);
 
-  const ClientPortParts node_;
-  InstanceId object_;
+  ObjectService& service_;
+  CallRouter router_;
   EventCursor cursor_;
   bool reviews_soon_ = false;
   std::uint64_t awaited_ = 0;  ///< The latest message for which the node was asked to sync.
   std::uint64_t durable_ = 0;  ///< The latest message that may be delivered.
-  SteadyClock::time_point streams_checked_at_{};
-  std::optional<SteadyClock::time_point> unready_since_;
+  Duration streams_checked_at_{};
+  std::optional<Duration> unready_since_;
   std::optional<ClusterView::Node> master_;  ///< As last seen.
   std::deque<Switch> switches_;
   std::optional<Duration> armed_for_;
   bool checks_health_ = false;
   bool stopping_ = false;
-  LoopTimer deadline_timer_;
-  LoopTimer health_timer_;
-  /// Tasks that outlive this object hold a weak reference.
-  std::shared_ptr<ClientServices*> alive_ = std::make_shared<ClientServices*>(this);
+  std::unique_ptr<ServiceDriver::Timer> deadline_timer_;
+  std::unique_ptr<ServiceDriver::Timer> health_timer_;
 };
 
 }  // namespace parley::resp

@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/kv/port/client_services.h"
+#include "apps/kv/client_services.h"
 
 #include <utility>
-
-#include "apps/host/node/node_service.h"
-#include "apps/host/os/log.h"
-#include "apps/kv/port/cluster_view.h"
-#include "apps/kv/port/connection.h"
-#include "core/objects/engine.h"
 
 namespace parley::resp {
 namespace {
@@ -26,71 +20,57 @@ constexpr std::size_t subscriber_spared_bytes = std::size_t{8} << 10;
 
 }  // namespace
 
-ClientServices::ClientServices(const ClientPortParts& parts, InstanceId object)
-    : node_(parts),
-      object_(object),
-      deadline_timer_(parts.loop,
-                      [this] {
-                        armed_for_.reset();
-                        review();
-                      }),
-      health_timer_(parts.loop, [this] { check_health(); }) {
-  node_.driver.attach_settled([weak = std::weak_ptr{alive_}] {
-    if (const auto self = weak.lock()) (*self)->on_settled();
-  });
+ClientServices::ClientServices(ObjectService& service, PortFacts facts)
+    : facts_(std::move(facts)),
+      service_(service),
+      router_(service, facts_, [this](Duration took) { observe_call(took); }),
+      deadline_timer_(service.driver().make_timer([this] {
+        armed_for_.reset();
+        review();
+      })),
+      health_timer_(service.driver().make_timer([this] { check_health(); })) {}
+
+std::shared_ptr<ClientLink> ClientServices::find(std::uint64_t client) const {
+  const auto found = connections_.find(client);
+  return found == connections_.end() ? nullptr : found->second;
 }
 
-std::shared_ptr<Connection> ClientServices::find(std::uint64_t client) const {
-  const auto found = connections().find(client);
-  return found == connections().end() ? nullptr : found->second;
-}
-
-const ObjectEngine* ClientServices::engine() const {
-  if (!facts().has_object()) return nullptr;
-  return dynamic_cast<const ObjectEngine*>(node_.driver.node().machine(object_));
+std::uint32_t ClientServices::cluster_version() {
+  return facts_.has_object() ? service_.cluster_version(facts_.instance) : cluster_version_baseline;
 }
 
 const Object* ClientServices::replica() {
-  const ObjectEngine* const found = engine();
-  const SessionObject* const state = found == nullptr ? nullptr : found->committed_state();
-  if (state == nullptr) return nullptr;
-  const SharedMembership membership = node_.driver.node().membership(object_);
-  const bool follows_log =
-      membership->members.contains(node_.self) || membership->learners.contains(node_.self);
-  return follows_log ? &state->inner() : nullptr;
+  const bool is_current = facts_.has_object() && service_.follows_log(facts_.instance);
+  return is_current ? service_.replica(facts_.instance) : nullptr;
 }
 
 bool ClientServices::is_outside_members() {
-  const ObjectEngine* const found = engine();
-  return found != nullptr && found->committed_state() != nullptr && replica() == nullptr;
+  return facts_.has_object() && service_.replica(facts_.instance) != nullptr &&
+         replica() == nullptr;
 }
 
 const EventSource* ClientServices::event_source() {
   return dynamic_cast<const EventSource*>(replica());
 }
 
-ClusterView ClientServices::cluster_view() {
-  return view_of_cluster(node_, facts(), object_);
-}
-
 std::vector<ClientInfo> ClientServices::clients() {
   std::vector<ClientInfo> infos;
-  infos.reserve(connections().size());
-  for (const auto& [id, connection] : connections()) infos.push_back(connection->info());
+  infos.reserve(connections_.size());
+  for (const auto& [id, connection] : connections_) infos.push_back(connection->info());
   return infos;
 }
 
 ClientInfo ClientServices::with_socket_info(ClientInfo info) {
-  const std::shared_ptr<Connection> connection = find(info.id);
+  const std::shared_ptr<ClientLink> connection = find(info.id);
   return connection == nullptr ? std::move(info) : connection->info();
 }
 
 void ClientServices::disconnect(std::uint64_t client) {
-  if (const std::shared_ptr<Connection> connection = find(client)) connection->disconnect();
+  if (const std::shared_ptr<ClientLink> connection = find(client)) connection->disconnect();
 }
 
 void ClientServices::unblock(std::uint64_t client, const std::string& error) {
-  const std::shared_ptr<Connection> connection = find(client);
+  const std::shared_ptr<ClientLink> connection = find(client);
   if (connection == nullptr) return;
   connection->session().unblock(error);
   connection->resume_soon();
@@ -109,7 +89,7 @@ void ClientServices::watch_replica() {
   master_.reset();
   const ClusterView view = cluster_view();
   if (view.master() != nullptr) master_ = *view.master();
-  health_timer_.start_after(listeners_health_interval);
+  health_timer_->start_after(listeners_health_interval);
 }
 
 void ClientServices::on_settled() {
@@ -123,7 +103,7 @@ void ClientServices::review_waiters() {
   // Waking too early is cheaper than moving the timer for every client that leaves.
   if (deadline && (!armed_for_ || *deadline < *armed_for_)) {
     armed_for_ = deadline;
-    deadline_timer_.start_at(SteadyClock::time_point{*deadline});
+    deadline_timer_->start_after(*deadline - steady_time());
   }
   if (waiters.has_work()) review_soon();
 }
@@ -131,11 +111,9 @@ void ClientServices::review_waiters() {
 /// From a task of its own, because the clients that it wakes call the driver.
 void ClientServices::review_soon() {
   if (std::exchange(reviews_soon_, true)) return;
-  node_.loop.post([weak = std::weak_ptr{alive_}] {
-    const auto self = weak.lock();
-    if (self == nullptr) return;
-    (*self)->reviews_soon_ = false;
-    (*self)->review();
+  service_.driver().post([this] {
+    reviews_soon_ = false;
+    review();
   });
 }
 
@@ -176,9 +154,9 @@ void ClientServices::read_events() {
 
 void ClientServices::wake(std::vector<Waiters::Wake> wakes) {
   // First all sessions change, because resuming one may run commands that concern the others.
-  std::vector<std::shared_ptr<Connection>> woken;
+  std::vector<std::shared_ptr<ClientLink>> woken;
   for (Waiters::Wake& each : wakes) {
-    std::shared_ptr<Connection> connection = find(each.client);
+    std::shared_ptr<ClientLink> connection = find(each.client);
     if (connection == nullptr) continue;
     // The loop may not have read the end of the stream yet.
     if (!each.words.empty() && connection->peer_has_closed()) {
@@ -188,29 +166,22 @@ void ClientServices::wake(std::vector<Waiters::Wake> wakes) {
     connection->session().wake(std::move(each));
     woken.push_back(std::move(connection));
   }
-  for (const std::shared_ptr<Connection>& connection : woken) connection->resume();
+  for (const std::shared_ptr<ClientLink>& connection : woken) connection->resume();
 }
 
-/// A replica may apply an entry in the step that writes it, as the only member of a cluster does.
-/// The driver holds back the answer to any request until such writes are synced, so an empty
-/// request tells when the messages so far are as durable as an acknowledged write.
+/// A message is delivered only when it is as durable as an acknowledged write.
 void ClientServices::await_durable() {
   const std::uint64_t last = subscriptions.posted();
   if (std::exchange(awaited_, last) == last) return;
-  if (!facts().has_object()) {
+  if (!facts_.has_object()) {
     durable_ = last;
     return;
   }
-  node_.driver.request(
-      object_, port_host_reports, {}, facts().request_timeout,
-      [weak = std::weak_ptr{alive_}, last](const std::optional<SharedBytes>& answer) {
-        const auto self = weak.lock();
-        if (self == nullptr) return;
-        ClientServices& services = **self;
-        if (!answer) services.drop_subscribers("the disk has stalled");
-        services.durable_ = std::max(services.durable_, last);
-        services.deliver();
-      });
+  service_.await_durable(facts_.instance, facts_.request_timeout, [this, last](bool durable) {
+    if (!durable) drop_subscribers("the disk has stalled");
+    durable_ = std::max(durable_, last);
+    deliver();
+  });
 }
 
 void ClientServices::deliver() {
@@ -220,9 +191,8 @@ void ClientServices::deliver() {
   const Subscriptions::Deliveries taken = subscriptions.take(durable_, deliveries_per_turn_max);
   if (taken.messages.empty()) return;
   if (taken.messages.back().number < durable_) review_soon();
-  const BufferBudget& budget = buffers().replies();
   for (const auto& [client, deliveries] : taken.by_client) {
-    const std::shared_ptr<Connection> connection = find(client);
+    const std::shared_ptr<ClientLink> connection = find(client);
     if (connection == nullptr) continue;
     bool overflows = false;
     for (const Subscriptions::Delivery& delivery : deliveries) {
@@ -232,9 +202,8 @@ void ClientServices::deliver() {
     }
     if (!overflows) connection->resume();
     const bool is_slow = connection->unread_bytes() > subscriber_spared_bytes;
-    if (!overflows && (!is_slow || !budget.exceeded())) continue;
-    buffers().report(overflows ? Overflow::Subscriber : Overflow::Replies,
-                     connection->info().address);
+    if (!overflows && (!is_slow || !has_full_reply_buffers())) continue;
+    on_subscriber_evicted(*connection, overflows);
     connection->disconnect();
   }
 }
@@ -243,8 +212,7 @@ void ClientServices::deliver() {
 void ClientServices::drop_subscribers(const std::string& why) {
   const std::vector<std::uint64_t> subscribers = subscriptions.clients();
   if (subscribers.empty()) return;
-  log_warning(facts().node,
-              "disconnecting all subscribers (" + std::to_string(subscribers.size()) + "): " + why);
+  log_warning("disconnecting all subscribers (" + std::to_string(subscribers.size()) + "): " + why);
   for (const std::uint64_t client : subscribers) disconnect(client);
   static_cast<void>(subscriptions.take(subscriptions.posted(), SIZE_MAX));
 }
@@ -264,16 +232,16 @@ void ClientServices::stop_services() {
 void ClientServices::check_health() {
   checks_health_ = has_listeners();
   if (!checks_health_) return;
-  health_timer_.start_after(listeners_health_interval);
+  health_timer_->start_after(listeners_health_interval);
   if (stopping_) return release_clients("the node is stopping");
   if (replica() == nullptr && cluster_version() >= 4) {
     return release_clients("this node is no longer a member");
   }
   const ClusterView view = cluster_view();
-  const auto now = SteadyClock::now();
+  const Duration now = steady_time();
   if (!view.is_ready()) {
     if (!unready_since_) unready_since_ = now;
-    if (now - *unready_since_ >= facts().request_timeout) release_clients(view.unready_because);
+    if (now - *unready_since_ >= facts_.request_timeout) release_clients(view.unready_because);
     return;
   }
   unready_since_.reset();
@@ -284,7 +252,7 @@ void ClientServices::check_health() {
   }
 }
 
-void ClientServices::announce_master(const ClusterView& view, SteadyClock::time_point now) {
+void ClientServices::announce_master(const ClusterView& view, Duration now) {
   const ClusterView::Node* const master = view.master();
   if (master == nullptr) return;
   const std::optional<ClusterView::Node> before = std::exchange(master_, *master);

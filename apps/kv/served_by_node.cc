@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/kv/port/served_by_node.h"
+#include "apps/kv/served_by_node.h"
 
 #include <utility>
 
@@ -22,19 +22,19 @@ std::string where_to_connect(const Deployment& deployment, const PrincipalSet& c
   return text.empty() ? "no node that does has a Redis port" : text;
 }
 
-std::shared_ptr<const Served> resolve_served(const Tables& tables, const std::string& name,
-                                             PrincipalId self) {
+std::shared_ptr<const Served> resolve_served(ObjectService& service, const std::string& name) {
+  const Tables& tables = service.tables();
   const Deployment& deployment = tables.deployment;
   const InstanceRoute* const route = tables.instance(name);
   if (route == nullptr) return nullptr;
   const auto elsewhere = [&](const PrincipalSet& callable) {
-    return callable.contains(self) ? std::string{} : where_to_connect(deployment, callable);
+    return callable.contains(service.self()) ? std::string{}
+                                             : where_to_connect(deployment, callable);
   };
   if (const DAppEntry* const dapp = dapp_of(deployment, route->id)) {
-    const auto position = static_cast<std::size_t>(dapp - deployment.dapps.data());
     return std::make_shared<Served>(Served{.name = name,
                                            .instance = route->id,
-                                           .target = CallTarget::of_dapp(*tables.dapps[position]),
+                                           .target = service.target(route->id),
                                            .elsewhere = elsewhere(dapp->hosts)});
   }
   const std::size_t position = route->id.value - 1U;
@@ -43,23 +43,40 @@ std::shared_ptr<const Served> resolve_served(const Tables& tables, const std::st
   return std::make_shared<Served>(
       Served{.name = name,
              .instance = route->id,
-             .target = CallTarget::of_object(*tables.objects[position]),
+             .target = service.target(route->id),
              .type = entry.object.name,
-             .backend = entry.backend.name.substr(entry.backend.name.rfind('/') + 1),
+             .backend = backend_name_of(entry),
              .is_client = entry.is_byzantine(),
              .elsewhere = elsewhere(entry.is_byzantine() ? entry.clients : entry.hosts())});
 }
 
 }  // namespace
 
-ServedNames served_by_node(const Tables& tables, const RespSettings& resp, PrincipalId self) {
+ServedNames served_by_node(ObjectService& service, const RespSettings& resp) {
   ServedNames names;
   const auto add = [&](const std::string& name) {
-    if (auto served = resolve_served(tables, name, self)) names.emplace(name, std::move(served));
+    if (auto served = resolve_served(service, name)) names.emplace(name, std::move(served));
   };
   add(resp.object);
   for (const std::string& name : resp.serve) add(name);
   return names;
+}
+
+PortFacts facts_of_object(ObjectService& service, InstanceId object) {
+  const Deployment& deployment = service.tables().deployment;
+  const ObjectEntry& entry = deployment.objects[object.value - 1U];
+  const CallTarget& target = service.target(object);
+  return {.node = deployment.principals[service.self().value].name,
+          .deployment = deployment.name,
+          .object_name = entry.name,
+          .object_type = entry.object.name,
+          .backend = backend_name_of(entry),
+          .object = *target.empty_object(),
+          .replicated = *target.replicated(),
+          .wrapped = target.has_sessions(),
+          .commands = *target.commands(),
+          .is_client = entry.is_byzantine(),
+          .instance = object};
 }
 
 }  // namespace parley::resp

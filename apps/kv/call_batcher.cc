@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/kv/port/call_batcher.h"
+#include "apps/kv/call_batcher.h"
 
 #include <algorithm>
 #include <string>
 #include <utility>
 
-#include "apps/kv/data_commands.h"
 #include "apps/kv/reply_encoder.h"
+#include "apps/service/data_commands.h"
 
 namespace parley::resp {
 namespace {
@@ -45,8 +45,8 @@ void encode_part(Bytes& out, ByteView replies, std::size_t count, bool is_array)
 }  // namespace
 
 void CallBatcher::add(std::weak_ptr<Caller> caller, Ask ask) {
-  const SteadyClock::time_point now = SteadyClock::now();
-  const SteadyClock::time_point deadline = now + parts_of_call(ask.value).timeout;
+  const Duration now = host_.now();
+  const Duration deadline = now + parts_of_call(ask.value).timeout;
   Lane& lane = ask.reads ? reads_ : writes_;
   lane.waiting.push_back({std::move(caller), std::move(ask), now, deadline});
   flush_soon();
@@ -54,7 +54,7 @@ void CallBatcher::add(std::weak_ptr<Caller> caller, Ask ask) {
 
 void CallBatcher::flush_soon() {
   if (std::exchange(flushing_soon_, true)) return;
-  loop_.post([this] {
+  host_.post([this] {
     flushing_soon_ = false;
     flush();
   });
@@ -62,13 +62,13 @@ void CallBatcher::flush_soon() {
 
 void CallBatcher::flush() {
   if (reads_.waiting.empty() && writes_.waiting.empty()) return;
-  const SteadyClock::time_point now = SteadyClock::now();
+  const Duration now = host_.now();
   // Reads come first, so that they do not wait for the sync of these writes.
   flush(reads_, now);
   flush(writes_, now);
 }
 
-void CallBatcher::flush(Lane& lane, SteadyClock::time_point now) {
+void CallBatcher::flush(Lane& lane, Duration now) {
   std::shared_ptr<Batch> batch;
   std::size_t commands = 0;
   std::size_t bytes = 0;
@@ -78,7 +78,7 @@ void CallBatcher::flush(Lane& lane, SteadyClock::time_point now) {
     lane.waiting.pop_front();
     const Ask& ask = member.ask;
     if (member.deadline + call_timeout_min < now) {
-      loop_.post([caller = std::move(member.caller)] {
+      host_.post([caller = std::move(member.caller)] {
         if (const auto self = caller.lock()) self->refuse("no quorum");
       });
       continue;
@@ -113,12 +113,11 @@ void CallBatcher::flush(Lane& lane, SteadyClock::time_point now) {
   if (batch != nullptr) send(batch, now);
 }
 
-void CallBatcher::send(const std::shared_ptr<Batch>& batch, SteadyClock::time_point now) {
+void CallBatcher::send(const std::shared_ptr<Batch>& batch, Duration now) {
   const std::vector<Member>& members = batch->members;
   const Duration timeout = std::max<Duration>(batch->deadline - now, call_timeout_min);
-  const bool reads = members.front().ask.reads && !batch->ticks;
+  const bool reads = members.front().ask.reads;
   Bytes call;
-  ByteView value = members.front().ask.value;
   if (members.size() > 1) {
     std::size_t size = 0;
     for (const Member& member : members) size += member.ask.value.size();
@@ -126,25 +125,20 @@ void CallBatcher::send(const std::shared_ptr<Batch>& batch, SteadyClock::time_po
     commands.reserve(size);
     std::size_t words_count = 0;
     for (const Member& member : members) words_count += append_commands(commands, member.ask);
-    const Bytes start =
-        encode_method_start(host_.batch_stamp_ms(), words_count, true, batch->ticks);
-    value = call = encode_call_of_parts(reads, timeout, start, commands);
-  } else if (now - members.front().since > timeout / 16) {
-    value = call = encode_call_of_parts(reads, timeout, {}, parts_of_call(value).method);
+    const Bytes start = encode_method_start(unstamped, words_count, true);
+    call = encode_call_of_parts(reads, timeout, start, commands);
+  } else {
+    call =
+        encode_call_of_parts(reads, timeout, {}, parts_of_call(members.front().ask.value).method);
   }
-  host_.call(value, batch->reply_limit, [this, batch](std::optional<SharedBytes> result) {
-    on_answer(batch, result ? std::optional{result->view()} : std::nullopt);
-  });
+  host_.call(std::move(call), batch->reply_limit,
+             [this, batch](const ServiceAnswer& result) { on_answer(batch, result.view()); });
 }
 
 void CallBatcher::on_answer(const std::shared_ptr<Batch>& batch, std::optional<ByteView> result) {
-  const SteadyClock::time_point now = SteadyClock::now();
+  const Duration now = host_.now();
   const bool combined = batch->members.size() > 1;
   const std::optional<ByteView> value = value_if(CallResultKind::Ok, result);
-  // A key has expired. One write logs the time for all of these reads.
-  if (combined && value && wants_tick(*value) && !std::exchange(batch->ticks, true)) {
-    return send(batch, now);
-  }
   if (batch->unbounded) --batch->lane->unbounded_calls;
   if (!batch->lane->waiting.empty()) flush_soon();
   if (batch->reply_limit > 0 && exceeds_reply_limit(result)) {
@@ -165,8 +159,7 @@ void CallBatcher::on_answer(const std::shared_ptr<Batch>& batch, std::optional<B
 }
 
 /// The object ends a batch early when its replies are large, and begins none of the rest.
-void CallBatcher::distribute(Batch& batch, Reader replies, std::size_t count,
-                             SteadyClock::time_point now) {
+void CallBatcher::distribute(Batch& batch, Reader replies, std::size_t count, Duration now) {
   std::size_t answered = 0;
   for (std::size_t before = 0; before < count && answered < batch.members.size(); ++answered) {
     before += batch.members[answered].ask.batchable;
@@ -193,8 +186,7 @@ void CallBatcher::distribute(Batch& batch, Reader replies, std::size_t count,
   }
 }
 
-void CallBatcher::answer(const Member& member, std::optional<ByteView> result,
-                         SteadyClock::time_point now) {
+void CallBatcher::answer(const Member& member, std::optional<ByteView> result, Duration now) {
   host_.observe_call(now - member.since);
   if (const auto caller = member.caller.lock()) caller->answer(result);
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/kv/port/version_gate.h"
+#include "apps/service/version_gate.h"
 
-#include "apps/host/node/replica_supervisor.h"
+#include "apps/service/replica_supervisor.h"
 #include "core/objects/engine.h"
 
-namespace parley::resp {
+namespace parley {
 namespace {
 
 /// Commands wait this long for the other members, once. Later ones are refused at once.
@@ -20,7 +20,7 @@ std::uint32_t VersionGate::current() {
   return version_;
 }
 
-std::optional<CallResult> VersionGate::verdict(std::uint32_t needed, Duration left) {
+std::optional<CallResult> VersionGate::verdict(std::uint32_t needed, Duration now, Duration left) {
   if (current() >= needed) return CallResult{};
   if (supervisor_ == nullptr || !supervisor_->engine().supports_ids()) {
     return CallResult{CallResultKind::NotSupported,
@@ -29,7 +29,6 @@ std::optional<CallResult> VersionGate::verdict(std::uint32_t needed, Duration le
   }
   // Before the log has answered, this replica may only be behind.
   if (!supervisor_->engine().has_announced()) return std::nullopt;
-  const SteadyClock::time_point now = SteadyClock::now();
   if (!low_since_) low_since_ = now;
   if (now - *low_since_ < other_members_wait && left > verdict_margin) return std::nullopt;
   return CallResult{CallResultKind::NotSupported,
@@ -37,4 +36,4 @@ std::optional<CallResult> VersionGate::verdict(std::uint32_t needed, Duration le
                              " until every member has run with this release and this deployment")};
 }
 
-}  // namespace parley::resp
+}  // namespace parley

@@ -10,7 +10,7 @@
 #include <span>
 #include <string>
 
-#include "apps/kv/data_commands.h"
+#include "apps/service/data_commands.h"
 #include "core/api/call.h"
 
 namespace parley::resp {
@@ -32,16 +32,18 @@ class CallTarget {
 
   /// Null for a DApp.
   const Object* replicated() const { return replicated_; }
-  /// Whether methods are Redis commands, which carry a timestamp.
-  bool takes_commands() const { return commands_.has_value(); }
+  /// The object without data or sessions, at the highest cluster version. Null for a DApp.
+  const Object* empty_object() const { return object_.get(); }
+  /// Whether the replicated object keeps sessions, and so takes its methods wrapped.
+  bool has_sessions() const { return has_sessions_; }
+  /// Null unless methods are Redis commands, which carry a timestamp.
+  const DataCommands* commands() const { return commands_.get(); }
 
   /// `words`: the method's name and its arguments, or one text such as `set("k", "v")`.
   Method parse(std::span<const std::string> words, std::string_view caller) const;
-  /// `stamp_ms` counts only for a command. `ticks`: an earlier reply was one that wants_tick.
-  Call call_of(const Method& method, Duration timeout, std::uint64_t stamp_ms,
-               std::optional<ClientCallId> id = {}, bool ticks = false) const;
+  Call call_of(const Method& method, Duration timeout, std::optional<ClientCallId> id = {}) const;
   /// The method as port_invoke takes it. Precondition: the target is an object.
-  Bytes invoked_method(const Method& method, std::uint64_t stamp_ms) const;
+  Bytes invoked_method(ByteView method) const;
 
   /// The reply to a method that was applied with this result.
   CommandReply value_reply(ByteView result) const;
@@ -54,15 +56,12 @@ class CallTarget {
   CallSyntax::ParsedCall parse_words(std::span<const std::string> words,
                                      std::string_view caller) const;
   CallSyntax::ParsedCall parse_joined(std::span<const std::string> words) const;
-  Bytes stamped(const Method& method, std::uint64_t stamp_ms, bool ticks) const;
 
   const CallSyntax* syntax_;
   const Object* replicated_ = nullptr;
-  std::shared_ptr<const Object> object_{};  ///< Empty, and without the sessions around it.
-  std::optional<DataCommands> commands_{};  ///< Refers to object_.
+  std::shared_ptr<const Object> object_{};          ///< Empty, and without the sessions around it.
+  std::shared_ptr<const DataCommands> commands_{};  ///< Refers to object_.
+  bool has_sessions_ = false;
 };
-
-/// An empty object that offers the commands of that cluster version.
-std::unique_ptr<Object> commands_object(const Object& replicated, std::uint32_t version);
 
 }  // namespace parley::resp

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string_view>
 
-#include "apps/kv/request_parser.h"
+#include "apps/service/command_values.h"
 
 namespace parley::resp {
 

@@ -1,25 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The host's side of what the replicas of an object agree on: the cluster version, the memory quota
-// and the time. A supervisor reads this machine's clocks and limits, exchanges them with the other
+// One node's part in what the replicas of an object agree on: the cluster version, the memory quota
+// and the time. A supervisor exchanges its node's clock readings and memory limit with the other
 // hosts outside the log, and gives the object's engine the settings that writes carry into the log.
-// It writes nothing to the log of an idle cluster. Belongs to the node's thread.
+// It writes nothing to the log of an idle cluster. Pure: its driver supplies every input.
 //
 // Under a Byzantine backend no replica has a say in the time: a client stamps commands with its own
 // clock, and each replica checks the stamps against its own. An idle client makes empty calls.
 #pragma once
 
-#include <map>
 #include <memory>
 #include <optional>
-#include <string>
-#include <vector>
 
-#include "apps/host/node/driver.h"
-#include "apps/host/os/event_loop.h"
-#include "apps/host/os/metrics.h"
 #include "apps/service/agreed_clock.h"
 #include "apps/service/quota_offers.h"
+#include "apps/service/service_driver.h"
+#include "core/kernel/tables.h"
 
 namespace parley {
 
@@ -30,10 +26,10 @@ class ReplicaSupervisor {
  public:
   /// All of them outlive the supervisor.
   struct Parts {
-    EventLoop& loop;
+    ServiceDriver& driver;
     const Tables& tables;
     PrincipalId self;
-    Driver& driver;
+    const ServiceOptions& options;
   };
 
   /// `object`: the instance's initial state.
@@ -41,11 +37,13 @@ class ReplicaSupervisor {
 
   /// Precondition: the node has booted. `derived_quota` counts unless the deployment sets one.
   void start(std::uint64_t derived_quota);
-  void stop() { timer_.cancel(); }
+  void stop() { timer_->cancel(); }
 
   const InstanceRoute& route() const { return route_; }
   const ObjectEngine& engine() const;
+  bool is_byzantine() const;
   bool has_quota() const { return managed_ != nullptr; }
+  std::uint64_t memory_quota() const;
   /// Null if the object takes no stamps.
   const AgreedClock* clock() const { return clock_ ? &*clock_ : nullptr; }
   /// Whether commands can be stamped, and will be applied under the current version and quota.
@@ -57,7 +55,7 @@ class ReplicaSupervisor {
 
  private:
   void on_timer();
-  void supervise_byzantine(const Membership& membership);
+  void supervise_byzantine(const ClockReading& now, const Membership& membership);
   void receive_reports(const ClockReading& now);
   void send_reports(const ClockReading& now, const PrincipalSet& members);
   std::uint32_t version_to_offer() const;
@@ -66,8 +64,7 @@ class ReplicaSupervisor {
   void submit_settings(const Membership& membership);
   void update_clock(const ClockReading& now, const PrincipalSet& members);
   void log_time(std::uint64_t stamp);
-  void report_clock_changes(const ClockReading& now);
-  const std::string& node_name() const;
+  void tell_engine(PortId port, ByteView value);
 
   Parts parts_;
   const InstanceRoute& route_;
@@ -82,30 +79,9 @@ class ReplicaSupervisor {
   std::uint32_t reported_version_ = cluster_version_baseline;
   /// The hosts whose replica had no client's write when they started.
   PrincipalSet founders_;
-  std::optional<SteadyClock::time_point> announced_at_;
+  std::optional<Duration> announced_at_;
   bool stamped_provisionally_ = false;
-  // As last reported to the operator.
-  std::string clock_complaint_;
-  bool logged_time_ahead_ = false;
-  std::uint64_t quota_ = no_memory_quota;
-  LoopTimer timer_;
-};
-
-/// The supervisors of all objects with a log that one node hosts.
-class ReplicaSupervisors {
- public:
-  explicit ReplicaSupervisors(const ReplicaSupervisor::Parts& parts);
-
-  /// `nodes_in_process` share the limit of the address space.
-  void start(std::size_t nodes_in_process);
-  void stop();
-  /// Null if the instance has none.
-  ReplicaSupervisor* find(InstanceId instance) const;
-  void add_metrics(MetricsText& out) const;
-
- private:
-  ReplicaSupervisor::Parts parts_;
-  std::vector<std::unique_ptr<ReplicaSupervisor>> all_;
+  std::unique_ptr<ServiceDriver::Timer> timer_;
 };
 
 }  // namespace parley

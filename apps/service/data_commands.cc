@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/kv/data_commands.h"
+#include "apps/service/data_commands.h"
 
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <cstdlib>
 
-#include "apps/kv/ask.h"
-#include "apps/kv/reply_encoder.h"
+#include "apps/service/encoded_call.h"
 #include "core/base/assert.h"
 #include "core/objects/cluster_settings.h"
 
@@ -101,11 +100,23 @@ Bytes encode_joined(std::uint64_t stamp_ms, const Words& first,
     size += 32;
     for (const std::string& word : *words) size += word.size() + 4;
   }
-  Bytes out = encode_method_start(stamp_ms, count, false, false);
+  Bytes out = encode_method_start(stamp_ms, count, false);
   append_words(out, first, 0, false);
   out.reserve(out.size() + size);
   for (const auto& [words, database] : commands) append_words(out, *words, database, true);
   return out;
+}
+
+/// Decodes only a reply that is short enough to be one of the object's own errors.
+bool fails_with(ByteView encoded_reply, std::string_view code) {
+  constexpr std::size_t error_size_max = 256;
+  if (encoded_reply.size() > error_size_max ||
+      text_of(encoded_reply).find(code) == std::string_view::npos) {
+    return false;
+  }
+  const CommandReply reply = decode_command_reply(encoded_reply).value_or(CommandReply{});
+  const auto* const failed = std::get_if<CommandReply::Failure>(&reply.value);
+  return failed != nullptr && failed->text.starts_with(code);
 }
 
 }  // namespace
@@ -121,19 +132,18 @@ bool equal_words(std::string_view left, std::string_view right) {
                     [](char a, char b) { return lower(a) == lower(b); });
 }
 
-Bytes encode_method_start(std::uint64_t stamp_ms, std::size_t words_count, bool batch, bool ticks) {
+Bytes encode_method_start(std::uint64_t stamp_ms, std::size_t words_count, bool batch) {
   Bytes out;
   out.reserve(48);
   Writer writer{out};
   writer.varint(stamp_ms);
-  writer.varint(words_count + (batch ? 1 : 0) + (ticks ? 1 : 0));
-  if (ticks) writer.text("PARLEY.TICK");
+  writer.varint(words_count + (batch ? 1 : 0));
   if (batch) writer.text("PARLEY.BATCH");
   return out;
 }
 
 Bytes encode_words(std::uint64_t stamp_ms, const Words& words, std::uint32_t database) {
-  Bytes out = encode_method_start(stamp_ms, count_in_database(words, database), false, false);
+  Bytes out = encode_method_start(stamp_ms, count_in_database(words, database), false);
   append_words(out, words, database, false);
   return out;
 }
@@ -163,37 +173,39 @@ Bytes encode_batch(std::uint64_t stamp_ms, const std::vector<const Words*>& comm
 Bytes encode_tick(ByteView method) {
   Reader reader{method};
   const std::uint64_t stamp_ms = reader.varint();
-  Bytes out = encode_method_start(stamp_ms, reader.varint(), false, true);
+  const std::uint64_t count = reader.varint();
+  Bytes out = encode_method_start(stamp_ms, count + 1, false);
+  Writer writer{out};
+  // The object expects PARLEY.WITH and its two numbers first.
+  if (count > 3 && Reader{reader}.text() == "PARLEY.WITH") {
+    for (int word = 0; word < 3; ++word) writer.text(reader.text());
+  }
   PARLEY_ASSERT(reader.ok());
-  Writer{out}.raw(reader.rest());
+  writer.text("PARLEY.TICK");
+  writer.raw(reader.rest());
   return out;
 }
 
 bool wants_tick(ByteView encoded_reply) {
-  return encoded_failure(encoded_reply).value_or("").starts_with("TICK ");
-}
-
-bool wants_tick(const CommandReply& reply) {
-  const auto* failure = std::get_if<CommandReply::Failure>(&reply.value);
-  return failure != nullptr && failure->text.starts_with("TICK ");
+  return fails_with(encoded_reply, "TICK ");
 }
 
 Bytes with_reply_limit(ByteView call, std::size_t reply_limit, std::uint32_t seed) {
   const CallParts parts = parts_of_call(call);
   Reader method{parts.method};
   const std::uint64_t stamp_ms = method.varint();
-  Bytes start = encode_method_start(stamp_ms, method.varint() + 3, false, false);
+  Bytes start = encode_method_start(stamp_ms, method.varint() + 3, false);
   Writer writer{start};
   writer.text("PARLEY.WITH");
   write_number_word(writer, reply_limit);
   write_number_word(writer, seed);
-  const bool reads = call.front() == static_cast<std::uint8_t>(CallMode::AtLeastOnce);
+  const bool reads = parts.mode == CallMode::AtLeastOnce;
   return encode_call_of_parts(reads, parts.timeout, start, method.rest());
 }
 
 bool exceeds_reply_limit(std::optional<ByteView> result) {
   const std::optional<ByteView> value = value_if(CallResultKind::Ok, result);
-  return value && encoded_failure(*value).value_or("").starts_with("REPLYLIMIT ");
+  return value && fails_with(*value, "REPLYLIMIT ");
 }
 
 bool is_out_of_memory(const CommandReply& reply) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/kv/reply_size.h"
+#include "apps/service/reply_size.h"
 
 #include <algorithm>
 #include <string>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/kv/call_words.h"
+#include "apps/service/call_words.h"
 
 #include <charconv>
 #include <string>

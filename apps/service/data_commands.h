@@ -11,8 +11,8 @@
 #include <unordered_map>
 #include <vector>
 
-#include "apps/kv/reply_size.h"
-#include "apps/kv/request_parser.h"
+#include "apps/service/command_values.h"
+#include "apps/service/reply_size.h"
 #include "core/api/command.h"
 #include "core/api/object.h"
 
@@ -23,14 +23,16 @@ std::string lower_case(std::string_view text);
 bool equal_words(std::string_view left, std::string_view right);
 
 inline constexpr std::uint32_t databases_count = 16;
+/// The timestamp of a method until ObjectService makes the call.
+inline constexpr std::uint64_t unstamped = 0;
 
 /// The method that runs one command. PARLEY.DB and the number precede it in a database above 0.
 Bytes encode_words(std::uint64_t stamp_ms, const Words& words, std::uint32_t database = 0);
 /// Appends a command as a batch holds it: its number of words, then the words. Returns that number.
 std::size_t append_batched(Bytes& out, WordViews words, std::uint32_t database);
-/// What precedes `words_count` encoded words in a method: the stamp, the count, and PARLEY.TICK
-/// and PARLEY.BATCH if they are asked for.
-Bytes encode_method_start(std::uint64_t stamp_ms, std::size_t words_count, bool batch, bool ticks);
+/// What precedes `words_count` encoded words in a method: the stamp, the count, and PARLEY.BATCH
+/// if it is asked for.
+Bytes encode_method_start(std::uint64_t stamp_ms, std::size_t words_count, bool batch);
 
 struct KeyVersion {
   std::string_view key;
@@ -54,7 +56,6 @@ Bytes encode_batch(std::uint64_t stamp_ms, const std::vector<const Words*>& comm
 /// even if it only reads. Precondition: the method is one of those above.
 Bytes encode_tick(ByteView method);
 /// Whether an object answers so: a deadline has come that the log does not know of.
-bool wants_tick(const CommandReply& reply);
 bool wants_tick(ByteView encoded_reply);
 /// The same call with PARLEY.WITH before its words. Precondition: `call` is an encoded Call without
 /// an id, and its method is one of those above.

@@ -15,7 +15,6 @@
 #include <optional>
 #include <vector>
 
-#include "apps/host/os/event_loop.h"
 #include "apps/kv/ask.h"
 
 namespace parley::resp {
@@ -36,21 +35,21 @@ class CallBatcher {
     /// The call was not made.
     virtual void refuse(std::string_view why) = 0;
     /// None of the commands ran. The caller submits them again when it has space for the replies.
-    virtual void resubmit(Ask ask, SteadyClock::time_point since) = 0;
+    virtual void resubmit(Ask ask, Duration since) = 0;
   };
 
-  using Answer = std::function<void(std::optional<SharedBytes> value)>;
   class Host {
    public:
     virtual ~Host() = default;
-    /// Submits an encoded Call with that Ask::reply_limit. `answer` follows from its own task.
-    virtual void call(ByteView value, std::size_t reply_limit, Answer answer) = 0;
-    virtual std::uint64_t batch_stamp_ms() = 0;
+    /// Submits an encoded Call with that Ask::reply_limit. `done` follows from its own task.
+    virtual void call(Bytes value, std::size_t reply_limit, ObjectService::Done done) = 0;
+    virtual Duration now() const = 0;
+    virtual void post(std::function<void()> task) = 0;
     virtual void observe_call(Duration took) = 0;
   };
 
-  /// The batcher must live as long as the loop runs.
-  CallBatcher(EventLoop& loop, Host& host) : loop_(loop), host_(host) {}
+  /// The batcher must live as long as the host runs tasks.
+  explicit CallBatcher(Host& host) : host_(host) {}
 
   /// Precondition: `ask.batchable` is not 0.
   void add(std::weak_ptr<Caller> caller, Ask ask);
@@ -61,8 +60,8 @@ class CallBatcher {
   struct Member {
     std::weak_ptr<Caller> caller;
     Ask ask;
-    SteadyClock::time_point since;
-    SteadyClock::time_point deadline;
+    Duration since;
+    Duration deadline;
   };
   struct Lane {
     std::deque<Member> waiting;
@@ -71,20 +70,18 @@ class CallBatcher {
   struct Batch {
     Lane* lane;
     std::vector<Member> members{};
-    SteadyClock::time_point deadline = SteadyClock::time_point::max();
+    Duration deadline = Duration::max();
     std::size_t reply_limit = 0;
     bool unbounded = false;
-    bool ticks = false;
   };
 
   void flush_soon();
-  void flush(Lane& lane, SteadyClock::time_point now);
-  void send(const std::shared_ptr<Batch>& batch, SteadyClock::time_point now);
+  void flush(Lane& lane, Duration now);
+  void send(const std::shared_ptr<Batch>& batch, Duration now);
   void on_answer(const std::shared_ptr<Batch>& batch, std::optional<ByteView> result);
-  void distribute(Batch& batch, Reader replies, std::size_t count, SteadyClock::time_point now);
-  void answer(const Member& member, std::optional<ByteView> result, SteadyClock::time_point now);
+  void distribute(Batch& batch, Reader replies, std::size_t count, Duration now);
+  void answer(const Member& member, std::optional<ByteView> result, Duration now);
 
-  EventLoop& loop_;
   Host& host_;
   Lane reads_;
   Lane writes_;

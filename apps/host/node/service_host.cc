@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/node/service_host.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "apps/host/os/entropy.h"
+#include "apps/host/os/log.h"
+#include "apps/host/os/memory_limits.h"
+#include "apps/service/resp_settings.h"
+
+namespace parley {
+namespace {
+
+/// The logged time is reported as wrong when it is ahead by this much more than clock_skew_max.
+constexpr Duration logged_time_slack = 5s;
+
+double in_seconds(Duration span) {
+  return std::chrono::duration<double>{span}.count();
+}
+
+/// The host of an address, with one name for every loopback address.
+std::string machine_of(const std::string& address) {
+  const std::string host = address.substr(0, address.rfind(':'));
+  return host.starts_with("127.") || host == "[::1]" ? "localhost" : host;
+}
+
+bool agrees_on_time(const ReplicaSupervisor& supervisor) {
+  return supervisor.clock() != nullptr && !supervisor.is_byzantine();
+}
+
+class ServiceLoopTimer final : public ServiceDriver::Timer {
+ public:
+  ServiceLoopTimer(EventLoop& loop, Task task) : timer_(loop, std::move(task)) {}
+  void start_after(Duration delay) override { timer_.start_after(delay); }
+  void cancel() override { timer_.cancel(); }
+
+ private:
+  LoopTimer timer_;
+};
+
+}  // namespace
+
+Duration ServiceHost::wall_clock() const {
+  return std::chrono::system_clock::now().time_since_epoch();
+}
+
+std::uint64_t ServiceHost::draw_number() {
+  return random_number();
+}
+
+std::unique_ptr<ServiceDriver::Timer> ServiceHost::make_timer(Task task) {
+  return std::make_unique<ServiceLoopTimer>(loop_, std::move(task));
+}
+
+const std::string& ServiceHost::node_name() const {
+  return service_.tables().deployment.principals[service_.self().value].name;
+}
+
+std::uint64_t ServiceHost::derived_quota() const {
+  const std::vector<PrincipalEntry>& principals = service_.tables().deployment.principals;
+  const std::string own = machine_of(principals[service_.self().value].address);
+  MemorySharing sharing{0, 0};
+  for (const auto& each : service_.supervisors()) {
+    if (!each->has_quota()) continue;
+    sharing.in_process += std::min(nodes_in_process_, each->route().hosts.size());
+    each->route().hosts.for_each([&](PrincipalId host) {
+      if (machine_of(principals[host.value].address) == own) ++sharing.on_machine;
+    });
+  }
+  sharing.on_machine = std::max(sharing.on_machine, sharing.in_process);
+  return sharing.in_process == 0 ? 0 : default_memory_quota(read_memory_limits(), sharing);
+}
+
+void ServiceHost::on_supervised(const ReplicaSupervisor& supervisor) {
+  Logged& logged = logged_[supervisor.route().id];
+  const std::uint64_t quota = supervisor.memory_quota();
+  if (std::exchange(logged.quota, quota) != quota && quota != no_memory_quota) {
+    log_info(node_name(), fmt::format("object {}: the memory quota is {} bytes",
+                                      supervisor.route().name, quota));
+  }
+  if (agrees_on_time(supervisor)) log_clock_changes(supervisor, logged);
+}
+
+void ServiceHost::log_clock_changes(const ReplicaSupervisor& supervisor, Logged& logged) const {
+  const AgreedClock& clock = *supervisor.clock();
+  if (clock.source() == TimeSource::Unknown) return;
+  const std::string& object = supervisor.route().name;
+  const Duration skew_max = resp_of(service_.tables().deployment).clock_skew_max;
+  const bool agreed = clock.source() == TimeSource::Agreed;
+  const std::string_view complaint =
+      clock.own_clock_agrees() ? ""
+      : agreed ? "this node's wall clock disagrees with the majority, whose time is used instead"
+               : "too few members are reachable and have wall clocks that agree, so the logged "
+                 "time advances by monotonic time";
+  if (std::exchange(logged.clock_complaint, complaint) != complaint) {
+    if (complaint.empty()) {
+      log_info(
+          node_name(),
+          fmt::format("object {}: this node's wall clock agrees with the majority again", object));
+    } else {
+      log_warning(node_name(),
+                  fmt::format("object {}: {} (clock skew {:+.3f} s, clock_skew_max {} s)", object,
+                              complaint, in_seconds(clock.skew()), in_seconds(skew_max)));
+    }
+  }
+  if (!agreed) return;
+  const Duration ahead = supervisor.logged_time() - clock.time_at(now());
+  const bool is_ahead = ahead > skew_max + logged_time_slack;
+  if (!std::exchange(logged.time_is_ahead, is_ahead) && is_ahead) {
+    log_error(node_name(),
+              fmt::format("object {}: the logged time is {:.0f} s ahead of the members' clocks, "
+                          "so no key expires; send PARLEY.REWIND to a Redis port to repair it",
+                          object, in_seconds(ahead)));
+  }
+}
+
+void ServiceHost::add_metrics(MetricsText& out) const {
+  using Value = std::optional<double>;
+  const auto gauge = [&](const char* name, const char* help, const auto& value_of) {
+    for (const auto& each : service_.supervisors()) {
+      const Value value = value_of(*each);
+      if (value) out.gauge(name, help, {{"object", each->route().name}}, *value);
+    }
+  };
+  gauge("parley_cluster_version", "The cluster version that the next write is applied under.",
+        [&](const ReplicaSupervisor& each) {
+          return Value{service_.status(each.route().id).cluster_version};
+        });
+  gauge("parley_kv_memory_used_bytes", "Bytes that count against the memory quota.",
+        [&](const ReplicaSupervisor& each) {
+          const std::optional<std::uint64_t> used = service_.status(each.route().id).memory_used;
+          return each.has_quota() && used ? Value{static_cast<double>(*used)} : Value{};
+        });
+  gauge("parley_kv_memory_quota_bytes",
+        "The memory quota; writes that grow the state past it are refused.",
+        [](const ReplicaSupervisor& each) {
+          const std::uint64_t quota = each.memory_quota();
+          return quota == no_memory_quota ? Value{} : Value{static_cast<double>(quota)};
+        });
+  gauge("parley_clock_skew_seconds", "This node's wall clock minus the agreed time.",
+        [](const ReplicaSupervisor& each) {
+          return agrees_on_time(each) ? Value{in_seconds(each.clock()->skew())} : Value{};
+        });
+  gauge("parley_clock_agreed", "1 while this node's wall clock agrees with a majority of members.",
+        [](const ReplicaSupervisor& each) {
+          if (!agrees_on_time(each)) return Value{};
+          return Value{each.clock()->own_clock_agrees() ? 1.0 : 0.0};
+        });
+}
+
+}  // namespace parley

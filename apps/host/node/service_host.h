@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Runs a node's ObjectService in production. It supplies the real clocks, the event loop and the
+// memory limit, and reports the service's clock and quota in logs and gauges. Belongs to the node's
+// thread.
+#pragma once
+
+#include <map>
+#include <string_view>
+
+#include "apps/host/node/driver.h"
+#include "apps/host/os/metrics.h"
+#include "apps/service/object_service.h"
+
+namespace parley {
+
+class ServiceHost final : private ServiceDriver {
+ public:
+  /// The references outlive it. `nodes_in_process` share the limit of the address space.
+  ServiceHost(EventLoop& loop, const Tables& tables, PrincipalId self, Driver& driver,
+              std::size_t nodes_in_process)
+      : loop_(loop),
+        driver_(driver),
+        nodes_in_process_(nodes_in_process),
+        targets_(tables),
+        service_(*this, tables, self, targets_) {}
+
+  ObjectService& service() { return service_; }
+  void start() { service_.start(derived_quota()); }
+  void reload() { service_.reload(derived_quota()); }
+  void add_metrics(MetricsText& out) const;
+
+ private:
+  /// What was last logged about an object.
+  struct Logged {
+    std::string_view clock_complaint{};
+    bool time_is_ahead = false;
+    std::uint64_t quota = no_memory_quota;
+  };
+
+  Duration now() const override { return SteadyClock::now().time_since_epoch(); }
+  Duration wall_clock() const override;
+  std::uint64_t draw_number() override;
+  void post(Task task) override { loop_.post(std::move(task)); }
+  std::unique_ptr<Timer> make_timer(Task task) override;
+  const Machine* machine(InstanceId instance) const override {
+    return driver_.node().machine(instance);
+  }
+  SharedMembership membership(InstanceId instance) const override {
+    return driver_.node().membership(instance);
+  }
+  void request(InstanceId instance, PortId port, ByteView value, Duration timeout,
+               Answer answer) override {
+    driver_.request(instance, port, value, timeout, std::move(answer));
+  }
+  void on_supervised(const ReplicaSupervisor& supervisor) override;
+
+  std::uint64_t derived_quota() const;
+  void log_clock_changes(const ReplicaSupervisor& supervisor, Logged& logged) const;
+  const std::string& node_name() const;
+
+  EventLoop& loop_;
+  Driver& driver_;
+  std::size_t nodes_in_process_;
+  std::map<InstanceId, Logged> logged_;
+  resp::CallTargets targets_;
+  ObjectService service_;
+};
+
+}  // namespace parley

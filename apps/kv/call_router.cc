@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/kv/call_router.h"
+
+#include <utility>
+
+namespace parley::resp {
+
+void CallRouter::submit(const std::weak_ptr<CallBatcher::Caller>& caller, Ask ask) {
+  if (ask.reply_limit > 0 && !takes_reply_limit(ask)) ask.reply_limit = 0;
+  // A backend that is partitioned by key would refuse every batch.
+  if (ask.batchable > 0 && !batches_) batches_ = service_.has_single_log(facts_.instance);
+  if (ask.batchable > 0 && batches_) return batcher_.add(caller, std::move(ask));
+  batcher_.flush();
+  submit_alone(caller, std::move(ask));
+}
+
+bool CallRouter::takes_reply_limit(const Ask& ask) {
+  return ask.port == port_call && ask.served == nullptr && with_command_ != nullptr &&
+         service_.cluster_version(facts_.instance) >= with_command_->since;
+}
+
+void CallRouter::submit_alone(const std::weak_ptr<CallBatcher::Caller>& caller, Ask ask) {
+  ServiceRequest request{.instance = ask.served == nullptr ? facts_.instance : ask.served->instance,
+                         .port = ask.port,
+                         .timeout = timeout_for(facts_.request_timeout, ask.value.size()),
+                         .cluster_version = ask.cluster_version,
+                         .caller = caller};
+  request.value = ask.reply_limit > 0 ? with_reply_limit(ask.value, ask.reply_limit, ++last_seed_)
+                                      : std::exchange(ask.value, {});
+  service_.submit(std::move(request), [this, caller, kept = std::move(ask),
+                                       began = now()](const ServiceAnswer& answer) mutable {
+    const std::shared_ptr<CallBatcher::Caller> self = caller.lock();
+    if (self == nullptr) return;
+    if (!answer.refusal.empty()) return self->refuse(answer.refusal);
+    if (kept.reply_limit > 0 && exceeds_reply_limit(answer.view())) {
+      kept.allow_large_reply();
+      return self->resubmit(std::move(kept), began);
+    }
+    if (kept.port != port_await_version) observe_call(now() - began);
+    self->answer(answer.view());
+  });
+}
+
+void CallRouter::call(Bytes value, std::size_t reply_limit, ObjectService::Done done) {
+  if (reply_limit > 0) value = with_reply_limit(value, reply_limit, ++last_seed_);
+  service_.submit({facts_.instance, port_call, std::move(value)}, std::move(done));
+}
+
+}  // namespace parley::resp

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Takes the calls of all sessions of a node to the ObjectService: through the batcher if they may
+// share a batch, and otherwise alone. It adds the limit on a reply's size. Pure.
+#pragma once
+
+#include "apps/kv/call_batcher.h"
+#include "apps/kv/session_host.h"
+
+namespace parley::resp {
+
+class CallRouter final : private CallBatcher::Host {
+ public:
+  /// The references outlive the router. `observe` gets the duration of each client's call.
+  CallRouter(ObjectService& service, const PortFacts& facts, std::function<void(Duration)> observe)
+      : service_(service), facts_(facts), observe_(std::move(observe)) {}
+
+  /// One of the caller's functions follows, from a task of its own, unless the caller has expired.
+  void submit(const std::weak_ptr<CallBatcher::Caller>& caller, Ask ask);
+
+ private:
+  void call(Bytes value, std::size_t reply_limit, ObjectService::Done done) override;
+  Duration now() const override { return service_.driver().now(); }
+  void post(std::function<void()> task) override { service_.driver().post(std::move(task)); }
+  void observe_call(Duration took) override { observe_(took); }
+
+  bool takes_reply_limit(const Ask& ask);
+  void submit_alone(const std::weak_ptr<CallBatcher::Caller>& caller, Ask ask);
+
+  ObjectService& service_;
+  const PortFacts& facts_;
+  std::function<void(Duration)> observe_;
+  const CommandInfo* with_command_ = facts_.commands.find("parley.with");
+  CallBatcher batcher_{*this};
+  bool batches_ = false;
+  std::uint16_t last_seed_ = 0;
+};
+
+}  // namespace parley::resp

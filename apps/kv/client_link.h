@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A session with whatever carries its bytes: a socket in production, and a simulated client in the
+// simulator.
+#pragma once
+
+#include "apps/kv/call_batcher.h"
+#include "apps/kv/session.h"
+
+namespace parley::resp {
+
+class ClientLink : public CallBatcher::Caller {
+ public:
+  /// Code that changes the session from outside must resume the link afterwards.
+  virtual Session& session() = 0;
+  virtual void resume() = 0;
+  /// The same from a task of its own.
+  virtual void resume_soon() = 0;
+  /// Whether the client has closed its side, even if that has not been read yet.
+  virtual bool peer_has_closed() const = 0;
+  /// Closes the connection at once.
+  virtual void disconnect() = 0;
+  virtual ClientInfo info() const = 0;
+  /// The replies that the client has not read yet.
+  virtual std::size_t unread_bytes() const = 0;
+  /// A call is in progress, or replies wait to be sent.
+  virtual bool busy() const = 0;
+};
+
+}  // namespace parley::resp

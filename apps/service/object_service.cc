@@ -1,0 +1,288 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/service/object_service.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "apps/service/encoded_call.h"
+#include "core/objects/engine.h"
+
+namespace parley {
+namespace {
+
+/// The engine answers within the call's own timeout; this is for when it cannot.
+constexpr Duration answer_grace = 1s;
+constexpr Duration held_poll_interval = 5ms;
+/// How long a procedure with an id waits for the members of a new cluster to agree on a version.
+constexpr Duration cluster_version_wait = 600ms;
+constexpr Duration pull_wait_max = 1s;
+constexpr const char* node_is_stopping = "the node is stopping";
+
+ServiceAnswer answer_with(const CallResult& result) {
+  return {SharedBytes{encode_result(result)}};
+}
+
+/// `why` is a literal.
+ServiceAnswer refusal_of(const ServiceRequest& request, std::string_view why) {
+  if (request.port == port_call || request.port == port_await_version) {
+    return {SharedBytes{encode_result({CallResultKind::NotApplied, to_bytes(why)})}, why};
+  }
+  return {SharedBytes{encode_outcome({.kind = OutcomeKind::NoQuorum})}, why};
+}
+
+/// The Command of an invoked method. Exports and imports have none.
+std::optional<ByteView> invoked_command(const resp::CallTarget& target, ByteView method) {
+  const Bytes prefix = target.invoked_method({});
+  if (!text_of(method).starts_with(text_of(prefix))) return std::nullopt;
+  method = method.subspan(prefix.size());
+  return decode_command_view(method) ? std::optional{method} : std::nullopt;
+}
+
+std::uint32_t version_of_command(const resp::DataCommands& commands, ByteView method) {
+  Reader in{method};
+  in.varint();
+  in.varint();
+  std::string_view name = in.text();
+  if (name == "PARLEY.TICK") name = in.text();
+  const resp::CommandInfo* const info = commands.find(name);
+  return info == nullptr ? 0 : info->since;
+}
+
+}  // namespace
+
+ObjectService::ObjectService(ServiceDriver& driver, const Tables& tables, PrincipalId self,
+                             resp::CallTargets& targets, const ServiceOptions& options)
+    : driver_(driver),
+      tables_(tables),
+      self_(self),
+      targets_(targets),
+      options_(options),
+      held_timer_(driver.make_timer([this] { release_held(); })) {
+  for (std::size_t i = 0; i < tables.objects.size(); ++i) {
+    const InstanceRoute& route = tables.instances[i];
+    const auto* const object = dynamic_cast<const SessionObject*>(tables.objects[i].get());
+    if (object == nullptr || !route.hosts.contains(self)) continue;
+    supervisors_.push_back(std::make_unique<ReplicaSupervisor>(
+        ReplicaSupervisor::Parts{driver, tables, self, options_}, route, *object));
+  }
+}
+
+void ObjectService::start(std::uint64_t derived_quota) {
+  running_ = true;
+  for (const auto& each : supervisors_) each->start(derived_quota);
+}
+
+void ObjectService::reload(std::uint64_t derived_quota) {
+  // The engines forward calls and send reports only to nodes that they know as hosts.
+  for (std::size_t i = 0; i < tables_.deployment.objects.size(); ++i) {
+    const PrincipalSet hosts = tables_.deployment.objects[i].hosts();
+    if (!hosts.contains(self_)) continue;
+    driver_.request(object_instance(i), port_engine_hosts, encode_engine_hosts(hosts), answer_grace,
+                    [](const std::optional<SharedBytes>&) {});
+  }
+  if (running_) start(derived_quota);
+}
+
+void ObjectService::stop() {
+  running_ = false;
+  for (const auto& each : supervisors_) each->stop();
+  // The driver may run no further task.
+  for (const SharedPending& pending : std::exchange(held_, {})) {
+    pending->done(refusal_of(pending->request, node_is_stopping));
+  }
+}
+
+void ObjectService::submit(ServiceRequest request, Done done) {
+  const Duration now = driver_.now();
+  if (request.port == port_call) request.timeout = resp::parts_of_call(request.value).timeout;
+  if (request.port != port_await_version) request.cluster_version = version_needed(request);
+  const Duration deadline = now + request.timeout;
+  advance(std::make_shared<Pending>(Pending{std::move(request), std::move(done), now, deadline}),
+          now);
+}
+
+std::uint32_t ObjectService::version_needed(const ServiceRequest& request) {
+  if (request.port != port_call && request.port != port_invoke) return 0;
+  const resp::CallTarget& called = target(request.instance);
+  if (called.commands() == nullptr ||
+      cluster_version(request.instance) >= cluster_version_supported) {
+    return 0;
+  }
+  if (request.port == port_call) {
+    return version_of_command(*called.commands(), resp::parts_of_call(request.value).method);
+  }
+  const Bytes method = decode_invoke(request.value).value_or(InvokeCall{}).method;
+  const std::optional<ByteView> command = invoked_command(called, method);
+  return command ? version_of_command(*called.commands(), *command) : 0;
+}
+
+/// Sends the request, answers it, or holds it.
+void ObjectService::advance(const SharedPending& pending, Duration now) {
+  const ServiceRequest& request = pending->request;
+  const Duration left = pending->deadline - now;
+  if (request.caller && request.caller->expired()) return;
+  if (!running_) return answer_soon(pending, refusal_of(request, node_is_stopping));
+  if (left < call_timeout_min) return answer_soon(pending, refusal_of(request, "no quorum"));
+  if (request.cluster_version > 0) {
+    const std::optional<CallResult> verdict =
+        gate_of(request.instance).verdict(request.cluster_version, now, left);
+    if (!verdict) return hold(pending);
+    // If the version stays too low, the object itself refuses the command.
+    if (request.port == port_await_version) return answer_soon(pending, answer_with(*verdict));
+  }
+  if (const ReplicaSupervisor* const part = part_without_ids(request)) {
+    // Before the log has answered, this replica may only be behind.
+    if (now - pending->since < cluster_version_wait || !part->engine().has_announced()) {
+      return hold(pending);
+    }
+    const std::string why = "object '" + part->route().name +
+                            "' is not at cluster version 3, which begins once every member has " +
+                            "run with this release and this deployment";
+    return answer_soon(pending, answer_with({CallResultKind::IdUnsupported, to_bytes(why)}));
+  }
+  // A node that has just started has no time until a majority of the members has reported to it.
+  // Only methods need it, so a pull soon goes to the backend, which may name another node.
+  const bool waits_for_time =
+      request.port == port_pull ? now - pending->since < pull_wait_max : request.port != port_push;
+  const ReplicaSupervisor* const supervisor = supervisor_of(request.instance);
+  if (waits_for_time && supervisor != nullptr && !supervisor->takes_commands())
+    return hold(pending);
+  send(pending, left);
+}
+
+/// A procedure with an id would stop half way at a part whose cluster version is too low. A node
+/// without a replica of a part does not know its version.
+const ReplicaSupervisor* ObjectService::part_without_ids(const ServiceRequest& request) const {
+  const DAppEntry* const dapp = dapp_of(tables_.deployment, request.instance);
+  if (dapp == nullptr || !resp::parts_of_call(request.value).has_id) return nullptr;
+  for (const DAppEntry::Part& part : dapp->parts) {
+    for (const std::string& name : part.objects) {
+      const InstanceId object = tables_.instance(name)->id;
+      const ReplicaSupervisor* const supervisor = supervisor_of(object);
+      if (supervisor == nullptr) continue;
+      const ObjectEngine& engine = supervisor->engine();
+      if (engine.supports_ids() && engine.committed_state() != nullptr &&
+          engine.cluster_version() < cluster_version_client_ids &&
+          driver_.membership(object)->members.contains(self_)) {
+        return supervisor;
+      }
+    }
+  }
+  return nullptr;
+}
+
+void ObjectService::hold(const SharedPending& pending) {
+  if (held_.empty()) held_timer_->start_after(held_poll_interval);
+  held_.push_back(pending);
+}
+
+void ObjectService::release_held() {
+  const Duration now = driver_.now();
+  for (const SharedPending& pending : std::exchange(held_, {})) advance(pending, now);
+}
+
+void ObjectService::send(const SharedPending& pending, Duration left) {
+  ServiceRequest& request = pending->request;
+  bool may_repeat = false;
+  if (request.port == port_invoke) stamp_invoked(request);
+  if (request.port == port_call) {
+    std::optional<std::uint64_t> stamp;
+    if (target(request.instance).commands() != nullptr) {
+      stamp = stamp_ms(request.instance);
+      may_repeat = resp::parts_of_call(request.value).mode == CallMode::AtLeastOnce;
+    }
+    resp::stamp_call(request.value, left, stamp);
+  }
+  driver_.request(request.instance, request.port, request.value, left + answer_grace,
+                  [this, pending](std::optional<SharedBytes> value) {
+                    on_answer(pending, {std::move(value)});
+                  });
+  if (!may_repeat) request.value = Bytes{};
+}
+
+void ObjectService::stamp_invoked(ServiceRequest& request) {
+  const resp::CallTarget& called = target(request.instance);
+  if (called.commands() == nullptr) return;
+  InvokeCall call = decode_invoke(request.value).value_or(InvokeCall{});
+  const std::optional<ByteView> command = invoked_command(called, call.method);
+  if (!command) return;
+  // A branch is logged anyway, so its reads can log the time at their first attempt.
+  const bool ticks = called.commands()->has_tick() && called.empty_object()->reads_only(*command);
+  Bytes method = ticks ? resp::encode_tick(*command) : to_bytes(*command);
+  if (mutation() != ServiceMutation::UnstampedCommand) {
+    resp::restamp(method, stamp_ms(request.instance));
+  }
+  call.method = called.invoked_method(method);
+  request.value = encode_call(call);
+}
+
+void ObjectService::on_answer(const SharedPending& pending, const ServiceAnswer& answer) {
+  Bytes& call = pending->request.value;
+  if (!call.empty() && resp::log_time_if_asked(call, answer.view())) {
+    return advance(pending, driver_.now());
+  }
+  pending->done(answer);
+}
+
+void ObjectService::answer_soon(const SharedPending& pending, ServiceAnswer answer) {
+  driver_.post([pending, kept = std::move(answer)] { pending->done(kept); });
+}
+
+/// A replica may apply an entry in the step that writes it, as the only member of a cluster does.
+/// The engine answers an empty list of reports at once, and the driver holds that answer back.
+void ObjectService::await_durable(InstanceId object, Duration timeout,
+                                  std::function<void(bool)> done) {
+  driver_.request(object, port_host_reports, {}, timeout,
+                  [report = std::move(done)](const std::optional<SharedBytes>& answer) {
+                    report(answer.has_value());
+                  });
+}
+
+ReplicaSupervisor* ObjectService::supervisor_of(InstanceId object) const {
+  const auto found = std::ranges::find_if(
+      supervisors_, [&](const auto& each) { return each->route().id == object; });
+  return found == supervisors_.end() ? nullptr : found->get();
+}
+
+const ObjectEngine* ObjectService::engine_of(InstanceId object) const {
+  return dynamic_cast<const ObjectEngine*>(driver_.machine(object));
+}
+
+VersionGate& ObjectService::gate_of(InstanceId object) {
+  if (const auto known = gates_.find(object); known != gates_.end()) return known->second;
+  const ObjectEntry& entry = tables_.deployment.objects[object.value - 1U];
+  return gates_.try_emplace(object, supervisor_of(object), backend_name_of(entry)).first->second;
+}
+
+ObjectStatus ObjectService::status(InstanceId object) const {
+  return object_status_of(tables_.deployment, self_, driver_.machine(object),
+                          *driver_.membership(object));
+}
+
+const Object* ObjectService::replica(InstanceId object) const {
+  const ObjectEngine* const engine = engine_of(object);
+  const SessionObject* const state = engine == nullptr ? nullptr : engine->committed_state();
+  return state == nullptr ? nullptr : &state->inner();
+}
+
+bool ObjectService::follows_log(InstanceId object) const {
+  const SharedMembership membership = driver_.membership(object);
+  return membership->members.contains(self_) || membership->learners.contains(self_);
+}
+
+bool ObjectService::has_single_log(InstanceId object) const {
+  const ObjectEngine* const engine = engine_of(object);
+  return engine != nullptr && (engine->supports_ids() || engine->is_byzantine());
+}
+
+std::uint32_t ObjectService::cluster_version(InstanceId object) {
+  return gate_of(object).current();
+}
+
+std::uint64_t ObjectService::stamp_ms(InstanceId object) {
+  ReplicaSupervisor* const supervisor = supervisor_of(object);
+  if (supervisor != nullptr && supervisor->clock() != nullptr) return supervisor->stamp_ms();
+  return static_cast<std::uint64_t>(driver_.wall_clock() / 1ms);
+}
+
+}  // namespace parley

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The one path from a client to an object or a DApp. The Redis port, the HTTP routes, the embedded
+// node and the simulator's Redis clients all submit their requests here, and read the status and
+// the committed replica from here. For every caller, the service:
+//
+// - holds a request until the node has an agreed time and the cluster version that it needs;
+// - stamps a command with that time;
+// - repeats a read as a write if it finds a key that has expired.
+//
+// Pure: its driver supplies the clocks, the timers and the node.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "apps/service/call_targets.h"
+#include "apps/service/object_status.h"
+#include "apps/service/replica_supervisor.h"
+#include "apps/service/version_gate.h"
+
+namespace parley {
+
+/// Not a port of any instance. The result is Ok once the object has reached
+/// ServiceRequest::cluster_version, or NotSupported with the reason why it does not.
+inline constexpr PortId port_await_version{0xFFFF};
+
+struct ServiceRequest {
+  InstanceId instance;
+  PortId port = port_call;  ///< Or port_pull, port_invoke, port_push or port_await_version.
+  Bytes value{};
+  Duration timeout{};  ///< Ignored for a Call, which has its own.
+  std::uint32_t cluster_version = 0;
+  /// If it is given and expires, a request that is waiting is dropped without an answer.
+  std::optional<std::weak_ptr<const void>> caller{};
+};
+
+struct ServiceAnswer {
+  /// An encoded CallResult or Outcome. nullopt: none came in time, so the outcome is unknown.
+  std::optional<SharedBytes> value{};
+  /// Why the service itself gave up; otherwise empty. `value` then says that nothing was applied.
+  std::string_view refusal{};
+
+  std::optional<ByteView> view() const {
+    return value ? std::optional{value->view()} : std::nullopt;
+  }
+};
+
+class ObjectService {
+ public:
+  using Done = std::function<void(const ServiceAnswer& answer)>;
+
+  /// The references outlive the service, which lives as long as the driver runs tasks.
+  ObjectService(ServiceDriver& driver, const Tables& tables, PrincipalId self,
+                resp::CallTargets& targets, const ServiceOptions& options = {});
+
+  /// Precondition: the node has booted. `derived_quota` applies unless the deployment sets one.
+  void start(std::uint64_t derived_quota);
+  /// Acts on the hosts and the quota that a reload has put into the tables.
+  void reload(std::uint64_t derived_quota);
+  /// Refuses the requests that are waiting, and all later ones.
+  void stop();
+
+  /// `done` runs later, from a task of the driver. Precondition: the node hosts the instance.
+  void submit(ServiceRequest request, Done done);
+  /// Calls `done` once no crash can undo what the replica shows now, or with false after `timeout`.
+  void await_durable(InstanceId object, Duration timeout, std::function<void(bool)> done);
+
+  ObjectStatus status(InstanceId object) const;
+  /// The object after all methods that this node knows to be committed, valid until the node's next
+  /// step. Null if the backend shows none. It is current only while `follows_log`.
+  const Object* replica(InstanceId object) const;
+  bool follows_log(InstanceId object) const;
+  /// Whether one method may touch any number of keys.
+  bool has_single_log(InstanceId object) const;
+  /// The version under which the object applies the next command.
+  std::uint32_t cluster_version(InstanceId object);
+  /// The timestamp that a command would get now.
+  std::uint64_t stamp_ms(InstanceId object);
+
+  const resp::CallTarget& target(InstanceId instance) { return targets_.of(instance); }
+  /// Of the objects with a log that this node hosts.
+  const std::vector<std::unique_ptr<ReplicaSupervisor>>& supervisors() const {
+    return supervisors_;
+  }
+  ServiceDriver& driver() const { return driver_; }
+  const Tables& tables() const { return tables_; }
+  PrincipalId self() const { return self_; }
+  ServiceMutation mutation() const { return options_.mutation; }
+
+ private:
+  struct Pending {
+    ServiceRequest request;
+    Done done;
+    Duration since;
+    Duration deadline;
+  };
+  using SharedPending = std::shared_ptr<Pending>;
+
+  ReplicaSupervisor* supervisor_of(InstanceId object) const;
+  const ObjectEngine* engine_of(InstanceId object) const;
+  VersionGate& gate_of(InstanceId object);
+  const ReplicaSupervisor* part_without_ids(const ServiceRequest& request) const;
+  std::uint32_t version_needed(const ServiceRequest& request);
+
+  void advance(const SharedPending& pending, Duration now);
+  void hold(const SharedPending& pending);
+  void release_held();
+  void send(const SharedPending& pending, Duration left);
+  void stamp_invoked(ServiceRequest& request);
+  void on_answer(const SharedPending& pending, const ServiceAnswer& answer);
+  void answer_soon(const SharedPending& pending, ServiceAnswer answer);
+
+  ServiceDriver& driver_;
+  const Tables& tables_;
+  PrincipalId self_;
+  resp::CallTargets& targets_;
+  ServiceOptions options_;
+  std::vector<std::unique_ptr<ReplicaSupervisor>> supervisors_;
+  std::map<InstanceId, VersionGate> gates_;
+  std::deque<SharedPending> held_;
+  std::unique_ptr<ServiceDriver::Timer> held_timer_;
+  bool running_ = false;
+};
+
+/// The backend's name in messages: of a source, without its directory.
+inline std::string backend_name_of(const ObjectEntry& object) {
+  return object.backend.name.substr(object.backend.name.rfind('/') + 1);
+}
+
+}  // namespace parley

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// All that the service layer takes from outside: clocks, timers and one kernel node. The production
+// host implements it on an event loop, and the simulator in virtual time. No function here calls
+// back before it returns.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "apps/service/agreed_clock.h"
+#include "core/api/machine.h"
+#include "core/api/membership.h"
+
+namespace parley {
+
+class ReplicaSupervisor;
+
+class ServiceDriver {
+ public:
+  using Task = std::function<void()>;
+  /// nullopt: no reply came in time, so the outcome is unknown.
+  using Answer = std::function<void(std::optional<SharedBytes> value)>;
+
+  /// Runs its task once. Starting it again moves the moment, and destroying it cancels it.
+  class Timer {
+   public:
+    virtual ~Timer() = default;
+    virtual void start_after(Duration delay) = 0;
+    virtual void cancel() = 0;
+  };
+
+  virtual ~ServiceDriver() = default;
+  /// The monotonic clock.
+  virtual Duration now() const = 0;
+  /// Since 1970. It may be wrong, and may jump.
+  virtual Duration wall_clock() const = 0;
+  virtual std::uint64_t draw_number() = 0;
+  virtual void post(Task task) = 0;
+  virtual std::unique_ptr<Timer> make_timer(Task task) = 0;
+
+  /// Valid until the node's next step. Null if the node does not host the instance.
+  virtual const Machine* machine(InstanceId instance) const = 0;
+  virtual SharedMembership membership(InstanceId instance) const = 0;
+  /// Submits the value to the node. The answer waits until the node's blocking writes are durable.
+  virtual void request(InstanceId instance, PortId port, ByteView value, Duration timeout,
+                       Answer answer) = 0;
+  /// Called after each round of a supervisor, for logs and checks.
+  virtual void on_supervised(const ReplicaSupervisor& supervisor) = 0;
+};
+
+/// A seeded bug in the call path. The simulator's `redis` workload must find each of them.
+enum class ServiceMutation : std::uint8_t {
+  None,
+  UnstampedCommand,
+  StampSurvivesDelay,
+  LostWakeUp,
+  DeliversBeforeSync,
+  PipelineContinues,
+  ForgetsFailedWatch,
+  PopOutlivesClient,
+  OvertakesParkedClient,
+  DeliversEarlierMessages,
+};
+
+/// Production uses the defaults.
+struct ServiceOptions {
+  /// False: methods reach the log as their callers gave them, and no version or quota is agreed.
+  bool proposes_settings = true;
+  /// Whether an idle client of a Byzantine backend makes empty calls, which readiness depends on.
+  bool probes_replicas = true;
+  /// Whether clients call every ManagedObject, and not only those that [resp] names.
+  bool serves_managed_objects = false;
+  ClockMutation clock_mutation = ClockMutation::None;
+  ServiceMutation mutation = ServiceMutation::None;
+};
+
+}  // namespace parley
