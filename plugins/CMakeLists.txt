@@ -91,7 +91,8 @@ parley_add_plugin(object kv
   object/kv/set/commands.cc object/kv/set/algebra.cc object/kv/list/commands.cc
   object/kv/sorted_set/commands.cc object/kv/sorted_set/ranges.cc
   object/kv/sorted_set/combinations.cc object/kv/sort/commands.cc
-  object/kv/introspection.cc object/kv/deletions.cc object/kv/quota.cc)
+  object/kv/introspection.cc object/kv/deletions.cc object/kv/quota.cc object/kv/waits.cc
+  object/kv/waiting.cc)
 parley_add_plugin(object queue
   object/queue/plugin.cc object/queue/queue.cc)
 parley_add_plugin(object lock

@@ -146,6 +146,11 @@ void CallBatcher::on_answer(const std::shared_ptr<Batch>& batch, std::optional<B
     batch->members.front().ask.allow_large_reply();
     return distribute(*batch, Reader{{}}, 0, now);
   }
+  if (is_deferred(result)) {
+    // The service repeats each call alone. The blocked client's own pop may be among them.
+    for (Member& member : batch->members) member.ask.batchable = 0;
+    return distribute(*batch, Reader{{}}, 0, now);
+  }
   if (!combined) return answer(batch->members.front(), result, now);
   if (value_if(CallResultKind::NotSupported, result)) {
     // Nothing was applied, and the cause may be a single client's command.

@@ -43,7 +43,9 @@ void CallRouter::submit_alone(const std::weak_ptr<CallBatcher::Caller>& caller, 
 
 void CallRouter::call(Bytes value, std::size_t reply_limit, ObjectService::Done done) {
   if (reply_limit > 0) value = with_reply_limit(value, reply_limit, ++last_seed_);
-  service_.submit({facts_.instance, port_call, std::move(value)}, std::move(done));
+  service_.submit(
+      {.instance = facts_.instance, .value = std::move(value), .returns_deferral = true},
+      std::move(done));
 }
 
 }  // namespace parley::resp

@@ -17,8 +17,23 @@ class CallRouter final : private CallBatcher::Host {
 
   /// One of the caller's functions follows, from a task of its own, unless the caller has expired.
   void submit(const std::weak_ptr<CallBatcher::Caller>& caller, Ask ask);
+  /// Makes a call whose result no client waits for.
+  void submit_unanswered(Ask ask) { submit(no_client_, std::move(ask)); }
 
  private:
+  class NoClient final : public CallBatcher::Caller {
+   public:
+    explicit NoClient(CallRouter& router) : router_(router) {}
+    void answer(std::optional<ByteView> /*value*/) override {}
+    void refuse(std::string_view /*why*/) override {}
+    void resubmit(Ask ask, Duration /*since*/) override {
+      router_.submit_unanswered(std::move(ask));
+    }
+
+   private:
+    CallRouter& router_;
+  };
+
   void call(Bytes value, std::size_t reply_limit, ObjectService::Done done) override;
   Duration now() const override { return service_.driver().now(); }
   void post(std::function<void()> task) override { service_.driver().post(std::move(task)); }
@@ -32,6 +47,7 @@ class CallRouter final : private CallBatcher::Host {
   std::function<void(Duration)> observe_;
   const CommandInfo* with_command_ = facts_.commands.find("parley.with");
   CallBatcher batcher_{*this};
+  std::shared_ptr<NoClient> no_client_ = std::make_shared<NoClient>(*this);
   bool batches_ = false;
   std::uint16_t last_seed_ = 0;
 };

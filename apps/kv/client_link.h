@@ -18,6 +18,10 @@ class ClientLink : public CallBatcher::Caller {
   virtual void resume_soon() = 0;
   /// Whether the client has closed its side, even if that has not been read yet.
   virtual bool peer_has_closed() const = 0;
+  /// Whether bytes have arrived that the session has not been given yet.
+  virtual bool has_unread_requests() const = 0;
+  /// Since the last bytes were read.
+  virtual Duration idle_time() const = 0;
   /// Closes the connection at once.
   virtual void disconnect() = 0;
   virtual ClientInfo info() const = 0;

@@ -65,6 +65,21 @@ ClientInfo ClientServices::with_socket_info(ClientInfo info) {
   return connection == nullptr ? std::move(info) : connection->info();
 }
 
+bool ClientServices::peer_has_closed(std::uint64_t client) {
+  const std::shared_ptr<ClientLink> connection = find(client);
+  return connection == nullptr || connection->peer_has_closed();
+}
+
+bool ClientServices::has_unread_requests(std::uint64_t client) {
+  const std::shared_ptr<ClientLink> connection = find(client);
+  return connection != nullptr && connection->has_unread_requests();
+}
+
+Duration ClientServices::idle_time(std::uint64_t client) {
+  const std::shared_ptr<ClientLink> connection = find(client);
+  return connection == nullptr ? Duration::max() : connection->idle_time();
+}
+
 void ClientServices::disconnect(std::uint64_t client) {
   if (const std::shared_ptr<ClientLink> connection = find(client)) connection->disconnect();
 }
@@ -139,11 +154,12 @@ void ClientServices::read_events() {
   const bool complete = source->read_events(cursor_, [this](const ObjectEvent& event) {
     switch (event.kind) {
       case ObjectEvent::Kind::KeyReady:
+        if (facts_.mutation == ServiceMutation::LostWakeUp && waiters.blocked_count() == 0) return;
         return waiters.signal(event.database, event.name);
       case ObjectEvent::Kind::AllReady:
         return waiters.signal_all();
       case ObjectEvent::Kind::Message:
-        return subscriptions.post(event.name, event.payload);
+        return subscriptions.post(event.name, event.payload, UINT64_MAX, event.revision);
     }
   });
   cursor_ = source->events_end();
@@ -173,7 +189,7 @@ void ClientServices::wake(std::vector<Waiters::Wake> wakes) {
 void ClientServices::await_durable() {
   const std::uint64_t last = subscriptions.posted();
   if (std::exchange(awaited_, last) == last) return;
-  if (!facts_.has_object()) {
+  if (!facts_.has_object() || facts_.mutation == ServiceMutation::DeliversBeforeSync) {
     durable_ = last;
     return;
   }

@@ -32,6 +32,13 @@ class ClientServices : public SessionHost {
   Duration steady_time() override { return service_.driver().now(); }
   const Object* replica() override;
   bool is_outside_members() override;
+  bool records_waits() override {
+    return facts_.has_object() && service_.records_waits(facts_.instance);
+  }
+  void submit_unanswered(const Ask& ask) override { router_.submit_unanswered(ask); }
+  bool peer_has_closed(std::uint64_t client) override;
+  bool has_unread_requests(std::uint64_t client) override;
+  Duration idle_time(std::uint64_t client) override;
   void watch_replica() override;
   void review_waiters() override;
   std::vector<ClientInfo> clients() override;

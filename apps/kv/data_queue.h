@@ -20,6 +20,7 @@ class DataQueue {
   explicit DataQueue(const PortFacts& facts) : facts_(facts), joins_(facts.commands.has_batch()) {}
 
   bool empty() const { return entries_.empty(); }
+  std::size_t size() const { return entries_.size(); }
   std::size_t bytes() const { return encoded_.size(); }
   /// What to reserve for the replies to the commands that were last taken.
   std::size_t replies_bytes_max() const { return reply_bytes_; }

@@ -76,7 +76,8 @@ PortFacts facts_of_object(ObjectService& service, InstanceId object) {
           .wrapped = target.has_sessions(),
           .commands = *target.commands(),
           .is_client = entry.is_byzantine(),
-          .instance = object};
+          .instance = object,
+          .mutation = service.mutation()};
 }
 
 }  // namespace parley::resp

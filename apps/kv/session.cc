@@ -17,6 +17,13 @@ constexpr const char* no_data_commands =
     "ERR this port takes no data commands, because [resp] names no `object`; call what it serves "
     "with PARLEY.CALL NAME METHOD [ARGUMENT...]";
 
+/// Whether a call failed because of the cluster, and not because of what it asked for.
+bool is_cluster_failure(std::optional<ByteView> result) {
+  return !result || value_if(CallResultKind::NotApplied, result) ||
+         value_if(CallResultKind::AttemptNotApplied, result) ||
+         value_if(CallResultKind::Unknown, result);
+}
+
 }  // namespace
 
 Session::Session(const PortFacts& facts, SessionHost& host, std::uint64_t id, std::string peer)
@@ -44,6 +51,11 @@ void Session::receive(ByteView bytes) {
   if (!closing_) parser_.receive(bytes);
 }
 
+std::size_t Session::output_bytes() const {
+  const auto* const pending = std::get_if<PendingSubscription>(&asked_);
+  return output_.size() + (pending == nullptr ? 0 : pending->bytes());
+}
+
 std::size_t Session::requests_bytes() const {
   std::size_t bytes = parser_.held() + data_.bytes() + transaction_.bytes();
   if (const auto* executing = std::get_if<Executing>(&asked_))
@@ -57,7 +69,8 @@ std::size_t Session::requests_bytes() const {
 std::size_t Session::reply_bytes_max() const {
   // WATCH is answered with a status, and INFO needs no reservation either.
   if (std::holds_alternative<Versions>(asked_) || std::holds_alternative<CountingKeys>(asked_) ||
-      std::holds_alternative<AwaitingVersion>(asked_)) {
+      std::holds_alternative<AwaitingVersion>(asked_) ||
+      std::holds_alternative<PendingSubscription>(asked_)) {
     return scalar_reply_bytes;
   }
   if (std::holds_alternative<Attempting>(asked_) || std::holds_alternative<Resolving>(asked_)) {
@@ -74,6 +87,23 @@ bool Session::wants_input() const {
 }
 
 std::optional<Ask> Session::advance() {
+  std::optional<Ask> ask = next_ask();
+  if (!pipeline_.refuses_calls()) return ask;
+  for (; ask; ask = next_ask()) refuse(PipelineGuard::reason);
+  if (!pauses_ && pipeline_.on_drained(parser_.held() > 0)) closing_ = true;
+  return std::nullopt;
+}
+
+void Session::stop_pipeline() {
+  if (pipeline_.refuses_calls() || facts_.mutation == ServiceMutation::PipelineContinues) return;
+  pipeline_.on_failure({.pipelines = data_.size() + (held_ ? 1 : 0) > 1 || parser_.held() > 0,
+                        .has_unread_requests = host_.has_unread_requests(id_),
+                        .reads_replies = replies_ != Replies::Off,
+                        .idle_time = host_.idle_time(id_)},
+                       facts_.request_timeout);
+}
+
+std::optional<Ask> Session::next_ask() {
   pauses_ = false;
   // An answer led to the next question.
   if (ask_) return std::exchange(ask_, std::nullopt);
@@ -300,6 +330,7 @@ void Session::reply(const CommandReply& reply) {
 
 void Session::refuse_command(ErrorKind kind, std::string text) {
   host_.count_error(kind);
+  if (text.starts_with("CLUSTERDOWN") || kind == ErrorKind::Unknown) stop_pipeline();
   reply(failure(std::move(text)));
 }
 
@@ -309,6 +340,9 @@ void Session::forget_skip() {
 }
 
 void Session::answer(std::optional<ByteView> value) {
+  // INFO answers even without its call.
+  if (!uses_branch() && !std::holds_alternative<CountingKeys>(asked_) && is_cluster_failure(value))
+    stop_pipeline();
   // Out of the way first: an answer may lead to the next question.
   auto asked = std::exchange(asked_, Idle{});
   const bool single =
@@ -317,11 +351,13 @@ void Session::answer(std::optional<ByteView> value) {
   if (single && !waiting()) end_command();
 }
 
+bool Session::uses_branch() const {
+  return std::holds_alternative<Pulling>(asked_) || std::holds_alternative<Invoking>(asked_) ||
+         std::holds_alternative<Pushing>(asked_);
+}
+
 void Session::refuse(std::string_view why) {
-  const bool by_branch = std::holds_alternative<Pulling>(asked_) ||
-                         std::holds_alternative<Invoking>(asked_) ||
-                         std::holds_alternative<Pushing>(asked_);
-  if (!by_branch) {
+  if (!uses_branch()) {
     return answer(encode_result({CallResultKind::NotApplied, to_bytes(why)}));
   }
   asked_ = Idle{};

@@ -14,10 +14,13 @@
 #include "apps/kv/ask.h"
 #include "apps/kv/data_queue.h"
 #include "apps/kv/own_commands.h"
+#include "apps/kv/pending_subscription.h"
+#include "apps/kv/pipeline_guard.h"
 #include "apps/kv/reply_encoder.h"
 #include "apps/kv/request_parser.h"
 #include "apps/kv/session_host.h"
 #include "apps/kv/transaction.h"
+#include "apps/kv/wait_ticket.h"
 #include "core/api/convertible_object.h"
 
 namespace parley::resp {
@@ -49,7 +52,7 @@ class Session {
 
   /// Bytes for the client, in order; whoever sends them takes them away.
   std::string& output() { return output_; }
-  std::size_t output_bytes() const { return output_.size(); }
+  std::size_t output_bytes() const;
   /// The size of the requests that are buffered, queued in a transaction or being answered.
   std::size_t requests_bytes() const;
   /// The bytes that the request being read is known to lack.
@@ -144,6 +147,9 @@ class Session {
   };
 
   // Flow, in session.cc.
+  std::optional<Ask> next_ask();
+  bool uses_branch() const;
+  void stop_pipeline();
   bool take_request();
   void defer(WordViews words, const CommandInfo* info);
   Judged judge(WordViews words);
@@ -180,6 +186,8 @@ class Session {
   void block(BlockingCommand command);
   void join_waiters(BlockingCommand command, bool has_begun);
   void attempt(Attempting attempting);
+  void attempt_again(Attempting attempting);
+  void cancel_wait();
   void leave_waiters();
   void on_answer(Resolving& asked, const std::optional<ByteView>& value);
   void on_answer(Attempting& asked, const std::optional<ByteView>& value);
@@ -190,6 +198,8 @@ class Session {
   bool refuses_while_subscribed(const Judged& command);
   void subscribe(Subscriptions::Kind kind, const Words& words);
   void unsubscribe(Subscriptions::Kind kind, const Words& words);
+  Words add_subscriptions(Subscriptions::Kind kind, const Words& words, std::uint64_t after);
+  void on_answer(PendingSubscription& asked, const std::optional<ByteView>& value);
   void unsubscribe_all();
   void confirm_subscription(std::string_view verb, const std::string* name);
   CommandReply pubsub(const Words& words) const;
@@ -230,6 +240,7 @@ class Session {
 
   // Commands that call the object in their own way, in session_calls.cc.
   void watch(Words words);
+  CommandReply watch_versions(Words& keys, const CommandReply& answer);
   void exec();
   void ask_executing(Transaction transaction);
   void pull(const Words& words);
@@ -268,8 +279,11 @@ class Session {
   const CommandInfo* last_info_ = nullptr;
   DataQueue data_;
   Transaction transaction_;
+  PipelineGuard pipeline_;
+  std::optional<WaitTicket> ticket_;  ///< Of the blocking command, if the object records waits.
   std::variant<Idle, Data, Versions, Executing, Pulling, Invoking, Pushing, Calling,
-               AwaitingVersion, Resolving, Attempting, Parked, CountingKeys, Syncing>
+               AwaitingVersion, Resolving, Attempting, Parked, CountingKeys, Syncing,
+               PendingSubscription>
       asked_;
   std::optional<Ask> ask_;  ///< To be made next.
   std::string output_;

@@ -22,6 +22,13 @@ CommandReply timed_out() {
 }  // namespace
 
 void Session::block(BlockingCommand command) {
+  if (pipeline_.refuses_calls()) {
+    return refuse_command(ErrorKind::NotApplied,
+                          std::string{"CLUSTERDOWN "} + PipelineGuard::reason + ", not applied");
+  }
+  // The client may have left while the command waited behind earlier ones.
+  if (host_.idle_time(id_) > WaitTicket::fresh_time_min && host_.peer_has_closed(id_))
+    return close();
   if (!command.needs_last_ids()) return join_waiters(std::move(command), false);
   Words words{"PARLEY.LASTID"};
   words.insert(words.end(), command.keys().begin(), command.keys().end());
@@ -53,13 +60,16 @@ void Session::join_waiters(BlockingCommand command, bool has_begun) {
   if (closing_) return;
   Words words = command.words;
   const bool outlasts_type = has_begun && command.keys().size() == 1;
-  switch (host_.waiters.join(id_, std::move(command), host_.steady_time())) {
+  const Duration now = host_.steady_time();
+  if (host_.records_waits()) ticket_.emplace(facts_, id_, command, now);
+  switch (host_.waiters.join(id_, std::move(command), now, ticket_.has_value())) {
     case Waiters::Joined::Attempts:
       return attempt({.words = std::move(words), .outlasts_type = outlasts_type});
     case Waiters::Joined::Parked:
       asked_ = Parked{};
       return host_.review_waiters();
     case Waiters::Joined::Refused:
+      ticket_.reset();
       return refuse_command(ErrorKind::Command,
                             "ERR the blocked clients of this node wait for too many keys");
   }
@@ -67,7 +77,13 @@ void Session::join_waiters(BlockingCommand command, bool has_begun) {
 
 void Session::attempt(Attempting attempting) {
   Bytes method = encode_words(unstamped, attempting.words, database_);
-  const bool reads = attempting.reads = facts_.object.reads_only(method);
+  bool reads = facts_.object.reads_only(method);
+  // A command that only reads is logged once it has to wait, and not at its first attempt.
+  const bool has_read = std::exchange(attempting.reads, reads);
+  if (ticket_ && (!reads || has_read || ticket_->is_used())) {
+    method = encode_words(unstamped, ticket_->wrap(attempting.words, host_), database_);
+    reads = false;
+  }
   asked_ = std::move(attempting);
   ask_ = Ask{port_call, encode_call(call_of(facts_, std::move(method), reads))};
   // Clients that are woken together then share one log entry, in their order.
@@ -75,9 +91,19 @@ void Session::attempt(Attempting attempting) {
   ask_->reads = reads;
 }
 
+/// The keys have an element that came after the last attempt began.
+void Session::attempt_again(Attempting attempting) {
+  if (host_.peer_has_closed(id_)) return close();
+  if (ticket_.value().is_exhausted()) {
+    return unblock("CLUSTERDOWN this node's pops reach the leader too late, not applied");
+  }
+  attempt(std::move(attempting));
+}
+
 void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value) {
   CommandReply answer =
       reply_of(facts_, value ? decode_result(*value) : std::nullopt, asked.reads, host_);
+  if (ticket_ && ticket_->take_ready(answer)) return attempt_again(std::move(asked));
   auto* const failed = std::get_if<CommandReply::Failure>(&answer.value);
   const bool has_wrong_type = failed != nullptr && failed->text.starts_with("WRONGTYPE");
   if (std::holds_alternative<CommandReply::Nil>(answer.value) ||
@@ -86,7 +112,9 @@ void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value)
       // A configuration master removes a slow node for a while, so the client should try another.
       return unblock(host_.is_outside_members() ? not_a_member : cannot_block);
     }
-    host_.waiters.park(id_);
+    if (ticket_ && !ticket_->is_used()) return attempt(std::move(asked));
+    const Duration renewal = host_.steady_time() + WaitTicket::renewal_interval;
+    host_.waiters.park(id_, ticket_ ? std::optional{renewal} : std::nullopt);
     asked_ = Parked{};
     return host_.review_waiters();
   }
@@ -98,22 +126,40 @@ void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value)
       failed->text = "NOGROUP the consumer group this client was blocked on no longer exists";
     }
   }
+  if (!value_if(CallResultKind::Ok, value)) cancel_wait();
   leave_waiters();
   reply(answer);
 }
 
+/// Otherwise the object would defer commands for a client that takes nothing.
+void Session::cancel_wait() {
+  if (!ticket_ || !ticket_->is_used()) return;
+  const Words words = ticket_->cancellation(host_.waiters.command_of(id_).words);
+  const Call call = call_of(facts_, encode_words(unstamped, words, database_), false);
+  host_.submit_unanswered(
+      {.port = port_call, .value = encode_call(call), .batchable = 1, .scalar_replies = true});
+}
+
 void Session::leave_waiters() {
+  ticket_.reset();
   host_.waiters.leave(id_);
   host_.review_waiters();
 }
 
 void Session::wake(Waiters::Wake wake) {
-  if (wake.words.empty()) return unblock({});
+  if (wake.words.empty()) {
+    ticket_.reset();  // Its lease ends with the timeout.
+    return unblock({});
+  }
   began_at_ = host_.steady_time();
-  attempt({.words = std::move(wake.words), .is_retry = true, .lost_key = wake.lost_key});
+  attempt({.words = std::move(wake.words),
+           .is_retry = true,
+           .outlasts_type = wake.renews,
+           .lost_key = wake.lost_key});
 }
 
 void Session::unblock(const std::string& error) {
+  cancel_wait();
   leave_waiters();
   const bool was_parked = parked();
   asked_ = Idle{};
@@ -129,6 +175,7 @@ void Session::unblock(const std::string& error) {
 }
 
 void Session::close() {
+  cancel_wait();
   leave_waiters();
   unsubscribe_all();
   if (parked()) asked_ = Idle{};

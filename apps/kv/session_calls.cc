@@ -40,21 +40,30 @@ void Session::watch(Words words) {
 }
 
 void Session::on_answer(Versions& asked, const std::optional<ByteView>& value) {
-  CommandReply answer = reply_of(facts_, result_of(value), true, host_);
-  if (std::holds_alternative<CommandReply::Failure>(answer.value)) return reply(answer);
+  const CommandReply answer =
+      watch_versions(asked.keys, reply_of(facts_, result_of(value), true, host_));
+  if (answer != ok_reply() && facts_.mutation != ServiceMutation::ForgetsFailedWatch) {
+    transaction_.fail_watch();
+  }
+  reply(answer);
+}
+
+/// Returns the reply to WATCH.
+CommandReply Session::watch_versions(Words& keys, const CommandReply& answer) {
+  if (std::holds_alternative<CommandReply::Failure>(answer.value)) return answer;
   const auto* versions = std::get_if<CommandReply::Array>(&answer.value);
-  if (versions == nullptr || versions->size() != asked.keys.size()) {
-    return refuse_command(ErrorKind::Object, "ERR the object does not tell versions of keys");
-  }
-  for (std::size_t i = 0; i < asked.keys.size(); ++i) {
-    std::optional<std::string> version = version_text((*versions)[i]);
+  const bool has_all = versions != nullptr && versions->size() == keys.size();
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    std::optional<std::string> version = has_all ? version_text((*versions)[i]) : std::nullopt;
     if (!version) {
-      return refuse_command(ErrorKind::Object, "ERR the object does not tell versions of keys");
+      host_.count_error(ErrorKind::Object);
+      return failure("ERR the object does not tell versions of keys");
     }
-    if (transaction_.watch(std::move(asked.keys[i]), *std::move(version), database_)) continue;
-    return refuse_command(ErrorKind::Command, "ERR too many keys are watched");
+    if (transaction_.watch(std::move(keys[i]), *std::move(version), database_)) continue;
+    host_.count_error(ErrorKind::Command);
+    return failure("ERR too many keys are watched");
   }
-  reply(ok_reply());
+  return ok_reply();
 }
 
 void Session::exec() {

@@ -69,12 +69,17 @@ void Session::check_version(Judged& command, WordViews words) {
   } else if (command.own != nullptr && command.own->id == OwnCommandId::Sync) {
     const CommandInfo* const revision = facts_.commands.find("parley.revision");
     if (revision != nullptr) command.version = revision->since;
+  } else if (command.own != nullptr && (command.own->id == OwnCommandId::Subscribe ||
+                                        command.own->id == OwnCommandId::PatternSubscribe)) {
+    // A node that does not know the version yet may still have old messages to apply.
+    if (facts_.commands.has_wait()) command.version = cluster_version_waits;
+    command.runs_anyway = true;
   } else if (command.own != nullptr && command.own->id == OwnCommandId::Exec) {
     bytes =
         transaction_.items().size() > early_version_commands_max ? SIZE_MAX : transaction_.bytes();
   }
   if (command.version == 0 && bytes > early_version_bytes_max) {
-    command.version = cluster_version_supported;
+    command.version = cluster_version_large_values;
     command.runs_anyway = true;
   }
   if (command.version > 0 && command.version <= host_.cluster_version()) command.version = 0;

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/kv/ask.h"
 #include "apps/kv/client_info.h"
 #include "apps/kv/command_statistics.h"
 #include "apps/kv/discovery.h"
@@ -54,6 +55,7 @@ struct PortFacts {
   ServedNames served{};
   std::uint64_t life = 0;  ///< Differs between the starts of the node.
   InstanceId instance{};   ///< Of the object, if there is one.
+  ServiceMutation mutation = ServiceMutation::None;
 
   bool has_object() const { return !object_name.empty(); }
 };
@@ -126,6 +128,10 @@ class SessionHost {
   virtual const Object* replica() { return nullptr; }
   /// Whether `replica` is null only because this node is not among the members at present.
   virtual bool is_outside_members() { return false; }
+  /// Whether the object records blocked clients, and numbers its messages.
+  virtual bool records_waits() { return false; }
+  /// Makes a call whose result no client waits for.
+  virtual void submit_unanswered(const Ask& /*ask*/) {}
   /// To be called before a client joins `waiters` or subscribes. It may close any session.
   virtual void watch_replica() {}
   /// To be called after a client has parked or has left `waiters`.
@@ -134,6 +140,10 @@ class SessionHost {
 
   virtual std::vector<ClientInfo> clients() { return {}; }
   virtual ClientInfo with_socket_info(ClientInfo info) { return info; }
+  /// As in ClientLink.
+  virtual bool peer_has_closed(std::uint64_t /*client*/) { return false; }
+  virtual bool has_unread_requests(std::uint64_t /*client*/) { return false; }
+  virtual Duration idle_time(std::uint64_t /*client*/) { return Duration::max(); }
   virtual void disconnect(std::uint64_t /*client*/) {}
   /// Calls Session::unblock. Precondition: the client is parked.
   virtual void unblock(std::uint64_t /*client*/, const std::string& /*error*/) {}

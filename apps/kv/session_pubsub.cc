@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "apps/kv/command_words.h"
+#include "apps/kv/replica_queries.h"
 #include "apps/kv/session.h"
 
 namespace parley::resp {
@@ -50,18 +51,57 @@ void Session::subscribe(Subscriptions::Kind kind, const Words& words) {
   }
   host_.watch_replica();
   if (closing_) return;
+  const bool settles =
+      host_.records_waits() && facts_.mutation != ServiceMutation::DeliversEarlierMessages;
+  const std::size_t start = output_.size();
+  Words added = add_subscriptions(kind, words, settles ? Subscriptions::unsettled : 0);
+  if (!settles || added.empty()) return;
+  asked_ = PendingSubscription{kind, std::move(added), output_.substr(start)};
+  output_.resize(start);
+  ask_ = Ask{port_call, encode_call(call_of(facts_, revision_method(), true))};
+  ask_->batchable = 1;
+  ask_->reads = ask_->scalar_replies = true;
+}
+
+/// Writes the replies, and returns the names that are new to this client.
+Words Session::add_subscriptions(Subscriptions::Kind kind, const Words& words,
+                                 std::uint64_t after) {
   const bool to_patterns = kind == Subscriptions::patterns;
+  Words added;
   for (const std::string& name : std::span{words}.subspan(1)) {
     if (to_patterns && name.size() > Subscriptions::pattern_size_max) {
       host_.count_error(ErrorKind::Command);
-      return reply(pattern_too_long());
+      reply(pattern_too_long());
+      break;
     }
-    if (!host_.subscriptions.subscribe(id_, kind, name)) {
-      return refuse_command(ErrorKind::Command, "ERR no memory for more subscriptions, so " +
-                                                    quoted_word(name) + " was not subscribed to");
+    const std::size_t before = host_.subscriptions.count_of(id_, kind);
+    if (!host_.subscriptions.subscribe(id_, kind, name, after)) {
+      refuse_command(ErrorKind::Command, "ERR no memory for more subscriptions, so " +
+                                             quoted_word(name) + " was not subscribed to");
+      break;
     }
+    if (host_.subscriptions.count_of(id_, kind) > before) added.push_back(name);
     confirm_subscription(to_patterns ? "psubscribe" : "subscribe", &name);
   }
+  return added;
+}
+
+void Session::on_answer(PendingSubscription& asked, const std::optional<ByteView>& value) {
+  const CommandReply answer =
+      reply_of(facts_, value ? decode_result(*value) : std::nullopt, true, host_);
+  Subscriptions& all = host_.subscriptions;
+  const auto* const number = std::get_if<std::int64_t>(&answer.value);
+  if (number == nullptr) {
+    for (const std::string& name : asked.added()) all.unsubscribe(id_, asked.kind(), name);
+    subscribed_ =
+        all.count_of(id_, Subscriptions::channels) + all.count_of(id_, Subscriptions::patterns) > 0;
+    reply(answer);
+    return asked.release(Subscriptions::unsettled, output_);
+  }
+  const auto revision = static_cast<std::uint64_t>(*number);
+  for (const std::string& name : asked.added()) all.settle(id_, asked.kind(), name, revision);
+  output_ += asked.confirmation();
+  asked.release(revision, output_);
 }
 
 void Session::unsubscribe(Subscriptions::Kind kind, const Words& words) {
@@ -97,12 +137,17 @@ bool Session::refuses_while_subscribed(const Judged& command) {
 
 void Session::deliver(const Subscriptions::Delivery& delivery) {
   if (closing_) return;
+  const std::size_t start = output_.size();
   const bool by_pattern = delivery.pattern != nullptr;
   append_push_header(output_, by_pattern ? 4 : 3, protocol_);
   append_pushed_text(output_, by_pattern ? "pmessage" : "message");
   if (by_pattern) append_pushed_text(output_, *delivery.pattern);
   append_pushed_text(output_, delivery.message->channel);
   append_pushed_text(output_, delivery.message->payload);
+  if (auto* const pending = std::get_if<PendingSubscription>(&asked_)) {
+    pending->keep(delivery, output_.substr(start));
+    output_.resize(start);
+  }
 }
 
 CommandReply Session::pubsub(const Words& words) const {

@@ -7,6 +7,7 @@
 // revision, the file is written from a copy of it, one part in each turn of the event loop.
 #include <utility>
 
+#include "apps/kv/replica_queries.h"
 #include "apps/kv/session.h"
 #include "core/base/prng.h"
 
@@ -27,17 +28,6 @@ std::string make_end_mark(std::uint64_t seed) {
   std::string mark;
   while (mark.size() < end_mark_size) mark += "0123456789abcdef"[prng.below(16)];
   return mark;
-}
-
-Bytes revision_method() {
-  return encode_words(unstamped, {"PARLEY.REVISION"});
-}
-
-bool has_reached(const Object& replica, std::int64_t revision) {
-  const std::optional<CommandReply> reply =
-      decode_command_reply(replica.clone()->apply(revision_method()));
-  const auto* const reached = reply ? std::get_if<std::int64_t>(&reply->value) : nullptr;
-  return reached != nullptr && *reached >= revision;
 }
 
 }  // namespace
@@ -84,7 +74,7 @@ void Session::on_answer(Syncing& asked, const std::optional<ByteView>& value) {
   }
   // Further reads only pass the time, or a replica could chase a busy leader for ever.
   asked.revision = asked.revision.value_or(*revision);
-  if (!has_reached(*replica, *asked.revision)) {
+  if (revision_of(*replica) < *asked.revision) {
     const auto timeout =
         std::chrono::duration_cast<std::chrono::milliseconds>(facts_.request_timeout);
     if (host_.wall_clock_ms() - asked.began_ms < static_cast<std::uint64_t>(timeout.count())) {

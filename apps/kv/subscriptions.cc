@@ -20,7 +20,8 @@ std::size_t message_bytes(const Subscriptions::Message& message) {
 
 }  // namespace
 
-bool Subscriptions::subscribe(Client client, Kind kind, const std::string& name) {
+bool Subscriptions::subscribe(Client client, Kind kind, const std::string& name,
+                              std::uint64_t revision) {
   const auto found = clients_.find(client);
   if (found != clients_.end() && found->second.names[kind].contains(name)) return true;
   const std::size_t bytes = subscription_bytes(name);
@@ -30,8 +31,16 @@ bool Subscriptions::subscribe(Client client, Kind kind, const std::string& name)
   own.names[kind].insert(name);
   own.bytes += bytes;
   bytes_ += bytes;
-  topics_[kind][name].emplace(client, posted_);
+  topics_[kind][name].emplace(client, Start{posted_, revision});
   return true;
+}
+
+void Subscriptions::settle(Client client, Kind kind, const std::string& name,
+                           std::uint64_t revision) {
+  const auto topic = topics_[kind].find(name);
+  if (topic == topics_[kind].end()) return;
+  const auto own = topic->second.find(client);
+  if (own != topic->second.end()) own->second.revision = revision;
 }
 
 void Subscriptions::unsubscribe(Client client, Kind kind, const std::string& name) {
@@ -90,12 +99,12 @@ std::size_t Subscriptions::receivers_of(std::string_view channel) const {
   return count;
 }
 
-void Subscriptions::post(std::string_view channel, std::string_view payload,
-                         std::uint64_t audience) {
+void Subscriptions::post(std::string_view channel, std::string_view payload, std::uint64_t audience,
+                         std::uint64_t revision) {
   if (receivers_of(channel) == 0) return;
   ++posted_;
   undelivered_.push_back(
-      {posted_, std::min(audience, posted_), std::string{channel}, std::string{payload}});
+      {posted_, std::min(audience, posted_), std::string{channel}, std::string{payload}, revision});
   undelivered_bytes_ += message_bytes(undelivered_.back());
 }
 
@@ -108,8 +117,11 @@ Subscriptions::Deliveries Subscriptions::take(std::uint64_t last, std::size_t de
     undelivered_bytes_ -= message_bytes(message);
     const auto address = [&](const Subscribers& subscribers, const std::string* pattern) {
       count += subscribers.size();
-      for (const auto& [client, since] : subscribers) {
-        if (since < message.audience) taken.by_client[client].push_back({&message, pattern});
+      for (const auto& [client, start] : subscribers) {
+        const bool may_be_older = message.revision != 0 && message.revision <= start.revision;
+        if (start.posted >= message.audience || (may_be_older && start.revision != unsettled))
+          continue;
+        taken.by_client[client].push_back({&message, pattern, may_be_older});
       }
     };
     const auto topic = topics_[channels].find(message.channel);

@@ -35,10 +35,12 @@ class Subscriptions {
     std::uint64_t audience;  ///< As in post.
     std::string channel;
     std::string payload;
+    std::uint64_t revision;  ///< As in ObjectEvent.
   };
   struct Delivery {
     const Message* message;
     const std::string* pattern;  ///< Null: the client has subscribed to the channel itself.
+    bool is_unsettled;           ///< The message may be older than the subscription.
   };
   struct Deliveries {
     std::deque<Message> messages{};
@@ -46,8 +48,13 @@ class Subscriptions {
     std::map<Client, std::vector<Delivery>> by_client{};  ///< Points into the other two.
   };
 
-  /// False: there is no memory for it.
-  bool subscribe(Client client, Kind kind, const std::string& name);
+  /// The revision at which a subscription began is not known yet.
+  static constexpr std::uint64_t unsettled = UINT64_MAX;
+
+  /// It gets only messages after that revision. False: there is no memory for it.
+  bool subscribe(Client client, Kind kind, const std::string& name, std::uint64_t revision = 0);
+  /// Gives an unsettled subscription its revision.
+  void settle(Client client, Kind kind, const std::string& name, std::uint64_t revision);
   void unsubscribe(Client client, Kind kind, const std::string& name);
   void leave(Client client);
 
@@ -65,8 +72,8 @@ class Subscriptions {
   /// Stands for the subscriptions that exist now.
   std::uint64_t audience() { return ++posted_; }
   /// Keeps the message if it has a receiver. An `audience` leaves out later subscriptions.
-  void post(std::string_view channel, std::string_view payload,
-            std::uint64_t audience = UINT64_MAX);
+  void post(std::string_view channel, std::string_view payload, std::uint64_t audience = UINT64_MAX,
+            std::uint64_t revision = 0);
   /// No message that was kept has a higher number.
   std::uint64_t posted() const { return posted_; }
   std::size_t undelivered_bytes() const { return undelivered_bytes_; }
@@ -75,8 +82,11 @@ class Subscriptions {
   Deliveries take(std::uint64_t last, std::size_t deliveries_max);
 
  private:
-  /// Each subscriber, and the number of the last message that was posted before it subscribed.
-  using Subscribers = std::map<Client, std::uint64_t>;
+  struct Start {
+    std::uint64_t posted;  ///< The number of the last message before the subscription.
+    std::uint64_t revision;
+  };
+  using Subscribers = std::map<Client, Start>;
   struct OfClient {
     std::array<std::set<std::string>, 2> names{};
     std::size_t bytes = 0;

@@ -34,7 +34,9 @@ class Transaction {
   void begin() { open_ = true; }
   /// Something queued was refused: EXEC will not run.
   void spoil() { spoiled_ = open_; }
-  bool spoiled() const { return spoiled_; }
+  bool spoiled() const { return spoiled_ || watch_failed_; }
+  /// A key that the client relies on is not watched, so the next EXEC must not run.
+  void fail_watch() { watch_failed_ = true; }
   /// False, and no effect: there is no room.
   bool queue(Words words, bool own) {
     // In the method a command also has its count, and perhaps PARLEY.DB and a number.
@@ -61,6 +63,7 @@ class Transaction {
   void unwatch() {
     for (const Watched& each : watched_) bytes_ -= each.key.size() + each.version.size();
     watched_.clear();
+    watch_failed_ = false;
   }
 
   std::size_t bytes() const { return bytes_; }
@@ -89,6 +92,7 @@ class Transaction {
   std::size_t words_count_ = 0;
   bool open_ = false;
   bool spoiled_ = false;
+  bool watch_failed_ = false;
   std::vector<Item> items_;
   std::vector<Watched> watched_;
 };

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/kv/replica_queries.h"
 #include "apps/service/data_commands.h"
 
 namespace parley::resp {
@@ -14,12 +15,6 @@ std::size_t waiter_bytes(const BlockingCommand& command) {
   std::size_t bytes = command.form.keys_count * (queue_overhead + command.pool().size());
   for (const std::string& word : command.words) bytes += sizeof(std::string) + 3 * word.size();
   return bytes;
-}
-
-/// At the replica's own time. A key that has expired since then only causes a needless attempt.
-CommandReply rehearse(Object& copy, std::uint32_t database, const Words& words) {
-  return decode_command_reply(copy.apply(encode_words(0, words, database)))
-      .value_or(CommandReply{});
 }
 
 /// The indexes of the keys that have the command's type.
@@ -34,14 +29,15 @@ std::vector<std::size_t> keys_of_its_type(Object& copy, const BlockingCommand& c
 
 }  // namespace
 
-Waiters::Joined Waiters::join(Client client, BlockingCommand command, Duration now) {
+Waiters::Joined Waiters::join(Client client, BlockingCommand command, Duration now,
+                              bool is_recorded) {
   const std::size_t bytes = waiter_bytes(command);
   if (bytes > small_bytes && bytes_ + bytes > bytes_max) return Joined::Refused;
   bytes_ += bytes;
   const Arrival arrival = ++clock_;
   arrivals_.emplace(client, arrival);
-  Waiter& waiter =
-      waiters_.emplace(arrival, Waiter{client, std::move(command), bytes}).first->second;
+  Waiter& waiter = waiters_.emplace(arrival, Waiter{client, std::move(command), bytes, is_recorded})
+                       .first->second;
   const Duration timeout = waiter.command.form.timeout;
   if (timeout > Duration{}) waiter.deadline = now + timeout;
   const std::string pool = waiter.command.pool();
@@ -51,7 +47,7 @@ Waiters::Joined Waiters::join(Client client, BlockingCommand command, Duration n
     if (queue->second.arrivals.insert(arrival).second) waiter.queues.push_back(queue);
     is_behind = is_behind || queue->second.parked > 0;
   }
-  if (!is_behind || !waiter.command.consumes()) {
+  if (is_recorded || !is_behind || !waiter.command.consumes()) {
     begin_attempt(arrival, waiter);
     return Joined::Attempts;
   }
@@ -59,9 +55,11 @@ Waiters::Joined Waiters::join(Client client, BlockingCommand command, Duration n
   return Joined::Parked;
 }
 
-void Waiters::park(Client client) {
+void Waiters::park(Client client, std::optional<Duration> renewal) {
   const Arrival arrival = arrivals_.at(client);
   Waiter& waiter = waiters_.at(arrival);
+  waiter.wakes_at =
+      renewal ? std::min(*renewal, waiter.deadline.value_or(*renewal)) : waiter.deadline;
   set_parked(arrival, waiter, true);
   if (!std::exchange(waiter.has_parked, true)) ++blocked_count_;
   if (may_retry(waiter)) unexamined_.insert(arrival);
@@ -95,11 +93,11 @@ void Waiters::set_parked(Arrival arrival, Waiter& waiter, bool parked) {
   for (const Queues::iterator& queue : waiter.queues) {
     queue->second.parked = parked ? queue->second.parked + 1 : queue->second.parked - 1;
   }
-  if (!waiter.deadline) return;
+  if (!waiter.wakes_at) return;
   if (parked) {
-    deadlines_.emplace(*waiter.deadline, arrival);
+    deadlines_.emplace(*waiter.wakes_at, arrival);
   } else {
-    deadlines_.erase({*waiter.deadline, arrival});
+    deadlines_.erase({*waiter.wakes_at, arrival});
   }
 }
 
@@ -164,6 +162,8 @@ bool Waiters::examine(Arrival arrival, Object& copy, std::vector<Wake>& wakes) {
   const BlockingCommand& command = waiter.command;
   const bool retries = may_retry(waiter);
   if (!retries && !command.consumes()) return true;
+  // The object defers a newcomer for those that have parked, so nothing is set aside for it.
+  if (waiter.is_recorded && !waiter.has_parked) return true;
   Wake wake{waiter.client, command.words};
   CommandReply reply = rehearse(copy, command.database, wake.words);
   const auto* const failed = std::get_if<CommandReply::Failure>(&reply.value);
@@ -193,6 +193,11 @@ std::vector<Waiters::Wake> Waiters::take_expired(Duration now) {
   while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
     const Arrival arrival = deadlines_.begin()->second;
     Waiter& waiter = waiters_.at(arrival);
+    if (waiter.deadline.value_or(Duration::max()) > now) {
+      wakes.push_back({.client = waiter.client, .words = waiter.command.words, .renews = true});
+      set_parked(arrival, waiter, false);
+      continue;
+    }
     wakes.push_back({waiter.client, waiter.tried_at == 0 ? waiter.command.words : Words{}});
     begin_attempt(arrival, waiter);
   }

@@ -37,12 +37,14 @@ class Waiters {
     Client client;
     Words words;            ///< Empty: the client has timed out, and makes no attempt.
     bool lost_key = false;  ///< A stream whose consumer group it waited for is gone.
+    bool renews = false;    ///< The attempt only renews the lease of the wait.
   };
 
-  /// Precondition: the client is not here.
-  Joined join(Client client, BlockingCommand command, Duration now);
-  /// The client's attempt found nothing.
-  void park(Client client);
+  /// Precondition: the client is not here. `is_recorded`: its first attempt tells the object that
+  /// it waits, and the object keeps it from overtaking other clients.
+  Joined join(Client client, BlockingCommand command, Duration now, bool is_recorded = false);
+  /// The client's attempt found nothing. It makes another one at `renewal`.
+  void park(Client client, std::optional<Duration> renewal = {});
   /// Has no effect if the client is not here.
   void leave(Client client);
 
@@ -64,6 +66,10 @@ class Waiters {
   bool empty() const { return waiters_.empty(); }
   /// Clients that have parked and are not answered yet.
   std::size_t blocked_count() const { return blocked_count_; }
+  /// Precondition: the client is here.
+  const BlockingCommand& command_of(Client client) const {
+    return waiters_.at(arrivals_.at(client)).command;
+  }
   bool is_parked(Client client) const;
   std::vector<Client> parked_clients() const;
 
@@ -80,7 +86,9 @@ class Waiters {
     Client client;
     BlockingCommand command;
     std::size_t bytes;
+    bool is_recorded;
     std::optional<Duration> deadline{};
+    std::optional<Duration> wakes_at{};  ///< The deadline, or an earlier renewal.
     std::vector<Queues::iterator> queues{};
     std::uint64_t tried_at = 0;  ///< `clock_` when its last attempt began; 0: it has made none.
     bool parked = false;

@@ -95,6 +95,7 @@ class DataCommands {
   /// Whether the object knows PARLEY.BATCH.
   bool has_batch() const { return known_.contains("parley.batch"); }
   bool has_tick() const { return known_.contains("parley.tick"); }
+  bool has_wait() const { return known_.contains("parley.wait"); }
   bool has_watch() const { return known_.contains("parley.watch"); }
   /// What an empty object answers.
   CommandReply ask_empty(const Words& words) const;

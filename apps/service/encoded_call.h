@@ -59,6 +59,12 @@ inline std::optional<ByteView> value_if(CallResultKind kind, std::optional<ByteV
   return reader.finished(value);
 }
 
+/// Whether the object deferred the method (stamp_deferrable_bit).
+inline bool is_deferred(std::optional<ByteView> result) {
+  const std::optional<ByteView> value = value_if(CallResultKind::Ok, result);
+  return value && value->empty();
+}
+
 /// Replaces the timeout of an encoded Call and, if one is given, the timestamp of its Command.
 void stamp_call(Bytes& call, Duration timeout, std::optional<std::uint64_t> stamp_ms);
 

@@ -12,9 +12,10 @@ namespace {
 
 /// The engine answers within the call's own timeout; this is for when it cannot.
 constexpr Duration answer_grace = 1s;
-constexpr Duration held_poll_interval = 5ms;
+constexpr Duration held_poll_interval = 2ms;
 /// How long a procedure with an id waits for the members of a new cluster to agree on a version.
 constexpr Duration cluster_version_wait = 600ms;
+constexpr Duration deferral_pause_max = 100ms;
 constexpr Duration pull_wait_max = 1s;
 constexpr const char* node_is_stopping = "the node is stopping";
 
@@ -63,7 +64,7 @@ ObjectService::ObjectService(ServiceDriver& driver, const Tables& tables, Princi
     const auto* const object = dynamic_cast<const SessionObject*>(tables.objects[i].get());
     if (object == nullptr || !route.hosts.contains(self)) continue;
     supervisors_.push_back(std::make_unique<ReplicaSupervisor>(
-        ReplicaSupervisor::Parts{driver, tables, self, options_}, route, *object));
+        ReplicaSupervisor::Parts{driver, tables, self, options_, targets}, route, *object));
   }
 }
 
@@ -122,7 +123,12 @@ void ObjectService::advance(const SharedPending& pending, Duration now) {
   const Duration left = pending->deadline - now;
   if (request.caller && request.caller->expired()) return;
   if (!running_) return answer_soon(pending, refusal_of(request, node_is_stopping));
-  if (left < call_timeout_min) return answer_soon(pending, refusal_of(request, "no quorum"));
+  if (left < call_timeout_min) {
+    const char* const why =
+        pending->deferred_until ? "a blocked client has not yet taken its element" : "no quorum";
+    return answer_soon(pending, refusal_of(request, why));
+  }
+  if (pending->deferred_until > now) return hold(pending);
   if (request.cluster_version > 0) {
     const std::optional<CallResult> verdict =
         gate_of(request.instance).verdict(request.cluster_version, now, left);
@@ -188,8 +194,13 @@ void ObjectService::send(const SharedPending& pending, Duration left) {
   if (request.port == port_call) {
     std::optional<std::uint64_t> stamp;
     if (target(request.instance).commands() != nullptr) {
-      stamp = stamp_ms(request.instance);
-      may_repeat = resp::parts_of_call(request.value).mode == CallMode::AtLeastOnce;
+      const bool reads = resp::parts_of_call(request.value).mode == CallMode::AtLeastOnce;
+      // A method that is replicated in pieces is too large to keep and to send again.
+      pending->is_deferrable = !reads && request.value.size() <= call_method_size_max &&
+                               records_waits(request.instance) &&
+                               mutation() != ServiceMutation::OvertakesParkedClient;
+      stamp = stamp_ms(request.instance) | (pending->is_deferrable ? stamp_deferrable_bit : 0);
+      may_repeat = reads || (pending->is_deferrable && !request.returns_deferral);
     }
     resp::stamp_call(request.value, left, stamp);
   }
@@ -220,6 +231,11 @@ void ObjectService::on_answer(const SharedPending& pending, const ServiceAnswer&
   Bytes& call = pending->request.value;
   if (!call.empty() && resp::log_time_if_asked(call, answer.view())) {
     return advance(pending, driver_.now());
+  }
+  if (!call.empty() && pending->is_deferrable && resp::is_deferred(answer.view())) {
+    const Duration now = driver_.now();
+    pending->deferred_until = now + std::min((now - pending->since) / 4, deferral_pause_max);
+    return hold(pending);
   }
   pending->done(answer);
 }
@@ -277,6 +293,12 @@ bool ObjectService::has_single_log(InstanceId object) const {
 
 std::uint32_t ObjectService::cluster_version(InstanceId object) {
   return gate_of(object).current();
+}
+
+bool ObjectService::records_waits(InstanceId object) {
+  const resp::DataCommands* const commands = target(object).commands();
+  return commands != nullptr && commands->has_wait() &&
+         cluster_version(object) >= cluster_version_waits;
 }
 
 std::uint64_t ObjectService::stamp_ms(InstanceId object) {

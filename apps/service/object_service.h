@@ -6,7 +6,8 @@
 //
 // - holds a request until the node has an agreed time and the cluster version that it needs;
 // - stamps a command with that time;
-// - repeats a read as a write if it finds a key that has expired.
+// - repeats a read as a write if it finds a key that has expired;
+// - repeats a write that the object has deferred, because a blocked client comes first.
 //
 // Pure: its driver supplies the clocks, the timers and the node.
 #pragma once
@@ -35,6 +36,8 @@ struct ServiceRequest {
   std::uint32_t cluster_version = 0;
   /// If it is given and expires, a request that is waiting is dropped without an answer.
   std::optional<std::weak_ptr<const void>> caller{};
+  /// The caller gets the empty result of a deferred method, and repeats the method itself.
+  bool returns_deferral = false;
 };
 
 struct ServiceAnswer {
@@ -77,6 +80,8 @@ class ObjectService {
   bool has_single_log(InstanceId object) const;
   /// The version under which the object applies the next command.
   std::uint32_t cluster_version(InstanceId object);
+  /// Whether the object records blocked clients, and defers methods for their sake.
+  bool records_waits(InstanceId object);
   /// The timestamp that a command would get now.
   std::uint64_t stamp_ms(InstanceId object);
 
@@ -96,6 +101,8 @@ class ObjectService {
     Done done;
     Duration since;
     Duration deadline;
+    bool is_deferrable = false;
+    std::optional<Duration> deferred_until{};
   };
   using SharedPending = std::shared_ptr<Pending>;
 

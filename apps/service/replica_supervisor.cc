@@ -36,6 +36,8 @@ ReplicaSupervisor::ReplicaSupervisor(const Parts& parts, const InstanceRoute& ro
   if (has_quota() || resp.object == route.name) {
     clock_.emplace(parts.self, parts.driver.draw_number() | 1, resp.clock_skew_max,
                    parts.options.clock_mutation);
+    stamps_methods_ = managed_ != nullptr ? decode_command(managed_->tick_method(1)).has_value()
+                                          : parts.targets.of(route.id).commands() != nullptr;
   }
 }
 
@@ -67,11 +69,16 @@ bool ReplicaSupervisor::takes_commands() const {
   return (!clock_ || clock_->source() != TimeSource::Unknown) && engine().settings().has_value();
 }
 
-std::uint64_t ReplicaSupervisor::stamp_ms() {
+std::uint64_t ReplicaSupervisor::current_stamp() const {
   const std::uint64_t stamp = whole_milliseconds(clock_->time_at(parts_.driver.now()));
-  if (clock_->source() != TimeSource::Provisional || managed_ == nullptr) return stamp;
-  stamped_provisionally_ = true;
-  return stamp | stamp_provisional_bit;
+  const bool is_provisional = clock_->source() == TimeSource::Provisional && managed_ != nullptr;
+  return is_provisional ? stamp | stamp_provisional_bit : stamp;
+}
+
+std::uint64_t ReplicaSupervisor::stamp_ms() {
+  const std::uint64_t stamp = current_stamp();
+  if ((stamp & stamp_provisional_bit) != 0) stamped_provisionally_ = true;
+  return stamp;
 }
 
 Duration ReplicaSupervisor::logged_time() const {
@@ -95,6 +102,7 @@ void ReplicaSupervisor::on_timer() {
   } else {
     submit_settings(*membership);
   }
+  report_time(now);
   parts_.driver.on_supervised(*this);
   const bool is_settled = !clock_ && !is_byzantine() && engine().settings();
   timer_->start_after(is_settled ? Duration{1s} : poll_interval_);
@@ -245,6 +253,15 @@ void ReplicaSupervisor::update_clock(const ClockReading& now, const PrincipalSet
   // The object measures the jump between the last provisional stamp and the first agreed one.
   log_time(whole_milliseconds(before) | stamp_provisional_bit);
   log_time(stamp_ms());
+}
+
+/// The engine gives this time to a command that has been delayed (core/objects/method_clock.h).
+void ReplicaSupervisor::report_time(const ClockReading& now) {
+  if (!stamps_methods_ || now.monotonic < next_time_at_ || !takes_commands()) return;
+  if (!engine().takes_calls() || parts_.options.mutation == ServiceMutation::StampSurvivesDelay)
+    return;
+  next_time_at_ = now.monotonic + 2 * poll_interval_;
+  tell_engine(port_engine_time, written([&](Writer& out) { out.varint(current_stamp()); }));
 }
 
 void ReplicaSupervisor::log_time(std::uint64_t stamp) {

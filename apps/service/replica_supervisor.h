@@ -13,6 +13,7 @@
 #include <optional>
 
 #include "apps/service/agreed_clock.h"
+#include "apps/service/call_targets.h"
 #include "apps/service/quota_offers.h"
 #include "apps/service/service_driver.h"
 #include "core/kernel/tables.h"
@@ -30,6 +31,7 @@ class ReplicaSupervisor {
     const Tables& tables;
     PrincipalId self;
     const ServiceOptions& options;
+    resp::CallTargets& targets;
   };
 
   /// `object`: the instance's initial state.
@@ -58,11 +60,13 @@ class ReplicaSupervisor {
   void supervise_byzantine(const ClockReading& now, const Membership& membership);
   void receive_reports(const ClockReading& now);
   void send_reports(const ClockReading& now, const PrincipalSet& members);
+  std::uint64_t current_stamp() const;
   std::uint32_t version_to_offer() const;
   PrincipalSet members_never_started(const PrincipalSet& members);
   void on_settings_taken();
   void submit_settings(const Membership& membership);
   void update_clock(const ClockReading& now, const PrincipalSet& members);
+  void report_time(const ClockReading& now);
   void log_time(std::uint64_t stamp);
   void tell_engine(PortId port, ByteView value);
 
@@ -74,6 +78,8 @@ class ReplicaSupervisor {
   QuotaOffers offers_;
   Duration next_reports_at_{};
   Duration next_clock_at_{};
+  Duration next_time_at_{};
+  bool stamps_methods_ = false;  ///< Every method of the object is a Command.
   bool submitting_ = false;
   /// The highest cluster version that another host has reported.
   std::uint32_t reported_version_ = cluster_version_baseline;

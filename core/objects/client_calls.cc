@@ -85,6 +85,7 @@ Bytes ClientCalls::Client::run(const IdentifiedCall& call, const ApplyMethod& ap
     return identified_result(CallResultKind::IdReused, {});
   }
   const Bytes result = apply_method(call.method);
+  if (call.is_deferrable && result.empty()) return identified_result(CallResultKind::Ok, {});
   steps.insert(at, {call.step, call.digest, SharedBytes{result}});
   while (steps.size() > steps_per_client_max || bytes() > bytes_per_client_max) {
     expired_below = std::uint64_t{steps.front().number} + 1;

@@ -32,6 +32,7 @@ struct IdentifiedCall {
   std::uint32_t step = 0;
   std::uint64_t digest = 0;  ///< Equal for all attempts of one call.
   ByteView method;
+  bool is_deferrable = false;  ///< An empty result is then not remembered. It is not encoded.
 };
 
 IdentifiedCall identified_call(const ClientCallId& id, ByteView method);

@@ -25,8 +25,10 @@ inline constexpr std::uint32_t cluster_version_client_ids = 3;
 /// From this version on, methods and results may be large (large_values.h), and every member of
 /// a backend with follower reads serves them.
 inline constexpr std::uint32_t cluster_version_large_values = 4;
+/// From this version on, an object may record blocked clients and defer methods for their sake.
+inline constexpr std::uint32_t cluster_version_waits = 5;
 /// The highest version whose rules this release implements.
-inline constexpr std::uint32_t cluster_version_supported = 4;
+inline constexpr std::uint32_t cluster_version_supported = 5;
 
 /// A quota as one node proposes it.
 struct QuotaProposal {

@@ -102,6 +102,10 @@ void ObjectEngine::on_submit(const Submit& submit, Effects& effects) {
   if (submit.port == port_engine_settings) return on_settings(submit, effects);
   if (submit.port == port_host_reports) return on_reports(submit, effects);
   if (submit.port == port_engine_hosts) return on_hosts(submit, effects);
+  if (submit.port == port_engine_time) {
+    clock_.set(Reader{submit.value}.varint());
+    return effects.push_back(Reply{submit.request, {}});
+  }
   if (submit.port == port_delay) on_own_delay(submit);
   pass(submit, effects);
 }
@@ -347,6 +351,7 @@ std::unique_ptr<Machine> ObjectEngine::clone() const {
   auto copy = std::make_unique<ObjectEngine>(spec_, backend_->clone());
   copy->caretaker_ = caretaker_;
   copy->pushes_ = pushes_;
+  copy->clock_ = clock_;
   copy->self_ = self_;
   copy->members_ = members_;
   copy->asked_ = asked_;
@@ -420,7 +425,9 @@ void ObjectEngine::encode(StateWriter& out) const {
   const bool offers = offered_version_ > cluster_version_baseline || version_checks_ > 0;
   const bool large = upload_session_ != 0 || !held_results_.empty() || !absent_.empty();
   out.u8(static_cast<std::uint8_t>((opening_ ? 1 : 0) | (ticking_ ? 2 : 0) | (settings_ ? 4 : 0) |
-                                   (offers ? 8 : 0) | (large ? 16 : 0)));
+                                   (offers ? 8 : 0) | (large ? 16 : 0) |
+                                   (clock_.stamp() > 0 ? 32 : 0)));
+  if (clock_.stamp() > 0) out.varint(clock_.stamp());
   if (large) {
     out.principals(absent_);
     out.varint(upload_session_);

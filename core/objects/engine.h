@@ -31,6 +31,7 @@
 #include "core/api/machine.h"
 #include "core/api/object.h"
 #include "core/objects/caretaker.h"
+#include "core/objects/method_clock.h"
 #include "core/objects/push_history.h"
 #include "core/objects/session_object.h"
 #include "core/objects/standing.h"
@@ -49,6 +50,7 @@ inline constexpr PortId port_host_reports{0xFE11};     ///< Takes any number of 
 inline constexpr PortId port_engine_hosts{0xFE12};     ///< Takes encode_engine_hosts.
 /// Takes encode_host_clock. Only a Byzantine backend serves it, on replicas and on clients.
 inline constexpr PortId port_host_clock{0xFE13};
+inline constexpr PortId port_engine_time{0xFE14};  ///< Takes a varint, for MethodClock.
 inline constexpr std::size_t host_report_size_max = 256;
 /// The engine's own timer; a backend uses lower ones.
 inline constexpr TimerId timer_engine_tick{0x8000'0000};
@@ -199,7 +201,7 @@ class ObjectEngine final : public Machine {
     /// If there is one, the call needs no session.
     std::shared_ptr<const ClientCallId> id{};
     bool only_reads = false;
-    /// The engine's own, without an asker: opens the session for uploads, or cancels an upload.
+    /// The engine's own, without an asker: opens the uploads' session, or times or cancels one.
     bool serves_uploads = false;
     bool needs_preparing = false;  ///< Of an upload.
     std::size_t uploaded = 0;      ///< Where its next piece begins.
@@ -285,6 +287,7 @@ class ObjectEngine final : public Machine {
   // One call.
   void add(ActiveCall call, Effects& effects);
   void attempt(CallId id, ActiveCall& call, Effects& effects);
+  void refresh_stamp(ActiveCall& call, Effects& effects);
   void after_pull(CallId id, ActiveCall& call, const Outcome& outcome, Effects& effects);
   void after_push(CallId id, ActiveCall& call, const Outcome& outcome, ByteView result,
                   Effects& effects);
@@ -315,6 +318,7 @@ class ObjectEngine final : public Machine {
   const Object* bare_object_ = without_sessions(spec_.object);
   std::optional<Caretaker> caretaker_;
   PushHistory pushes_;
+  MethodClock clock_;
   PrincipalId self_{};
   SharedMembership members_ = std::make_shared<const Membership>();  ///< As far as is known here.
   std::optional<PrincipalId> asked_{};  ///< By a node that is no member.

@@ -53,6 +53,7 @@ void ObjectEngine::attempt(CallId id, ActiveCall& call, Effects& effects) {
   call.pushed_before = call.pushed;
   call.owner.reset();
   call.redirected = false;
+  refresh_stamp(call, effects);
   if (stands_outside() && !call.asker.member && !reads_locally(call)) {
     return forward(id, call, whom_to_ask(), effects);
   }
@@ -62,6 +63,24 @@ void ObjectEngine::attempt(CallId id, ActiveCall& call, Effects& effects) {
       .partition = spec_.object.partition(wrapped_method(id, call)).value_or(Bytes{}),
       .moves_owner = false};
   ask(id, call, port_pull, encode_call(pull));
+}
+
+void ObjectEngine::refresh_stamp(ActiveCall& call, Effects& effects) {
+  if (clock_.stamp() == 0 || call.opens || call.only_reads || call.stages_piece()) return;
+  if (!call.is_upload()) {
+    const auto command = call.wrapped ? inner_method(call.method) : ByteView{call.method};
+    if (command) clock_.refresh(call.method, command->size());
+  } else if (const auto* const managed = dynamic_cast<const ManagedObject*>(bare_object_)) {
+    // The timestamp went with the first piece, so the time is logged ahead of the last one.
+    add({.asker = {},
+         .mode = CallMode::AtMostOnce,
+         .attempts_left = 1,
+         .ticks_left = forward_ticks,
+         .method = managed->tick_method(clock_.stamp()),
+         .memoised = false,
+         .serves_uploads = true},
+        effects);
+  }
 }
 
 void ObjectEngine::open_session(Effects& effects) {
@@ -89,6 +108,7 @@ void ObjectEngine::after_pull(CallId id, ActiveCall& call, const Outcome& outcom
   if (outcome.kind == OutcomeKind::Ok) {
     call.stage = Stage::Invoking;
     call.branch = outcome.branch;
+    if (!call.is_upload()) refresh_stamp(call, effects);  // The pull may have taken long.
     return ask(id, call, port_invoke,
                encode_call(InvokeCall{outcome.branch, to_bytes(wrapped_method(id, call)), false}));
   }

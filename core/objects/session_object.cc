@@ -121,6 +121,12 @@ ByteView without_settings(ByteView method) {
   return outer ? outer->method : method;
 }
 
+std::optional<ByteView> inner_method(ByteView method) {
+  method = without_settings(method);
+  const std::optional<IdentifiedCall> call = decode_identified_method(method);
+  return call ? call->method : inner_of(method);
+}
+
 Bytes plain_method(ByteView inner) {
   Bytes method;
   method.reserve(inner.size() + 1);
@@ -241,8 +247,7 @@ bool SessionObject::needs_preparing(ByteView method) const {
   if (const auto piece = decode_piece_method(method)) {
     return piece->needs_preparing && piece->is_last();
   }
-  std::optional<ByteView> inner = inner_of(method);
-  if (const auto call = decode_identified_method(method)) inner = call->method;
+  const std::optional<ByteView> inner = inner_method(method);
   return inner && inner_->needs_preparing(*inner);
 }
 
@@ -410,10 +415,12 @@ Bytes SessionObject::apply_prepared_piece(const MethodPiece& piece) {
   return decode_piece_method(without_settings(whole)) ? incomplete_result(0) : apply(whole);
 }
 
-Bytes SessionObject::apply_identified(const IdentifiedCall& call) {
+Bytes SessionObject::apply_identified(IdentifiedCall call) {
   std::shared_ptr<ClientCalls>& calls = memory().client_calls;
   if (calls == nullptr) calls = std::make_shared<ClientCalls>();
   if (calls.use_count() > 1) calls = std::make_shared<ClientCalls>(*calls);
+  call.is_deferrable = settings().version() >= cluster_version_waits && managed() != nullptr &&
+                       (Reader{call.method}.varint() & stamp_deferrable_bit) != 0;
   return calls->apply(
       call, [this](ByteView method) { return apply_inner(method); },
       std::clamp<std::uint64_t>(settings().quota(), results_bytes_min, ClientCalls::bytes_max));

@@ -185,7 +185,7 @@ class SessionObject final : public Object, public PreparingObject {
   Bytes apply_admitted(Session& session, SessionCall call, ByteView inner);
   Bytes apply_piece(const MethodPiece& piece);
   Bytes apply_prepared_piece(const MethodPiece& piece);
-  Bytes apply_identified(const IdentifiedCall& call);
+  Bytes apply_identified(IdentifiedCall call);
   void adopt_settings();
   void set_inner_quota(std::uint64_t bytes);
   void write_memory(Bytes& out) const;
@@ -203,6 +203,9 @@ class SessionObject final : public Object, public PreparingObject {
 
 /// A snapshot of the object as its backend has it, in the words of the deployment's.
 std::string state_in_words(const Object& object, ByteView snapshot);
+
+/// The end of a method that the wrapped object gets; nullopt if it gets none, or only a piece.
+std::optional<ByteView> inner_method(ByteView method);
 
 /// A decided method as its caller gave it, without the settings that the engine put in front.
 ByteView without_settings(ByteView method);

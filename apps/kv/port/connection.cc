@@ -197,6 +197,11 @@ bool Connection::peer_has_closed() const {
   return ended_ || ::poll(&state, 1, 0) > 0;
 }
 
+bool Connection::has_unread_requests() const {
+  int unread = 0;
+  return !backlog_.empty() || (::ioctl(socket_.fd(), SIOCINQ, &unread) == 0 && unread > 0);
+}
+
 ClientInfo Connection::info() const {
   const SteadyClock::time_point now = SteadyClock::now();
   ClientInfo info = session_.info();

@@ -57,6 +57,8 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   void resume() override;
   void resume_soon() override;
   bool peer_has_closed() const override;
+  bool has_unread_requests() const override;
+  Duration idle_time() const override { return SteadyClock::now() - read_at_; }
   void disconnect() override { finish(); }
 
  private:

@@ -99,7 +99,7 @@ class Served {
       object->set_cluster_version(version);
       return managed == nullptr || managed->import_parts(single_part(state)) == ImportResult::Done;
     };
-    const std::uint32_t newest = cluster_version_supported;
+    const std::uint32_t newest = cluster_version_large_values;
     std::uint32_t version = client_->cluster_version().value_or(newest);
     if (version >= newest || holds(version) || !holds(newest)) return {};
     const auto end = std::chrono::steady_clock::now() + version_patience;

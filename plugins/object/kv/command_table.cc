@@ -11,6 +11,7 @@
 #include "plugins/object/kv/sort/commands.h"
 #include "plugins/object/kv/sorted_set/commands.h"
 #include "plugins/object/kv/stream/commands.h"
+#include "plugins/object/kv/waiting.h"
 
 namespace parley::kv {
 namespace {
@@ -48,6 +49,8 @@ constexpr std::array basic_commands = std::to_array<CommandSpec>({
      "Runs a command in another database.", 4},
     {"parley.keyspace", 1, reads | fast, 0, 0, 0, run_parley_keyspace, server,
      "Counts the keys of each database.", 4},
+    {"parley.wait", -6, writes | not_in_scripts, 0, 0, 0, run_parley_wait, transactions,
+     "Attempts a blocking command, and records its client if it finds nothing.", 5},
     {"parley.with", -4, writes | nests, 0, 0, 0, run_parley_with, transactions,
      "Runs a command with a limit on its reply and a seed for random reads.", 4},
     {"substr", 4, reads, 1, 1, 1, run_getrange, string, "Returns a part of a string.", 4},

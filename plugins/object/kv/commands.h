@@ -90,7 +90,7 @@ Addressed address_of(std::uint32_t cluster_version, Words words);
 Words without_options(std::uint32_t cluster_version, Words words);
 
 /// Whether the words, run as a command under that cluster version, can never change a state.
-bool only_reads(Words words, std::uint32_t cluster_version = version_with_collections);
+bool only_reads(Words words, std::uint32_t cluster_version = version_with_waits);
 /// The one key that the words, run as a command, are about; nullopt if they are
 /// about none, more than one, or all.
 std::optional<std::string_view> only_key(Words words);

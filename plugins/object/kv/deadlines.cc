@@ -132,7 +132,7 @@ CommandReply run_parley_rewind(Call& call) {
   // Keys that clients have seen expire must not come back.
   while (call.keys.reclaim_one()) {
   }
-  call.keys.shift_deadlines(-ahead, 0);
+  call.keys.shift_times(-ahead, 0);
   call.state.provisional.reset();
   call.state.now_ms = call.moment.now_ms = present;
   return {ahead};

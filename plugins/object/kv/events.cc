@@ -16,7 +16,8 @@ struct Events::Link {
         kind(event.kind),
         database(event.database),
         name(event.name),
-        payload(event.payload) {}
+        payload(event.payload),
+        revision(event.revision) {}
   Link(const Link&) = delete;
   /// Frees the list in a loop, because recursion would overflow the stack.
   ~Link() {
@@ -29,6 +30,7 @@ struct Events::Link {
   std::uint32_t database;
   std::string name;
   std::string payload;
+  std::uint64_t revision;
 };
 
 void Events::signal(std::uint32_t database, std::string_view key) {
@@ -60,7 +62,7 @@ bool Events::read(const EventCursor& cursor,
     }
   }
   for (auto link = unread.rbegin(); link != unread.rend(); ++link) {
-    visit({(*link)->kind, (*link)->database, (*link)->name, (*link)->payload});
+    visit({(*link)->kind, (*link)->database, (*link)->name, (*link)->payload, (*link)->revision});
   }
   return true;
 }
@@ -71,7 +73,8 @@ CommandReply run_publish(Call& call) {
     return error("channel exceeds maximum allowed size (" + std::to_string(key_size_max) +
                  " bytes)");
   }
-  call.state.events.publish(call.words[1], call.words[2]);
+  const bool counts = call.state.cluster_version >= version_with_waits;
+  call.state.events.publish(call.words[1], call.words[2], counts ? ++call.state.version : 0);
   return number_reply(0);
 }
 

@@ -24,8 +24,8 @@ class Events {
   void signal(std::uint32_t database, std::string_view key);
   /// For changes of whole databases.
   void signal_all() { append({}); }
-  void publish(std::string_view channel, std::string_view payload) {
-    append({ObjectEvent::Kind::Message, 0, channel, payload});
+  void publish(std::string_view channel, std::string_view payload, std::uint64_t revision = 0) {
+    append({ObjectEvent::Kind::Message, 0, channel, payload, revision});
   }
 
   /// As in EventSource.

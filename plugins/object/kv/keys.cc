@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "plugins/object/kv/limits.h"
+#include "plugins/object/kv/stream/stream.h"
 
 namespace parley::kv {
 namespace {
@@ -12,6 +13,17 @@ constexpr Tree no_keys;
 
 bool keeps_key(const Collection& collection) {
   return collection.size() > 0 || collection.type() == Type::Stream;
+}
+
+void shift_streams(Tree& keys, std::int64_t by_ms, std::uint64_t after_version) {
+  std::vector<std::size_t> positions;
+  for (Tree::Cursor at = keys.begin(); at; at.next()) {
+    if (type_of(*at) == Type::Stream && at->version() > after_version)
+      positions.push_back(at.rank());
+  }
+  for (const std::size_t position : positions) {
+    static_cast<streams::Stream*>(keys.own(keys.at(position)).collection())->shift_times(by_ms);
+  }
 }
 
 }  // namespace
@@ -42,6 +54,7 @@ void Keys::put_made(std::string_view key, std::int64_t deadline_ms, Make&& make)
     return;
   }
   if (moment_.over_ceiling) return;
+  note_change(key);
   const EntryPointer entry = make(++state_.version);
   const std::uint64_t hash = hash_of(key);
   Tree& keys = tree_to_change();
@@ -81,6 +94,7 @@ Entry* Keys::own(std::string_view key) {
 }
 
 void Keys::finish_change(Entry& owned, std::uint64_t bytes_before) {
+  note_change(owned.key());
   tree_to_change().recount(bytes_before, owned);
   owned.set_version(++state_.version);
   if (owned.collection() != nullptr && !keeps_key(*owned.collection())) return remove(owned);
@@ -115,7 +129,18 @@ bool Keys::erase(std::string_view key) {
   return was_there;
 }
 
+void Keys::note_change(std::string_view key) {
+  if (moment_.changed_awaited_keys != nullptr && state_.waits.is_awaited(database_, key)) {
+    moment_.changed_awaited_keys->insert({database_, std::string{key}});
+  }
+}
+
+void Keys::note_change_of_all() {
+  if (moment_.changed_awaited_keys != nullptr) *moment_.changed_awaited_keys = state_.waits.keys();
+}
+
 void Keys::remove(const Entry& entry) {
+  note_change(entry.key());
   if (state_.cluster_version > 1) state_.deletions.add(deletion_hash(entry.key()), entry.version());
   if (state_.has_collections()) ++state_.version;
   if (type_of(entry) == Type::Stream) signal(entry.key());
@@ -127,10 +152,12 @@ void Keys::clear() {
   if (state_.cluster_version > 1) state_.deletions = Deletions{state_.version};
   if (state_.has_collections()) ++state_.version;
   if (tree().collections_count() > 0) state_.events.signal_all();
+  note_change_of_all();
   tree_to_change() = Tree{};
 }
 
 void Keys::swap_with(std::size_t other_database) {
+  note_change_of_all();
   Tree& other = state_.database_to_change(other_database);
   std::swap(tree_to_change(), other);
   state_.swap_version = ++state_.version;
@@ -143,6 +170,7 @@ void Keys::signal(std::string_view key) {
 
 void Keys::begin_write() {
   state_.now_ms = now_ms();
+  if (!state_.waits.empty()) state_.waits.reclaim(now_ms());
   for (std::size_t left = expired_per_write_max; left > 0; --left) {
     if (!reclaim_one()) return;
   }
@@ -158,9 +186,11 @@ bool Keys::reclaim_one() {
   return false;
 }
 
-void Keys::shift_deadlines(std::int64_t by_ms, std::uint64_t after_version) {
+void Keys::shift_times(std::int64_t by_ms, std::uint64_t after_version) {
+  state_.waits.shift(by_ms);
   for (std::size_t number = 0; number < state_.databases_in_use(); ++number) {
     Tree& keys = state_.database_to_change(number);
+    if (state_.cluster_version >= version_with_waits) shift_streams(keys, by_ms, after_version);
     // An entry stays where it is until its own key is replaced.
     std::vector<const Entry*> entries;
     for (Tree::Cursor at = keys.begin(); at; at.next()) {

@@ -22,6 +22,7 @@
 #include "plugins/object/kv/events.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/tree.h"
+#include "plugins/object/kv/waits.h"
 
 namespace parley::kv {
 
@@ -49,6 +50,7 @@ struct State {
   Events events{};                     ///< Not in snapshots.
   /// The version of the last SWAPDB, which counts as a change of every key. 0: there was none.
   std::uint64_t swap_version = 0;
+  Waits waits{};  ///< Empty before version_with_waits.
   // Set from outside, and not in snapshots.
   std::uint32_t cluster_version = 1;
   std::uint64_t quota = no_memory_quota;
@@ -94,6 +96,10 @@ struct Moment {
   std::uint64_t random_reads = 0;              ///< Calls of Keys::chance_for_read.
   script::Preparation* preparation = nullptr;  ///< Not null while the leader prepares the method.
   bool is_prepared = false;                    ///< The method holds the effects of its scripts.
+  bool is_deferrable = false;                  ///< Its stamp has stamp_deferrable_bit.
+  bool is_deferred = false;  ///< The latest command was undone for a blocked client.
+  /// If it is not null, it collects the changed keys that have blocked clients.
+  std::set<DatabaseKey>* changed_awaited_keys = nullptr;
 };
 
 /// A collection that a command reads.
@@ -184,8 +190,8 @@ class Keys {
   void begin_write();
   /// Removes one expired key. False if there is none.
   bool reclaim_one();
-  /// Moves the deadlines of the keys whose version is above `after_version`, and keeps versions.
-  void shift_deadlines(std::int64_t by_ms, std::uint64_t after_version);
+  /// Moves every time in the keys whose version is above `after_version`, and keeps versions.
+  void shift_times(std::int64_t by_ms, std::uint64_t after_version);
 
  private:
   template <class T>
@@ -194,6 +200,8 @@ class Keys {
   Tree& tree_to_change() { return state_.database_to_change(database_); }
   template <class Make>
   void put_made(std::string_view key, std::int64_t deadline_ms, Make&& make);
+  void note_change(std::string_view key);
+  void note_change_of_all();
   void remove(const Entry& entry);
   /// The live entry of the key, which nothing shares any more; null if there is none.
   Entry* own(std::string_view key);

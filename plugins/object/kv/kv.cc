@@ -13,7 +13,8 @@
 namespace parley::kv {
 namespace {
 
-constexpr std::uint64_t stamp_flags = stamp_provisional_bit | script::stamp_prepared_bit;
+constexpr std::uint64_t stamp_flags =
+    stamp_provisional_bit | stamp_deferrable_bit | script::stamp_prepared_bit;
 
 /// What is wrong with a method before its words are looked at.
 enum class Unusable { Malformed, TooLarge, BadStamp };
@@ -48,7 +49,7 @@ void end_provisional_time(State& state, std::int64_t agreed_ms) {
   Keys keys{state, last};
   while (keys.reclaim_one()) {
   }
-  keys.shift_deadlines(agreed_ms - state.now_ms, state.provisional->after_version);
+  keys.shift_times(agreed_ms - state.now_ms, state.provisional->after_version);
   state.provisional.reset();
   state.now_ms = agreed_ms;
 }
@@ -103,7 +104,9 @@ Prepared KeyValues::prepare(ByteView method, std::size_t size_max, PreparationCa
 Bytes KeyValues::run(const CommandView& command, script::Preparation* preparation) {
   const Limits limits = state_.limits();
   const bool is_prepared = (command.stamp_ms & script::stamp_prepared_bit) != 0;
-  if (is_prepared && !state_.has_collections()) {
+  const bool is_deferrable = (command.stamp_ms & stamp_deferrable_bit) != 0;
+  if ((is_prepared && !state_.has_collections()) ||
+      (is_deferrable && state_.cluster_version < version_with_waits)) {
     return encode_command_reply(refusal(Unusable::BadStamp, limits.method_size));
   }
   const bool provisional = (command.stamp_ms & stamp_provisional_bit) != 0;
@@ -120,9 +123,11 @@ Bytes KeyValues::run(const CommandView& command, script::Preparation* preparatio
   Moment moment{.now_ms = std::max(state_.now_ms, stamp),
                 .agreed_stamp_ms = provisional ? 0 : stamp,
                 .preparation = preparation,
-                .is_prepared = is_prepared};
+                .is_prepared = is_prepared,
+                .is_deferrable = is_deferrable};
   std::size_t room_left = limits.reply_size;
   CommandReply reply = run_command(state_, moment, command.words, room_left);
+  if (moment.is_deferred) return {};
   if (moment.ahead_of_state && state_.now_ms < moment.now_ms) {
     if (only_reads(command.words, state_.cluster_version))
       return encode_command_reply(time_not_logged());

@@ -11,6 +11,9 @@ namespace parley::kv {
 /// From this cluster version on, the store has collections, databases, scripts and the large
 /// limits.
 inline constexpr std::uint32_t version_with_collections = 4;
+/// From this one on, the store records blocked clients (waits.h), a message raises the revision,
+/// and the times in streams move along with deadlines.
+inline constexpr std::uint32_t version_with_waits = 5;
 
 inline constexpr std::size_t key_size_max = std::size_t{64} << 10;
 inline constexpr std::size_t value_size_max = std::size_t{512} << 10;

@@ -8,6 +8,7 @@
 #include "plugins/object/kv/commands.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/quota.h"
+#include "plugins/object/kv/waiting.h"
 
 namespace parley::kv {
 namespace {
@@ -78,7 +79,7 @@ bool came_too_late(const Call& batch, const CommandReply& reply) {
 }
 
 /// The specification, if the words keep to it.
-const CommandSpec* usable(Words words, std::uint32_t cluster_version = version_with_collections) {
+const CommandSpec* usable(Words words, std::uint32_t cluster_version = version_with_waits) {
   const CommandSpec* const spec = known_command(cluster_version, words[0]);
   return spec != nullptr && has_arity(*spec, words.size()) ? spec : nullptr;
 }
@@ -267,13 +268,20 @@ CommandReply run_command(State& state, Moment& moment, Words words, std::size_t&
   if (itself_writes) {
     call.keys.begin_write();
     if (auto wrong = too_large(*spec, words, state.limits().value_size)) return *std::move(wrong);
-    // A transaction is charged as a whole.
-    if (within != Within::Transaction) {
-      return run_within_quota(call, growth_max_of(state, *spec, words),
-                              [&] { return spec->run(call); });
-    }
   }
-  return spec->run(call);
+  // A transaction is charged and deferred as a whole. PARLEY.WAIT leaves both to its command.
+  if (spec->run == run_parley_wait) {
+    return within == Within::Transaction ? nested_call(spec->name) : spec->run(call);
+  }
+  if (within == Within::Transaction) return spec->run(call);
+  const auto run = [&call, spec] {
+    if ((spec->flags & (writes | nests)) != writes) return spec->run(call);
+    return run_within_quota(call, growth_max_of(call.state, *spec, call.words),
+                            [&] { return spec->run(call); });
+  };
+  const bool yields = moment.is_deferrable && !state.waits.empty() &&
+                      (itself_writes || spec->run == run_parley_exec);
+  return yields ? run_after_waiters(call, *spec, run) : run();
 }
 
 // PARLEY.EXEC pairs_count (key version)* (words_count word+)*
@@ -344,6 +352,10 @@ CommandReply run_parley_batch(Call& call) {
     if (replies.size() % Tree::prefetch_max == 0) prefetch_keys(call.state, rest);
     CommandReply reply = run_command(call.state, call.moment, rest.front(), call.room_left,
                                      Within::Batch, call.keys.database());
+    if (call.moment.is_deferred) {
+      call.moment.is_deferred = replies.empty();
+      break;
+    }
     if (!replies.empty() && came_too_late(call, reply)) break;
     if (call.moment.has_reply_limit && is_failure(reply) && reply == call.no_room()) return reply;
     replies.push_back(std::move(reply));

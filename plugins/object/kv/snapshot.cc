@@ -13,15 +13,19 @@ namespace {
 constexpr std::uint8_t first_form = 0x81;
 constexpr std::uint8_t second_form = 0x82;
 constexpr std::uint8_t third_form = 0x83;
+constexpr std::uint8_t fourth_form = 0x84;
 
-/// A snapshot has a table for each database, and then this one.
+/// A snapshot has a table for each database, and then these.
 constexpr std::size_t scripts_table = databases_count;
+constexpr std::size_t waits_table = scripts_table + 1;
 
 const Tree& table_of(const State& state, std::size_t table) {
+  if (table == waits_table) return state.waits.entries();
   return table == scripts_table ? state.scripts : state.database(table);
 }
 
 std::uint8_t form_of(const State& state) {
+  if (!state.waits.empty()) return fourth_form;
   const bool more_keys = !std::ranges::all_of(state.more_databases, &Tree::empty);
   if (state.swap_version > 0) return third_form;
   if (more_keys || state.tree.collections_count() > 0 || !state.scripts.empty()) return third_form;
@@ -29,6 +33,7 @@ std::uint8_t form_of(const State& state) {
 }
 
 std::size_t tables_count(std::uint8_t form) {
+  if (form == fourth_form) return waits_table + 1;
   return form == third_form ? scripts_table + 1 : 1;
 }
 
@@ -38,7 +43,7 @@ void write_head(Writer& writer, const State& state, std::uint8_t form) {
     writer.varint(state.provisional ? state.provisional->after_version + 1 : 0);
     state.deletions.encode(writer);
   }
-  if (form == third_form) writer.varint(state.swap_version);
+  if (form >= third_form) writer.varint(state.swap_version);
   writer.varint(static_cast<std::uint64_t>(state.now_ms));
   writer.varint(state.version);
   for (std::size_t table = 0; table < tables_count(form); ++table) {
@@ -51,7 +56,7 @@ std::uint64_t write_entry(Writer& writer, const Entry& entry, std::uint8_t form,
                           std::uint64_t position, std::size_t size) {
   if (position == 0) {
     writer.text(entry.key());
-    if (form == third_form) writer.u8(static_cast<std::uint8_t>(type_of(entry)));
+    if (form >= third_form) writer.u8(static_cast<std::uint8_t>(type_of(entry)));
   }
   if (const Collection* const collection = entry.collection()) {
     position = collection->write(writer, position, size);
@@ -86,7 +91,7 @@ class StateReader {
     for (std::uint64_t& count : counts) count = in_.varint();
     for (std::size_t table = 0; table < counts.size(); ++table) {
       for (std::uint64_t left = counts[table]; left > 0; --left) {
-        const ImportResult result = read_entry(table);
+        const ImportResult result = table == waits_table ? read_wait() : read_entry(table);
         if (result != ImportResult::Done) return result;
       }
     }
@@ -98,7 +103,7 @@ class StateReader {
  private:
   bool read_head() {
     form_ = in_.u8();
-    if (form_ < first_form || form_ > (is_large_ ? third_form : second_form)) return false;
+    if (form_ < first_form || form_ > (is_large_ ? fourth_form : second_form)) return false;
     if (form_ != first_form) {
       if (const std::uint64_t provisional = in_.varint(); provisional > 0) {
         state_.provisional = ProvisionalTime{provisional - 1};
@@ -106,7 +111,7 @@ class StateReader {
       state_.deletions = Deletions::decode(in_);
     }
     if (form_ == second_form && form_of(state_) != second_form) return false;
-    if (form_ == third_form) state_.swap_version = in_.varint();
+    if (form_ >= third_form) state_.swap_version = in_.varint();
     const std::uint64_t now = in_.varint();
     state_.now_ms = static_cast<std::int64_t>(now);
     state_.version = in_.varint();
@@ -117,8 +122,8 @@ class StateReader {
 
   ImportResult read_entry(std::size_t table) {
     const bool is_script = table == scripts_table;
-    key_ = text_of(in_.bytes(form_ == third_form ? large_value_size_max : key_size_max));
-    const auto type = static_cast<Type>(form_ == third_form ? in_.u8() : 0);
+    key_ = text_of(in_.bytes(form_ >= third_form ? large_value_size_max : key_size_max));
+    const auto type = static_cast<Type>(form_ >= third_form ? in_.u8() : 0);
     std::unique_ptr<Collection> collection;
     if (type == Type::String) {
       value_ = text_of(in_.bytes(is_large_ ? large_value_size_max : value_size_max));
@@ -145,6 +150,18 @@ class StateReader {
     Tree& tree = is_script ? state_.scripts : state_.database_to_change(table);
     const bool in_order = tree.append_sorted(hash_of(key_), std::move(entry));
     return in_order ? ImportResult::Done : ImportResult::Malformed;
+  }
+
+  ImportResult read_wait() {
+    key_ = text_of(in_.bytes(value_size_max));
+    const auto type = static_cast<Type>(in_.u8());
+    value_ = text_of(in_.bytes(value_size_max));
+    const std::uint64_t version = in_.varint();
+    const auto deadline_ms = static_cast<std::int64_t>(in_.varint());
+    const bool is_read =
+        in_.ok() && type == Type::String && deadline_ms > 0 &&
+        state_.waits.append(EntryPointer::make(key_, value_, version, deadline_ms));
+    return is_read ? ImportResult::Done : ImportResult::Malformed;
   }
 
   PartReader in_;
@@ -200,6 +217,7 @@ void discard_written(State& state, ByteView cursor) {
 void write_export(const State& state, Bytes& out) {
   State exported = state;
   exported.deletions = {};
+  exported.waits = {};
   exported.provisional.reset();
   exported.swap_version = 0;
   // Growing by doubling would hold up to three times the export. Untouched pages cost nothing.
@@ -230,6 +248,8 @@ ImportResult read_export(const NextPart& next, State& state) {
   // Subscribers miss no message through an import, so the history of events goes on.
   read.events = state.events;
   read.events.signal_all();
+  read.waits = state.waits;
+  read.waits.shift(read.now_ms - state.now_ms);
   state = std::move(read);
   return result;
 }

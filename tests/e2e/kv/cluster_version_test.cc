@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Cluster version 4 on real processes: how it is reached, large values, and reads at followers.
+// Cluster version 5 on real processes: how it is reached, large values, and reads at followers.
 #include "tests/e2e/kv/kv_cluster.h"
 
 namespace parley::e2e {
@@ -15,7 +15,7 @@ class Version4Test : public KvCluster {
     return line == std::string::npos ? 0 : std::stod(all.substr(all.find("} ", line) + 2, 32));
   }
   bool reaches_version_4(const std::string& node) const {
-    return eventually([&] { return metric(node, "parley_cluster_version") == 4; });
+    return eventually([&] { return metric(node, "parley_cluster_version") == 5; });
   }
 };
 

@@ -37,7 +37,7 @@ TEST_F(SmallQuotaTest, EveryNodeRefusesTheSameWritesAlsoAfterARestart) {
         [&] { return exports(node, "parley_kv_memory_used_bytes{object=\"kv\"} 1000194"); }));
   }
   const std::string info = cli("r1", "INFO").output;
-  for (const char* line : {"used_memory:1000194\r", "maxmemory:1048576\r", "cluster_version:4\r"}) {
+  for (const char* line : {"used_memory:1000194\r", "maxmemory:1048576\r", "cluster_version:5\r"}) {
     EXPECT_NE(info.find(line), std::string::npos) << line;
   }
   EXPECT_EQ(cli("r3", "DEL b").output, "1\n");

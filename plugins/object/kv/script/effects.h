@@ -35,7 +35,9 @@ void apply_store_change(State& state, const StoreChange& change);
 /// Each command of a script has a moment of its own, so that the script's reads, which are not
 /// logged, cannot influence its writes.
 inline Moment moment_within(const Call& script) {
-  return {.now_ms = script.moment.now_ms, .agreed_stamp_ms = script.moment.agreed_stamp_ms};
+  return {.now_ms = script.moment.now_ms,
+          .agreed_stamp_ms = script.moment.agreed_stamp_ms,
+          .changed_awaited_keys = script.moment.changed_awaited_keys};
 }
 
 /// What the leader and the other replicas both do before the changes,

@@ -101,4 +101,12 @@ CommandReply subcommand_syntax_error(std::string_view command, std::string_view 
 std::optional<CommandReply> parse_start(std::string_view word, Id& start);
 std::optional<CommandReply> parse_end(std::string_view word, Id& end);
 
+/// What an XREAD or XREADGROUP reads. A malformed one has no keys.
+struct Sources {
+  std::optional<std::string_view> group{};
+  Words keys{};
+  Words ids{};
+};
+Sources sources_of(Words words);
+
 }  // namespace parley::kv::streams

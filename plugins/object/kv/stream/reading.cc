@@ -155,6 +155,12 @@ CommandReply read_source(Call& call, const Reading& reading, std::string_view ke
 
 }  // namespace
 
+Sources sources_of(Words words) {
+  Reading reading{.in_group = is_word(words[0], "xreadgroup")};
+  if (parse_reading(words, reading)) return {};
+  return {reading.group, reading.keys, reading.ids};
+}
+
 CommandReply run_xread(Call& call) {
   Reading reading{.in_group = call.name == "xreadgroup"};
   if (auto wrong = parse_reading(call.words, reading)) return *std::move(wrong);

@@ -226,6 +226,22 @@ void Stream::put_pending(std::uint64_t group, const Pending& pending) {
   pending_.put(group, std::move(entry));
 }
 
+void Stream::shift_times(std::int64_t by_ms) {
+  const auto shifted = [by_ms](std::int64_t time) {
+    return std::clamp<std::int64_t>(std::min(time, stamp_ms_max) + by_ms, 0, stamp_ms_max);
+  };
+  const Stream before = *this;
+  for (const Group group : before.groups()) {
+    for (const Consumer consumer : before.consumers(group.number)) {
+      see_consumer(group.number, consumer.name, shifted(consumer.seen_ms));
+    }
+    for (Pending pending : before.pending_of_group(group.number)) {
+      pending.delivered_ms = shifted(pending.delivered_ms);
+      put_pending(group.number, pending);
+    }
+  }
+}
+
 bool Stream::erase_pending(std::uint64_t group, Id id) {
   const Numbers<2> key = key_of(id);
   const Tree::Cursor at = pending_.lower_bound(group, key.view());

@@ -160,6 +160,8 @@ class Stream final : public Collection {
   /// Takes the entry from any other consumer. Precondition: the consumer is in the group.
   void put_pending(std::uint64_t group, const Pending& pending);
   bool erase_pending(std::uint64_t group, Id id);
+  /// Moves the times at which consumers were seen and entries delivered. The charge stays.
+  void shift_times(std::int64_t by_ms);
 
  private:
   bool has_deletions_from(Id id) const;

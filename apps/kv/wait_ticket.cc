@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/kv/wait_ticket.h"
+
+#include <algorithm>
+
+#include "apps/kv/command_words.h"
+#include "apps/kv/replica_queries.h"
+
+namespace parley::resp {
+namespace {
+
+constexpr std::uint32_t late_attempts_max = 12;
+constexpr std::string_view ready_code = "READY ";
+
+/// The object compares with the logged time, which may be ahead of this node's.
+std::int64_t object_time_ms(SessionHost& host, const Object* replica) {
+  const auto* const managed = dynamic_cast<const ManagedObject*>(replica);
+  return static_cast<std::int64_t>(std::max(host.wall_clock_ms() & ~stamp_provisional_bit,
+                                            managed == nullptr ? 0 : managed->logged_time_ms()));
+}
+
+}  // namespace
+
+WaitTicket::WaitTicket(const PortFacts& facts, std::uint64_t client, const BlockingCommand& command,
+                       Duration now)
+    : facts_(facts),
+      name_(std::to_string(facts.life) + ':' + std::to_string(client)),
+      database_(command.database),
+      consumes_(command.consumes()) {
+  if (command.form.timeout > Duration{}) deadline_ = now + command.form.timeout;
+}
+
+Words WaitTicket::wrap(const Words& words, SessionHost& host) {
+  is_used_ = true;
+  const Object* const replica = host.replica();
+  bool expects_element = late_attempts_ > 0;
+  if (replica != nullptr && consumes_) {
+    revision_ = std::max(revision_, revision_of(*replica));
+    const CommandReply rehearsed = rehearse(*replica->clone(), database_, words);
+    expects_element =
+        expects_element || (!std::holds_alternative<CommandReply::Nil>(rehearsed.value) &&
+                            !std::holds_alternative<CommandReply::Failure>(rehearsed.value));
+  }
+  const Duration fresh_time =
+      std::min(fresh_time_min * (1 << late_attempts_), fresh_time_max(facts_.request_timeout));
+  std::int64_t fresh_until_ms =
+      expects_element ? object_time_ms(host, replica) + fresh_time / 1ms : 0;
+  if (facts_.mutation == ServiceMutation::PopOutlivesClient) fresh_until_ms = INT64_MAX;
+  // A node without a replica cannot park its client.
+  const Duration longest = replica == nullptr ? Duration{} : lease_max;
+  const Duration lease =
+      deadline_ ? std::clamp(*deadline_ - host.steady_time(), {}, longest) : longest;
+  return prefixed(std::chrono::ceil<std::chrono::milliseconds>(lease).count(), fresh_until_ms,
+                  words);
+}
+
+bool WaitTicket::take_ready(const CommandReply& reply) {
+  const auto* const failed = std::get_if<CommandReply::Failure>(&reply.value);
+  if (failed == nullptr || !failed->text.starts_with(ready_code)) {
+    late_attempts_ = 0;
+    return false;
+  }
+  revision_ = integer_of(std::string_view{failed->text}.substr(ready_code.size())).value_or(0);
+  ++late_attempts_;
+  return true;
+}
+
+bool WaitTicket::is_exhausted() const {
+  return late_attempts_ > late_attempts_max;
+}
+
+Words WaitTicket::cancellation(const Words& words) const {
+  return prefixed(-1, 0, words);
+}
+
+Words WaitTicket::prefixed(std::int64_t lease_ms, std::int64_t fresh_until_ms,
+                           const Words& words) const {
+  Words all{"PARLEY.WAIT", name_, std::to_string(lease_ms), std::to_string(revision_),
+            std::to_string(fresh_until_ms)};
+  all.insert(all.end(), words.begin(), words.end());
+  return all;
+}
+
+}  // namespace parley::resp

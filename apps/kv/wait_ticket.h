@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Wraps the attempts of one blocking command in PARLEY.WAIT, so that the object records the client
+// and an attempt that is delayed takes no job for a client that has left.
+//
+// An attempt names the latest revision that the node knew while the client was connected. If the
+// keys were empty then, it takes nothing: the object answers READY, and the node checks its client
+// before it tries again. A busy queue changes during every round trip, so an attempt for keys that
+// had an element is valid for a short time regardless. Each READY doubles that time. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "apps/kv/session_host.h"
+
+namespace parley::resp {
+
+class WaitTicket {
+ public:
+  static constexpr Duration fresh_time_min = 50ms;
+  /// It ends long before a client is told that the outcome is unknown.
+  static constexpr Duration fresh_time_max(Duration request_timeout) { return request_timeout / 4; }
+  static constexpr Duration lease_max = 120s;
+  /// A client that stays parked for this long makes an attempt, which renews its lease.
+  static constexpr Duration renewal_interval = lease_max / 2;
+
+  WaitTicket(const PortFacts& facts, std::uint64_t client, const BlockingCommand& command,
+             Duration now);
+
+  /// Whether `wrap` has been called, so that the object may have recorded the client.
+  bool is_used() const { return is_used_; }
+  /// The words of the next attempt. `words` is the command, perhaps for some of its keys.
+  Words wrap(const Words& words, SessionHost& host);
+  /// Whether the reply is READY, which this then remembers for the next attempt.
+  bool take_ready(const CommandReply& reply);
+  /// Whether so many attempts in a row came too late that the command should fail.
+  bool is_exhausted() const;
+  /// The words that make the object forget the client.
+  Words cancellation(const Words& words) const;
+
+ private:
+  Words prefixed(std::int64_t lease_ms, std::int64_t fresh_until_ms, const Words& words) const;
+
+  const PortFacts& facts_;
+  std::string name_;
+  std::uint32_t database_;
+  bool consumes_;
+  std::optional<Duration> deadline_;
+  std::int64_t revision_ = 0;
+  std::uint32_t late_attempts_ = 0;
+  bool is_used_ = false;
+};
+
+}  // namespace parley::resp

@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "plugins/object/kv/waiting.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "plugins/object/kv/list/commands.h"
+#include "plugins/object/kv/stream/commands.h"
+
+namespace parley::kv {
+namespace {
+
+constexpr std::size_t wait_words_count = 5;
+constexpr std::size_t wait_client_size_max = 64;
+
+// The first byte of Wait::wanted. The name of the group or the ID follows the last two.
+constexpr char wants_list = 'l';
+constexpr char wants_sorted_set = 'z';
+constexpr char wants_group = 'g';
+constexpr char wants_after_id = 'i';
+
+struct WaitSource {
+  DatabaseKey key;
+  std::string wanted;
+};
+
+std::vector<WaitSource> wait_sources(const CommandSpec& spec, Words words, std::size_t database) {
+  std::vector<WaitSource> sources;
+  const auto add = [&](std::string_view key, char kind, std::string_view detail) {
+    if (key.size() > key_size_max || detail.size() > key_size_max) return;
+    sources.push_back({{database, std::string{key}}, std::string(1, kind).append(detail)});
+  };
+  if (spec.run == streams::run_xread) {
+    const streams::Sources read = streams::sources_of(words);
+    for (std::size_t i = 0; i < read.keys.size(); ++i) {
+      add(read.keys[i], read.group ? wants_group : wants_after_id,
+          read.group.value_or(read.ids[i]));
+    }
+    return sources;
+  }
+  for (const std::string_view key : keys_of(spec, words)) {
+    add(key, spec.group == lists::group ? wants_list : wants_sorted_set, {});
+    if ((spec.flags & grows) != 0) break;  // The second key of a move is its destination.
+  }
+  return sources;
+}
+
+const Entry* entry_at(const State& state, const DatabaseKey& key, std::int64_t now_ms) {
+  const Entry* const entry = state.database(key.database).find(hash_of(key.key), key.key);
+  return entry != nullptr && entry->deadline_ms() > now_ms ? entry : nullptr;
+}
+
+/// How many elements of the entry, which may be null, a client with that wait can take.
+std::size_t elements_for(std::string_view wanted, const Entry* entry) {
+  if (entry == nullptr || wanted.empty()) return 0;
+  if (wanted[0] == wants_list || wanted[0] == wants_sorted_set) {
+    const Type type = wanted[0] == wants_list ? Type::List : Type::SortedSet;
+    return type_of(*entry) == type ? entry->collection()->size() : 0;
+  }
+  if (type_of(*entry) != Type::Stream) return 0;
+  const auto& stream = static_cast<const streams::Stream&>(*entry->collection());
+  streams::Id after = streams::id_max;
+  if (wanted[0] == wants_after_id) {
+    after = streams::parse_id(wanted.substr(1)).value_or(after);
+  } else if (const std::optional<streams::Group> group = stream.find_group(wanted.substr(1))) {
+    after = group->last_delivered;
+  }
+  const std::optional<streams::Id> first = streams::successor(after);
+  return first ? stream.items(*first).size() : 0;
+}
+
+/// The key's hold, if its client still waits and can be served.
+std::optional<Waits::Hold> current_hold(const State& state, const DatabaseKey& key,
+                                        std::int64_t now_ms) {
+  const std::optional<Waits::Hold> hold = state.waits.hold_of(key);
+  const auto wait = hold ? state.waits.find(key, hold->client) : std::nullopt;
+  const bool lasts = wait && wait->until_ms > now_ms &&
+                     elements_for(wait->wanted, entry_at(state, key, now_ms)) > 0;
+  return lasts ? hold : std::nullopt;
+}
+
+/// The waits of `before` that have fewer elements in `after`.
+std::vector<Waits::Wait> deprived_waits(const State& before, const State& after,
+                                        const DatabaseKey& key, std::int64_t now_ms) {
+  const Entry* const had = entry_at(before, key, now_ms);
+  if (had == nullptr) return {};
+  const Entry* has = entry_at(after, key, now_ms);
+  // A new deadline could remove the key before the client is served.
+  if (has != nullptr && has->deadline_ms() < std::min(had->deadline_ms(), now_ms + hold_ms_max)) {
+    has = nullptr;
+  }
+  std::vector<Waits::Wait> deprived;
+  std::string_view compared;
+  bool has_fewer = false;
+  for (const Waits::Wait& wait : before.waits.of(key)) {
+    if (std::exchange(compared, wait.wanted) != wait.wanted) {
+      has_fewer = elements_for(wait.wanted, has) < elements_for(wait.wanted, had);
+    }
+    if (has_fewer && wait.until_ms > now_ms) deprived.push_back(wait);
+  }
+  return deprived;
+}
+
+/// False only if the command certainly changes no key that has elements and a blocked client.
+bool may_deprive(const State& state, const CommandSpec& spec, Addressed command) {
+  if ((spec.flags & writes) == 0) return false;
+  // These may change keys that their specification does not name.
+  if (spec.first_key == 0 || (spec.flags & amplifies) != 0) return true;
+  return std::ranges::any_of(keys_of(spec, command.words), [&](std::string_view key) {
+    return state.waits.is_awaited(command.database, key) &&
+           state.database(command.database).find(hash_of(key), key) != nullptr;
+  });
+}
+
+bool transaction_may_deprive(const Call& call) {
+  const std::uint32_t version = call.state.cluster_version;
+  const Transaction transaction = parse_transaction(call.words, version).value_or(Transaction{});
+  return std::ranges::any_of(transaction.commands, [&](Words words) {
+    Addressed command = address_of(version, words);
+    if (command.words.size() == words.size()) command.database = call.keys.database();
+    const CommandSpec* const spec = known_command(version, command.words[0]);
+    return spec != nullptr && has_arity(*spec, command.words.size()) &&
+           may_deprive(call.state, *spec, command);
+  });
+}
+
+void end_wait(Call& call, const std::vector<WaitSource>& sources, std::string_view client) {
+  for (const WaitSource& source : sources) {
+    call.state.waits.erase(source.key, client);
+    if (!current_hold(call.state, source.key, call.keys.now_ms()))
+      call.state.waits.end_hold(source.key);
+  }
+}
+
+}  // namespace
+
+CommandReply run_after_waiters(Call& call, const CommandSpec& spec,
+                               const std::function<CommandReply()>& run) {
+  State& state = call.state;
+  const bool is_checked = spec.run == run_parley_exec
+                              ? transaction_may_deprive(call)
+                              : may_deprive(state, spec, {call.keys.database(), call.words});
+  if (!is_checked) return run();
+  const State before = state;
+  const std::size_t room_before = call.room_left;
+  std::set<DatabaseKey> changed;
+  call.moment.changed_awaited_keys = &changed;
+  CommandReply reply = run();
+  call.moment.changed_awaited_keys = nullptr;
+
+  const std::int64_t now_ms = call.keys.now_ms();
+  for (const DatabaseKey& key : changed) {
+    const std::vector<Waits::Wait> deprived = deprived_waits(before, state, key, now_ms);
+    if (deprived.empty()) continue;
+    const std::optional<Waits::Hold> hold = current_hold(before, key, now_ms);
+    if (!hold) state.waits.begin_hold(key, deprived.front(), now_ms);
+    if (!hold || now_ms - hold->since_ms < hold_ms_max) {
+      call.moment.is_deferred = true;
+      continue;
+    }
+    for (const Waits::Wait& wait : deprived) state.waits.erase(key, wait.client);
+    state.waits.end_hold(key);
+  }
+  if (!call.moment.is_deferred) return reply;
+  Waits waits = std::move(state.waits);
+  state = before;
+  state.waits = std::move(waits);
+  call.room_left = room_before;
+  return {};
+}
+
+CommandReply run_parley_wait(Call& call) {
+  const std::string_view client = call.words[1];
+  const std::optional<std::int64_t> lease_ms = parse_integer(call.words[2]);
+  const std::optional<std::int64_t> revision = parse_integer(call.words[3]);
+  const std::optional<std::int64_t> fresh_until_ms = parse_integer(call.words[4]);
+  const Words words = call.words.subspan(wait_words_count);
+  const CommandSpec* const spec = known_command(call.state.cluster_version, words[0]);
+  if (client.empty() || client.size() > wait_client_size_max || !lease_ms || !revision ||
+      !fresh_until_ms || spec == nullptr || (spec->flags & blocks) == 0) {
+    return error(
+        "syntax error: expected PARLEY.WAIT client lease_ms revision fresh_until_ms, and a "
+        "blocking command");
+  }
+  if (!has_arity(*spec, words.size())) return wrong_arity(spec->name);
+  const std::vector<WaitSource> sources = wait_sources(*spec, words, call.keys.database());
+  if (*lease_ms < 0) return end_wait(call, sources, client), CommandReply{};
+
+  const auto has_later_elements = [&](const WaitSource& source) {
+    return std::cmp_greater(call.keys.version_of(source.key.key), *revision) &&
+           elements_for(source.wanted, call.keys.find(source.key.key)) > 0;
+  };
+  if ((spec->flags & writes) != 0 && call.keys.now_ms() >= *fresh_until_ms &&
+      std::ranges::any_of(sources, has_later_elements)) {
+    return {CommandReply::Failure{"READY " + std::to_string(call.state.version)}};
+  }
+  // The clients that were blocked before the element came compete for it as equals.
+  const bool was_blocked = !sources.empty() && call.state.waits.find(sources.front().key, client);
+  const bool is_deferrable = call.moment.is_deferrable;
+  call.moment.is_deferrable = is_deferrable && !was_blocked;
+  CommandReply reply = run_command(call.state, call.moment, words, call.room_left, Within::Batch,
+                                   call.keys.database());
+  call.moment.is_deferrable = is_deferrable;
+  if (call.moment.is_deferred || (is_failure(reply) && reply == call.no_room())) return reply;
+  end_wait(call, sources, client);
+  if (*lease_ms == 0 || !std::holds_alternative<CommandReply::Nil>(reply.value)) return reply;
+  const std::int64_t until_ms = call.keys.now_ms() + std::min(*lease_ms, wait_lease_ms_max);
+  for (const WaitSource& source : sources)
+    call.state.waits.put(source.key, {client, source.wanted, until_ms});
+  return reply;
+}
+
+}  // namespace parley::kv
