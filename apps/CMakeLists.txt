@@ -48,7 +48,8 @@ target_link_libraries(parley_replay PUBLIC parley_trace parley_hierarchy)
 
 add_library(parley_lab STATIC ${lab_sources})
 target_link_libraries(parley_lab
-  PUBLIC parley_assembly parley_checkers parley_dapp parley_lang parley_replay parley_store_suite)
+  PUBLIC parley_assembly parley_checkers parley_dapp parley_lang parley_replay parley_resp
+         parley_store_suite)
 
 # The Redis port: what is said on a connection, and the sockets around it.
 parley_glob(resp_sources kv/*.cc)

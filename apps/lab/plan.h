@@ -131,9 +131,10 @@ struct ByzantinePlan {
 
 /// Who asks, at random members and random times.
 enum class Asking : std::uint8_t {
-  Either,  ///< Each run draws one of the others.
+  Either,  ///< Each run draws Submit or Call.
   Submit,  ///< Callers pull, invoke and push one method each, over and over until they succeed.
   Call,    ///< Processes make whole calls, one after the other; what they are told is judged.
+  Redis,   ///< Clients send Redis commands to the sessions of the nodes (apps/lab/redis).
 };
 
 struct WorkloadPlan {

@@ -6,6 +6,7 @@
 #include "apps/checkers/refinement/refinement_watch.h"
 #include "apps/lab/ado/clients.h"
 #include "apps/lab/byzantine/byzantine_node.h"
+#include "apps/lab/redis/redis_workload.h"
 #include "apps/lab/world/built_in_checks.h"
 #include "apps/lab/world/callers.h"
 #include "apps/lab/world/hierarchy_watch.h"
@@ -52,6 +53,10 @@ bool has_fault(const Plan& plan, bool (*is_wanted)(FaultClass)) {
                      [&](const FaultPlan& fault) { return is_wanted(fault.fault); });
 }
 
+bool has_redis_clients(const Plan& plan) {
+  return !plan.workloads.empty() && plan.workloads.front().asking == Asking::Redis;
+}
+
 }  // namespace
 
 /// One seed's run: observes the world, feeds the invariants, tells faults and
@@ -72,7 +77,8 @@ class Run final : public WorldObserver {
             world_, *simulator.tables_,
             has_fault(plan_, [](FaultClass fault) { return fault == FaultClass::ChangeMembers; })),
         callers_(world_, *simulator.tables_, plan_, seed, faulty_),
-        hosts_(world_, *simulator.tables_, service_options(), no_memory_quota),
+        hosts_(world_, *simulator.tables_, service_options(),
+               has_redis_clients(plan_) ? resp::RedisWorkload::quota_of(seed) : no_memory_quota),
         injector_(world_,
                   {.faults = plan_.faults,
                    .seed = seed,
@@ -94,6 +100,10 @@ class Run final : public WorldObserver {
     report_.seed = seed;
     for (const FaultPlan& fault : plan_.faults) {
       if (simulator.suffers(fault.fault)) report_.faults.push_back(fault.fault);
+    }
+    if (has_redis_clients(plan_)) {
+      redis_ = std::make_unique<resp::RedisWorkload>(world_, hosts_, *simulator.tables_,
+                                                     plan_.workloads.front(), seed);
     }
     if (!faulty_.empty()) form_coalition();
   }
@@ -117,6 +127,7 @@ class Run final : public WorldObserver {
     callers_.begin();
     processes_.begin();
     ado_clients_.begin();
+    if (redis_) redis_->begin(plan_);
     trials_.begin(plan_.inputs, ticks(plan_.hurt_ticks), plan_.tick);
     world_.run(Duration::max());
     return finish();
@@ -125,6 +136,7 @@ class Run final : public WorldObserver {
   void on_step(PrincipalId node, const NodeInput& input, const std::vector<std::uint64_t>& chosen,
                const NodeOutput& output) override {
     if (faulty_.contains(node)) return;
+    if (redis_) redis_->on_step(node);
     // A third party runs no program, so it takes its material from the network.
     const auto* arrived = std::get_if<Arrived>(&input);
     if (arrived != nullptr && coalition_ && coalition_->does(Behaviour::ThirdParty)) {
@@ -210,6 +222,7 @@ class Run final : public WorldObserver {
   }
 
   void on_crashed(PrincipalId node) override {
+    if (redis_) redis_->on_crashed(node);
     hosts_.on_crashed(node);
     if (faulty_.contains(node)) return;
     invariants_.on_restart(node);
@@ -223,6 +236,7 @@ class Run final : public WorldObserver {
   }
   void on_booted(PrincipalId node) override {
     hosts_.on_booted(node);
+    if (redis_) redis_->on_booted(node);
     callers_.on_booted(node);
     trials_.on_booted(node);
   }
@@ -242,7 +256,10 @@ class Run final : public WorldObserver {
         return ado_clients_.on_alarm(alarm);
       case Alarm::Owner::Hosts:
         hosts_.on_alarm(alarm);
-        return violate_if_judged(hosts_.violation());
+        violate_if_judged(hosts_.violation());
+        if (redis_) violate_if_judged(redis_->violation());
+        if (redis_ && healed_ && all_done()) end_soon();
+        return;
       case Alarm::Owner::Trials:
         trials_.on_alarm(alarm);
         violate_if_judged(trials_.violation());
@@ -258,8 +275,8 @@ class Run final : public WorldObserver {
                               const StepListener* listener) {
     WorldSetting drawn = draw_world(seed, simulator.tables_->deployment.principals.size());
     drawn.digest = simulator.options_.digest;
-    drawn.observe_steps = listener != nullptr || checks_programs(simulator) ||
-                          plan.byzantine.lists(Behaviour::ThirdParty);
+    drawn.observe_steps = listener != nullptr || has_redis_clients(plan) ||
+                          checks_programs(simulator) || plan.byzantine.lists(Behaviour::ThirdParty);
     drawn.evidence_detects_damage = simulator.evidence_detects_damage_;
     drawn.reports_loss = !simulator.options_.trusts_stores;
     drawn.keeps_disk_history = simulator.loses_data_ && has_fault(plan, is_storage_fault);
@@ -315,10 +332,11 @@ class Run final : public WorldObserver {
   }
 
   bool judged() const { return simulator_.options_.invariants && plan_.expect_agreement; }
+  bool redis_is_done() const { return !redis_ || redis_->is_done(); }
   bool all_done() const {
-    return callers_.all_done() && processes_.all_done() && ado_clients_.all_done() &&
-           trials_.all_done() && hierarchies_.is_whole() && storage_.not_voting(faulty_).empty() &&
-           rollout_.done();
+    return redis_is_done() && callers_.all_done() && processes_.all_done() &&
+           ado_clients_.all_done() && trials_.all_done() && hierarchies_.is_whole() &&
+           storage_.not_voting(faulty_).empty() && rollout_.done();
   }
   Duration ticks(std::uint32_t count) const { return plan_.tick * std::int64_t{count}; }
 
@@ -349,8 +367,9 @@ class Run final : public WorldObserver {
               "progress_after_heal",
               "expected every caller to finish within " + std::to_string(plan_.progress_ticks) +
                   " ticks after the faults were healed, found unfinished: " +
-                  callers_.unfinished() + processes_.unfinished() + ado_clients_.unfinished() +
-                  trials_.unfinished() + hierarchies_.unfinished() + storage_.not_voting(faulty_)});
+                  (redis_is_done() ? "" : "the Redis clients ") + callers_.unfinished() +
+                  processes_.unfinished() + ado_clients_.unfinished() + trials_.unfinished() +
+                  hierarchies_.unfinished() + storage_.not_voting(faulty_)});
         }
         if (!report_.violation) programs_.on_deadline();
         violate(programs_.violation());
@@ -441,6 +460,8 @@ class Run final : public WorldObserver {
     report_.callers = callers_.size() + processes_.size() + ado_clients_.size();
     report_.callers_done =
         callers_.done_count() + processes_.done_count() + ado_clients_.done_count();
+    if (redis_) report_.callers += redis_->clients_count();
+    if (redis_ && redis_->is_done()) report_.callers_done += redis_->clients_count();
     report_.virtual_time = world_.now();
     for (const auto& [declaration, count] : notes_) report_.notes[declaration->name] += count;
     report_.inputs_offered += trials_.inputs_given() + upcalls_.inputs_given();
@@ -450,6 +471,7 @@ class Run final : public WorldObserver {
     covered_.is_healed = healed_;
     report_.checks = built_in_checks(simulator_, plan_, report_, covered_);
     trials_.add_tallies(why_safety_is_off(simulator_.options_, plan_), report_.checks);
+    if (redis_) redis_->add_tallies(why_safety_is_off(simulator_.options_, plan_), report_.checks);
     programs_.add_tallies(report_.checks);
     violate(ado_clients_.finish(report_.checks, report_.calls));
     return std::move(report_);
@@ -475,6 +497,7 @@ class Run final : public WorldObserver {
   Injector injector_;
   Processes processes_;
   AdoClients ado_clients_;
+  std::unique_ptr<resp::RedisWorkload> redis_;  ///< Null: the plan has another workload.
   Trials trials_;
   Upcalls upcalls_;
   ProgramChecks programs_;

@@ -12,6 +12,7 @@
 #include "apps/lab/byzantine/targets.h"
 #include "apps/lab/conformance/default_config.h"
 #include "apps/lab/history/dialect.h"
+#include "apps/lab/redis/redis_workload.h"
 #include "apps/lab/simulate.h"
 #include "apps/lab/world/member_changes.h"
 #include "apps/lab/world/program_checks.h"
@@ -176,6 +177,12 @@ Status Simulator::check(const WorkloadPlan& workload) const {
   if (!workload.object.empty() && tables_->instance(workload.object) == nullptr) {
     return wrong("object", "the name of an object of the deployment", workload.object);
   }
+  if (workload.asking == Asking::Redis) {
+    if (!workload.methods.empty())
+      return wrong("methods", "none for 'redis'", workload.methods.front());
+    const Result<std::size_t> object = resp::RedisWorkload::object_of(workload, *tables_);
+    return object ? Status{} : object.error();
+  }
   if (Status fits = check_ado_workload(workload, *ado_targets_); !fits) return fits;
   for (const std::size_t position : objects_of(workload, tables_->deployment)) {
     const ObjectEntry& object = tables_->deployment.objects[position];
@@ -203,6 +210,11 @@ Status Simulator::check(const WorkloadPlan& workload) const {
 Status Simulator::check(const Plan& plan) const {
   for (const WorkloadPlan& workload : plan.workloads) {
     if (Status fits = check(workload); !fits) return fits;
+  }
+  if (plan.workloads.size() > 1 &&
+      std::ranges::count(plan.workloads, Asking::Redis, &WorkloadPlan::asking) > 0) {
+    return Error{ErrorCode::Configuration,
+                 "[[workload]] name: expected 'redis' to be the only workload of its plan"};
   }
   if (asked_both_ways(plan, tables_->deployment)) {
     return Error{ErrorCode::Configuration,

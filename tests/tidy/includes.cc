@@ -75,7 +75,8 @@ const std::vector<Room>& rooms() {
         "apps/trace", "apps/service"}},
       {"apps/lab",
        {"core/api", "core/kernel", "core/objects", "core/pool", "core/text", "oracle/hierarchy",
-        "apps/lang", "apps/assembly", "apps/checkers", "apps/dapp", "apps/trace", "apps/service"}},
+        "apps/lang", "apps/assembly", "apps/checkers", "apps/dapp", "apps/trace", "apps/service",
+        "apps/kv"}},
       {"apps/host/os", {"core/text"}},
       {"apps/host/http", {"apps/host/os"}},
       {"apps/host/tls", {"core/kernel", "core/text", "apps/host/os", "apps/host/deployment"}},
@@ -132,7 +133,7 @@ bool may_include(const Source& source, const Room& room, std::string_view target
            plugin_folder(target) == plugin_folder(source.path);
   }
   // The only impure room that is nested in a pure one.
-  if (within(target, "apps/kv/port") && room.folder == std::string_view("apps/kv")) return false;
+  if (within(target, "apps/kv/port") && source.is_pure()) return false;
   if (within(target, room.folder)) return true;
   for (const char* folder : room.may_include) {
     if (within(target, folder)) return true;

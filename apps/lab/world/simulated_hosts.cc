@@ -183,6 +183,7 @@ void SimulatedHosts::check_time(const Host& host, const ReplicaSupervisor& super
   if (&supervisor.route() != timed_ || violation_) return;
   const PrincipalSet members = host.membership(timed_->id)->members;
   has_wrong_majority_ = has_wrong_majority_ || 2 * (members & ever_wrong_).size() > members.size();
+  if (supervisor.clock()->source() == TimeSource::Provisional) had_provisional_time_ = true;
   if (has_wrong_majority_ || supervisor.clock()->source() < TimeSource::Holdover) return;
   ++times_checked_;
   const Duration time = supervisor.clock()->time_at(host.now());

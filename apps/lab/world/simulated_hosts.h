@@ -46,6 +46,7 @@ class SimulatedHosts {
   void correct_all() { errors_.clear(); }
   /// Whether a change of members has made the wrong clocks a majority, whose time then counts.
   bool has_wrong_majority() const { return has_wrong_majority_; }
+  bool had_provisional_time() const { return had_provisional_time_; }
   /// How often a node's agreed time was compared with the true time, and the first mismatch.
   std::uint64_t times_checked() const { return times_checked_; }
   const std::optional<Violation>& violation() const { return violation_; }
@@ -68,6 +69,7 @@ class SimulatedHosts {
   std::map<PrincipalId, Duration> errors_;  ///< Of the wall clocks that are wrong.
   PrincipalSet ever_wrong_;
   bool has_wrong_majority_ = false;
+  bool had_provisional_time_ = false;
   std::uint64_t last_number_ = 0;
   std::uint64_t times_checked_ = 0;
   std::optional<Violation> violation_;

@@ -9,6 +9,7 @@
 namespace parley {
 
 std::vector<std::size_t> objects_of(const WorkloadPlan& workload, const Deployment& deployment) {
+  if (workload.asking == Asking::Redis) return {};  // RedisWorkload chooses its object.
   const auto& objects = deployment.objects;
   const auto serves_others = [&](std::size_t position) {
     const auto asks = [&](const auto& entry) {

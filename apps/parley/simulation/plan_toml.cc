@@ -224,10 +224,11 @@ class Section {
 };
 
 void read_workload(Section& section, Plan& plan) {
-  constexpr std::string_view names[] = {"submit", "call", "collections", "queues"};
+  constexpr std::string_view names[] = {"submit", "call", "collections", "queues", "redis"};
   WorkloadPlan workload;
   const std::optional<std::string> name = section.choice("name", names);
   workload.asking = name.value_or("submit") == "submit" ? Asking::Submit : Asking::Call;
+  if (name == "redis") workload.asking = Asking::Redis;
   if (name == "collections" || name == "queues") workload.variant = *name;
   section.text("object", workload.object);
   section.texts("methods", workload.methods);

@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/lab/redis/redis_workload.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "apps/lab/redis/scenarios.h"
+#include "apps/lab/world/workload.h"
+#include "apps/service/resp_settings.h"
+
+namespace parley::resp {
+namespace {
+
+constexpr std::uint64_t small_quota = std::uint64_t{8} << 10;
+constexpr std::uint64_t ample_quota = std::uint64_t{1} << 30;
+constexpr std::uint64_t scenarios_per_client_max = 16;
+constexpr std::size_t audits_per_pipeline_max = 64;
+/// Calls that their clients have abandoned may still take effect meanwhile.
+constexpr Duration audit_pause = 600ms;
+
+struct CheckText {
+  const char* name;
+  const char* unit;
+  const char* why_not;
+};
+/// In the order of RedisCheck.
+constexpr std::array<CheckText, 9> redis_checks{{
+    {"redis_pipeline_prefix", "command", "no pipeline was sent"},
+    {"redis_watch", "transaction", "no transaction was answered"},
+    {"redis_key_lifetime", "key", "no key with a deadline was written and read"},
+    {"redis_quota", "reading", "no run with a small quota read the used memory"},
+    {"redis_job_kept", "job", "no job was pushed"},
+    {"redis_wake_up", "parked client", "no client was parked"},
+    {"redis_parked_first", "element", "no element was pushed for a parked client"},
+    {"redis_message_order", "message", "no message was received"},
+    {"redis_message_durable", "message", "no message was received"},
+}};
+
+}  // namespace
+
+Result<std::size_t> RedisWorkload::object_of(const WorkloadPlan& workload, const Tables& tables) {
+  const std::vector<ObjectEntry>& objects = tables.deployment.objects;
+  const std::string& name =
+      workload.object.empty() ? resp_of(tables.deployment).object : workload.object;
+  for (std::size_t position = 0; position < objects.size(); ++position) {
+    if (!name.empty() && objects[position].name != name) continue;
+    const CallTarget target = CallTarget::of_object(*tables.objects[position]);
+    if (target.commands() != nullptr && target.has_sessions()) return position;
+  }
+  return Error{ErrorCode::Configuration,
+               "[[workload]] object: expected an object that takes Redis commands, on a backend "
+               "that commits more than one method, found " +
+                   (name.empty() ? "none" : "'" + name + "'")};
+}
+
+std::uint64_t RedisWorkload::quota_of(std::uint64_t seed) {
+  return Prng{seed ^ 0x71756F7461}.below(4) == 0 ? small_quota : ample_quota;
+}
+
+RedisWorkload::RedisWorkload(World& world, SimulatedHosts& hosts, const Tables& tables,
+                             const WorkloadPlan& workload, std::uint64_t seed)
+    : world_(world),
+      hosts_(hosts),
+      tables_(tables),
+      plan_(workload),
+      position_(*object_of(workload, tables)),
+      quota_(quota_of(seed)),
+      prng_(seed ^ 0x7265646973) {
+  const RespSettings& resp = resp_of(tables.deployment);
+  if (resp.object == object_.name && resp.memory_quota > 0) quota_ = resp.memory_quota;
+}
+
+/// Each run has its own mix and number of scenarios, because some bugs need an idle store.
+void RedisWorkload::begin(const Plan& plan) {
+  std::vector<Scenario> mix = all_scenarios();
+  const std::size_t kept = 1 + below(mix.size());
+  while (mix.size() > kept) mix.erase(mix.begin() + static_cast<std::ptrdiff_t>(below(mix.size())));
+  const Duration healed = plan.tick * plan.hurt_ticks;
+  const std::uint32_t last = plan_.ticks.to == 0 ? plan.hurt_ticks : plan_.ticks.to;
+  const std::uint64_t each = 1 + below(scenarios_per_client_max);
+  for (std::uint64_t i = 0; i < plan_.clients * (each + 1); ++i) {
+    const Duration at =
+        i < plan_.clients
+            ? healed + draw_delay(2s)
+            : plan.tick * prng_.between(plan_.ticks.from, std::max(plan_.ticks.from, last));
+    after(at, [this, scenario = mix[below(mix.size())]] { scenario(*this); });
+  }
+  // The store must take a write again, whatever the scenarios have left to read.
+  audit({"DEL", "progress"}, [](const FlatReply&) {});
+}
+
+void RedisWorkload::on_booted(PrincipalId node) {
+  if (!(object_.is_byzantine() ? object_.clients : object_.hosts()).contains(node)) return;
+  const auto check = [this, node](const Words& command, bool is_overlooked) {
+    expect(RedisCheck::WakeUp, !is_overlooked, [&] {
+      return command[0] + " " + command[1] + " stays parked, although the replica of " +
+             tables_.deployment.principals[node.value].name + " has an element for it";
+    });
+  };
+  ports_.try_emplace(node, hosts_.service(node), object_instance(position_), request_timeout(),
+                     prng_.next(), check);
+}
+
+void RedisWorkload::on_crashed(PrincipalId node) {
+  auto port = ports_.extract(node);
+  if (!port.empty()) port.mapped().on_crashed();
+}
+
+void RedisWorkload::on_step(PrincipalId node) {
+  if (const auto port = ports_.find(node); port != ports_.end()) port->second.on_settled();
+}
+
+Duration RedisWorkload::request_timeout() const {
+  // Without a [resp] section it is short, so that faults often outlast it.
+  return tables_.deployment.resp == nullptr ? 1500ms : tables_.deployment.resp->request_timeout;
+}
+
+Duration RedisWorkload::clock_skew_max() const {
+  return resp_of(tables_.deployment).clock_skew_max;
+}
+
+bool RedisWorkload::has_small_quota() const {
+  return quota_ < ample_quota;
+}
+
+Duration RedisWorkload::draw_delay(Duration longest) {
+  return Duration{prng_.between(0, longest.count() >> below(tempos_count))};
+}
+
+Duration RedisWorkload::draw_timeout() {
+  return below(4) == 0 ? draw_delay(request_timeout()) : 3 * request_timeout();
+}
+
+std::string RedisWorkload::unique(std::string_view prefix) {
+  return std::string{prefix} + std::to_string(++last_name_);
+}
+
+void RedisWorkload::after(Duration delay, Task task) {
+  ++outstanding_;
+  hosts_.schedule(delay, [this, kept = std::move(task)] {
+    kept();
+    on_exchange_ended();
+  });
+}
+
+SimulatedClient& RedisWorkload::connect() {
+  SimulatedClient& client = clients_.emplace_back(*this);
+  if (ports_.empty()) return client;
+  client.connect(
+      std::next(ports_.begin(), static_cast<std::ptrdiff_t>(below(ports_.size())))->second);
+  return client;
+}
+
+void RedisWorkload::send(const std::vector<Words>& commands, SimulatedClient::Done done) {
+  SimulatedClient& client = connect();
+  client.send(commands, draw_timeout(),
+              [&client, kept = std::move(done)](const Exchange& exchange) {
+                client.close();
+                kept(exchange);
+              });
+}
+
+void RedisWorkload::audit(Words read, Audit check) {
+  audits_.emplace_back(std::move(read), std::move(check));
+}
+
+void RedisWorkload::on_exchange_ended() {
+  if (--outstanding_ > 0) return;
+  is_done_ = audits_.empty();
+  if (!is_done_) after(audit_pause, [this] { read_audits(); });
+}
+
+void RedisWorkload::read_audits() {
+  std::vector<Words> reads;
+  while (reads.size() < std::min(audits_.size(), audits_per_pipeline_max)) {
+    reads.push_back(audits_[reads.size()].first);
+  }
+  send(reads, [this](const Exchange& exchange) {
+    for (const FlatReply& reply : exchange.replies) {
+      if (reply.is_cluster_failure()) return;
+      // Any other error means that the backend does not have the command.
+      if (reply.succeeded()) audits_.front().second(reply);
+      audits_.pop_front();
+    }
+    if (!audits_.empty()) read_audits();
+  });
+}
+
+void RedisWorkload::expect(RedisCheck check, bool holds,
+                           const std::function<std::string()>& describe) {
+  ++evaluations_[check];
+  if (holds || violation_) return;
+  violation_ = {redis_checks[static_cast<std::size_t>(check)].name,
+                object_.name + ": " + describe()};
+}
+
+void RedisWorkload::add_tallies(const std::string& disabled,
+                                std::vector<CheckTally>& tallies) const {
+  for (std::size_t i = 0; i < redis_checks.size(); ++i) {
+    const auto found = evaluations_.find(static_cast<RedisCheck>(i));
+    tallies.push_back(
+        {.name = redis_checks[i].name,
+         .evaluations = found == evaluations_.end() || !disabled.empty() ? 0 : found->second,
+         .unit = redis_checks[i].unit,
+         .why_not = disabled.empty() ? redis_checks[i].why_not : disabled});
+  }
+}
+
+}  // namespace parley::resp

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The simulator's `redis` workload on one object. It opens a port on every node, starts scenarios
+// (scenarios.h) at random times, and collects their verdicts. When the faults are healed and all
+// scenarios have ended, it makes the reads with which they check what took effect.
+#pragma once
+
+#include <array>
+#include <deque>
+#include <map>
+
+#include "apps/lab/check_tally.h"
+#include "apps/lab/plan.h"
+#include "apps/lab/redis/simulated_client.h"
+#include "apps/lab/world/simulated_hosts.h"
+#include "core/base/result.h"
+
+namespace parley::resp {
+
+enum class RedisCheck : std::uint8_t {
+  PipelinePrefix,
+  Watch,
+  KeyLifetime,
+  Quota,
+  JobKept,
+  WakeUp,
+  ParkedFirst,
+  MessageOrder,
+  MessageDurable,
+};
+
+class RedisWorkload {
+ public:
+  using Task = SimulatedHosts::Task;
+  using Audit = std::function<void(const FlatReply& reply)>;
+
+  /// The position of the object that the workload uses, or why there is none.
+  static Result<std::size_t> object_of(const WorkloadPlan& workload, const Tables& tables);
+  /// What the nodes of that run offer: in some runs so little that the store fills up.
+  static std::uint64_t quota_of(std::uint64_t seed);
+
+  /// The references outlive it. Precondition: object_of has a result.
+  RedisWorkload(World& world, SimulatedHosts& hosts, const Tables& tables,
+                const WorkloadPlan& workload, std::uint64_t seed);
+
+  void begin(const Plan& plan);
+  void on_booted(PrincipalId node);
+  void on_crashed(PrincipalId node);
+  void on_step(PrincipalId node);
+  bool is_done() const { return is_done_; }
+  std::uint32_t clients_count() const { return plan_.clients; }
+  const std::optional<Violation>& violation() const { return violation_; }
+  /// `disabled` says why no check counts, if that is so.
+  void add_tallies(const std::string& disabled, std::vector<CheckTally>& tallies) const;
+
+  // For scenarios and clients.
+  Duration now() const { return world_.now(); }
+  SimulatedHosts& hosts() { return hosts_; }
+  const std::string& object_name() const { return object_.name; }
+  Duration request_timeout() const;
+  Duration clock_skew_max() const;
+  std::uint64_t quota() const { return quota_; }
+  /// Whether writes may fail with OOM.
+  bool has_small_quota() const;
+  std::uint64_t below(std::uint64_t bound) { return prng_.below(bound); }
+  /// Up to `longest`, and often far less.
+  Duration draw_delay(Duration longest);
+  /// Most clients wait for the node's reply, and some leave before it.
+  Duration draw_timeout();
+  /// The prefix with a number that no other name has.
+  std::string unique(std::string_view prefix);
+  /// The final reads wait for such tasks.
+  void after(Duration delay, Task task);
+  /// A new connection to a random node. It is closed if no node runs. It lives as long as the run.
+  SimulatedClient& connect();
+  /// Sends the pipeline over a connection of its own.
+  void send(const std::vector<Words>& commands, SimulatedClient::Done done);
+  /// Passes the reply to a final read to `check`.
+  void audit(Words read, Audit check);
+  void expect(RedisCheck check, bool holds, const std::function<std::string()>& describe);
+  void on_exchange_begun() { ++outstanding_; }
+  void on_exchange_ended();
+
+ private:
+  void read_audits();
+
+  World& world_;
+  SimulatedHosts& hosts_;
+  const Tables& tables_;
+  const WorkloadPlan& plan_;
+  std::size_t position_;
+  const ObjectEntry& object_ = tables_.deployment.objects[position_];
+  std::uint64_t quota_;
+  Prng prng_;
+  std::map<PrincipalId, SimulatedPort> ports_;
+  std::deque<SimulatedClient> clients_;
+  std::deque<std::pair<Words, Audit>> audits_;
+  std::uint64_t outstanding_ = 0;  ///< Tasks and exchanges.
+  std::uint64_t last_name_ = 0;
+  bool is_done_ = false;
+  std::map<RedisCheck, std::uint64_t> evaluations_;
+  std::optional<Violation> violation_;
+};
+
+}  // namespace parley::resp

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What applications do with Redis, and what they rely on. Each scenario uses keys of its own and a
+// few connections to random nodes, so that its verdict needs no search. Many run at once, and share
+// batches, the quota and the logged time.
+#pragma once
+
+#include <vector>
+
+#include "apps/lab/redis/redis_workload.h"
+
+namespace parley::resp {
+
+using Scenario = void (*)(RedisWorkload& workload);
+
+/// The commands that take effect are a prefix of the pipeline, apart from those with an error.
+void run_pipeline(RedisWorkload& workload);
+/// No update under WATCH is lost, and a failed WATCH aborts its EXEC.
+void run_optimistic_updates(RedisWorkload& workload);
+/// A key lives as long as was asked, counted from when its write took effect.
+void run_lock(RedisWorkload& workload);
+/// Large writes fill the store, and never exceed its quota.
+void run_large_writes(RedisWorkload& workload);
+/// A job is taken at most once, and not by a pop that ended before the job was pushed.
+void run_workers(RedisWorkload& workload);
+/// A parked client gets an element before a later command can remove it.
+void run_signal(RedisWorkload& workload);
+/// A subscriber gets committed messages in their order, and none from before its subscription.
+void run_subscriber(RedisWorkload& workload);
+
+inline std::vector<Scenario> all_scenarios() {
+  return {run_pipeline, run_optimistic_updates, run_lock, run_large_writes, run_workers,
+          run_signal,   run_subscriber};
+}
+
+/// The command in a form that is drawn at random: as it is, in a script, in a transaction, or by
+/// PARLEY.CALL. The last reply has the command's own texts.
+std::vector<Words> in_some_form(RedisWorkload& workload, Words command);
+
+inline std::string milliseconds_text(Duration time) {
+  return std::to_string(time / 1ms) + " ms";
+}
+
+}  // namespace parley::resp

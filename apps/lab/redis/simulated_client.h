@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// One connection of a Redis client in a simulation. It sends a pipeline as bytes, reads the replies
+// in RESP2, and closes the connection if they take longer than its timeout.
+#pragma once
+
+#include "apps/lab/redis/simulated_port.h"
+
+namespace parley::resp {
+
+class RedisWorkload;
+
+/// A reply without its nesting.
+struct FlatReply {
+  char type = 0;  ///< Its first byte in RESP, or '_' for nil. 0: no reply came.
+  Words texts{};  ///< Of the reply itself, or of all its items. Nil has none.
+
+  std::string_view text() const { return texts.empty() ? std::string_view{} : texts.front(); }
+  bool is_error(std::string_view code = {}) const {
+    return type == '-' && text().starts_with(code);
+  }
+  bool succeeded() const { return type != 0 && type != '-'; }
+  bool is_unknown() const { return type == 0 || is_error("UNKNOWN"); }
+  /// The command failed for a reason that Redis does not have.
+  bool is_cluster_failure() const {
+    return is_unknown() || is_error("CLUSTERDOWN") || is_error("TRYAGAIN");
+  }
+};
+
+/// A pipeline and what became of it, in the world's time.
+struct Exchange {
+  Duration sent{};
+  Duration ended{};
+  std::vector<FlatReply> replies{};  ///< One for each command.
+};
+
+class SimulatedClient {
+ public:
+  using Done = std::function<void(const Exchange& exchange)>;
+
+  explicit SimulatedClient(RedisWorkload& workload) : workload_(workload) {}
+  SimulatedClient(const SimulatedClient&) = delete;
+
+  void connect(SimulatedPort& port);
+  /// Precondition: the last pipeline has ended.
+  void send(const std::vector<Words>& commands, Duration timeout, Done done);
+  void close();
+  /// Whether it waits for replies.
+  bool is_waiting() const { return done_ != nullptr; }
+  /// What INFO would tell another client of the same node.
+  bool is_parked() const;
+  /// The payloads that its subscriptions have received.
+  const Words& messages() const { return messages_; }
+
+ private:
+  void receive(const std::string& bytes);
+  void finish();
+
+  RedisWorkload& workload_;
+  std::weak_ptr<SimulatedLink> link_;
+  bool is_open_ = false;
+  Exchange exchange_;
+  std::size_t answered_ = 0;
+  std::uint64_t exchanges_ = 0;
+  Done done_;
+  Words messages_;
+};
+
+}  // namespace parley::resp

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/lab/redis/simulated_port.h"
+
+#include <utility>
+
+#include "apps/kv/replica_queries.h"
+#include "apps/kv/served_by_node.h"
+
+namespace parley::resp {
+namespace {
+
+constexpr Duration parked_check_interval = 200ms;
+
+}  // namespace
+
+SimulatedLink::SimulatedLink(SimulatedPort& port, std::uint64_t id, Output output)
+    : port_(port), session_(port.facts(), port, id, "simulated"), output_(std::move(output)) {}
+
+void SimulatedLink::write(std::string_view bytes) {
+  unread_ += bytes;
+  written_at_ = port_.steady_time();
+  resume_soon();
+}
+
+void SimulatedLink::close_from_client() {
+  peer_has_closed_ = true;
+  resume_soon();
+}
+
+Duration SimulatedLink::idle_time() const {
+  return port_.steady_time() - written_at_;
+}
+
+void SimulatedLink::answer(std::optional<ByteView> value) {
+  if (output_) session_.answer(value);
+  resume();
+}
+
+void SimulatedLink::refuse(std::string_view why) {
+  if (output_) session_.refuse(why);
+  resume();
+}
+
+void SimulatedLink::resubmit(Ask ask, Duration /*since*/) {
+  ++calls_;
+  if (!ask.scalar_replies) ask.reply_limit = ask.exceeded_reply_limit ? 0 : reply_limit_min;
+  port_.router().submit(weak_from_this(), std::move(ask));
+}
+
+void SimulatedLink::resume_soon() {
+  port_.driver_.post([weak = weak_from_this()] {
+    if (const std::shared_ptr<SimulatedLink> self = weak.lock()) self->resume();
+  });
+}
+
+void SimulatedLink::resume() {
+  if (!output_) return;
+  if (!unread_.empty() && session_.wants_input()) {
+    const bool takes_all = port_.prng_.below(2) == 0;
+    const std::size_t size = takes_all ? unread_.size() : 1 + port_.prng_.below(unread_.size());
+    session_.receive(view_of(unread_).first(size));
+    unread_.erase(0, size);
+  }
+  std::optional<Ask> ask = session_.advance();
+  if (!output_) return;
+  if (ask) resubmit(*std::move(ask), {});
+  if (!session_.output().empty()) output_(std::exchange(session_.output(), {}));
+  if (session_.pauses() || (!unread_.empty() && session_.wants_input())) return resume_soon();
+  const bool is_calling = session_.waiting() && !session_.parked();
+  if (!is_calling && (session_.closing() || peer_has_closed_)) disconnect();
+}
+
+void SimulatedLink::disconnect() {
+  const std::shared_ptr<SimulatedLink> self = shared_from_this();
+  session_.close();
+  hang_up();
+  port_.connections_.erase(session_.id());
+}
+
+void SimulatedLink::hang_up() {
+  if (output_) std::exchange(output_, nullptr)({});
+}
+
+SimulatedPort::SimulatedPort(ObjectService& service, InstanceId object, Duration request_timeout,
+                             std::uint64_t seed, ParkedCheck check)
+    : ClientServices(service, facts_of_object(service, object)),
+      driver_(service.driver()),
+      prng_(seed),
+      check_(std::move(check)),
+      check_timer_(driver_.make_timer([this] { check_parked_clients(); })) {
+  facts_.request_timeout = request_timeout;
+  facts_.life = driver_.draw_number();
+  facts_.served = served_by_node(service, {.object = facts_.object_name});
+  check_timer_->start_after(parked_check_interval);
+}
+
+std::shared_ptr<SimulatedLink> SimulatedPort::accept(SimulatedLink::Output output) {
+  auto link = std::make_shared<SimulatedLink>(*this, ++last_id_, std::move(output));
+  connections_.emplace(last_id_, link);
+  return link;
+}
+
+void SimulatedPort::on_crashed() {
+  for (const auto& [id, link] : connections_) static_cast<SimulatedLink&>(*link).hang_up();
+}
+
+/// A client cannot tell a lost wake-up from a node that lags, so this compares with the replica.
+void SimulatedPort::check_parked_clients() {
+  check_timer_->start_after(parked_check_interval);
+  const std::map<std::uint64_t, std::uint64_t> before = std::exchange(servable_, {});
+  const std::vector<std::uint64_t> parked = waiters.parked_clients();
+  // An element may be set aside for another client, whose attempt is in progress.
+  if (replica() == nullptr || parked.size() < waiters.blocked_count()) return;
+  for (const std::uint64_t client : parked) {
+    const BlockingCommand& command = waiters.command_of(client);
+    const CommandReply reply = rehearse(*replica()->clone(), command.database, command.words);
+    const bool is_servable = std::holds_alternative<CommandReply::Array>(reply.value);
+    const std::uint64_t calls = static_cast<SimulatedLink&>(*connections_.at(client)).calls();
+    if (is_servable) servable_.emplace(client, calls);
+    check_(command.words, is_servable && before.contains(client) && before.at(client) == calls);
+  }
+}
+
+}  // namespace parley::resp

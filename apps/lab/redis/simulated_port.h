@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The Redis port of one incarnation of a simulated node. Sessions, batching, blocked clients and
+// subscriptions are the production code. Only sockets, TLS, buffer budgets and readiness are
+// absent.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "apps/kv/client_services.h"
+#include "core/base/prng.h"
+
+namespace parley::resp {
+
+class SimulatedPort;
+
+/// The node's end of a connection. It reads requests in pieces of random size.
+class SimulatedLink final : public ClientLink, public std::enable_shared_from_this<SimulatedLink> {
+ public:
+  /// Gets the bytes for the client, and an empty text when the connection closes.
+  using Output = std::function<void(std::string bytes)>;
+
+  SimulatedLink(SimulatedPort& port, std::uint64_t id, Output output);
+
+  void write(std::string_view bytes);
+  void close_from_client();
+  /// Tells the client that the connection has ended.
+  void hang_up();
+  std::uint64_t calls() const { return calls_; }
+
+  void answer(std::optional<ByteView> value) override;
+  void refuse(std::string_view why) override;
+  void resubmit(Ask ask, Duration since) override;
+  Session& session() override { return session_; }
+  void resume() override;
+  void resume_soon() override;
+  bool peer_has_closed() const override { return peer_has_closed_; }
+  bool has_unread_requests() const override { return !unread_.empty(); }
+  Duration idle_time() const override;
+  void disconnect() override;
+  ClientInfo info() const override { return session_.info(); }
+  std::size_t unread_bytes() const override { return session_.output_bytes(); }
+  bool busy() const override { return session_.waiting(); }
+
+ private:
+  SimulatedPort& port_;
+  Session session_;
+  Output output_;  ///< Empty once the connection has ended.
+  std::string unread_;
+  Duration written_at_{};
+  std::uint64_t calls_ = 0;
+  bool peer_has_closed_ = false;
+};
+
+class SimulatedPort final : public ClientServices {
+ public:
+  /// Gets each parked client's command, and whether the node has failed to wake that client.
+  using ParkedCheck = std::function<void(const Words& command, bool is_overlooked)>;
+
+  SimulatedPort(ObjectService& service, InstanceId object, Duration request_timeout,
+                std::uint64_t seed, ParkedCheck check);
+
+  std::shared_ptr<SimulatedLink> accept(SimulatedLink::Output output);
+  void on_crashed();
+
+  PortStatus status() override { return {}; }
+  void count_command(bool /*own*/, std::size_t /*index*/) override {}
+  void count_error(ErrorKind /*kind*/) override {}
+
+ private:
+  friend class SimulatedLink;
+
+  void check_parked_clients();
+
+  ServiceDriver& driver_;
+  Prng prng_;
+  ParkedCheck check_;
+  std::unique_ptr<ServiceDriver::Timer> check_timer_;
+  /// The parked clients that the replica could serve at the last check, and their calls until then.
+  std::map<std::uint64_t, std::uint64_t> servable_;
+  std::uint64_t last_id_ = 0;
+};
+
+}  // namespace parley::resp
