@@ -8,10 +8,10 @@
 namespace parley::resp::pipeline_failure_test {
 namespace {
 
-using testing::EndsWith;
-using testing::StartsWith;
+using ::testing::EndsWith;
+using ::testing::StartsWith;
 
-class PipelineFailureTest : public testing::Test {
+class PipelineFailureTest : public ::testing::Test {
  protected:
   test::FakeObject object;
   test::Client client{object};
@@ -61,7 +61,7 @@ TEST_F(PipelineFailureTest, AFailedWatchAbortsOneExec) {
   client.next = {CallResultKind::Unknown};
   for (const Words& watch : {Words{"WATCH", "k"}, too_many}) {
     EXPECT_THAT(client.say(test::request(watch)), StartsWith("-"));
-    EXPECT_THAT(client.say(transaction), testing::HasSubstr("-EXECABORT"));
+    EXPECT_THAT(client.say(transaction), ::testing::HasSubstr("-EXECABORT"));
     EXPECT_THAT(client.say(transaction), EndsWith("*1\r\n+OK\r\n"));
   }
   EXPECT_THAT(client.say(test::request(too_many) + "UNWATCH\r\n" + transaction),

@@ -11,7 +11,7 @@
 namespace parley::kv::waits_test {
 namespace {
 
-using testing::StartsWith;
+using ::testing::StartsWith;
 
 class WaitsTest : public collection_test::CollectionTest {
  protected:
@@ -75,7 +75,7 @@ TEST_F(WaitsTest, NoLaterCommandRemovesTheElementOfABlockedClient) {
       ASSERT_NE(run(kind.push), "deferred");
       EXPECT_EQ(run(removal), "deferred");
       EXPECT_EQ(ask("EXISTS n y"), ":0");
-      EXPECT_THAT(attempt(kind.wait), testing::HasSubstr("job"));
+      EXPECT_THAT(attempt(kind.wait), ::testing::HasSubstr("job"));
       EXPECT_NE(run(removal), "deferred");
     }
   }
@@ -184,7 +184,7 @@ TEST_F(WaitsTest, RewindMovesTheTimesInStreamsFromVersion5On) {
     now_ms += 1'500;
     const std::string idle = version == version_with_waits ? ":1500" : ":0";
     EXPECT_EQ(ask("XPENDING s g - + 1"), "[[1-0 c " + idle + " :1]]");
-    EXPECT_THAT(ask("XINFO CONSUMERS s g"), testing::HasSubstr("idle " + idle));
+    EXPECT_THAT(ask("XINFO CONSUMERS s g"), ::testing::HasSubstr("idle " + idle));
   }
 }
 
