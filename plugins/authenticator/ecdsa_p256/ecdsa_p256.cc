@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plugins/authenticator/ecdsa_p256/ecdsa_p256.h"
 
+#include <botan/bigint.h>
+#include <botan/ec_group.h>
 #include <botan/ecdsa.h>
 #include <botan/rng.h>
 
@@ -51,7 +53,7 @@ KeyPair Factory::make_key_pair(ByteView entropy) const {
   const Botan::ECDSA_PrivateKey key{*crypto::seeded_generator("parley ecdsa_p256 key 1", entropy),
                                     curve()};
   KeyPair pair{.private_key = Bytes(scalar_size),
-               .public_key = key.public_point().encode(Botan::PointGFp::UNCOMPRESSED)};
+               .public_key = key.public_key_bits()};  // The uncompressed point.
   key.private_value().binary_encode(pair.private_key.data(), scalar_size);
   return pair;
 }
