@@ -192,6 +192,16 @@ parley_add_command_test(e2e_c_plugins e2e 600
 parley_add_command_test(unit_api_digest unit 300
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/unit/loader/api_digest.sh ${PROJECT_SOURCE_DIR})
 
+parley_add_command_test(unit_scripts unit 300
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/unit/scripts/dev_test.sh ${PROJECT_SOURCE_DIR})
+
+# Applications of release 0.2.0. They use the ports of the tutorial that they come from.
+parley_add_command_test(e2e_library_compatibility e2e 300
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/library_compatibility.sh ${CMAKE_BINARY_DIR}
+          ${CMAKE_CXX_COMPILER} ${PROJECT_VERSION}
+  NEEDS ${installed})
+set_tests_properties(e2e_library_compatibility PROPERTIES RESOURCE_LOCK configs_ports)
+
 # Plugin sources written against release 0.1.0 still compile against an installed prefix.
 parley_add_command_test(templates_source_compatibility templates 300
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/source_compatibility.sh ${CMAKE_BINARY_DIR}

@@ -7,19 +7,21 @@ mkdir -p /run/netns "${work:?}/logs"
 # The names of the namespaces are then private to this test, and vanish with it.
 mount -t tmpfs netns /run/netns
 
-# new_root FOLDER: a minimal Debian of this machine's release, from this machine's mirror. The
-# result of debootstrap is kept as an archive, which the tests of one day share.
+# new_root FOLDER [RELEASE]: a minimal Debian from this machine's mirror, by default of its own
+# release. The result of debootstrap is kept as an archive, which the tests of one day share.
 new_root() {
-  local archive=${build:?}/debootstrap.tar release mirror
+  local own mirror
+  own=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
+  local release=${2:-$own}
+  local archive=${build:?}/debootstrap_$release.tar
   if [[ -n $(find "$archive" -mtime -1 2>/dev/null) ]]; then
     mkdir "$1"
     tar -C "$1" --numeric-owner -xf "$archive"
   else
-    release=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
     # shellcheck disable=SC2016 # apt expands this.
-    mirror=$(apt-get indextargets --format '$(REPO_URI)' "Codename: $release" 'Origin: Debian' |
+    mirror=$(apt-get indextargets --format '$(REPO_URI)' "Codename: $own" 'Origin: Debian' |
       sed -n 1p)
-    [[ -n $mirror ]] || fail "apt knows no mirror of Debian $release; run apt-get update"
+    [[ -n $mirror ]] || fail "apt knows no mirror of Debian $own; run apt-get update"
     debootstrap --variant=minbase "$release" "$1" "$mirror"
     tar -C "$1" --numeric-owner --exclude='*.deb' -cf "$archive.new" .
     mv "$archive.new" "$archive"

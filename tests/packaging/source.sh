@@ -16,14 +16,6 @@ parley=$work/prefix/bin/parley
 # cached PATTERN: prints the matching settings of the build directory as options of cmake.
 cached() { sed -n -E "s/^($1):[A-Z]+=/-D\1=/p" "${build:?}/CMakeCache.txt"; }
 
-# The repository holds the files as they are now, also those that are not committed.
-make_repository() {
-  local git=(git --git-dir "$work/parley.git" --work-tree "${source_dir:?}")
-  git init -q --bare --initial-branch main parley.git
-  "${git[@]}" add --all
-  "${git[@]}" -c user.name=test -c user.email=test@parley.invalid commit -q -m test
-}
-
 install_clone() {
   local options
   mapfile -t options < <(cached 'CMAKE_CXX_COMPILER|CMAKE_BUILD_TYPE|CMAKE_CXX_FLAGS_SANITIZE' &&

@@ -79,3 +79,11 @@ eventually() {
 
 # available PROGRAM...: whether all of them are on the PATH.
 available() { type -P "$@" >/dev/null; }
+
+# Makes $work/parley.git from the files as they are now, also those that are not committed.
+make_repository() {
+  local git=(git --git-dir "$work/parley.git" --work-tree "${source_dir:?}")
+  git init -q --bare --initial-branch main "$work/parley.git"
+  "${git[@]}" add --all
+  "${git[@]}" -c user.name=test -c user.email=test@parley.invalid commit -q -m test
+}

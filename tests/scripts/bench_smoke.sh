@@ -110,17 +110,12 @@ smoke_experiments() {
     --out "$smoke_folder/experiments" && expect_rows experiments '^ +phases +1 ' 3
 }
 
-# The windows of measurement are short enough for a stalled disk to empty one. A benchmark that is
-# broken fails again, so each gets a second attempt, which is reported.
-try_smoke() {
+run_smoke() {
   local name=$1 start=$SECONDS
   declare -F "smoke_$name" >/dev/null ||
     fail "bench_$name has no function smoke_$name in tests/scripts/bench_smoke.sh"
   say "bench_$name"
-  if ! "smoke_$name"; then
-    say "bench_$name failed; running it a second time"
-    "smoke_$name" || return 1
-  fi
+  "smoke_$name" || return
   echo "bench_$name passed in $((SECONDS - start)) s"
 }
 
@@ -139,7 +134,7 @@ bench_smoke() {
   compile build every_plugin parley "${names[@]/#/bench_}"
   mkdir -p "$smoke_folder"
   for name in "${names[@]}"; do
-    try_smoke "$name" || failed+=("bench_$name")
+    run_smoke "$name" || failed+=("bench_$name")
   done
   for name in "${failed[@]}"; do tail -v -n 10 "$smoke_folder/${name#bench_}.txt"; done
   ((${#failed[@]} == 0)) || fail "these benchmarks failed or measured nothing: ${failed[*]}"

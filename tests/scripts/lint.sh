@@ -6,7 +6,9 @@
 
 readonly lint_exempt=tests/scripts/lint_exempt.txt
 # Versions before 21 also run every check on the system headers, which takes several times as long.
-readonly clang_tidy=clang-tidy-22
+readonly clang_tidy_versions=(22 21 20 19 18)
+
+clang_tidy() { versioned_command clang-tidy "${clang_tidy_versions[@]}"; }
 
 # Prints the files under the repository's root that match the given find(1) expression.
 find_sources() {
@@ -69,7 +71,7 @@ run_clang_tidy() {
   say "clang-tidy on $# files"
   # xargs appends each unit's main file, followed by an -include option for each of its other files.
   tidy_units "$@" | sed -E 's/ +/ --extra-arg=-include/g' |
-    xargs -L 1 -P "$(nproc)" "$clang_tidy" -p build-lint --quiet --header-filter="$filter" \
+    xargs -L 1 -P "$(nproc)" "$(clang_tidy)" -p build-lint --quiet --header-filter="$filter" \
       --extra-arg="-I$PWD/build-lint/generated" 2>&1 |
     sed -E '/^[0-9]+ warnings? generated\.$/d'
 }
@@ -77,7 +79,7 @@ run_clang_tidy() {
 # run_clang_tidy_on_c FILE...: C sources are plugins, which need one header and no build folder.
 run_clang_tidy_on_c() {
   say "clang-tidy on $# C files"
-  "$clang_tidy" --quiet "$@" -- -x c -std=c99 -I core/api 2>&1 |
+  "$(clang_tidy)" --quiet "$@" -- -x c -std=c99 -I core/api 2>&1 |
     sed -E '/^[0-9]+ warnings? generated\.$/d'
 }
 
@@ -100,7 +102,8 @@ lint_ruby() {
 verb_lint() {
   local sources c_sources scripts javascript python_files ruby_files failed=()
   verb_setup
-  ensure_packages clang-format shellcheck clang-19 "$clang_tidy"
+  ensure_packages clang-format shellcheck "$(any_of "${clang_tidy_versions[@]/#/clang-tidy-}")"
+  ensure_clang
   check_exempt_list || failed+=("the exempt list")
   if (($# > 0)); then
     mapfile -t sources < <(printf '%s\n' "$@" | grep -E '\.(cc|h|c|c\.in)$')

@@ -39,6 +39,7 @@ verb_package() {
     [[ " ${package_tests[*]} " == *" $name "* ]] ||
       fail "package test: expected one of ${package_tests[*]}; found '$name'"
   done
+  has_apt || fail "package: Debian packages can only be built on a system with apt"
   verb_setup
   ensure_packages build-essential debhelper
   configure_gcc

@@ -31,6 +31,8 @@ ensure_redis_source() {
     'Origin: Debian' 'Component: main' | sort -u >"$folder/sources.list"
   [[ -s $folder/sources.list ]] || fail "apt knows no Debian repository; run 'apt-get update'"
   (cd "$folder" && "${apt[@]}" update && "${apt[@]}" source --download-only redis)
+  compgen -G "$folder/redis_7.0.*.orig.tar.gz" >/dev/null ||
+    fail "redis suite needs the source of Redis 7.0, which Debian 12 offers"
   tar -x -f "$folder"/redis_7.0.*.orig.tar.gz -C "$redis_source" --strip-components 1
   rm -rf "$folder"
 }

@@ -5,8 +5,13 @@
 
 readonly slow_under_asan=tests/scripts/slow_under_asan.txt
 
-# ensure_sanitizers: llvm-19 provides the symbolizer, without which a report has no line numbers.
-ensure_sanitizers() { ensure_packages clang-19 libclang-rt-19-dev llvm-19; }
+# LLVM provides the symbolizer, without which a report has no line numbers.
+ensure_sanitizers() {
+  local version
+  ensure_clang
+  version=$("$(clang_command)" -dumpversion)
+  ensure_packages "libclang-rt-${version%%.*}-dev" "llvm-${version%%.*}"
+}
 
 # configure_sanitized FOLDER SANITIZERS [CMAKE_OPTION...]. Warnings are left to the GCC build.
 # The simulations in the unit tests need -O1 under ASan. The TSan tests mostly wait, so for them the
@@ -25,7 +30,7 @@ run_programs() {
   local folder=$1 names
   shift
   (($# > 0)) || fail "no test programs were selected in $folder"
-  compile "$folder" "$@"
+  compile "$folder" "$@" || return
   if ${build_only:-false}; then return; fi
   names=$(IFS='|' && echo "$*")
   ASAN_OPTIONS=malloc_context_size=5:quarantine_size_mb=64:${ASAN_OPTIONS:-} \
@@ -48,9 +53,21 @@ sanitize_address() {
   GTEST_FILTER=-${slow//$'\n'/:} run_programs build-asan "${programs[@]}"
 }
 
+# A test may kill a node without reading its output or its exit status. Every process therefore
+# writes its reports to a file, and any such file fails the stage.
 sanitize_thread() {
+  local reports=$PWD/build-tsan/reports status=0
+  local programs=(unit_host_test unit_health_test unit_kv_test unit_libraries_test e2e_reload_test)
   configure_sanitized build-tsan thread
-  run_programs build-tsan unit_host_test unit_health_test
+  rm -rf "$reports"
+  mkdir "$reports"
+  TSAN_OPTIONS="${TSAN_OPTIONS:-}:log_path='$reports/process'" \
+    run_programs build-tsan "${programs[@]}" || status=$?
+  if compgen -G "$reports/*" >/dev/null; then
+    cat "$reports"/* >&2
+    fail "TSan reported errors, which are also in $reports"
+  fi
+  return "$status"
 }
 
 verb_sanitize() {
@@ -77,7 +94,7 @@ compare_digests() {
   local of_gcc of_clang
   of_gcc=$(trace_digest build)
   of_clang=$(trace_digest build-asan)
-  say "trace digest of 200 seeds: GCC $of_gcc, clang-19 $of_clang"
+  say "trace digest of 200 seeds: GCC $of_gcc, clang $of_clang"
   [[ -n $of_gcc && $of_gcc == "$of_clang" ]] || fail "the trace digests differ"
 }
 
@@ -88,5 +105,5 @@ test_matrix() {
   sanitize_address tidy unit conformance sim fuzz
   compare_digests
   sanitize_thread
-  say "matrix passed: GCC, and clang-19 with ASan + UBSan and with TSan"
+  say "matrix passed: GCC, and clang with ASan + UBSan and with TSan"
 }

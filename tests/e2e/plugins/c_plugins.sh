@@ -40,7 +40,7 @@ cmp hit_counter/parley_c_plugin.h "$source/core/api/parley_c_plugin.h"
 expect 2 'in C++' plugins new --language c --kind backend my_backend
 
 compilers=(gcc)
-if clang=$(command -v clang-19 || command -v clang); then
+if clang=$(command -v clang-{19,20,21,22,18} clang | grep -m 1 .); then
   compilers+=("$clang")
 else
   echo "SKIPPED building C plugins with clang, which is not installed"

@@ -1,0 +1,52 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# Usage: distribution.sh BUILD_DIRECTORY
+#
+# Clones Parley in a fresh Debian 13 root and runs `./dev package` there. Installs the package in a
+# second fresh root, and runs the store on three copies of it. The compiler's cache is kept in
+# ~/.cache/parley of root, so that a later run compiles only what has changed.
+# shellcheck source=/dev/null
+source "$(dirname "$0")/steps.sh"
+isolate
+source "$(dirname "$0")/hosts.sh"
+source "$(dirname "$0")/service.sh"
+
+release=trixie
+builder=${work:?}/builder
+cache=$HOME/.cache/parley/$release
+
+in_clone() { in_root "$builder" env -C /parley CCACHE_DIR=/ccache "$@"; }
+
+clone() {
+  new_root "$builder" "$release"
+  mkdir -p "$cache" "$builder/ccache"
+  mount --bind "$cache" "$builder/ccache"
+  make_repository
+  mv "$work/parley.git" "$builder"
+  in_root "$builder" apt-get install -y --no-install-recommends git
+  in_root "$builder" git clone file:///parley.git /parley
+}
+
+build_packages() {
+  in_clone ./dev package
+  prints libbotan-3 dpkg-deb --field "$builder"/parley/build/packages/parley_*.deb Depends
+}
+
+test_authenticators() {
+  in_clone ./dev build unit_plugins_authenticator_test
+  in_clone build/bin/unit_plugins_authenticator_test
+}
+
+install_package() {
+  new_root "${root:?}" "$release"
+  install_runtime "$builder/parley/build/packages"
+  prints "commit $(in_clone git rev-parse HEAD)" in_root "$root" parley version
+}
+
+step "a clone in a fresh root of Debian $release" clone
+step "./dev setup finds and installs what the build needs" in_clone ./dev setup
+step "./dev package builds the packages with Botan 3" build_packages
+step "the authenticators pass their tests, also with the keys of Botan 2" test_authenticators
+step "the package installs in another fresh root, and names its commit" install_package
+step "three hosts serve the store over TLS, as the service user" start_cluster

@@ -1,0 +1,223 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# Installs what the commands of `dev` need, or lists it on a system without apt. Sourced by `dev`.
+#
+# A requirement is a Debian package, or alternatives that are separated by '|'. Any installed
+# alternative satisfies it. Otherwise the first one that the system offers is installed.
+
+any_of() { (IFS='|' && echo "$*"); }
+
+# Versions of Boost conflict with each other. The oldest is usually the system's default.
+readonly build_packages=(
+  g++ cmake ninja-build 'pkgconf|pkg-config' ccache mold git curl
+  "$(any_of libboost1.{81..99}-dev)" 'libbotan-3-dev|libbotan-2-dev'
+  libtomlplusplus-dev prometheus-cpp-dev librocksdb-dev
+  libjemalloc-dev libssl-dev libxxhash-dev libzstd-dev libmd4c-dev libmd4c-html0-dev
+  libcli11-dev libfmt-dev libspdlog-dev nlohmann-json3-dev liblua5.1-0-dev liblzf-dev
+  libgtest-dev libgmock-dev libbenchmark-dev redis-tools libhiredis-dev jq parallel libjs-chart.js)
+readonly clang_versions=(19 20 21 22 18)
+# While this script exits with 101, installing a package starts no service (invoke-rc.d(8)).
+readonly service_policy=/usr/sbin/policy-rc.d
+
+has_apt() { type -P apt-get dpkg-query >/dev/null; }
+
+# evidence_of PACKAGE: prints "KIND NAME", by which a system without apt shows that it has it.
+evidence_of() {
+  case $1 in
+    libboost*) echo header boost/url.hpp ;; # Boost has had this header since 1.81.
+    libtomlplusplus-dev) echo header toml++/toml.h ;;
+    prometheus-cpp-dev) echo header prometheus/registry.h ;;
+    librocksdb-dev) echo header rocksdb/db.h ;;
+    libcli11-dev) echo header CLI/CLI.hpp ;;
+    nlohmann-json3-dev) echo header nlohmann/json.hpp ;;
+    libmd4c-html0-dev) echo module md4c-html ;;
+    liblua5.1-0-dev) echo module lua5.1-c++ ;;
+    libuv1-dev) echo module libuv ;;
+    libssl-dev | libxxhash-dev | libzstd-dev | liblzf-dev | libnghttp2-dev)
+      echo module "${1%-dev}"
+      ;;
+    # The build works without the first three. The others come with another tool, or are data.
+    ccache | mold | libjs-chart.js | libclang-rt-* | python3-typeshed | fonts-*) echo optional ;;
+    lib*-dev) echo module "${1:3:-4}" ;;
+    python3-*) echo python "${1#python3-}" ;;
+    g++) echo command "${CXX:-c++}" ;;
+    clang-*[0-9] | etcd-server | ninja-build | man-db) echo command "${1%-*}" ;;
+    llvm-*) echo command llvm-symbolizer ;;
+    redis-tools) echo command redis-cli ;;
+    iproute2) echo command ip ;;
+    nftables) echo command nft ;;
+    nodejs) echo command node ;;
+    coq) echo command coqc ;;
+    tcl) echo command tclsh ;;
+    ruby-sidekiq) echo command sidekiq ;;
+    librsvg2-bin) echo command rsvg-convert ;;
+    default-jre-headless) echo command java ;;
+    *) echo command "$1" ;;
+  esac
+}
+
+is_present() {
+  local kind name
+  read -r kind name <<<"$(evidence_of "$1")"
+  case $kind in
+    command) command -v "$name" || command -v "$1" ;;
+    module) pkg-config --exists "$name" ;;
+    header) "${CXX:-c++}" -E -xc++ - <<<"#if !__has_include(<$name>)"$'\n#error\n#endif' ;;
+    python) /usr/bin/python3 -c "import ${name//-/_}" ;;
+  esac >/dev/null 2>&1
+}
+
+# installed_packages REQUIREMENT...: prints the alternatives that are installed, one per line.
+installed_packages() {
+  local packages package
+  IFS='| ' read -r -a packages <<<"$*"
+  if has_apt; then
+    dpkg-query -W -f '${Package} ${db:Status-Status}\n' "${packages[@]}" 2>/dev/null |
+      sed -n 's/ installed$//p' || true
+  else
+    for package in "${packages[@]}"; do
+      if is_present "$package"; then echo "$package"; fi
+    done
+  fi
+}
+
+# offered_packages REQUIREMENT...: prints the alternatives that apt can install, one per line.
+offered_packages() {
+  local packages
+  IFS='| ' read -r -a packages <<<"$*"
+  LC_ALL=C apt-cache -o APT::Cmd::Pattern-Only=true policy "${packages[@]}" |
+    awk -F ': *' '/^[^ ]/ { name = $1 } /^ +Candidate:/ && $2 != "(none)" { print name }'
+}
+
+# first_among REQUIREMENT LINES: prints the first alternative that is one of the lines, or fails.
+first_among() {
+  local package
+  for package in ${1//|/ }; do
+    if [[ $'\n'$2$'\n' == *$'\n'"$package"$'\n'* ]]; then echo "$package" && return; fi
+  done
+  return 1
+}
+
+# fail_without REASON REQUIREMENT...
+fail_without() {
+  local requirement name lines=$1
+  for requirement in "${@:2}"; do
+    name=${requirement//|/ or }
+    if [[ $name == libboost* ]]; then name="${name%% *} or later"; fi
+    lines+=$'\n'"  $name ($(evidence_of "${requirement%%|*}"))"
+  done
+  fail "$lines"
+}
+
+as_root() {
+  if ((EUID == 0)); then
+    "$@"
+  elif command -v sudo >/dev/null; then
+    sudo "$@"
+  else
+    fail "this needs root, but sudo is not installed: $*"
+  fi
+}
+
+# .ci/run starts two commands at once, and apt fails if it is already running. A lock on `dev` makes
+# the second command wait.
+apt_get() { as_root flock -o dev env DEBIAN_FRONTEND=noninteractive apt-get -q "$@"; }
+
+# ensure_packages REQUIREMENT...
+ensure_packages() {
+  local requirement known package missing=() chosen=() unavailable=()
+  known=$(installed_packages "$@")
+  for requirement in "$@"; do
+    first_among "$requirement" "$known" >/dev/null || missing+=("$requirement")
+  done
+  ((${#missing[@]} > 0)) || return 0
+  has_apt || fail_without \
+    "this system has no apt; install its equivalents of these Debian packages:" "${missing[@]}"
+  apt_get update
+  known=$(offered_packages "${missing[@]}")
+  for requirement in "${missing[@]}"; do
+    if package=$(first_among "$requirement" "$known"); then
+      chosen+=("$package")
+    else
+      unavailable+=("$requirement")
+    fi
+  done
+  ((${#unavailable[@]} == 0)) ||
+    fail_without "the apt sources of this system do not offer:" "${unavailable[@]}"
+  say "installing ${chosen[*]}"
+  apt_get install -y --no-install-recommends "${chosen[@]}"
+}
+
+# versioned_command NAME VERSION...: prints the first NAME-VERSION on the PATH, or else NAME.
+versioned_command() {
+  local version
+  for version in "${@:2}"; do
+    if command -v "$1-$version" >/dev/null; then echo "$1-$version" && return; fi
+  done
+  echo "$1"
+}
+
+ensure_clang() { ensure_packages "$(any_of "${clang_versions[@]/#/clang-}")"; }
+clang_command() { versioned_command clang++ "${clang_versions[@]}"; }
+
+# Installs packages without starting the services that they contain.
+ensure_packages_quietly() {
+  if [[ -e $service_policy ]] || ! has_apt; then
+    ensure_packages "$@"
+  else
+    (
+      trap 'as_root rm -f "$service_policy"' EXIT
+      printf '#!/bin/sh\nexit 101\n' | as_root tee "$service_policy" >/dev/null
+      as_root chmod 755 "$service_policy"
+      ensure_packages "$@"
+    )
+  fi
+}
+
+disable_service() {
+  as_root update-rc.d "$1" disable
+  as_root service "$1" stop >/dev/null || true
+}
+
+# An existing installation and its service are left unchanged.
+ensure_promtool() {
+  if command -v promtool >/dev/null; then return; fi
+  ensure_packages_quietly 'promtool|prometheus'
+  if [[ -z $(installed_packages promtool) ]]; then disable_service prometheus; fi
+}
+
+# The tests compare Parley's replies with those of Redis.
+ensure_redis_server() {
+  if command -v redis-server >/dev/null; then return; fi
+  ensure_packages_quietly redis-server
+  disable_service redis-server
+}
+
+# ensure_node_packages FOLDER PACKAGE@VERSION...: installs them under build/FOLDER.
+ensure_node_packages() {
+  local folder=build/$1 package missing=()
+  shift
+  for package in "$@"; do
+    [[ -d $folder/node_modules/${package%@*} ]] || missing+=("$package")
+  done
+  ((${#missing[@]} > 0)) || return 0
+  if ! command -v npm >/dev/null; then ensure_packages nodejs npm; fi
+  say "installing ${missing[*]} in $folder"
+  mkdir -p "$folder"
+  npm install --no-audit --no-fund --loglevel=error --omit=peer --prefix "$folder" "$@"
+}
+
+# The systems that `bench kv` compares with. Existing installations are left unchanged.
+ensure_peers() {
+  ensure_packages libnghttp2-dev
+  ensure_redis_server
+  if ! command -v etcd >/dev/null; then
+    ensure_packages_quietly etcd-server
+    disable_service etcd
+  fi
+}
+
+verb_setup() {
+  ensure_packages "${build_packages[@]}"
+}

@@ -1,0 +1,40 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# `./dev check-release`: the checks that a release needs in addition to CI. Sourced by `dev`.
+
+readonly release_stages=(packages benchmarks distribution)
+
+# The tests in tests/packaging would skip themselves, which must not pass for a release check.
+require_namespaces() {
+  as_root unshare --mount --pid --net --fork --mount-proc true ||
+    fail "check-release: the stages packages and distribution need root and Linux namespaces"
+}
+
+# check-release [STAGE...]
+verb_check_release() {
+  local name
+  (($# > 0)) || set -- "${release_stages[@]}"
+  for name in "$@"; do
+    [[ $name =~ ^($(any_of "${release_stages[@]}"))$ ]] ||
+      fail "check-release: expected one of ${release_stages[*]}; found '$name'"
+  done
+  if [[ $* =~ packages|distribution ]]; then require_namespaces; fi
+  mkdir -p build
+  for name in "$@"; do
+    case $name in
+      packages) stage ./dev package test ;;
+      benchmarks) stage ./dev bench smoke ;;
+      distribution)
+        ensure_packages debootstrap debian-archive-keyring iproute2 git curl jq
+        say "building a clone on another distribution"
+        stage tests/packaging/distribution.sh build
+        ;;
+    esac
+  done
+  if [[ $* == *packages* && -s build/skipped_package.txt ]]; then
+    say "the package tests skipped these checks"
+    cat build/skipped_package.txt
+  fi
+  report_stages
+}

@@ -1,0 +1,90 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# Usage: dev_test.sh SOURCE_DIRECTORY
+#
+# Tests how `./dev setup` chooses packages, how .ci/run treats a failed stage, and which commit a
+# build reports. The package tools and the stages are fakes, so nothing is installed or built.
+# shellcheck source=/dev/null disable=SC2016 # The fake programs expand their own variables.
+source "$1/tests/packaging/steps.sh"
+make_work
+cd "${work:?}" || exit
+
+# fake PATH SCRIPT
+fake() {
+  printf '#!%s\n%s\n' "$BASH" "$2" >"$1"
+  chmod +x "$1"
+}
+
+# setup [NAME=VALUE...]: runs `./dev setup` with only the programs in bin.
+setup() { env -i "PATH=$work/bin" "$@" "${source_dir:?}/dev" setup; }
+
+without_apt() {
+  local name
+  mkdir bin
+  for name in bash dirname readlink sed awk env; do ln -s "$(type -P "$name")" bin; done
+  refuses 'libboost1.81-dev or later (header boost/url.hpp)' setup
+  refuses 'ninja-build (command ninja)' setup
+  for name in c++ cmake ninja git curl redis-cli jq parallel; do fake "bin/$name" true; done
+  fake bin/pkg-config '[[ $2 != $ABSENT ]]'
+  refuses $'packages:\n  libbotan-3-dev or libbotan-2-dev (module botan-3)' setup 'ABSENT=botan-*'
+  setup ABSENT=botan-3
+}
+
+# The fake system has all packages but Boost and Botan, of which the variables list the versions.
+with_apt() {
+  fake bin/sudo '"$@"'
+  fake bin/flock '"${@:3}"'
+  fake bin/apt-get 'echo "$*."'
+  fake bin/dpkg-query 'for p; do [[ $p == libbo* && $HAS != *$p* ]] || echo "$p installed"; done'
+  fake bin/apt-cache 'for p; do echo "$p:"
+    [[ $OFFERS == *$p* ]] && echo "  Candidate: 1:2" || echo "  Candidate: (none)"; done'
+  prints 'recommends libboost1.81-dev libbotan-2-dev.' \
+    setup "OFFERS=$(echo libboost1.{74,81}-dev libbotan-2-dev)"
+  prints 'recommends libboost1.83-dev libbotan-3-dev.' \
+    setup "OFFERS=$(echo libboost1.{83,88}-dev libbotan-{2,3}-dev)"
+  prints 'recommends libbotan-3-dev.' \
+    setup HAS=libboost1.88-dev 'OFFERS=libboost1.83-dev libbotan-3-dev'
+  refuses $'do not offer:\n  libboost1.81-dev or later' setup HAS=libboost1.74-dev
+}
+
+ci_stages() {
+  local failing stages=(lint prove 'sanitize '{--build-only,address,thread} setup test)
+  mkdir ci
+  (cd "$source_dir" && cp --parents .ci/run tests/scripts/stages.sh "$work/ci")
+  fake ci/dev '[[ $1 == skipped ]] || echo "$*" >>ran; [[ $* != "$FAILING" ]]'
+  FAILING='' ci/.ci/run
+  for failing in "${stages[@]}"; do
+    rm ci/ran
+    FAILING=$failing refuses FAILED ci/.ci/run
+    diff <(printf '%s\n' "${stages[@]}") <(LC_ALL=C sort ci/ran)
+  done
+}
+
+commit_of() {
+  cmake -D "ROOT=$work/$1" -D "OUTPUT=$work/commit.cc" -P "$1/write_commit.cmake"
+  cat commit.cc
+}
+
+commits() {
+  local commit script=$source_dir/core/cmake/write_commit.cmake
+  git init -q clone
+  cp "$source_dir/core/cmake/.gitattributes" clone
+  # If these sources come from an archive, the script already contains a commit.
+  sed -E 's/"[0-9a-f]{40,}"/"$Format:%H$"/' "$script" >clone/write_commit.cmake
+  git -C clone add --all
+  git -C clone -c user.name=test -c user.email=test@parley.invalid commit -q -m test
+  commit=$(git -C clone rev-parse HEAD)
+  prints "\"$commit\"" commit_of clone
+  git -C clone archive --prefix=archive/ HEAD | tar -x
+  prints "\"$commit\"" commit_of archive
+  install -D -t clone/copy clone/write_commit.cmake
+  prints '"unknown"' commit_of clone/copy
+  echo >>clone/.gitattributes
+  prints "\"$commit-dirty\"" commit_of clone
+}
+
+step "without apt, setup lists what is missing" without_apt
+step "with apt, setup installs what the system offers" with_apt
+step "CI runs every stage once, and fails if any stage fails" ci_stages
+step "a clone and an archive know their commit, and a copy does not claim one" commits
