@@ -280,7 +280,7 @@ CommandReply run_command(State& state, Moment& moment, Words words, std::size_t&
                             [&] { return spec->run(call); });
   };
   const bool yields = moment.is_deferrable && !state.waits.empty() &&
-                      (itself_writes || spec->run == run_parley_exec);
+                      ((spec->flags & (reads | nests)) == 0 || spec->run == run_parley_exec);
   return yields ? run_after_waiters(call, *spec, run) : run();
 }
 

@@ -103,7 +103,7 @@ std::vector<Waits::Wait> deprived_waits(const State& before, const State& after,
 
 /// False only if the command certainly changes no key that has elements and a blocked client.
 bool may_deprive(const State& state, const CommandSpec& spec, Addressed command) {
-  if ((spec.flags & writes) == 0) return false;
+  if ((spec.flags & reads) != 0) return false;
   // These may change keys that their specification does not name.
   if (spec.first_key == 0 || (spec.flags & amplifies) != 0) return true;
   return std::ranges::any_of(keys_of(spec, command.words), [&](std::string_view key) {

@@ -89,7 +89,7 @@ TEST_F(KeyValuesTest, APartitionIsTheOneKey) {
 }
 
 TEST_F(KeyValuesTest, CommandTellsTheTable) {
-  object.set_cluster_version(version_with_collections);
+  object.set_cluster_version(version_with_waits);
   const auto all = std::get<CommandReply::Array>(call({"command"}).value);
   EXPECT_EQ(call({"command", "count"}), CommandReply{static_cast<std::int64_t>(all.size())});
   EXPECT_EQ(all.size(), command_table().size());
