@@ -210,9 +210,11 @@ class MulticastRun {
 
   void read_life(std::size_t number, Figures& figures) {
     multicast_check::Life& life = lives_[number];
+    bool was_ready = false;
     for_each_event(number, [&](const MemberEvent& event) {
-      // The first join counts, so that an exclusion does not excuse a missing message.
-      if (event.kind == Kind::Joined && !life.joined_at) life.joined_at = event.at;
+      // A join can be undone until the node is ready. A later exclusion excuses no missing message.
+      if (event.kind == Kind::Ready) was_ready = true;
+      if (event.kind == Kind::Joined && !was_ready) life.joined_at = event.at;
       if (event.kind == Kind::Accepted) life.accepted.push_back(event.delivery.token);
       if (event.kind == Kind::Refused) life.refused.push_back(event.delivery.token);
       if (event.kind == Kind::Excluded) ++figures.exclusions;

@@ -82,6 +82,7 @@ class Application {
       const auto begin = std::chrono::steady_clock::now();
       if (!is_ready && has_joined_ && node_.wait_until_ready(std::chrono::milliseconds{10})) {
         is_ready = true;
+        record(Kind::Ready);
         std::ofstream{setting_.record + ".ready"}.close();
       }
       const bool is_paced = setting_.rate > 0;

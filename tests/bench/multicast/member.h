@@ -24,6 +24,7 @@ struct MemberSetting {
 struct MemberEvent {
   enum class Kind : std::uint64_t {
     Joined,
+    Ready,
     Excluded,
     Accepted,
     Refused,
