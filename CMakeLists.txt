@@ -87,7 +87,9 @@ add_subdirectory(tests/support)
 add_subdirectory(tests/torture)
 get_property(plugins GLOBAL PROPERTY PARLEY_PLUGINS)
 add_custom_target(every_plugin)
-add_dependencies(every_plugin ${plugins})
+# `cmake --install` needs only parley, parley_node and every_plugin to be built.
+add_dependencies(every_plugin ${plugins} parley_language_module parley_client_library
+  parley_node_library)
 include(core/cmake/plugin_build.cmake)
 if(PARLEY_INSTALL)
   include(core/cmake/parley_install.cmake)

@@ -1,62 +1,62 @@
 # SPDX-License-Identifier: Apache-2.0
+#
+# Folders select the sources. A folder belongs to the first target that names it or a parent of it.
+
+# The translations to C++, to TLA+ and to the checker's model, which no node needs.
+parley_add_library(parley_emitters lang/cpp lang/tla lang/*/cpp lang/*/tla lang/ado/model PURE
+  LIBRARIES parley_lang)
+parley_set_optimization(parley_emitters ${PARLEY_LESS_OPTIMIZED})
 parley_add_library(parley_lang lang PURE LIBRARIES parley_api parley_text)
-# The emitters of C++ and TLA+ run once for a program, unlike the interpreters.
-parley_glob(emitters lang/cpp/*.cc lang/tla/*.cc lang/*/cpp/*.cc lang/*/tla/*.cc)
-set_property(SOURCE ${emitters} PROPERTY COMPILE_OPTIONS ${PARLEY_LESS_OPTIMIZED})
+# The front ends run once for a program, unlike the interpreters.
+parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" lang/*/front)
 parley_add_library(parley_trace trace PURE LIBRARIES parley_kernel)
 parley_add_library(parley_service service PURE LIBRARIES parley_kernel parley_objects)
-parley_add_library(parley_checkers checkers PURE
-  LIBRARIES parley_trace parley_objects parley_pool)
+parley_add_library(parley_program_checkers checkers/program PURE LIBRARIES parley_trace parley_pool)
+parley_add_library(parley_checkers checkers PURE LIBRARIES parley_trace parley_objects)
 parley_add_library(parley_assembly assembly PURE
   LIBRARIES parley_trace parley_service parley_pool parley_hierarchy)
 target_link_libraries(parley_assembly PRIVATE PkgConfig::libzstd)
 
 parley_add_library(parley_dapp dapp PURE LIBRARIES parley_kernel parley_objects parley_lang)
 
-parley_add_library(parley_host host
-  LIBRARIES parley_assembly parley_checkers parley_dapp parley_lang parley_loader)
-target_link_libraries(parley_host
-  PRIVATE Boost::headers PkgConfig::botan tomlplusplus::tomlplusplus prometheus-cpp::core fmt::fmt
-          spdlog::spdlog PkgConfig::xxhash OpenSSL::SSL Threads::Threads)
+# The host without the languages. Its first part serves no call, so it is less optimized.
+parley_add_library(parley_management host/admin host/dashboard host/deployment host/keys
+  LIBRARIES parley_driver)
+parley_set_optimization(parley_management ${PARLEY_LESS_OPTIMIZED})
+parley_add_library(parley_driver host
+  LIBRARIES parley_assembly parley_checkers parley_loader parley_management)
+foreach(target parley_driver parley_management)
+  target_link_libraries(${target}
+    PRIVATE Boost::headers PkgConfig::botan tomlplusplus::tomlplusplus prometheus-cpp::core fmt::fmt
+            spdlog::spdlog PkgConfig::xxhash OpenSSL::SSL Threads::Threads)
+endforeach()
 
-parley_glob(deployment_reader host/deployment/*.cc)
-set_property(SOURCE ${deployment_reader} PROPERTY COMPILE_OPTIONS ${PARLEY_LESS_OPTIMIZED})
+# The host with the languages linked in, for the `parley` command and for tests.
+parley_add_library(parley_host lang_module
+  LIBRARIES parley_dapp parley_lang parley_program_checkers parley_driver)
+target_link_options(parley_host INTERFACE -Wl,--undefined=parley_languages)
+parley_set_optimization(parley_host ${PARLEY_LESS_OPTIMIZED})
+
 parley_skip_standard_headers(
-  host/admin/http_password.cc lab/check/replay.cc parley/simulation/plan_toml.cc)
+  host/admin/http_password.cc lab/check/replay.cc parley/campaign/plan_toml.cc)
 # Beast's headers are slow to compile, so changes to the rest of the folder do not include them.
 parley_skip_standard_headers(host/http/http_parser.cc)
 
-file(GLOB_RECURSE lab_sources CONFIGURE_DEPENDS lab/*.cc)
-file(GLOB_RECURSE parley_sources CONFIGURE_DEPENDS parley/*.cc)
+# The Redis port: the sockets, and the protocol without them.
+parley_add_library(parley_resp_port kv/port LIBRARIES parley_resp parley_driver)
+parley_add_library(parley_resp kv PURE LIBRARIES parley_service)
 
-# The store suite plays crashes on real directories; nothing else of the lab touches
-# a file, which tests/tidy checks library by library.
-set(store_suite ${CMAKE_CURRENT_SOURCE_DIR}/lab/conformance/store.cc)
-list(REMOVE_ITEM lab_sources ${store_suite})
-# Each suite has its own numbers of members, seeds and steps, and is compiled alone.
-file(GLOB suites CONFIGURE_DEPENDS lab/conformance/*.cc)
-set_source_files_properties(${suites} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-add_library(parley_store_suite STATIC ${store_suite})
-target_link_libraries(parley_store_suite PUBLIC parley_kernel parley_lab)
-
+# The store suite simulates crashes on real directories. The rest of the lab is pure.
+parley_add_library(parley_store_suite lab/conformance/disk LIBRARIES parley_kernel parley_lab)
 # Replay is a library of its own, so that the host's tests do not have to build the whole lab.
-set(replay_sources ${lab_sources})
-list(FILTER replay_sources INCLUDE REGEX "/lab/(replay|recorded_components)[.]cc$")
-list(REMOVE_ITEM lab_sources ${replay_sources})
-add_library(parley_replay STATIC ${replay_sources})
-target_link_libraries(parley_replay PUBLIC parley_trace parley_hierarchy)
-
-add_library(parley_lab STATIC ${lab_sources})
-target_link_libraries(parley_lab
-  PUBLIC parley_assembly parley_checkers parley_dapp parley_lang parley_replay parley_resp
-         parley_store_suite)
-
-# The Redis port: what is said on a connection, and the sockets around it.
-parley_glob(resp_sources kv/*.cc)
-add_library(parley_resp STATIC ${resp_sources})
-target_link_libraries(parley_resp PUBLIC parley_service)
-parley_add_library(parley_resp_port kv/port LIBRARIES parley_resp parley_host)
-set_property(GLOBAL APPEND PROPERTY PARLEY_PURE_LIBRARIES parley_lab parley_replay parley_resp)
+parley_add_library(parley_replay lab/replay PURE LIBRARIES parley_trace parley_hierarchy)
+parley_add_library(parley_lab lab PURE
+  LIBRARIES parley_assembly parley_checkers parley_program_checkers parley_dapp parley_emitters
+            parley_replay parley_resp parley_store_suite)
+# Each suite has its own numbers of members, seeds and steps, and is compiled alone.
+parley_glob(suites lab/conformance/*.cc)
+set_source_files_properties(${suites} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" lab/conformance lab/conformance/disk)
 
 # Files that the command carries as strings: the templates of `parley plugins new`, and what
 # `parley explain` prints.
@@ -90,45 +90,31 @@ set_property(SOURCE parley/monitor/embedded_sources.cc PROPERTY SKIP_UNITY_BUILD
 add_custom_target(generated_headers DEPENDS ${embedded})
 add_dependencies(generated_headers parley_api_digest)
 include(host/dashboard/embed_page.cmake)
+include(lang_module/module.cmake)
 
 # From a deployment file to a running host, for the command and for parley::node.
-parley_add_library(parley_opening startup LIBRARIES parley_host parley_resp_port fmt::fmt)
+parley_add_library(parley_opening startup LIBRARIES parley_resp_port fmt::fmt)
+parley_set_optimization(parley_opening ${PARLEY_LESS_OPTIMIZED})
 
-# The command is two programs: `parley` has every verb, `parley_node` those that a server
-# needs. Without the laboratory it is built in two thirds of the steps.
-set(command_sources ${parley_sources})
-list(FILTER command_sources INCLUDE REGEX
-  "/(main|verbs/(completion|config|init|keys|keys_rotate|reload|run|status|version)|status/[a-z_]+|deployment/(reload_client|key_rotation|starter_deployment|startup_check))[.]cc$")
-list(REMOVE_ITEM parley_sources ${command_sources} ${CMAKE_CURRENT_SOURCE_DIR}/parley/node_verbs.cc)
-set(simulation_sources ${parley_sources})
-list(FILTER simulation_sources INCLUDE REGEX "/simulation/(campaign|checks_report|plan_toml|trace_files)[.]cc$")
-list(REMOVE_ITEM parley_sources ${simulation_sources})
-add_library(parley_simulation STATIC ${simulation_sources})
-target_link_libraries(parley_simulation PUBLIC parley_host parley_lab)
+parley_add_library(parley_simulation parley/campaign LIBRARIES parley_host parley_lab)
+parley_add_library(parley_traces parley/traces LIBRARIES parley_host parley_lab)
+# The language server.
+parley_add_library(parley_language parley/language
+  LIBRARIES parley_host nlohmann_json::nlohmann_json)
 
-# Traces held against what their nodes should have done.
-set(traces_sources ${parley_sources})
-list(FILTER traces_sources INCLUDE REGEX "/parley/traces/")
-list(REMOVE_ITEM parley_sources ${traces_sources})
-add_library(parley_traces STATIC ${traces_sources})
-target_link_libraries(parley_traces PUBLIC parley_host parley_lab)
+parley_sanitize_unoptimized(parley_driver parley_management parley_host parley_lang parley_emitters
+  parley_lab parley_replay parley_store_suite parley_language parley_traces parley_simulation
+  parley_resp_port parley_opening)
 
-# What editors ask about programs.
-set(language_sources ${parley_sources})
-list(FILTER language_sources INCLUDE REGEX "/parley/language/")
-list(REMOVE_ITEM parley_sources ${language_sources})
-add_library(parley_language STATIC ${language_sources})
-target_link_libraries(parley_language PUBLIC parley_host nlohmann_json::nlohmann_json)
-
-parley_sanitize_unoptimized(parley_host parley_lang parley_lab parley_replay parley_store_suite
-  parley_language parley_traces parley_simulation parley_resp_port parley_opening)
-
+# The command is two programs: `parley` has every verb, and `parley_node` those that a server needs.
+parley_take_sources(command_sources parley/server)
 add_library(parley_command OBJECT ${command_sources})
 target_link_libraries(parley_command PUBLIC parley_opening parley_commit CLI11::CLI11)
-target_precompile_headers(parley_command PRIVATE <CLI/CLI.hpp> ${PARLEY_STANDARD_HEADERS})
 
-add_executable(parley_node parley/node_verbs.cc)
+parley_take_sources(node_sources parley/node)
+add_executable(parley_node ${node_sources})
 add_subdirectory(libraries)
+parley_take_sources(parley_sources parley)
 add_executable(parley ${parley_sources})
 add_dependencies(parley generated_headers)
 target_link_libraries(parley PRIVATE parley_simulation parley_traces parley_language
@@ -150,5 +136,10 @@ foreach(target parley parley_node parley_command parley_language)
   parley_set_optimization(${target} ${PARLEY_LESS_OPTIMIZED})
 endforeach()
 # Plugins carry their own copies of what they use; nothing is exported to them.
+
+# The first run of a new user waits for these.
+parley_group_whole_folders(parley_kernel parley_objects parley_pool parley_loader parley_hierarchy
+  parley_driver parley_management parley_resp parley_resp_port parley_command
+  backend_multi_paxos_objects object_kv_objects)
 
 add_subdirectory(demo)

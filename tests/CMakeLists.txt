@@ -27,10 +27,10 @@ parley_add_test(unit loader parley_host)
 parley_add_test(unit assembly parley_lab object_kv_objects)
 parley_add_test(unit checkers parley_lab)
 parley_add_test(unit plugins/kit parley_lab)
-parley_add_test(unit lang parley_lang parley_random_models nlohmann_json::nlohmann_json)
+parley_add_test(unit lang parley_emitters parley_random_models nlohmann_json::nlohmann_json)
 parley_add_test(unit host parley_host parley_replay parley_language)
-parley_add_test(unit health parley_host)
-parley_add_test(unit tls parley_host OpenSSL::SSL)
+parley_add_test(unit health parley_driver)
+parley_add_test(unit tls parley_driver OpenSSL::SSL)
 parley_add_test(unit dashboard parley_host)
 parley_add_test(unit lab parley_lab parley_host)
 parley_add_test(unit parley/language parley_language)
@@ -61,10 +61,6 @@ get_property(plugins GLOBAL PROPERTY PARLEY_PLUGINS)
 add_dependencies(unit_loader_test plugin_fixtures ${plugins})
 parley_add_test(unit libraries parley::client parley::node parley_support Boost::headers OpenSSL::SSL)
 add_dependencies(unit_libraries_test ${plugins})
-# The only test of the host that needs the plugins starts no thread, and skips itself under TSan.
-if(NOT PARLEY_SANITIZE STREQUAL thread)
-  add_dependencies(unit_host_test ${plugins})
-endif()
 
 # Every built plugin against the suite of its kind.
 parley_add_test(conformance plugins parley_host parley_lab)
@@ -139,6 +135,7 @@ add_dependencies(e2e_studies_test parley ${plugins})
 # The runbooks under that load. parley_next is parley_node with the next cluster version.
 add_executable(parley_next e2e/runbooks/next_release.cc)
 target_link_libraries(parley_next PRIVATE parley_command)
+add_dependencies(parley_next parley_language_module)
 parley_set_optimization(parley_next ${PARLEY_UNOPTIMIZED})
 parley_add_test(e2e runbooks parley_processes parley_torture_campaign nlohmann_json::nlohmann_json)
 add_dependencies(e2e_runbooks_test parley parley_next ${plugins})
@@ -367,6 +364,11 @@ if(TARGET kv_load)
     NEEDS kv_load ${installed})
 endif()
 
+parley_add_command_test(e2e_language_module e2e 300
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/language_module.sh ${PROJECT_SOURCE_DIR} ${CMAKE_BINARY_DIR}
+  NEEDS ${installed})
+set_tests_properties(e2e_language_module PROPERTIES RESOURCE_LOCK configs_ports)
+
 # The dashboard in headless Chromium, against real nodes.
 parley_add_command_test(e2e_dashboard e2e 600
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/dashboard/run.sh ${CMAKE_BINARY_DIR} NEEDS ${installed})
@@ -400,7 +402,7 @@ option(PARLEY_OPTIMIZE_PROGRAMS "Compile the random programs at -O2, as `parley 
 parley_glob(programs ${PARLEY_EXAMPLES}/*/*.mommie fixtures/programs/*.mommie)
 list(FILTER programs EXCLUDE REGEX "/examples/(pbft|hotstuff)/")  # They are built as plugins.
 add_executable(write_programs fuzz/programs/write_programs.cc fuzz/programs/random_protocol.cc)
-target_link_libraries(write_programs PRIVATE parley_random_models parley_lang parley_directories)
+target_link_libraries(write_programs PRIVATE parley_random_models parley_emitters parley_directories)
 parley_set_optimization(write_programs ${PARLEY_UNOPTIMIZED})
 function(parley_write_programs output language)
   add_custom_command(OUTPUT ${output} VERBATIM

@@ -12,7 +12,7 @@
 
 #include "apps/checkers/invariants.h"
 #include "apps/lab/check_tally.h"
-#include "apps/lab/replay.h"
+#include "apps/lab/replay/replay.h"
 
 namespace parley {
 

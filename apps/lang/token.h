@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/text/diagnostics.h"
+#include "core/text/source_limit.h"
 
 namespace parley {
 
@@ -43,8 +44,6 @@ struct Comment {
   std::uint32_t line = 0;
 };
 
-/// A hundred times what a long program has.
-inline constexpr std::size_t source_size_max = std::size_t{256} << 10;
 /// How deep expressions, types and blocks may be inside each other.
 inline constexpr std::uint32_t source_nesting_max = 100;
 /// How many operators a statement or rule may have: each is a level of its tree.

@@ -15,8 +15,6 @@ function(parley_add_public_library name)
   set_target_properties(${target} PROPERTIES OUTPUT_NAME parley_${name} LINK_DEPENDS ${exports}
     LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/lib VERSION ${PROJECT_VERSION}
     SOVERSION ${PARLEY_SOVERSION})
-  # `cmake --install` has always needed only parley, parley_node and every_plugin to be built.
-  add_dependencies(parley_node ${target})
 endfunction()
 
 # The command links these objects, so that it does not depend on a shared library.
@@ -30,4 +28,7 @@ set_target_properties(parley_client_library PROPERTIES LINKER_LANGUAGE CXX)
 parley_glob(node_sources node/*.cc)
 parley_add_public_library(node ${node_sources})
 target_link_libraries(parley_node_library PRIVATE parley_opening parley_client_objects)
+parley_prefer_optimized_code(parley_node_library)
+# An application that builds Parley as a subproject may deploy a source.
+add_dependencies(parley_node_library parley_language_module)
 parley_sanitize_unoptimized(parley_node_library)

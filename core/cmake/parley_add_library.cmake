@@ -19,11 +19,26 @@ function(parley_glob variable)
   set(${variable} ${all} PARENT_SCOPE)
 endfunction()
 
-# parley_add_library(NAME FOLDER [PURE] [LIBRARIES ...]): a static library of every source below
-# FOLDER. tests/tidy checks that a PURE library makes no system call and has no static initializer.
-function(parley_add_library name folder)
-  cmake_parse_arguments(PARSE_ARGV 2 library "PURE" "" "LIBRARIES")
-  parley_glob(sources RECURSE ${folder}/*.cc)
+# parley_take_sources(VARIABLE FOLDER...): the sources below the folders, except for those that an
+# earlier call in this directory has taken.
+function(parley_take_sources variable)
+  set(sources)
+  parley_glob(folders ${ARGN})
+  foreach(folder ${folders})
+    parley_glob(files RECURSE ${folder}/*.cc)
+    list(APPEND sources ${files})
+  endforeach()
+  get_property(taken DIRECTORY PROPERTY PARLEY_TAKEN_SOURCES)
+  list(REMOVE_ITEM sources ${taken})
+  set_property(DIRECTORY APPEND PROPERTY PARLEY_TAKEN_SOURCES ${sources})
+  set(${variable} ${sources} PARENT_SCOPE)
+endfunction()
+
+# parley_add_library(NAME FOLDER... [PURE] [LIBRARIES ...]): a static library of those sources.
+# tests/tidy checks that a PURE library makes no system call and has no static initializer.
+function(parley_add_library name)
+  cmake_parse_arguments(PARSE_ARGV 1 library "PURE" "" "LIBRARIES")
+  parley_take_sources(sources ${library_UNPARSED_ARGUMENTS})
   add_library(${name} STATIC ${sources})
   target_link_libraries(${name} PUBLIC ${library_LIBRARIES})
   if(library_PURE)

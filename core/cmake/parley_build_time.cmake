@@ -23,17 +23,26 @@ elseif(CMAKE_BUILD_TYPE STREQUAL Sanitize)
   set(PARLEY_UNOPTIMIZED -O0)
 endif()
 
+# parley_optimize_folders(OPTIONS FOLDER...): for the sources that lie directly in the folders.
+function(parley_optimize_folders options)
+  list(TRANSFORM ARGN APPEND /*.cc)
+  parley_glob(sources ${ARGN})
+  set_property(SOURCE ${sources} PROPERTY COMPILE_OPTIONS ${options})
+endfunction()
+
 # parley_set_optimization(TARGET [OPTION]), after the target's target_link_libraries.
-#
-# Of the copies of an inline function, a linker keeps the first. An executable's own objects come
-# first, so its slower copies would replace those of the libraries. The libraries are therefore
-# also named before the objects. mold then prefers their copies; other linkers ignore them there.
 function(parley_set_optimization target)
   target_compile_options(${target} PRIVATE ${ARGN})
   get_target_property(type ${target} TYPE)
-  if(NOT ARGN OR NOT type STREQUAL EXECUTABLE)
-    return()
+  if(ARGN AND type STREQUAL EXECUTABLE)
+    parley_prefer_optimized_code(${target})
   endif()
+endfunction()
+
+# Of the copies of an inline function, a linker keeps the first, which may be a less optimized one.
+# This function therefore also names the optimized libraries before all other inputs of TARGET.
+# mold then prefers their copies; other linkers ignore them there.
+function(parley_prefer_optimized_code target)
   set(seen)
   get_property(unseen TARGET ${target} PROPERTY LINK_LIBRARIES)
   while(unseen)

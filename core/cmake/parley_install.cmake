@@ -9,6 +9,7 @@ set(plugin_destination lib/parley/plugins)
 set(package_destination lib/cmake/Parley)
 
 install(TARGETS parley parley_node RUNTIME DESTINATION bin COMPONENT runtime)
+install(TARGETS parley_language_module LIBRARY DESTINATION lib/parley COMPONENT runtime)
 get_property(plugins GLOBAL PROPERTY PARLEY_PLUGINS)
 foreach(plugin ${plugins})
   string(REGEX MATCH "^[a-z]+" kind ${plugin})

@@ -9,6 +9,7 @@
 
 #include "core/loader/elf_note.h"
 #include "core/loader/loader.h"
+#include "core/loader/own_prefix.h"
 #include "core/loader/plugin_file.h"
 
 namespace parley {
@@ -43,7 +44,7 @@ fs::path own_file() {
 /// Beside the build tree's bin/ and lib/, or where `cmake --install` puts them.
 fs::path own_directory() {
   std::error_code error;
-  const fs::path prefix = own_file().parent_path().parent_path();
+  const fs::path prefix = own_prefix();
   if (fs::is_directory(prefix / "plugins", error)) return prefix / "plugins";
   return prefix / "lib" / "parley" / "plugins";
 }
@@ -169,6 +170,10 @@ bool override_built_in(std::vector<PluginFile>& user_files, PluginFile& built_in
 }
 
 }  // namespace
+
+fs::path own_prefix() {
+  return own_file().parent_path().parent_path();
+}
 
 PluginSearchPath plugin_directories(std::span<const fs::path> configured) {
   PluginSearchPath path{{configured.begin(), configured.end()}, own_directory()};

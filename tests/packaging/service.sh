@@ -17,6 +17,7 @@ install_runtime() {
   if in_root "$root" sh -c 'find /usr/lib/parley -name "*.so" | xargs ldd' | grep 'not found'; then
     fail "a plugin needs a library that the package does not depend on"
   fi
+  in_root "$root" parley_node config check /usr/share/parley/configs/kvlock.toml
   local plugin
   for plugin in "$root"/usr/lib/parley/plugins/*/*.so; do
     prints "parley-sha256 $(head -c -80 "$plugin" | sha256sum | cut -c -64)" tail -n 1 "$plugin"

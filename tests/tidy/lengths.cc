@@ -143,4 +143,17 @@ void check_file_length(const Source& source, Findings& findings) {
                           " lines; find the second idea in it and move that out"});
 }
 
+void check_core_size(std::span<const Source> tree, Findings& findings) {
+  constexpr std::size_t core_lines_max = 24'000;
+  std::size_t lines = 0;
+  for (const Source& source : tree) {
+    if (source.in("core") && source.is_cpp()) lines += source.lines.size();
+  }
+  if (lines <= core_lines_max) return;
+  findings.push_back({"core", 0,
+                      "expected at most " + std::to_string(core_lines_max) +
+                          " lines of C++, found " + std::to_string(lines) +
+                          "; move code to apps/ or to a plugin"});
+}
+
 }  // namespace parley::tidy

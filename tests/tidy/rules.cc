@@ -106,6 +106,9 @@ std::span<const Rule> rules() {
            "plugins/backend/a/a.cc", "#include \"plugins/kit/backend/log_records.h\"\n"},
       Rule{"EveryFolderHasAnIncludeRule", check_includes,  //
            "apps/unlisted/a.cc", "", "apps/lang/a.cc", ""},
+      Rule{"TheHostIncludesNoLanguage", check_includes,                //
+           "apps/host/node/a.cc", "#include \"apps/lang/token.h\"\n",  //
+           "apps/lang_module/a.cc", "#include \"apps/lang/token.h\"\n"},
       Rule{"TheLanguagesArePure", check_system_headers,     //
            "apps/lang/scanner.cc", "#include <fstream>\n",  //
            "apps/kv/port/connection.cc", "#include <fstream>\n"},

@@ -33,5 +33,7 @@ void check_banned_words(const Source& source, Findings& findings);
 /// Lengths of functions and files.
 void check_function_length(const Source& source, Findings& findings);
 void check_file_length(const Source& source, Findings& findings);
+/// Limits the lines of all C++ files in core/ together.
+void check_core_size(std::span<const Source> tree, Findings& findings);
 
 }  // namespace parley::tidy

@@ -122,7 +122,8 @@ bool Source::is_pure() const {
   };
   if (in("tests")) return in_any({"tests/models", "tests/experiments", "tests/storms"});
   return !in_any({"core/loader", "plugins/store", "plugins/component", "apps/host", "apps/kv/port",
-                  "apps/startup", "apps/parley", "apps/demo", "apps/libraries"});
+                  "apps/lang_module", "apps/startup", "apps/parley", "apps/demo",
+                  "apps/libraries"});
 }
 bool Source::in(std::string_view folder) const {
   return path.starts_with(folder) &&

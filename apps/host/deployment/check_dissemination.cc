@@ -7,8 +7,6 @@
 
 #include "apps/host/deployment/reading.h"
 #include "apps/host/deployment/rule_match.h"
-#include "apps/lang/mommie/interpreted_program.h"
-#include "apps/lang/mommie/plan.h"
 #include "core/text/suggestion.h"
 
 namespace parley {
@@ -61,16 +59,10 @@ class DisseminationCheck {
       has_unknown_program_ = has_unknown_program_ || read.protocols == nullptr;
       return;
     }
-    for (const mommie::Traffic& one : read.text->traffic(read.constants)) {
-      flows_.push_back(
-          {read.instance, one.need.name, one.need.auditable, one.issuers, one.verifiers});
+    for (const RecordTraffic& one : read.traffic) {
+      flows_.push_back({read.instance, one.record, one.auditable, one.issuers, one.verifiers});
     }
-    const mommie::Program& program = read.text->program();
-    for (std::uint32_t role = 0; role < program.roles.size(); ++role) {
-      for (const auto& named : mommie::plan_role(program, role).principals) {
-        targets_[read.instance].push_back(named.name);
-      }
-    }
+    for (const std::string& name : read.targets) targets_[read.instance].push_back(name);
   }
 
   std::string quoted_name(PrincipalId id) const {

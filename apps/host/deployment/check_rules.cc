@@ -6,8 +6,8 @@
 
 #include "apps/host/deployment/reading.h"
 #include "apps/host/deployment/rule_match.h"
-#include "apps/lang/mommie/interpreted_program.h"
-#include "apps/lang/properties/interpreted_protocols.h"
+#include "apps/host/languages/languages.h"
+#include "core/api/agents_program.h"
 #include "core/kernel/dapp_factory.h"
 
 namespace parley {
@@ -121,13 +121,13 @@ class RulesCheck {
   void check_program(const ReadProgram& read) {
     if (read.protocols != nullptr) return check_protocols(read);
     if (read.text == nullptr) return;  // A plugin's members are known when it is loaded.
-    const std::vector<mommie::Traffic> traffic = read.text->traffic(read.constants);
+    const std::vector<RecordTraffic>& traffic = read.traffic;
     PrincipalSet hosts;
-    for (const mommie::Traffic& one : traffic) hosts |= one.issuers | one.verifiers;
+    for (const RecordTraffic& one : traffic) hosts |= one.issuers | one.verifiers;
     // What is said is acknowledged, so there is a way back.
     check_covered("program", read.instance, read.place, hosts, [&](PrincipalId host) {
       PrincipalSet peers;
-      for (const mommie::Traffic& one : traffic) {
+      for (const RecordTraffic& one : traffic) {
         if (one.issuers.contains(host)) peers |= one.verifiers;
         if (one.verifiers.contains(host)) peers |= one.issuers;
       }
@@ -144,25 +144,24 @@ class RulesCheck {
   }
 
   void check_evidence(const ReadProgram& read) {
-    for (const mommie::Traffic& one : read.text->traffic(read.constants)) {
-      if (one.need.auditable) check_evidence(read, one);
+    for (const RecordTraffic& one : read.traffic) {
+      if (one.auditable) check_evidence(read, one);
     }
   }
 
   /// Records that are shown to others must convince these as well.
-  void check_evidence(const ReadProgram& read, const mommie::Traffic& traffic) {
+  void check_evidence(const ReadProgram& read, const RecordTraffic& traffic) {
     for (const PrincipalId issuer : traffic.issuers.members()) {
       PrincipalSet missing = traffic.verifiers - covered(deployment_.non_repudiation, read.instance,
-                                                         issuer, traffic.need.name);
+                                                         issuer, traffic.record);
       missing.erase(issuer);
       if (missing.empty()) continue;
-      SourceSpan because = read.text->program().records[traffic.need.type.value].auditable_because;
-      because.source += read.source;
       Diagnostic& error = reading_.diagnostics.error(
           codes::needs_evidence, read.place,
-          read.user + ": no [[non_repudiation]] rule covers '" + traffic.need.name + "' from '" +
+          read.user + ": no [[non_repudiation]] rule covers '" + traffic.record + "' from '" +
               name(issuer) + "' to '" + name(missing.members().front()) + '\'');
-      error.relate(because, "this needs a signature that third parties can verify");
+      error.relate(traffic.auditable_because,
+                   "this needs a signature that third parties can verify");
       const std::string mechanism = convincing_mechanism();
       if (mechanism.empty()) return;
       error.suggest("add\n[[non_repudiation]]\nfrom = \"" + name_of(traffic.issuers) +
@@ -300,9 +299,10 @@ std::string authenticating_mechanism(const PluginSchemas& plugins) {
 }
 
 void check_rules(Reading& reading) {
+  if (reading.languages != nullptr) reading.languages->describe_traffic(reading);
   RulesCheck{reading}.run();
   check_mechanisms(reading);
-  check_proofs(reading);
+  if (reading.languages != nullptr) reading.languages->check_proofs(reading);
   check_dissemination(reading);
 }
 

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <map>
 
-#include "apps/host/deployment/read_ado.h"
 #include "apps/host/deployment/reading.h"
+#include "apps/host/languages/languages.h"
 #include "core/api/call.h"
 #include "core/api/configuration.h"
 #include "core/api/presence.h"
@@ -26,7 +26,8 @@ class ObjectsSection {
     // All three are read, so that one's errors do not hide another's.
     const TomlEntry* type = table.entry("type");
     const bool has_object = type != nullptr && names_ado(reading_, type->value)
-                                ? read_ado_type(table, object)
+                                ? need_languages(reading_, type->value.span) &&
+                                      reading_.languages->read_ado_type(table, object)
                                 : read_plugin_key(table, "type", object.object);
     const bool has_store = read_plugin_key(table, "store", object.store);
     read_members(table, object);
@@ -81,7 +82,8 @@ class ObjectsSection {
     const TomlEntry* entry = table.entry("backend");
     std::optional<std::uint64_t> guarantees;
     if (entry != nullptr && names_backend_program(reading_, entry->value)) {
-      guarantees = read_backend_program(table, object);
+      if (!need_languages(reading_, entry->value.span)) return false;
+      guarantees = reading_.languages->read_backend(table, object);
     } else if (read_plugin_key(table, "backend", object.backend)) {
       guarantees = reading_.plugins.find(PARLEY_KIND_BACKEND, object.backend.name)->guarantees;
     }

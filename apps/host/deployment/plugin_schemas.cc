@@ -2,7 +2,6 @@
 #include "apps/host/deployment/plugin_schemas.h"
 
 #include "apps/host/deployment/application_objects.h"
-#include "apps/lang/language.h"
 #include "core/loader/loader.h"
 
 namespace parley {
@@ -24,8 +23,9 @@ void PluginSchemas::add(parley_kind kind, std::string_view name, std::uint64_t g
                         std::span<const parley_field> fields, std::string_view program) {
   PluginSchema schema{.name = std::string{name}, .guarantees = guarantees};
   schema.program = {schema.name, std::string{program}};
-  const bool is_protocol = language_of(schema.program) == Language::Properties;
-  schema.program.name += kind == PARLEY_KIND_OBJECT ? ".ado" : is_protocol ? ".pf" : ".mommie";
+  // A program can be in either of two languages, which only the language module can tell apart.
+  if (kind == PARLEY_KIND_OBJECT) schema.program.name += ".ado";
+  if (kind == PARLEY_KIND_BACKEND) schema.program.name += ".mommie";
   for (parley_field field : fields) {
     field.name = keep(field.name);
     if (field.default_value != nullptr) field.default_value = keep(field.default_value);

@@ -2,8 +2,8 @@
 #include "apps/host/deployment/read_deployment.h"
 
 #include "apps/host/deployment/reading.h"
-#include "apps/host/deployment/source_plugin.h"
 #include "apps/host/deployment/text_file.h"
+#include "apps/host/languages/languages.h"
 #include "core/base/limits.h"
 
 namespace parley {
@@ -100,8 +100,7 @@ void read_tree(Reading& reading, const TomlValue& tree) {
   read_groups(reading, root);
   read_topologies(reading, root);
   read_objects(reading, root);
-  read_programs(reading, root);
-  read_dapps(reading, root);
+  read_programs_and_dapps(reading, root);
   read_rules(reading, root);
   read_settings(reading, root);
   read_resp(reading, root);
@@ -110,12 +109,6 @@ void read_tree(Reading& reading, const TomlValue& tree) {
   report_unknown_names(reading);
   if (!reading.rules_doubtful) check_rules(reading);
   if (!reading.rules_doubtful) check_byzantine_objects(reading);
-}
-
-std::optional<Plugin> stand_in(ReadProgram program) {
-  if (program.is_plugin) return std::nullopt;
-  if (program.protocols != nullptr) return source_plugin(std::move(program.protocols));
-  return source_plugin(std::move(program.text));
 }
 
 DeploymentReading failed(std::string name, const Diagnostics& diagnostics) {
@@ -156,12 +149,7 @@ DeploymentReading read_deployment(SourceText source, const PluginSchemas& plugin
   result.sources.push_back(std::move(source));
   std::move(reading.program_sources.begin(), reading.program_sources.end(),
             std::back_inserter(result.sources));
-  for (ReadProgram& program : reading.programs) {
-    result.programs.push_back(stand_in(std::move(program)));
-  }
-  for (const ReadProgram& backend : reading.backends) {
-    if (!backend.is_plugin) result.backends.push_back(backend_source_plugin(*backend.text));
-  }
+  if (reading.languages != nullptr) reading.languages->add_interpreters(reading, result);
   result.ado_objects = std::move(reading.ado_objects);
   result.source_is_bad = reading.source_is_bad;
   result.values = std::move(reading.values);

@@ -2,7 +2,7 @@
 //
 // The work of reading one deployment file, shared by the sections: where
 // findings go, which names are known, and how a table is read against its
-// fields. Private to this folder.
+// fields. Private to this folder and apps/lang_module.
 #pragma once
 
 #include <filesystem>
@@ -21,10 +21,9 @@
 
 namespace parley {
 
+class Languages;
 namespace mommie {
 class InterpretedProgram;
-class Value;
-struct Program;
 }  // namespace mommie
 namespace properties {
 class InterpretedProtocols;
@@ -61,6 +60,15 @@ class Names {
 /// Of the object that decides on members, where the file has none of its own.
 inline constexpr std::string_view oracle_name = "oracle";
 
+/// Who sends the statements of one record type to whom.
+struct RecordTraffic {
+  std::string record;
+  PrincipalSet issuers;
+  PrincipalSet verifiers;
+  bool auditable = false;
+  SourceSpan auditable_because{};
+};
+
 /// What a program's text says of it.
 struct ReadProgram {
   std::string instance{};
@@ -73,8 +81,10 @@ struct ReadProgram {
   std::uint32_t source = 0;  ///< The number of its first file in diagnostics, from 1.
   SourceSpan place{};        ///< Of its constants.
   const TomlEntry* feeds = nullptr;
-  bool stores = true;    ///< Something has to outlive a crash.
-  SourceSpan durable{};  ///< The first [durable] property, if there is one.
+  bool stores = true;                    ///< Something has to outlive a crash.
+  SourceSpan durable{};                  ///< The first [durable] property, if there is one.
+  std::vector<RecordTraffic> traffic{};  ///< Set by Languages::describe_traffic, like `targets`.
+  std::vector<std::string> targets{};    ///< The principals that its roles name.
 };
 
 struct Reading {
@@ -100,6 +110,7 @@ struct Reading {
   std::vector<ReadProgram> backends{};              ///< Of objects, where they are programs.
   std::vector<AdoObjectUse> ado_objects{};
   std::vector<SourceText> program_sources{};  ///< Source number n + 1 of diagnostics.
+  const Languages* languages = nullptr;       ///< Null until need_languages has succeeded.
   bool source_is_bad = false;
   bool static_members = false;                ///< [oracle] says that there is none.
   std::size_t domain = 0;                     ///< As [oracle] says.
@@ -202,51 +213,27 @@ std::optional<PluginUse> read_plugin_keys(TableReader& reader, parley_kind kind)
 /// The plugin that the value names, if there is one; says nothing.
 const PluginSchema* named_plugin(const Reading& reading, parley_kind kind, const TomlValue& value);
 
-/// The table that gives a program its constants.
-struct GivenConstants {
-  const TomlValue& table;
-  std::string path;   ///< For `config show`.
-  std::string title;  ///< For messages.
-  /// Of a backend: those who play the role that IMPLEMENTS OBJECT; null: a constant says it.
-  const PrincipalSet* members = nullptr;
-  const PrincipalSet* clients = nullptr;          ///< Likewise, of the role that CALLS OBJECT.
-  const std::set<std::uint32_t>* used = nullptr;  ///< Null, or the only ones that are required.
-};
-/// The value of each constant of the program in `file`. nullopt: an error was reported.
-std::optional<std::vector<mommie::Value>> read_constants(Reading& reading,
-                                                         const mommie::Program& program,
-                                                         const std::string& file,
-                                                         const GivenConstants& given);
+/// Sets `reading.languages`. False: the module cannot be loaded, which is reported at `place`.
+bool need_languages(Reading& reading, SourceSpan place);
+/// Whether the value of `type` is an .ado source, or a plugin that was compiled from one.
+bool names_ado(const Reading& reading, const TomlValue& type);
+/// Reports a backend that cannot run the object, if that is an ADO.
+void check_ado_backend(Reading& reading, const ObjectEntry& object, SourceSpan place);
+
+/// The ADO of the [[object]] with that name. Null if there is none, or it has another type.
+const ado::ObjectDefinition* ado_object_named(const Reading& reading, std::string_view name);
+
 /// Whether the value of `backend` is a source, or a plugin that was compiled from one.
 bool names_backend_program(const Reading& reading, const TomlValue& backend);
-/// Reads such a backend into `object`, whose members and clients are known. Returns its
-/// guarantees; nullopt after an error.
-std::optional<std::uint64_t> read_backend_program(TableReader& table, ObjectEntry& object);
 /// Reports the keys of an [[object]] that do not fit its backend's fault model.
 void check_byzantine_keys(TableReader& table, const ObjectEntry& object, bool is_byzantine);
 /// Reports what the rest of the file must not do with an object whose backend is Byzantine.
 void check_byzantine_objects(Reading& reading);
-/// Effect: `read` has the program and its constants. False: something is wrong with them, or
-/// is not as the program ASSUMEs, which is said.
-bool read_program(Reading& reading, const SourceText& source, const GivenConstants& given,
-                  ReadProgram& read);
-/// The same of protocols over properties, whose only constant are the members.
-bool read_protocols(Reading& reading, const SourceText& source, const GivenConstants& given,
-                    const ProgramEntry& entry, ReadProgram& read);
-/// Effect: it is reported if the program does not cover what its table `requires`.
-void check_requirement(TableReader& table, const ReadProgram& read);
-/// Effect: errors of a program's source, whose first file has that number, are the deployment's,
-/// too. Warnings are for those who write it.
-void adopt_errors(const Diagnostics& faults, std::uint32_t source, Diagnostics& diagnostics);
-/// What the kernel is told of the program.
-std::shared_ptr<const ProgramLayout> program_layout(const mommie::Program& program);
 
 /// The plugin that a key of core_schema::plugin_kind_of names. False: none, or an error.
 bool read_plugin_key(TableReader& table, std::string_view key, PluginUse& use);
 /// The [[topology]] that a program names, and who tells it of members. False: an error.
 bool read_program_topology(TableReader& table, ProgramEntry& program);
-/// Effect: programs know which inputs of others their outputs are, if there are such.
-void read_feeds(Reading& reading);
 /// Effect: reports the `name` of an instance that another one has.
 void claim_instance_name(TableReader& table);
 
@@ -263,8 +250,7 @@ void read_principals(Reading& reading, TableReader& root);
 void read_groups(Reading& reading, TableReader& root);
 void read_topologies(Reading& reading, TableReader& root);
 void read_objects(Reading& reading, TableReader& root);
-void read_programs(Reading& reading, TableReader& root);
-void read_dapps(Reading& reading, TableReader& root);
+void read_programs_and_dapps(Reading& reading, TableReader& root);
 void read_rules(Reading& reading, TableReader& root);
 void read_resp(Reading& reading, TableReader& root);
 void read_tls(Reading& reading, TableReader& root);
@@ -272,7 +258,6 @@ void report_unknown_names(Reading& reading);
 /// What only the whole file can show. Precondition: nothing is doubtful.
 void check_rules(Reading& reading);
 void check_mechanisms(Reading& reading);
-void check_proofs(Reading& reading);
 
 /// Calls `visit(reader)` for [name], or for an empty one when it is absent.
 template <class Visitor>

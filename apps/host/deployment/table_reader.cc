@@ -158,4 +158,23 @@ Diagnostic& report_type(Reading& reading, std::string_view what, const char* exp
       .label(std::string{"expected "} + expected);
 }
 
+void claim_instance_name(TableReader& table) {
+  Reading& reading = table.reading();
+  const TomlEntry* entry = table.entry("name");
+  if (entry == nullptr || entry->value.kind != TomlValue::Kind::String) return;
+  const std::string& name = entry->value.text;
+  const auto first = std::find(reading.instances.begin(), reading.instances.end(), name);
+  if (first != reading.instances.end()) {
+    reading.diagnostics
+        .error(codes::name_taken, entry->value.span,
+               "two objects or programs are named '" + name + '\'')
+        .relate(
+            reading.instance_places[static_cast<std::size_t>(first - reading.instances.begin())],
+            "the first");
+    return;
+  }
+  reading.instances.push_back(name);
+  reading.instance_places.push_back(entry->value.span);
+}
+
 }  // namespace parley

@@ -5,7 +5,7 @@
 #include <cstring>
 #include <fstream>
 
-#include "apps/lang/token.h"
+#include "core/text/source_limit.h"
 
 namespace parley {
 

@@ -3,9 +3,10 @@
 
 #include <utility>
 
+#include "apps/host/languages/languages.h"
 #include "apps/host/os/log.h"
-#include "apps/lang/language.h"
 #include "core/kernel/log_entry.h"
+#include "core/pool/role_machine.h"
 
 namespace parley {
 
@@ -14,14 +15,9 @@ ProgramGuard::ProgramGuard(const Tables& tables, PrincipalId self)
   const TraceHeader header = trace_header(tables, self);
   for (const TraceHeader::Instance& instance : header.instances) {
     if (instance.is_object) continue;
-    if (language_of({instance.what, instance.source}) == Language::Properties) {
-      log_warning(name_,
-                  "program " + instance.name + " is not checked at run time: it is a .pf program");
-      continue;
-    }
-    Result<std::unique_ptr<ProgramWatch>> watch = ProgramWatch::open(header, instance);
+    Result<std::unique_ptr<ProgramCheck>> watch = loaded_languages().check_of(header, instance);
     if (!watch) {
-      log_warning(name_, "not checked at run time: " + watch.error().message);
+      log_warning(name_, watch.error().message);
       continue;
     }
     watched_.emplace(instance.id, std::move(*watch));
@@ -57,7 +53,7 @@ void ProgramGuard::drop_unknowable(const Boot& boot) {
   std::erase_if(watched_, [&](const auto& watched) {
     const auto log = boot.recovered.find(watched.first);
     const bool has_past = log != boot.recovered.end() && last_of(log->second) > LogIndex{};
-    if (!has_past || watched.second->declared().functions.empty()) return false;
+    if (!has_past || !watched.second->has_external_functions()) return false;
     log_warning(name_, "program " + tables_.instance(watched.first)->name +
                            " is not checked after this restart: the results of its EXTERNAL "
                            "functions before the restart are unknown");
@@ -65,7 +61,7 @@ void ProgramGuard::drop_unknowable(const Boot& boot) {
   });
 }
 
-std::optional<ProgramFinding> ProgramGuard::look(ProgramWatch& watch, const Node& node,
+std::optional<ProgramFinding> ProgramGuard::look(ProgramCheck& watch, const Node& node,
                                                  const NodeInput& input) {
   std::optional<ProgramFinding> found;
   if (const Boot* boot = std::get_if<Boot>(&input)) {
@@ -78,7 +74,7 @@ std::optional<ProgramFinding> ProgramGuard::look(ProgramWatch& watch, const Node
   } else {
     found = watch.on_input(input, notes_);
   }
-  if (found || watch.watch().notes().empty()) return found;
+  if (found || !watch.has_notes()) return found;
   const auto* running = dynamic_cast<const RoleMachine*>(node.machine(watch.instance()));
   return running == nullptr ? std::nullopt : watch.compare_variables(running->role());
 }

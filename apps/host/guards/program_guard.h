@@ -8,7 +8,7 @@
 #include <map>
 #include <memory>
 
-#include "apps/host/guards/program_watch.h"
+#include "apps/host/languages/program_check.h"
 #include "core/kernel/tables.h"
 
 namespace parley {
@@ -26,12 +26,12 @@ class ProgramGuard {
   const std::map<InstanceId, std::uint64_t>& violations() const { return violations_; }
 
  private:
-  std::optional<ProgramFinding> look(ProgramWatch& watch, const Node& node, const NodeInput& input);
+  std::optional<ProgramFinding> look(ProgramCheck& watch, const Node& node, const NodeInput& input);
   void drop_unknowable(const Boot& boot);
 
   const Tables& tables_;
   const std::string name_;
-  std::map<InstanceId, std::unique_ptr<ProgramWatch>> watched_;
+  std::map<InstanceId, std::unique_ptr<ProgramCheck>> watched_;
   std::map<InstanceId, std::uint64_t> violations_;
   std::vector<NamedNote> notes_;
 };

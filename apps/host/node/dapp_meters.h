@@ -6,17 +6,16 @@
 
 #include <array>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "apps/host/languages/dapp_view.h"
 #include "core/kernel/node.h"
 
 namespace parley {
 
 class MetricsText;
-namespace dapp {
-class DAppMachine;
-}
 
 class DAppMeters {
  public:
@@ -30,7 +29,8 @@ class DAppMeters {
 
   struct Watched {
     std::string name;
-    const dapp::DAppMachine* machine = nullptr;
+    std::unique_ptr<const DAppView> view;
+    std::vector<std::string> procedures{};
     std::vector<std::array<std::uint64_t, outcomes.size()>> calls{};            ///< By procedure.
     std::map<std::pair<std::uint64_t, std::uint64_t>, std::uint64_t> errors{};  ///< By place.
   };

@@ -7,8 +7,8 @@
 
 #include "apps/assembly/engine_of_program.h"
 #include "apps/assembly/runners/runner_notes.h"
-#include "apps/dapp/notes.h"
 #include "apps/host/guards/program_guard.h"
+#include "apps/host/languages/languages.h"
 #include "apps/host/node/node_health.h"
 #include "apps/host/node/node_service.h"
 #include "apps/host/node/recovery_monitor.h"
@@ -108,7 +108,9 @@ std::set<std::pair<InstanceId, const NoteDeclaration*>> possible_notes(const Tab
   for (const DAppEntry& entry : tables.deployment.dapps) {
     const InstanceRoute& route = *tables.instance(entry.name);
     if (!route.hosts.contains(self)) continue;
-    for (const NoteDeclaration* note : dapp::notes::all) notes.emplace(route.id, note);
+    for (const NoteDeclaration* note : loaded_languages().dapp_notes()) {
+      notes.emplace(route.id, note);
+    }
   }
   for (std::size_t i = 0; i < tables.mechanisms.size(); ++i) {
     add(mechanism_instance(static_cast<std::uint8_t>(i)), PARLEY_KIND_AUTHENTICATOR,

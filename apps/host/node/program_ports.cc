@@ -6,13 +6,10 @@
 #include <filesystem>
 #include <utility>
 
+#include "apps/host/languages/languages.h"
 #include "apps/host/node/object_call.h"
 #include "apps/host/os/log.h"
 #include "apps/host/os/replace_file.h"
-#include "apps/lang/mommie/compile.h"
-#include "apps/lang/mommie/encode.h"
-#include "apps/lang/mommie/interpreter.h"
-#include "apps/lang/mommie/played_roles.h"
 #include "core/api/agent_ports.h"
 #include "core/api/oracle.h"
 #include "core/base/digest.h"
@@ -82,11 +79,6 @@ ProgramPorts::ProgramPorts(const Tables& tables, PrincipalId self, Driver& drive
     if (role == nullptr) continue;
     Played played = play(route);
     played.role = role;
-    if (played.program != nullptr) {
-      const auto players = program_of(route).roles(entry_of(route).program.config);
-      played.declared = std::make_unique<const mommie::Role>(
-          mommie::PlayedRoles{*played.program, players, self}.combined());
-    }
     played_.emplace(route.id, std::move(played));
   }
 }
@@ -102,24 +94,10 @@ const ProgramFactory& ProgramPorts::program_of(const InstanceRoute& route) const
 ProgramPorts::Played ProgramPorts::play(const InstanceRoute& route) const {
   Played played{.route = &route};
   const ProgramFactory& program = program_of(route);
-  if (const Protocols protocols = program.protocols(); !protocols.empty()) {
-    played.protocols.emplace(protocols);
-    return played;
-  }
-  played.declares_ports = program.source().empty() && !program.declared_ports_source().empty();
-  const SourceText source{
-      route.name,
-      std::string{played.declares_ports ? program.declared_ports_source() : program.source()}};
-  if (source.text.empty()) return played;
-  Diagnostics ignored;  // It was compiled before.
-  mommie::CompiledSource compiled = mommie::compile(source, ignored);
-  if (!compiled.ok) return played;
-  played.program = std::make_unique<const mommie::Program>(std::move(compiled.analysis.program));
-  for (const mommie::Role& role : played.program->roles) {
-    for (const mommie::Transition& transition : role.transitions) {
-      played.transitions.emplace(mommie::fired_note(*played.program, transition), transition.name);
-    }
-  }
+  played.syntax = loaded_languages().syntax_of(program, entry_of(route), self_, principals_);
+  played.declares_ports = program.protocols().empty() && program.source().empty() &&
+                          !program.declared_ports_source().empty();
+  if (played.syntax != nullptr) played.transitions = played.syntax->transitions();
   return played;
 }
 
@@ -153,10 +131,9 @@ void ProgramPorts::warn(Played& played, const Note& note) {
            std::to_string(note.values[1]) +
            " periods: check that they are up and can reach each other";
   } else if (note.declaration == &properties_notes::lags) {
-    const ProgramFactory& program = program_of(*played.route);
     what = "has been a candidate for " + std::to_string(note.values[2]) +
            " heartbeats and is still not a full member; a condition does not hold in protocol " +
-           properties::conditions_of(program.protocols()[note.values[1]]->name(), program.source());
+           played.syntax->describe_conditions(note.values[1]);
   } else if (note.declaration == &properties_notes::forgotten) {
     what = "has membership map " + std::to_string(note.values[0]) +
            ", but the Oracle has only older ones, so the Oracle's data was lost. Stop all nodes, "
@@ -196,15 +173,8 @@ void ProgramPorts::warn_of_undefined(Played& played, const Note& note) {
   const std::uint64_t count =
       ++played.undefined[{where.transition, where.line, where.column, in_condition}];
   if (!worth_saying(count)) return;
-  std::string place = "number " + std::to_string(where.transition + 1);
-  if (played.declared != nullptr && where.transition < played.declared->transitions.size()) {
-    const mommie::Transition& transition = played.declared->transitions[where.transition];
-    place = transition.name +
-            (where.line == 0
-                 ? ", which starts at line " + std::to_string(transition.name_span.begin.line) + ','
-                 : ", at line " + std::to_string(where.line) + ", column " +
-                       std::to_string(where.column) + ',');
-  }
+  std::string place = played.syntax == nullptr ? "" : played.syntax->describe_place(where);
+  if (place.empty()) place = "number " + std::to_string(where.transition + 1);
   log_warning(principals_[self_.value],
               "program " + played.route->name + ": an expression in the " +
                   (in_condition ? "condition" : "body") + " of transition " + place +
@@ -229,8 +199,8 @@ void ProgramPorts::on_outputs(const std::vector<NodeOutput::Told>& outputs) {
     }
     Played* played = this->played(told.instance);
     if (played == nullptr) continue;
-    const bool is_internal = played->declares_ports && played->declared != nullptr &&
-                             told.port.value >= played->declared->outputs.size();
+    const bool is_internal = played->declares_ports && played->syntax != nullptr &&
+                             told.port.value >= played->syntax->outputs_count();
     if (const char* loss = loss_upcall_name(told.port)) {
       add_event(*played, std::string_view{loss}.substr(1), describe_loss(told.port, told.value));
     } else if (!is_internal) {
@@ -287,13 +257,7 @@ void ProgramPorts::feed(const Played& played, const NodeOutput::Told& told) {
 }
 
 std::string ProgramPorts::words_of(const Played& played, const NodeOutput::Told& told) const {
-  if (played.protocols) {
-    return properties::words_of_output(*played.protocols, told.port, told.value, principals_);
-  }
-  if (played.declared != nullptr) {
-    return mommie::words_of({*played.program, principals_}, played.declared->outputs, told.port,
-                            told.value);
-  }
+  if (played.syntax != nullptr) return played.syntax->format_output(told.port, told.value);
   return std::string{name_at(played.role->outputs, told.port)} + "(HEX(\"" + to_hex(told.value) +
          "\"))";
 }
@@ -347,26 +311,10 @@ void ProgramPorts::answer_all() {
 void ProgramPorts::submit(const InstanceRoute& instance, const std::string& words,
                           HttpListener::Respond respond) {
   const Played& played = *this->played(instance.id);
-  if (played.protocols) return submit_to_protocols(played, words, std::move(respond));
-  if (played.declared == nullptr) {
+  if (played.syntax == nullptr) {
     return respond(json_failure(501, "the program has no source, so its text syntax is unknown"));
   }
-  Diagnostics faults;
-  const SourceText text{"input", words};
-  const auto call =
-      mommie::read_call({*played.program, principals_}, played.declared->inputs, text, faults);
-  if (!call) return respond(json_failure(400, faults.sorted().front().message));
-  const Bytes arguments = mommie::encode_values(
-      *played.program, played.declared->inputs[call->index].parameters, call->values);
-  driver_.request(instance.id, mommie::event_port(call->index), arguments, input_time_max,
-                  [respond = std::move(respond)](const std::optional<SharedBytes>& value) {
-                    respond(input_response(value));
-                  });
-}
-
-void ProgramPorts::submit_to_protocols(const Played& played, const std::string& words,
-                                       HttpListener::Respond respond) {
-  const auto call = properties::read_input(*played.protocols, words, principals_);
+  const Result<EncodedInput> call = played.syntax->parse_input(words);
   if (!call) return respond(json_failure(400, call.error().message));
   driver_.request(played.route->id, call->port, call->arguments, input_time_max,
                   [respond = std::move(respond)](const std::optional<SharedBytes>& value) {

@@ -19,17 +19,10 @@
 #include <vector>
 
 #include "apps/host/http/http_listener.h"
+#include "apps/host/languages/program_syntax.h"
 #include "apps/host/node/driver.h"
-#include "apps/lang/mommie/words.h"
-#include "apps/lang/properties/words.h"
 
 namespace parley {
-
-/// An input or an output. Bytes and strings are arguments as they are, and other values in words.
-struct NamedArguments {
-  std::string name;
-  std::vector<std::string> arguments{};
-};
 
 /// Why a program did not take an input, if its answer says so after the InputAnswer. Else empty.
 inline std::string input_refusal(ByteView answer) {
@@ -60,7 +53,7 @@ class ProgramPorts final : public ProgramWatcher {
     listener_ = std::move(listener);
   }
   /// Precondition of both: this node plays a role of the program.
-  Result<properties::InputCall> encode_input(InstanceId program, const NamedArguments& input) const;
+  Result<EncodedInput> encode_input(InstanceId program, const NamedArguments& input) const;
   NamedArguments decode_output(const NodeOutput::Told& told) const;
 
  private:
@@ -78,10 +71,8 @@ class ProgramPorts final : public ProgramWatcher {
     const InstanceRoute* route = nullptr;
     const RoleMembers* role = nullptr;
     /// Of its source, for words; without one there are bytes only.
-    std::unique_ptr<const mommie::Program> program{};
-    std::unique_ptr<const mommie::Role> declared{};  ///< All roles that the node plays.
-    std::optional<AgentPorts> protocols{};           ///< Instead, of protocols over properties.
-    std::map<std::string, std::string, std::less<>> transitions{};  ///< By the note of each.
+    std::unique_ptr<const ProgramSyntax> syntax{};
+    ProgramSyntax::TransitionsByNote transitions{};
     std::deque<Event> events{};
     std::size_t events_bytes = 0;
     /// It has no source but declares its ports. Outputs that it does not declare are for `feeds`.
@@ -102,8 +93,6 @@ class ProgramPorts final : public ProgramWatcher {
   void warn(Played& played, const Note& note);
   void warn_of_undefined(Played& played, const Note& note);
   void keep_evidence(const NodeOutput::Told& told);
-  void submit_to_protocols(const Played& played, const std::string& words,
-                           HttpListener::Respond respond);
   void give_component(const Played& played, const NodeOutput::Told& told);
   void feed(const Played& played, const NodeOutput::Told& told);
   std::string words_of(const Played& played, const NodeOutput::Told& told) const;

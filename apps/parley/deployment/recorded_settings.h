@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <vector>
 
-#include "apps/lab/replay.h"
+#include "apps/lab/replay/replay.h"
 #include "apps/startup/opened_deployment.h"
 
 namespace parley {

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "apps/host/keys/load_keys.h"
-#include "apps/lab/recorded_components.h"
+#include "apps/lab/replay/recorded_components.h"
 #include "apps/lab/world/keys.h"
 #include "apps/parley/deployment/recorded_settings.h"
 

@@ -11,13 +11,13 @@
 #include <variant>
 
 #include "apps/host/os/replace_file.h"
+#include "apps/parley/campaign/campaign.h"
+#include "apps/parley/campaign/plan_toml.h"
+#include "apps/parley/campaign/trace_files.h"
 #include "apps/parley/progress_line.h"
 #include "apps/parley/simulation/byzantine_options.h"
-#include "apps/parley/simulation/campaign.h"
 #include "apps/parley/simulation/merge_shards.h"
-#include "apps/parley/simulation/plan_toml.h"
 #include "apps/parley/simulation/simulate_report.h"
-#include "apps/parley/simulation/trace_files.h"
 #include "apps/startup/failure.h"
 #include "apps/startup/opened_deployment.h"
 #include "apps/trace/trace.h"

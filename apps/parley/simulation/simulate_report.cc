@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "apps/parley/simulation/checks_report.h"
+#include "apps/parley/campaign/checks_report.h"
 #include "core/text/json_writer.h"
 #include "core/text/text.h"
 

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/host/guards/program_watch.h"
+#include "apps/lang_module/program_watch.h"
 
 namespace parley {
 

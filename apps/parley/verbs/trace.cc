@@ -4,7 +4,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "apps/lab/replay.h"
+#include "apps/lab/replay/replay.h"
 #include "apps/parley/verbs/verb.h"
 #include "apps/startup/failure.h"
 #include "core/base/limits.h"

@@ -5,7 +5,7 @@
 
 #include "apps/host/deployment/read_deployment.h"
 #include "apps/lab/conformance/default_config.h"
-#include "apps/parley/simulation/campaign.h"
+#include "apps/parley/campaign/campaign.h"
 #include "core/loader/loader.h"
 #include "core/loader/sha256.h"
 #include "tests/support/directories.h"

@@ -7,8 +7,8 @@
 #include <fstream>
 #include <iterator>
 
-#include "apps/parley/simulation/plan_toml.h"
-#include "apps/parley/simulation/trace_files.h"
+#include "apps/parley/campaign/plan_toml.h"
+#include "apps/parley/campaign/trace_files.h"
 #include "tests/sim/smoke/simulated_deployment.h"
 #include "tests/support/repetitions.h"
 

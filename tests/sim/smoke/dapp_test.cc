@@ -10,7 +10,7 @@
 #include <regex>
 
 #include "apps/host/deployment/text_file.h"
-#include "apps/parley/simulation/plan_toml.h"
+#include "apps/parley/campaign/plan_toml.h"
 #include "tests/sim/smoke/simulated_deployment.h"
 #include "tests/support/repetitions.h"
 

@@ -4,7 +4,7 @@
 // hurt together, through the plugins as built.
 #include <gtest/gtest.h>
 
-#include "apps/parley/simulation/campaign.h"
+#include "apps/parley/campaign/campaign.h"
 #include "tests/sim/smoke/simulated_deployment.h"
 
 namespace parley {

@@ -5,7 +5,7 @@
 // prints; `./dev campaign simulate` runs more of them.
 #include <gtest/gtest.h>
 
-#include "apps/parley/simulation/campaign.h"
+#include "apps/parley/campaign/campaign.h"
 #include "tests/sim/smoke/simulated_deployment.h"
 
 namespace parley {

@@ -6,8 +6,8 @@
 
 #include <fstream>
 
-#include "apps/parley/simulation/campaign.h"
-#include "apps/parley/simulation/checks_report.h"
+#include "apps/parley/campaign/campaign.h"
+#include "apps/parley/campaign/checks_report.h"
 #include "tests/sim/smoke/simulated_deployment.h"
 #include "tests/unit/lang/mommie/sources.h"
 

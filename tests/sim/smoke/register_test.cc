@@ -9,11 +9,11 @@
 #include <fstream>
 #include <iterator>
 
-#include "apps/lab/replay.h"
+#include "apps/lab/replay/replay.h"
 #include "apps/lab/world/keys.h"
-#include "apps/parley/simulation/campaign.h"
-#include "apps/parley/simulation/plan_toml.h"
-#include "apps/parley/simulation/trace_files.h"
+#include "apps/parley/campaign/campaign.h"
+#include "apps/parley/campaign/plan_toml.h"
+#include "apps/parley/campaign/trace_files.h"
 #include "tests/sim/smoke/simulated_deployment.h"
 #include "tests/support/directories.h"
 

@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <fstream>
 
-#include "apps/parley/simulation/campaign.h"
-#include "apps/parley/simulation/plan_toml.h"
+#include "apps/parley/campaign/campaign.h"
+#include "apps/parley/campaign/plan_toml.h"
 #include "tests/sim/smoke/simulated_deployment.h"
 #include "tests/support/directories.h"
 

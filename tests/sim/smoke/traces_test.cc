@@ -7,10 +7,10 @@
 #include <algorithm>
 
 #include "apps/assembly/make_tables.h"
-#include "apps/lab/recorded_components.h"
-#include "apps/lab/replay.h"
+#include "apps/lab/replay/recorded_components.h"
+#include "apps/lab/replay/replay.h"
 #include "apps/lab/world/keys.h"
-#include "apps/parley/simulation/trace_files.h"
+#include "apps/parley/campaign/trace_files.h"
 #include "apps/parley/traces/trace_check.h"
 #include "tests/sim/smoke/simulated_deployment.h"
 #include "tests/support/directories.h"

@@ -30,6 +30,25 @@ TEST(TreeTest, KeepsEveryRule) {
   }
 }
 
+TEST(TreeTest, TheCoreIsSmall) {
+  Findings findings;
+  check_core_size(tree(), findings);
+  EXPECT_TRUE(findings.empty()) << report(findings);
+}
+
+TEST(CoreSizeTest, OneLineAboveTheLimitFails) {
+  std::vector<Source> sources;
+  for (const char* path : {"core/api/a.h", "core/kernel/a.cc", "core/cmake/a.cmake", "apps/a.cc"}) {
+    sources.push_back(parse_source(path, std::string(12'000, '\n')));
+  }
+  Findings findings;
+  check_core_size(sources, findings);
+  EXPECT_TRUE(findings.empty()) << report(findings);
+  sources.push_back(parse_source("core/pool/a.cc", "\n"));
+  check_core_size(sources, findings);
+  EXPECT_NE(report(findings).find("found 24001"), std::string::npos);
+}
+
 class RuleTest : public testing::TestWithParam<Rule> {};
 
 // Goal: a rule that catches nothing any more is itself caught.

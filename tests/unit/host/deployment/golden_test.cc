@@ -8,15 +8,10 @@
 #include <filesystem>
 #include <fstream>
 #include <set>
-#include <span>
 #include <sstream>
 
 #include "apps/host/deployment/codes.h"
-#include "apps/host/deployment/text_file.h"
-#include "apps/lang/mommie/imports.h"
 #include "apps/parley/language/explanation.h"
-#include "core/api/toolchain.h"
-#include "core/loader/loader.h"
 #include "tests/support/directories.h"
 #include "tests/unit/host/deployment/deployment_fixture.h"
 
@@ -122,28 +117,6 @@ TEST(ConfigGoldenTest, EveryCodeIsExplained) {
         << read_text(explanation.wrong()).report();
     EXPECT_EQ(read_text(explanation.right()).report(), "") << code;
   }
-}
-
-TEST(ConfigsTest, EveryShippedDeploymentIsRight) {
-#if defined(__SANITIZE_THREAD__) || defined(PARLEY_THREAD_SANITIZER)
-  GTEST_SKIP() << "it starts no thread, and the TSan build has no plugins";
-#endif
-  const fs::path built{build_root() + "/plugins"};
-  PluginSchemas schemas = schemas_of(scan_plugins(std::span{&built, 1}));
-  // A sanitizer build does not compile these backends.
-  for (const std::string name : {"pbft", "hotstuff"}) {
-    const fs::path file = fs::path{source_root()} / "apps/examples" / name / (name + ".mommie");
-    Diagnostics faults;
-    schemas.add(PARLEY_KIND_BACKEND, name, PARLEY_GUARANTEE_LOG | PARLEY_GUARANTEE_BYZANTINE, {},
-                mommie::with_imports({file, content(file)}, read_used_file, faults).text);
-  }
-  std::size_t count = 0;
-  for (const auto& entry : fs::directory_iterator{fs::path{source_root()} / "configs"}) {
-    if (entry.path().extension() != ".toml") continue;
-    ++count;
-    EXPECT_EQ(read_deployment(entry.path(), schemas).report(), "") << entry.path();
-  }
-  EXPECT_GE(count, 3u);
 }
 
 }  // namespace

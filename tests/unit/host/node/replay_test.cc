@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/lab/replay.h"
+#include "apps/lab/replay/replay.h"
 
 #include <gtest/gtest.h>
 

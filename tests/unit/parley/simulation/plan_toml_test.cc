@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/parley/simulation/plan_toml.h"
+#include "apps/parley/campaign/plan_toml.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

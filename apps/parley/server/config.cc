@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <fmt/core.h>
+
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "apps/host/deployment/explain.h"
+#include "apps/host/deployment/json_schema.h"
+#include "apps/host/deployment/read_deployment.h"
+#include "apps/parley/server/startup_check.h"
+#include "apps/parley/verbs/verb.h"
+#include "apps/startup/failure.h"
+#include "apps/startup/local_nodes.h"
+#include "apps/startup/opened_deployment.h"
+#include "core/loader/loader.h"
+#include "core/text/json_writer.h"
+#include "core/text/quantity.h"
+#include "core/text/suggestion.h"
+
+namespace parley::verbs {
+namespace {
+
+struct ConfigOptions {
+  std::string file;
+  std::vector<std::string> directories;
+  std::string first;
+  std::string second;
+  std::vector<std::string> nodes;
+  bool exploration = false;
+  bool file_only = false;
+  bool json = false;
+};
+
+/// Reads notes only: no plugin's code runs.
+PluginSchemas schemas_for(const ConfigOptions& options) {
+  std::vector<std::filesystem::path> directories(options.directories.begin(),
+                                                 options.directories.end());
+  if (directories.empty() && !options.file.empty()) {
+    directories = configured_plugin_directories(options.file);
+  }
+  return schemas_of(scan_plugins(plugin_directories(directories)));
+}
+
+DeploymentReading read(const ConfigOptions& options) {
+  return read_deployment(std::filesystem::path{options.file}, schemas_for(options),
+                         {.exploration = options.exploration});
+}
+
+void print_valid(const std::string& file, const Deployment& deployment) {
+  fmt::print("{}: deployment '{}' is valid: {}, {}, {}{}\n", file, deployment.name,
+             quantity(deployment.principals.size(), "principal"),
+             quantity(deployment.objects.size(), "object"),
+             quantity(deployment.programs.size(), "program"),
+             deployment.dapps.empty() ? "" : ", " + quantity(deployment.dapps.size(), "DApp"));
+}
+
+int check_file(const ConfigOptions& options) {
+  const DeploymentReading reading = read(options);
+  say_what_is_wrong(reading.diagnostics, reading.sources, options.json);
+  if (!reading.ok()) return exit_code_of(reading);
+  if (!options.json) print_valid(options.file, *reading.deployment);
+  return exit_code::ok;
+}
+
+/// Does what `parley run` does before it opens stores and sockets. Returns the exit code.
+int check_as_run(const ConfigOptions& options) {
+  const auto opening = open_deployment(
+      options.file, {.directories = {options.directories.begin(), options.directories.end()},
+                     .exploration = options.exploration,
+                     .json = options.json});
+  if (const int* exit = std::get_if<int>(&opening)) return *exit;
+  const auto& opened = std::get<OpenedDeployment>(opening);
+  const Result<std::vector<PrincipalId>> nodes = chosen_nodes(opened.deployment, options.nodes);
+  if (!nodes && !options.nodes.empty()) {
+    return fail(exit_code::usage, nodes.error().message, options.json);
+  }
+  StartupCheck startup{.local_nodes = {}, .generates_keys = options.nodes.empty()};
+  if (nodes && !options.exploration) startup.local_nodes = *nodes;
+  if (const Status runs = check_startup(opened, startup); !runs) {
+    return fail(exit_code::configuration, runs.error().message, options.json);
+  }
+  // The JSON result lists the warnings, which an OpenedDeployment does not keep.
+  if (options.json) return check_file(options);
+  for (const std::string& warning : startup_warnings(opened.deployment, startup.local_nodes)) {
+    fmt::print(stderr, "warning: {}\n", warning);
+  }
+  if (!nodes) {
+    fmt::print(stderr,
+               "not checked: the addresses, keys and data directory of each node; "
+               "add --node NAME on its machine\n");
+  }
+  print_valid(options.file, opened.deployment);
+  return exit_code::ok;
+}
+
+int check(const ConfigOptions& options) {
+  return options.file_only ? check_file(options) : check_as_run(options);
+}
+
+std::optional<PrincipalId> principal_named(const Deployment& deployment, const std::string& name,
+                                           bool json) {
+  std::vector<std::string> names;
+  for (std::uint32_t id = 0; id < deployment.principals.size(); ++id) {
+    if (deployment.principals[id].name == name) return PrincipalId{id};
+    names.push_back(deployment.principals[id].name);
+  }
+  fail(exit_code::usage, "no principal is named '" + name + "'; known: " + listed(names), json);
+  return std::nullopt;
+}
+
+int explain(const ConfigOptions& options) {
+  const DeploymentReading reading = read(options);
+  say_what_is_wrong(reading.diagnostics, reading.sources, options.json && !reading.ok());
+  if (!reading.ok()) return exit_code_of(reading);
+  const Deployment& deployment = *reading.deployment;
+  const auto first = principal_named(deployment, options.first, options.json);
+  const auto second =
+      first ? principal_named(deployment, options.second, options.json) : std::nullopt;
+  if (!second) return exit_code::usage;
+  const ExplainedPair pair = explain_pair(deployment, *first, *second);
+  fmt::print(
+      "{}", options.json ? explanation_json(deployment, pair) : explanation_text(deployment, pair));
+  return exit_code::ok;
+}
+
+std::string values_json(const DeploymentReading& reading) {
+  JsonWriter json;
+  json.begin_array();
+  for (const EffectiveValue& value : reading.values) {
+    json.begin_object().key("key").text(value.path).key("value").text(value.value);
+    json.key("origin").text(value.line == 0 ? "default" : "file");
+    if (value.line != 0) json.key("line").number(value.line);
+    json.end_object();
+  }
+  json.end_array();
+  return json.take();
+}
+
+int show(const ConfigOptions& options) {
+  const DeploymentReading reading = read(options);
+  say_what_is_wrong(reading.diagnostics, reading.sources, options.json && !reading.ok());
+  if (!reading.ok()) return exit_code_of(reading);
+  if (options.json) {
+    fmt::print("{}", values_json(reading));
+    return exit_code::ok;
+  }
+  for (const EffectiveValue& value : reading.values) {
+    const std::string origin =
+        value.line == 0 ? "default" : options.file + ':' + std::to_string(value.line);
+    fmt::print("{} = {}  # {}\n", value.path, value.value, origin);
+  }
+  return exit_code::ok;
+}
+
+int print_schema(const ConfigOptions& options) {
+  fmt::print("{}", deployment_json_schema(schemas_for(options)));
+  return exit_code::ok;
+}
+
+CLI::App* add(CLI::App& config, Action& action, const std::string& name, const std::string& help,
+              int (*run)(const ConfigOptions&), const std::shared_ptr<ConfigOptions>& options) {
+  CLI::App* verb = config.add_subcommand(name, help);
+  add_directories(*verb, options->directories);
+  verb->callback([&action, run, options] { action = [run, options] { return run(*options); }; });
+  return verb;
+}
+
+void add_file(CLI::App* verb, const std::shared_ptr<ConfigOptions>& options) {
+  verb->add_option("file", options->file, "Deployment file")->required();
+  verb->add_flag("--json", options->json, "Print JSON");
+  verb->add_flag("--exploration", options->exploration,
+                 "Accept mechanisms that only simulate and explore may use");
+}
+
+}  // namespace
+
+void add_config(CLI::App& app, Action& action) {
+  CLI::App* config = app.add_subcommand("config", "Check and explain a deployment file");
+  config->require_subcommand(1);
+  config->footer("Example:\n  parley config check configs/register.toml");
+
+  const auto options = std::make_shared<ConfigOptions>();
+  CLI::App* verb = add(*config, action, "check",
+                       "Validate a deployment file and report every error", check, options);
+  verb->footer(
+      "Example:\n  parley config check configs/register.toml --json\n\n"
+      "Exit status: 0 valid, 65 a program's source has errors, 78 the file has errors\n"
+      "or `parley run` would refuse it.");
+  add_file(verb, options);
+  verb->add_option("-n,--node", options->nodes,
+                   "Also check this node's addresses, keys and data directory on this machine")
+      ->envname("PARLEY_NODE")
+      ->allow_extra_args(false);
+  verb->add_flag("--file-only", options->file_only,
+                 "Check only the text of the file, and run no plugin's code");
+
+  verb = add(*config, action, "explain",
+             "Print the rules that apply between two principals and the lines that set them",
+             explain, options);
+  verb->footer("Example:\n  parley config explain configs/register.toml r1 r2");
+  add_file(verb, options);
+  verb->add_option("first", options->first, "First principal")->required();
+  verb->add_option("second", options->second, "Second principal")->required();
+
+  verb = add(*config, action, "show", "Print every effective setting and where it comes from", show,
+             options);
+  verb->footer("Example:\n  parley config show configs/register.toml");
+  add_file(verb, options);
+
+  verb = add(*config, action, "schema",
+             "Print the JSON Schema of deployment files, including the plugins found", print_schema,
+             options);
+  verb->footer("Example:\n  parley config schema > deployment.schema.json");
+  // JSON is all there is; scripts that pass it everywhere are right here too.
+  verb->add_flag("--json", options->json)->group("");
+}
+
+}  // namespace parley::verbs

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <fmt/core.h>
+
+#include <filesystem>
+#include <memory>
+
+#include "apps/host/keys/generate_keys.h"
+#include "apps/host/keys/key_bundle.h"
+#include "apps/host/keys/key_file.h"
+#include "apps/host/keys/system_entropy.h"
+#include "apps/host/os/replace_file.h"
+#include "apps/parley/server/starter_deployment.h"
+#include "apps/parley/verbs/verb.h"
+#include "apps/startup/failure.h"
+#include "apps/startup/opened_deployment.h"
+#include "core/base/digest.h"
+#include "core/text/text.h"
+
+namespace parley::verbs {
+namespace {
+
+constexpr const char* init_file_name = "parley.toml";
+constexpr const char* init_bundle_directory = "bundles";
+constexpr std::size_t init_password_bytes = 24;
+
+struct InitOptions {
+  std::string directory;
+  StarterOptions starter;
+  std::vector<std::string> directories;
+};
+
+/// Returns the paths that init creates in `directory`, or an error if one of them is taken.
+Result<std::vector<std::filesystem::path>> unused_paths(const std::filesystem::path& directory) {
+  std::vector<std::filesystem::path> paths;
+  for (const std::string_view name : {init_file_name, starter_password_file, starter_key_directory,
+                                      init_bundle_directory, starter_plugin_directory}) {
+    const std::filesystem::path path = directory / name;
+    std::error_code error;
+    if (!std::filesystem::exists(std::filesystem::symlink_status(path, error))) {
+      paths.push_back(path);
+      continue;
+    }
+    // A package may have created these folders.
+    const bool usable = name == starter_plugin_directory ||
+                        (name == starter_key_directory && std::filesystem::is_empty(path, error));
+    if (usable && std::filesystem::is_directory(path, error)) continue;
+    return Error{ErrorCode::Configuration,
+                 path.string() + " already exists, and init overwrites nothing; choose another " +
+                     "directory, or run `parley keys bundle` to write the bundles of a deployment"};
+  }
+  return paths;
+}
+
+Status write_starter_files(const std::filesystem::path& directory, const StarterDeployment& plan) {
+  const std::filesystem::path plugins = directory / starter_plugin_directory;
+  if (Status made = make_directory_durably(plugins); !made) return made;
+  if (!plan.local) {
+    const Result<Bytes> password = system_entropy(init_password_bytes);
+    if (!password) return password.error();
+    Status written =
+        write_private_file(directory / starter_password_file, to_hex(*password) + '\n');
+    if (!written) return written;
+  }
+  return replace_file(directory / init_file_name, view_of(plan.toml));
+}
+
+int write_starter(const InitOptions& options, const StarterDeployment& plan) {
+  const std::filesystem::path directory{options.directory};
+  if (Status written = write_starter_files(directory, plan); !written) return fail(written.error());
+  const std::filesystem::path file = directory / init_file_name;
+  const auto opening = open_deployment(
+      file, {.directories = {options.directories.begin(), options.directories.end()}});
+  if (const int* exit = std::get_if<int>(&opening)) return *exit;
+  const OpenedDeployment& opened = std::get<OpenedDeployment>(opening);
+  const auto keys = generate_keys(opened.deployment, *opened.catalogue, std::nullopt);
+  if (!keys) return fail(keys.error());
+  for (std::uint32_t id = 0; id < plan.nodes.size(); ++id) {
+    const auto bundle = write_key_bundle(opened.deployment, file, PrincipalId{id},
+                                         directory / init_bundle_directory);
+    if (!bundle) return fail(bundle.error());
+  }
+  return exit_code::ok;
+}
+
+std::string without_brackets(const std::string& host) {
+  return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
+}
+
+void print_remote_steps(const std::filesystem::path& directory, const StarterDeployment& plan) {
+  fmt::print("\nInstall the parley package on each host. Then copy, unpack and start:\n");
+  for (const StarterNode& node : plan.nodes) {
+    // The "./" keeps scp from taking a path for an option or a host.
+    const std::filesystem::path bundle =
+        "." / directory / init_bundle_directory / (node.name + ".tar");
+    fmt::print(
+        "\n  scp {bundle} {target}\n"
+        "  ssh -t {host} 'sudo tar -C /etc/parley -xf {node}.tar && rm {node}.tar && "
+        "sudo systemctl enable --now parley@{node}'\n",
+        fmt::arg("bundle", shell_word(bundle.string())),
+        fmt::arg("target", shell_word(node.host + ':')),
+        fmt::arg("host", shell_word(without_brackets(node.host))), fmt::arg("node", node.name));
+  }
+  fmt::print(
+      "\nWithout the package, unpack the bundle in any folder and run there:\n\n"
+      "  parley run {} --node NODE\n",
+      init_file_name);
+}
+
+void print_next_steps(const InitOptions& options, const StarterDeployment& plan) {
+  const std::filesystem::path directory{options.directory};
+  const std::string file = (directory / init_file_name).string();
+  fmt::print("Wrote {}, the keys, and one bundle per node in {}.\n", file,
+             (directory / init_bundle_directory).string());
+  std::string password;
+  if (plan.local) {
+    fmt::print("\nStart all nodes:\n\n  parley run {}\n", shell_word(file));
+  } else {
+    print_remote_steps(directory, plan);
+    password =
+        "REDISCLI_AUTH=$(cat " + shell_word((directory / starter_password_file).string()) + ") ";
+  }
+  const StarterNode& first = plan.nodes.front();
+  fmt::print("\nThen try the store:\n\n  {}redis-cli -h {} -p {} SET greeting hello\n", password,
+             shell_word(without_brackets(first.host)), first.redis_port);
+  fmt::print("\nThe dashboard will be at http://{}:{}/dashboard\n", first.host, first.metrics_port);
+  if (plan.nodes.size() > 1) {
+    fmt::print("\nKeep {} private and back it up. You need it to add nodes{}.\n",
+               (directory / starter_key_directory).string(),
+               options.starter.no_tls ? "" : " and to renew certificates");
+  }
+  if (plan.nodes.size() < 3) {
+    fmt::print(stderr, "warning: with fewer than three nodes, the store stops if one fails\n");
+  }
+}
+
+int initialize(const InitOptions& options) {
+  if (options.directory.empty()) return fail(exit_code::usage, "directory: expected a path");
+  const Result<StarterDeployment> plan = plan_starter_deployment(options.starter);
+  if (!plan) return fail(exit_code::usage, plan.error().message);
+  const auto created = unused_paths(options.directory);
+  if (!created) return fail(created.error());
+  const int status = write_starter(options, *plan);
+  if (status == exit_code::ok) {
+    print_next_steps(options, *plan);
+    return status;
+  }
+  // A second attempt must not be refused because of what this one has left.
+  for (const std::filesystem::path& path : *created) {
+    std::error_code ignored;
+    std::filesystem::remove_all(path, ignored);
+  }
+  return status;
+}
+
+}  // namespace
+
+void add_init(CLI::App& app, Action& action) {
+  CLI::App* verb =
+      app.add_subcommand("init", "Write a deployment of the key-value store for the given hosts");
+  verb->footer(
+      "Example:\n  parley init cluster --hosts db1.example.com,db2.example.com,db3.example.com\n\n"
+      "Nodes that share a host get consecutive ports. No existing file is overwritten.");
+  const auto options = std::make_shared<InitOptions>();
+  StarterOptions& starter = options->starter;
+  verb->add_option("dir", options->directory, "Directory for the deployment and its keys")
+      ->required();
+  verb->add_option("--hosts", starter.hosts,
+                   "Host names or addresses, separated by commas; NAME=HOST also names the node")
+      ->required()
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  verb->add_option("--name", starter.name, "Name of the deployment")->capture_default_str();
+  verb->add_option("--data-dir", starter.data_dir,
+                   "Data directory (default: /var/lib/parley, or DIR/data on loopback)");
+  const auto add_port = [&](const char* name, unsigned& port, const char* help) {
+    verb->add_option(name, port, help)->check(CLI::Range(1, 65'535))->capture_default_str();
+  };
+  add_port("--port", starter.port, "Port for links between nodes");
+  add_port("--metrics-port", starter.metrics_port, "HTTP port");
+  add_port("--redis-port", starter.redis_port, "Redis port");
+  verb->add_flag("--no-tls", starter.no_tls, "Do not encrypt the traffic between nodes");
+  add_directories(*verb, options->directories);
+  verb->callback([&action, options] { action = [options] { return initialize(*options); }; });
+}
+
+}  // namespace parley::verbs

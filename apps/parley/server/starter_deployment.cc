@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/parley/server/starter_deployment.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "apps/host/deployment/address.h"
+#include "apps/host/deployment/read_deployment.h"
+#include "core/text/json_writer.h"
+#include "core/text/text.h"
+
+namespace parley {
+namespace {
+
+constexpr unsigned starter_port_max = 65'535;
+constexpr const char* starter_group = "replicas";
+
+constexpr const char* starter_text =
+    R"(# A replicated key-value store for Redis clients, written by `parley init`.
+# Every node uses this same file. Relative paths start at the folder of this file.
+# Check a change with `parley config check`, and list all settings with `parley config show`.
+schema = 1
+
+[deployment]
+name = "{name}"
+data_dir = {data_dir}
+
+# `address` is where the other nodes reach a node, and `listen` is what the node binds if that
+# differs. `metrics` is the HTTP port for monitoring, and `resp` is the Redis port.
+# Keep the order of the lines, and add new nodes at the end.
+[principals]
+{principals}
+[groups]
+{group} = [{members}]
+
+# Each node has its keys and its certificate in keys/NODE.
+[keys]
+directory = "{keys}"
+
+# Plugin files in this folder add to the built-in ones.
+[plugins]
+directories = ["{plugins}"]
+
+# {link_comment}
+[[link]]
+between = "* <-> *"
+kind = "{link_kind}"
+
+# Every message carries a MAC, with a separate secret for each pair of nodes.
+[[authentication]]
+between = "* <-> *"
+mechanisms = ["hmac_sha256"]
+
+# A write is acknowledged once a majority of the members has it on disk.
+[[object]]
+name = "kv"
+type = "kv"
+members = "{group}"
+backend = {{ use = "multi_paxos" }}
+store = {{ use = "journal" }}
+
+[resp]
+object = "kv"
+{password}# Client traffic is not encrypted unless you set these:
+# tls_certificate_file = "redis-certificate.pem"
+# tls_key_file = "redis-key.pem"
+)";
+
+Error bad_option(const char* option, const std::string& expected, const std::string& found) {
+  return {ErrorCode::Configuration,
+          fmt::format("{}: expected {}, found '{}'", option, expected, printable(found))};
+}
+
+Status check_starter_name(const char* option, const std::string& name) {
+  if (valid_name(name)) return {};
+  return bad_option(option, "a name of at most 63 letters, digits, '_' and '-'", name);
+}
+
+std::string without_blanks(const std::string& text) {
+  const std::size_t first = text.find_first_not_of(" \t");
+  if (first == std::string::npos) return {};
+  return text.substr(first, text.find_last_not_of(" \t") + 1 - first);
+}
+
+Result<StarterNode> parse_host(const std::string& word, std::size_t position) {
+  StarterNode node{.name = "r" + std::to_string(position + 1), .host = without_blanks(word)};
+  if (const std::size_t equals = word.find('='); equals != std::string::npos) {
+    node.name = without_blanks(word.substr(0, equals));
+    node.host = without_blanks(word.substr(equals + 1));
+  }
+  if (Status named = check_starter_name("--hosts", node.name); !named) return named.error();
+  const auto colons = std::count(node.host.begin(), node.host.end(), ':');
+  if (colons == 1 || node.host.find("]:") != std::string::npos) {
+    return bad_option("--hosts", "a host without a port (set it with --port)", word);
+  }
+  if (colons > 1 && !node.host.starts_with('[')) node.host = '[' + node.host + ']';
+  if (node.host.starts_with('-') || !address_fault(node.host + ":1").empty()) {
+    return bad_option("--hosts", "a host name or an IP address", word);
+  }
+  if (has_wildcard_host(node.host + ":1")) {
+    return bad_option("--hosts", "an address at which the other nodes can reach this one", word);
+  }
+  return node;
+}
+
+/// Nodes that share a machine get consecutive ports.
+Status assign_ports(StarterDeployment& plan, const StarterOptions& options) {
+  std::map<std::string, unsigned> nodes_on;
+  std::map<std::string, std::set<unsigned>> ports_on;
+  for (StarterNode& node : plan.nodes) {
+    const std::string machine = plan.local ? "" : node.host;
+    const unsigned offset = nodes_on[machine]++;
+    node.port = options.port + offset;
+    node.metrics_port = options.metrics_port + offset;
+    node.redis_port = options.redis_port + offset;
+    for (const unsigned port : {node.port, node.metrics_port, node.redis_port}) {
+      if (port <= starter_port_max && ports_on[machine].insert(port).second) continue;
+      return Error{
+          ErrorCode::Configuration,
+          fmt::format("port {} on {} is {}; change --port, --metrics-port or --redis-port", port,
+                      node.host, port > starter_port_max ? "out of range" : "needed twice")};
+    }
+  }
+  return {};
+}
+
+std::string principal_line(const StarterNode& node, bool local) {
+  const std::string any = node.host.starts_with('[') ? "[::]" : "0.0.0.0";
+  const std::string& bound = local ? node.host : any;
+  const std::string listen = local ? "" : fmt::format(R"(listen = "{}:{}", )", bound, node.port);
+  return fmt::format(R"({} = {{ address = "{}:{}", {}metrics = "{}:{}", resp = "{}:{}" }})",
+                     node.name, node.host, node.port, listen, bound, node.metrics_port, bound,
+                     node.redis_port) +
+         '\n';
+}
+
+std::string starter_toml(const StarterDeployment& plan, const StarterOptions& options) {
+  std::string principals;
+  std::string members;
+  for (const StarterNode& node : plan.nodes) {
+    principals += principal_line(node, plan.local);
+    members += (members.empty() ? "\"" : ", \"") + node.name + '"';
+  }
+  const std::string default_data_dir = plan.local ? "data" : "/var/lib/parley";
+  // A JSON string is also a TOML string.
+  const std::string data_dir =
+      json_quoted(options.data_dir.empty() ? default_data_dir : options.data_dir);
+  const std::string password =
+      plan.local ? "" : fmt::format("auth_file = \"{}\"\n", starter_password_file);
+  return fmt::format(
+      starter_text, fmt::arg("name", options.name), fmt::arg("data_dir", data_dir),
+      fmt::arg("principals", principals), fmt::arg("group", starter_group),
+      fmt::arg("members", members), fmt::arg("keys", starter_key_directory),
+      fmt::arg("plugins", starter_plugin_directory),
+      fmt::arg("link_comment",
+               options.no_tls
+                   ? "Traffic between nodes is NOT encrypted. \"tls\" encrypts it."
+                   : "Nodes encrypt their traffic and verify each other's certificates."),
+      fmt::arg("link_kind", options.no_tls ? "tcp" : "tls"), fmt::arg("password", password));
+}
+
+}  // namespace
+
+Result<StarterDeployment> plan_starter_deployment(const StarterOptions& options) {
+  if (Status named = check_starter_name("--name", options.name); !named) return named.error();
+  if (!is_printable(options.data_dir)) return bad_option("--data-dir", "a path", options.data_dir);
+  if (options.hosts.empty()) return bad_option("--hosts", "at least one host", "");
+  StarterDeployment plan;
+  std::set<std::string> names{starter_group};
+  for (const std::string& word : options.hosts) {
+    Result<StarterNode> node = parse_host(word, plan.nodes.size());
+    if (!node) return node.error();
+    if (!names.insert(node->name).second) {
+      return bad_option("--hosts", "a name that no other node or group has", node->name);
+    }
+    const bool loopback = has_loopback_host(node->host + ":1");
+    if (plan.nodes.empty()) plan.local = loopback;
+    if (loopback != plan.local) {
+      return Error{ErrorCode::Configuration,
+                   "--hosts: other machines cannot reach the loopback address " +
+                       (loopback ? node->host : plan.nodes.front().host) +
+                       "; give that machine's name or address on the network"};
+    }
+    plan.nodes.push_back(std::move(*node));
+  }
+  if (Status assigned = assign_ports(plan, options); !assigned) return assigned.error();
+  plan.toml = starter_toml(plan, options);
+  return plan;
+}
+
+}  // namespace parley

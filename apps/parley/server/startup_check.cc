@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/parley/server/startup_check.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <string>
+
+#include "apps/host/keys/certificate_files.h"
+#include "apps/host/keys/key_epochs.h"
+#include "apps/host/keys/list_keys.h"
+#include "apps/host/keys/load_keys.h"
+#include "apps/host/os/socket.h"
+#include "apps/host/storage/cluster_record.h"
+#include "apps/host/storage/stores.h"
+#include "apps/host/storage/trace_writer.h"
+#include "apps/kv/port/resp_port.h"
+
+namespace parley {
+namespace {
+
+Status check_listener(const PrincipalEntry& principal, const std::string& key,
+                      const std::string& address) {
+  if (address.empty()) return {};
+  const Result<SocketAddress> resolved = resolve_own_address(address);
+  if (resolved && is_own_address(*resolved)) return {};
+  const std::string reason =
+      resolved ? address + " is not an address of this machine" : resolved.error().message;
+  const char* const remedy =
+      key == "address" ? "; if peers reach this node through that address, set `listen`" : "";
+  return Error{ErrorCode::Configuration, principal.name + '.' + key + ": " + reason + remedy};
+}
+
+Status check_listeners(const PrincipalEntry& principal) {
+  const bool separate = !principal.listen.empty();
+  if (Status link = check_listener(principal, separate ? "listen" : "address",
+                                   separate ? principal.listen : principal.address);
+      !link) {
+    return link;
+  }
+  if (Status http = check_listener(principal, "metrics", principal.metrics); !http) return http;
+  return check_listener(principal, "resp", principal.resp);
+}
+
+/// The directory must be writable, or else the nearest ancestor that exists.
+Status check_writable(const std::string& key, const std::filesystem::path& directory) {
+  std::error_code ignored;
+  std::filesystem::path existing = std::filesystem::absolute(directory, ignored);
+  while (!std::filesystem::exists(existing, ignored) && existing.has_relative_path()) {
+    existing = existing.parent_path();
+  }
+  if (!std::filesystem::is_directory(existing, ignored)) {
+    return Error{ErrorCode::Configuration, key + ": " + existing.string() + " is not a directory"};
+  }
+  if (::access(existing.c_str(), W_OK | X_OK) == 0) return {};
+  return Error{ErrorCode::Configuration, key + ": this user cannot write to " + existing.string()};
+}
+
+/// Whether every key that cannot be used is simply absent, and at least one is.
+bool only_lacks_keys(const OpenedDeployment& opened, PrincipalId node) {
+  bool lacks = false;
+  for (const ListedKey& key : list_keys(opened.deployment, *opened.catalogue, node)) {
+    if (key.problem.empty()) continue;
+    std::error_code ignored;
+    if (std::filesystem::exists(std::filesystem::symlink_status(key.file, ignored))) return false;
+    lacks = true;
+  }
+  return lacks;
+}
+
+Status check_local_node(const OpenedDeployment& opened, const Tables& tables, PrincipalId node,
+                        bool generates_keys) {
+  const Deployment& deployment = tables.deployment;
+  const PrincipalEntry& principal = deployment.principals[node.value];
+  const auto directory = std::filesystem::path{deployment.data_dir} / principal.name;
+  if (Status bound = check_listeners(principal); !bound) return bound;
+  if (Status data = check_writable("[deployment] data_dir", directory); !data) return data;
+  if (!deployment.trace.file.empty()) {
+    const std::filesystem::path file = trace_path(deployment.trace.file, principal.name);
+    if (Status trace = check_writable("[trace] file", file.parent_path() / "."); !trace) {
+      return trace;
+    }
+  }
+  if (Status live = check_epoch_not_retired(deployment, node); !live) return live;
+  if (!generates_keys || !only_lacks_keys(opened, node)) {
+    if (const auto keys = load_keys(tables, node, deployment.data_dir); !keys) return keys.error();
+  }
+  if (!generates_keys || !deployment.tls.ca_file.empty() || has_certificate(deployment, node)) {
+    if (const Result<LinkTls> tls = load_link_tls(deployment, node); !tls) return tls.error();
+  }
+  return check_directory(directory, cluster_record(tables, node));
+}
+
+}  // namespace
+
+Status check_startup(const OpenedDeployment& opened, const StartupCheck& check) {
+  const auto made = opened.tables_to_inspect();
+  if (!made) return made.error();
+  const Tables& tables = **made;
+  if (Status stores = check_store_settings(tables); !stores) return stores;
+  if (Status port = resp::check_resp_port(tables); !port) return port;
+  for (const PrincipalId node : check.local_nodes) {
+    if (Status local = check_local_node(opened, tables, node, check.generates_keys); !local) {
+      return local;
+    }
+  }
+  return {};
+}
+
+std::vector<std::string> startup_warnings(const Deployment& deployment,
+                                          std::span<const PrincipalId> local_nodes) {
+  std::vector<std::string> warnings;
+  for (const PrincipalId node : local_nodes) {
+    const PrincipalEntry& principal = deployment.principals[node.value];
+    if (principal.listen.empty() || check_listener(principal, "address", principal.address))
+      continue;
+    warnings.push_back(principal.name + " is advertised at " + principal.address +
+                       ", which is not an address of this machine; unless that port is forwarded " +
+                       "here, this is the wrong machine for " + principal.name);
+  }
+  struct stat data {};
+  if (::stat(deployment.data_dir.c_str(), &data) == 0 && ::geteuid() == 0 && data.st_uid != 0) {
+    warnings.push_back(
+        "root can read files that the node's user cannot; repeat this check as the " +
+        std::string{"owner of "} + deployment.data_dir);
+  }
+  return warnings;
+}
+
+}  // namespace parley

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <unistd.h>
+
+#include <cstdio>
+#include <memory>
+#include <thread>
+
+#include "apps/host/dashboard/status_json.h"
+#include "apps/parley/server/status_query.h"
+#include "apps/parley/server/status_text.h"
+#include "apps/parley/verbs/verb.h"
+#include "apps/startup/exit_codes.h"
+#include "apps/startup/opened_deployment.h"
+
+namespace parley::verbs {
+namespace {
+
+constexpr Duration status_watch_interval = 2s;
+
+struct StatusOptions {
+  std::string deployment;
+  std::vector<std::string> directories;
+  bool json = false;
+  bool watch = false;
+};
+
+int exit_code_for(dashboard::ClusterHealth health) {
+  switch (health) {
+    case dashboard::ClusterHealth::Healthy:
+      return exit_code::ok;
+    case dashboard::ClusterHealth::Partial:
+      return exit_code::undecided;
+    case dashboard::ClusterHealth::Degraded:
+      return exit_code::check_failed;
+    case dashboard::ClusterHealth::Unavailable:
+      break;
+  }
+  return exit_code::unavailable;
+}
+
+int print_status(const StatusOptions& options) {
+  const DeploymentReading reading = read_without_secrets(options.deployment, options.directories);
+  say_what_is_wrong(reading.diagnostics, reading.sources, options.json && !reading.ok());
+  if (!reading.ok()) return exit_code_of(reading);
+  const bool redraws = options.watch && !options.json && ::isatty(STDOUT_FILENO) == 1;
+  for (;;) {
+    const dashboard::ClusterStatus status = query_status(*reading.deployment);
+    const std::string text =
+        options.json ? dashboard::encode_status(status) + '\n' : status_text(status);
+    const std::string shown = redraws                          ? "\x1b[H\x1b[2J" + text
+                              : options.watch && !options.json ? text + '\n'
+                                                               : text;
+    if (std::fputs(shown.c_str(), stdout) < 0 || std::fflush(stdout) != 0) return exit_code::io;
+    if (!options.watch) return exit_code_for(status.health);
+    std::this_thread::sleep_for(status_watch_interval);
+  }
+}
+
+}  // namespace
+
+void add_status(CLI::App& app, Action& action) {
+  CLI::App* verb =
+      app.add_subcommand("status", "Print the health, leaders and load of a running deployment");
+  verb->footer(
+      "Examples:\n  parley status configs/kv.toml\n  parley status configs/kv.toml --watch\n\n"
+      "Exit codes: 0 every node is ready, 1 some node is not ready or does not answer,\n"
+      "3 the checked nodes are ready but the deployment has more than 32, 69 no node answers or\n"
+      "an object or program cannot be served, 78 the deployment file is invalid.");
+  auto options = std::make_shared<StatusOptions>();
+  verb->add_option("deployment", options->deployment, "Deployment file (TOML)")->required();
+  verb->add_flag("--json", options->json, "Print JSON, one line per status");
+  verb->add_flag("-w,--watch", options->watch, "Repeat every 2 seconds until interrupted");
+  add_directories(*verb, options->directories);
+  verb->callback([&action, options] { action = [options] { return print_status(*options); }; });
+}
+
+}  // namespace parley::verbs

@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/parley/server/status_text.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <ctime>
+
+#include "apps/host/dashboard/status_json.h"
+#include "core/text/text.h"
+
+namespace parley {
+namespace {
+
+using dashboard::ClusterStatus;
+using dashboard::InstanceStatus;
+using dashboard::NodeStatus;
+using TextRow = std::vector<std::string>;
+
+constexpr std::size_t printed_events_max = 8;
+constexpr std::size_t printed_names_max = 5;
+
+/// The first row is the heading. A table without other rows is left out.
+std::string aligned(const std::vector<TextRow>& rows) {
+  if (rows.size() < 2) return {};
+  std::vector<std::size_t> widths(rows.front().size());
+  for (const TextRow& row : rows) {
+    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+  }
+  std::string text = "\n";
+  for (const TextRow& row : rows) {
+    for (std::size_t i = 0; i < row.size(); ++i) {
+      text += fmt::format("{:<{}}", printable(row[i]), widths[i] + 2);
+    }
+    text.erase(text.find_last_not_of(' ') + 1);
+    text += '\n';
+  }
+  return text;
+}
+
+std::string comma_list(const std::vector<std::string>& words) {
+  return words.empty() ? "-" : fmt::format("{}", fmt::join(words, ", "));
+}
+
+std::string short_list(const std::vector<std::string>& names) {
+  if (names.size() <= printed_names_max) return comma_list(names);
+  return fmt::format("{}, {} and {} more", names[0], names[1], names.size() - 2);
+}
+
+std::string rounded_bytes(std::uint64_t bytes) {
+  constexpr std::array units = {"B", "KiB", "MiB", "GiB", "TiB"};
+  auto value = static_cast<double>(bytes);
+  std::size_t unit = 0;
+  for (; value >= 1024 && unit + 1 < units.size(); ++unit) value /= 1024;
+  return fmt::format("{:.{}f} {}", value, unit > 0 && value < 10 ? 1 : 0, units[unit]);
+}
+
+std::string latest_count(const std::vector<std::uint64_t>& series) {
+  return series.empty() ? "-" : std::to_string(series.back());
+}
+
+std::string latest_latency(const std::vector<std::uint64_t>& series_us) {
+  if (series_us.empty() || series_us.back() == 0) return "-";
+  return fmt::format("{:.2f} ms", static_cast<double>(series_us.back()) / 1000);
+}
+
+TextRow node_row(const ClusterStatus& status, const NodeStatus& node) {
+  TextRow row{node.name, dashboard::word_of(node.state)};
+  if (!node.answers()) return row;
+  const dashboard::NodeReport& report = *node.report;
+  std::vector<std::string> roles;
+  std::optional<std::uint64_t> lag;
+  for (const dashboard::InstanceView& view : report.instances) {
+    const auto instance = std::ranges::find(status.instances, view.name, &InstanceStatus::name);
+    if (instance == status.instances.end()) continue;
+    const std::string role = view.leads && instance->leader != node.name ? "deposed" : view.role;
+    roles.push_back(status.instances.size() == 1 ? role : view.name + ": " + role);
+    const auto behind = instance->follower_lag.find(node.name);
+    if (behind != instance->follower_lag.end()) lag = std::max(lag.value_or(0), behind->second);
+  }
+  row.insert(
+      row.end(),
+      {comma_list(roles), lag ? std::to_string(*lag) : "-",
+       report.serves_clients ? latest_count(report.load.commands_per_second) : "-",
+       latest_latency(report.load.command_p99_us), rounded_bytes(report.memory_resident_bytes),
+       rounded_bytes(report.data_bytes), rounded_bytes(report.disk_free_bytes)});
+  return row;
+}
+
+std::string nodes_text(const ClusterStatus& status) {
+  std::vector<TextRow> rows{
+      {"NODE", "STATE", "ROLE", "LAG", "COMMANDS/S", "P99", "MEMORY", "DATA", "DISK FREE"}};
+  std::string reasons;
+  for (const NodeStatus& node : status.nodes) {
+    rows.push_back(node_row(status, node));
+    if (!node.reason.empty()) reasons += printable(node.name + ": " + node.reason) + '\n';
+  }
+  return aligned(rows) + (reasons.empty() ? "" : '\n' + reasons);
+}
+
+/// Whether a program can make progress depends on its roles, which the nodes do not assess.
+const char* availability_of(const InstanceStatus& instance) {
+  if (instance.kind == "program") return instance.available ? "has a majority" : "no majority";
+  return instance.available ? "available" : "unavailable";
+}
+
+std::string instances_text(const ClusterStatus& status) {
+  std::vector<TextRow> rows{{"INSTANCE", "KIND", "STATE", "LEADER", "QUOTA", "PLUGINS"}};
+  std::vector<TextRow> firings{{"INSTANCE", "TRANSITION", "FIRINGS"}};
+  std::vector<TextRow> groups{{"HIERARCHY", "LEVEL", "GROUP", "MEMBERS (LEADER FIRST)"}};
+  for (const InstanceStatus& instance : status.instances) {
+    const std::string quota =
+        rounded_bytes(instance.quota_used_bytes) + " of " + rounded_bytes(instance.quota_bytes);
+    rows.push_back({instance.name, instance.kind, availability_of(instance),
+                    instance.leader.empty() ? "-" : instance.leader,
+                    instance.quota_bytes == 0 ? "-" : quota, comma_list(instance.plugins)});
+    for (const dashboard::Firings& fired : instance.firings) {
+      firings.push_back({instance.name, fired.transition, std::to_string(fired.count)});
+    }
+    for (const dashboard::Group& group : instance.groups) {
+      std::vector<std::string> members;
+      members.reserve(group.members.size());
+      for (const dashboard::GroupMember& member : group.members) {
+        members.push_back(member.host + (member.full ? "" : " (candidate)"));
+      }
+      groups.push_back({instance.name, std::to_string(group.level + 1),
+                        std::to_string(group.position + 1), comma_list(members)});
+    }
+  }
+  return aligned(rows) + aligned(firings) + aligned(groups);
+}
+
+std::string routes_text(const ClusterStatus& status) {
+  std::vector<TextRow> rows{{"ROUTE", "FROM", "TO", "LINK", "MECHANISMS", "DISSEMINATION"}};
+  for (const dashboard::Route& route : status.routes) {
+    std::string mechanisms = comma_list(route.mechanisms);
+    if (!route.non_repudiation.empty()) {
+      mechanisms += "; non-repudiation: " + comma_list(route.non_repudiation);
+    }
+    std::string chain;
+    for (const dashboard::RouteStage& stage : route.dissemination) {
+      chain += stage.disseminator + ", after " + stage.escalate_after + ' ';
+    }
+    rows.push_back({route.instance, short_list(route.from), short_list(route.to), route.link,
+                    mechanisms, chain + "all at once"});
+  }
+  return aligned(rows);
+}
+
+std::string plugins_text(const ClusterStatus& status) {
+  std::vector<std::string> names;
+  for (const NodeStatus& node : status.nodes) {
+    if (!node.answers()) continue;
+    for (const dashboard::LoadedPlugin& plugin : node.report->plugins) {
+      if (std::ranges::find(names, plugin.name) == names.end()) names.push_back(plugin.name);
+    }
+  }
+  return names.empty() ? "" : "\nLoaded plugins: " + printable(comma_list(names)) + '\n';
+}
+
+std::string local_time(std::int64_t time_ms) {
+  const std::time_t seconds = time_ms / 1000;
+  std::tm parts{};
+  std::array<char, 32> text{};
+  if (::localtime_r(&seconds, &parts) == nullptr) return "-";
+  return {text.data(), std::strftime(text.data(), text.size(), "%F %T", &parts)};
+}
+
+std::string events_text(const ClusterStatus& status) {
+  std::vector<RecentEvent> events;
+  for (const NodeStatus& node : status.nodes) {
+    if (!node.report) continue;
+    for (const RecentEvent& event : node.report->events) {
+      // Nodes that share a process all report the events of the process.
+      if (std::ranges::find(events, event) == events.end()) events.push_back(event);
+    }
+  }
+  std::ranges::stable_sort(events, {}, &RecentEvent::time_ms);
+  std::vector<TextRow> rows{{"TIME", "NODE", "LEVEL", "EVENT"}};
+  for (std::size_t i = events.size() - std::min(events.size(), printed_events_max);
+       i < events.size(); ++i) {
+    rows.push_back(
+        {local_time(events[i].time_ms), events[i].source, events[i].level, events[i].text});
+  }
+  return aligned(rows);
+}
+
+}  // namespace
+
+std::string status_text(const ClusterStatus& status) {
+  std::string text = printable(fmt::format("{}: {}. {}", status.deployment,
+                                           dashboard::word_of(status.health), status.summary)) +
+                     '\n';
+  for (const std::string& warning : status.warnings)
+    text += "warning: " + printable(warning) + '\n';
+  return text + nodes_text(status) + instances_text(status) + routes_text(status) +
+         plugins_text(status) + events_text(status);
+}
+
+}  // namespace parley
