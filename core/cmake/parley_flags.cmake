@@ -13,6 +13,14 @@ set(warnings
   # Designated initialisers rely on member defaults.
   -Wno-missing-field-initializers
   $<$<BOOL:${PARLEY_WERROR}>:-Werror>)
+# These warnings are heuristic, and each GCC has other false reports, such as GCC 14 for `<=>` on
+# vectors of bytes. They are errors only with the GCC that CI uses, so that they stop no user.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+  foreach(name array-bounds dangling-reference free-nonheap-object maybe-uninitialized
+          stringop-overflow stringop-overread)
+    list(APPEND warnings -Wno-error=${name})
+  endforeach()
+endif()
 if(PROJECT_IS_TOP_LEVEL)
   target_compile_options(parley_flags INTERFACE ${warnings})
 else()
