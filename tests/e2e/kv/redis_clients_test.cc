@@ -41,6 +41,9 @@ TEST_F(RedisClientsTest, RedisCliSeesOneStoreOnEveryNode) {
 }
 
 TEST_F(RedisClientsTest, TransactionsAndBranchesKeepToTheirConnection) {
+  // A follower's pull may be refused right after a write, so the connection goes to the leader.
+  // A successful pull makes r1 the leader.
+  ASSERT_TRUE(eventually([&] { return cli("r1", "PARLEY.PULL").output.starts_with("branch\n"); }));
   const Finished done = run_shell(
       "printf \"SET k 1\\nWATCH k\\nMULTI\\nINCR k\\nGET k\\nEXEC\\nPARLEY.PULL\\n"
       "PARLEY.INVOKE SET k 7\\nPARLEY.PUSH\\nGET k\\n\" | redis-cli -p " +
