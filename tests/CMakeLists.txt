@@ -69,8 +69,9 @@ if(TARGET conformance_plugins_test)
 endif()
 
 # The command on real files and fixtures, and as real processes that are killed.
-add_library(parley_processes STATIC e2e/process.cc)
-target_link_libraries(parley_processes PUBLIC parley_support parley_directories)
+add_library(parley_processes STATIC e2e/process.cc e2e/process_cluster.cc)
+parley_set_optimization(parley_processes ${PARLEY_UNOPTIMIZED})
+target_link_libraries(parley_processes PUBLIC parley_support parley_directories GTest::gtest)
 parley_add_test(e2e plugins parley_processes nlohmann_json::nlohmann_json)
 add_dependencies(e2e_plugins_test parley plugin_fixtures ${plugins})
 parley_add_test(e2e config parley_processes nlohmann_json::nlohmann_json)
@@ -141,7 +142,8 @@ parley_add_test(e2e runbooks parley_processes parley_torture_campaign nlohmann_j
 add_dependencies(e2e_runbooks_test parley parley_next ${plugins})
 
 # Data that 0.1.0 wrote, and the commands that read the files of a stopped node.
-parley_add_test(e2e stores parley_processes parley_torture_campaign nlohmann_json::nlohmann_json)
+parley_add_test(e2e stores parley_processes parley_torture_campaign nlohmann_json::nlohmann_json
+  parley::node)
 if(TARGET e2e_stores_test)
   add_dependencies(e2e_stores_test parley ${plugins})
 endif()

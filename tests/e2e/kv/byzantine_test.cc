@@ -41,10 +41,10 @@ TEST_P(ByzantineBackendTest, ServesAfterALateStartALeadersDeathAndARestartOfAll)
   ASSERT_EQ(cluster.answer("SET early 1"), "OK\n");
   ASSERT_THAT(cluster.cli("-r 40 INCR counter"), testing::EndsWith("\n40\n"));
   // A restart empties the queues of the links, from which r4 could otherwise catch up.
-  for (const char* node : {"r1", "r2", "r3", "g1"}) cluster.kill(node);
+  for (const char* node : {"r1", "r2", "r3", "g1"}) cluster.kill_hard(node);
   cluster.start_all();
   ASSERT_TRUE(eventually([&] { return cluster.metric("r4", "parley_transfer_installed_total"); }));
-  ASSERT_TRUE(cluster.becomes_ready("r4"));
+  ASSERT_TRUE(cluster.is_ready("r4"));
 
   std::string leader;
   ASSERT_TRUE(eventually([&] {
@@ -53,17 +53,17 @@ TEST_P(ByzantineBackendTest, ServesAfterALateStartALeadersDeathAndARestartOfAll)
     }
     return !leader.empty();
   }));
-  cluster.kill(leader);
+  cluster.kill_hard(leader);
   EXPECT_EQ(cluster.answer("SET late 2"), "OK\n");
   EXPECT_EQ(cluster.answer("MGET early counter late"), "1\n40\n2\n");
 
   for (const std::string& node : ByzantineCluster::names) {
-    if (node != leader) cluster.kill(node);
+    if (node != leader) cluster.kill_hard(node);
   }
   cluster.start_all();
   EXPECT_EQ(cluster.answer("MGET early counter late"), "1\n40\n2\n");
   for (const std::string& node : ByzantineCluster::names) {
-    EXPECT_TRUE(cluster.becomes_ready(node)) << node;
+    EXPECT_TRUE(cluster.is_ready(node)) << node;
   }
 }
 
@@ -75,7 +75,7 @@ TEST(ByzantineStoreTest, ADirectoryIsRefusedUnderOtherConstantsOrWithoutItsSigna
   ByzantineCluster cluster{pbft};
   cluster.start_all();
   ASSERT_EQ(cluster.answer("SET key 1"), "OK\n");
-  for (const std::string& node : ByzantineCluster::names) cluster.kill(node);
+  for (const std::string& node : ByzantineCluster::names) cluster.kill_hard(node);
   const auto checked = [&](const std::string& backend, const std::string& mechanisms) {
     const std::string file = cluster.write_deployment("changed.toml", backend, mechanisms);
     EXPECT_EQ(run_parley("keys gen " + file).status, 0);
@@ -121,13 +121,13 @@ TEST(ByzantineStoreTest, WithoutAQuorumNoNodeIsReadyAndWritesAreNotApplied) {
   ByzantineCluster cluster{pbft};
   cluster.start_all();
   ASSERT_EQ(cluster.answer("SET key 1"), "OK\n");
-  ASSERT_TRUE(cluster.becomes_ready("g1"));
+  ASSERT_TRUE(cluster.is_ready("g1"));
   EXPECT_THAT(cluster.cli("INFO parley"), HasSubstr("parley_role:client"));
   EXPECT_THAT(cluster.cli("PARLEY.PULL"), StartsWith("ERR not supported by backend pbft"));
-  cluster.kill("r3");
-  cluster.kill("r4");
+  cluster.kill_hard("r3");
+  cluster.kill_hard("r4");
   for (const char* node : {"g1", "r1", "r2"}) {
-    EXPECT_TRUE(eventually([&] { return !cluster.is_ready(node); })) << node;
+    EXPECT_TRUE(eventually([&] { return !cluster.is_ready_now(node); })) << node;
   }
   ASSERT_TRUE(eventually([&] { return cluster.metric("g1", "parley_byzantine_abandoned_total"); }));
   EXPECT_THAT(cluster.cli("SET key 2"), StartsWith("CLUSTERDOWN"));
@@ -156,12 +156,12 @@ TEST(ByzantineStoreTest, AStateLargerThanAFrameIsExportedImportedAndFetchedByAnE
 
   // The gateway loses its directory too: its call ids must still grow.
   for (const char* node : {"r4", "g1"}) {
-    cluster.kill(node);
+    cluster.kill_hard(node);
     std::filesystem::remove_all(cluster.path(std::string{"var/"} + node));
     cluster.start(node);
   }
   ASSERT_TRUE(eventually([&] { return cluster.metric("r4", "parley_transfer_installed_total"); }));
-  cluster.kill("r3");
+  cluster.kill_hard("r3");
   EXPECT_EQ(cluster.answer("GET small"), "1\n");
   EXPECT_EQ(cluster.answer("STRLEN large35"), "500000\n");
 }
@@ -175,11 +175,11 @@ TEST(ByzantineStoreTest, NeitherAPrimaryNorAGatewayWithAClockInTheFutureExpiresK
   ASSERT_EQ(cluster.answer("SET key kept EX 86400"), "OK\n");
   EXPECT_EQ(cluster.answer("GET key"), "kept\n");
 
-  cluster.kill("g1");
+  cluster.kill_hard("g1");
   cluster.start("g1", "kv.toml", in_the_future);
   ASSERT_TRUE(eventually([&] { return cluster.metric("g1", "parley_byzantine_abandoned_total"); }));
-  EXPECT_FALSE(cluster.is_ready("g1"));
-  cluster.kill("g1");
+  EXPECT_FALSE(cluster.is_ready_now("g1"));
+  cluster.kill_hard("g1");
   cluster.start("g1");
   EXPECT_EQ(cluster.answer("GET key"), "kept\n");
 }
@@ -188,7 +188,7 @@ TEST(ByzantineStoreTest, ADirectoryOfAnotherProgramIsRefused) {
   ByzantineCluster cluster{pbft};
   cluster.start_all();
   ASSERT_EQ(cluster.answer("SET key 1"), "OK\n");
-  cluster.kill("r2");
+  cluster.kill_hard("r2");
   const std::string other = cluster.write_deployment("other.toml", write_forging_program(cluster));
   const Finished refused = run_parley("run " + other + " --node r2");
   EXPECT_EQ(refused.status, 78);
@@ -197,7 +197,7 @@ TEST(ByzantineStoreTest, ADirectoryOfAnotherProgramIsRefused) {
   cluster.write_deployment("source.toml",
                            "source = \"" + source_root() + "/apps/examples/pbft/pbft.mommie\"");
   cluster.start("r2", "source.toml");
-  EXPECT_TRUE(cluster.becomes_ready("r2"));
+  EXPECT_TRUE(cluster.is_ready("r2"));
 }
 
 }  // namespace

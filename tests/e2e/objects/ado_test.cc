@@ -53,8 +53,8 @@ class AdoTest : public ProgramTest {
     for (const char* node : {"r1", "r2", "r3"}) ASSERT_TRUE(is_ready(node));
   }
   void stop(const std::string& node) {
-    processes_.at(node).signal(SIGTERM);
-    EXPECT_EQ(processes_.at(node).wait(), 0);
+    nodes_.at(node).signal(SIGTERM);
+    EXPECT_EQ(nodes_.at(node).wait(), 0);
   }
 };
 
@@ -135,7 +135,7 @@ TEST_F(AdoTest, RefusesAnotherVersionUntilTheStateIsImported) {
   edit(file(), "var/inventory\"", "var/second\"\n[keys]\ndirectory = \"var/inventory/keys\"");
   start("r3");
   EXPECT_TRUE(eventually([&] {
-    const std::string logs = processes_.at("r1").output() + processes_.at("r3").output();
+    const std::string logs = nodes_.at("r1").output() + nodes_.at("r3").output();
     return logs.find("different objects, .ado sources") != std::string::npos;
   }));
   for (const char* node : {"r1", "r2", "r3"}) stop(node);

@@ -7,17 +7,15 @@
 
 #include <gtest/gtest.h>
 #include <signal.h>
-#include <stdlib.h>
 
 #include <filesystem>
 #include <fstream>
-#include <iostream>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <regex>
 #include <sstream>
 
-#include "tests/e2e/process.h"
+#include "tests/e2e/process_cluster.h"
 #include "tests/support/directories.h"
 #include "tests/torture/judge.h"
 #include "tests/torture/workload.h"
@@ -67,78 +65,37 @@ class Load {
 /// Regular expressions of whole lines, and what takes their place.
 using Edits = std::map<std::string, std::string>;
 
-class ShippedCluster {
+class ShippedCluster : public ProcessCluster {
  public:
   /// `name`: of a file of configs/. `more`: nodes beside r1, r2 and r3.
   ShippedCluster(const std::string& name, const Edits& edits = {},
                  const std::vector<std::string>& more = {}) {
-    std::string made = (std::filesystem::temp_directory_path() / "parley_shipped.XXXXXX").string();
-    if (::mkdtemp(made.data()) != nullptr) folder_ = made;
-    nodes_.insert(nodes_.end(), more.begin(), more.end());
+    names_.insert(names_.end(), more.begin(), more.end());
     write(name, edits);
-    const Finished keys = run_parley("keys gen " + file());
-    EXPECT_EQ(keys.status, 0) << keys.output;
+    generate_keys();
   }
-  ~ShippedCluster() {
-    processes_.clear();
-    if (testing::Test::HasFailure()) {
-      for (const std::string& node : nodes_) std::cerr << node << ":\n" << log_of(node) << "\n";
-    }
-    std::error_code ignored;
-    std::filesystem::remove_all(folder_, ignored);
-  }
-  ShippedCluster(const ShippedCluster&) = delete;
-  ShippedCluster& operator=(const ShippedCluster&) = delete;
 
-  void start(const std::string& node, const std::vector<std::string>& environment = {}) {
-    processes_.insert_or_assign(
-        node, Process{{"run", file(), "--node", node}, folder_ / (node + ".log"), environment});
-  }
   /// Runs the node with another program of build/bin than `parley`.
   void start_with(const std::string& program, const std::string& node) {
-    processes_.insert_or_assign(
-        node, Process{{"run", file(), "--node", node}, folder_ / (node + ".log"), {}, program});
-  }
-  void stop(const std::string& node) {
-    signal(node, SIGTERM);
-    EXPECT_EQ(status_of(node), 0) << node;
+    start_from(file(), node, {}, program);
   }
   /// Gives the node new addresses in the file. A new node is appended to [principals].
   void place(const std::string& node) {
     if (!metrics_.contains(node)) {
-      const std::string last = nodes_.back();
+      const std::string last = names_.back();
       edit({{last + " = .*", lines_.at(last) + '\n' + node + " = {}"}});
-      nodes_.push_back(node);
+      names_.push_back(node);
     }
     edit({{node + " = .*", new_line(node)}});
   }
   void edit(const Edits& edits) { std::filesystem::rename(variant(edits), file()); }
   void start_all() {
-    for (const std::string& node : nodes_) start(node);
-    for (const std::string& node : nodes_) ASSERT_TRUE(is_ready(node)) << node;
+    for (const std::string& node : names_) start(node);
+    for (const std::string& node : names_) ASSERT_TRUE(is_ready(node)) << node;
   }
-  bool is_ready(const std::string& node) const {
-    return eventually([&] { return http(metrics_.at(node), "GET", "/readyz").status == 200; });
-  }
-  void signal(const std::string& node, int number) const { processes_.at(node).signal(number); }
+  void signal(const std::string& node, int number) const { nodes_.at(node).signal(number); }
   HttpReply get(const std::string& node, std::string_view path) const {
     return http(metrics_.at(node), "GET", path);
-  }
-  void kill_hard(const std::string& node) {
-    processes_.at(node).signal(SIGKILL);
-    EXPECT_EQ(processes_.at(node).wait(), 128 + SIGKILL);
-    processes_.erase(node);
-  }
-  /// The exit status of one that ends by itself.
-  int status_of(const std::string& node) {
-    const int status = processes_.at(node).wait();
-    processes_.erase(node);
-    return status;
-  }
-  void stop_all() {
-    for (auto& [name, node] : processes_) node.signal(SIGTERM);
-    for (auto& [name, node] : processes_) EXPECT_EQ(node.wait(), 0) << name;
-    processes_.clear();
   }
 
   /// The members of `kv`, in order; empty: not known now.
@@ -152,27 +109,21 @@ class ShippedCluster {
     return eventually([&] { return members() == wanted; });
   }
 
-  std::string file() const { return (folder_ / "deployment.toml").string(); }
   /// The same file with other lines, beside it: of the same nodes and data.
   std::string variant(const Edits& edits) const {
-    const std::string path = folder_ / "variant.toml";
+    const std::string path = folder() / "variant.toml";
     std::ifstream in{file()};
     std::ofstream out{path};
     for (std::string line; std::getline(in, line);) out << edited(line, edits) << "\n";
     return path;
   }
-  const std::filesystem::path& folder() const { return folder_; }
-  std::filesystem::path data_of(const std::string& node) const { return folder_ / "data" / node; }
+  std::filesystem::path data_of(const std::string& node) const { return folder() / "data" / node; }
   const std::string& resp(const std::string& node) const { return resp_.at(node); }
   const std::string& metrics(const std::string& node) const { return metrics_.at(node); }
   std::vector<std::string> addresses() const {
     std::vector<std::string> all;
-    for (const std::string& node : nodes_) all.push_back(resp_.at(node));
+    for (const std::string& node : names_) all.push_back(resp_.at(node));
     return all;
-  }
-  std::string log_of(const std::string& node) const {
-    std::ifstream in{folder_ / (node + ".log")};
-    return {std::istreambuf_iterator<char>{in}, {}};
   }
 
  private:
@@ -201,17 +152,13 @@ class ShippedCluster {
       out << std::regex_replace(line, std::regex{R"([.][.]/apps)"}, source_root() + "/apps")
           << "\n";
       if (line != "[principals]") continue;
-      for (const std::string& node : nodes_) out << new_line(node) << "\n";
+      for (const std::string& node : names_) out << new_line(node) << "\n";
     }
     out << "[plugins]\ndirectories = [\"" << build_root() << "/plugins\"]\n";
   }
 
-  std::filesystem::path folder_;
-  std::vector<std::string> nodes_{"r1", "r2", "r3"};
-  std::map<std::string, std::string> metrics_;
-  std::map<std::string, std::string> resp_;
+  std::vector<std::string> names_{"r1", "r2", "r3"};
   std::map<std::string, std::string> lines_;
-  std::map<std::string, Process> processes_;
 };
 
 }  // namespace parley::e2e

@@ -31,8 +31,8 @@ class OracleTest : public ProgramTest {
     const std::string other = (directory_ / (node + ".toml")).string();
     std::ofstream{other} << std::regex_replace(text, std::regex{"coordinated_phases\\.pf"},
                                                "../cleanup/cleanup.pf");
-    processes_.insert_or_assign(
-        node, Process{{"run", other, "--node", node}, directory_ / (node + ".log")});
+    nodes_.insert_or_assign(node,
+                            Process{{"run", other, "--node", node}, directory_ / (node + ".log")});
   }
 
   /// Starts `node` with a deployment in which `peer` has another address.
@@ -44,8 +44,8 @@ class OracleTest : public ProgramTest {
     const std::string key = peer + " = { address = \"";
     const std::size_t at = text.find(key) + key.size();
     std::ofstream{other} << text.substr(0, at) << address << text.substr(text.find('"', at));
-    processes_.insert_or_assign(
-        node, Process{{"run", other, "--node", node}, directory_ / (node + ".log")});
+    nodes_.insert_or_assign(node,
+                            Process{{"run", other, "--node", node}, directory_ / (node + ".log")});
   }
 
   /// What `parley oracle status` says of the hierarchy; null: nothing yet.
@@ -119,7 +119,7 @@ TEST_F(OracleTest, TheGroupGoesOnWhoeverIsKilled) {
   for (const char* replica : {"c1", "c2", "c3"}) start(replica);
   EXPECT_TRUE(is_whole()) << status();
   EXPECT_TRUE(goes_on("c9"));
-  processes_.clear();
+  nodes_.clear();
   const Finished judged = run_parley("replay " + file() + ' ' + (directory_ / "traces/*").string());
   EXPECT_EQ(judged.status, 0) << judged.output;
   EXPECT_NE(judged.output.find("satisfy its invariants"), std::string::npos) << judged.output;
@@ -159,8 +159,8 @@ TEST_F(OracleTest, WhoIsStoppedLeaves) {
   start_all();
   ASSERT_TRUE(is_whole()) << status();
   const double before = counted("c7", "parley_properties_suspected_total");
-  processes_.at("c9").signal(SIGTERM);
-  EXPECT_EQ(processes_.at("c9").wait(), 0);
+  nodes_.at("c9").signal(SIGTERM);
+  EXPECT_EQ(nodes_.at("c9").wait(), 0);
   EXPECT_EQ(present(), metrics_.size() - 1);
   EXPECT_TRUE(goes_on("c7"));
   EXPECT_EQ(counted("c7", "parley_properties_suspected_total"), before);
@@ -229,7 +229,7 @@ TEST_F(OracleTest, ABlackHoledLinkInARingIsRoutedAround) {
   EXPECT_TRUE(is_whole()) << status();
   for (const char* node : {"c1", "c5", "c6"}) EXPECT_TRUE(goes_on(node) && is_ready(node)) << node;
   EXPECT_TRUE(eventually([&] {
-    const std::string logs = processes_.at("c5").output() + processes_.at("c6").output();
+    const std::string logs = nodes_.at("c5").output() + nodes_.at("c6").output();
     return logs.find("directly and sends through") != std::string::npos;
   }));
   ::close(listener);
@@ -259,7 +259,7 @@ TEST_F(StateMachineTest, TheLossOfTheLastFullMemberIsReported) {
   EXPECT_TRUE(hears("{\"state_lost\":\"generation "));
   EXPECT_GE(counted("c1", "parley_properties_state_lost_total"), 1);
   EXPECT_TRUE(eventually([&] {
-    return processes_.at("c1").output().find("hierarchy lost its last full") != std::string::npos;
+    return nodes_.at("c1").output().find("hierarchy lost its last full") != std::string::npos;
   }));
   const Finished told = run_parley("oracle status " + file());
   EXPECT_NE(told.output.find("the hierarchy lost its last full member"), std::string::npos)

@@ -41,7 +41,7 @@ class ForwardingTest : public ProgramTest {
     for (int i = first; i < first + 3; ++i) {
       words.insert(words.end(), {"--node", 'c' + std::to_string(i)});
     }
-    processes_.insert_or_assign(words.back(), Process{words, directory_ / (words.back() + ".log")});
+    nodes_.insert_or_assign(words.back(), Process{words, directory_ / (words.back() + ".log")});
   }
   bool are_all_there() {
     return eventually([&] {

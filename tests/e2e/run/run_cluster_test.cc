@@ -12,7 +12,7 @@
 #include <map>
 #include <sstream>
 
-#include "tests/e2e/process.h"
+#include "tests/e2e/process_cluster.h"
 #include "tests/support/directories.h"
 
 namespace parley::e2e {
@@ -21,29 +21,14 @@ namespace {
 const std::vector<std::string> names{"r1", "r2", "r3"};
 
 /// Three nodes, one register, in a directory of their own.
-class ClusterTest : public testing::Test {
+class ClusterTest : public testing::Test, public ProcessCluster {
  protected:
   ClusterTest() {
-    std::string made = (std::filesystem::temp_directory_path() / "parley_e2e.XXXXXX").string();
-    if (::mkdtemp(made.data()) != nullptr) directory_ = made;
     for (const std::string& name : names) {
-      link_[name] = free_address();
+      links_[name] = free_address();
       metrics_[name] = free_address();
     }
     write_deployment("register", "var");
-  }
-
-  ~ClusterTest() override {
-    nodes_.clear();
-    if (HasFailure()) {
-      for (const auto& entry : std::filesystem::directory_iterator{directory_}) {
-        if (entry.path().extension() != ".log") continue;
-        std::ifstream log{entry.path()};
-        std::cerr << entry.path().filename().string() << ":\n" << log.rdbuf() << "\n";
-      }
-    }
-    std::error_code ignored;
-    std::filesystem::remove_all(directory_, ignored);
   }
 
   void write_deployment(const std::string& name, const std::string& data_dir) {
@@ -51,7 +36,7 @@ class ClusterTest : public testing::Test {
     out << "schema = 1\n[deployment]\nname = \"" << name << "\"\ndata_dir = \"" << data_dir
         << "\"\n[plugins]\ndirectories = [\"" << build_root() << "/plugins\"]\n[principals]\n";
     for (const std::string& node : names) {
-      out << node << " = { address = \"" << link_[node] << "\", metrics = \"" << metrics_[node]
+      out << node << " = { address = \"" << links_[node] << "\", metrics = \"" << metrics_[node]
           << "\" }\n";
     }
     out << "[groups]\nreplicas = [\"r1\", \"r2\", \"r3\"]\n"
@@ -72,7 +57,6 @@ class ClusterTest : public testing::Test {
     std::ofstream{file()} << text.replace(at, from.size(), to);
   }
 
-  std::string file() const { return (directory_ / "deployment.toml").string(); }
   std::filesystem::path log(const std::string& name) const { return directory_ / (name + ".log"); }
 
   /// Keys are made by running all nodes in one process once.
@@ -85,25 +69,9 @@ class ClusterTest : public testing::Test {
     ASSERT_EQ(all.wait(), 0) << all.output();
   }
 
-  void start(const std::string& node) {
-    nodes_.insert_or_assign(node, Process{{"run", file(), "--node", node}, log(node)});
-  }
   void start_all() {
     for (const std::string& node : names) start(node);
     for (const std::string& node : names) ASSERT_TRUE(is_ready(node)) << node;
-  }
-  bool is_ready(const std::string& node) {
-    return eventually([&] { return http(metrics_[node], "GET", "/readyz").status == 200; });
-  }
-  void kill_hard(const std::string& node) {
-    nodes_.at(node).signal(SIGKILL);
-    EXPECT_EQ(nodes_.at(node).wait(), 128 + SIGKILL);
-    nodes_.erase(node);
-  }
-  void stop_all() {
-    for (auto& [name, node] : nodes_) node.signal(SIGTERM);
-    for (auto& [name, node] : nodes_) EXPECT_EQ(node.wait(), 0) << name;
-    nodes_.clear();
   }
 
   HttpReply call(const std::string& node, const std::string& what, std::string_view body = {}) {
@@ -137,11 +105,6 @@ class ClusterTest : public testing::Test {
     const std::size_t at = text.find("\n" + line + " ");
     return at == std::string::npos ? -1 : std::stod(text.substr(at + line.size() + 2));
   }
-
-  std::filesystem::path directory_;
-  std::map<std::string, std::string> link_;
-  std::map<std::string, std::string> metrics_;
-  std::map<std::string, Process> nodes_;
 };
 
 TEST_F(ClusterTest, ADecisionSurvivesKillsAndIsLearntByWhoWasAway) {
@@ -190,9 +153,9 @@ TEST_F(ClusterTest, ARestartedPeerIsNoticedAndSentAgainWhatItMayHaveForgotten) {
 TEST_F(ClusterTest, MalformedBytesAtTheLinkPortAreCountedAndHarmNothing) {
   make_keys();
   start_all();
-  throw_bytes(link_["r1"], "GET / HTTP/1.1\r\nHost: r1\r\n\r\n");
-  throw_bytes(link_["r1"], std::string(100'000, '\xFF'));
-  throw_bytes(link_["r1"], std::string_view{"\x10\0\0\0\0\0\0\0garbagegarbage!!", 24});
+  throw_bytes(links_["r1"], "GET / HTTP/1.1\r\nHost: r1\r\n\r\n");
+  throw_bytes(links_["r1"], std::string(100'000, '\xFF'));
+  throw_bytes(links_["r1"], std::string_view{"\x10\0\0\0\0\0\0\0garbagegarbage!!", 24});
   EXPECT_TRUE(
       eventually([&] { return metric("r1", "parley_link_refused_total{reason=\"hello\"}") >= 2; }));
   EXPECT_TRUE(write("r1", "unharmed"));
@@ -357,12 +320,12 @@ TEST_F(ClusterTest, NodesOfAnotherDeploymentAreNotLinked) {
 
 TEST_F(ClusterTest, APortInUseIsOneClearMessage) {
   make_keys();
-  const int occupied = occupy(link_["r1"]);
+  const int occupied = occupy(links_["r1"]);
   ASSERT_GE(occupied, 0);
   const Finished refused = run_parley("run " + file() + " --node r1");
   ::close(occupied);
   EXPECT_EQ(refused.status, 74);
-  EXPECT_NE(refused.output.find("cannot listen on " + link_["r1"]), std::string::npos)
+  EXPECT_NE(refused.output.find("cannot listen on " + links_["r1"]), std::string::npos)
       << refused.output;
 }
 

@@ -6,15 +6,13 @@
 
 #include <gtest/gtest.h>
 #include <signal.h>
-#include <stdlib.h>
 
 #include <fstream>
-#include <iostream>
 #include <map>
 #include <optional>
 #include <regex>
 
-#include "tests/e2e/process.h"
+#include "tests/e2e/process_cluster.h"
 #include "tests/support/directories.h"
 #include "tests/torture/resp_client.h"
 
@@ -25,47 +23,26 @@ inline std::string text_of_file(const std::filesystem::path& path) {
   return {std::istreambuf_iterator<char>{in}, {}};
 }
 
-class RecordedCluster {
+class RecordedCluster : public ProcessCluster {
  public:
-  explicit RecordedCluster(const std::string& name, int format = 1) {
-    std::string made = (std::filesystem::temp_directory_path() / "parley_fixture.XXXXXX").string();
-    if (::mkdtemp(made.data()) != nullptr) folder_ = made;
+  explicit RecordedCluster(const std::string& name, int format = 1)
+      : RecordedCluster(name, "format_" + std::to_string(format)) {}
+  RecordedCluster(const std::string& name, const std::string& fixtures) {
     const Finished unpacked =
-        run_shell("tar --no-same-owner -xJf " + source_root() + "/tests/fixtures/format_" +
-                  std::to_string(format) + "/" + name + ".tar.xz -C " + folder_.string());
+        run_shell("tar --no-same-owner -xJf " + source_root() + "/tests/fixtures/" + fixtures +
+                  "/" + name + ".tar.xz -C " + directory_.string());
     EXPECT_EQ(unpacked.status, 0) << unpacked.output;
-    std::string rest = text_of_file(file());
-    std::string text;
-    const std::regex address{"127\\.0\\.0\\.1:[0-9]+"};
-    for (std::smatch found; std::regex_search(rest, found, address); rest = found.suffix().str()) {
-      text += found.prefix().str() + free_address();
-    }
-    text += rest;
+    const std::string text = with_reserved_ports(text_of_file(file()));
     std::ofstream{file()} << text
-                          << "[plugins]\ndirectories = [\"" + build_root() + "/plugins\"]\n";
-    const std::regex line{"(\\w+) += .*metrics = \"([0-9.:]+)\"(, resp = \"([0-9.:]+)\")?"};
-    for (std::sregex_iterator found{text.begin(), text.end(), line}, end; found != end; ++found) {
-      metrics_[(*found)[1].str()] = (*found)[2].str();
-      resp_[(*found)[1].str()] = (*found)[4].str();
-    }
+                          << "[plugins]\ndirectories = [\"" + build_root() + "/plugins\", \".\"]\n";
   }
-  ~RecordedCluster() {
-    if (process_ && testing::Test::HasFailure()) std::cerr << process_->output();
-    process_.reset();
-    std::error_code ignored;
-    std::filesystem::remove_all(folder_, ignored);
-  }
-  RecordedCluster(const RecordedCluster&) = delete;
-  RecordedCluster& operator=(const RecordedCluster&) = delete;
 
-  const std::filesystem::path& folder() const { return folder_; }
-  std::string file() const { return (folder_ / "deployment.toml").string(); }
   /// The HTTP address of each node.
   const std::map<std::string, std::string>& metrics() const { return metrics_; }
 
   /// Whether all nodes become ready.
   bool start() {
-    process_.emplace(std::vector<std::string>{"run", file()}, folder_ / "all.log");
+    process_.emplace(std::vector<std::string>{"run", file()}, directory_ / "all.log");
     return eventually([&] {
       return std::all_of(metrics_.begin(), metrics_.end(), [](const auto& node) {
         return http(node.second, "GET", "/readyz").status == 200;
@@ -80,7 +57,7 @@ class RecordedCluster {
   /// The rows of expected.tsv: a question, and the answer of 0.1.0.
   std::vector<std::pair<std::string, std::string>> expected() const {
     std::vector<std::pair<std::string, std::string>> rows;
-    std::ifstream in{folder_ / "expected.tsv"};
+    std::ifstream in{directory_ / "expected.tsv"};
     for (std::string ask, answer; std::getline(in, ask, '\t') && std::getline(in, answer);) {
       rows.emplace_back(ask, answer);
     }
@@ -113,9 +90,6 @@ class RecordedCluster {
   }
 
  private:
-  std::filesystem::path folder_;
-  std::map<std::string, std::string> metrics_;
-  std::map<std::string, std::string> resp_;
   std::optional<Process> process_;
 };
 

@@ -9,7 +9,7 @@
 #include <map>
 #include <regex>
 
-#include "tests/e2e/process.h"
+#include "tests/e2e/process_cluster.h"
 #include "tests/e2e/tls/recording_relay.h"
 
 namespace parley::e2e {
@@ -33,7 +33,7 @@ void edit_file(const fs::path& path, const std::string& pattern, const std::stri
   std::ofstream{path} << after;
 }
 
-class TlsClusterTest : public testing::Test {
+class TlsClusterTest : public testing::Test, public ProcessCluster {
  protected:
   struct Addresses {
     std::string advertised = free_address();
@@ -42,17 +42,10 @@ class TlsClusterTest : public testing::Test {
     std::string resp = free_address();
   };
 
-  TlsClusterTest() {
-    std::string pattern = testing::TempDir() + "/tls_cluster_XXXXXX";
-    directory_ = ::mkdtemp(pattern.data());
-  }
-  ~TlsClusterTest() override {
-    running_.clear();
-    fs::remove_all(directory_);
-  }
+  TlsClusterTest() : ProcessCluster("cluster/parley.toml") {}
+  ~TlsClusterTest() override { nodes_.clear(); }  // The nodes end before their relays.
 
   fs::path cluster() const { return directory_ / "cluster"; }
-  std::string file() const { return cluster() / "parley.toml"; }
   Finished init(const std::string& options) const {
     return run_parley("init " + cluster().string() + ' ' + options);
   }
@@ -85,12 +78,7 @@ class TlsClusterTest : public testing::Test {
     }
   }
 
-  void start(const std::string& node) {
-    const std::string own_file = directory_ / node / "parley.toml";
-    running_.erase(node);
-    running_.try_emplace(node, std::vector<std::string>{"run", own_file, "--node", node},
-                         directory_ / (node + ".log"));
-  }
+  void start(const std::string& node) { start_from(directory_ / node / "parley.toml", node); }
 
   bool ready(const std::string& node) {
     return eventually(
@@ -99,7 +87,7 @@ class TlsClusterTest : public testing::Test {
 
   void start_all() {
     for (const std::string& node : nodes) start(node);
-    for (const std::string& node : nodes) ASSERT_TRUE(ready(node)) << running_.at(node).output();
+    for (const std::string& node : nodes) ASSERT_TRUE(ready(node)) << nodes_.at(node).output();
   }
 
   /// Sends one inline command after the password. Returns all replies.
@@ -119,7 +107,7 @@ class TlsClusterTest : public testing::Test {
     for (const std::string& node : nodes) {
       EXPECT_TRUE(stores(node, "confidential-key", "confidential-value"));
     }
-    running_.erase("r3");
+    nodes_.erase("r3");
     EXPECT_TRUE(stores("r1", "confidential-later-key", "confidential-later-value"));
     start("r3");
     for (const std::string& node : nodes) {
@@ -127,16 +115,14 @@ class TlsClusterTest : public testing::Test {
         return redis(node, "GET confidential-later-key").find("later-value") != std::string::npos;
       }));
     }
-    running_.clear();
+    nodes_.clear();
     std::string recorded;
     for (RecordingRelay& relay : relays_) recorded += relay.finish();
     return recorded;
   }
 
-  fs::path directory_;
   std::map<std::string, Addresses> addresses_;
   std::list<RecordingRelay> relays_;
-  std::map<std::string, Process> running_;
 };
 
 TEST_F(TlsClusterTest, ACaptureOfTcpLinksContainsKeysAndValues) {
@@ -165,7 +151,7 @@ TEST_F(TlsClusterTest, ANodeOfAnotherCaIsRefusedWithALogLineAndAMetric) {
   start("r1");
   start("r2");
   EXPECT_TRUE(eventually([&] {
-    return running_.at("r1").output().find("the certificate for 'r2' was not issued by a CA") !=
+    return nodes_.at("r1").output().find("the certificate for 'r2' was not issued by a CA") !=
            std::string::npos;
   }));
   const std::string metrics = http(addresses_["r1"].metrics, "GET", "/metrics").body;
@@ -205,11 +191,11 @@ TEST_F(TlsClusterTest, ReloadsMoveARunningClusterToTlsAndToAnotherCa) {
   EXPECT_NE(refused.status, 0);
   EXPECT_THAT(refused.output, HasSubstr("certificate.pem: expected certificates in PEM format"));
   // r3 trusts only the new CA, and has r1 alone to form a majority with.
-  running_.erase("r2");
+  nodes_.erase("r2");
   start("r3");
   EXPECT_TRUE(stores("r3", "confidential-key", "confidential-value"));
-  EXPECT_THAT(running_.at("r1").output(), Not(HasSubstr("no link with")));
-  running_.clear();
+  EXPECT_THAT(nodes_.at("r1").output(), Not(HasSubstr("no link with")));
+  nodes_.clear();
   for (RecordingRelay& relay : relays_) {
     EXPECT_EQ(relay.finish().find("confidential"), std::string::npos);
   }
