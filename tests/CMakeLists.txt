@@ -263,6 +263,10 @@ if(TARGET sim_smoke_test)
     component_obliging ${plugins})
 endif()
 
+# Redis clients on the real sessions, and the seeded bugs of the call path.
+parley_add_test(sim redis parley_simulation)
+add_dependencies(sim_redis_test ${plugins})
+
 # Multicast with payloads, on the shipped deployments.
 parley_add_test(sim multicast parley_simulation program_carrier_objects)
 add_dependencies(sim_multicast_test program_carrier authenticator_ideal topology_token_ring

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The `redis` workload passes on every backend, and finds each seeded bug of the call path.
+#include <fstream>
+#include <iostream>
+#include <sstream>
+
+#include "apps/parley/simulation/plan_toml.h"
+#include "tests/sim/smoke/simulated_deployment.h"
+
+namespace parley::redis_workload_test {
+namespace {
+
+Plan redis_plan() {
+  const std::string path = source_root() + "/tests/sim/kv_redis.toml";
+  std::ostringstream text;
+  text << std::ifstream{path}.rdbuf();
+  return read_plan({path, text.str()}).plan.value();
+}
+
+/// Stops at the first violation.
+CampaignReport run_seeds(const char* deployment, const Plan& plan, std::uint64_t seeds,
+                         ServiceMutation mutation = ServiceMutation::None) {
+  const SimulatedDeployment lab{deployment, {}, {.service_mutation = mutation}};
+  CampaignReport report;
+  for (std::uint64_t seed = 1; seed <= seeds && report.violations.empty(); ++seed) {
+    report.add(lab.simulator->run(plan, seed));
+  }
+  return report;
+}
+
+std::string first_violation(const CampaignReport& report) {
+  if (report.violations.empty()) return {};
+  const RunReport& run = report.violations.front();
+  return run.violation.value().invariant + " at seed " + std::to_string(run.seed) + ": " +
+         run.violation.value().message;
+}
+
+TEST(RedisWorkloadTest, EveryCheckIsMadeAndHoldsOnEveryBackendWithALog) {
+  for (const char* deployment : {"kv_redis_store.toml", "kv_chain.toml", "kv_primary_backup.toml",
+                                 "kv_vertical_paxos.toml"}) {
+    const CampaignReport report = run_seeds(deployment, redis_plan(), 30);
+    EXPECT_EQ(first_violation(report), "") << deployment;
+    const auto made = std::ranges::count_if(report.checks, [](const CheckTally& check) {
+      return check.name.starts_with("redis_") && check.evaluations > 0;
+    });
+    EXPECT_EQ(made, 9) << deployment;
+  }
+}
+
+TEST(RedisWorkloadTest, ASeedGivesTheSameRun) {
+  EXPECT_EQ(run_seeds("kv_redis_store.toml", redis_plan(), 3).digest,
+            run_seeds("kv_redis_store.toml", redis_plan(), 3).digest);
+}
+
+TEST(RedisWorkloadTest, EverySeededBugIsFound) {
+  using enum ServiceMutation;
+  const std::pair<ServiceMutation, std::string> mutants[] = {
+      {UnstampedCommand, "redis_key_lifetime"},
+      {StampSurvivesDelay, "redis_key_lifetime"},
+      {LostWakeUp, "redis_wake_up"},
+      {PipelineContinues, "redis_pipeline_prefix"},
+      {ForgetsFailedWatch, "redis_watch"},
+      {PopOutlivesClient, "redis_job_kept"},
+      {OvertakesParkedClient, "redis_parked_first"},
+      {DeliversEarlierMessages, "redis_message_order"}};
+  for (const auto& [mutation, check] : mutants) {
+    const std::string found =
+        first_violation(run_seeds("kv_redis_store.toml", redis_plan(), 1'000, mutation));
+    EXPECT_TRUE(found.starts_with(check))
+        << "mutant " << static_cast<int>(mutation) << ": " << found;
+    std::cout << found << '\n';
+  }
+}
+
+// Goal: only a replica that commits without a peer applies an entry before that entry is synced.
+TEST(RedisWorkloadTest, AMessageThatIsDeliveredBeforeItsSyncIsFound) {
+  Plan plan = redis_plan();
+  plan.swarm = false;
+  plan.hurt_ticks = 5'000;
+  plan.faults = {{.fault = FaultClass::SlowDisk},
+                 {.fault = FaultClass::CrashRestart, .every_ticks = 1'500}};
+  const CampaignReport mutant =
+      run_seeds("kv_redis_alone.toml", plan, 1'000, ServiceMutation::DeliversBeforeSync);
+  EXPECT_TRUE(first_violation(mutant).starts_with("redis_message_durable"))
+      << first_violation(mutant);
+  std::cout << first_violation(mutant) << '\n';
+  EXPECT_EQ(first_violation(run_seeds("kv_redis_alone.toml", plan, mutant.runs)), "");
+}
+
+TEST(RedisWorkloadTest, APlanThatCannotRunIsRefused) {
+  Plan plan = redis_plan();
+  EXPECT_FALSE(SimulatedDeployment{"register.toml"}.simulator->check(plan).ok());
+  const SimulatedDeployment store{"kv_redis_store.toml"};
+  EXPECT_TRUE(store.simulator->check(plan).ok());
+  plan.workloads.emplace_back();
+  EXPECT_FALSE(store.simulator->check(plan).ok());
+}
+
+}  // namespace
+}  // namespace parley::redis_workload_test
