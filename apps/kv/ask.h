@@ -22,9 +22,10 @@ struct Ask {
   /// How many commands the method has, if they may share a batch with those of other clients.
   /// Several are a PARLEY.BATCH.
   std::uint32_t batchable = 0;
-  bool reads = false;           ///< Those commands change nothing.
-  bool scalar_replies = false;  ///< Their replies cannot be large.
-  bool followed_large = false;  ///< A batch has ended before them, because of large replies.
+  bool reads = false;                 ///< Those commands change nothing.
+  bool scalar_replies = false;        ///< Their replies cannot be large.
+  bool followed_large = false;        ///< A batch has ended before them, because of large replies.
+  std::uint8_t deferred_batches = 0;  ///< How often their batch was deferred for another client.
   /// The size of the client's last reply that could have been large.
   std::size_t likely_reply_bytes = 0;
   /// If the reply would be larger than this, the object applies nothing. 0: there is no such limit.

@@ -147,8 +147,12 @@ void CallBatcher::on_answer(const std::shared_ptr<Batch>& batch, std::optional<B
     return distribute(*batch, Reader{{}}, 0, now);
   }
   if (is_deferred(result)) {
-    // The service repeats each call alone. The blocked client's own pop may be among them.
-    for (Member& member : batch->members) member.ask.batchable = 0;
+    // The service repeats the first call alone. The blocked client's own pop may stand behind many
+    // more such calls, so it does not wait for them one at a time.
+    batch->members.front().ask.batchable = 0;
+    for (Member& member : batch->members) {
+      if (++member.ask.deferred_batches > 2) member.ask.batchable = 0;
+    }
     return distribute(*batch, Reader{{}}, 0, now);
   }
   if (!combined) return answer(batch->members.front(), result, now);

@@ -27,6 +27,8 @@ bool failed(const CommandReply& reply) {
 }
 
 void count_refusal(std::string_view error, SessionHost& host) {
+  // These two replies to PARLEY.WAIT reach no client.
+  if (error.starts_with("READY ") || error.starts_with("BEHIND ")) return;
   host.count_error(ErrorKind::Object);
   if (error.starts_with("OOM ")) host.count_out_of_memory();
 }

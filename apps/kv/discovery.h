@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include <algorithm>
 #include "apps/kv/request_parser.h"
 #include "core/api/command.h"
 
@@ -47,6 +48,13 @@ struct ClusterView {
 std::vector<std::pair<std::string, std::string>> switch_announcements(const std::string& name,
                                                                       const ClusterView::Node& from,
                                                                       const ClusterView::Node& to);
+
+/// Whether a SUBSCRIBE is one to a Sentinel. Its messages come from this node and not from the log,
+/// and its client needs them most while there is no quorum.
+template <class Range>
+bool subscribes_to_sentinel(const Range& words) {
+  return std::ranges::count(words, std::string_view{"+switch-master"}) > 0;
+}
 
 // Precondition: the words have the command's arity.
 CommandReply answer_sentinel(const ClusterView& view, const Words& words);

@@ -48,6 +48,9 @@ void Session::use_limits() {
 }
 
 void Session::receive(ByteView bytes) {
+  // Nothing was left of the pipeline that failed.
+  if (data_.empty() && !held_ && parser_.held() == 0 && pipeline_.on_drained(false))
+    closing_ = true;
   if (!closing_) parser_.receive(bytes);
 }
 

@@ -187,6 +187,7 @@ class Session {
   void join_waiters(BlockingCommand command, bool has_begun);
   void attempt(Attempting attempting);
   void attempt_again(Attempting attempting);
+  void abandon_pop();
   void cancel_wait();
   void leave_waiters();
   void on_answer(Resolving& asked, const std::optional<ByteView>& value);

@@ -27,8 +27,10 @@ void Session::block(BlockingCommand command) {
                           std::string{"CLUSTERDOWN "} + PipelineGuard::reason + ", not applied");
   }
   // The client may have left while the command waited behind earlier ones.
-  if (host_.idle_time(id_) > WaitTicket::fresh_time_min && host_.peer_has_closed(id_))
-    return close();
+  if (command.consumes() && host_.idle_time(id_) > WaitTicket::fresh_time_min &&
+      host_.peer_has_closed(id_)) {
+    return abandon_pop();
+  }
   if (!command.needs_last_ids()) return join_waiters(std::move(command), false);
   Words words{"PARLEY.LASTID"};
   words.insert(words.end(), command.keys().begin(), command.keys().end());
@@ -91,9 +93,16 @@ void Session::attempt(Attempting attempting) {
   ask_->reads = reads;
 }
 
+/// A client that has closed only its sending side can still read why.
+void Session::abandon_pop() {
+  refuse_command(ErrorKind::Command,
+                 "ERR the connection was closed during a blocking command, so nothing was taken");
+  close();
+}
+
 /// The keys have an element that came after the last attempt began.
 void Session::attempt_again(Attempting attempting) {
-  if (host_.peer_has_closed(id_)) return close();
+  if (host_.peer_has_closed(id_)) return abandon_pop();
   if (ticket_.value().is_exhausted()) {
     return unblock("CLUSTERDOWN this node's pops reach the leader too late, not applied");
   }
@@ -106,14 +115,18 @@ void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value)
   if (ticket_ && ticket_->take_ready(answer)) return attempt_again(std::move(asked));
   auto* const failed = std::get_if<CommandReply::Failure>(&answer.value);
   const bool has_wrong_type = failed != nullptr && failed->text.starts_with("WRONGTYPE");
-  if (std::holds_alternative<CommandReply::Nil>(answer.value) ||
+  const bool is_behind = ticket_ && failed != nullptr && failed->text.starts_with("BEHIND ");
+  if (is_behind || std::holds_alternative<CommandReply::Nil>(answer.value) ||
       (has_wrong_type && asked.outlasts_type)) {
     if (host_.replica() == nullptr) {
       // A configuration master removes a slow node for a while, so the client should try another.
       return unblock(host_.is_outside_members() ? not_a_member : cannot_block);
     }
     if (ticket_ && !ticket_->is_used()) return attempt(std::move(asked));
-    const Duration renewal = host_.steady_time() + WaitTicket::renewal_interval;
+    if (is_behind && !asked.is_retry) host_.waiters.forget_attempt(id_);
+    const Duration renewal =
+        host_.steady_time() +
+        (is_behind && asked.is_retry ? WaitTicket::behind_interval : WaitTicket::renewal_interval);
     host_.waiters.park(id_, ticket_ ? std::optional{renewal} : std::nullopt);
     asked_ = Parked{};
     return host_.review_waiters();
@@ -126,7 +139,10 @@ void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value)
       failed->text = "NOGROUP the consumer group this client was blocked on no longer exists";
     }
   }
-  if (!value_if(CallResultKind::Ok, value)) cancel_wait();
+  // An attempt for some of the keys leaves the waits for the others.
+  if (ticket_ && (!value_if(CallResultKind::Ok, value) ||
+                  asked.words.size() < host_.waiters.command_of(id_).words.size()))
+    cancel_wait();
   leave_waiters();
   reply(answer);
 }
@@ -152,6 +168,9 @@ void Session::wake(Waiters::Wake wake) {
     return unblock({});
   }
   began_at_ = host_.steady_time();
+  if (!ticket_ && host_.records_waits()) {
+    ticket_.emplace(facts_, id_, host_.waiters.command_of(id_), began_at_);
+  }
   attempt({.words = std::move(wake.words),
            .is_retry = true,
            .outlasts_type = wake.renews,

@@ -72,7 +72,8 @@ void Session::check_version(Judged& command, WordViews words) {
   } else if (command.own != nullptr && (command.own->id == OwnCommandId::Subscribe ||
                                         command.own->id == OwnCommandId::PatternSubscribe)) {
     // A node that does not know the version yet may still have old messages to apply.
-    if (facts_.commands.has_wait()) command.version = cluster_version_waits;
+    if (facts_.commands.has_wait() && !subscribes_to_sentinel(words))
+      command.version = cluster_version_waits;
     command.runs_anyway = true;
   } else if (command.own != nullptr && command.own->id == OwnCommandId::Exec) {
     bytes =

@@ -51,8 +51,8 @@ void Session::subscribe(Subscriptions::Kind kind, const Words& words) {
   }
   host_.watch_replica();
   if (closing_) return;
-  const bool settles =
-      host_.records_waits() && facts_.mutation != ServiceMutation::DeliversEarlierMessages;
+  const bool settles = host_.records_waits() && !subscribes_to_sentinel(words) &&
+                       facts_.mutation != ServiceMutation::DeliversEarlierMessages;
   const std::size_t start = output_.size();
   Words added = add_subscriptions(kind, words, settles ? Subscriptions::unsettled : 0);
   if (!settles || added.empty()) return;

@@ -24,6 +24,8 @@ class WaitTicket {
   static constexpr Duration lease_max = 120s;
   /// A client that stays parked for this long makes an attempt, which renews its lease.
   static constexpr Duration renewal_interval = lease_max / 2;
+  /// A client that waits behind those of another node tries again this often.
+  static constexpr Duration behind_interval = 20ms;
 
   WaitTicket(const PortFacts& facts, std::uint64_t client, const BlockingCommand& command,
              Duration now);

@@ -45,6 +45,8 @@ class Waiters {
   Joined join(Client client, BlockingCommand command, Duration now, bool is_recorded = false);
   /// The client's attempt found nothing. It makes another one at `renewal`.
   void park(Client client, std::optional<Duration> renewal = {});
+  /// The attempt left the elements to earlier clients, so the client needs no signal to try again.
+  void forget_attempt(Client client) { waiters_.at(arrivals_.at(client)).tried_at = 0; }
   /// Has no effect if the client is not here.
   void leave(Client client);
 

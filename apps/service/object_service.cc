@@ -15,7 +15,10 @@ constexpr Duration answer_grace = 1s;
 constexpr Duration held_poll_interval = 2ms;
 /// How long a procedure with an id waits for the members of a new cluster to agree on a version.
 constexpr Duration cluster_version_wait = 600ms;
-constexpr Duration deferral_pause_max = 100ms;
+constexpr Duration deferral_pause_max = 50ms;
+/// A busy queue always has an element on its way to some client. This is a little longer than the
+/// object waits for one client, so that the object gets to drop a client whose node is down.
+constexpr Duration deferral_max = 1'200ms;
 constexpr Duration pull_wait_max = 1s;
 constexpr const char* node_is_stopping = "the node is stopping";
 
@@ -50,6 +53,15 @@ std::uint32_t version_of_command(const resp::DataCommands& commands, ByteView me
 }
 
 }  // namespace
+
+/// A deferral is not remembered under an id, so a delayed copy of that attempt may still apply.
+void ObjectService::Pending::finish(const ServiceAnswer& answer) const {
+  const bool is_in_doubt =
+      was_deferred_with_id &&
+      (!answer.refusal.empty() || resp::value_if(CallResultKind::AttemptNotApplied, answer.view()));
+  if (is_in_doubt) return done({});
+  done(answer);
+}
 
 ObjectService::ObjectService(ServiceDriver& driver, const Tables& tables, PrincipalId self,
                              resp::CallTargets& targets, const ServiceOptions& options)
@@ -89,7 +101,7 @@ void ObjectService::stop() {
   for (const auto& each : supervisors_) each->stop();
   // The driver may run no further task.
   for (const SharedPending& pending : std::exchange(held_, {})) {
-    pending->done(refusal_of(pending->request, node_is_stopping));
+    pending->finish(refusal_of(pending->request, node_is_stopping));
   }
 }
 
@@ -125,7 +137,7 @@ void ObjectService::advance(const SharedPending& pending, Duration now) {
   if (!running_) return answer_soon(pending, refusal_of(request, node_is_stopping));
   if (left < call_timeout_min) {
     const char* const why =
-        pending->deferred_until ? "a blocked client has not yet taken its element" : "no quorum";
+        pending->deferred_since ? "a blocked client has not yet taken its element" : "no quorum";
     return answer_soon(pending, refusal_of(request, why));
   }
   if (pending->deferred_until > now) return hold(pending);
@@ -195,10 +207,12 @@ void ObjectService::send(const SharedPending& pending, Duration left) {
     std::optional<std::uint64_t> stamp;
     if (target(request.instance).commands() != nullptr) {
       const bool reads = resp::parts_of_call(request.value).mode == CallMode::AtLeastOnce;
+      const bool has_yielded =
+          pending->deferred_since && driver_.now() - *pending->deferred_since >= deferral_max;
       // A method that is replicated in pieces is too large to keep and to send again.
-      pending->is_deferrable = !reads && request.value.size() <= call_method_size_max &&
-                               records_waits(request.instance) &&
-                               mutation() != ServiceMutation::OvertakesParkedClient;
+      pending->is_deferrable =
+          !reads && !has_yielded && request.value.size() <= call_method_size_max &&
+          records_waits(request.instance) && mutation() != ServiceMutation::OvertakesParkedClient;
       stamp = stamp_ms(request.instance) | (pending->is_deferrable ? stamp_deferrable_bit : 0);
       may_repeat = reads || (pending->is_deferrable && !request.returns_deferral);
     }
@@ -234,14 +248,16 @@ void ObjectService::on_answer(const SharedPending& pending, const ServiceAnswer&
   }
   if (!call.empty() && pending->is_deferrable && resp::is_deferred(answer.view())) {
     const Duration now = driver_.now();
+    pending->deferred_since = pending->deferred_since.value_or(now);
+    pending->was_deferred_with_id = resp::parts_of_call(call).has_id;
     pending->deferred_until = now + std::min((now - pending->since) / 4, deferral_pause_max);
     return hold(pending);
   }
-  pending->done(answer);
+  pending->finish(answer);
 }
 
 void ObjectService::answer_soon(const SharedPending& pending, ServiceAnswer answer) {
-  driver_.post([pending, kept = std::move(answer)] { pending->done(kept); });
+  driver_.post([pending, kept = std::move(answer)] { pending->finish(kept); });
 }
 
 /// A replica may apply an entry in the step that writes it, as the only member of a cluster does.

@@ -102,7 +102,11 @@ class ObjectService {
     Duration since;
     Duration deadline;
     bool is_deferrable = false;
-    std::optional<Duration> deferred_until{};
+    std::optional<Duration> deferred_since{};
+    Duration deferred_until{};
+    bool was_deferred_with_id = false;
+
+    void finish(const ServiceAnswer& answer) const;
   };
   using SharedPending = std::shared_ptr<Pending>;
 

@@ -26,6 +26,14 @@ std::uint32_t backoff_ticks(PrincipalId self, std::uint64_t call, std::uint32_t 
   return static_cast<std::uint32_t>(1 + sum.value() % range);
 }
 
+/// The object measures the jump to agreed time from this tick, which must stay provisional.
+bool ends_provisional_time(const Object& object, ByteView command) {
+  const std::uint64_t stamp = Reader{command}.varint();
+  if ((stamp & stamp_provisional_bit) == 0) return false;
+  const auto* const managed = dynamic_cast<const ManagedObject*>(&object);
+  return managed != nullptr && equal(managed->tick_method(stamp), command);
+}
+
 }  // namespace
 
 void ObjectEngine::add(ActiveCall call, Effects& effects) {
@@ -69,7 +77,8 @@ void ObjectEngine::refresh_stamp(ActiveCall& call, Effects& effects) {
   if (clock_.stamp() == 0 || call.opens || call.only_reads || call.stages_piece()) return;
   if (!call.is_upload()) {
     const auto command = call.wrapped ? inner_method(call.method) : ByteView{call.method};
-    if (command) clock_.refresh(call.method, command->size());
+    if (command && !ends_provisional_time(*bare_object_, *command))
+      clock_.refresh(call.method, command->size());
   } else if (const auto* const managed = dynamic_cast<const ManagedObject*>(bare_object_)) {
     // The timestamp went with the first piece, so the time is logged ahead of the last one.
     add({.asker = {},

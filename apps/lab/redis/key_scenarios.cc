@@ -115,7 +115,8 @@ class WatchedLock : public std::enable_shared_from_this<WatchedLock> {
   /// The write took effect between its request and its reply. For one such moment, no read in the
   /// lifetime that follows may have missed the key.
   void check(const Exchange& write) {
-    if (workload_.hosts().has_wrong_majority() || absent_.empty()) return;
+    if (workload_.hosts().has_wrong_majority() || (absent_.empty() && last_present_ == Duration{}))
+      return;
     const auto lives_from = [&](Duration start) {
       return start <= write.ended && std::ranges::none_of(absent_, [&](const Exchange& seen) {
                return seen.sent > start && seen.ended < start + lifetime_ - skew_;

@@ -16,6 +16,9 @@ namespace {
 constexpr std::uint64_t stamp_flags =
     stamp_provisional_bit | stamp_deferrable_bit | script::stamp_prepared_bit;
 
+/// A logged time that is this far in the future does not advance, so no lease or hold would end.
+constexpr std::int64_t stopped_time_ms = 5'000;
+
 /// What is wrong with a method before its words are looked at.
 enum class Unusable { Malformed, TooLarge, BadStamp };
 
@@ -124,7 +127,7 @@ Bytes KeyValues::run(const CommandView& command, script::Preparation* preparatio
                 .agreed_stamp_ms = provisional ? 0 : stamp,
                 .preparation = preparation,
                 .is_prepared = is_prepared,
-                .is_deferrable = is_deferrable};
+                .is_deferrable = is_deferrable && stamp + stopped_time_ms > state_.now_ms};
   std::size_t room_left = limits.reply_size;
   CommandReply reply = run_command(state_, moment, command.words, room_left);
   if (moment.is_deferred) return {};

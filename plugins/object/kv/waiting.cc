@@ -50,15 +50,9 @@ const Entry* entry_at(const State& state, const DatabaseKey& key, std::int64_t n
   return entry != nullptr && entry->deadline_ms() > now_ms ? entry : nullptr;
 }
 
-/// How many elements of the entry, which may be null, a client with that wait can take.
-std::size_t elements_for(std::string_view wanted, const Entry* entry) {
-  if (entry == nullptr || wanted.empty()) return 0;
-  if (wanted[0] == wants_list || wanted[0] == wants_sorted_set) {
-    const Type type = wanted[0] == wants_list ? Type::List : Type::SortedSet;
-    return type_of(*entry) == type ? entry->collection()->size() : 0;
-  }
-  if (type_of(*entry) != Type::Stream) return 0;
-  const auto& stream = static_cast<const streams::Stream&>(*entry->collection());
+/// The entries of a stream that a client with that wait would read.
+streams::Run<streams::Item> unread_items(std::string_view wanted, const Entry& entry) {
+  const auto& stream = static_cast<const streams::Stream&>(*entry.collection());
   streams::Id after = streams::id_max;
   if (wanted[0] == wants_after_id) {
     after = streams::parse_id(wanted.substr(1)).value_or(after);
@@ -66,7 +60,30 @@ std::size_t elements_for(std::string_view wanted, const Entry* entry) {
     after = group->last_delivered;
   }
   const std::optional<streams::Id> first = streams::successor(after);
-  return first ? stream.items(*first).size() : 0;
+  return first ? stream.items(*first) : stream.items().first(0);
+}
+
+/// How many elements of the entry, which may be null, a client with that wait can take.
+std::size_t elements_for(std::string_view wanted, const Entry* entry) {
+  if (entry == nullptr || wanted.empty()) return 0;
+  if (wanted[0] == wants_list || wanted[0] == wants_sorted_set) {
+    const Type type = wanted[0] == wants_list ? Type::List : Type::SortedSet;
+    return type_of(*entry) == type ? entry->collection()->size() : 0;
+  }
+  return type_of(*entry) == Type::Stream ? unread_items(wanted, *entry).size() : 0;
+}
+
+bool loses_element(std::string_view wanted, const Entry& had, const Entry* has) {
+  const std::size_t before = elements_for(wanted, &had);
+  if (before == 0) return false;
+  if (has == nullptr || elements_for(wanted, has) < before) return true;
+  // XADD with MAXLEN may drop an unread entry for each one that it adds.
+  return type_of(had) == Type::Stream &&
+         unread_items(wanted, had)[0].id != unread_items(wanted, *has)[0].id;
+}
+
+bool is_behind(const Waits::Wait& wait, const Entry* entry) {
+  return entry != nullptr && entry->version() == wait.behind_version;
 }
 
 /// The key's hold, if its client still waits and can be served.
@@ -83,20 +100,25 @@ std::optional<Waits::Hold> current_hold(const State& state, const DatabaseKey& k
 std::vector<Waits::Wait> deprived_waits(const State& before, const State& after,
                                         const DatabaseKey& key, std::int64_t now_ms) {
   const Entry* const had = entry_at(before, key, now_ms);
-  if (had == nullptr) return {};
+  if (had == nullptr || had->collection() == nullptr) return {};
   const Entry* has = entry_at(after, key, now_ms);
   // A new deadline could remove the key before the client is served.
   if (has != nullptr && has->deadline_ms() < std::min(had->deadline_ms(), now_ms + hold_ms_max)) {
     has = nullptr;
+  }
+  // A push need not visit the waits, of which a queue may have thousands.
+  if (has != nullptr && type_of(*has) == type_of(*had) && type_of(*had) != Type::Stream &&
+      has->collection()->size() >= had->collection()->size()) {
+    return {};
   }
   std::vector<Waits::Wait> deprived;
   std::string_view compared;
   bool has_fewer = false;
   for (const Waits::Wait& wait : before.waits.of(key)) {
     if (std::exchange(compared, wait.wanted) != wait.wanted) {
-      has_fewer = elements_for(wait.wanted, has) < elements_for(wait.wanted, had);
+      has_fewer = loses_element(wait.wanted, *had, has);
     }
-    if (has_fewer && wait.until_ms > now_ms) deprived.push_back(wait);
+    if (has_fewer && wait.until_ms > now_ms && !is_behind(wait, had)) deprived.push_back(wait);
   }
   return deprived;
 }
@@ -195,18 +217,28 @@ CommandReply run_parley_wait(Call& call) {
     return {CommandReply::Failure{"READY " + std::to_string(call.state.version)}};
   }
   // The clients that were blocked before the element came compete for it as equals.
-  const bool was_blocked = !sources.empty() && call.state.waits.find(sources.front().key, client);
+  const bool was_blocked = std::ranges::all_of(sources, [&](const WaitSource& source) {
+    const std::optional<Waits::Wait> wait = call.state.waits.find(source.key, client);
+    return wait && !is_behind(*wait, call.keys.find(source.key.key));
+  });
   const bool is_deferrable = call.moment.is_deferrable;
   call.moment.is_deferrable = is_deferrable && !was_blocked;
   CommandReply reply = run_command(call.state, call.moment, words, call.room_left, Within::Batch,
                                    call.keys.database());
   call.moment.is_deferrable = is_deferrable;
-  if (call.moment.is_deferred || (is_failure(reply) && reply == call.no_room())) return reply;
+  if (is_failure(reply) && reply == call.no_room()) return reply;
+  // A newcomer waits behind the others, so that its batch goes on.
+  const bool comes_later = std::exchange(call.moment.is_deferred, false);
   end_wait(call, sources, client);
-  if (*lease_ms == 0 || !std::holds_alternative<CommandReply::Nil>(reply.value)) return reply;
-  const std::int64_t until_ms = call.keys.now_ms() + std::min(*lease_ms, wait_lease_ms_max);
-  for (const WaitSource& source : sources)
-    call.state.waits.put(source.key, {client, source.wanted, until_ms});
+  if (is_deferrable && *lease_ms > 0 && std::holds_alternative<CommandReply::Nil>(reply.value)) {
+    const std::int64_t until_ms = call.keys.now_ms() + std::min(*lease_ms, wait_lease_ms_max);
+    for (const WaitSource& source : sources) {
+      const Entry* const entry = comes_later ? call.keys.find(source.key.key) : nullptr;
+      call.state.waits.put(
+          source.key, {client, source.wanted, until_ms, entry == nullptr ? 0 : entry->version()});
+    }
+  }
+  if (comes_later) return {CommandReply::Failure{"BEHIND the elements are for earlier clients"}};
   return reply;
 }
 

@@ -56,7 +56,7 @@ std::vector<Waits::Wait> Waits::of(const DatabaseKey& key) const {
   Tree::Cursor at = tree_.lower_bound(hash_of(key.key), prefix);
   for (; at && at->key().starts_with(prefix); at.next()) {
     const std::string_view client = at->key().substr(prefix.size());
-    if (!client.empty()) found.push_back({client, at->value(), at->deadline_ms()});
+    if (!client.empty()) found.push_back({client, at->value(), at->deadline_ms(), at->version()});
   }
   return found;
 }
@@ -64,13 +64,13 @@ std::vector<Waits::Wait> Waits::of(const DatabaseKey& key) const {
 std::optional<Waits::Wait> Waits::find(const DatabaseKey& key, std::string_view client) const {
   const Entry* const entry = tree_.find(hash_of(key.key), wait_name(key, client));
   if (entry == nullptr) return std::nullopt;
-  return Wait{client, entry->value(), entry->deadline_ms()};
+  return Wait{client, entry->value(), entry->deadline_ms(), entry->version()};
 }
 
 void Waits::put(const DatabaseKey& key, const Wait& wait) {
   if (tree_.bytes() + key_charge * tree_.size() > bytes_max) return;
-  tree_.put(hash_of(key.key),
-            EntryPointer::make(wait_name(key, wait.client), wait.wanted, 0, wait.until_ms));
+  tree_.put(hash_of(key.key), EntryPointer::make(wait_name(key, wait.client), wait.wanted,
+                                                 wait.behind_version, wait.until_ms));
 }
 
 void Waits::erase(const DatabaseKey& key, std::string_view client) {
@@ -103,7 +103,7 @@ void Waits::shift(std::int64_t by_ms) {
     if (wait_name_of(*at).client.empty()) continue;
     const std::int64_t until_ms =
         std::clamp<std::int64_t>(at->deadline_ms() + by_ms, 1, stamp_ms_max);
-    tree_.put(at.order(), EntryPointer::make_like(at->key(), *at, 0, until_ms));
+    tree_.put(at.order(), EntryPointer::make_like(at->key(), *at, at->version(), until_ms));
   }
 }
 
@@ -111,7 +111,7 @@ bool Waits::append(EntryPointer entry) {
   const WaitName name = wait_name_of(*entry);
   const std::uint64_t order = hash_of(name.key);
   return name.database < databases_count && entry->deadline_ms() <= 2 * stamp_ms_max &&
-         entry->version() <= std::uint64_t{stamp_ms_max} &&
+         entry->version() <= std::uint64_t{INT64_MAX} &&
          tree_.append_sorted(order, std::move(entry));
 }
 

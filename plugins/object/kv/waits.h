@@ -32,6 +32,8 @@ class Waits {
     std::string_view client;  ///< Not empty.
     std::string_view wanted;  ///< Which elements of the key the client can take.
     std::int64_t until_ms;
+    /// While the key has this version, its elements are for clients that came earlier. 0: none.
+    std::uint64_t behind_version = 0;
   };
   /// Since when commands on a key have been deferred, and for which client.
   struct Hold {

@@ -183,7 +183,7 @@ TEST_F(NamedCallsTest, APipelineMakesOneCallAtATimeInOrder) {
     EXPECT_FALSE(client.session.advance()) << "a call is in flight";
     EXPECT_GT(client.session.reply_bytes_max(), 0U);
     order.push_back(asked->served == nullptr ? "own" : asked->served->name);
-    client.session.answer(encode_result({CallResultKind::NotApplied}));
+    client.session.answer(encode_result({CallResultKind::Ok, encode_command_reply({})}));
   }
   EXPECT_EQ(order, (std::vector<std::string>{"own", "app", "old", "own"}));
 }

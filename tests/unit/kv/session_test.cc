@@ -236,7 +236,7 @@ TEST_F(SessionTest, OutputAndInputAreBounded) {
   client.session.receive(view_of("*2\r\n$3\r\nGET\r\n$1000000\r\n"));
   client.session.receive(Bytes(Session::input_max, 'x'));
   EXPECT_FALSE(client.session.wants_input());
-  client.session.answer(std::nullopt);
+  client.session.answer(encode_result({CallResultKind::Ok, encode_command_reply({})}));
   client.session.advance();
   EXPECT_TRUE(client.session.wants_input())
       << "nothing waits: the rest of the word is needed first";

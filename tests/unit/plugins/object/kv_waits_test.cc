@@ -51,13 +51,12 @@ TEST_F(WaitsTest, NoLaterCommandRemovesTheElementOfABlockedClient) {
     std::vector<std::string> removals;
   };
   const Kind kinds[] = {
-      {"BLPOP x k 0",
-       "RPUSH k job",
-       {"LPOP k", "LTRIM k 1 0", "LMPOP 1 k LEFT", "LREM k 0 job",
-        "PARLEY.WAIT late 9 99999 0 BLPOP k 0"}},
+      {"BLPOP x k 0", "RPUSH k job", {"LPOP k", "LTRIM k 1 0", "LMPOP 1 k LEFT", "LREM k 0 job"}},
       {"BLMOVE k x LEFT LEFT 0", "RPUSH k job", {"RPOPLPUSH k y", "SORT none STORE k"}},
       {"BZMPOP 0 1 k MIN", "ZADD k 1 job", {"ZREM k job", "ZUNIONSTORE k 1 none"}},
-      {"XREAD BLOCK 0 STREAMS k 0", "XADD k 1 job 1", {"XDEL k 1", "XTRIM k MAXLEN 0"}},
+      {"XREAD BLOCK 0 STREAMS k 0",
+       "XADD k 1 job 1",
+       {"XDEL k 1", "XTRIM k MAXLEN 0", "XADD k MAXLEN 1 2 later 1"}},
       {"XREADGROUP GROUP streams c BLOCK 0 STREAMS k >",
        "XADD k 1 job 1",
        {"XREADGROUP GROUP streams d STREAMS k >", "XGROUP DESTROY k streams"}}};
@@ -118,6 +117,22 @@ TEST_F(WaitsTest, AClientThatLosesToAnotherKeepsItsPrecedence) {
   now_ms += 2 * hold_ms_max;
   run("RPUSH k b");
   EXPECT_EQ(run("DEL k"), "deferred");
+}
+
+TEST_F(WaitsTest, ANewcomerWaitsBehindABlockedClient) {
+  attempt("BLPOP k 0", "early");
+  run("RPUSH k a b");
+  for (int i = 0; i < 2; ++i) EXPECT_THAT(attempt("BLPOP k 0", "late"), StartsWith("BEHIND "));
+  EXPECT_EQ(attempt("BLPOP k 0", "early"), "[k a]");
+  EXPECT_EQ(run("DEL k"), "deferred");
+  EXPECT_EQ(attempt("BLPOP k 0", "late"), "[k b]");
+}
+
+TEST_F(WaitsTest, NothingIsDeferredWhileTheLoggedTimeIsInTheFuture) {
+  attempt("BLPOP k 0");
+  now_ms -= 60'000;
+  run("RPUSH k a");
+  EXPECT_EQ(run("LPOP k"), "a");
 }
 
 TEST_F(WaitsTest, AWaitEndsWithItsCancellationOrItsLeaseAndIsNotExported) {
