@@ -16,6 +16,8 @@ parley_add_library(parley_checkers checkers PURE LIBRARIES parley_trace parley_o
 parley_add_library(parley_assembly assembly PURE
   LIBRARIES parley_trace parley_service parley_pool parley_hierarchy)
 target_link_libraries(parley_assembly PRIVATE PkgConfig::libzstd)
+# Unlike the runners, the tables are built once.
+parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" assembly)
 
 parley_add_library(parley_dapp dapp PURE LIBRARIES parley_kernel parley_objects parley_lang)
 
