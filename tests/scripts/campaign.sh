@@ -12,7 +12,7 @@ verb_campaign() {
     fail "campaign takes one name; see ./dev help"
   verb_setup
   case $1 in
-    simulate | storage | byzantine | dapps | explore)
+    simulate | storage | byzantine | dapps | explore | redis)
       configure_gcc
       compile build parley every_plugin
       "campaign_$1"
@@ -43,6 +43,16 @@ campaign_simulate() {
     grep -E '"(invariant|message|command)"' "$report" || true
   done
   rm -f "$report"
+  return "$status"
+}
+
+# Passing seeds count only if the same plan finds the seeded bugs.
+campaign_redis() {
+  local status=0
+  compile build sim_redis_test
+  build/bin/parley simulate tests/sim/kv_redis.toml --seeds "${PARLEY_SIMULATE_SEEDS:-5000}" \
+    --jobs "$(nproc)" || status=1
+  build/bin/sim_redis_test --gtest_filter='*Found' || status=1
   return "$status"
 }
 

@@ -138,7 +138,7 @@ class WatchedLock : public std::enable_shared_from_this<WatchedLock> {
   RedisWorkload& workload_;
   std::string key_ = workload_.unique("lock");
   Duration skew_ = workload_.clock_skew_max();
-  Duration lifetime_ = 2 * skew_;
+  Duration lifetime_ = 3 * skew_;
   std::optional<Exchange> write_;
   std::vector<Exchange> absent_;
   Duration last_present_{};

@@ -14,6 +14,7 @@ namespace {
 constexpr std::uint64_t small_quota = std::uint64_t{8} << 10;
 constexpr std::uint64_t ample_quota = std::uint64_t{1} << 30;
 constexpr std::uint64_t scenarios_per_client_max = 16;
+constexpr std::uint64_t runs_per_idle_run = 6;
 constexpr std::size_t audits_per_pipeline_max = 64;
 /// Calls that their clients have abandoned may still take effect meanwhile.
 constexpr Duration audit_pause = 600ms;
@@ -70,14 +71,17 @@ RedisWorkload::RedisWorkload(World& world, SimulatedHosts& hosts, const Tables& 
   if (resp.object == object_.name && resp.memory_quota > 0) quota_ = resp.memory_quota;
 }
 
-/// Each run has its own mix and number of scenarios, because some bugs need an idle store.
+/// Each run has its own mix and number of scenarios.
 void RedisWorkload::begin(const Plan& plan) {
   std::vector<Scenario> mix = all_scenarios();
   const std::size_t kept = 1 + below(mix.size());
   while (mix.size() > kept) mix.erase(mix.begin() + static_cast<std::ptrdiff_t>(below(mix.size())));
   const Duration healed = plan.tick * plan.hurt_ticks;
   const std::uint32_t last = plan_.ticks.to == 0 ? plan.hurt_ticks : plan_.ticks.to;
-  const std::uint64_t each = 1 + below(scenarios_per_client_max);
+  // Every write logs the time, so a wrong timestamp shows only in a store that is nearly idle.
+  const bool is_nearly_idle = below(runs_per_idle_run) == 0;
+  if (is_nearly_idle) mix.assign(1, run_lock);
+  const std::uint64_t each = is_nearly_idle ? 1 : 1 + below(scenarios_per_client_max);
   for (std::uint64_t i = 0; i < plan_.clients * (each + 1); ++i) {
     const Duration at =
         i < plan_.clients

@@ -23,7 +23,8 @@ CampaignReport run_seeds(const char* deployment, const Plan& plan, std::uint64_t
                          ServiceMutation mutation = ServiceMutation::None) {
   const SimulatedDeployment lab{deployment, {}, {.service_mutation = mutation}};
   CampaignReport report;
-  for (std::uint64_t seed = 1; seed <= seeds && report.violations.empty(); ++seed) {
+  for (std::uint64_t seed = plan.first_seed; report.runs < seeds && report.violations.empty();
+       ++seed) {
     report.add(lab.simulator->run(plan, seed));
   }
   return report;
@@ -55,18 +56,25 @@ TEST(RedisWorkloadTest, ASeedGivesTheSameRun) {
 
 TEST(RedisWorkloadTest, EverySeededBugIsFound) {
   using enum ServiceMutation;
-  const std::pair<ServiceMutation, std::string> mutants[] = {
-      {UnstampedCommand, "redis_key_lifetime"},
-      {StampSurvivesDelay, "redis_key_lifetime"},
-      {LostWakeUp, "redis_wake_up"},
-      {PipelineContinues, "redis_pipeline_prefix"},
-      {ForgetsFailedWatch, "redis_watch"},
-      {PopOutlivesClient, "redis_job_kept"},
-      {OvertakesParkedClient, "redis_parked_first"},
-      {DeliversEarlierMessages, "redis_message_order"}};
-  for (const auto& [mutation, check] : mutants) {
+  struct Mutant {
+    ServiceMutation mutation;
+    const char* check;
+    std::uint64_t first_seed =
+        1;  ///< Shortens the search for a rare bug, while runs stay the same.
+  };
+  const Mutant mutants[] = {{UnstampedCommand, "redis_key_lifetime"},
+                            {StampSurvivesDelay, "redis_key_lifetime"},
+                            {LostWakeUp, "redis_wake_up"},
+                            {PipelineContinues, "redis_pipeline_prefix"},
+                            {ForgetsFailedWatch, "redis_watch"},
+                            {PopOutlivesClient, "redis_job_kept"},
+                            {OvertakesParkedClient, "redis_parked_first"},
+                            {DeliversEarlierMessages, "redis_message_order"}};
+  for (const auto& [mutation, check, first_seed] : mutants) {
+    Plan plan = redis_plan();
+    plan.first_seed = first_seed;
     const std::string found =
-        first_violation(run_seeds("kv_redis_store.toml", redis_plan(), 1'000, mutation));
+        first_violation(run_seeds("kv_redis_store.toml", plan, 3'000, mutation));
     EXPECT_TRUE(found.starts_with(check))
         << "mutant " << static_cast<int>(mutation) << ": " << found;
     std::cout << found << '\n';
