@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <cstdlib>
 
 #include "core/api/toolchain.h"
 
@@ -16,6 +17,12 @@ constexpr std::uint64_t repetitions(std::uint64_t count) {
 #else
   return count;
 #endif
+}
+
+/// The seeds of a simulation that searches for no known bug: all of them under
+/// `./dev campaign seeds`, and otherwise a third, which must still meet the test's coverage checks.
+inline std::uint64_t campaign_seeds(std::uint64_t count) {
+  return std::getenv("PARLEY_ALL_SEEDS") != nullptr ? count : (count + 2) / 3;
 }
 
 }  // namespace parley

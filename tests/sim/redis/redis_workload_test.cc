@@ -7,6 +7,7 @@
 
 #include "apps/parley/simulation/plan_toml.h"
 #include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/support/repetitions.h"
 
 namespace parley::redis_workload_test {
 namespace {
@@ -40,7 +41,7 @@ std::string first_violation(const CampaignReport& report) {
 TEST(RedisWorkloadTest, EveryCheckIsMadeAndHoldsOnEveryBackendWithALog) {
   for (const char* deployment : {"kv_redis_store.toml", "kv_chain.toml", "kv_primary_backup.toml",
                                  "kv_vertical_paxos.toml"}) {
-    const CampaignReport report = run_seeds(deployment, redis_plan(), 30);
+    const CampaignReport report = run_seeds(deployment, redis_plan(), campaign_seeds(90));
     EXPECT_EQ(first_violation(report), "") << deployment;
     const auto made = std::ranges::count_if(report.checks, [](const CheckTally& check) {
       return check.name.starts_with("redis_") && check.evaluations > 0;

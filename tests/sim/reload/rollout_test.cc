@@ -85,7 +85,7 @@ class RolloutTest : public ::testing::TestWithParam<const char*> {
 TEST_P(RolloutTest, InvariantsAndProgressHoldUnderEveryFaultClass) {
   const auto made = simulator(versions());
   ASSERT_TRUE(made.ok()) << made.error().message;
-  const std::uint64_t seeds = repetitions(300);
+  const std::uint64_t seeds = campaign_seeds(repetitions(300));
   const CampaignReport report =
       run_campaign(**made, default_plan(), {.first_seed = 1, .seeds = seeds, .jobs = 2},
                    [](const CampaignReport&) {});

@@ -216,7 +216,7 @@ Plan swarm() {
 }
 
 TEST(ByzantineTest, ACorrectProgramWithstandsEveryBehaviour) {
-  const CampaignReport report = campaign(*broadcast(), swarm(), repetitions(200));
+  const CampaignReport report = campaign(*broadcast(), swarm(), campaign_seeds(repetitions(200)));
   EXPECT_EQ(failure(report), "");
   EXPECT_EQ(report.behaviours.size(), behaviour_names.size() - 1);
   for (const auto& [behaviour, verdict] : report.behaviours) {

@@ -7,6 +7,7 @@
 
 #include "apps/parley/campaign/campaign.h"
 #include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/support/repetitions.h"
 
 namespace parley {
 namespace {
@@ -34,14 +35,14 @@ TEST_P(KvSimulation, HoldsUnderEveryFaultClass) {
   ASSERT_NE(lab.simulator, nullptr);
   const Plan plan = default_plan();
   EXPECT_TRUE(lab.simulator->left_out(plan).empty());
-  const CampaignReport report =
-      run_campaign(*lab.simulator, plan, {.first_seed = 1, .seeds = row.seeds, .jobs = 2},
-                   [](const CampaignReport&) {});
+  const CampaignReport report = run_campaign(
+      *lab.simulator, plan, {.first_seed = 1, .seeds = campaign_seeds(row.seeds), .jobs = 2},
+      [](const CampaignReport&) {});
   for (const RunReport& run : report.violations) {
     ADD_FAILURE() << run.violation->invariant << ": " << run.violation->message
                   << "\nparley simulate tests/sim/" << file << " --seed " << run.seed;
   }
-  EXPECT_EQ(report.runs, row.seeds);
+  EXPECT_EQ(report.runs, campaign_seeds(row.seeds));
   EXPECT_EQ(report.callers_done, report.callers);
   for (const FaultPlan& fault : plan.faults) {
     EXPECT_EQ(report.classes.contains(fault.fault), lab.simulator->suffers(fault.fault));

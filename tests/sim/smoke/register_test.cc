@@ -16,6 +16,7 @@
 #include "apps/parley/campaign/trace_files.h"
 #include "tests/sim/smoke/simulated_deployment.h"
 #include "tests/support/directories.h"
+#include "tests/support/repetitions.h"
 
 namespace parley {
 namespace {
@@ -45,14 +46,14 @@ CampaignReport run_seeds(const Simulator& simulator, const Plan& plan, std::uint
                       [](const CampaignReport&) {});
 }
 
-TEST(RegisterSimulation, TwoThousandSeedsOfTheSwarmHold) {
+TEST(RegisterSimulation, SeedsOfTheSwarmHold) {
   const SimulatedDeployment lab = built();
   ASSERT_NE(lab.simulator, nullptr);
   const Plan plan = default_plan();
   EXPECT_TRUE(lab.simulator->left_out(plan).empty());
-  const CampaignReport report = run_seeds(*lab.simulator, plan, 2'000);
+  const CampaignReport report = run_seeds(*lab.simulator, plan, campaign_seeds(2'000));
   EXPECT_TRUE(report.violations.empty()) << described(report, "register.toml");
-  EXPECT_EQ(report.runs, 2'000u);
+  EXPECT_EQ(report.runs, campaign_seeds(2'000));
   EXPECT_EQ(report.callers_done, report.callers);
   // single_paxos never changes its members, and a register has no time of day.
   EXPECT_EQ(report.classes.size(), plan.faults.size() - 2);
