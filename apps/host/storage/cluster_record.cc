@@ -19,7 +19,7 @@ namespace {
 constexpr const char* file_name = "cluster.toml";
 constexpr const char* spare_file_name = "cluster.toml.spare";
 
-std::string quoted(const std::string& text) {
+std::string in_quotes(const std::string& text) {
   return '"' + text + '"';
 }
 
@@ -347,18 +347,18 @@ ClusterRecord cluster_record(const Tables& tables, PrincipalId self) {
 std::string encode_cluster_record(const ClusterRecord& record) {
   std::ostringstream out;
   out << "# Written by parley: whose data this directory holds. Do not edit.\n"
-      << "deployment = " << quoted(record.deployment) << "\nnode = " << quoted(record.node)
-      << "\nprincipals = " << quoted(record.principals)
-      << "\nfingerprints = " << quoted(encode_fingerprints(record.fingerprints))
-      << "\nstores = " << quoted(encode_stores(record.stores));
+      << "deployment = " << in_quotes(record.deployment) << "\nnode = " << in_quotes(record.node)
+      << "\nprincipals = " << in_quotes(record.principals)
+      << "\nfingerprints = " << in_quotes(encode_fingerprints(record.fingerprints))
+      << "\nstores = " << in_quotes(encode_stores(record.stores));
   if (!record.signatures.empty()) {
-    out << "\nsignatures = " << quoted(encode_fingerprints(record.signatures));
+    out << "\nsignatures = " << in_quotes(encode_fingerprints(record.signatures));
   }
   out << "\n[objects]\n";
   for (const auto& [name, object] : record.objects) {
-    out << quoted(name) << " = { instance = " << object.instance
-        << ", members = " << quoted(object.members) << ", type = " << quoted(object.type)
-        << ", backend = " << quoted(object.backend) << ", store = " << quoted(object.store)
+    out << in_quotes(name) << " = { instance = " << object.instance
+        << ", members = " << in_quotes(object.members) << ", type = " << in_quotes(object.type)
+        << ", backend = " << in_quotes(object.backend) << ", store = " << in_quotes(object.store)
         << " }\n";
   }
   return out.str();

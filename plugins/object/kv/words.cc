@@ -107,7 +107,7 @@ std::string print(const CommandReply& reply, std::size_t indent) {
       overloaded{
           [](const CommandReply::Nil&) { return std::string{"(nil)"}; },
           [](std::int64_t number) { return "(integer) " + std::to_string(number); },
-          [](const std::string& text) { return quoted(text); },
+          [](const std::string& text) { return kv::quoted(text); },
           [](const CommandReply::Status& status) { return status.text; },
           [](const CommandReply::Failure& failure) { return "(error) " + failure.text; },
           [&](const CommandReply::Array& items) {
