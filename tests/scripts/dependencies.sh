@@ -86,7 +86,7 @@ installed_packages() {
 offered_packages() {
   local packages
   IFS='| ' read -r -a packages <<<"$*"
-  LC_ALL=C apt-cache -o APT::Cmd::Pattern-Only=true policy "${packages[@]}" |
+  LC_ALL=C flock -o dev apt-cache -o APT::Cmd::Pattern-Only=true policy "${packages[@]}" |
     awk -F ': *' '/^[^ ]/ { name = $1 } /^ +Candidate:/ && $2 != "(none)" { print name }'
 }
 

@@ -35,6 +35,7 @@ verb_check_release() {
   if [[ $* == *packages* && -s build/skipped_package.txt ]]; then
     say "the package tests skipped these checks"
     cat build/skipped_package.txt
+    record_stage "no package check is skipped" 1 "$SECONDS"
   fi
   report_stages
 }
