@@ -5,7 +5,7 @@
 #include <iostream>
 #include <sstream>
 
-#include "apps/parley/simulation/plan_toml.h"
+#include "apps/parley/campaign/plan_toml.h"
 #include "tests/sim/smoke/simulated_deployment.h"
 #include "tests/support/repetitions.h"
 
