@@ -262,6 +262,11 @@ void ClientServices::check_health() {
   }
   unready_since_.reset();
   announce_master(view, now);
+  // Clients may have parked during a rolling upgrade, before the cluster version rose.
+  if (records_waits() && !std::exchange(has_recorded_waits_, true)) {
+    waiters.renew_unrecorded();
+    review_waiters();
+  }
   if (replica() != nullptr && now - streams_checked_at_ >= streams_check_interval) {
     streams_checked_at_ = now;
     wake(waiters.take_without_stream(*replica(), wall_clock_ms()));

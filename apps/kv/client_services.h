@@ -97,6 +97,7 @@ class ClientServices : public SessionHost {
   std::deque<Switch> switches_;
   std::optional<Duration> armed_for_;
   bool checks_health_ = false;
+  bool has_recorded_waits_ = false;
   bool stopping_ = false;
   std::unique_ptr<ServiceDriver::Timer> deadline_timer_;
   std::unique_ptr<ServiceDriver::Timer> health_timer_;

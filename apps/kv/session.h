@@ -188,6 +188,7 @@ class Session {
   void attempt(Attempting attempting);
   void attempt_again(Attempting attempting);
   void abandon_pop();
+  void ensure_ticket();
   void cancel_wait();
   void leave_waiters();
   void on_answer(Resolving& asked, const std::optional<ByteView>& value);

@@ -122,6 +122,7 @@ void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value)
       // A configuration master removes a slow node for a while, so the client should try another.
       return unblock(host_.is_outside_members() ? not_a_member : cannot_block);
     }
+    ensure_ticket();
     if (ticket_ && !ticket_->is_used()) return attempt(std::move(asked));
     if (is_behind && !asked.is_retry) host_.waiters.forget_attempt(id_);
     const Duration renewal =
@@ -147,6 +148,12 @@ void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value)
   reply(answer);
 }
 
+/// The cluster version may have risen since the command began.
+void Session::ensure_ticket() {
+  if (ticket_ || !host_.records_waits()) return;
+  ticket_.emplace(facts_, id_, host_.waiters.command_of(id_), host_.steady_time());
+}
+
 /// Otherwise the object would defer commands for a client that takes nothing.
 void Session::cancel_wait() {
   if (!ticket_ || !ticket_->is_used()) return;
@@ -168,9 +175,7 @@ void Session::wake(Waiters::Wake wake) {
     return unblock({});
   }
   began_at_ = host_.steady_time();
-  if (!ticket_ && host_.records_waits()) {
-    ticket_.emplace(facts_, id_, host_.waiters.command_of(id_), began_at_);
-  }
+  ensure_ticket();
   attempt({.words = std::move(wake.words),
            .is_retry = true,
            .outlasts_type = wake.renews,

@@ -47,6 +47,11 @@ void Session::confirm_subscription(std::string_view verb, const std::string* nam
 void Session::subscribe(Subscriptions::Kind kind, const Words& words) {
   // Below version 4 nothing can be published, but the port still announces +switch-master.
   if (host_.replica() == nullptr && host_.cluster_version() >= 4) {
+    // A configuration master removes a slow node for a while, so the client should try another.
+    if (host_.is_outside_members()) {
+      return refuse_command(ErrorKind::NotApplied,
+                            "CLUSTERDOWN this node is not a member, not applied");
+    }
     return refuse_command(ErrorKind::NotSupported, cannot_subscribe);
   }
   host_.watch_replica();

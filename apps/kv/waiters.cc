@@ -204,6 +204,15 @@ std::vector<Waiters::Wake> Waiters::take_expired(Duration now) {
   return wakes;
 }
 
+void Waiters::renew_unrecorded() {
+  for (auto& [arrival, waiter] : waiters_) {
+    if (!waiter.parked || std::exchange(waiter.is_recorded, true)) continue;
+    set_parked(arrival, waiter, false);
+    waiter.wakes_at = Duration{};
+    set_parked(arrival, waiter, true);
+  }
+}
+
 std::vector<Waiters::Wake> Waiters::take_without_stream(const Object& replica,
                                                         std::uint64_t stamp_ms) {
   std::vector<Wake> wakes;

@@ -60,6 +60,8 @@ class Waiters {
   /// The parked clients whose time is up. A client that has made no attempt yet gets one, because
   /// only the log can confirm that its keys are empty.
   std::vector<Wake> take_expired(Duration now);
+  /// Makes a renewal due for each parked client that came before the object recorded waits.
+  void renew_unrecorded();
   /// One client of each consumer group whose stream has expired by that stamp. Only a write removes
   /// an expired key, and so signals it; in an idle store, this client's attempt is that write.
   std::vector<Wake> take_without_stream(const Object& replica, std::uint64_t stamp_ms);

@@ -164,6 +164,22 @@ TEST_F(BlockingTest, ANodeThatWasRemovedSendsItsClientToAnother) {
   was_removed = true;
   EXPECT_THAT(say(1, "BLPOP q 0"), StartsWith("-CLUSTERDOWN this node is not a member"));
   EXPECT_TRUE(waiters.empty());
+  EXPECT_THAT(say(2, "SUBSCRIBE c"), StartsWith("-CLUSTERDOWN this node is not a member"));
+}
+
+TEST_F(BlockingTest, ClientsThatParkedBeforeAnUpgradeAreRecordedOnce) {
+  for (std::size_t client = 1; client <= 2; ++client) EXPECT_EQ(say(client, "BLPOP q 0"), "");
+  raise_to_version_5();
+  calls = 0;
+  for (int round = 0; round < 2; ++round) {
+    waiters.renew_unrecorded();
+    catch_up();
+  }
+  EXPECT_EQ(calls, 2);
+  EXPECT_EQ(waiters.next_deadline(), now + WaitTicket::renewal_interval);
+  say(0, "RPUSH q a b");
+  EXPECT_EQ(heard(1), "*2 $1 q $1 a");
+  EXPECT_EQ(heard(2), "*2 $1 q $1 b");
 }
 
 class PubSubTest : public test::SessionNode {};

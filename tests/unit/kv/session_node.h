@@ -37,6 +37,12 @@ class SessionNode : public ::testing::Test, public SessionHost {
   /// A client of another node.
   void write_elsewhere(const Words& words) { leader_.apply(encode_words(1'000, words, 0)); }
 
+  void raise_to_version_5() {
+    version_ = 5;
+    leader_.set_cluster_version(version_);
+    copy_leader();
+  }
+
   void copy_leader() { replica_ = leader_; }
   void catch_up() {
     for (copy_leader(); review(); copy_leader()) {
@@ -84,7 +90,8 @@ class SessionNode : public ::testing::Test, public SessionHost {
   }
 
   std::uint64_t wall_clock_ms() override { return clock_ms; }
-  std::uint32_t cluster_version() override { return 4; }
+  std::uint32_t cluster_version() override { return version_; }
+  bool records_waits() override { return version_ >= 5; }
   Duration steady_time() override { return now; }
   const Object* replica() override { return has_replica ? &replica_ : nullptr; }
   bool is_outside_members() override { return was_removed; }
@@ -135,6 +142,7 @@ class SessionNode : public ::testing::Test, public SessionHost {
   const kv::KeyValues empty_ = at_version_4();
   kv::KeyValues leader_ = empty_;
   kv::KeyValues replica_ = empty_;
+  std::uint32_t version_ = 4;
   EventCursor cursor_;
   PortFacts facts_{.node = "r1",
                    .deployment = "shop",
