@@ -39,8 +39,10 @@ const PortFacts& facts() {
   return made;
 }
 
-/// The answer of a backend that commits everything, and of branches that are over.
+/// The answer of a backend that commits everything, and of branches that are over. It reports no
+/// outage, because that ends the pipeline, whose extent depends on how the bytes arrive.
 Bytes answer_of(Object& object, const Ask& ask) {
+  if (ask.port == port_pull) return encode_outcome({.kind = OutcomeKind::Preempted});
   if (ask.port != port_call) return encode_outcome({.kind = OutcomeKind::Stale});
   const std::optional<Call> call = decode_call(ask.value);
   if (!call) return {};
