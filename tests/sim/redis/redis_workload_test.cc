@@ -60,8 +60,6 @@ TEST(RedisWorkloadTest, EverySeededBugIsFound) {
   struct Mutant {
     ServiceMutation mutation;
     const char* check;
-    std::uint64_t first_seed =
-        1;  ///< Shortens the search for a rare bug, while runs stay the same.
   };
   const Mutant mutants[] = {{UnstampedCommand, "redis_key_lifetime"},
                             {StampSurvivesDelay, "redis_key_lifetime"},
@@ -71,11 +69,9 @@ TEST(RedisWorkloadTest, EverySeededBugIsFound) {
                             {PopOutlivesClient, "redis_job_kept"},
                             {OvertakesParkedClient, "redis_parked_first"},
                             {DeliversEarlierMessages, "redis_message_order"}};
-  for (const auto& [mutation, check, first_seed] : mutants) {
-    Plan plan = redis_plan();
-    plan.first_seed = first_seed;
+  for (const auto& [mutation, check] : mutants) {
     const std::string found =
-        first_violation(run_seeds("kv_redis_store.toml", plan, 3'000, mutation));
+        first_violation(run_seeds("kv_redis_store.toml", redis_plan(), 3'000, mutation));
     EXPECT_TRUE(found.starts_with(check))
         << "mutant " << static_cast<int>(mutation) << ": " << found;
     std::cout << found << '\n';
