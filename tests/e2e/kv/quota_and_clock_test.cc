@@ -31,7 +31,7 @@ TEST_F(SmallQuotaTest, EveryNodeRefusesTheSameWritesAlsoAfterARestart) {
     EXPECT_TRUE(cli(node, "COPY a c").output.starts_with("OOM ")) << node;
     EXPECT_TRUE(exports(node, "parley_kv_oom_total 1"));
     EXPECT_TRUE(
-        eventually([&] { return exports(node, "parley_cluster_version{object=\"kv\"} 4"); }));
+        eventually([&] { return exports(node, "parley_cluster_version{object=\"kv\"} 5"); }));
     EXPECT_TRUE(exports(node, "parley_kv_memory_quota_bytes{object=\"kv\"} 1048576"));
     EXPECT_TRUE(eventually(
         [&] { return exports(node, "parley_kv_memory_used_bytes{object=\"kv\"} 1000194"); }));
