@@ -111,7 +111,7 @@ constexpr Duration precedence_checked_for = 750ms;
 void push_and_remove(RedisWorkload& workload, const QueueCommands& queue,
                      const SimulatedClient& parked) {
   const std::vector<Words> removals{{"DEL", queue.key}, {"PEXPIRE", queue.key, "0"}, queue.pop()};
-  const Words removal = removals[workload.below(removals.size())];
+  const Words& removal = removals[workload.below(removals.size())];
   std::vector<Words> commands = in_some_form(workload, removal);
   commands.insert(commands.begin(), queue.push("go"));
   workload.send(commands, [&workload, &parked, removal](const Exchange& exchange) {

@@ -121,7 +121,7 @@ class LoadedCluster : public KvCluster {
   bool shows(const std::string& node, const std::string& sample) const {
     return eventually([&] { return metrics(node).find('\n' + sample) != std::string::npos; });
   }
-  std::string log_of(const std::string& node) const {
+  std::string logs_of(const std::string& node) const {
     return text_in(directory_ / (node + ".log"));
   }
 

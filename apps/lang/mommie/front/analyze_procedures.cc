@@ -4,6 +4,7 @@
 // in the caller's frame. Later stages see only the resulting statements.
 #include "apps/lang/mommie/front/analyzer.h"
 #include "apps/lang/mommie/walk.h"
+#include "apps/lang/token.h"
 
 namespace parley::mommie {
 namespace {
