@@ -149,7 +149,7 @@ class EvidenceRotationTest : public ProgramTest {
 
 TEST_F(EvidenceRotationTest, EvidenceConvictsUntilItsKeysAreRetired) {
   const Process all{{"run", file()}, directory_ / "all.log"};
-  for (const auto& [node, address] : metrics_) ASSERT_TRUE(reports_ready(node)) << node;
+  for (const auto& [node, address] : metrics_) ASSERT_TRUE(is_ready(node)) << node;
   ASSERT_EQ(submit("lie(7)", "n3").status, 0);
   const std::string evidence =
       (directory_ / "var/letters/n1/evidence/letters.OneClaim.n3").string();

@@ -69,7 +69,7 @@ TEST_F(UpgradeTest, ALoadedClusterReachesTheNextVersionOnlyAfterItsLastNode) {
   cluster.stop("r2");
   cluster.start_with(old_release, "r2");
   EXPECT_EQ(cluster.status_of("r2"), 78);
-  EXPECT_NE(cluster.logs_of("r2").find("is at cluster version " + std::to_string(new_version)),
+  EXPECT_NE(cluster.log_of("r2").find("is at cluster version " + std::to_string(new_version)),
             std::string::npos);
   cluster.start_with(new_release, "r2");
   ASSERT_TRUE(cluster.is_ready("r2"));
