@@ -137,10 +137,8 @@ void NodeService::call_object(const InstanceRoute& instance, PortId port,
   Result<ObjectCall> call = read_object_call(object, port, request.query, request.body);
   if (!call) return respond(json_failure(400, call.error().message));
   // The client of a Byzantine backend has no replica, and learns the result only from the push.
-  const bool is_client = std::ranges::any_of(tables_.deployment.objects, [&](const auto& entry) {
-    return entry.name == instance.name && entry.is_byzantine();
-  });
-  if (is_client && port == port_invoke) call->answers_value = false;
+  const ObjectEntry& entry = tables_.deployment.objects[instance.id.value - 1U];
+  if (port == port_invoke && entry.is_byzantine()) call->answers_value = false;
   const auto name_of = [this](PrincipalId who) {
     const auto& principals = tables_.deployment.principals;
     return who.value < principals.size() ? principals[who.value].name : std::to_string(who.value);

@@ -52,10 +52,6 @@ class AdoTest : public ProgramTest {
     for (const char* node : {"r1", "r2", "r3"}) start(node);
     for (const char* node : {"r1", "r2", "r3"}) ASSERT_TRUE(is_ready(node));
   }
-  void halt(const std::string& node) {
-    nodes_.at(node).signal(SIGTERM);
-    EXPECT_EQ(nodes_.at(node).wait(), 0);
-  }
 };
 
 TEST_F(AdoTest, ConfigCheckNamesEachMistake) {
@@ -114,7 +110,7 @@ TEST_F(AdoTest, RefusesAnotherVersionUntilTheStateIsImported) {
   edit(source(), "ADO Flag", "-- A new comment.\nADO Banner");
   const Finished harmless = run_parley("reload " + file());
   EXPECT_EQ(harmless.status, 0) << harmless.output;
-  halt("r3");
+  stop("r3");
   start("r3");
   ASSERT_TRUE(is_ready("r3"));
 
@@ -127,7 +123,7 @@ TEST_F(AdoTest, RefusesAnotherVersionUntilTheStateIsImported) {
   EXPECT_NE(reloaded.status, 0);
   EXPECT_THAT(reloaded.output, HasSubstr("the code or the constants of its ADO have changed"));
 
-  halt("r3");
+  stop("r3");
   const Finished restarted = run_parley("run " + file() + " --node r3");
   EXPECT_EQ(restarted.status, 78);
   EXPECT_THAT(restarted.output, HasSubstr("found data of the ADO Inventory[Nat]@"));
@@ -138,7 +134,7 @@ TEST_F(AdoTest, RefusesAnotherVersionUntilTheStateIsImported) {
     const std::string logs = nodes_.at("r1").output() + nodes_.at("r3").output();
     return logs.find("different objects, .ado sources") != std::string::npos;
   }));
-  for (const char* node : {"r1", "r2", "r3"}) halt(node);
+  for (const char* node : {"r1", "r2", "r3"}) stop(node);
 
   ASSERT_NO_FATAL_FAILURE(start_all());
   const Finished imported = run_parley("objects import " + file() + " shop " + state);
@@ -164,7 +160,7 @@ TEST_F(AdoTest, AnUndefinedExpressionIsNotReportedAsARefusal) {
 TEST_F(AdoTest, ItsTraceReplays) {
   ASSERT_NO_FATAL_FAILURE(start_all());
   EXPECT_THAT(commit("take(3)"), HasSubstr("\"7\""));
-  halt("r1");
+  stop("r1");
   const std::string replay = "replay " + file() + ' ' + (directory_ / "run.r1.trace").string();
   const Finished same = run_parley(replay);
   EXPECT_EQ(same.status, 0) << same.output;

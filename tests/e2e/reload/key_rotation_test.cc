@@ -11,9 +11,6 @@ namespace fs = std::filesystem;
 
 class KeyRotationTest : public LoadedCluster {
  protected:
-  bool reports_ready(const std::string& node) const {
-    return eventually([&] { return http(metrics_.at(node), "GET", "/readyz").status == 200; });
-  }
   void run_from(const std::string& node, const fs::path& deployment) {
     nodes_.insert_or_assign(
         node, Process{{"run", deployment.string(), "--node", node}, directory_ / (node + ".log")});
@@ -41,7 +38,7 @@ TEST_F(KeyRotationTest, OneCommandRotatesASharedDirectoryAndTheOldKeysStopWorkin
   kill_hard("r3");
   run_from("r3", old / "kv.toml");
   EXPECT_TRUE(
-      eventually([&] { return logs_of("r3").find("failed authentication") != std::string::npos; }));
+      eventually([&] { return log_of("r3").find("failed authentication") != std::string::npos; }));
   EXPECT_EQ(http(metrics_["r3"], "GET", "/readyz").status, 503);
   kill_hard("r3");
 
@@ -55,7 +52,7 @@ TEST_F(KeyRotationTest, OneCommandRotatesASharedDirectoryAndTheOldKeysStopWorkin
     fs::remove_all(directory_ / "var/keys/r3/hmac_sha256" / folder);
   }
   start("r3");
-  EXPECT_TRUE(reports_ready("r3"));
+  EXPECT_TRUE(is_ready("r3"));
 }
 
 TEST_F(KeyRotationTest, TheEpochCanBeRaisedByRestartingOneNodeAtATime) {
@@ -64,8 +61,8 @@ TEST_F(KeyRotationTest, TheEpochCanBeRaisedByRestartingOneNodeAtATime) {
   for (const std::string& node : names) {
     kill_hard(node);
     start(node);
-    ASSERT_TRUE(reports_ready(node)) << node;
-    EXPECT_THAT(logs_of(node), HasSubstr("--step retire"));
+    ASSERT_TRUE(is_ready(node)) << node;
+    EXPECT_THAT(log_of(node), HasSubstr("--step retire"));
   }
   EXPECT_EQ(run_parley("keys rotate " + file() + " --step retire").status, 0);
   EXPECT_TRUE(shows("r1", "parley_key_epochs_accepted 1"));

@@ -121,9 +121,6 @@ class LoadedCluster : public KvCluster {
   bool shows(const std::string& node, const std::string& sample) const {
     return eventually([&] { return metrics(node).find('\n' + sample) != std::string::npos; });
   }
-  std::string logs_of(const std::string& node) const {
-    return text_in(directory_ / (node + ".log"));
-  }
 
   /// Stops the load. Every increment must have counted once, and no frame may have been rejected.
   void expect_nothing_lost(IncrementLoad& load) const {

@@ -81,7 +81,7 @@ TEST_F(ReloadTest, ANodeThatSwitchesMechanismBeforeItsPeersAcceptItIsNotReady) {
   edit("[\"hmac_sha256\", \"ed25519\"]", "[\"ed25519\", \"hmac_sha256\"]");
   ASSERT_EQ(reload("--node r3").status, 0);
   EXPECT_TRUE(eventually([&] { return readiness("r3") == 503 && readiness("r1") == 200; }));
-  EXPECT_THAT(logs_of("r1") + logs_of("r2"), HasSubstr("rejected a message from r3"));
+  EXPECT_THAT(log_of("r1") + log_of("r2"), HasSubstr("rejected a message from r3"));
 
   edit("[\"ed25519\", \"hmac_sha256\"]", "[\"hmac_sha256\", \"ed25519\"]");
   ASSERT_EQ(reload().status, 0);
@@ -148,7 +148,7 @@ TEST_F(ReloadTest, ThePasswordAndTheLimitsChangeAndOpenConnectionsStay) {
     EXPECT_EQ(http(metrics_["r2"], "GET", "/objects/kv/members").status, 401);
     cli_options_ = "--no-auth-warning -a " + password + ' ';
     EXPECT_EQ(cli("r2", "GET nothing").output, "\n");
-    EXPECT_THAT(logs_of("r2"), Not(HasSubstr(password)));
+    EXPECT_THAT(log_of("r2"), Not(HasSubstr(password)));
   }
   EXPECT_THAT(cli("r2", "SET large " + std::string(2'000, 'x')).output, Not("OK\n"));
   EXPECT_TRUE(eventually(
@@ -199,14 +199,14 @@ TEST_F(ReloadTest, SighupReloadsLogsOneLineAndNotifiesTheServiceManager) {
   };
   append("[log]\nlevel = \"loud\"\n");
   hang_up();
-  EXPECT_THAT(logs_of("r1"), ::testing::ContainsRegex("refused to reload [^\n]*loud"));
+  EXPECT_THAT(log_of("r1"), ::testing::ContainsRegex("refused to reload [^\n]*loud"));
   edit("\"loud\"", "\"info\"\nformat = \"json\"");
   hang_up();
-  EXPECT_THAT(logs_of("r1"), ::testing::ContainsRegex("\n[{][^\n]*reloaded [^\n]*changed log"));
+  EXPECT_THAT(log_of("r1"), ::testing::ContainsRegex("\n[{][^\n]*reloaded [^\n]*changed log"));
   edit("\"info\"", "\"error\"");
-  const std::size_t size = logs_of("r1").size();
+  const std::size_t size = log_of("r1").size();
   hang_up();
-  EXPECT_THAT(logs_of("r1").substr(size), Not(HasSubstr("reloaded")));
+  EXPECT_THAT(log_of("r1").substr(size), Not(HasSubstr("reloaded")));
   EXPECT_THAT(metrics("r1"), HasSubstr(R"(parley_config_reloads_total{result="applied"} 2)"));
   EXPECT_THAT(metrics("r1"), HasSubstr(R"(parley_config_reloads_total{result="refused"} 1)"));
   ::close(fd);
