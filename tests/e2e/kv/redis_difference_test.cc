@@ -180,7 +180,9 @@ TEST_F(RedisDifferenceTest, RandomCommandsHaveTheSameReplies) {
     kv::KeyValues object;
     resp::test::Client client{object};
     const auto send = [&](const std::vector<Request>& requests) {
-      client.host.clock_ms = wall_clock_ms();
+      // Whether two pipelines share a millisecond must not depend on the machine's speed. Unlike
+      // in Redis, a GETEX that repeats a key's deadline does not abort a watching transaction.
+      client.host.clock_ms = std::max(wall_clock_ms(), client.host.clock_ms + 1);
       std::vector<std::string> replies(requests.size());
       std::ranges::transform(requests, replies.begin(),
                              [&](const Request& request) { return client.say(encoded(request)); });
