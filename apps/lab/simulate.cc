@@ -234,6 +234,7 @@ class Run final : public WorldObserver {
     programs_.on_crashed(node);
     violate(programs_.violation());
   }
+  void on_resuming(PrincipalId node) override { hosts_.on_resuming(node); }
   void on_booted(PrincipalId node) override {
     hosts_.on_booted(node);
     if (redis_) redis_->on_booted(node);

@@ -270,6 +270,17 @@ void ObjectService::await_durable(InstanceId object, Duration timeout,
                   });
 }
 
+std::vector<ServiceRequest> ObjectService::overdue_reports(Duration now) {
+  std::vector<ServiceRequest> reports;
+  if (mutation() == ServiceMutation::StampSurvivesPause) return reports;
+  for (const auto& each : supervisors_) {
+    if (std::optional<Bytes> time = each->overdue_time(now)) {
+      reports.push_back({each->route().id, port_engine_time, *std::move(time)});
+    }
+  }
+  return reports;
+}
+
 ReplicaSupervisor* ObjectService::supervisor_of(InstanceId object) const {
   const auto found = std::ranges::find_if(
       supervisors_, [&](const auto& each) { return each->route().id == object; });

@@ -71,6 +71,10 @@ class ObjectService {
   /// Calls `done` once no crash can undo what the replica shows now, or with false after `timeout`.
   void await_durable(InstanceId object, Duration timeout, std::function<void(bool)> done);
 
+  /// What the node must take before any other input, because it has stalled for so long that its
+  /// engines would stamp commands with an outdated time. The requests need no answer.
+  std::vector<ServiceRequest> overdue_reports(Duration now);
+
   ObjectStatus status(InstanceId object) const;
   /// The object after all methods that this node knows to be committed, valid until the node's next
   /// step. Null if the backend shows none. It is current only while `follows_log`.

@@ -260,8 +260,20 @@ void ReplicaSupervisor::report_time(const ClockReading& now) {
   if (!stamps_methods_ || now.monotonic < next_time_at_ || !takes_commands()) return;
   if (!engine().takes_calls() || parts_.options.mutation == ServiceMutation::StampSurvivesDelay)
     return;
-  next_time_at_ = now.monotonic + 2 * poll_interval_;
-  tell_engine(port_engine_time, written([&](Writer& out) { out.varint(current_stamp()); }));
+  tell_engine(port_engine_time, next_time_report(now.monotonic));
+}
+
+std::optional<Bytes> ReplicaSupervisor::overdue_time(Duration now) {
+  const bool is_overdue = next_time_at_ > Duration{} && now > next_time_at_ + 2 * poll_interval_;
+  if (!is_overdue || !takes_commands()) return std::nullopt;
+  return next_time_report(now);
+}
+
+Bytes ReplicaSupervisor::next_time_report(Duration now) {
+  next_time_at_ = now + 2 * poll_interval_;
+  Bytes report;
+  Writer{report}.varint(current_stamp());
+  return report;
 }
 
 void ReplicaSupervisor::log_time(std::uint64_t stamp) {

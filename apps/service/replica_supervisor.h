@@ -54,6 +54,8 @@ class ReplicaSupervisor {
   std::uint64_t stamp_ms();
   /// The time in this node's replica; 0 if there is none.
   Duration logged_time() const;
+  /// The value for port_engine_time, if the periodic report has missed a whole round.
+  std::optional<Bytes> overdue_time(Duration now);
 
  private:
   void on_timer();
@@ -67,6 +69,7 @@ class ReplicaSupervisor {
   void submit_settings(const Membership& membership);
   void update_clock(const ClockReading& now, const PrincipalSet& members);
   void report_time(const ClockReading& now);
+  Bytes next_time_report(Duration now);
   void log_time(std::uint64_t stamp);
   void tell_engine(PortId port, ByteView value);
 

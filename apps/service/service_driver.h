@@ -62,6 +62,7 @@ enum class ServiceMutation : std::uint8_t {
   PopOutlivesClient,
   OvertakesParkedClient,
   DeliversEarlierMessages,
+  StampSurvivesPause,
 };
 
 /// Production uses the defaults.

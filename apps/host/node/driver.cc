@@ -172,17 +172,27 @@ std::uint64_t Driver::choose(InstanceId /*instance*/, std::uint64_t bound) {
   return value;
 }
 
+void Driver::tell(InstanceId instance, PortId port, ByteView value) {
+  const RequestId unanswered{std::exchange(next_request_, (next_request_ + 1) & request_id_mask)};
+  step_now(Request{instance, unanswered, port, value});
+}
+
 void Driver::step(const NodeInput& input) {
   if (failed_) return;
+  const auto now = SteadyClock::now();
+  if (before_input_) before_input_(now);
   // A process that slept past the end of its lease must know before it answers:
   // whatever came in meanwhile is newer than a timer that was due.
   const bool may_wait =
       std::holds_alternative<NodeTimerFired>(input) || std::holds_alternative<Boot>(input);
   if (!may_wait) {
-    const auto now = SteadyClock::now();
     reporter_->report_if_late(now);
     fire_due_timers(now);
   }
+  step_now(input);
+}
+
+void Driver::step_now(const NodeInput& input) {
   if (failed_) return;
   const std::uint64_t number = ++statistics_.inputs[input.index()];
   Bytes recorded;

@@ -108,6 +108,12 @@ class Driver final : public LinkReceiver, private Chooser {
   }
   /// `task` runs whenever the steps of a wake-up are through. It must not call the driver.
   void attach_settled(Task task) { on_settled_ = std::move(task); }
+  /// `task` runs before the node takes an input. It may call `tell`.
+  void attach_before_input(std::function<void(SteadyClock::time_point now)> task) {
+    before_input_ = std::move(task);
+  }
+  /// Steps the node with a request that needs no answer, ahead of the timers that are due.
+  void tell(InstanceId instance, PortId port, ByteView value);
   /// The node's first step.
   void boot(const Boot& boot);
 
@@ -160,6 +166,7 @@ class Driver final : public LinkReceiver, private Chooser {
   std::uint64_t choose(InstanceId instance, std::uint64_t bound) override;
 
   void step(const NodeInput& input);
+  void step_now(const NodeInput& input);
   void record(ByteView input);
   void count_output();
   void change_timers();
@@ -191,6 +198,7 @@ class Driver final : public LinkReceiver, private Chooser {
   ProgramWatcher* watcher_ = nullptr;
   std::function<void(PrincipalId, ByteView)> take_heartbeat_;
   Task on_settled_;
+  std::function<void(SteadyClock::time_point now)> before_input_;
   CheckQueue checks_;
   DriverStatistics statistics_;
   ProtocolMeters meters_;

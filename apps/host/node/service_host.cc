@@ -44,6 +44,15 @@ class ServiceLoopTimer final : public ServiceDriver::Timer {
 
 }  // namespace
 
+void ServiceHost::start() {
+  service_.start(derived_quota());
+  driver_.attach_before_input([this](SteadyClock::time_point time) {
+    for (const ServiceRequest& report : service_.overdue_reports(time.time_since_epoch())) {
+      driver_.tell(report.instance, report.port, report.value);
+    }
+  });
+}
+
 Duration ServiceHost::wall_clock() const {
   return std::chrono::system_clock::now().time_since_epoch();
 }

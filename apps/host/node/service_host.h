@@ -26,7 +26,7 @@ class ServiceHost final : private ServiceDriver {
         service_(*this, tables, self, targets_) {}
 
   ObjectService& service() { return service_; }
-  void start() { service_.start(derived_quota()); }
+  void start();
   void reload() { service_.reload(derived_quota()); }
   void add_metrics(MetricsText& out) const;
 

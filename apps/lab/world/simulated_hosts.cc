@@ -123,6 +123,15 @@ void SimulatedHosts::on_booted(PrincipalId node) {
   service(node).start(quota_);
 }
 
+void SimulatedHosts::on_resuming(PrincipalId node) {
+  const auto found = hosts_.find(node);
+  if (found == hosts_.end()) return;
+  Host& host = *found->second;
+  for (const ServiceRequest& report : host.service().overdue_reports(host.now())) {
+    world_.tell(node, {report.instance, RequestId{host_request}, report.port, report.value});
+  }
+}
+
 void SimulatedHosts::on_crashed(PrincipalId node) {
   hosts_.erase(node);
 }

@@ -31,6 +31,7 @@ class SimulatedHosts {
   static bool has_clocks(const Tables& tables);
 
   void on_booted(PrincipalId node);
+  void on_resuming(PrincipalId node);
   void on_crashed(PrincipalId node);
   void on_reply(PrincipalId node, const NodeOutput::Replied& reply);
   void on_alarm(const Alarm& alarm);

@@ -241,6 +241,7 @@ void World::hello(const Event& event) {
 
 void World::step(PrincipalId node, const NodeInput& input) {
   Slot& slot = slots_[node.value];
+  if (slot.paused_until == now_ && now_ > Duration{}) observer_.on_resuming(node);
   choices_.chosen.clear();
   slot.machine->step(input, output_);
   ++node_steps_;

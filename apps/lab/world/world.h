@@ -63,6 +63,8 @@ class WorldObserver {
   virtual void on_crashed(PrincipalId /*node*/) {}
   /// The node has taken its first input, for the first time or again.
   virtual void on_booted(PrincipalId /*node*/) {}
+  /// The node is about to take an input that has waited for the end of a pause.
+  virtual void on_resuming(PrincipalId /*node*/) {}
   virtual void on_alarm(std::uint64_t /*token*/) {}
 };
 
@@ -83,6 +85,8 @@ class World {
 
   void submit(PrincipalId node, InstanceId instance, RequestId request, PortId port,
               SharedBytes value, Duration after = {});
+  /// The node takes the request now, ahead of all queued events. Precondition: it is running.
+  void tell(PrincipalId node, const Request& request) { step(node, request); }
   void alarm(Duration at, std::uint64_t token);
   /// The node takes the input now. False: it is down or paused.
   bool reload(PrincipalId node, const Reload& next);
