@@ -39,7 +39,7 @@ constexpr PluginDescription description = with_fields(
      .version = PARLEY_VERSION,
      .maturity = PARLEY_MATURITY_BETA,
      .fault_model = PARLEY_FAULT_MODEL_ANY,
-     .guarantees = PARLEY_GUARANTEE_NEEDS_LOG,
+     .guarantees = PARLEY_GUARANTEE_NEEDS_LOG | PARLEY_GUARANTEE_CANONICAL,
      .summary = "Membership service: decides the sequence of configurations of each group."},
     fields);
 

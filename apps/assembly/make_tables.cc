@@ -42,6 +42,15 @@ std::uint64_t fingerprint_of(const PluginUse& topology) {
   return fingerprint(bytes);
 }
 
+/// Gives one node an initial state of its own, so that its host sees only its replica's marks.
+EngineSpec with_marks(EngineSpec spec, bool is_canonical) {
+  if (!spec.memoises || spec.partitions) return spec;
+  spec.marked =
+      dynamic_cast<const SessionObject&>(spec.object)
+          .reporting_to(std::make_shared<StateMarks>(StateMarks{.is_canonical = is_canonical}));
+  return spec;
+}
+
 /// nullopt: there is no port of that name.
 /// Fills the tables step by step; stops at the first error.
 class TablesBuilder {
@@ -206,13 +215,13 @@ class TablesBuilder {
     if (PreparingObject* const preparing = object->preparing())
       preparing->use_clock(tables_->clock);
     tables_->objects.push_back(std::move(object));
-    add_object_route(entry, backend, promises);
+    add_object_route(entry, backend, promises, (needs & PARLEY_GUARANTEE_CANONICAL) != 0);
     return {};
   }
 
   /// Precondition: the object's initial state is the last one in the tables.
   void add_object_route(const ObjectEntry& entry, const BackendFactory* backend,
-                        std::uint64_t promises) {
+                        std::uint64_t promises, bool is_canonical) {
     const EngineSpec engine{.object = *tables_->objects.back(),
                             .memoises = (promises & PARLEY_GUARANTEE_LOG) != 0,
                             .partitions = (promises & PARLEY_GUARANTEE_PARTITIONS) != 0,
@@ -228,12 +237,14 @@ class TablesBuilder {
         .membership = std::make_shared<const Membership>(entry.membership),
         .hosts = entry.hosts(),
         .create =
-            [backend, engine, serve, id = object_instance(tables_->instances.size()),
+            [backend, engine, serve, is_canonical, id = object_instance(tables_->instances.size()),
              config = entry.backend.config, drift = clock_drift_max_ppm(tables_->deployment),
              hash = tables_->hash, members = entry.membership.members,
              checks = checks_bodies_](PrincipalId self, Component*) {
-              return std::make_unique<ObjectEngine>(engine,
-                                                    backend->create({.initial = engine.object,
+              const EngineSpec own = with_marks(engine, is_canonical);
+              const Object& initial = own.marked == nullptr ? own.object : *own.marked;
+              return std::make_unique<ObjectEngine>(own,
+                                                    backend->create({.initial = initial,
                                                                      .config = config,
                                                                      .clock_drift_max_ppm = drift,
                                                                      .hash = hash,

@@ -284,12 +284,20 @@ class Run final : public WorldObserver {
     return drawn;
   }
 
+  /// A run is shorter than the default interval, so only a deployment with a shorter one compares.
+  bool compares_states() const {
+    const Duration interval = simulator_.tables_->deployment.check.compare_every;
+    return callers_.size() == 0 && faulty_.empty() && interval > Duration{} &&
+           interval < Deployment::Check{}.compare_every;
+  }
+
   ServiceOptions service_options() const {
     // Callers are checked against the bytes that are decided, to which settings would be added.
     // Probes would keep a program from ever becoming idle.
     return {.proposes_settings = !simulator_.options_.trusts_stores && callers_.size() == 0,
             .probes_replicas = false,
             .serves_managed_objects = true,
+            .compares_states = compares_states(),
             .clock_mutation = simulator_.options_.clock_mutation,
             .mutation = simulator_.options_.service_mutation};
   }
@@ -469,6 +477,7 @@ class Run final : public WorldObserver {
     covered_.submitters = callers_.size();
     covered_.damaged_frames = world_.damaged_frames();
     covered_.clock_readings = hosts_.times_checked();
+    if (compares_states()) covered_.comparisons = hosts_.comparisons_checked();
     covered_.is_healed = healed_;
     report_.checks = built_in_checks(simulator_, plan_, report_, covered_);
     trials_.add_tallies(why_safety_is_off(simulator_.options_, plan_), report_.checks);

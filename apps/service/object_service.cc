@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/service/comparison/state_comparison.h"
 #include "apps/service/encoded_call.h"
 #include "core/objects/engine.h"
 
@@ -203,6 +204,10 @@ void ObjectService::send(const SharedPending& pending, Duration left) {
   ServiceRequest& request = pending->request;
   bool may_repeat = false;
   if (request.port == port_invoke) stamp_invoked(request);
+  if (request.port != port_call && comparison(request.instance) != nullptr) {
+    comparison(request.instance)
+        ->on_branch(request.port == port_pull || request.port == port_invoke);
+  }
   if (request.port == port_call) {
     std::optional<std::uint64_t> stamp;
     if (target(request.instance).commands() != nullptr) {
@@ -285,6 +290,11 @@ ReplicaSupervisor* ObjectService::supervisor_of(InstanceId object) const {
   const auto found = std::ranges::find_if(
       supervisors_, [&](const auto& each) { return each->route().id == object; });
   return found == supervisors_.end() ? nullptr : found->get();
+}
+
+StateComparison* ObjectService::comparison(InstanceId object) const {
+  const ReplicaSupervisor* const supervisor = supervisor_of(object);
+  return supervisor == nullptr ? nullptr : supervisor->comparison();
 }
 
 const ObjectEngine* ObjectService::engine_of(InstanceId object) const {

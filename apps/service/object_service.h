@@ -89,6 +89,9 @@ class ObjectService {
   /// The timestamp that a command would get now.
   std::uint64_t stamp_ms(InstanceId object);
 
+  /// Null if the replicas of the object cannot be compared.
+  StateComparison* comparison(InstanceId object) const;
+
   const resp::CallTarget& target(InstanceId instance) { return targets_.of(instance); }
   /// Of the objects with a log that this node hosts.
   const std::vector<std::unique_ptr<ReplicaSupervisor>>& supervisors() const {

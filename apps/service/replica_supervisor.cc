@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/service/comparison/state_comparison.h"
 #include "apps/service/resp_settings.h"
 #include "core/objects/engine.h"
 
@@ -12,6 +13,7 @@ namespace {
 
 constexpr Duration supervisor_poll_min = 5ms;
 constexpr Duration supervisor_poll_max = 50ms;
+constexpr Duration comparison_poll_interval = 200ms;
 constexpr Duration supervisor_request_timeout = 1s;
 constexpr Duration host_clock_interval = 200ms;
 constexpr Duration log_time_timeout = 5s;
@@ -41,10 +43,21 @@ ReplicaSupervisor::ReplicaSupervisor(const Parts& parts, const InstanceRoute& ro
   }
 }
 
+ReplicaSupervisor::~ReplicaSupervisor() = default;
+
+void ReplicaSupervisor::stop() {
+  timer_->cancel();
+  if (comparison_ != nullptr) comparison_->stop();
+}
+
 void ReplicaSupervisor::start(std::uint64_t derived_quota) {
   const RespSettings& resp = resp_of(parts_.tables.deployment);
   const bool configured = resp.object == route_.name && resp.memory_quota > 0;
   offers_.set(parts_.self, {configured ? resp.memory_quota : derived_quota, configured});
+  if (comparison_ == nullptr && parts_.options.compares_states && engine().marks() != nullptr) {
+    comparison_ =
+        std::make_unique<StateComparison>(parts_.driver, parts_.tables, parts_.self, route_.id);
+  }
   on_timer();
 }
 
@@ -92,23 +105,22 @@ Duration ReplicaSupervisor::logged_time() const {
 void ReplicaSupervisor::on_timer() {
   const SharedMembership membership = parts_.driver.membership(route_.id);
   const ClockReading now{parts_.driver.now(), parts_.driver.wall_clock()};
+  receive_reports(now);
   if (is_byzantine()) {
     supervise_byzantine(now, *membership);
-  } else if (clock_) {
-    receive_reports(now);
-    submit_settings(*membership);
-    update_clock(now, membership->members);
-    send_reports(now, membership->members);
   } else {
     submit_settings(*membership);
+    if (clock_) update_clock(now, membership->members);
   }
+  if (comparison_ != nullptr) comparison_->poll();
+  send_reports(now, membership->members);
   report_time(now);
   parts_.driver.on_supervised(*this);
   const bool is_settled = !clock_ && !is_byzantine() && engine().settings();
-  timer_->start_after(is_settled ? Duration{1s} : poll_interval_);
+  const bool compares = comparison_ != nullptr && comparison_->takes_part();
+  timer_->start_after(!is_settled ? poll_interval_ : compares ? comparison_poll_interval : 1s);
 }
 
-// Replicas report only their QuotaOffer, and only to the clients.
 void ReplicaSupervisor::supervise_byzantine(const ClockReading& now, const Membership& membership) {
   if (clock_) clock_->update(now, {parts_.self}, {});
   if (now.monotonic >= next_clock_at_) {
@@ -116,69 +128,82 @@ void ReplicaSupervisor::supervise_byzantine(const ClockReading& now, const Membe
     tell_engine(port_host_clock,
                 encode_host_clock(whole_milliseconds(now.wall), parts_.options.probes_replicas));
   }
-  if (engine().takes_calls()) {
-    for (const auto& [peer, bytes] : engine().host_reports()) {
-      Reader in{bytes};
-      const QuotaOffer offer{in.varint(), in.flag()};
-      if (in.ok()) offers_.set(peer, offer);
-    }
-    return submit_settings(membership);
-  }
-  if (!has_quota() || now.monotonic < next_reports_at_) return;
-  next_reports_at_ = now.monotonic + AgreedClock::report_interval;
-  const QuotaOffer& offer = offers_.of(parts_.self);
-  Bytes reports;
-  (route_.hosts - membership.members).for_each([&](PrincipalId client) {
-    append_host_report(reports, client, written([&](Writer& out) {
-                         out.varint(offer.bytes);
-                         out.flag(offer.configured);
-                       }));
-  });
-  tell_engine(port_host_reports, reports);
+  if (engine().takes_calls()) submit_settings(membership);
 }
 
-// A report is a ClockReport and a QuotaOffer. Since cluster version 4, the version that the host
-// has seen and whether it is a founder follow. What a later release appends is ignored.
+// Where hosts agree on the time, a report is a ClockReport and a QuotaOffer. Since cluster version
+// 4, the version that the host has seen and whether it is a founder follow. Under a Byzantine
+// backend a report has only the offer. The report of the StateComparison comes last, if there is
+// one. What a later release appends is ignored.
 void ReplicaSupervisor::receive_reports(const ClockReading& now) {
   for (const auto& [peer, bytes] : engine().host_reports()) {
     Reader in{bytes};
-    const ClockReport report = read_clock_report(in);
-    const QuotaOffer offer{in.varint(), in.flag()};
-    if (!in.ok()) continue;
-    clock_->receive(peer, report, now.monotonic);
-    offers_.set(peer, offer);
-    const std::uint64_t version = in.varint();
-    if (in.flag()) {
-      founders_.insert(peer);
-    } else {
-      founders_.erase(peer);
+    if (is_byzantine()) {
+      const QuotaOffer offer{in.varint(), in.flag()};
+      if (in.ok()) offers_.set(peer, offer);
+    } else if (clock_) {
+      receive_clock_report(now, peer, in);
     }
-    // A host without a replica, or one whose backend shows none, learns the version only here.
-    if (version > reported_version_ && version <= version_to_offer()) {
-      reported_version_ = static_cast<std::uint32_t>(version);
-    }
+    if (comparison_ != nullptr) comparison_->receive(peer, in.bytes());
   }
 }
 
-void ReplicaSupervisor::send_reports(const ClockReading& now, const PrincipalSet& members) {
-  if (!engine().settings()) return;  // The node takes no requests yet.
-  if (now.monotonic < next_reports_at_ && !clock_->is_starting(now.monotonic)) return;
+void ReplicaSupervisor::receive_clock_report(const ClockReading& now, PrincipalId peer,
+                                             Reader& in) {
+  const ClockReport report = read_clock_report(in);
+  const QuotaOffer offer{in.varint(), in.flag()};
+  if (!in.ok()) return;
+  clock_->receive(peer, report, now.monotonic);
+  offers_.set(peer, offer);
+  const std::uint64_t version = in.varint();
+  if (in.flag()) {
+    founders_.insert(peer);
+  } else {
+    founders_.erase(peer);
+  }
+  // A host without a replica, or one whose backend shows none, learns the version only here.
+  if (version > reported_version_ && version <= version_to_offer()) {
+    reported_version_ = static_cast<std::uint32_t>(version);
+  }
+}
+
+/// The hosts that are due a report of the clock or the quota.
+PrincipalSet ReplicaSupervisor::periodic_recipients(const ClockReading& now,
+                                                    const PrincipalSet& members) {
+  if (is_byzantine() ? engine().takes_calls() || !has_quota() : !clock_) return {};
+  const bool is_starting = !is_byzantine() && clock_->is_starting(now.monotonic);
+  if (now.monotonic < next_reports_at_ && !is_starting) return {};
   next_reports_at_ = now.monotonic + AgreedClock::report_interval;
+  if (is_byzantine()) return route_.hosts - members;
   // Hosts that are no members need only the members, which they may know by their reports alone.
   PrincipalSet peers = members.contains(parts_.self) ? route_.hosts : members;
   for (const auto& [peer, bytes] : engine().host_reports()) peers.insert(peer);
   peers.erase(parts_.self);
+  return peers;
+}
+
+void ReplicaSupervisor::send_reports(const ClockReading& now, const PrincipalSet& members) {
+  if (!is_byzantine() && !engine().settings()) return;  // The node takes no requests yet.
+  PrincipalSet peers = periodic_recipients(now, members);
+  if (comparison_ != nullptr) peers |= comparison_->take_recipients();
   if (peers.empty()) return;
   const QuotaOffer& offer = offers_.of(parts_.self);
+  const bool has_time = clock_ && !is_byzantine();
   Bytes reports;
   peers.for_each([&](PrincipalId peer) {
-    append_host_report(reports, peer, written([&](Writer& out) {
-                         write_clock_report(out, clock_->report_for(peer, now));
-                         out.varint(offer.bytes);
-                         out.flag(offer.configured);
-                         out.varint(engine().cluster_version());
-                         out.flag(founders_.contains(parts_.self));
-                       }));
+    Bytes report;
+    Writer out{report};
+    if (has_time) write_clock_report(out, clock_->report_for(peer, now));
+    if (has_time || is_byzantine()) {
+      out.varint(offer.bytes);
+      out.flag(offer.configured);
+    }
+    if (has_time) {
+      out.varint(engine().cluster_version());
+      out.flag(founders_.contains(parts_.self));
+    }
+    if (comparison_ != nullptr) out.bytes(comparison_->report());
+    append_host_report(reports, peer, report);
   });
   tell_engine(port_host_reports, reports);
 }

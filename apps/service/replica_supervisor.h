@@ -3,7 +3,7 @@
 // One node's part in what the replicas of an object agree on: the cluster version, the memory quota
 // and the time. A supervisor exchanges its node's clock readings and memory limit with the other
 // hosts outside the log, and gives the object's engine the settings that writes carry into the log.
-// It writes nothing to the log of an idle cluster. Pure: its driver supplies every input.
+// Its reports also carry those of the StateComparison. Pure: its driver supplies every input.
 //
 // Under a Byzantine backend no replica has a say in the time: a client stamps commands with its own
 // clock, and each replica checks the stamps against its own. An idle client makes empty calls.
@@ -22,6 +22,7 @@ namespace parley {
 
 class ObjectEngine;
 class SessionObject;
+class StateComparison;
 
 class ReplicaSupervisor {
  public:
@@ -36,13 +37,16 @@ class ReplicaSupervisor {
 
   /// `object`: the instance's initial state.
   ReplicaSupervisor(const Parts& parts, const InstanceRoute& route, const SessionObject& object);
+  ~ReplicaSupervisor();
 
   /// Precondition: the node has booted. `derived_quota` counts unless the deployment sets one.
   void start(std::uint64_t derived_quota);
-  void stop() { timer_->cancel(); }
+  void stop();
 
   const InstanceRoute& route() const { return route_; }
   const ObjectEngine& engine() const;
+  /// Null before the start, and if the backend keeps no single log.
+  StateComparison* comparison() const { return comparison_.get(); }
   bool is_byzantine() const;
   bool has_quota() const { return managed_ != nullptr; }
   std::uint64_t memory_quota() const;
@@ -61,6 +65,8 @@ class ReplicaSupervisor {
   void on_timer();
   void supervise_byzantine(const ClockReading& now, const Membership& membership);
   void receive_reports(const ClockReading& now);
+  void receive_clock_report(const ClockReading& now, PrincipalId peer, Reader& in);
+  PrincipalSet periodic_recipients(const ClockReading& now, const PrincipalSet& members);
   void send_reports(const ClockReading& now, const PrincipalSet& members);
   std::uint64_t current_stamp() const;
   std::uint32_t version_to_offer() const;
@@ -79,6 +85,7 @@ class ReplicaSupervisor {
   Duration poll_interval_;
   std::optional<AgreedClock> clock_;
   QuotaOffers offers_;
+  std::unique_ptr<StateComparison> comparison_;
   Duration next_reports_at_{};
   Duration next_clock_at_{};
   Duration next_time_at_{};

@@ -73,6 +73,7 @@ struct ServiceOptions {
   bool probes_replicas = true;
   /// Whether clients call every ManagedObject, and not only those that [resp] names.
   bool serves_managed_objects = false;
+  bool compares_states = true;
   ClockMutation clock_mutation = ClockMutation::None;
   ServiceMutation mutation = ServiceMutation::None;
 };

@@ -191,7 +191,7 @@ typedef struct parley_c_object_functions {
 ///   summary=A counter.    required
 ///   maturity=beta         experimental (the default), beta or stable
 ///   fault_model=any       crash (the default), byzantine or any
-///   guarantee=needs_log   any number; for an object: needs_log; for an authenticator:
+///   guarantee=needs_log   any number; for an object: needs_log, canonical; for an authenticator:
 ///                         authenticates, convinces_auditors, needs_private_link, exploration_only;
 ///                         for a disseminator, since abi=2: relays, takes_target
 ///   field=NAME|TYPE|DEFAULT|MIN|MAX|HELP     any number

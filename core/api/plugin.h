@@ -78,6 +78,7 @@ enum parley_guarantee : std::uint64_t {
   PARLEY_GUARANTEE_RECOVERS = 1u << 13,             ///< backend: serves core/api/recovery.h.
   PARLEY_GUARANTEE_STREAMS_RECOVERY = 1u << 14,     ///< backend: reads Recovered::stream.
   PARLEY_GUARANTEE_BYZANTINE = 1u << 16,            ///< backend: tolerates members that lie.
+  PARLEY_GUARANTEE_CANONICAL = 1u << 17,            ///< object: equal states have equal snapshots.
   PARLEY_GUARANTEE_RELAYS = 1u << 20,        ///< disseminator: has next_hops; topology: has parent.
   PARLEY_GUARANTEE_TAKES_TARGET = 1u << 21,  ///< disseminator: next_hops uses the stage's target.
 };

@@ -223,8 +223,9 @@ struct Deployment {
     bool accept_both = false;  ///< Connections are accepted with and without TLS.
   } tls;
   struct Check {
-    bool refinement = false;  ///< Every step of every object, while it runs.
-    bool programs = false;    ///< Every firing of every program, likewise.
+    bool refinement = false;       ///< Every step of every object, while it runs.
+    bool programs = false;         ///< Every firing of every program, likewise.
+    Duration compare_every = 20s;  ///< Between comparisons of the replicas. 0: only on request.
   } check;
   std::shared_ptr<const RespSettings> resp{};  ///< Null: the deployment has no [resp] section.
 };

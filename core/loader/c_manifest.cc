@@ -40,10 +40,10 @@ class ManifestReader {
     for (const char* key : {"abi", "kind", "name", "version", "summary"}) {
       if (!keys_.contains(key)) fail("a line '" + std::string{key} + "=...'", {});
     }
-    const std::uint64_t allowed = facts_.kind == PARLEY_KIND_OBJECT ? PARLEY_GUARANTEE_NEEDS_LOG
-                                  : facts_.kind == PARLEY_KIND_AUTHENTICATOR
-                                      ? ~std::uint64_t{PARLEY_GUARANTEE_NEEDS_LOG}
-                                      : 0;
+    constexpr std::uint64_t of_objects = PARLEY_GUARANTEE_NEEDS_LOG | PARLEY_GUARANTEE_CANONICAL;
+    const std::uint64_t allowed = facts_.kind == PARLEY_KIND_OBJECT          ? of_objects
+                                  : facts_.kind == PARLEY_KIND_AUTHENTICATOR ? ~of_objects
+                                                                             : 0;
     for (const std::string& word : guarantee_words(facts_.guarantees & ~allowed)) {
       fail("only guarantees of the kind " + kind_words(facts_.kind), word);
     }
@@ -119,10 +119,10 @@ class ManifestReader {
         PARLEY_GUARANTEE_AUTHENTICATES,      PARLEY_GUARANTEE_CONVINCES_AUDITORS,
         PARLEY_GUARANTEE_NEEDS_PRIVATE_LINK, PARLEY_GUARANTEE_EXPLORATION_ONLY,
         PARLEY_GUARANTEE_NEEDS_LOG,          PARLEY_GUARANTEE_RELAYS,
-        PARLEY_GUARANTEE_TAKES_TARGET};
+        PARLEY_GUARANTEE_TAKES_TARGET,       PARLEY_GUARANTEE_CANONICAL};
     const std::uint32_t position =
         choose(value, {"authenticates", "convinces_auditors", "needs_private_link",
-                       "exploration_only", "needs_log", "relays", "takes_target"});
+                       "exploration_only", "needs_log", "relays", "takes_target", "canonical"});
     facts_.guarantees |= bits[position - 1];
   }
 

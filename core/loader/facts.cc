@@ -183,12 +183,12 @@ const char* field_type_word(parley_field_type type) {
 }
 
 std::vector<std::string> guarantee_words(std::uint64_t guarantees) {
-  constexpr std::array<const char*, 17> words = {
+  constexpr std::array<const char*, 18> words = {
       "authenticates", "convinces auditors", "needs a private link", "exploration only",
       "durable",       "folds once",         "linearizable",         "interactive",
       "log",           "partitions",         "needs a log",          "needs a configuration",
       "reconfigures",  "recovers lost data", "streams recovery",     "takes delay reports",
-      "byzantine"};
+      "byzantine",     "canonical"};
   std::vector<std::string> list;
   for (std::uint32_t bit = 0; bit < 64; ++bit) {
     if (((guarantees >> bit) & 1) == 0) continue;

@@ -49,6 +49,9 @@ void ObjectEngine::step(const Input& input, Effects& effects) {
   if (const Start* start = std::get_if<Start>(&input)) {
     self_ = start->self;
     members_ = start->membership;
+    const Recovered& log = start->recovered;
+    const LogIndex last = log.stream != nullptr ? log.stream->last() : log.snapshot_index;
+    started_with_data_ = last.value > 0 || !log.records.empty();
     if (caretaker_) caretaker_->begin(effects);
   }
   if (const Submit* submit = std::get_if<Submit>(&input)) {
@@ -102,6 +105,7 @@ void ObjectEngine::on_submit(const Submit& submit, Effects& effects) {
   if (submit.port == port_engine_settings) return on_settings(submit, effects);
   if (submit.port == port_host_reports) return on_reports(submit, effects);
   if (submit.port == port_engine_hosts) return on_hosts(submit, effects);
+  if (submit.port == port_engine_mark) return on_mark(submit, effects);
   if (submit.port == port_engine_time) {
     clock_.set(Reader{submit.value}.varint());
     return effects.push_back(Reply{submit.request, {}});
@@ -168,6 +172,9 @@ void ObjectEngine::sort_out(Effects& from_backend, Effects& effects) {
     }
     if (reply != nullptr) pushes_.on_reply(*reply);
     if (const Note* note = std::get_if<Note>(&effect)) standing_.on_note(self_, *note);
+    if (const Decide* decide = std::get_if<Decide>(&effect); decide && marks() != nullptr) {
+      marks()->on_decide(decide->position, decide->value);
+    }
     if (const ChangeMembership* change = std::get_if<ChangeMembership>(&effect)) {
       members_ = change->membership;
       asked_.reset();

@@ -51,6 +51,8 @@ inline constexpr PortId port_engine_hosts{0xFE12};     ///< Takes encode_engine_
 /// Takes encode_host_clock. Only a Byzantine backend serves it, on replicas and on clients.
 inline constexpr PortId port_host_clock{0xFE13};
 inline constexpr PortId port_engine_time{0xFE14};  ///< Takes a varint, for MethodClock.
+/// Takes a u64, and makes one attempt to log a mark with that id. The answer is a CallResult.
+inline constexpr PortId port_engine_mark{0xFE1A};
 inline constexpr std::size_t host_report_size_max = 256;
 /// The engine's own timer; a backend uses lower ones.
 inline constexpr TimerId timer_engine_tick{0x8000'0000};
@@ -76,6 +78,8 @@ struct EngineSpec {
   std::uint32_t version_supported = cluster_version_supported;
   /// Under PARLEY_GUARANTEE_BYZANTINE: the only nodes that take calls. Nothing is forwarded.
   PrincipalSet clients{};
+  /// This node's own copy of `object`, if the backend was made with one that reports marks.
+  std::shared_ptr<const SessionObject> marked{};
 };
 
 /// `quota`: what this node proposes from now on. `offered_version`: the cluster version that it
@@ -147,6 +151,9 @@ class ObjectEngine final : public Machine {
   const std::map<PrincipalId, SharedBytes>& host_reports() const { return reports_; }
   /// This node's replica, valid until the next step; null if the backend does not show one.
   const SessionObject* committed_state() const;
+  /// Null unless the backend keeps one log for the whole object.
+  StateMarks* marks() const { return spec_.marked == nullptr ? nullptr : spec_.marked->marks(); }
+  bool started_with_data() const { return started_with_data_; }
   /// The version and the quota under which this node's next write would be applied.
   std::uint32_t cluster_version() const;
   std::uint64_t memory_quota() const;
@@ -251,6 +258,7 @@ class ObjectEngine final : public Machine {
   // For the host, in engine_settings.cc.
   void on_settings(const Submit& submit, Effects& effects);
   void on_hosts(const Submit& submit, Effects& effects);
+  void on_mark(const Submit& submit, Effects& effects);
   void on_reports(const Submit& submit, Effects& effects);
   void on_report(const Deliver& deliver, Effects& effects);
   void on_invoke(const Submit& submit, Effects& effects);
@@ -360,6 +368,7 @@ class ObjectEngine final : public Machine {
   Effects from_backend_;      ///< Of one pass; kept for its room, empty between them.
   Standing standing_;         ///< Told, never acted on, and so no part of the encoding.
   std::map<PrincipalId, SharedBytes> reports_;  ///< Likewise.
+  bool started_with_data_ = false;              ///< Likewise.
 };
 
 }  // namespace parley

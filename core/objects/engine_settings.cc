@@ -89,6 +89,18 @@ void ObjectEngine::on_hosts(const Submit& submit, Effects& effects) {
   effects.push_back(Reply{submit.request, {}});
 }
 
+void ObjectEngine::on_mark(const Submit& submit, Effects& effects) {
+  if (life_ == 0) return draw_life(submit, effects);
+  add({.asker = {.request = submit.request},
+       .mode = CallMode::AtMostOnce,
+       .attempts_left = 1,
+       .ticks_left = 4 * forward_ticks + disk_ticks_,
+       .method = mark_method(Reader{submit.value}.u64()),
+       .memoised = false,
+       .wrapped = true},
+      effects);
+}
+
 void ObjectEngine::on_reports(const Submit& submit, Effects& effects) {
   for (Reader in{submit.value}; in.remaining() > 0;) {
     const std::uint64_t to = in.varint();

@@ -223,7 +223,16 @@ SessionObject::SessionObject(const SessionObject& other)
       inner_(other.inner_->clone()),
       supported_(other.supported_),
       memory_(other.memory_),
-      upload_(other.upload_) {}
+      upload_(other.upload_),
+      marks_(other.marks_),
+      results_(other.results_) {}
+
+std::unique_ptr<SessionObject> SessionObject::reporting_to(
+    std::shared_ptr<StateMarks> marks) const {
+  std::unique_ptr<SessionObject> copy{new SessionObject(*this)};
+  copy->marks_ = std::move(marks);
+  return copy;
+}
 
 std::unique_ptr<Object> SessionObject::clone() const {
   return std::unique_ptr<Object>(new SessionObject(*this));
@@ -277,7 +286,14 @@ void SessionObject::use_clock(ProcessorClock clock) {
 }
 
 Bytes SessionObject::apply_inner(ByteView method) {
-  if (preparation_ == nullptr) return inner_->apply(method);
+  if (preparation_ == nullptr) {
+    Bytes result = inner_->apply(method);
+    if (marks_ != nullptr && !marks_->is_canonical && !inner_->reads_only(method)) {
+      results_.sum.add(unordered_hash(result));
+    }
+    return result;
+  }
+  results_.since = ResultsDigest::unknown;
   const ByteView head = preparation_->method.first(preparation_->method.size() - method.size());
   Prepared prepared =
       preparing_->prepare(method, preparation_->size_max - head.size(), preparation_->cache);
@@ -371,6 +387,10 @@ Bytes SessionObject::apply_bare(ByteView method) {
 
 Bytes SessionObject::apply_memoised(ByteView method) {
   const std::optional<Memoised> call = decode_memoised(method);
+  if (const std::optional<std::uint64_t> id = call ? std::nullopt : decode_mark(method)) {
+    const ResultsDigest results = std::exchange(results_, {*id});
+    if (marks_ != nullptr && marks_->is_watched) marks_->applied = {*id, reporting_to({}), results};
+  }
   if (!call) return memo_result(MemoKind::Forgotten, {});
   const SessionCall name{call->session, call->sequence};
   Bytes answer;

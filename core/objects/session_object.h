@@ -35,6 +35,7 @@
 #include "core/objects/client_calls.h"
 #include "core/objects/cluster_settings.h"
 #include "core/objects/large_values.h"
+#include "core/objects/state_marks.h"
 #include "core/objects/state_upload.h"
 
 namespace parley {
@@ -136,6 +137,9 @@ class SessionObject final : public Object, public PreparingObject {
   const LargeValues& large_values() const { return memory_->large; }
   /// Whether the wrapped object is a ManagedObject that no client has written to yet.
   bool is_unused() const;
+  /// A copy that reports marks to `marks`, as do its own copies. Null: it reports none.
+  std::unique_ptr<SessionObject> reporting_to(std::shared_ptr<StateMarks> marks) const;
+  StateMarks* marks() const { return marks_.get(); }
 
  private:
   struct Session {
@@ -197,6 +201,8 @@ class SessionObject final : public Object, public PreparingObject {
   /// Shared by clones until one of them changes it.
   std::shared_ptr<Memory> memory_ = std::make_shared<Memory>();
   StateUpload upload_;
+  std::shared_ptr<StateMarks> marks_;
+  ResultsDigest results_;
   PreparingObject* preparing_ = inner_->preparing();
   Preparation* preparation_ = nullptr;  ///< Null outside of `prepare`.
 };

@@ -141,6 +141,7 @@ bool SessionObject::restore_parts(const NextPart& next) {
   if (!read_memory(reader, memory, upload)) return false;
   if (!inner_->restore_parts([&reader] { return reader.next_part(); })) return false;
   upload_ = std::move(upload);
+  results_.since = ResultsDigest::unknown;
   memory_ = std::make_shared<Memory>(std::move(memory));
   adopt_settings();
   return true;

@@ -222,6 +222,8 @@ constexpr parley_field check_fields[] = {
      "Check every step of the objects against the ADO model; a violation ends the process."},
     {"programs", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
      "Check each running program against its source; the first difference is logged and counted."},
+    {"compare_every", PARLEY_FIELD_DURATION, 0, "20s", 0, Duration{86'400s}.count(),
+     "The shortest time between periodic comparisons of the replicas' states; 0s turns them off."},
 };
 
 constexpr parley_field keys_fields[] = {

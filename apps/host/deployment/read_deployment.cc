@@ -80,6 +80,7 @@ void read_settings(Reading& reading, TableReader& root) {
   read_table(reading, root, "check", [&](TableReader& table) {
     deployment.check.refinement = table.boolean("refinement");
     deployment.check.programs = table.boolean("programs");
+    deployment.check.compare_every = table.duration("compare_every");
   });
   read_table(reading, root, "keys", [&](TableReader& table) {
     deployment.key_epoch = static_cast<std::uint64_t>(table.integer("epoch"));

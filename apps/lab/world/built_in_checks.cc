@@ -72,6 +72,9 @@ std::vector<CheckTally> built_in_checks(const Simulator& simulator, const Plan& 
   if (SimulatedHosts::timed_object(simulator.tables()) != nullptr) {
     add("agreed_time", covered.clock_readings, "clock reading", "no node had an agreed time");
   }
+  if (covered.comparisons) {
+    add("compared_states", *covered.comparisons, "comparison", "no comparison had two digests");
+  }
 
   disabled.clear();
   if (covered.damaged_frames > 0) add("forged_frame", covered.damaged_frames, "damaged frame", "");

@@ -18,6 +18,7 @@ struct BuiltInCoverage {
   std::uint64_t backend_events = 0;
   std::uint64_t damaged_frames = 0;
   std::uint64_t clock_readings = 0;
+  std::optional<std::uint64_t> comparisons{};  ///< nullopt: the nodes do not compare states.
   bool is_healed = false;
 };
 

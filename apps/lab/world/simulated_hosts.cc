@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "apps/service/comparison/state_comparison.h"
 #include "apps/service/resp_settings.h"
 #include "core/api/managed_object.h"
 #include "core/objects/session_object.h"
@@ -48,6 +49,7 @@ class SimulatedHosts::Host final : public ServiceDriver {
   }
   void on_supervised(const ReplicaSupervisor& supervisor) override {
     all_.check_time(*this, supervisor);
+    all_.check_comparison(supervisor);
   }
 
   void request(InstanceId instance, PortId port, ByteView value, Duration timeout,
@@ -186,6 +188,18 @@ bool SimulatedHosts::jump(PrincipalId node, Prng& prng) {
 Duration SimulatedHosts::wall_time(PrincipalId node) const {
   const auto error = errors_.find(node);
   return simulated_epoch + world_.now() + (error == errors_.end() ? Duration{} : error->second);
+}
+
+void SimulatedHosts::check_comparison(const ReplicaSupervisor& supervisor) {
+  if (supervisor.comparison() == nullptr || violation_) return;
+  const ComparisonResult& result = supervisor.comparison()->result();
+  if (result.outcome == ComparisonOutcome::Different) {
+    violation_ = {"compared_states",
+                  supervisor.route().name + ": " + describe_comparison(result, tables_.deployment)};
+  } else if (result.outcome == ComparisonOutcome::Equal ||
+             result.outcome == ComparisonOutcome::Partial) {
+    comparisons_.emplace(supervisor.route().id, result.position);
+  }
 }
 
 void SimulatedHosts::check_time(const Host& host, const ReplicaSupervisor& supervisor) {

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 
 #include "apps/checkers/invariants.h"
 #include "apps/lab/world/alarm.h"
@@ -50,6 +51,7 @@ class SimulatedHosts {
   bool had_provisional_time() const { return had_provisional_time_; }
   /// How often a node's agreed time was compared with the true time, and the first mismatch.
   std::uint64_t times_checked() const { return times_checked_; }
+  std::uint64_t comparisons_checked() const { return comparisons_.size(); }
   const std::optional<Violation>& violation() const { return violation_; }
 
  private:
@@ -58,6 +60,7 @@ class SimulatedHosts {
   Duration wall_time(PrincipalId node) const;
   void schedule_on(PrincipalId node, std::uint64_t incarnation, Duration delay, Task task);
   void check_time(const Host& host, const ReplicaSupervisor& supervisor);
+  void check_comparison(const ReplicaSupervisor& supervisor);
 
   World& world_;
   const Tables& tables_;
@@ -73,6 +76,7 @@ class SimulatedHosts {
   bool had_provisional_time_ = false;
   std::uint64_t last_number_ = 0;
   std::uint64_t times_checked_ = 0;
+  std::set<std::pair<InstanceId, std::uint64_t>> comparisons_;  ///< By their marks' positions.
   std::optional<Violation> violation_;
 };
 

@@ -89,7 +89,7 @@ void add_ado_plugins(const DeploymentReading& reading, Catalogue& catalogue) {
                                                  std::vector<const NoteDeclaration*>{});
     plugin->descriptor.kind = PARLEY_KIND_OBJECT;
     plugin->descriptor.api_digest = parley_api_digest_of(PARLEY_KIND_OBJECT);
-    plugin->descriptor.guarantees = PARLEY_GUARANTEE_NEEDS_LOG;
+    plugin->descriptor.guarantees = PARLEY_GUARANTEE_NEEDS_LOG | PARLEY_GUARANTEE_CANONICAL;
     // Objects with equal identities share the first one's factory.
     catalogue.add({&plugin->descriptor, std::shared_ptr<void>{plugin, factory}});
   }

@@ -18,7 +18,7 @@ constexpr PluginDescription description{
     .version = PARLEY_VERSION,
     .maturity = PARLEY_MATURITY_BETA,
     .fault_model = PARLEY_FAULT_MODEL_ANY,
-    .guarantees = PARLEY_GUARANTEE_NEEDS_LOG,
+    .guarantees = PARLEY_GUARANTEE_NEEDS_LOG | PARLEY_GUARANTEE_CANONICAL,
     .summary = "A lock with one owner at a time and fencing tokens.",
 };
 

@@ -20,6 +20,7 @@ constexpr PluginDescription description{
     .version = PARLEY_VERSION,
     .maturity = PARLEY_MATURITY_BETA,
     .fault_model = PARLEY_FAULT_MODEL_ANY,
+    .guarantees = PARLEY_GUARANTEE_CANONICAL,
     .summary = "A write-once register: the first value written is final.",
 };
 

@@ -40,7 +40,7 @@ void write_object_description(const CompiledObject& compiled, const std::string&
       "PluginDescription{.kind = PARLEY_KIND_OBJECT, .name = " + cpp_literal(name) +
       ", .version = \"" PARLEY_VERSION
       "\", .fault_model = PARLEY_FAULT_MODEL_ANY, .guarantees = "
-      "PARLEY_GUARANTEE_NEEDS_LOG, .summary = " +
+      "PARLEY_GUARANTEE_NEEDS_LOG | PARLEY_GUARANTEE_CANONICAL, .summary = " +
       cpp_column("ADO " + compiled.type().name + ", compiled from " + file + '.') + '}';
   out.line("constexpr PluginDescription description = " +
            (constants.empty() ? description : "with_fields(" + description + ", fields)") + ';');

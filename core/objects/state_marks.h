@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A mark is a logged method that changes nothing. Each replica keeps a copy of its state at the
+// mark, which its host digests and compares (apps/service/comparison). The mark is encoded as a
+// memoised method of session 0, which every release logs and ignores.
+//
+// The backend needs no support for this. All copies of one node's object report to its StateMarks,
+// speculative ones included, and the backend's Decide tells which mark was committed.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "core/api/object.h"
+#include "core/base/digest.h"
+
+namespace parley {
+
+inline constexpr std::uint8_t mark_prefix[] = {2, 0, 'C', 'V'};
+
+inline Bytes mark_method(std::uint64_t id) {
+  Bytes method = to_bytes(ByteView{mark_prefix});
+  Writer{method}.u64(id);
+  return method;
+}
+
+inline std::optional<std::uint64_t> decode_mark(ByteView method) {
+  const ByteView prefix{mark_prefix};
+  if (method.size() != prefix.size() + sizeof(std::uint64_t)) return std::nullopt;
+  if (!equal(method.first(prefix.size()), prefix)) return std::nullopt;
+  return Reader{method.subspan(prefix.size())}.u64();
+}
+
+/// A hash that ignores the order of the bytes. The hashes of parts add up to that of the whole.
+inline std::uint64_t unordered_hash(ByteView bytes) {
+  std::uint64_t sum = 0;
+  for (const std::uint8_t byte : bytes) {
+    Fingerprint mixed;
+    mixed.add(byte);
+    sum += mixed.value();
+  }
+  return sum;
+}
+
+/// Of the results of the writes since a mark. It is not part of a snapshot.
+struct ResultsDigest {
+  static constexpr std::uint64_t unknown = UINT64_MAX;
+  std::uint64_t since = 0;  ///< The mark's id; 0: the initial state; `unknown`: a snapshot.
+  Fingerprint sum{};
+};
+
+struct MarkedState {
+  std::uint64_t id = 0;
+  std::unique_ptr<Object> state{};
+  ResultsDigest results{};
+  std::uint64_t position = 0;
+};
+
+/// Nothing here influences the engine's effects.
+struct StateMarks {
+  /// The object guarantees canonical snapshots, so that its results need no digest.
+  bool is_canonical = false;
+  bool is_watched = false;  ///< Set by the host. Until then no state is copied.
+  bool has_writes = false;  ///< Another method was decided after the latest mark.
+  MarkedState applied{};
+  MarkedState decided{};  ///< For the host to take.
+
+  void on_decide(std::uint64_t position, ByteView method) {
+    if (!is_watched) return;
+    const std::optional<std::uint64_t> id = decode_mark(method);
+    has_writes = !id;
+    if (id != applied.id || applied.state == nullptr) return;
+    decided = std::exchange(applied, {});
+    decided.position = position;
+  }
+};
+
+}  // namespace parley
