@@ -27,6 +27,7 @@ interface InstanceFigures {
   quota_bytes: number;
   firings: Firings[];
   groups: Group[];
+  comparison: { outcome: string; summary: string; position: number; age_seconds: number };
 }
 
 export interface InstanceView extends InstanceFigures {

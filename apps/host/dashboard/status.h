@@ -55,6 +55,14 @@ struct Group {
   std::vector<GroupMember> members{};
 };
 
+/// The latest comparison of an object's replicas.
+struct Comparison {
+  std::string outcome{};  ///< A word of ComparisonOutcome; empty if the node takes no part.
+  std::string summary{};
+  std::uint64_t position = 0;
+  std::uint64_t age_seconds = 0;
+};
+
 /// An object or a program, as one node sees it.
 struct InstanceView {
   std::string name{};
@@ -69,6 +77,7 @@ struct InstanceView {
   std::vector<Firings> firings{};
   std::vector<Group> groups{};  ///< Those in which this node acts for a member.
   std::string leader{};         ///< The leader that this node knows; empty: none.
+  Comparison comparison{};
 };
 
 struct NodeReport {
@@ -124,6 +133,7 @@ struct InstanceStatus {
   /// more than `faulty_max` replicas.
   std::vector<std::string> clients{};
   std::uint64_t faulty_max = 0;
+  Comparison comparison{};
 };
 
 struct RouteStage {
@@ -144,7 +154,7 @@ struct Route {
 
 enum class ClusterHealth : std::uint8_t {
   Unavailable,  ///< No node answers, or an instance is available on none of those that do.
-  Degraded,     ///< Some node is not ready.
+  Degraded,     ///< Some node is not ready, or replicas differ.
   Partial,      ///< The shown nodes are ready, but the deployment has more.
   Healthy,
 };

@@ -63,9 +63,10 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(LoadedPlugin, kind, name, versio
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Firings, transition, count)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(GroupMember, host, position, full)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Group, level, position, epoch, members)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Comparison, outcome, summary, position, age_seconds)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(InstanceView, name, role, available, leads, term,
                                                 follower_lag, quota_used_bytes, quota_bytes,
-                                                firings, groups, leader)
+                                                firings, groups, leader, comparison)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(NodeReport, version, config_hash, uptime_seconds,
                                                 unready_because, serves_clients, clients,
                                                 memory_resident_bytes, memory_limit_bytes,
@@ -91,7 +92,8 @@ void from_json(const nlohmann::json& in, NodeStatus& node) {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(InstanceStatus, name, kind, plugins, available,
                                                 leader, term, follower_lag, quota_used_bytes,
-                                                quota_bytes, firings, groups, clients, faulty_max)
+                                                quota_bytes, firings, groups, clients, faulty_max,
+                                                comparison)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(RouteStage, disseminator, escalate_after)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Route, instance, from, to, link, mechanisms,
                                                 non_repudiation, dissemination)

@@ -2,6 +2,7 @@
 #include "apps/host/dashboard/summary.h"
 
 #include <algorithm>
+#include <array>
 #include <set>
 #include <utility>
 
@@ -50,6 +51,19 @@ void add_groups(std::vector<Group>& groups, const std::vector<Group>& more) {
   }
 }
 
+/// The latest comparison counts. Among the reports of one, a difference counts first, and then the
+/// one with the most digests.
+void add_comparison(InstanceStatus& instance, const std::string& node, const Comparison& reported) {
+  const auto rank = [](const Comparison& each) {
+    constexpr std::array order = {"different", "suspect", "incomparable",
+                                  "equal",     "partial", "not_compared"};
+    return std::pair{each.position, order.end() - std::ranges::find(order, each.outcome)};
+  };
+  const bool is_trusted = instance.clients.empty() ||
+                          std::ranges::find(instance.clients, node) != instance.clients.end();
+  if (is_trusted && rank(reported) > rank(instance.comparison)) instance.comparison = reported;
+}
+
 void add_view(InstanceStatus& instance, const std::string& node, const InstanceView& view) {
   instance.available = instance.available || view.available;
   // A deposed leader may not know yet, but its term is lower.
@@ -63,6 +77,7 @@ void add_view(InstanceStatus& instance, const std::string& node, const InstanceV
     instance.quota_bytes = view.quota_bytes;
     instance.quota_used_bytes = view.quota_used_bytes;
   }
+  add_comparison(instance, node, view.comparison);
   add_firings(instance.firings, view.firings);
   add_groups(instance.groups, view.groups);
 }
@@ -153,6 +168,9 @@ std::vector<std::string> warnings_of(const ClusterStatus& status) {
     if (instance.quota_bytes > 0 && instance.quota_used_bytes > instance.quota_bytes / 10 * 9) {
       warnings.push_back("Object " + instance.name + " uses over 90 percent of its memory quota.");
     }
+    if (instance.comparison.outcome == "different" || instance.comparison.outcome == "suspect") {
+      warnings.push_back("Object " + instance.name + ": " + instance.comparison.summary + ".");
+    }
   }
   return warnings;
 }
@@ -170,8 +188,10 @@ void assess_health(ClusterStatus& status) {
     return;
   }
   std::vector<std::string> unavailable;
+  std::vector<std::string> diverged;
   for (const InstanceStatus& instance : status.instances) {
     if (!instance.available) unavailable.push_back(instance.name);
+    if (instance.comparison.outcome == "different") diverged.push_back(instance.name);
   }
   const std::size_t ready = status.nodes.size() - silent.size() - unready.size();
   const bool partial = status.nodes_total > status.nodes.size();
@@ -181,14 +201,15 @@ void assess_health(ClusterStatus& status) {
   if (!silent.empty()) text += " No answer from " + listed(silent) + ".";
   if (!unready.empty()) text += " Not ready: " + listed(unready) + ".";
   if (!unavailable.empty()) text += " No node that answers can serve " + listed(unavailable) + ".";
+  if (!diverged.empty()) text += " The replicas of " + listed(diverged) + " differ.";
   if (partial) {
     text +=
         " Not checked: " + quantity(status.nodes_total - status.nodes.size(), "other node") + ".";
   }
   if (!unavailable.empty()) return;
-  status.health = ready < status.nodes.size() ? ClusterHealth::Degraded
-                  : partial                   ? ClusterHealth::Partial
-                                              : ClusterHealth::Healthy;
+  status.health = ready < status.nodes.size() || !diverged.empty() ? ClusterHealth::Degraded
+                  : partial                                        ? ClusterHealth::Partial
+                                                                   : ClusterHealth::Healthy;
 }
 
 }  // namespace

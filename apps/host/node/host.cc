@@ -95,9 +95,16 @@ struct Host::State {
     stop_nodes();
   }
 
-  void stop_nodes() {
+  /// For the nodes' threads. Empty if the process cannot restart.
+  Task restart_from_nodes() {
+    if (!options.can_restart) return {};
+    return [this] { loop.post([this] { stop_nodes(true); }); };
+  }
+
+  void stop_nodes(bool then_restart = false) {
+    restarts = then_restart && (restarts || !stopping);
     if (std::exchange(stopping, true)) return;
-    notify("STOPPING=1");
+    if (!restarts) notify("STOPPING=1");
     reloader.stop();
     for (auto& [id, node] : nodes) node->stop();
   }
@@ -113,6 +120,7 @@ struct Host::State {
   std::size_t stopped_count = 0;
   bool stopping = false;
   bool signalled = false;
+  bool restarts = false;
 };
 
 Host::Host(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -146,7 +154,8 @@ Result<std::unique_ptr<Host>> Host::open(HostOptions options) {
                state->loop.post([state, status] { state->on_stopped(status); });
              },
          .nodes_in_process = state->options.nodes.size(),
-         .reload = state->reload_from_nodes()});
+         .reload = state->reload_from_nodes(),
+         .restart = state->restart_from_nodes()});
     if (!runtime) return runtime.error();
     state->nodes.emplace(node, std::move(*runtime));
   }
@@ -176,6 +185,10 @@ Status Host::run() {
 
 bool Host::found_violation() const {
   return state_->guard != nullptr && state_->guard->found_violation();
+}
+
+bool Host::wants_restart() const {
+  return state_->restarts;
 }
 
 void Host::stop() {

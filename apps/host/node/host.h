@@ -33,6 +33,8 @@ struct HostOptions {
   /// False inside an application. The host then leaves signals, resource limits and the service
   /// manager alone.
   bool owns_process = true;
+  /// Whether the caller opens and runs a new host if `run` ends with Host::wants_restart.
+  bool can_restart = false;
 };
 
 /// Keeps a SIGHUP pending until Host::run can reload. Call it before any thread is started.
@@ -48,6 +50,8 @@ class Host {
   Status run();
   /// Whether it ended because an object broke its model ([check] refinement).
   bool found_violation() const;
+  /// Whether it ended only so that a node can start with an empty store.
+  bool wants_restart() const;
   /// Any thread, also before run.
   void stop();
 

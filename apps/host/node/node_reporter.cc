@@ -10,6 +10,7 @@
 #include "apps/host/dashboard/summary.h"
 #include "apps/host/node/node_health.h"
 #include "apps/host/node/object_call.h"
+#include "apps/service/comparison/state_comparison.h"
 #include "apps/service/object_service.h"
 #include "core/kernel/dapp_factory.h"
 #include "oracle/hierarchy/agent_machine.h"
@@ -32,6 +33,19 @@ constexpr std::size_t report_framing_size = 64;
 HierarchyPart entities_of(const Machine* machine) {
   const auto* component = dynamic_cast<const AgentMachine*>(machine);
   return component == nullptr ? HierarchyPart{} : component->part();
+}
+
+dashboard::Comparison comparison_view(const ObjectService& objects, InstanceId object) {
+  const StateComparison* const comparison = objects.comparison(object);
+  if (comparison == nullptr) {
+    return {word_of(ComparisonOutcome::NotCompared),
+            "not compared; the backend keeps no single log"};
+  }
+  if (!comparison->takes_part()) return {};
+  const ComparisonResult& result = comparison->result();
+  const std::int64_t age = result.position == 0 ? 0 : comparison->result_age() / 1s;
+  return {word_of(result.outcome), describe_comparison(result, objects.tables().deployment),
+          result.position, static_cast<std::uint64_t>(age)};
 }
 
 }  // namespace
@@ -185,6 +199,7 @@ dashboard::InstanceView NodeReporter::view_of_instance(const InstanceRoute& rout
     view.groups.push_back(std::move(group));
   }
   if (route.id.value <= parts_.tables.objects.size() && route.hosts.contains(parts_.self)) {
+    view.comparison = comparison_view(parts_.objects, route.id);
     const ObjectStatus status = parts_.objects.status(route.id);
     if (status.memory_used && status.memory_quota > 0) {
       view.quota_bytes = status.memory_quota;

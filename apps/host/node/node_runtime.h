@@ -44,6 +44,8 @@ class NodeRuntime {
     std::size_t nodes_in_process = 1;
     /// From the node's thread: asks the process to reload. Empty: it cannot.
     std::function<void(ReloadRequest, Reloader::Done)> reload{};
+    /// Likewise: asks the process to stop its nodes and to start them again.
+    Task restart{};
   };
 
   /// Opens stores, trace and listeners. The error says which cannot be had.

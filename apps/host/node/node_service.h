@@ -10,6 +10,8 @@
 //   POST /objects/NAME/CALL       object_call.h
 //        /objects/NAME/members    object_members.h
 //        /objects/NAME/state      object_state.h
+//   POST /objects/NAME/verify     object_verify.h
+//   POST /objects/NAME/rebuild    divergence_guard.h
 //        /programs/NAME/...       program_ports.h
 //
 // What is below /objects and /programs is for callers on this machine alone. Unless they come
@@ -32,6 +34,7 @@
 
 namespace parley {
 
+class DivergenceGuard;
 class NodeHealth;
 class NodeReporter;
 class RecoveryMonitor;
@@ -73,6 +76,7 @@ class NodeService {
 
   /// Effect: they are served, too. They outlive this.
   void serve(ProgramPorts& programs) { programs_ = &programs; }
+  void serve(DivergenceGuard& divergence) { divergence_ = &divergence; }
   void serve(NodeReporter& reporter) { reporter_ = &reporter; }
 
   /// Why the node cannot serve; empty when it can.
@@ -106,6 +110,7 @@ class NodeService {
   const ClientPort* client_port_ = nullptr;
   const RecoveryMonitor* recovery_ = nullptr;
   const ReloadStatus* reloads_ = nullptr;
+  DivergenceGuard* divergence_ = nullptr;
   ProgramPorts* programs_ = nullptr;
   NodeReporter* reporter_ = nullptr;
 };

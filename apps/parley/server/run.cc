@@ -37,7 +37,8 @@ void end_on_signals() {
   }
 }
 
-int run(const RunOptions& options) {
+/// The exit code, or nullopt if the nodes are to start again.
+std::optional<int> run_once(const RunOptions& options) {
   end_on_signals();
   defer_reload_signal();
   ReloadableDeployment file{options.deployment,
@@ -58,13 +59,23 @@ int run(const RunOptions& options) {
   Result<HostOptions> setup = host_options(file, opened, *tables, *nodes, options.nodes.empty());
   if (!setup) return fail(setup.error());
   setup->ready = [&](PrincipalId node) { announce(deployment.principals[node.value]); };
+  setup->can_restart = true;
   Result<std::unique_ptr<Host>> host = Host::open(std::move(*setup));
   if (!host) return fail(host.error());
   if (const Status done = (*host)->run(); !done) {
     const int code = fail(done.error());
     return (*host)->found_violation() ? exit_code::check_failed : code;
   }
-  return exit_code::ok;
+  if (!(*host)->wants_restart()) return exit_code::ok;
+  end_on_signals();
+  defer_reload_signal();
+  return std::nullopt;
+}
+
+int run(const RunOptions& options) {
+  while (true) {
+    if (const std::optional<int> code = run_once(options)) return *code;
+  }
 }
 
 }  // namespace

@@ -107,6 +107,7 @@ const char* availability_of(const InstanceStatus& instance) {
 
 std::string instances_text(const ClusterStatus& status) {
   std::vector<TextRow> rows{{"INSTANCE", "KIND", "STATE", "LEADER", "QUOTA", "PLUGINS"}};
+  std::vector<TextRow> comparisons{{"OBJECT", "COMPARED", "REPLICAS"}};
   std::vector<TextRow> firings{{"INSTANCE", "TRANSITION", "FIRINGS"}};
   std::vector<TextRow> groups{{"HIERARCHY", "LEVEL", "GROUP", "MEMBERS (LEADER FIRST)"}};
   for (const InstanceStatus& instance : status.instances) {
@@ -115,6 +116,10 @@ std::string instances_text(const ClusterStatus& status) {
     rows.push_back({instance.name, instance.kind, availability_of(instance),
                     instance.leader.empty() ? "-" : instance.leader,
                     instance.quota_bytes == 0 ? "-" : quota, comma_list(instance.plugins)});
+    if (const dashboard::Comparison& latest = instance.comparison; !latest.outcome.empty()) {
+      const std::string age = fmt::format("{} s ago", latest.age_seconds);
+      comparisons.push_back({instance.name, latest.position == 0 ? "-" : age, latest.summary});
+    }
     for (const dashboard::Firings& fired : instance.firings) {
       firings.push_back({instance.name, fired.transition, std::to_string(fired.count)});
     }
@@ -128,7 +133,7 @@ std::string instances_text(const ClusterStatus& status) {
                         std::to_string(group.position + 1), comma_list(members)});
     }
   }
-  return aligned(rows) + aligned(firings) + aligned(groups);
+  return aligned(rows) + aligned(comparisons) + aligned(firings) + aligned(groups);
 }
 
 std::string routes_text(const ClusterStatus& status) {
