@@ -60,6 +60,9 @@ class BackendFactory {
   virtual std::unique_ptr<Machine> create(const BackendSpec& spec) const = 0;
   /// The program that it was compiled from; empty if it was written by hand.
   virtual std::string_view source() const { return {}; }
+  /// Under PARLEY_GUARANTEE_RECOVERS: whether the machine starts from a damaged log, in which each
+  /// lost record is an empty one (docs/operating/recovery.md).
+  virtual bool repairs_gaps() const { return false; }
 };
 
 }  // namespace parley

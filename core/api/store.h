@@ -7,6 +7,7 @@
 #pragma once
 
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -43,6 +44,17 @@ struct StoreReport {
   std::uint64_t bytes = 0;
 };
 
+/// Verifies a store's files on any thread while the store is in use. It calls `pace` with the size
+/// of each read, and stops if that returns false. Returns the first damage; empty if there is none.
+using StoreScrub = std::function<std::string(const std::function<bool(std::uint64_t)>& pace)>;
+
+/// What can be read of one log in a damaged store.
+struct LogRemains {
+  InstanceId instance{};
+  Recovered log{};       ///< Any records, and the whole snapshot, may be missing.
+  bool has_end = false;  ///< No record is missing after the last one, apart from a torn tail.
+};
+
 class Store {
  public:
   virtual ~Store() = default;
@@ -66,6 +78,14 @@ class Store {
   /// still open; null if there is nothing. The caller may destroy it on any thread while it goes on
   /// using the store, and does so before it destroys the store.
   virtual std::shared_ptr<void> take_garbage() { return nullptr; }
+
+  /// A scrub of all that is synced now; empty if the store has none. It may outlive the store.
+  virtual StoreScrub begin_scrub() { return {}; }
+  /// Describes a needed file that is missing or shortened; empty if there is none. An error means
+  /// that a restart would not find further appends. Called every second, so it reads no content.
+  virtual Result<std::string> find_missing_file() { return std::string{}; }
+  /// The store is damaged and will be replaced. Until then it should not read old data to move it.
+  virtual void stop_compacting() {}
 };
 
 class StoreFactory {
@@ -87,6 +107,11 @@ class StoreFactory {
   virtual Result<std::unique_ptr<Store>> open_damaged(const std::filesystem::path& directory,
                                                       const Config& config) const {
     return open(directory, config);
+  }
+  /// Reads every intact record of a damaged store that is not open, and changes nothing.
+  virtual std::vector<LogRemains> read_remains(const std::filesystem::path& /*directory*/,
+                                               const Config& /*config*/) const {
+    return {};
   }
 };
 

@@ -13,7 +13,7 @@ set(kinds authenticator disseminator topology backend store program object compo
 set(authenticator_headers authenticator evidence_exchange)
 set(disseminator_headers disseminator membership kit/relay)
 set(topology_headers topology hierarchy kit/topology)
-set(backend_headers backend call configuration direct_backend managed_object node_delays
+set(backend_headers backend call checkpoint configuration direct_backend managed_object node_delays
     preparing_object reconfigure recovered_records recovery refinement replica_status kit/backend
     kit/role)
 set(store_headers store store_damage recovered_records)

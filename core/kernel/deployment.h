@@ -226,6 +226,7 @@ struct Deployment {
     bool refinement = false;       ///< Every step of every object, while it runs.
     bool programs = false;         ///< Every firing of every program, likewise.
     Duration compare_every = 20s;  ///< Between comparisons of the replicas. 0: only on request.
+    std::uint64_t scrub_rate = 4 << 20;  ///< Bytes per second. 0: stores are not scrubbed.
   } check;
   std::shared_ptr<const RespSettings> resp{};  ///< Null: the deployment has no [resp] section.
 };

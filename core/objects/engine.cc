@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/api/checkpoint.h"
 #include "core/api/node_delays.h"
 #include "core/api/reconfigure.h"
 #include "core/base/assert.h"
@@ -109,6 +110,9 @@ void ObjectEngine::on_submit(const Submit& submit, Effects& effects) {
   if (submit.port == port_engine_time) {
     clock_.set(Reader{submit.value}.varint());
     return effects.push_back(Reply{submit.request, {}});
+  }
+  if (submit.port == port_checkpoint && !dynamic_cast<CheckpointBackend*>(backend_.get())) {
+    return effects.push_back(CheckpointResult{}.reply_to(submit.request));
   }
   if (submit.port == port_delay) on_own_delay(submit);
   pass(submit, effects);

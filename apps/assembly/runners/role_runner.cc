@@ -48,6 +48,13 @@ bool RoleRunner::ask(PortId input, ByteView arguments, Effects& effects) {
   return taken_;
 }
 
+void RoleRunner::on_checkpoint(RequestId request, Effects& effects) {
+  machine_.write_snapshot(effects);
+  const ReplicaStatus status = replica_status();
+  const std::uint64_t undecided = status.last - std::min(status.last, status.committed);
+  effects.push_back(CheckpointResult{true, undecided}.reply_to(request));
+}
+
 bool RoleRunner::tell(std::optional<PortId> input, std::uint64_t number, Effects& effects) {
   return input && ask(*input, written([&](Writer& out) { out.varint(number); }), effects);
 }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/api/backend.h"
+#include "core/api/checkpoint.h"
 #include "core/api/replica_status.h"
 #include "core/pool/role_machine.h"
 
@@ -21,7 +22,7 @@ std::unique_ptr<Machine> serve_object(std::unique_ptr<Role> role, const BackendS
 std::optional<PortId> find_role_port(const std::vector<std::string_view>& names,
                                      std::string_view name);
 
-class RoleRunner : public Machine, public ReplicaReporter {
+class RoleRunner : public Machine, public ReplicaReporter, public CheckpointBackend {
  public:
   const Role& role() const { return machine_.role(); }
   const RoleMachine& role_machine() const { return machine_; }
@@ -40,6 +41,8 @@ class RoleRunner : public Machine, public ReplicaReporter {
   bool ask(PortId input, ByteView arguments, Effects& effects);
   /// The same for an input that takes one number. False if the role does not declare it.
   bool tell(std::optional<PortId> input, std::uint64_t number, Effects& effects);
+  /// Serves port_checkpoint. A role's snapshot is always written in one step.
+  void on_checkpoint(RequestId request, Effects& effects);
   /// Whether the role waits for a Drawn, and so can take no other input.
   bool is_drawing() const { return drawing_; }
   /// The effects of the role's present step so far. Only valid inside an EXTERNAL function.

@@ -19,6 +19,7 @@
 #include <string>
 #include <variant>
 
+#include "core/api/checkpoint.h"
 #include "core/api/machine.h"
 #include "core/api/managed_object.h"
 #include "core/api/object.h"
@@ -39,7 +40,7 @@ struct Options {
   std::uint64_t snapshot_after = std::uint64_t{4} << 20;
 };
 
-class CasPaxos final : public Machine, public ObservableBackend {
+class CasPaxos final : public Machine, public ObservableBackend, public CheckpointBackend {
  public:
   /// `initial` outlives the machine.
   CasPaxos(const Object& initial, const Options& options) : initial_(initial), options_(options) {}
@@ -174,6 +175,8 @@ class CasPaxos final : public Machine, public ObservableBackend {
   void persist(const Record& record, Effects& effects);
   void persist_vote(const Entry& at, Effects& effects);
   void compact_if_due(Effects& effects);
+  void compact(Effects& effects);
+  void on_checkpoint(RequestId request, Effects& effects);
   void recover(const Recovered& recovered);
   void apply(Record record);
 

@@ -55,7 +55,17 @@ void CasPaxos::persist_vote(const Entry& at, Effects& effects) {
 void CasPaxos::compact_if_due(Effects& effects) {
   // As much is written to the log as a snapshot takes before the next is made, so
   // that half of what is written at least is the log itself, however large the data.
-  if (log_bytes_ <= std::max(options_.snapshot_after, registers_bytes_)) return;
+  if (log_bytes_ > std::max(options_.snapshot_after, registers_bytes_)) compact(effects);
+}
+
+void CasPaxos::on_checkpoint(RequestId request, Effects& effects) {
+  // A snapshot must stand for more records than the previous one.
+  persist(BranchRecord{branch_limit_}, effects);
+  compact(effects);
+  effects.push_back(CheckpointResult{.written = true}.reply_to(request));
+}
+
+void CasPaxos::compact(Effects& effects) {
   Chunks chunks;
   chunks.add(BranchRecord{branch_limit_});
   for (const auto& [partition, reg] : registers_) {

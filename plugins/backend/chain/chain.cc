@@ -25,11 +25,13 @@ Chain::Chain(const Object& initial, const Options& options)
                 mutated(Mutation::PushesOnMovedBase)) {}
 
 void Chain::step(const Input& input, Effects& effects) {
+  const bool checkpoints = replica_.take_checkpoint_input(input, effects);
   // What a snapshot stands for was decided in earlier steps, so that a crash after
   // this one seldom finds decisions that nobody has seen.
   if (!std::holds_alternative<Start>(input)) {
     replica_.compact(needed_to_catch_up(feeds_, log().base()), effects);
   }
+  if (checkpoints) return;
   std::visit(overloaded{
                  [&](const Start& start) { on_start(start, effects); },
                  [&](const Deliver& deliver) { on_deliver(deliver, effects); },

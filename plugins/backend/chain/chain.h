@@ -54,6 +54,7 @@ inline constexpr std::uint32_t beats_per_look = 64;
 
 class Chain final : public Machine,
                     public ReplicaReporter,
+                    public CheckpointBackend,
                     public ObservableBackend,
                     public DirectBackend {
  public:

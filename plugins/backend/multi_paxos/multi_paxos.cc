@@ -33,7 +33,9 @@ void MultiPaxos::begin_step(Effects& effects) {
 }
 
 void MultiPaxos::step(const Input& input, Effects& effects) {
+  const bool checkpoints = replica_.take_checkpoint_input(input, effects);
   if (!std::holds_alternative<Start>(input)) begin_step(effects);
+  if (checkpoints) return;
   std::visit(
       overloaded{
           [&](const Start& start) { on_start(start, effects); },

@@ -53,6 +53,7 @@ inline constexpr std::uint64_t uncommitted_bytes_max = std::uint64_t{64} << 20;
 
 class MultiPaxos final : public Machine,
                          public ReplicaReporter,
+                         public CheckpointBackend,
                          public ObservableBackend,
                          public DirectBackend {
  public:

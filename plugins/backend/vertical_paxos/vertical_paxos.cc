@@ -32,6 +32,7 @@ VerticalPaxos::VerticalPaxos(const Object& initial, const Options& options)
                 mutated(Mutation::PushesOnMovedBase)) {}
 
 void VerticalPaxos::step(const Input& input, Effects& effects) {
+  const bool checkpoints = replica_.take_checkpoint_input(input, effects);
   // What a snapshot stands for was decided in earlier steps, so that a crash after
   // this one seldom finds decisions that nobody has seen.
   if (!std::holds_alternative<Start>(input)) {
@@ -40,6 +41,7 @@ void VerticalPaxos::step(const Input& input, Effects& effects) {
         leader != nullptr ? needed_to_catch_up(leader->peers, log().base()) : std::nullopt,
         effects);
   }
+  if (checkpoints) return;
   std::visit(
       overloaded{
           [&](const Start& start) { on_start(start, effects); },

@@ -51,6 +51,7 @@ inline constexpr std::uint32_t beats_per_look = 64;
 
 class VerticalPaxos final : public Machine,
                             public ReplicaReporter,
+                            public CheckpointBackend,
                             public ObservableBackend,
                             public DirectBackend {
  public:

@@ -59,6 +59,12 @@ inline SharedBytes encode_record(const ImageRecord& record) {
   });
 }
 
+/// States that the log ends at `index`, which is committed. It is an ImageRecord without a part,
+/// which a replay skips; only the repair of a damaged log reads it.
+inline SharedBytes encode_committed_end(EntryIndex index) {
+  return encode_record(ImageRecord{LogIndex{index}});
+}
+
 /// An ImageRecord whose part is borrowed from the encoded record.
 struct ImageRecordView {
   LogIndex after{};

@@ -21,6 +21,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/api/checkpoint.h"
 #include "core/api/effects.h"
 #include "core/api/refinement.h"
 #include "core/api/state_writer.h"
@@ -120,6 +121,11 @@ class LogReplica {
   /// Effect: writes on at an image, or begins one if it is time. Entries after `needed`
   /// stay for a while.
   void compact(std::optional<EntryIndex> needed, Effects& effects);
+  /// Serves port_checkpoint (core/api/checkpoint.h). Call it with each input, before compact.
+  /// Returns true if the input needs nothing but that call of compact.
+  bool take_checkpoint_input(const Input& input, Effects& effects);
+  /// Replaces all records by an image, durably with this step.
+  void write_image(Effects& effects);
 
   /// How many parts are here of the image after that entry.
   std::uint64_t parts_of(EntryIndex index, LogicalTime time) const {
@@ -156,6 +162,14 @@ class LogReplica {
     std::uint64_t written = 0;
   };
 
+  /// Requests on port_checkpoint that wait for an image.
+  struct Checkpoint {
+    std::vector<RequestId> requests{};
+    /// How much of the image may be written so far, however little the log grows.
+    std::uint64_t allowance = 0;
+  };
+  static constexpr TimerId timer_checkpoint{0xFE50};
+
   /// A background write that timer_durable has not reported yet.
   struct Unsynced {
     EntryIndex last = 0;  ///< 0: a blocking write has covered it.
@@ -172,6 +186,7 @@ class LogReplica {
   void replay(ChangeRecord& record, Effects& effects);
   void write(const SharedBytes& record, WriteMode mode, Effects& effects);
   void begin_compaction(Effects& effects);
+  void end_checkpoint(Effects& effects);
   void write_snapshot(LogIndex after, LogIndex replay_from, WriteMode mode, Effects& effects) const;
   void drop_entries(EntryIndex through, std::optional<EntryIndex> needed);
   void bound_memory(std::optional<EntryIndex> needed);
@@ -193,6 +208,7 @@ class LogReplica {
   EntryIndex image_index_ = 0;      ///< which is of the state after this entry.
   std::optional<Incoming> incoming_{};
   std::optional<Compaction> compaction_{};
+  std::optional<Checkpoint> checkpoint_{};
 
   bool background_ = false;
   bool unreported_ = false;
@@ -392,88 +408,6 @@ inline void LogReplica::write_changes(WriteMode mode, Effects& effects) {
   write(encode_record(record), mode, effects);
 }
 
-inline void LogReplica::compact(std::optional<EntryIndex> needed, Effects& effects) {
-  bound_memory(needed);
-  if (!compaction_) {
-    // As much as the last image took is logged before the next begins: half of what is
-    // written is the log itself.
-    const bool due = record_bytes_ >= std::max(setting_.snapshot_after, image_bytes_);
-    // Entries that are not durable yet wait for their backend, which says what that means.
-    if (!due || incoming_ || is_new() || durable_ != log_.last()) return;
-    begin_compaction(effects);
-  }
-  // At least twice as fast as the log grows, so that it ends before the next is due.
-  const std::uint64_t pace = background_ ? setting_.background_image_pace : 2;
-  const std::uint64_t logged = record_bytes_;
-  while (!compaction_->image.finished() && compaction_->written <= pace * logged) {
-    const SharedBytes part = compaction_->image.next();
-    compaction_->written += part.size();
-    write(encode_record(ImageRecord{compaction_->after, part}), image_mode(), effects);
-  }
-  record_bytes_ = logged;  // Without the image.
-  if (!compaction_->image.finished()) return;
-  const Compaction done = *std::move(compaction_);
-  compaction_.reset();
-  image_bytes_ = done.written;
-  write_snapshot(done.after, LogIndex{done.after.value + 1}, image_mode(), effects);
-  effects.push_back(Note{setting_.compacted, {done.image.place().index, done.after.value}});
-  // A node that is no further behind than the previous image is sent entries.
-  drop_entries(image_index_, needed);
-  image_index_ = done.image.place().index;
-}
-
-inline void LogReplica::begin_compaction(Effects& effects) {
-  persist(effects);
-  record_bytes_ = 0;
-  compaction_.emplace(last_record_, ImageParts{place(), *state_});
-  // The image does not have them, and the records that do will go.
-  if (!setting_.snapshots_without_tail) durable_ = commit_;
-  write_changes(image_mode(), effects);
-  // A large tail must not make the next image due, or every step would write it again until it is
-  // committed. A small one counts, as it does in recorded traces.
-  if (record_bytes_ >= std::max<std::uint64_t>(setting_.snapshot_after, method_size_max)) {
-    record_bytes_ = 0;
-  }
-}
-
-/// Effect: the image in the records after that one stands for it and all before.
-inline void LogReplica::write_snapshot(LogIndex after, LogIndex replay_from, WriteMode mode,
-                                       Effects& effects) const {
-  if (!setting_.trims_without_snapshot) {
-    effects.push_back(Persist{Snapshot{after, {encode_head({facts_, replay_from})}}, mode});
-  }
-  effects.push_back(Persist{TrimPrefix{after}, mode});
-}
-
-/// Drops entries up to `through` from memory, except for those after `needed` within the limit.
-inline void LogReplica::drop_entries(EntryIndex through, std::optional<EntryIndex> needed) {
-  if (needed && *needed < through && *needed >= log_.base()) {
-    const std::uint64_t limit =
-        std::max(intervals_kept * setting_.snapshot_after, 2 * image_bytes_);
-    if (log_.bytes_between(*needed, log_.last()) <= limit) through = *needed;
-  }
-  if (through <= log_.base()) return;
-  log_.drop_through(through);
-  while (members_.size() > 1 && members_[1].index <= through) members_.erase(members_.begin());
-}
-
-/// The log on disk grows as large as the state between two images. In memory the applied entries
-/// are bounded by a fraction of that.
-inline void LogReplica::bound_memory(std::optional<EntryIndex> needed) {
-  constexpr std::uint64_t bound_min = std::uint64_t{4} << 20;
-  const std::uint64_t bound = std::max({3 * setting_.snapshot_after, image_bytes_ / 8, bound_min});
-  const EntryIndex applied = std::max(std::min(commit_, durable_), log_.base());
-  if (log_.bytes_between(log_.base(), applied) <= bound) return;
-  // A binary search, because entries that are needed keep the log over the bound for many steps.
-  EntryIndex over = log_.base();
-  EntryIndex within = applied;
-  while (within - over > 1) {
-    const EntryIndex middle = over + (within - over) / 2;
-    (log_.bytes_between(middle, applied) > bound ? over : within) = middle;
-  }
-  drop_entries(within, needed);
-}
-
 inline bool LogReplica::take_part(const ImagePart& part, Effects& effects) {
   if (parts_of(part.index, part.time) == 0) {
     incoming_ = Incoming{part.index, part.time, last_record_};
@@ -545,7 +479,12 @@ inline void LogReplica::encode(StateWriter& out) const {
        {durable_, last_record_.value, record_bytes_, image_bytes_, image_index_}) {
     out.varint(number);
   }
-  out.flag(unreported_);
+  out.u8(static_cast<std::uint8_t>((unreported_ ? 1 : 0) | (checkpoint_ ? 2 : 0)));
+  if (checkpoint_) {
+    out.varint(checkpoint_->allowance);
+    out.varint(checkpoint_->requests.size());
+    for (const RequestId request : checkpoint_->requests) out.varint(request.value);
+  }
   out.varint(synced());
   out.varint(unsynced_.size());
   for (const Unsynced& write : unsynced_) out.varint(write.last);
@@ -565,3 +504,5 @@ inline void LogReplica::encode(StateWriter& out) const {
 }
 
 }  // namespace parley
+
+#include "plugins/kit/backend/log_compaction.h"
