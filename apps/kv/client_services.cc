@@ -250,6 +250,9 @@ void ClientServices::check_health() {
   if (!checks_health_) return;
   health_timer_->start_after(listeners_health_interval);
   if (stopping_) return release_clients("the node is stopping");
+  if (facts_.has_object() && service_.driver().suspension(facts_.instance) != nullptr) {
+    return release_clients("the object is suspended on this node");
+  }
   if (replica() == nullptr && cluster_version() >= 4) {
     return release_clients("this node is no longer a member");
   }

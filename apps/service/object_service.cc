@@ -130,12 +130,39 @@ std::uint32_t ObjectService::version_needed(const ServiceRequest& request) {
   return command ? version_of_command(*called.commands(), *command) : 0;
 }
 
+void ObjectService::set_frozen(InstanceId object, bool is_frozen) {
+  std::erase(frozen_, object);
+  if (is_frozen) frozen_.push_back(object);
+}
+
+/// Why the request cannot succeed on this node; null if it may.
+const char* ObjectService::outage_of(const ServiceRequest& request) const {
+  if (!running_) return node_is_stopping;
+  // An earlier push of the same branch may have been committed, so a push ends as unknown.
+  if (request.port == port_push) return nullptr;
+  if (driver_.suspension(request.instance) != nullptr)
+    return "the object is suspended on this node";
+  if (const DAppEntry* const dapp = dapp_of(tables_.deployment, request.instance)) {
+    const auto is_suspended = [&](const Wire& wire) {
+      return driver_.suspension(wire.to) != nullptr;
+    };
+    if (std::ranges::any_of(dapp->wires, is_suspended))
+      return "a part of the DApp is suspended on this node";
+  }
+  const bool is_frozen = std::ranges::count(frozen_, request.instance) > 0 &&
+                         request.port == port_call &&
+                         resp::parts_of_call(request.value).mode != CallMode::AtLeastOnce;
+  return is_frozen ? "the object is frozen for an upgrade" : nullptr;
+}
+
 /// Sends the request, answers it, or holds it.
 void ObjectService::advance(const SharedPending& pending, Duration now) {
   const ServiceRequest& request = pending->request;
   const Duration left = pending->deadline - now;
   if (request.caller && request.caller->expired()) return;
-  if (!running_) return answer_soon(pending, refusal_of(request, node_is_stopping));
+  if (const char* const why = outage_of(request)) {
+    return answer_soon(pending, refusal_of(request, why));
+  }
   if (left < call_timeout_min) {
     const char* const why =
         pending->deferred_since ? "a blocked client has not yet taken its element" : "no quorum";
@@ -308,11 +335,14 @@ VersionGate& ObjectService::gate_of(InstanceId object) {
 }
 
 ObjectStatus ObjectService::status(InstanceId object) const {
-  return object_status_of(tables_.deployment, self_, driver_.machine(object),
+  const bool is_suspended = driver_.suspension(object) != nullptr;
+  return object_status_of(tables_.deployment, self_,
+                          is_suspended ? nullptr : driver_.machine(object),
                           *driver_.membership(object));
 }
 
 const Object* ObjectService::replica(InstanceId object) const {
+  if (driver_.suspension(object) != nullptr) return nullptr;
   const ObjectEngine* const engine = engine_of(object);
   const SessionObject* const state = engine == nullptr ? nullptr : engine->committed_state();
   return state == nullptr ? nullptr : &state->inner();

@@ -65,6 +65,8 @@ class ObjectService {
   void reload(std::uint64_t derived_quota);
   /// Refuses the requests that are waiting, and all later ones.
   void stop();
+  /// While the object is frozen for an upgrade, calls that write are refused at once.
+  void set_frozen(InstanceId object, bool is_frozen);
 
   /// `done` runs later, from a task of the driver. Precondition: the node hosts the instance.
   void submit(ServiceRequest request, Done done);
@@ -77,7 +79,8 @@ class ObjectService {
 
   ObjectStatus status(InstanceId object) const;
   /// The object after all methods that this node knows to be committed, valid until the node's next
-  /// step. Null if the backend shows none. It is current only while `follows_log`.
+  /// step. Null if the backend shows none, or the object is suspended. It is current only while
+  /// `follows_log`.
   const Object* replica(InstanceId object) const;
   bool follows_log(InstanceId object) const;
   /// Whether one method may touch any number of keys.
@@ -123,6 +126,7 @@ class ObjectService {
   const ReplicaSupervisor* part_without_ids(const ServiceRequest& request) const;
   std::uint32_t version_needed(const ServiceRequest& request);
 
+  const char* outage_of(const ServiceRequest& request) const;
   void advance(const SharedPending& pending, Duration now);
   void hold(const SharedPending& pending);
   void release_held();
@@ -138,6 +142,7 @@ class ObjectService {
   ServiceOptions options_;
   std::vector<std::unique_ptr<ReplicaSupervisor>> supervisors_;
   std::map<InstanceId, VersionGate> gates_;
+  std::vector<InstanceId> frozen_;
   std::deque<SharedPending> held_;
   std::unique_ptr<ServiceDriver::Timer> held_timer_;
   bool running_ = false;

@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "apps/service/agreed_clock.h"
 #include "core/api/machine.h"
@@ -43,6 +44,8 @@ class ServiceDriver {
   /// Valid until the node's next step. Null if the node does not host the instance.
   virtual const Machine* machine(InstanceId instance) const = 0;
   virtual SharedMembership membership(InstanceId instance) const = 0;
+  /// As Node::suspension.
+  virtual const std::string* suspension(InstanceId /*instance*/) const { return nullptr; }
   /// Submits the value to the node. The answer waits until the node's blocking writes are durable.
   virtual void request(InstanceId instance, PortId port, ByteView value, Duration timeout,
                        Answer answer) = 0;

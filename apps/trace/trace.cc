@@ -27,6 +27,8 @@ constexpr std::uint8_t trace_version_settings = 7;
 constexpr std::uint8_t trace_version_min = 5;
 /// In the last byte of a Boot, from version 8 on. Its other bits are then `loss` plus 1, or 0.
 constexpr std::uint8_t boot_background_bit = 0x80;
+/// In front of that byte, once for each suspended instance. Its number and the reason follow.
+constexpr std::uint8_t boot_suspension_mark = 0x40;
 constexpr std::size_t part_size_max = limits::frame_size_max * 4;
 
 // Tags of inputs in the order of the variant; numbers are for ever.
@@ -133,6 +135,11 @@ std::optional<NodeInput> read_input(Tag tag, Reader& in, std::uint32_t principal
       for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
         const InstanceId instance{in.u16()};
         boot.recovered.emplace(instance, read_recovered(in));
+      }
+      while (Reader{in}.u8() == boot_suspension_mark && in.ok()) {
+        in.u8();
+        const InstanceId instance{in.u16()};
+        boot.suspended[instance] = in.text();
       }
       if (in.ok() && in.remaining() > 0) {
         std::uint8_t loss = in.u8();
@@ -249,6 +256,11 @@ Bytes encode_input(const NodeInput& input) {
                    for (const auto& [instance, recovered] : boot.recovered) {
                      out.u16(instance.value);
                      write_recovered(out, recovered);
+                   }
+                   for (const auto& [instance, reason] : boot.suspended) {
+                     out.u8(boot_suspension_mark);
+                     out.u16(instance.value);
+                     out.text(reason);
                    }
                    if (boot.background_writes) {
                      const int loss = boot.loss ? static_cast<int>(*boot.loss) + 1 : 0;

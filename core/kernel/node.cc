@@ -91,6 +91,11 @@ SharedMembership Node::membership(InstanceId instance) const {
   return hosted == nullptr ? nullptr : hosted->membership;
 }
 
+const std::string* Node::suspension(InstanceId instance) const {
+  const State::Hosted* hosted = state_->hosted(instance);
+  return hosted != nullptr && hosted->suspension ? &*hosted->suspension : nullptr;
+}
+
 std::variant<CheckJob, Refusal> Node::inspect(PrincipalId from, ByteView bytes) const {
   return inspect_frame(*state_->tables, *state_->sealer, state_->self, from, bytes);
 }
@@ -220,6 +225,11 @@ void Node::State::boot(const Boot& boot) {
 
 void Node::State::start(Hosted& hosted, const Boot& boot, std::vector<PublicationKey>& resumed) {
   const Recovered nothing;
+  if (boot.suspended.contains(hosted.id)) {
+    hosted.suspension = boot.suspended.at(hosted.id);
+    // Only a started machine can be inspected. Its effects are never performed.
+    return hosted.machine->step(Start{self, hosted.membership, nothing}, effects);
+  }
   const auto found = boot.recovered.find(hosted.id);
   Unwrapped unwrapped =
       unwrap(found == boot.recovered.end() ? nothing : found->second, hosted.id, self,
@@ -236,6 +246,7 @@ void Node::State::arrived(const Arrived& arrived, const SharedBytes& unpacked) {
   if (frame.type == type_bundle) return take_bundle(frame);
   Hosted* target = hosted(frame.instance);
   if (target == nullptr) return note(kernel_notes::instance_unknown, {frame.instance.value});
+  if (target->suspension) return;
   // Whoever hosts the instance is heard. Who of them is a member the machine knows best:
   // one that was removed, and is taken back, may never have heard of those who do it.
   if (target->route != nullptr && !target->route->hosts.contains(frame.issuer)) {
@@ -284,6 +295,10 @@ void Node::State::request(const Request& request) {
   Hosted* target = hosted(request.instance);
   if (target == nullptr) return note(kernel_notes::instance_unknown, {request.instance.value});
   PARLEY_ASSERT(!local_request_of(request.request));
+  if (request.port == port_suspend) {
+    if (!target->suspension) target->suspension = text_of(request.value);
+    return out->replies.push_back({target->id, request.request, {}});
+  }
   if (is_held(*target)) {
     return hold({target->id, request.request, request.port, SharedBytes{request.value}});
   }
@@ -305,6 +320,7 @@ void Node::State::timer_fired(const NodeTimerFired& fired) {
   const PublicationKey key{fired.key.instance, PublicationId{fired.key.timer}};
   const Publication* publication = dissemination.find(key);
   if (publication == nullptr) return;  // Finished while its timer was on its way.
+  if (hosted(key.instance)->suspension) return finish(key);
   const std::size_t stage = publication->stage;
   const Spread next = dissemination.escalate(key);
   if (publication->stage != stage) {
@@ -362,6 +378,7 @@ void Node::State::drain_locals() {
 }
 
 void Node::State::step_machine(Hosted& hosted, const Input& input) {
+  if (hosted.suspension) return;
   effects.clear();
   hosted.machine->step(input, effects);
   answer_draws(hosted, 0);

@@ -48,6 +48,10 @@ enum class Participation : std::uint8_t {
   Refused,      ///< It lost data that it cannot restore, and must stop.
 };
 
+/// A Request to this port takes its instance out of service on this node until the next start, as
+/// if only the instance had crashed. The value is the reason as text. The kernel itself replies.
+inline constexpr PortId port_suspend{0xFE40};
+
 /// The first input, once: what the stores recovered, per instance; instances
 /// that are missing start empty.
 struct Boot {
@@ -60,6 +64,8 @@ struct Boot {
   /// auditor does not pass on a statement that another auditor showed it first.
   bool legacy_dissemination = false;
   bool background_writes = false;  ///< The driver supports them. For Start.
+  /// Instances that start suspended, with the reasons. Their machines do not see their records.
+  std::map<InstanceId, std::string> suspended{};
 };
 
 /// A frame whose evidence was checked with Node::inspect and convinced this node.
@@ -238,6 +244,8 @@ class Node {
   /// Who takes part in it, as far as this node knows; null when not hosted here.
   SharedMembership membership(InstanceId instance) const;
   Participation participation(InstanceId instance) const;
+  /// Why the instance is suspended, or null. Its machine remains, but its state must not be served.
+  const std::string* suspension(InstanceId instance) const;
   /// Null on a node that trusts its stores (Boot::loss), or hosts no object.
   const RecoveryGuard* recovery_guard() const;
 

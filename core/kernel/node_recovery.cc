@@ -47,7 +47,7 @@ bool Node::State::may_exchange(InstanceId instance, PrincipalId peer) {
 }
 
 bool Node::State::is_held(const Hosted& target) const {
-  return target.guarded && guard->holds_inputs(target.id);
+  return target.guarded && !target.suspension && guard->holds_inputs(target.id);
 }
 
 /// A request beyond the limit gets no answer, and its caller times out.

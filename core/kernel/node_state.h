@@ -40,6 +40,7 @@ struct Node::State {
     SharedMembership membership;
     std::vector<PublicationId> finished{};  ///< Durable ones ended since its last record.
     bool guarded = false;                   ///< By the recovery guard.
+    std::optional<std::string> suspension{};
   };
 
   // Inputs.

@@ -61,6 +61,15 @@ groups:
           description: "Calls through this node fail. Its /readyz names the members that it cannot reach."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleynoquorum"
 
+      - alert: ParleyObjectSuspended
+        expr: parley_suspended == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has taken {{ $labels.exported_instance }} out of service"
+          description: "The node serves its other objects. Its /readyz gives the reason and the remedy."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyobjectsuspended"
+
       - alert: ParleyTooFewMembers
         expr: >-
           max by (job, exported_instance) (parley_members_available)

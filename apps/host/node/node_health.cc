@@ -89,6 +89,10 @@ void NodeHealth::observe(Time now) {
   const Node& node = driver_.node();
   const bool works = running_ && !driver_.has_failed() && !disk_stalled(now);
   for (Watched& watched : watched_) {
+    if (node.suspension(watched.route->id) != nullptr) {
+      on_suspended(watched, now);
+      continue;
+    }
     const Participation participation = node.participation(watched.route->id);
     InstanceHealth::View view{.available = works && participation == Participation::Voting,
                               .membership = node.membership(watched.route->id),
@@ -102,10 +106,20 @@ void NodeHealth::observe(Time now) {
   }
 }
 
+/// Forgets all evidence of a leader and a quorum, and reports this node as unavailable.
+void NodeHealth::on_suspended(Watched& watched, Time now) {
+  if (std::exchange(watched.is_suspended, true)) return;
+  const InstanceRoute& route = *watched.route;
+  watched.health = InstanceHealth{route.id, self_};
+  watched.health.observe(now, {.membership = driver_.node().membership(route.id)});
+  log_error(name(self_), label_of(route) + participation_fault(route));
+}
+
 void NodeHealth::ping(Time now) {
   PrincipalSet peers;
   bool ready = true;
   for (const Watched& watched : watched_) {
+    if (watched.is_suspended) continue;
     peers |= watched.health.peers(now) & watched.route->hosts;
     const InstanceHealth::Verdict verdict = watched.health.verdict(now);
     ready = ready && verdict.has_quorum && !verdict.far_behind;
@@ -145,7 +159,7 @@ void NodeHealth::on_heartbeat(PrincipalId from, ByteView frame) {
     const auto found = std::find_if(watched_.begin(), watched_.end(), [&](const Watched& watched) {
       return watched.route->id == report.instance;
     });
-    if (found == watched_.end() || !listens_to(*found->route)) continue;
+    if (found == watched_.end() || found->is_suspended || !listens_to(*found->route)) continue;
     found->health.on_report(now, from, asked, std::move(report));
     if (running_) log_leader_and_quorum(*found, now);
   }
@@ -186,6 +200,9 @@ void NodeHealth::log_leader_and_quorum(Watched& watched, Time now) {
 }
 
 std::string NodeHealth::participation_fault(const InstanceRoute& route) const {
+  if (const std::string* const reason = driver_.node().suspension(route.id)) {
+    return "suspended on this node: " + *reason;
+  }
   switch (driver_.node().participation(route.id)) {
     case Participation::Voting:
       break;
@@ -228,10 +245,11 @@ std::string NodeHealth::quorum_fault(const Watched& watched,
   return reason + ", and " + name(*view.replica->follows) + " has not confirmed that it can commit";
 }
 
-std::string NodeHealth::unready_because() {
+std::string NodeHealth::unready_because(std::optional<InstanceId> only) {
   if (!running_) return "not running";
+  const auto counts = [&](const InstanceRoute& route) { return !only || route.id == *only; };
   for (const InstanceRoute& route : tables_.instances) {
-    if (!route.hosts.contains(self_)) continue;
+    if (!route.hosts.contains(self_) || !counts(route)) continue;
     const std::string fault = participation_fault(route);
     if (!fault.empty()) return label_of(route) + fault;
   }
@@ -242,6 +260,7 @@ std::string NodeHealth::unready_because() {
     return "the disk has not completed a write for " + std::to_string(waited.count()) + " s";
   }
   for (const Watched& watched : watched_) {
+    if (!counts(*watched.route)) continue;
     const InstanceHealth::Verdict verdict = watched.health.verdict(now);
     if (!verdict.has_quorum) {
       return label_of(*watched.route) + "no quorum: " + quorum_fault(watched, verdict);
@@ -252,6 +271,7 @@ std::string NodeHealth::unready_because() {
     }
   }
   for (const InstanceRoute& route : tables_.instances) {
+    if (!counts(route)) continue;
     const Machine* machine = driver_.node().machine(route.id);
     const std::string fault = machine == nullptr ? "" : hierarchy_unready_reason(*machine);
     if (!fault.empty()) return label_of(route) + fault;
@@ -279,6 +299,8 @@ void NodeHealth::add_metrics(MetricsText& out) {
   };
   gauge("parley_has_quorum", "1 while this node has recent evidence of a working quorum.", false,
         [](const Watched&, const Verdict& verdict) { return verdict.has_quorum; });
+  gauge("parley_suspended", "1 while the instance is out of service on this node.", false,
+        [](const Watched& watched, const Verdict&) { return watched.is_suspended; });
   gauge("parley_members_available", "Members that answer this node and can vote.", false,
         [](const Watched&, const Verdict& verdict) { return verdict.available.size(); });
   gauge("parley_members_expected", "Members that the instance has when none has failed.", false,

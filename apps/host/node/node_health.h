@@ -28,7 +28,8 @@ class NodeHealth {
   void on_heartbeat(PrincipalId from, ByteView frame);
 
   /// Why the node cannot serve; empty when it can.
-  std::string unready_because();
+  /// With `only`, the other instances do not count.
+  std::string unready_because(std::optional<InstanceId> only = std::nullopt);
   /// Null if this node does not host the instance, or if the instance has no quorum to watch.
   const InstanceHealth* find(InstanceId instance) const;
   void add_metrics(MetricsText& out);
@@ -47,10 +48,12 @@ class NodeHealth {
     std::optional<InstanceHealth::Leader> leader{};
     SharedMembership membership{};
     std::uint64_t leader_changes = 0;
+    bool is_suspended = false;
   };
 
   void on_tick();
   void observe(Time now);
+  void on_suspended(Watched& watched, Time now);
   void ping(Time now);
   bool disk_stalled(Time now) const;
   void log_members(Watched& watched);

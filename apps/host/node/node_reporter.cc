@@ -218,6 +218,10 @@ void NodeReporter::add_quorum(const InstanceRoute& route, dashboard::InstanceVie
   if (health == nullptr) return;
   const InstanceHealth::Verdict verdict = health->verdict(SteadyClock::now());
   const Membership& membership = *health->view().membership;
+  if (parts_.driver.node().suspension(route.id) != nullptr) {
+    view.role = "suspended";
+    return;
+  }
   view.available = verdict.has_quorum && health->view().available;
   view.leads = verdict.is_leader;
   if (verdict.leader) view.term = verdict.leader->term;

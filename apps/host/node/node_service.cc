@@ -72,17 +72,28 @@ void NodeService::handle_trusted(const HttpRequest& request, HttpListener::Respo
   if (page) return respond(*std::move(page));
   if (path == "/status") return reporter_->serve_status(std::move(respond));
   if (request.path == "/healthz") return respond({.body = "ok\n"});
-  if (request.path == "/readyz") {
-    const std::string because = unready_because();
-    return respond(because.empty() ? HttpResponse{.body = "ready\n"}
-                                   : HttpResponse{.status = 503, .body = because + "\n"});
-  }
+  if (request.path == "/readyz") return respond(readiness(request.query));
   respond({.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics()});
 }
 
-std::string NodeService::unready_because() const {
+HttpResponse NodeService::readiness(std::string_view query) const {
+  std::optional<InstanceId> only;
+  if (constexpr std::string_view key = "object="; query.starts_with(key)) {
+    const InstanceRoute* const route = tables_.instance(query.substr(key.size()));
+    if (route == nullptr || route->id.value > tables_.objects.size() ||
+        !route->hosts.contains(self_)) {
+      return json_failure(404, "expected the name of an object that this node hosts");
+    }
+    only = route->id;
+  }
+  const std::string because = unready_because(only);
+  if (because.empty()) return {.body = "ready\n"};
+  return {.status = 503, .body = because + "\n"};
+}
+
+std::string NodeService::unready_because(std::optional<InstanceId> only) const {
   const std::string conflict = recovery_ == nullptr ? "" : recovery_->unready_because();
-  return conflict.empty() ? health_.unready_because() : conflict;
+  return conflict.empty() ? health_.unready_because(only) : conflict;
 }
 
 void NodeService::serve_object(const HttpRequest& request, std::string_view rest,
@@ -107,6 +118,9 @@ void NodeService::serve_object(const HttpRequest& request, std::string_view rest
     return respond(json_failure(404, "this node does not host the object"));
   }
   if (!running_) return respond(json_failure(503, "the node is stopping; nothing was done"));
+  if (const std::string* const reason = driver_.node().suspension(instance->id)) {
+    return respond(json_failure(503, "the object is suspended on this node: " + *reason));
+  }
   if (port) return call_object(*instance, *port, request, std::move(respond));
   if (what == "members") return serve_members(*instance, request, std::move(respond));
   serve_state(*instance, request, std::move(respond));

@@ -9,6 +9,7 @@
 //   GET  /readyz                  apps/host/node/node_health.h
 //   POST /objects/NAME/CALL       object_call.h
 //        /objects/NAME/members    object_members.h
+//        /objects/NAME/code       apps/host/code/object_codes.h
 //        /objects/NAME/state      object_state.h
 //   POST /objects/NAME/verify     object_verify.h
 //   POST /objects/NAME/rebuild    divergence_guard.h
@@ -37,6 +38,7 @@ namespace parley {
 class DivergenceGuard;
 class NodeHealth;
 class NodeReporter;
+class ObjectCodes;
 class RecoveryMonitor;
 class ReloadStatus;
 
@@ -78,14 +80,18 @@ class NodeService {
   void serve(ProgramPorts& programs) { programs_ = &programs; }
   void serve(DivergenceGuard& divergence) { divergence_ = &divergence; }
   void serve(NodeReporter& reporter) { reporter_ = &reporter; }
+  void serve(ObjectCodes& codes) { codes_ = &codes; }
+  const ObjectCodes* codes() const { return codes_; }
 
   /// Why the node cannot serve; empty when it can.
-  std::string unready_because() const;
+  /// With `only`, the other instances do not count.
+  std::string unready_because(std::optional<InstanceId> only = std::nullopt) const;
   const NodeHealth& health() const { return health_; }
   std::string metrics() const;
 
  private:
   std::optional<HttpResponse> refusal_of(const HttpRequest& request, bool loopback) const;
+  HttpResponse readiness(std::string_view query) const;
   void serve_object(const HttpRequest& request, std::string_view rest,
                     HttpListener::Respond respond);
   void serve_program(const HttpRequest& request, std::string_view rest,
@@ -113,6 +119,7 @@ class NodeService {
   DivergenceGuard* divergence_ = nullptr;
   ProgramPorts* programs_ = nullptr;
   NodeReporter* reporter_ = nullptr;
+  ObjectCodes* codes_ = nullptr;
 };
 
 }  // namespace parley

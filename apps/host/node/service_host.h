@@ -49,6 +49,9 @@ class ServiceHost final : private ServiceDriver {
   SharedMembership membership(InstanceId instance) const override {
     return driver_.node().membership(instance);
   }
+  const std::string* suspension(InstanceId instance) const override {
+    return driver_.node().suspension(instance);
+  }
   void request(InstanceId instance, PortId port, ByteView value, Duration timeout,
                Answer answer) override {
     driver_.request(instance, port, value, timeout, std::move(answer));

@@ -25,8 +25,10 @@ ClusterView::Node announced_node(const PrincipalEntry& principal, const std::str
 
 ClusterView view_of_cluster(const ClientPortParts& parts, const PortFacts& facts,
                             InstanceId object) {
+  // Clients of the store must not be turned away because another object has failed.
+  const auto only = facts.has_object() ? std::optional{object} : std::nullopt;
   ClusterView view{.deployment = facts.deployment,
-                   .unready_because = parts.service.unready_because()};
+                   .unready_because = parts.service.unready_because(only)};
   PrincipalSet listed{parts.self};
   InstanceHealth::Verdict verdict;
   if (const InstanceHealth* health =

@@ -41,6 +41,10 @@ class SimulatedHosts::Host final : public ServiceDriver {
   std::unique_ptr<Timer> make_timer(Task task) override {
     return std::make_unique<VirtualTimer>(*this, std::move(task));
   }
+  const std::string* suspension(InstanceId instance) const override {
+    const Node* const kernel = all_.world_.kernel(node_);
+    return kernel == nullptr ? nullptr : kernel->suspension(instance);
+  }
   const Machine* machine(InstanceId instance) const override {
     return all_.world_.machine(node_, instance);
   }

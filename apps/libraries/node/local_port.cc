@@ -122,6 +122,7 @@ void LocalPort::submit(InstanceId program, const NamedArguments& input, const Sh
 }
 
 std::optional<std::string> LocalPort::leader(InstanceId object) const {
+  if (parts_.driver.node().suspension(object) != nullptr) return std::nullopt;
   const Machine* const machine = parts_.driver.node().machine(object);
   const std::optional<PrincipalId> found =
       machine == nullptr ? std::nullopt : machine->principal_named("leader");
