@@ -12,6 +12,9 @@ class Factory final : public ObjectFactory {
   std::unique_ptr<Object> create(const Config&) const override {
     return std::make_unique<Oracle>();
   }
+  LogCompatibility log_compatibility(const Config&) const override {
+    return {every_parley_release, "domain lease heartbeat silence_min replace_after"};
+  }
 };
 
 constexpr std::int64_t millisecond = 1'000'000;

@@ -56,14 +56,15 @@ EngineSpec with_marks(EngineSpec spec, bool is_canonical) {
 class TablesBuilder {
  public:
   TablesBuilder(const Deployment& deployment, const Catalogue& catalogue, HashFunction hash,
-                bool checks_bodies, RoleEngines engines = {}, ProcessorClock clock = nullptr)
+                bool checks_bodies, RoleEngines engines = {}, HostHooks hooks = {})
       : tables_(std::make_shared<Tables>()),
         checks_bodies_(checks_bodies),
         engines_(std::move(engines)) {
     tables_->deployment = deployment;
     tables_->catalogue = &catalogue;
     tables_->hash = hash;
-    tables_->clock = clock;
+    tables_->clock = hooks.clock;
+    tables_->observer = hooks.observer;
     tables_->compression = zstd_compression();
     tables_->seal_domain = SealDomain{deployment.name, deployment.key_epoch};
   }
@@ -210,7 +211,9 @@ class TablesBuilder {
                    user + ": plugin '" + entry.object.name + "' did not create an object"};
     }
     if (keeps_log) {
-      object = std::make_unique<SessionObject>(std::move(object), release_cluster_version());
+      object = std::make_unique<SessionObject>(
+          std::move(object), release_cluster_version(),
+          PluginWatch{tables_->observer, object_instance(tables_->objects.size())});
     }
     if (PreparingObject* const preparing = object->preparing())
       preparing->use_clock(tables_->clock);
@@ -401,8 +404,8 @@ class TablesBuilder {
 
 Result<std::shared_ptr<const Tables>> make_tables(const Deployment& deployment,
                                                   const Catalogue& catalogue, HashFunction hash,
-                                                  bool checks_bodies, ProcessorClock clock) {
-  return TablesBuilder{deployment, catalogue, hash, checks_bodies, {}, clock}.build();
+                                                  bool checks_bodies, HostHooks hooks) {
+  return TablesBuilder{deployment, catalogue, hash, checks_bodies, {}, hooks}.build();
 }
 
 Result<std::shared_ptr<const Tables>> make_lab_tables(const Deployment& deployment,

@@ -14,11 +14,16 @@ namespace parley {
 /// that the upgrade test can link a program that stands for the next release.
 std::uint32_t release_cluster_version();
 
+/// What only a production host gives to the tables.
+struct HostHooks {
+  ProcessorClock clock = nullptr;
+  PluginObserver observer = nullptr;
+};
+
 /// Resolves every plugin name. The error names the first one that is missing.
 /// `catalogue` outlives the tables. `checks_bodies`: as ProgramSpec, for laboratories.
 Result<std::shared_ptr<const Tables>> make_tables(const Deployment& deployment,
                                                   const Catalogue& catalogue, HashFunction hash,
-                                                  bool checks_bodies = false,
-                                                  ProcessorClock clock = nullptr);
+                                                  bool checks_bodies = false, HostHooks hooks = {});
 
 }  // namespace parley

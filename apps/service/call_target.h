@@ -12,6 +12,7 @@
 
 #include "apps/service/data_commands.h"
 #include "core/api/call.h"
+#include "core/base/plugin_watch.h"
 
 namespace parley::resp {
 
@@ -62,6 +63,7 @@ class CallTarget {
   std::shared_ptr<const Object> object_{};          ///< Empty, and without the sessions around it.
   std::shared_ptr<const DataCommands> commands_{};  ///< Refers to object_.
   bool has_sessions_ = false;
+  PluginWatch watch_{};
 };
 
 }  // namespace parley::resp

@@ -107,8 +107,9 @@ int exit_code_of(const DeploymentReading& reading) {
   return reading.source_is_bad ? exit_code::bad_source : exit_code::configuration;
 }
 
-Result<std::shared_ptr<const Tables>> OpenedDeployment::tables(ProcessorClock clock) const {
-  return make_tables(deployment, *catalogue, &sha256, exploration, clock);
+Result<std::shared_ptr<const Tables>> OpenedDeployment::tables(ProcessorClock clock,
+                                                               PluginObserver observer) const {
+  return make_tables(deployment, *catalogue, &sha256, exploration, {clock, observer});
 }
 
 Result<std::shared_ptr<const Tables>> OpenedDeployment::tables_to_inspect() const {

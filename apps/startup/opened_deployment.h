@@ -63,7 +63,8 @@ struct OpenedDeployment {
   /// `catalogue` with stand-ins for an application's classes. Null if it lacks none.
   std::unique_ptr<const Catalogue> with_stand_ins{};
 
-  Result<std::shared_ptr<const Tables>> tables(ProcessorClock clock = nullptr) const;
+  Result<std::shared_ptr<const Tables>> tables(ProcessorClock clock = nullptr,
+                                               PluginObserver observer = nullptr) const;
   /// For a command that applies no method, and so needs no class of an application.
   Result<std::shared_ptr<const Tables>> tables_to_inspect() const;
 };

@@ -278,12 +278,23 @@ class Object : public CallSyntax {
   virtual PreparingObject* preparing() { return nullptr; }
 };
 
+/// The code with which an object plugin may share a log (docs/plugins/changing.md).
+struct LogCompatibility {
+  /// The first version that gave methods and snapshots their present meaning. Empty: this one.
+  std::string version{};
+  std::string settings{};  ///< Those that affect no state and no result, separated by spaces.
+};
+/// The LogCompatibility::version of Parley's own objects, which follow the cluster version.
+inline constexpr const char* every_parley_release = "parley";
+
 class ObjectFactory {
  public:
   virtual ~ObjectFactory() = default;
   virtual std::unique_ptr<Object> create(const Config& config) const = 0;
   /// The source that the plugin was compiled from. Only a RoleObjectFactory has one.
   virtual std::string_view ado_source() const { return {}; }
+  /// By default, only the same version with the same settings may apply a log's entries.
+  virtual LogCompatibility log_compatibility(const Config& /*config*/) const { return {}; }
 };
 
 }  // namespace parley

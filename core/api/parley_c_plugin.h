@@ -173,6 +173,11 @@ typedef struct parley_c_object_functions {
   /// Optional. Appends the name of the only part of the state that the method reads and changes.
   /// Fails if the method needs the whole state, which a backend such as caspaxos cannot serve.
   int (*partition)(const void* state, parley_c_bytes method, parley_c_output* name);
+  /// Optional. The first `version` that gave methods and snapshots their present meaning. Without
+  /// it, no other version may replay this one's log or replicate with it.
+  const char* compatible_version;
+  /// Optional. The fields that affect no state and no result, separated by spaces.
+  const char* compatible_settings;
 } parley_c_object_functions;
 
 #if defined(__GNUC__)

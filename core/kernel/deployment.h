@@ -201,7 +201,8 @@ struct Deployment {
   std::vector<TopologyEntry> topologies{};
   std::vector<ObjectEntry> objects;
   std::vector<ProgramEntry> programs;
-  std::vector<DAppEntry> dapps{};  ///< Their instances come after those of the programs.
+  std::vector<DAppEntry> dapps{};    ///< Their instances come after those of the programs.
+  Duration plugin_call_limit = 20s;  ///< 0: a call may take any time.
   std::uint64_t key_epoch = 1;
   std::string key_directory{};  ///< Empty: `keys` in the data directory.
 

@@ -379,6 +379,7 @@ void Node::State::drain_locals() {
 
 void Node::State::step_machine(Hosted& hosted, const Input& input) {
   if (hosted.suspension) return;
+  const WatchedCall call{{observer, hosted.id}, PluginEvent::Step};
   effects.clear();
   hosted.machine->step(input, effects);
   answer_draws(hosted, 0);

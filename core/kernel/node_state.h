@@ -196,6 +196,7 @@ struct Node::State {
   void note(const NoteDeclaration& declaration, std::initializer_list<std::uint64_t> values);
 
   const Tables* tables;  ///< After a Reload, `sealer` owns them.
+  PluginObserver observer = tables->observer;
   PrincipalId self;
   Chooser& chooser;
   std::shared_ptr<const Sealer> sealer;

@@ -12,6 +12,7 @@
 
 #include "core/api/hash.h"
 #include "core/api/preparing_object.h"
+#include "core/base/plugin_watch.h"
 #include "core/kernel/catalogue.h"
 #include "core/kernel/deployment.h"
 #include "core/kernel/frame.h"
@@ -138,7 +139,8 @@ struct Tables {
   Deployment deployment;
   const Catalogue* catalogue = nullptr;
   HashFunction hash = nullptr;
-  ProcessorClock clock = nullptr;  ///< Given to each PreparingObject. Only production has one.
+  ProcessorClock clock = nullptr;     ///< Given to each PreparingObject. Only production has one.
+  PluginObserver observer = nullptr;  ///< Likewise.
   Compression compression{};
   SealDomain seal_domain{"", 0};
   std::vector<Mechanism> mechanisms;

@@ -288,6 +288,10 @@ class CObjectFactory final : public ObjectFactory {
   std::unique_ptr<Object> create(const Config& config) const override {
     return std::make_unique<CObject>(table_, CConfig{table_->plugin, config});
   }
+  LogCompatibility log_compatibility(const Config& /*config*/) const override {
+    const auto text = [](const char* optional) { return optional == nullptr ? "" : optional; };
+    return {text(table_->compatible_version), text(table_->compatible_settings)};
+  }
 
  private:
   SharedTable<Functions> table_;

@@ -220,6 +220,7 @@ std::optional<MemoResult> decode_memo_result(ByteView result) {
 
 SessionObject::SessionObject(const SessionObject& other)
     : Object(other),
+      watch_(other.watch_),
       inner_(other.inner_->clone()),
       supported_(other.supported_),
       memory_(other.memory_),

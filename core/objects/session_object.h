@@ -32,6 +32,7 @@
 
 #include "core/api/managed_object.h"
 #include "core/api/preparing_object.h"
+#include "core/base/plugin_watch.h"
 #include "core/objects/client_calls.h"
 #include "core/objects/cluster_settings.h"
 #include "core/objects/large_values.h"
@@ -48,6 +49,12 @@ enum class MemoKind : std::uint8_t {
   ResultDropped = 2,  ///< Applied before; its large result is no longer kept.
   Incomplete = 3,     ///< Answers a piece. The offset of the next piece follows, as a varint.
 };
+
+/// This method freezes the object, and with the description of some code appended, it unfreezes
+/// it. A frozen object skips writes, and its snapshots begin with the last three of these bytes.
+inline constexpr std::uint8_t freeze_prefix[] = {2, 0, 'F', 'R'};
+/// The result of a skipped write. The engine does not let it pass as a commit.
+inline constexpr std::string_view frozen_result = "\xF7\x9C\x03\xD1 frozen \x8E\xB5\x1A\xE4";
 
 using SessionId = std::uint64_t;
 
@@ -103,8 +110,9 @@ class SessionObject final : public Object, public PreparingObject {
 
   /// `supported`: the highest cluster version that it applies entries under.
   explicit SessionObject(std::unique_ptr<Object> inner,
-                         std::uint32_t supported = cluster_version_supported)
-      : inner_(std::move(inner)), supported_(supported) {}
+                         std::uint32_t supported = cluster_version_supported,
+                         PluginWatch watch = {})
+      : watch_(watch), inner_(std::move(inner)), supported_(supported) {}
 
   Bytes apply(ByteView method) override;
   void snapshot(Bytes& out) const override;
@@ -131,6 +139,8 @@ class SessionObject final : public Object, public PreparingObject {
   std::uint64_t stamp_of(ByteView method) const;
 
   const Object& inner() const { return *inner_; }
+  const PluginWatch& watch() const { return watch_; }
+  bool is_frozen() const { return memory_->is_frozen; }
   /// The wrapped object if it takes a memory quota, otherwise null.
   const ManagedObject* managed() const { return dynamic_cast<const ManagedObject*>(inner_.get()); }
   const ClusterSettings& settings() const { return memory_->settings; }
@@ -158,6 +168,7 @@ class SessionObject final : public Object, public PreparingObject {
     /// Shared separately, so that calls without ids do not copy it. Null: empty.
     std::shared_ptr<ClientCalls> client_calls{};
     LargeValues large{};
+    bool is_frozen = false;
 
     /// What a result takes to remember: most are smaller than what holds them.
     static std::size_t bytes_of(ByteView result) { return 112 + result.size(); }
@@ -196,6 +207,7 @@ class SessionObject final : public Object, public PreparingObject {
   bool read_memory(PartReader& reader, Memory& memory, StateUpload& upload) const;
   Memory& memory();
 
+  PluginWatch watch_;
   std::unique_ptr<Object> inner_;
   std::uint32_t supported_;
   /// Shared by clones until one of them changes it.

@@ -78,6 +78,8 @@ struct InstanceView {
   std::vector<Group> groups{};  ///< Those in which this node acts for a member.
   std::string leader{};         ///< The leader that this node knows; empty: none.
   Comparison comparison{};
+  /// Empty, "freezing", or "frozen" once the node may be restarted with other code.
+  std::string upgrade{};
 };
 
 struct NodeReport {

@@ -19,6 +19,14 @@ namespace parley {
 inline constexpr const char* application_type = "application";
 inline constexpr std::uint64_t application_guarantees = PARLEY_GUARANTEE_NEEDS_LOG;
 
+/// A second base class of an initial state.
+class VersionedObject {
+ public:
+  virtual ~VersionedObject() = default;
+  /// Empty: the application's class declares none.
+  virtual std::string code_version() const = 0;
+};
+
 /// The initial states, by the name of the object.
 using ApplicationObjects = std::map<std::string, std::shared_ptr<const Object>>;
 

@@ -308,7 +308,7 @@ class DatagramTransport final : public Transport {
     if (!context_.greeter.proves(sealed, HelloKind::Beats, hello.answered)) {
       return context_.refuse_evidence(from, source.text());
     }
-    if (!context_.met(from, hello.incarnation)) {
+    if (!context_.met(from, hello.incarnation, hello.extensions)) {
       return static_cast<void>(++context_.statistics.refusals.outlived);
     }
     const bool is_new = !linked(from);

@@ -92,7 +92,8 @@ Bytes Greeter::hello(HelloKind kind, PrincipalId to, std::uint64_t nonce,
                                     .wanted = to,
                                     .incarnation = incarnation_,
                                     .nonce = nonce,
-                                    .answered = answered});
+                                    .answered = answered,
+                                    .extensions = answered == 0 ? ByteView{} : extensions_});
   SharedBytes evidence;
   const AuthenticationRoute* route = route_of(tables_, self_, to);
   if (answered != 0 && route != nullptr) {

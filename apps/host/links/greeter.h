@@ -26,6 +26,9 @@ class Greeter {
   /// Uses the new keys and rules. Precondition: `tables` has been updated to `next.tables`.
   void reload(const Reload& next);
 
+  /// Every sealed hello carries these bytes.
+  void set_extensions(Bytes extensions) { extensions_ = std::move(extensions); }
+
   /// A whole link message. It is sealed when it answers a nonce.
   Bytes hello(HelloKind kind, PrincipalId to, std::uint64_t nonce, std::uint64_t answered) const;
 
@@ -52,6 +55,7 @@ class Greeter {
   std::uint64_t deployment_;
   Digests principals_;
   Digests objects_;
+  Bytes extensions_;
   std::unique_ptr<const Sealer> sealer_;
 };
 

@@ -72,7 +72,7 @@ struct Hello {
   std::uint64_t nonce = 0;     ///< To be answered by the other end.
   std::uint64_t answered = 0;  ///< The other end's nonce; 0: not heard yet.
   LinkVersions versions = link_versions;
-  ByteView extensions{};  ///< This version sends none.
+  ByteView extensions{};  ///< See apps/host/code/peer_codes.h.
 };
 
 /// A hello as it came: what was said, the bytes that say it, and what vouches for them.

@@ -15,11 +15,12 @@ constexpr std::size_t tls_failures_count_max = 64;
 
 }  // namespace
 
-bool LinkContext::met(PrincipalId peer, std::uint64_t its_incarnation) const {
+bool LinkContext::met(PrincipalId peer, std::uint64_t its_incarnation, ByteView extensions) const {
   PeerLife& life = lives[peer.value];
   if (life.current == its_incarnation) return true;
   if (life.previous == its_incarnation) return false;
   life.previous = std::exchange(life.current, its_incarnation);
+  receiver.on_peer_greeted(peer, extensions);
   if (life.previous == 0) return true;
   if (worth_saying(++counters(peer).restarts)) {
     log_info(self_name(), name(peer) + " has restarted");

@@ -28,6 +28,8 @@ class LinkReceiver {
   /// `frame` is valid during the call.
   virtual void on_frame(PrincipalId from, ByteView frame) = 0;
   virtual void on_peer_restarted(PrincipalId peer) = 0;
+  /// The extensions of a peer's authenticated hello, before any frame of that incarnation.
+  virtual void on_peer_greeted(PrincipalId /*peer*/, ByteView /*extensions*/) {}
   /// The frames of one wake-up have been given.
   virtual void settle() = 0;
   /// Whether the link from `peer` had better not be read for now.
@@ -121,7 +123,7 @@ struct LinkContext {
   LinkCounters& counters(PrincipalId peer) const { return statistics.peers[peer.value]; }
   /// Effect: the peer is in this life, as a hello has proven; a new one is reported.
   /// False: that life has ended, and the hello was on its way for long.
-  bool met(PrincipalId peer, std::uint64_t its_incarnation) const;
+  bool met(PrincipalId peer, std::uint64_t its_incarnation, ByteView extensions) const;
   /// Effect: counts and says, not too often, that somebody could not prove to be `peer`.
   void refuse_evidence(PrincipalId peer, const std::string& address) const;
   /// Counts a connection with `who` that TLS has ended, and logs it at growing intervals.
@@ -185,6 +187,8 @@ class Links final : public FrameOutlet {
   /// listen(). Later calls keep every connection whose kind has not changed.
   void use_tls(LinkTls tls);
   const LinkTls& tls() const { return tls_; }
+  /// Sets the extensions of this node's hellos. Precondition: before listen().
+  void announce(Bytes extensions) { greeter_.set_extensions(std::move(extensions)); }
   /// Effect: listens on every kind of link that leads to this node.
   Status listen();
   /// Takes in appended principals, and redials peers whose address has changed. Other connections

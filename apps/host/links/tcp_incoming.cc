@@ -179,7 +179,7 @@ bool IncomingLink::take_hello(ByteView message) {
   timer_.start_after(context_.patience.frame);
   parser_.limit(context_.deployment.limits.frame_bytes);
   greeted_(*from_, incarnation_);
-  return context_.met(*from_, incarnation_);
+  return context_.met(*from_, incarnation_, hello.extensions);
 }
 
 /// Until the other end has answered in its turn it is a stranger.

@@ -204,7 +204,7 @@ void OutgoingLink::take_answer(ByteView message) {
           context_.greeter.hello(HelloKind::Confirms, peer_, nonce_, hello.nonce))) {
     return retry("the handshake could not be sent");
   }
-  if (!context_.met(peer_, hello.incarnation))
+  if (!context_.met(peer_, hello.incarnation, hello.extensions))
     return retry("the reply came from an earlier incarnation");
   link();
 }

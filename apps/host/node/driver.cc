@@ -104,7 +104,9 @@ void Driver::on_frame(PrincipalId from, ByteView frame) {
 void Driver::on_checked(PrincipalId from, const FrameView& frame, bool authentic) {
   if (authentic) {
     rejected_peers_.on_accepted(from, frame.instance);
-    return step(Arrived{from, frame});
+    const Arrived arrived{from, frame};
+    if (filter_ == nullptr || filter_->admit(arrived)) step(arrived);
+    return;
   }
   const std::uint64_t count = rejected_peers_.on_rejected(from, frame.instance, SteadyClock::now());
   if (worth_saying(count)) {
@@ -122,6 +124,10 @@ void Driver::on_peer_restarted(PrincipalId peer) {
   checks_.forget(peer);
   step(PeerRestarted{peer});
   outlet_->resume(peer);
+}
+
+void Driver::on_peer_greeted(PrincipalId peer, ByteView extensions) {
+  if (filter_ != nullptr) filter_->on_peer_greeted(peer, extensions);
 }
 
 bool Driver::congested(PrincipalId peer) const {
@@ -206,6 +212,7 @@ void Driver::step_now(const NodeInput& input) {
     node_.step(input, output_);
   }
   reporter_->reclaim();
+  if (failed_) return;
   if (parts_.trace != nullptr) record(recorded);
   if (parts_.programs != nullptr) parts_.programs->on_step(node_, input, output_.notes);
   count_output();

@@ -60,6 +60,18 @@ class ProgramWatcher {
   virtual void on_outputs(const std::vector<NodeOutput::Told>& outputs) = 0;
 };
 
+/// Decides with which peers an instance may replicate.
+class PeerFilter {
+ public:
+  virtual ~PeerFilter() = default;
+  /// As LinkReceiver::on_peer_greeted.
+  virtual void on_peer_greeted(PrincipalId peer, ByteView extensions) = 0;
+  /// Whether the node may step with this authentic statement.
+  virtual bool admit(const Arrived& arrived) = 0;
+  /// Why the peer's statements for the instance are dropped; null if they are not.
+  virtual const std::string* objection(PrincipalId peer, InstanceId instance) const = 0;
+};
+
 struct DriverStatistics {
   std::array<std::uint64_t, std::variant_size_v<NodeInput>> inputs{};
   std::uint64_t persists = 0;
@@ -102,6 +114,9 @@ class Driver final : public LinkReceiver, private Chooser {
   void attach(FrameOutlet& outlet) { outlet_ = &outlet; }
   /// The same for programs; without it nobody hears them.
   void attach(ProgramWatcher& watcher) { watcher_ = &watcher; }
+  void attach(PeerFilter& filter) { filter_ = &filter; }
+  /// Null: all peers are admitted.
+  const PeerFilter* filter() const { return filter_; }
   /// Where health checks go, which are frames but no statements (apps/host/health/heartbeat.h).
   void attach_heartbeats(std::function<void(PrincipalId from, ByteView frame)> take) {
     take_heartbeat_ = std::move(take);
@@ -119,6 +134,7 @@ class Driver final : public LinkReceiver, private Chooser {
 
   void on_frame(PrincipalId from, ByteView frame) override;
   void on_peer_restarted(PrincipalId peer) override;
+  void on_peer_greeted(PrincipalId peer, ByteView extensions) override;
   bool congested(PrincipalId peer) const override;
   /// Effect: what the last steps wrote begins to be synced, what they sent
   /// leaves. To be called when a wake-up's inputs are through.
@@ -128,6 +144,8 @@ class Driver final : public LinkReceiver, private Chooser {
   void change_membership(InstanceId instance, SharedMembership membership);
   /// The node steps with it. Parts::tables and Parts::keys stay those of its start.
   void reload(const Reload& next);
+  /// Ends the node with Parts::failed. If a step is running, none of its output is performed.
+  void fail(const Error& error);
 
   /// Nothing is being checked, synced or held back.
   bool idle() const {
@@ -172,7 +190,6 @@ class Driver final : public LinkReceiver, private Chooser {
   void change_timers();
   /// Effect: the rest of a step whose writes are durable, unless the guard objects.
   void perform(const NodeOutput& output);
-  void fail(const Error& error);
   void answer(Answer answer, std::optional<SharedBytes> value);
   void settle_soon();
   void take_writes();
@@ -196,6 +213,7 @@ class Driver final : public LinkReceiver, private Chooser {
   Node node_;
   FrameOutlet* outlet_ = nullptr;
   ProgramWatcher* watcher_ = nullptr;
+  PeerFilter* filter_ = nullptr;
   std::function<void(PrincipalId, ByteView)> take_heartbeat_;
   Task on_settled_;
   std::function<void(SteadyClock::time_point now)> before_input_;

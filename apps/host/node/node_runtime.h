@@ -26,6 +26,7 @@
 
 namespace parley {
 
+class CallMonitor;
 class NodeReporter;
 
 class NodeRuntime {
@@ -69,6 +70,7 @@ class NodeRuntime {
     return {loop_, tables_, setup_.self, *driver_, *service_, process_, objects_->service()};
   }
   ProgramPorts& programs() { return *programs_; }
+  CallMonitor& calls() { return *calls_; }
 
   /// Any thread. Does all of a reload that can fail, and changes nothing. The returned task applies
   /// the reload on the node's thread.
@@ -81,6 +83,7 @@ class NodeRuntime {
  private:
   explicit NodeRuntime(Setup setup);
   Status open_parts();
+  Status supervise_plugins();
   Status open_client_port();
   Status open_http();
   void use_password(const Result<std::string>& password);
@@ -116,6 +119,8 @@ class NodeRuntime {
   std::unique_ptr<ProgramGuard> guard_;  // Null: no [check] programs.
   Boot recovered_;
   std::unique_ptr<Driver> driver_;
+  std::shared_ptr<CallMonitor> calls_;
+  std::shared_ptr<ObjectCodes> codes_;
   std::unique_ptr<RecoveryMonitor> recovery_;
   std::unique_ptr<Links> links_;
   std::unique_ptr<NodeHealth> health_;

@@ -12,6 +12,9 @@ class Factory final : public ObjectFactory {
   std::unique_ptr<Object> create(const Config&) const override {
     return std::make_unique<KeyValues>();
   }
+  LogCompatibility log_compatibility(const Config&) const override {
+    return {every_parley_release};
+  }
 };
 
 constexpr PluginDescription description{

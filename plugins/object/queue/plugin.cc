@@ -10,6 +10,9 @@ namespace {
 class Factory final : public ObjectFactory {
  public:
   std::unique_ptr<Object> create(const Config&) const override { return std::make_unique<Queue>(); }
+  LogCompatibility log_compatibility(const Config&) const override {
+    return {every_parley_release};
+  }
 };
 
 constexpr PluginDescription description{
