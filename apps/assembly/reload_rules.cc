@@ -356,7 +356,7 @@ std::vector<std::string> changed_tables(const Deployment& running, const Deploym
     if (!std::ranges::equal(running.*list, next.*list, same)) names.emplace_back(name);
   };
   using D = const Deployment&;
-  compare("plugins", [](D d) { return d.plugin_directories; });
+  compare("plugins", [](D d) { return std::pair{d.plugin_directories, d.plugin_call_limit}; });
   compare_lists("principals", &Deployment::principals, [](const auto& a, const auto& b) {
     return a.address == b.address && a.metrics == b.metrics && a.resp == b.resp;
   });

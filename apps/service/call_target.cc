@@ -54,7 +54,10 @@ CallTarget CallTarget::of_object(const Object& replicated) {
   CallTarget target{*object};
   target.replicated_ = &replicated;
   target.object_ = object;
-  target.has_sessions_ = dynamic_cast<const SessionObject*>(&replicated) != nullptr;
+  const auto* const sessions = dynamic_cast<const SessionObject*>(&replicated);
+  target.has_sessions_ = sessions != nullptr;
+  if (sessions != nullptr) target.watch_ = sessions->watch();
+  const WatchedCall call{target.watch_, PluginEvent::Translate};
   const std::string_view probe[] = {"COMMAND"};
   if (object->parse_client_call(probe, {})) return target;
   const std::unique_ptr<Object> baseline =
@@ -71,6 +74,7 @@ CallTarget CallTarget::of_dapp(const CallSyntax& syntax) {
 CallTarget::Method CallTarget::parse(std::span<const std::string> words,
                                      std::string_view caller) const {
   if (words.empty()) return {.error = "expected a method"};
+  const WatchedCall call{watch_, PluginEvent::Translate};
   CallSyntax::ParsedCall parsed = parse_words(words, caller);
   std::optional<Words> split;
   // An object that understands the text knows its types, so the text is split only otherwise.
@@ -147,6 +151,7 @@ CommandReply CallTarget::value_reply(ByteView result) const {
     std::optional<CommandReply> reply = decode_command_reply(result);
     return reply ? *std::move(reply) : failure("ERR the object's answer is malformed");
   }
+  const WatchedCall call{watch_, PluginEvent::Translate};
   if (const std::string error = syntax_->error_for_client(result); !error.empty()) {
     return failure("UNDEFINED " + error);
   }

@@ -33,6 +33,7 @@ parley_kind kind_named(std::string_view name);
 struct Plugin {
   const parley_plugin* descriptor;
   std::shared_ptr<void> factory;
+  std::string file{};  ///< Empty: it was not loaded from a file.
 };
 
 class Catalogue {

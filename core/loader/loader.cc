@@ -162,6 +162,7 @@ LoadedPlugins load_plugins(const PluginScan& scan, std::span<const PluginKey> wa
     if (auto* refusal = std::get_if<PluginRefusal>(&result)) {
       loaded.refusals.push_back(std::move(*refusal));
     } else {
+      std::get<Plugin>(result).file = file.path;
       loaded.catalogue.add(std::get<Plugin>(std::move(result)));
       if (!file.warning.empty()) loaded.warnings.push_back(file.warning);
     }

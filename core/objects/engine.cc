@@ -106,7 +106,9 @@ void ObjectEngine::on_submit(const Submit& submit, Effects& effects) {
   if (submit.port == port_engine_settings) return on_settings(submit, effects);
   if (submit.port == port_host_reports) return on_reports(submit, effects);
   if (submit.port == port_engine_hosts) return on_hosts(submit, effects);
-  if (submit.port == port_engine_mark) return on_mark(submit, effects);
+  if (submit.port == port_engine_mark || submit.port == port_engine_freeze) {
+    return on_mark(submit, effects);
+  }
   if (submit.port == port_engine_time) {
     clock_.set(Reader{submit.value}.varint());
     return effects.push_back(Reply{submit.request, {}});
@@ -170,6 +172,10 @@ bool ObjectEngine::call_directly(RequestId request, Effects& effects) {
 void ObjectEngine::sort_out(Effects& from_backend, Effects& effects) {
   for (Effect& effect : from_backend) {
     Reply* reply = std::get_if<Reply>(&effect);
+    if (reply != nullptr && text_of(reply->value).ends_with(frozen_result) &&
+        decode_outcome(reply->value).value_or(Outcome{}).value.size() == frozen_result.size()) {
+      reply->value = SharedBytes{encode_outcome({.kind = OutcomeKind::Unknown})};
+    }
     if (reply != nullptr && (reply->request.value & engine_request_bit) != 0) {
       on_outcome(reply->request, reply->value, effects);
       continue;

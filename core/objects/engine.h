@@ -53,6 +53,7 @@ inline constexpr PortId port_host_clock{0xFE13};
 inline constexpr PortId port_engine_time{0xFE14};  ///< Takes a varint, for MethodClock.
 /// Takes a u64, and makes one attempt to log a mark with that id. The answer is a CallResult.
 inline constexpr PortId port_engine_mark{0xFE1A};
+inline constexpr PortId port_engine_freeze{0xFE41};  ///< Likewise for a method with freeze_prefix.
 inline constexpr std::size_t host_report_size_max = 256;
 /// The engine's own timer; a backend uses lower ones.
 inline constexpr TimerId timer_engine_tick{0x8000'0000};

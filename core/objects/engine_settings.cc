@@ -95,7 +95,8 @@ void ObjectEngine::on_mark(const Submit& submit, Effects& effects) {
        .mode = CallMode::AtMostOnce,
        .attempts_left = 1,
        .ticks_left = 4 * forward_ticks + disk_ticks_,
-       .method = mark_method(Reader{submit.value}.u64()),
+       .method = submit.port == port_engine_freeze ? to_bytes(submit.value)
+                                                   : mark_method(Reader{submit.value}.u64()),
        .memoised = false,
        .wrapped = true},
       effects);

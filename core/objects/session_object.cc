@@ -236,6 +236,7 @@ std::unique_ptr<SessionObject> SessionObject::reporting_to(
 }
 
 std::unique_ptr<Object> SessionObject::clone() const {
+  const WatchedCall call{watch_, PluginEvent::Copy};
   return std::unique_ptr<Object>(new SessionObject(*this));
 }
 
@@ -287,6 +288,8 @@ void SessionObject::use_clock(ProcessorClock clock) {
 }
 
 Bytes SessionObject::apply_inner(ByteView method) {
+  const WatchedCall call{watch_, PluginEvent::Apply, method};
+  if (!call.may_run) return {};
   if (preparation_ == nullptr) {
     Bytes result = inner_->apply(method);
     if (marks_ != nullptr && !marks_->is_canonical && !inner_->reads_only(method)) {
@@ -351,6 +354,17 @@ void SessionObject::set_inner_quota(std::uint64_t bytes) {
 
 Bytes SessionObject::apply_bare(ByteView method) {
   const std::optional<MethodKind> kind = kind_of(method);
+  if (has_method_prefix(method, freeze_prefix)) {
+    const ByteView code = method.subspan(sizeof(freeze_prefix));
+    if (std::exchange(memory().is_frozen, code.empty()) != code.empty()) {
+      watch_.report(code.empty() ? PluginEvent::Frozen : PluginEvent::Unfrozen, code);
+    }
+    return {};
+  }
+  if (is_frozen() && kind != MethodKind::OpenSession && !decode_announce_method(method) &&
+      !decode_mark(method) && !reads_only(method)) {
+    return to_bytes(frozen_result);
+  }
   if (kind == MethodKind::Memoised) return apply_memoised(method);
   if (kind == MethodKind::OpenSession && method.size() == 1) {
     Bytes result;
@@ -358,6 +372,7 @@ Bytes SessionObject::apply_bare(ByteView method) {
     return result;
   }
   if (kind == MethodKind::ReadState && method.size() == 1) {
+    const WatchedCall call{watch_, PluginEvent::Copy};
     Bytes state;
     if (const ManagedObject* const bounded = managed()) {
       bounded->export_snapshot(state);
@@ -367,6 +382,7 @@ Bytes SessionObject::apply_bare(ByteView method) {
     return state;
   }
   if (kind == MethodKind::ReplaceState) {
+    const WatchedCall call{watch_, PluginEvent::Copy};
     const std::optional<StatePiece> piece = decode_state_piece(method.subspan(1));
     return encode(piece ? upload_.take(*piece, *inner_, settings())
                         : UploadAnswer{UploadAnswer::Kind::Refused, 0});
@@ -550,16 +566,19 @@ std::optional<Bytes> SessionObject::partition(ByteView method) const {
 }
 
 std::optional<Bytes> SessionObject::parse_method(std::string_view words) const {
+  const WatchedCall call{watch_, PluginEvent::Translate};
   const std::optional<Bytes> inner = inner_->parse_method(words);
   if (!inner) return std::nullopt;
   return plain_method(*inner);
 }
 
 std::string SessionObject::describe(ByteView result) const {
+  const WatchedCall call{watch_, PluginEvent::Translate};
   return inner_->describe(result);
 }
 
 std::string SessionObject::describe_state(ByteView snapshot) const {
+  const WatchedCall call{watch_, PluginEvent::Copy};
   const NextPart next = single_part(snapshot);
   PartReader reader{next};
   Memory memory;

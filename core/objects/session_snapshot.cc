@@ -15,6 +15,7 @@ enum SnapshotSection : std::uint8_t { section_inner, section_upload, section_lar
 
 void SessionObject::write_memory(Bytes& out) const {
   Writer writer{out};
+  if (is_frozen()) writer.raw(ByteView{freeze_prefix}.subspan(1));
   if (settings().version() > 1) {
     for (const std::uint8_t byte : versioned_snapshot_prefix) writer.u8(byte);
     writer.bytes(written([&](Writer& inside) { settings().encode(inside); }));
@@ -42,6 +43,7 @@ void SessionObject::write_memory(Bytes& out) const {
 }
 
 void SessionObject::snapshot(Bytes& out) const {
+  const WatchedCall call{watch_, PluginEvent::Copy};
   write_memory(out);
   Writer writer{out};
   for (const SharedBytes& piece : upload_.pieces()) writer.bytes(piece);
@@ -76,6 +78,7 @@ bool SessionObject::snapshot_part(Bytes& cursor, std::size_t size, Bytes& out) c
     if (next) Writer{cursor}.varint(*next);
     return true;
   }
+  const WatchedCall call{watch_, PluginEvent::Copy};
   Bytes inner{cursor.begin() + 1, cursor.end()};
   const bool more = inner_->snapshot_part(inner, size, out);
   cursor.resize(1);
@@ -93,7 +96,11 @@ void SessionObject::discard_before(ByteView cursor) {
 bool SessionObject::read_memory(PartReader& reader, Memory& memory, StateUpload& upload) const {
   if (reader.peek() == versioned_snapshot_prefix[0]) {
     const ByteView prefix{versioned_snapshot_prefix};
-    if (!equal(reader.raw(prefix.size()), prefix)) return false;
+    const ByteView found = reader.raw(prefix.size());
+    if (equal(found, ByteView{freeze_prefix}.subspan(1))) {
+      return !std::exchange(memory.is_frozen, true) && read_memory(reader, memory, upload);
+    }
+    if (!equal(found, prefix)) return false;
     std::optional<ClusterSettings> decoded = ClusterSettings::decode(reader.bytes(), supported_);
     if (!decoded) return false;
     require_cluster_version(decoded->version(), supported_);
@@ -139,7 +146,12 @@ bool SessionObject::restore_parts(const NextPart& next) {
   Memory memory;
   StateUpload upload;
   if (!read_memory(reader, memory, upload)) return false;
-  if (!inner_->restore_parts([&reader] { return reader.next_part(); })) return false;
+  const WatchedCall call{watch_, PluginEvent::Copy};
+  if (!inner_->restore_parts([&reader] { return reader.next_part(); })) {
+    // A backend asserts that its own snapshot is restored. An ended node must get past that.
+    return !watch_.report(PluginEvent::Rejected);
+  }
+  watch_.report(memory.is_frozen ? PluginEvent::RestoredFrozen : PluginEvent::Restored);
   upload_ = std::move(upload);
   results_.since = ResultsDigest::unknown;
   memory_ = std::make_shared<Memory>(std::move(memory));

@@ -80,7 +80,8 @@ void read_settings(Reading& reading, TableReader& root) {
   read_table(reading, root, "check", [&](TableReader& table) {
     deployment.check.refinement = table.boolean("refinement");
     deployment.check.programs = table.boolean("programs");
-    deployment.check.compare_every = table.duration("compare_every");
+    deployment.check.compare_every =
+        std::get<Duration>(table.value("compare_every").value_or(Duration{}));
   });
   read_table(reading, root, "keys", [&](TableReader& table) {
     deployment.key_epoch = static_cast<std::uint64_t>(table.integer("epoch"));
@@ -95,8 +96,11 @@ void read_tree(Reading& reading, const TomlValue& tree) {
     reading.deployment.name = table.text("name");
     reading.deployment.data_dir = table.text("data_dir");
   });
-  read_table(reading, root, "plugins",
-             [&](TableReader& table) { read_plugin_directories(reading, table); });
+  read_table(reading, root, "plugins", [&](TableReader& table) {
+    read_plugin_directories(reading, table);
+    reading.deployment.plugin_call_limit =
+        std::get<Duration>(table.value("call_limit").value_or(Duration{}));
+  });
   read_principals(reading, root);
   read_groups(reading, root);
   read_topologies(reading, root);

@@ -37,6 +37,7 @@ struct EventLoop::State {
   bool is_scheduled = false;  ///< run_tasks is queued or running.
   std::deque<Task> running;
   std::deque<Task> after_turn;
+  Task prepare_standby;
   bool turn_has_ended = false;
   bool is_between_turns = false;
 
@@ -153,12 +154,20 @@ void EventLoop::run_blocking(const Task& work) {
   PARLEY_ASSERT(is_between_turns());
   State& state = *state_;
   if (!state.standby) {
-    state.standby.emplace([&state] { return state.context.run_one() > 0; },
-                          [this] { post([] {}); });
+    state.standby.emplace(
+        [&state] {
+          if (state.prepare_standby) state.prepare_standby();
+          return state.context.run_one() > 0;
+        },
+        [this] { post([] {}); });
   }
   state.is_between_turns = false;
   state.standby->cover(work);
   state.is_between_turns = true;
+}
+
+void EventLoop::prepare_standby(Task prepare) {
+  state_->prepare_standby = std::move(prepare);
 }
 
 void EventLoop::handle_signals(const std::vector<int>& signals, std::function<void(int)> handler) {

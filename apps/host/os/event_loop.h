@@ -37,6 +37,8 @@ class EventLoop {
   /// another thread runs the loop's tasks until it returns. `work` must therefore use nothing that
   /// they use. Precondition: is_between_turns.
   void run_blocking(const Task& work);
+  /// That other thread calls `prepare` before each of its turns, to set its thread-local data.
+  void prepare_standby(Task prepare);
   /// Effect: the process's signals of these numbers come to `handler`, here.
   void handle_signals(const std::vector<int>& signals, std::function<void(int)> handler);
 
