@@ -224,7 +224,7 @@ constexpr parley_field check_fields[] = {
      "Check every step of the objects against the ADO model; a violation ends the process."},
     {"programs", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
      "Check each running program against its source; the first difference is logged and counted."},
-    {"compare_every", PARLEY_FIELD_DURATION, 0, "20s", 0, Duration{86'400s}.count(),
+    {"compare_every", PARLEY_FIELD_DURATION, 0, "20s", 0, 24 * hour,
      "The shortest time between periodic comparisons of the replicas' states; 0s turns them off."},
 };
 
