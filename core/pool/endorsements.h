@@ -57,6 +57,11 @@ class Endorsements {
   /// Writes a log item for each endorsement.
   void write_all(Writer& out) const;
   std::size_t size() const { return by_record_.size(); }
+  /// Null if there are none.
+  const std::map<PrincipalId, Endorsement>* signers_of(const HeldProof& proof) const {
+    const auto found = by_record_.find(Key{proof.type, proof.record});
+    return found == by_record_.end() ? nullptr : &found->second.signers;
+  }
 
  private:
   static constexpr std::size_t collect_after = std::size_t{256} << 10;

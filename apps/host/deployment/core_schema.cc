@@ -226,6 +226,8 @@ constexpr parley_field check_fields[] = {
      "Check each running program against its source; the first difference is logged and counted."},
     {"compare_every", PARLEY_FIELD_DURATION, 0, "20s", 0, 24 * hour,
      "The shortest time between periodic comparisons of the replicas' states; 0s turns them off."},
+    {"scrub_rate", PARLEY_FIELD_SIZE, 0, "4MiB", 0, std::int64_t{1} << 32,
+     "Bytes per second that a node reads to find damage in its stores; 0 turns the scrub off."},
 };
 
 constexpr parley_field keys_fields[] = {

@@ -125,6 +125,8 @@ class NodeRuntime {
   std::unique_ptr<Links> links_;
   std::unique_ptr<NodeHealth> health_;
   std::unique_ptr<ProgramPorts> programs_;
+  std::shared_ptr<StoreScrubber> scrubber_;
+  std::shared_ptr<StoredProofs> proofs_;
   std::unique_ptr<ServiceHost> objects_;
   std::unique_ptr<NodeService> service_;
   std::unique_ptr<NodeReporter> reporter_;

@@ -41,6 +41,8 @@ class NodeReporter;
 class ObjectCodes;
 class RecoveryMonitor;
 class ReloadStatus;
+class StoredProofs;
+class StoreScrubber;
 
 /// Only `config_hash` changes while the process runs, by a reload.
 struct ProcessFacts {
@@ -75,6 +77,8 @@ class NodeService {
   void tell_of(const ClientPort& port) { client_port_ = &port; }
   void tell_of(const RecoveryMonitor& recovery) { recovery_ = &recovery; }
   void tell_of(const ReloadStatus& reloads) { reloads_ = &reloads; }
+  void tell_of(const StoreScrubber& scrubber) { scrubber_ = &scrubber; }
+  void tell_of(StoredProofs& proofs) { proofs_ = &proofs; }
 
   /// Effect: they are served, too. They outlive this.
   void serve(ProgramPorts& programs) { programs_ = &programs; }
@@ -114,6 +118,8 @@ class NodeService {
   ObjectMembers members_;
   bool running_ = false;
   const ClientPort* client_port_ = nullptr;
+  const StoreScrubber* scrubber_ = nullptr;
+  StoredProofs* proofs_ = nullptr;
   const RecoveryMonitor* recovery_ = nullptr;
   const ReloadStatus* reloads_ = nullptr;
   DivergenceGuard* divergence_ = nullptr;

@@ -23,6 +23,8 @@
 
 namespace parley {
 
+class RepairableStore;
+
 /// The objects and programs of one node share each store, so their settings for it must be equal.
 /// Checks one node, or all of them.
 Status check_store_settings(const Tables& tables, std::optional<PrincipalId> node = std::nullopt);
@@ -46,6 +48,8 @@ class Stores {
   const Faults& faults() const { return faults_; }
   /// Whether a sync means anything; false when all stores are in memory.
   bool durable() const { return durable_; }
+  /// The durable stores. They live as long as this.
+  const std::vector<RepairableStore*>& repairable() const { return repairable_; }
 
   /// Effect: applies the changes to their stores, in order, and syncs those.
   Status commit(std::span<const StoreChange> changes);
@@ -61,6 +65,9 @@ class Stores {
   Status note_loss(DataLoss loss);
   Status give_up_store(const std::string& name, const std::string& why);
   Status write(std::span<const StoreChange> changes, bool with_guard);
+  Result<bool> keep_remains(const StoreFactory& factory, const PluginUse& use,
+                            const std::string& why);
+  Result<std::unique_ptr<Store>> open_durable(const StoreFactory& factory, const PluginUse& use);
 
   struct Opened {
     PluginUse use;
@@ -78,6 +85,7 @@ class Stores {
   std::jthread reclaimer_;  ///< Destroys what Store::take_garbage returned last.
   bool durable_ = false;
   std::vector<Opened> stores_;
+  std::vector<RepairableStore*> repairable_;
   std::map<InstanceId, std::size_t> store_of_instance_;
   std::set<InstanceId> streamed_;  ///< Their records are read from disk while they start.
 };

@@ -170,6 +170,7 @@ struct TlsIdentity::Context {
   openssl::Owned<SSL_CTX> tls;
   bool mutual = false;
   std::int64_t expiry = 0;
+  std::int64_t valid_from = 0;
 };
 
 Result<TlsIdentity> TlsIdentity::read(const std::string& certificate_file,
@@ -187,6 +188,23 @@ Result<TlsIdentity> TlsIdentity::read(const std::string& certificate_file,
   if (SSL_CTX_use_PrivateKey_file(tls, key_file.c_str(), SSL_FILETYPE_PEM) != 1) {
     return unfit_for_port("tls_key_file", key_file,
                           "the certificate's private key (PEM, no passphrase)");
+  }
+  // OpenSSL keeps one certificate for each type of key, so it has not compared different types.
+  if (SSL_CTX_check_private_key(tls) != 1) {
+    ERR_clear_error();
+    return Error{ErrorCode::Configuration, "[resp] tls_key_file: expected the private key of " +
+                                               certificate_file + " in " + key_file +
+                                               ", found a key of another type"};
+  }
+  STACK_OF(X509)* issuers = nullptr;
+  SSL_CTX_get0_chain_certs(tls, &issuers);
+  std::vector<const X509*> chain{SSL_CTX_get0_certificate(tls)};
+  for (int i = 0; i < sk_X509_num(issuers); ++i) chain.push_back(sk_X509_value(issuers, i));
+  context->expiry = std::numeric_limits<std::int64_t>::max();
+  for (const X509* each : chain) {
+    context->expiry = std::min(context->expiry, openssl::unix_time(X509_get0_notAfter(each)));
+    context->valid_from =
+        std::max(context->valid_from, openssl::unix_time(X509_get0_notBefore(each)));
   }
   return TlsIdentity{std::move(context)};
 }
@@ -212,6 +230,12 @@ Result<TlsIdentity> TlsIdentity::mutual(const PemFile& authorities, const PemFil
 
 std::int64_t TlsIdentity::expiry() const {
   return context_->expiry;
+}
+
+std::string TlsIdentity::invalid_at(std::int64_t now) const {
+  if (now >= context_->expiry) return "expired on " + utc_text(context_->expiry);
+  if (now < context_->valid_from) return "is not valid before " + utc_text(context_->valid_from);
+  return {};
 }
 
 struct TlsChannel::State {

@@ -33,8 +33,10 @@ class TlsIdentity {
   static Result<TlsIdentity> mutual(const PemFile& authorities, const PemFile& certificate,
                                     const PemFile& key, const CertificateOwner& owner);
 
-  /// The earliest expiry in the chain of a mutual identity, in seconds since 1970.
+  /// The earliest expiry in the chain, in seconds since 1970.
   std::int64_t expiry() const;
+  /// Why a client would refuse the chain at that time, in seconds since 1970. Empty: it is valid.
+  std::string invalid_at(std::int64_t now) const;
 
  private:
   friend class TlsChannel;
