@@ -168,6 +168,8 @@ struct Plan {
   bool expect_progress = true;
   std::vector<std::string> notes_expected;  ///< Reached by some seed of the campaign.
   ByzantinePlan byzantine{};
+  /// An operator changes the cluster while the faults last (apps/lab/operations).
+  bool has_operator = false;
 };
 
 /// For a deployment that comes without one: all classes that a correct protocol

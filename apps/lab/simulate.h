@@ -31,6 +31,14 @@ struct AdoTarget;
 class ByzantineTargets;
 struct CheckedPrograms;
 
+/// A seeded bug that a plan with an operator must find.
+enum class OperatorMutation : std::uint8_t {
+  None,
+  OldFoundingRule,  ///< A majority of the initial members founds a cluster.
+  NoHistoryIds,
+  RemovesAtOnce,
+};
+
 struct SimulateOptions {
   bool ideal = false;  ///< Seal and check with `ideal` whatever the deployment says.
   bool invariants = true;
@@ -44,6 +52,7 @@ struct SimulateOptions {
   std::map<std::string, std::string> backend_sources{};
   /// Later versions of the deployment, which every run rolls through its nodes by reloads.
   std::vector<Deployment> reloads{};
+  OperatorMutation operator_mutation = OperatorMutation::None;
 };
 
 /// Hears every step of the correct nodes of a run, for traces. `at` counts from the start of the

@@ -130,6 +130,7 @@ struct ObjectEntry {
   PrincipalSet clients{};
   /// Identifies the program of a backend that transfers state; empty for any other backend.
   std::string program_digest{};
+  bool has_implied_standbys = false;  ///< Parley chose `standby`, and the file does not list it.
 
   PrincipalSet hosts() const {
     return membership.members | membership.learners | standby | clients;
@@ -205,6 +206,7 @@ struct Deployment {
   Duration plugin_call_limit = 20s;  ///< 0: a call may take any time.
   std::uint64_t key_epoch = 1;
   std::string key_directory{};  ///< Empty: `keys` in the data directory.
+  bool allow_founding = true;
 
   struct Limits {
     std::size_t frame_bytes = limits::frame_size_max;

@@ -51,6 +51,12 @@ enum class Participation : std::uint8_t {
 /// A Request to this port takes its instance out of service on this node until the next start, as
 /// if only the instance had crashed. The value is the reason as text. The kernel itself replies.
 inline constexpr PortId port_suspend{0xFE40};
+/// When nodes without data may begin a new history of an object (docs/operating/histories.md).
+enum class Founding : std::uint8_t {
+  ByMajority,  ///< A majority of all hosts has answered, and none of them knows of a history.
+  Forced,      ///< A majority of the initial members is enough.
+  Forbidden,
+};
 
 /// The first input, once: what the stores recovered, per instance; instances
 /// that are missing start empty.
@@ -66,6 +72,8 @@ struct Boot {
   bool background_writes = false;  ///< The driver supports them. For Start.
   /// Instances that start suspended, with the reasons. Their machines do not see their records.
   std::map<InstanceId, std::string> suspended{};
+  /// Without it the node neither identifies nor compares histories, like release 0.2.0.
+  std::optional<Founding> founding{};
 };
 
 /// A frame whose evidence was checked with Node::inspect and convinced this node.

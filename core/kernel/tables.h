@@ -135,6 +135,9 @@ struct InstanceRoute {
   }
 };
 
+class HistoryCheck;
+enum class Founding : std::uint8_t;
+
 struct Tables {
   Deployment deployment;
   const Catalogue* catalogue = nullptr;
@@ -142,6 +145,9 @@ struct Tables {
   ProcessorClock clock = nullptr;     ///< Given to each PreparingObject. Only production has one.
   PluginObserver observer = nullptr;  ///< Likewise.
   Compression compression{};
+  /// For the recovery guard of a node that boots with Boot::founding.
+  std::unique_ptr<HistoryCheck> (*make_history_check)(const Tables& tables, PrincipalId self,
+                                                      Founding founding) = nullptr;
   SealDomain seal_domain{"", 0};
   std::vector<Mechanism> mechanisms;
   std::vector<InstanceRoute> instances;  ///< Sorted by id.

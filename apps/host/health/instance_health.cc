@@ -209,6 +209,11 @@ InstanceHealth::Verdict InstanceHealth::verdict(Time now) const {
   return result;
 }
 
+const InstanceReport* InstanceHealth::report_since(PrincipalId peer, Time since) const {
+  const auto found = replies_.find(peer);
+  return found == replies_.end() || found->second.asked < since ? nullptr : &found->second.report;
+}
+
 PrincipalSet InstanceHealth::peers(Time now) const {
   PrincipalSet nodes = view_.membership->members;
   if (view_.is_byzantine) return nodes - PrincipalSet{self_};

@@ -68,6 +68,8 @@ class InstanceHealth {
   Verdict verdict(Time now) const;
   /// The nodes to ping: the members, also those that only peers know of.
   PrincipalSet peers(Time now) const;
+  /// The peer's latest reply, if it answers a ping from `since` or later. Otherwise null.
+  const InstanceReport* report_since(PrincipalId peer, Time since) const;
   const View& view() const { return view_; }
 
  private:

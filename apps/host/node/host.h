@@ -35,6 +35,7 @@ struct HostOptions {
   bool owns_process = true;
   /// Whether the caller opens and runs a new host if `run` ends with Host::wants_restart.
   bool can_restart = false;
+  bool forces_founding = false;  ///< See Founding::Forced.
 };
 
 /// Keeps a SIGHUP pending until Host::run can reload. Call it before any thread is started.

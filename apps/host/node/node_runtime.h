@@ -47,6 +47,7 @@ class NodeRuntime {
     std::function<void(ReloadRequest, Reloader::Done)> reload{};
     /// Likewise: asks the process to stop its nodes and to start them again.
     Task restart{};
+    Founding founding = Founding::ByMajority;
   };
 
   /// Opens stores, trace and listeners. The error says which cannot be had.

@@ -106,7 +106,7 @@ void World::boot(PrincipalId node) {
       *latest = slots_[other].incarnation + (slots_[other].machine == nullptr ? 1 : 0);
     }
   }
-  Boot input{.background_writes = true};
+  Boot input{.background_writes = true, .founding = observer_.founding_of(node)};
   if (slot.disk != nullptr) input.recovered = slot.disk->disk.recover();
   if (setting_.reports_loss) input.loss = disk(node).loss();
   step(node, NodeInput{std::move(input)});

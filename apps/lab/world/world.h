@@ -61,6 +61,8 @@ class WorldObserver {
   /// A damaged frame was taken for an authentic one.
   virtual void on_forged(PrincipalId /*node*/) {}
   virtual void on_crashed(PrincipalId /*node*/) {}
+  /// For Boot::founding of a node that is about to start.
+  virtual std::optional<Founding> founding_of(PrincipalId /*node*/) { return std::nullopt; }
   /// The node has taken its first input, for the first time or again.
   virtual void on_booted(PrincipalId /*node*/) {}
   /// The node is about to take an input that has waited for the end of a pause.
