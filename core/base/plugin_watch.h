@@ -19,11 +19,11 @@ enum class PluginEvent : std::uint8_t {
   Rejected,  ///< The object has refused a snapshot.
   Restored,
   RestoredFrozen,
-  Frozen,
+  Frozen,    ///< With the code that applied the entries up to here.
   Unfrozen,  ///< With the code that applies the entries from here on.
 };
 
-/// False: the node has ended and discards this step, so the object need not be called again.
+/// False: the object is out of service and the result will be discarded, so the call is needless.
 using PluginObserver = bool (*)(InstanceId instance, PluginEvent event, ByteView detail);
 
 struct PluginWatch {

@@ -355,9 +355,9 @@ void SessionObject::set_inner_quota(std::uint64_t bytes) {
 Bytes SessionObject::apply_bare(ByteView method) {
   const std::optional<MethodKind> kind = kind_of(method);
   if (has_method_prefix(method, freeze_prefix)) {
-    const ByteView code = method.subspan(sizeof(freeze_prefix));
-    if (std::exchange(memory().is_frozen, code.empty()) != code.empty()) {
-      watch_.report(code.empty() ? PluginEvent::Frozen : PluginEvent::Unfrozen, code);
+    Reader in{method.subspan(sizeof(freeze_prefix))};
+    if (const bool frozen = in.flag(); std::exchange(memory().is_frozen, frozen) != frozen) {
+      watch_.report(frozen ? PluginEvent::Frozen : PluginEvent::Unfrozen, in.rest());
     }
     return {};
   }

@@ -50,8 +50,8 @@ enum class MemoKind : std::uint8_t {
   Incomplete = 3,     ///< Answers a piece. The offset of the next piece follows, as a varint.
 };
 
-/// This method freezes the object, and with the description of some code appended, it unfreezes
-/// it. A frozen object skips writes, and its snapshots begin with the last three of these bytes.
+/// A method `freeze_prefix frozen:flag code` freezes or unfreezes the object for a change of its
+/// code. A frozen object skips writes, and its snapshots begin with these last three bytes.
 inline constexpr std::uint8_t freeze_prefix[] = {2, 0, 'F', 'R'};
 /// The result of a skipped write. The engine does not let it pass as a commit.
 inline constexpr std::string_view frozen_result = "\xF7\x9C\x03\xD1 frozen \x8E\xB5\x1A\xE4";
