@@ -50,6 +50,19 @@ struct FieldOperation {
     }
     return {kind == Kind::Set ? old : stored};
   }
+
+  /// The reply, or nullopt if the operation would change the string. Precondition: a field that is
+  /// written lies within the string.
+  std::optional<CommandReply> run_unchanged(std::string_view bytes) const {
+    if (kind == Kind::Get) return CommandReply{read(bytes)};
+    const std::string_view before = bytes.substr(offset / 8, 9);
+    std::string after{before};
+    FieldOperation shifted = *this;
+    shifted.offset %= 8;
+    CommandReply reply = shifted.run(after);
+    if (after != before) return std::nullopt;
+    return reply;
+  }
 };
 
 /// `words` are the type, the offset and, unless it is a GET, the operand.
@@ -130,6 +143,13 @@ CommandReply run_bitfield(Call& call) {
   const std::size_t size = std::max(size_written, value.size());
   if (size > large_value_size_max) return string_too_large();
   if (!call.may_grow(size - value.size())) return {};
+  if (size == value.size() && call.state.cluster_version >= version_with_waits) {
+    for (const FieldOperation& operation : operations) {
+      if (auto reply = operation.run_unchanged(value)) replies.push_back(*std::move(reply));
+    }
+    if (replies.size() == operations.size()) return {std::move(replies)};
+    replies.clear();
+  }
   const std::span<char> bytes = call.keys.resize_string(call.words[1], size);
   for (const FieldOperation& operation : operations) replies.push_back(operation.run(bytes));
   return {std::move(replies)};

@@ -161,6 +161,10 @@ CommandReply run_set(Call& call) {
   const bool refused = (options->nx && entry != nullptr) || (options->xx && entry == nullptr);
   if (refused || is_failure(old)) return old;
   if (options->keep_ttl) deadline = deadline_of_entry(entry);
+  if (deadline <= call.keys.now_ms() && call.state.cluster_version >= version_with_waits) {
+    // The key exists for an instant, so that a WATCH of the absent key notices it.
+    call.keys.put(call.words[1], {});
+  }
   call.keys.put(call.words[1], call.words[2], deadline);
   return options->get ? old : ok_reply();
 }
@@ -204,7 +208,9 @@ CommandReply run_getex(Call& call) {
     deadline = std::get<std::int64_t>(said);
   }
   CommandReply value = value_reply(call, entry);
-  if (!is_failure(value) && deadline != entry->deadline_ms()) {
+  // For WATCH, Redis counts a deadline as a change even if the key already has it.
+  const bool sets = !options->expiry.empty() && call.state.cluster_version >= version_with_waits;
+  if (!is_failure(value) && (sets || deadline != entry->deadline_ms())) {
     call.keys.put(call.words[1], entry->value(), deadline);
   }
   return value;

@@ -178,11 +178,11 @@ TEST_F(RedisDifferenceTest, RandomCommandsHaveTheSameReplies) {
   ASSERT_TRUE(redis.serves());
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
     kv::KeyValues object;
+    object.set_cluster_version(kv::version_with_waits);
     resp::test::Client client{object};
     const auto send = [&](const std::vector<Request>& requests) {
-      // Whether two pipelines share a millisecond must not depend on the machine's speed. Unlike
-      // in Redis, a GETEX that repeats a key's deadline does not abort a watching transaction.
-      client.host.clock_ms = std::max(wall_clock_ms(), client.host.clock_ms + 1);
+      // Pipelines share their time, so that commands repeat the deadlines which keys already have.
+      client.host.clock_ms = wall_clock_ms() / 100 * 100;
       std::vector<std::string> replies(requests.size());
       std::ranges::transform(requests, replies.begin(),
                              [&](const Request& request) { return client.say(encoded(request)); });

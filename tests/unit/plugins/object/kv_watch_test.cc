@@ -74,6 +74,32 @@ TEST_F(WatchTest, OtherKeysAbortAWatchOnlyOnceTheirRecordsAreDropped) {
   EXPECT_TRUE(commits(watch("absent")));
 }
 
+TEST_F(WatchTest, FromVersion5OnAWriteThatLeavesAKeyAsItWasCountsAsInRedis) {
+  struct Write {
+    const char* line;
+    bool aborted;
+    bool aborts;
+  };
+  for (const auto& [line, aborted, aborts] :
+       {Write{"getex k px 500", false, true},
+        {"getex k", false, false},
+        {"getex lasting persist", false, false},
+        {"pexpire k 500", true, true},
+        {"set absent v pxat 1", false, true},
+        {"bitfield k set u8 0 49", true, false},
+        {"bitfield k overflow fail incrby u8 0 999", true, false},
+        {"bitfield k set u8 0 50 set u8 0 49", true, true}}) {
+    for (const std::uint32_t version : {4U, 5U}) {
+      object.set_cluster_version(version);
+      say("set k 1 px 500");
+      say("set lasting 1");
+      const std::string watched = watch(split_words(line)->at(1));
+      say(line);
+      EXPECT_EQ(!commits(watched), version == 5 ? aborts : aborted) << line << ", " << version;
+    }
+  }
+}
+
 TEST_F(WatchTest, ACopyHasItsOwnDeletions) {
   churn(3);
   const std::string watched = watch("k");
