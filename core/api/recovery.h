@@ -30,7 +30,7 @@ inline constexpr PortId port_suspect_fork{0xFE01};
 inline constexpr PortId port_partly_confirmed{0xFE02};
 /// A Submit that needs no reply, during a recovery: the value is the set of principals that peers
 /// take for the members. The members that the backend's own log names may all have been replaced.
-inline constexpr PortId port_recovery_peers{0xFE10};
+inline constexpr PortId port_recovery_peers{0xFE03};
 
 struct PrincipalsForm {
   void write(Writer& out, const PrincipalSet& value) const { out.principals(value); }

@@ -51,6 +51,7 @@ enum class Participation : std::uint8_t {
 /// A Request to this port takes its instance out of service on this node until the next start, as
 /// if only the instance had crashed. The value is the reason as text. The kernel itself replies.
 inline constexpr PortId port_suspend{0xFE40};
+
 /// When nodes without data may begin a new history of an object (docs/operating/histories.md).
 enum class Founding : std::uint8_t {
   ByMajority,  ///< A majority of all hosts has answered, and none of them knows of a history.
