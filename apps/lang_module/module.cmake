@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Links lib/parley/languages.so from the static libraries that the `parley` command links too.
+file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/empty.cc CONTENT "")
 add_library(parley_language_module MODULE ${PROJECT_BINARY_DIR}/generated/empty.cc)
 target_link_libraries(parley_language_module PRIVATE parley_host)
 set(exports ${CMAKE_CURRENT_LIST_DIR}/exports.map)

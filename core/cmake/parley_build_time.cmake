@@ -5,11 +5,13 @@
 
 # With a base directory, ccache hashes relative paths, so all clones share its entries. Depend mode
 # hashes the included files: preprocessed text would hide a #define that changed in a precompiled
-# header, and would make every miss an eighth slower.
+# header, and would make every miss an eighth slower. The tunables put the compiler's heap on huge
+# pages, which saves clang more than a tenth of its time.
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
-    CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE_PROGRAM})
+    CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros
+    GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864 ${CCACHE_PROGRAM})
 endif()
 
 # GCC collects its garbage from 512 MiB instead of 128 MiB, which saves it about 7% of its time.
@@ -80,10 +82,10 @@ if(CMAKE_BUILD_TYPE STREQUAL Sanitize AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   endforeach()
 endif()
 
-file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/empty.cc CONTENT "")
 # A header that was precompiled with optimization cannot be used without, so there are two.
 foreach(target parley_standard_headers parley_standard_headers_unoptimized)
-  add_library(${target} OBJECT EXCLUDE_FROM_ALL ${PROJECT_BINARY_DIR}/generated/empty.cc)
+  file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/${target}.cc CONTENT "")
+  add_library(${target} OBJECT EXCLUDE_FROM_ALL ${PROJECT_BINARY_DIR}/generated/${target}.cc)
   target_link_libraries(${target} PRIVATE parley_flags)
   target_precompile_headers(${target} PRIVATE ${PARLEY_STANDARD_HEADERS})
 endforeach()
