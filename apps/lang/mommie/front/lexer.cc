@@ -137,8 +137,9 @@ class Lexer : Scanner {
 
   void symbol() {
     begin();
+    const char first = text_[at_];
     for (const std::string_view symbol : symbols) {
-      if (text_.substr(at_, symbol.size()) != symbol) continue;
+      if (symbol[0] != first || text_.substr(at_, symbol.size()) != symbol) continue;
       advance(symbol.size());
       if (symbol == "{") ++braces_;
       if (symbol == "}") --braces_;
@@ -219,6 +220,7 @@ const std::vector<std::string>& contextual_keywords() {
 }
 
 bool is_keyword(std::string_view word) {
+  if (word.empty() || word.back() < 'A' || word.back() > 'Z') return false;  // Most names end here.
   const std::vector<std::string>& list = keywords();
   return std::find(list.begin(), list.end(), word) != list.end();
 }

@@ -235,8 +235,9 @@ class Lexer : Scanner {
 
   void symbol() {
     begin();
+    const char first = text_[at_];
     for (const Spelling& spelling : spellings) {
-      if (!rest().starts_with(spelling.written)) continue;
+      if (spelling.written[0] != first || !rest().starts_with(spelling.written)) continue;
       advance(spelling.written.size());
       if (spelling.symbol == "{") ++braces_;
       if (spelling.symbol == "}" && braces_ > 0) --braces_;
