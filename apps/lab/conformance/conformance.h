@@ -63,6 +63,11 @@ Findings check_program(const Plugin& plugin, const SuiteObserver* observer = nul
 Findings check_object(const Plugin& plugin, const SuiteObserver* observer = nullptr);
 Findings check_component(const Plugin& plugin, const SuiteObserver* observer = nullptr);
 
+/// check_topology, with this many random runs instead of `topology_seeds_count`.
+Findings check_topology_seeds(const Plugin& plugin, std::uint64_t seeds_count,
+                              const SuiteObserver* observer = nullptr);
+inline constexpr std::uint64_t topology_seeds_count = 90;
+
 /// Of a program that is made of protocols over properties: what each of them must do.
 void check_protocols(const Protocols& protocols, Findings& findings);
 

@@ -16,7 +16,6 @@ namespace parley {
 namespace {
 
 constexpr std::uint32_t members_max = 9;
-constexpr std::uint32_t seeds_count = 90;
 constexpr std::uint32_t steps_before = 60;  ///< In the first epoch.
 constexpr std::uint32_t steps_per_seed = 500;
 constexpr std::uint32_t heal_rounds = 60;
@@ -389,6 +388,11 @@ class Rehearsal {
 }  // namespace
 
 Findings check_topology(const Plugin& plugin, const SuiteObserver* observer) {
+  return check_topology_seeds(plugin, topology_seeds_count, observer);
+}
+
+Findings check_topology_seeds(const Plugin& plugin, std::uint64_t seeds_count,
+                              const SuiteObserver* observer) {
   const auto& factory = *static_cast<const TopologyFactory*>(plugin.factory.get());
   const Config config = default_config(*plugin.descriptor);
   Findings findings{observer};
