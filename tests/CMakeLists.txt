@@ -118,7 +118,12 @@ foreach(library redis-py bullmq)
   set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 3)
 endforeach()
 parley_add_test(e2e reload parley_processes)
-add_dependencies(e2e_reload_test parley component_obliging ${plugins})
+add_dependencies(e2e_reload_test component_obliging ${plugins})
+if(PARLEY_SANITIZE STREQUAL thread)  # See parley_for() in e2e/process.h.
+  add_dependencies(e2e_reload_test parley_node parley_language_module)
+else()
+  add_dependencies(e2e_reload_test parley)
+endif()
 parley_add_test(e2e verify parley_processes nlohmann_json::nlohmann_json)
 add_dependencies(e2e_verify_test parley ${plugins})
 parley_add_test(e2e mommie parley_processes parley_lang nlohmann_json::nlohmann_json)
@@ -394,7 +399,8 @@ parley_glob(documents ${PROJECT_SOURCE_DIR}/*.md ${PROJECT_SOURCE_DIR}/docs/*.md
 list(FILTER documents EXCLUDE REGEX "/docs/codes/")
 string(REPLACE ${PROJECT_SOURCE_DIR}/ "" documents "${documents}")
 list(SORT documents)
-parley_add_command_test(e2e_documents e2e 600
+# Each block has its own limit of 120 seconds, and there are more than a hundred.
+parley_add_command_test(e2e_documents e2e 1800
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/run_documents.sh ${PROJECT_SOURCE_DIR}
           ${CMAKE_BINARY_DIR} ${documents}
   NEEDS ${installed} parley_torture)
@@ -464,6 +470,7 @@ endif()
 # Approximate seconds of the longest tests, so that a first run starts them first.
 foreach(entry sim_smoke_test=180 e2e_objects_test=160 explore_models_test=140 e2e_documents=140
     e2e_stores_test=130 templates_out_of_tree_plugins=120 sim_mutations_test=110
+    e2e_kv_test=150 e2e_mommie_test=45 e2e_monitor_test=45 e2e_reload_test=45 unit_lang_test=30
     sim_hierarchies_test=80 conformance_plugins_test=75 sim_experiments_test=70
     e2e_oracle_test=60 e2e_health_test=60 unit_lab_test=55
     templates_source_compatibility=50 e2e_compile_test=50 unit_oracle_test=45

@@ -12,6 +12,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <fstream>
+#include <set>
 #include <sstream>
 #include <utility>
 
@@ -19,8 +20,6 @@
 
 namespace parley::e2e {
 namespace {
-
-const std::string program = std::string{build_root()} + "/bin/parley";
 
 constexpr auto patience = std::chrono::seconds{120};
 constexpr auto run_time_max = std::chrono::seconds{120};
@@ -78,6 +77,13 @@ Finished run(const std::string& command) {
 
 }  // namespace
 
+std::string parley_for(const std::string& subcommand) {
+  const char* tools = std::getenv("PARLEY_TEST_TOOLS");
+  if (tools == nullptr) return build_root() + "/bin/parley";
+  const std::set<std::string> of_nodes{"config", "init", "keys", "reload", "run", "status"};
+  return of_nodes.contains(subcommand) ? build_root() + "/bin/parley_node" : tools;
+}
+
 bool eventually(const std::function<bool()>& condition) {
   const auto limit = std::chrono::steady_clock::now() + patience;
   while (!condition()) {
@@ -90,9 +96,9 @@ bool eventually(const std::function<bool()>& condition) {
 Process::Process(const std::vector<std::string>& arguments, std::filesystem::path output,
                  const std::vector<std::string>& environment, const std::string& name)
     : output_(std::move(output)) {
-  support::Command command{.words = {std::string{build_root()} + "/bin/" + name},
-                           .environment = environment,
-                           .output = output_};
+  const std::string program =
+      name == "parley" ? parley_for(arguments.at(0)) : build_root() + "/bin/" + name;
+  support::Command command{.words = {program}, .environment = environment, .output = output_};
   command.words.insert(command.words.end(), arguments.begin(), arguments.end());
   child_ = support::Child{command};
 }
@@ -110,6 +116,7 @@ std::string Process::output() const {
 }
 
 Finished run_parley(const std::string& arguments, const std::string& redirections) {
+  const std::string program = parley_for(arguments.substr(0, arguments.find(' ')));
   return run("timeout " + std::to_string(run_time_max.count()) + ' ' + program + ' ' + arguments +
              ' ' + redirections);
 }

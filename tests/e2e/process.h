@@ -18,6 +18,10 @@
 
 namespace parley::e2e {
 
+/// The program that runs a subcommand: normally the build's `parley`. The TSan stage builds only
+/// `parley_node`, and names an uninstrumented `parley` for the rest in PARLEY_TEST_TOOLS.
+std::string parley_for(const std::string& subcommand);
+
 /// Polls until the condition holds; false when that takes unreasonably long.
 bool eventually(const std::function<bool()>& condition);
 

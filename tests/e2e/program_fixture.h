@@ -30,8 +30,8 @@ class ProgramTest : public testing::Test, public ProcessCluster {
     text =
         std::regex_replace(text, std::regex{"\\.\\./fixtures"}, source_root() + "/tests/fixtures");
     std::ofstream{file()} << text
-                          << "[plugins]\ndirectories = [\"" + build_root() + "/plugins\", \"" +
-                                 build_root() + "/fixtures/component_obliging\"]\n";
+                          << "[plugins]\ndirectories = [\"" + build_root() +
+                                 "/fixtures/component_obliging\"]\n";
     const std::string source = folder + program_ + ".mommie";
     if (std::filesystem::exists(source)) {
       std::filesystem::copy_file(source, directory_ / (program_ + ".mommie"));

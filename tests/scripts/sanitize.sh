@@ -54,14 +54,16 @@ sanitize_address() {
 }
 
 # A test may kill a node without reading its output or its exit status. Every process therefore
-# writes its reports to a file, and any such file fails the stage.
+# writes its reports to a file, and any such file fails the stage. Subcommands that no node runs,
+# such as `replay`, come from the GCC build, so that TSan need not compile the simulator.
 sanitize_thread() {
   local reports=$PWD/build-tsan/reports status=0
   local programs=(unit_host_test unit_health_test unit_kv_test unit_libraries_test e2e_reload_test)
+  if ! ${build_only:-false}; then verb_build; fi
   configure_sanitized build-tsan thread
   rm -rf "$reports"
   mkdir "$reports"
-  TSAN_OPTIONS="${TSAN_OPTIONS:-}:log_path='$reports/process'" \
+  TSAN_OPTIONS="${TSAN_OPTIONS:-}:log_path='$reports/process'" PARLEY_TEST_TOOLS=$PWD/build/bin/parley \
     run_programs build-tsan "${programs[@]}" || status=$?
   if compgen -G "$reports/*" >/dev/null; then
     cat "$reports"/* >&2

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "tests/e2e/kv/kv_cluster.h"
+#include "tests/support/directories.h"
 
 namespace parley::e2e {
 
@@ -90,7 +91,8 @@ class LoadedCluster : public KvCluster {
     // A slow machine must not make a request fail.
     edit("request_timeout = \"3s\"", "request_timeout = \"30s\"");
     std::filesystem::create_directory(directory_ / "plugins");
-    edit("directories = [", "directories = [\"plugins\", ");
+    // Each program that parley_for() returns finds the built-in plugins of its own build.
+    edit(build_root() + "/plugins", "plugins");
   }
 
   static void edit(const std::filesystem::path& file, const std::string& from,

@@ -51,9 +51,8 @@ TEST_F(ReloadTest, ADroppedCAuthenticatorIsPutToUseButCannotBeReplaced) {
     return run_shell("cd " + directory_.string() + " && cc " + options +
                      " -shared -fPIC -o plugins/own_mac.so own_mac/own_mac.c");
   };
-  const Finished made =
-      run_shell("cd " + directory_.string() + " && " + build_root() +
-                "/bin/parley plugins new --language c --kind authenticator own_mac");
+  const Finished made = run_shell("cd " + directory_.string() + " && " + parley_for("plugins") +
+                                  " plugins new --language c --kind authenticator own_mac");
   ASSERT_EQ(made.status, 0) << made.output;
   IncrementLoad load{resp_};
   ASSERT_EQ(build("-O1").status, 0);
