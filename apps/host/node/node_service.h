@@ -62,7 +62,7 @@ class NodeService {
         links_(links),
         health_(health),
         process_(process),
-        members_(tables_, driver) {}
+        members_(objects.service(), health) {}
 
   /// Answers a request to the `metrics` address.
   void handle(const HttpRequest& request, bool loopback, HttpListener::Respond respond);

@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/service/member_changer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/api/call.h"
+#include "core/api/reconfigure.h"
+#include "core/kernel/wires.h"
+
+namespace parley {
+namespace {
+
+using MembersKind = MembersAnswer::Kind;
+
+constexpr Duration removal_poll_interval = 25ms;
+constexpr Duration members_time_max = 10s;
+/// Less, so that the answer says what became of it.
+constexpr Duration master_time_max = 8s;
+
+/// The wire over which the instance's backend asks about its members; null: it
+/// decides them itself.
+const Wire* master_of(const InstanceRoute& instance) {
+  return wire_from(port_configuration, instance.wires);
+}
+
+/// Whether the backend's log changes its members.
+bool changes_its_members(const Tables& tables, const InstanceRoute& instance) {
+  const std::string& backend = tables.deployment.objects[instance.id.value - 1u].backend.name;
+  const Plugin* plugin = tables.catalogue->find(PARLEY_KIND_BACKEND, backend);
+  return (plugin->descriptor->guarantees & PARLEY_GUARANTEE_RECONFIGURES) != 0;
+}
+
+Membership latest_members(const InstanceRoute& instance, const ConfigurationAnswer& answer) {
+  return answer.epochs.empty() ? *instance.membership : answer.epochs.back();
+}
+
+Error no_change(const std::string& why) {
+  return {ErrorCode::Configuration, why + "; nothing was changed"};
+}
+
+/// The members after the change, as the next epoch, or as they are if nothing changes. A new member
+/// comes last, because it has no data yet.
+Result<Membership> members_after(const Deployment& deployment, const InstanceRoute& instance,
+                                 const Membership& now, const MemberChange& change) {
+  const std::string& name = deployment.principals[change.who.value].name;
+  if (now.members.contains(change.who) == change.adds) return now;
+  if (!instance.hosts.contains(change.who)) {
+    return no_change(
+        name + " does not host object " + instance.name +
+        ": add it to `standby` in the deployment file and run `parley reload` on every node");
+  }
+  if (!change.adds && now.members.size() == 1) return no_change(name + " is the last member");
+  Membership next = now;
+  next.epoch = Epoch{now.epoch.value + 1};
+  if (change.adds) {
+    next.members.insert(change.who);
+    next.learners.erase(change.who);
+    next.order.push_back(change.who);
+  } else {
+    next.members.erase(change.who);
+    std::erase(next.order, change.who);
+  }
+  return next;
+}
+
+bool is_ok_outcome(const std::optional<SharedBytes>& value) {
+  const auto outcome = value ? decode_outcome(*value) : std::nullopt;
+  return outcome && outcome->kind == OutcomeKind::Ok;
+}
+
+MembersAnswer lost_to_other_change() {
+  return {MembersKind::Busy, "a concurrent membership change was committed first"};
+}
+
+}  // namespace
+
+Result<MemberChange> read_member_change(const Deployment& deployment, std::string_view words) {
+  const std::size_t gap = words.find(' ');
+  const std::string_view verb = words.substr(0, gap);
+  const std::string_view name = gap == std::string_view::npos ? "" : words.substr(gap + 1);
+  const auto& principals = deployment.principals;
+  const auto found = std::find_if(principals.begin(), principals.end(),
+                                  [&](const PrincipalEntry& each) { return each.name == name; });
+  const bool known_verb = verb == "add" || verb == "remove";
+  if (!known_verb || found == principals.end()) {
+    return no_change("expected add or remove and the name of a principal, found '" +
+                     std::string{words.substr(0, 100)} + "'" +
+                     (known_verb ? " (a new principal needs `parley reload` on every node)" : ""));
+  }
+  return MemberChange{verb == "add",
+                      PrincipalId{static_cast<std::uint32_t>(found - principals.begin())}};
+}
+
+std::string member_name(const Tables& tables, PrincipalId member) {
+  const auto& principals = tables.deployment.principals;
+  return member.value < principals.size() ? principals[member.value].name
+                                          : std::to_string(member.value);
+}
+
+bool has_changing_members(const Tables& tables, const InstanceRoute& instance) {
+  return master_of(instance) != nullptr || changes_its_members(tables, instance);
+}
+
+MemberChanger::MemberChanger(ServiceDriver& driver, const Tables& tables, Progress progress)
+    : driver_(driver),
+      tables_(tables),
+      progress_(std::move(progress)),
+      timer_(driver.make_timer([this] { check_removals(); })) {}
+
+void MemberChanger::read(const InstanceRoute& instance, const Done& done) {
+  if (master_of(instance) != nullptr) {
+    return ask_master(instance, {.instance = instance.id}, [&instance, done](const auto& answer) {
+      if (!answer)
+        return done({MembersKind::Unavailable, "the configuration master did not reply"});
+      done({.members = latest_members(instance, *answer)});
+    });
+  }
+  const auto read_own = [this, &instance, done] {
+    done({.members = *driver_.membership(instance.id)});
+  };
+  if (!changes_its_members(tables_, instance)) return read_own();
+  at_leader(instance, done, read_own);
+}
+
+void MemberChanger::change(const InstanceRoute& instance, const MemberChange& change,
+                           const Done& done) {
+  if (!has_changing_members(tables_, instance)) {
+    return done({MembersKind::Unsupported, "the backend of object " + instance.name +
+                                               " does not support membership changes"});
+  }
+  if (master_of(instance) == nullptr) {
+    return at_leader(instance, done,
+                     [this, &instance, change, done] { change_in_log(instance, change, done); });
+  }
+  ask_master(instance, {.instance = instance.id},
+             [this, &instance, change, done](const auto& answer) {
+               if (answer) return change_at_master(instance, change, *answer, done);
+               done({MembersKind::Unavailable,
+                     "the configuration master did not reply; nothing was changed"});
+             });
+}
+
+/// Runs `then` if this node leads. The pull does not move the leadership, because a new leader may
+/// not change the members yet.
+void MemberChanger::at_leader(const InstanceRoute& instance, const Done& done, Task then) {
+  driver_.request(instance.id, port_pull, encode_call(PullCall{.moves_owner = false}),
+                  members_time_max,
+                  [done, next = std::move(then)](const std::optional<SharedBytes>& pulled) {
+                    if (is_ok_outcome(pulled)) return next();
+                    done({.kind = MembersKind::BackendRefused, .outcome = pulled});
+                  });
+}
+
+/// A change without effect is logged too, because only a commit shows that the members are current.
+void MemberChanger::change_in_log(const InstanceRoute& instance, const MemberChange& change,
+                                  const Done& done) {
+  const SharedMembership now = driver_.membership(instance.id);
+  Result<Membership> after = members_after(tables_.deployment, instance, *now, change);
+  if (!after) return done({MembersKind::Invalid, after.error().message});
+  after->epoch = Epoch{now->epoch.value + 1};
+  when_quorum_remains(instance.id, *now, change, done, [this, &instance, now, next = *after, done] {
+    if (driver_.membership(instance.id)->members != now->members)
+      return done(lost_to_other_change());
+    driver_.request(instance.id, port_reconfigure, encode_reconfiguration(next), members_time_max,
+                    [next, done](const std::optional<SharedBytes>& outcome) {
+                      if (is_ok_outcome(outcome)) return done({.members = next});
+                      done({.kind = MembersKind::BackendRefused, .outcome = outcome});
+                    });
+  });
+}
+
+void MemberChanger::change_at_master(const InstanceRoute& instance, const MemberChange& change,
+                                     const ConfigurationAnswer& latest, const Done& done) {
+  const Membership now = latest_members(instance, latest);
+  const Result<Membership> after = members_after(tables_.deployment, instance, now, change);
+  if (!after) return done({MembersKind::Invalid, after.error().message});
+  if (after->epoch == now.epoch) return done({.members = now});
+  // Until it is completed, not every member has what earlier ones committed.
+  if (latest.completed != now.epoch) {
+    return done({MembersKind::Busy, "the previous membership change is still in progress"});
+  }
+  when_quorum_remains(instance.id, now, change, done,
+                      [this, &instance, next = *after, done] { propose(instance, next, done); });
+}
+
+void MemberChanger::propose(const InstanceRoute& instance, const Membership& next,
+                            const Done& done) {
+  const ConfigurationCall call{.kind = ConfigurationCallKind::Propose,
+                               .instance = instance.id,
+                               .epoch = Epoch{next.epoch.value - 1},
+                               .order = next.order,
+                               .learners = next.learners.members()};
+  ask_master(instance, call, [&instance, next, done](const auto& answer) {
+    if (!answer)
+      return done({MembersKind::Unknown, "the request timed out; the outcome is unknown"});
+    const Membership decided = latest_members(instance, *answer);
+    if (decided.epoch != next.epoch || decided.order != next.order)
+      return done(lost_to_other_change());
+    done({.members = decided});
+  });
+}
+
+void MemberChanger::ask_master(const InstanceRoute& instance, const ConfigurationCall& call,
+                               Decided decided) {
+  const Wire& master = *master_of(instance);
+  const Call wrapped{.mode = CallMode::AtLeastOnce,
+                     .timeout = master_time_max,
+                     .method = encode_configuration(call)};
+  driver_.request(master.to, master.port, encode_call(wrapped), members_time_max,
+                  [decided = std::move(decided)](const std::optional<SharedBytes>& value) {
+                    const auto result = value ? decode_result(*value) : std::nullopt;
+                    const bool ok = result && result->kind == CallResultKind::Ok;
+                    decided(ok ? decode_configuration_answer(result->value) : std::nullopt);
+                  });
+}
+
+void MemberChanger::when_quorum_remains(InstanceId instance, const Membership& now,
+                                        const MemberChange& change, const Done& done,
+                                        Task proceed) {
+  if (change.adds || !now.members.contains(change.who)) return proceed();
+  const Duration since = driver_.now();
+  std::uint64_t committed = 0;
+  now.members.for_each([&](PrincipalId member) {
+    committed =
+        std::max(committed, progress_(instance, member, since - removal_wait_max).value_or(0));
+  });
+  removals_.push_back({instance, change.who, now.members - PrincipalSet{change.who}, since,
+                       committed, done, std::move(proceed)});
+  check_removals();
+}
+
+void MemberChanger::check_removals() {
+  for (Removal& removal : std::exchange(removals_, {})) {
+    if (!settle(removal)) removals_.push_back(std::move(removal));
+  }
+  if (!removals_.empty()) timer_->start_after(removal_poll_interval);
+}
+
+/// Submits or refuses the removal. Returns false if it has to wait longer.
+bool MemberChanger::settle(const Removal& removal) const {
+  const auto is_ready = [&](PrincipalId node) {
+    return progress_(removal.instance, node, removal.since) >= removal.committed;
+  };
+  std::size_t ready = 0;
+  std::string missing;
+  for (const PrincipalId member : removal.remaining.members()) {
+    if (is_ready(member)) {
+      ++ready;
+    } else {
+      missing += (missing.empty() ? "" : ", ") + member_name(tables_, member);
+    }
+  }
+  const bool keeps_quorum = ready >= majority(removal.remaining.size());
+  if (!keeps_quorum && driver_.now() - removal.since < removal_wait_max) return false;
+  // The removal of a failed member costs nothing, and may be what lets a chain continue.
+  if (keeps_quorum || (ready > 0 && !is_ready(removal.leaving))) {
+    removal.proceed();
+  } else {
+    removal.done({MembersKind::Unavailable,
+                  "too few of its members respond and have caught up to form a quorum without " +
+                      member_name(tables_, removal.leaving) + " (not ready: " + missing +
+                      "); nothing was changed"});
+  }
+  return true;
+}
+
+}  // namespace parley
