@@ -10,11 +10,13 @@ parley_add_library(parley_lang lang PURE LIBRARIES parley_api parley_text)
 # The front ends run once for a program, unlike the interpreters.
 parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" lang/*/front)
 parley_add_library(parley_trace trace PURE LIBRARIES parley_kernel)
+parley_add_library(parley_history history PURE LIBRARIES parley_kernel)
+parley_set_optimization(parley_history ${PARLEY_LESS_OPTIMIZED})
 parley_add_library(parley_service service PURE LIBRARIES parley_kernel parley_objects)
 parley_add_library(parley_program_checkers checkers/program PURE LIBRARIES parley_trace parley_pool)
 parley_add_library(parley_checkers checkers PURE LIBRARIES parley_trace parley_objects)
 parley_add_library(parley_assembly assembly PURE
-  LIBRARIES parley_trace parley_service parley_pool parley_hierarchy)
+  LIBRARIES parley_trace parley_service parley_pool parley_hierarchy parley_history)
 target_link_libraries(parley_assembly PRIVATE PkgConfig::libzstd)
 # Unlike the runners, the tables are built once.
 parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" assembly)

@@ -8,6 +8,7 @@
 #include "apps/assembly/node_roles.h"
 #include "apps/assembly/role_engines.h"
 #include "apps/assembly/runners/role_runner.h"
+#include "apps/history/history_exchange.h"
 #include "apps/trace/config_codec.h"
 #include "core/api/configuration.h"
 #include "core/base/digest.h"
@@ -66,6 +67,7 @@ class TablesBuilder {
     tables_->clock = hooks.clock;
     tables_->observer = hooks.observer;
     tables_->compression = zstd_compression();
+    tables_->make_history_check = histories::make_history_exchange;
     tables_->seal_domain = SealDomain{deployment.name, deployment.key_epoch};
   }
 

@@ -29,6 +29,8 @@ constexpr std::uint8_t trace_version_min = 5;
 constexpr std::uint8_t boot_background_bit = 0x80;
 /// In front of that byte, once for each suspended instance. Its number and the reason follow.
 constexpr std::uint8_t boot_suspension_mark = 0x40;
+/// In front of those, if the Boot has `founding`, which follows.
+constexpr std::uint8_t boot_founding_mark = 0x41;
 constexpr std::size_t part_size_max = limits::frame_size_max * 4;
 
 // Tags of inputs in the order of the variant; numbers are for ever.
@@ -52,6 +54,14 @@ void write_recovered(Writer& out, const Recovered& recovered) {
     out.varint(record.index.value);
     out.bytes(record.bytes);
   }
+}
+
+std::optional<Founding> read_founding(Reader& in) {
+  if (Reader{in}.u8() != boot_founding_mark) return std::nullopt;
+  in.u8();
+  const std::uint8_t founding = in.u8();
+  if (founding > static_cast<std::uint8_t>(Founding::Forbidden)) in.fail();
+  return static_cast<Founding>(founding);
 }
 
 Recovered read_recovered(Reader& in) {
@@ -136,6 +146,7 @@ std::optional<NodeInput> read_input(Tag tag, Reader& in, std::uint32_t principal
         const InstanceId instance{in.u16()};
         boot.recovered.emplace(instance, read_recovered(in));
       }
+      boot.founding = read_founding(in);
       while (Reader{in}.u8() == boot_suspension_mark && in.ok()) {
         in.u8();
         const InstanceId instance{in.u16()};
@@ -256,6 +267,10 @@ Bytes encode_input(const NodeInput& input) {
                    for (const auto& [instance, recovered] : boot.recovered) {
                      out.u16(instance.value);
                      write_recovered(out, recovered);
+                   }
+                   if (boot.founding) {
+                     out.u8(boot_founding_mark);
+                     out.u8(static_cast<std::uint8_t>(*boot.founding));
                    }
                    for (const auto& [instance, reason] : boot.suspended) {
                      out.u8(boot_suspension_mark);

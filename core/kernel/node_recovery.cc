@@ -22,7 +22,9 @@ const RecoveryGuard* Node::recovery_guard() const {
 void Node::State::add_guard(const Boot& boot) {
   const std::vector<const InstanceRoute*> objects = recovery::guarded_objects(*tables, self);
   if (!boot.loss || objects.empty()) return;
-  auto machine = std::make_unique<RecoveryGuard>(*tables, self, objects, *boot.loss);
+  auto machine = std::make_unique<RecoveryGuard>(
+      *tables, self, objects, *boot.loss,
+      boot.founding ? tables->make_history_check(*tables, self, *boot.founding) : nullptr);
   guard = machine.get();
   for (const InstanceRoute* route : objects) {
     hosted(route->id)->guarded = true;

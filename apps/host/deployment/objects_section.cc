@@ -176,6 +176,7 @@ class ObjectsSection {
     if (given == nullptr) table.span = program;
     complete_oracle(table);
     has_oracle_ = add_object(table);
+    if (has_oracle_) reading_.deployment.objects.back().has_implied_standbys = true;
     if (has_oracle_ && detector != nullptr) check_lease(detector->value.span);
     if (has_oracle_ && reading_.domain > 0) add_domain_oracles(table);
   }
@@ -259,6 +260,7 @@ class ObjectsSection {
       table.entries.push_back({"members", above.span, std::move(members)});
       table.entries.push_back({"standby", above.span, std::move(standby)});
       if (!add_object(table)) return;
+      reading_.deployment.objects.back().has_implied_standbys = true;
       reading_.domain_oracles.push_back(reading_.deployment.objects.size() - 1);
     }
   }

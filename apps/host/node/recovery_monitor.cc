@@ -67,6 +67,7 @@ void RecoveryMonitor::poll() {
     if (route.hosts.contains(self_)) watch_instance(route);
   }
   watch_peers(*guard);
+  histories_.poll();
   timer_.start_after(recovery_poll_interval);
 }
 
@@ -143,7 +144,7 @@ bool RecoveryMonitor::has_conflict(InstanceId instance) const {
 }
 
 std::string RecoveryMonitor::unready_because() const {
-  if (suspected_since_.empty()) return {};
+  if (suspected_since_.empty()) return histories_.unready_because();
   return "object " + tables_.instance(suspected_since_.begin()->first)->name +
          ": this node's entries may conflict with those of its peers; see its log";
 }
@@ -161,7 +162,10 @@ void RecoveryMonitor::add_metrics(MetricsText& out) const {
                   });
   for_each_object("parley_history_conflict",
                   "1 if the node holds committed entries that contradict a peer's.",
-                  [&](InstanceId instance) { return has_conflict(instance); });
+                  [&](InstanceId instance) {
+                    return has_conflict(instance) || histories_.is_excluded(instance);
+                  });
+  histories_.add_metrics(out);
   const RecoveryGuard* guard = driver_.node().recovery_guard();
   const bool rolled_back = guard != nullptr && guard->loss() && guard->loss()->reporter;
   const std::pair<const char*, unsigned> faults[] = {{"torn_tail", stores_.faults().torn_tails},

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "apps/host/node/driver.h"
+#include "apps/host/node/history_monitor.h"
 #include "apps/host/os/event_loop.h"
 #include "apps/host/os/metrics.h"
 #include "apps/host/storage/stores.h"
@@ -56,6 +57,7 @@ class RecoveryMonitor {
   std::map<InstanceId, SteadyClock::time_point> suspected_since_;
   std::set<InstanceId> conflicts_;
   bool rolled_back_ = false;
+  HistoryMonitor histories_{driver_.node()};
   LoopTimer timer_;
 };
 

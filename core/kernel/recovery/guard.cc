@@ -30,10 +30,12 @@ constexpr std::uint64_t silent_request_bit = std::uint64_t{1} << 17;
 }  // namespace
 
 RecoveryGuard::RecoveryGuard(const Tables& tables, PrincipalId self,
-                             const std::vector<const InstanceRoute*>& objects, DataLoss found)
-    : tables_(tables), self_(self), found_(found) {
+                             const std::vector<const InstanceRoute*>& objects, DataLoss found,
+                             std::unique_ptr<HistoryCheck> histories)
+    : tables_(tables), self_(self), found_(found), histories_(std::move(histories)) {
   for (const InstanceRoute* route : objects) {
     objects_.push_back({route, recovery::on_data_loss(tables, *route, self), route->membership});
+    objects_.back().has_history = !histories_;
     if (const Wire* wire = wire_from(port_configuration, route->wires))
       objects_.back().master = wire->to;
   }
@@ -48,6 +50,11 @@ void RecoveryGuard::step(const Input& input, Effects& effects) {
     } else if (statement.type == recovery::Verdict::type) {
       auto message = decode<recovery::Verdict>(statement.record);
       if (message) return on_verdict(statement.issuer, *std::move(message), effects);
+    } else if (statement.type == HistoryCheck::type_report && histories_) {
+      if (!histories_->on_report(statement.issuer, statement.record, effects)) return;
+      // The peer ignores announcements until it has this node's report.
+      advance_histories(effects);
+      return announce(PrincipalSet{statement.issuer}, effects);
     }
     effects.push_back(Note{&kernel_notes::frame_malformed, {statement.issuer.value}});
   };
@@ -71,6 +78,7 @@ void RecoveryGuard::step(const Input& input, Effects& effects) {
                  [](const MembershipChanged&) {},
              },
              input);
+  if (histories_ && !std::holds_alternative<Start>(input)) advance_histories(effects);
   if (std::exchange(report_wanted_, false)) {
     effects.push_back(SetTimer{timer_guard_report, report_interval, report_interval});
   }
@@ -84,6 +92,7 @@ void RecoveryGuard::step(const Input& input, Effects& effects) {
 void RecoveryGuard::begin_start(std::uint64_t token, Effects& effects) {
   own_.lineage.add_start(token);
   own_changed_ = true;
+  if (histories_) histories_->start(token, history_state_, object_views());
   // The objects have started already. What they appended then must not make up for lost records.
   for (const Guarded& each : objects_) {
     at_start_[each.route->id] += appended(each) - each.last;
@@ -115,6 +124,49 @@ PrincipalSet RecoveryGuard::first_peers() const {
   return peers;
 }
 
+std::vector<HistoryCheck::ObjectView> RecoveryGuard::object_views() const {
+  std::vector<HistoryCheck::ObjectView> views;
+  for (const Guarded& each : objects_) {
+    const auto found = at_start_.find(each.route->id);
+    const auto lost = own_.recoveries.find(each.route->id);
+    views.push_back({each.route, each.members, found != at_start_.end() && found->second > 0,
+                     each.last > 0,
+                     lost != own_.recoveries.end() && !lost->second.last_append_only});
+  }
+  return views;
+}
+
+void RecoveryGuard::advance_histories(Effects& effects) {
+  if (own_.refused) return;
+  const auto witness = histories_->advance(object_views(), confirming_, settled_, effects);
+  if (witness && !loss_) {
+    on_objection(*witness,
+                 {.finding = static_cast<std::uint64_t>(recovery::Finding::OtherStore),
+                  .remembered_start = own_.lineage.current().number},
+                 effects);
+  }
+  const SharedBytes before = std::exchange(history_state_, histories_->durable_state());
+  own_changed_ = own_changed_ || before != history_state_;
+  for (Guarded& each : objects_) {
+    each.has_history = histories_->serves(each.route->id);
+    const PrincipalSet& closed = histories_->closed_peers(each.route->id);
+    opened_ |= (std::exchange(each.closed, closed) - closed) & confirming_;
+  }
+  confirm_objects(effects);
+}
+
+void RecoveryGuard::name_recovery_peers(Effects& effects) const {
+  if (!histories_ || own_.recoveries.empty()) return;  // Traces of 0.2.0 lack this request.
+  for (const auto& [peer, views] : their_members_) {
+    for (const auto& view : views) {
+      if (find(view.first) == nullptr || !own_.recoveries.contains(view.first)) continue;
+      const PrincipalSet members = view.second & find(view.first)->route->hosts;
+      effects.push_back(Local{port_recovery_peers, RequestId{silent_request_bit | view.first.value},
+                              written([&](Writer& out) { out.principals(members); })});
+    }
+  }
+}
+
 void RecoveryGuard::lose_data(bool last_append_only) {
   own_changed_ = true;
   for (const Guarded& each : objects_) {
@@ -135,6 +187,7 @@ void RecoveryGuard::instruct_backends(Effects& effects) const {
     if (find(instance) == nullptr) continue;
     effects.push_back(Local{port_recovery, RequestId{instance.value}, parley::encode(request)});
   }
+  name_recovery_peers(effects);
   for (const auto& [instance, suspected] : own_.forks) {
     if (find(instance) == nullptr) continue;
     effects.push_back(Local{port_suspect_fork, RequestId{fork_request_bit | instance.value}, {}});
@@ -154,6 +207,7 @@ void RecoveryGuard::on_backend_reply(RequestId request, Effects& effects) {
 
 void RecoveryGuard::announce(const PrincipalSet& peers, Effects& effects) const {
   recovery::Announcement message{own_.lineage, at_start_, record_counts()};
+  if (histories_) message.now[guard_instance] = 1;
   const bool all_confirmed = std::all_of(objects_.begin(), objects_.end(),
                                          [](const Guarded& each) { return each.confirmed; });
   peers.for_each([&](PrincipalId peer) {
@@ -184,6 +238,7 @@ void RecoveryGuard::ask_again(Effects& effects) {
 }
 
 void RecoveryGuard::on_timer(TimerId timer, Effects& effects) {
+  if (timer == HistoryCheck::timer) return histories_->on_timer();
   if (timer == timer_guard_retry) return ask_again(effects);
   if (timer == timer_guard_report) {
     report_timer_runs_ = false;
@@ -222,6 +277,7 @@ void RecoveryGuard::on_verdict(PrincipalId peer, recovery::Verdict verdict, Effe
   if (!confirming_.contains(peer) && settled_) opened_.insert(peer);
   confirming_.insert(peer);
   their_members_[peer] = std::move(verdict.members);
+  name_recovery_peers(effects);
   confirm_objects(effects);
 }
 
@@ -246,6 +302,7 @@ void RecoveryGuard::on_objection(PrincipalId peer, const recovery::Verdict& verd
 }
 
 bool RecoveryGuard::is_confirmed(const Guarded& guarded) const {
+  if (!guarded.has_history) return false;
   const bool needs_all = own_.torn && guarded.policy == OnDataLoss::Refuse;
   const PrincipalSet present = confirming_ | PrincipalSet{self_};
   // Members that a master chooses go on without a majority of their own, down to a single one.
@@ -326,12 +383,13 @@ void RecoveryGuard::on_reload(const Tables& tables) {
 bool RecoveryGuard::holds_inputs(InstanceId instance) const {
   if (!settled_ || own_.refused) return true;
   const Guarded* guarded = find(instance);
-  return guarded != nullptr && guarded->master && !guarded->confirmed;
+  return guarded != nullptr && (!guarded->has_history || (guarded->master && !guarded->confirmed));
 }
 
 bool RecoveryGuard::is_open(InstanceId instance, PrincipalId peer) const {
   const Guarded* guarded = find(instance);
-  return guarded == nullptr || (guarded->confirmed && !own_.refused && confirming_.contains(peer));
+  return guarded == nullptr || (guarded->confirmed && !own_.refused && confirming_.contains(peer) &&
+                                !guarded->closed.contains(peer));
 }
 
 Participation RecoveryGuard::participation(InstanceId instance) const {
@@ -340,7 +398,8 @@ Participation RecoveryGuard::participation(InstanceId instance) const {
   if (guarded == nullptr) return Participation::Voting;
   const bool awaits_all = own_.torn && guarded->policy == OnDataLoss::Refuse && !guarded->confirmed;
   if (awaits_all || own_.recoveries.contains(instance)) return Participation::Recovering;
-  return guarded->confirmed ? Participation::Voting : Participation::Unconfirmed;
+  return guarded->confirmed && guarded->has_history ? Participation::Voting
+                                                    : Participation::Unconfirmed;
 }
 
 }  // namespace parley

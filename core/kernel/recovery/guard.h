@@ -19,6 +19,7 @@
 
 #include "core/api/machine.h"
 #include "core/kernel/node.h"
+#include "core/kernel/recovery/history_check.h"
 #include "core/kernel/recovery/lineage.h"
 
 namespace parley {
@@ -48,7 +49,8 @@ class RecoveryGuard final : public Machine {
 
   /// `tables` outlives the guard. `objects` are those of recovery::guarded_objects.
   RecoveryGuard(const Tables& tables, PrincipalId self,
-                const std::vector<const InstanceRoute*>& objects, DataLoss found);
+                const std::vector<const InstanceRoute*>& objects, DataLoss found,
+                std::unique_ptr<HistoryCheck> histories = nullptr);
 
   void step(const Input& input, Effects& effects) override;
   void encode(StateWriter& out) const override;
@@ -89,8 +91,15 @@ class RecoveryGuard final : public Machine {
   const recovery::Lineage& lineage() const { return own_.lineage; }
   /// Null if this node has never met the peer.
   const recovery::PeerMemory* memory_of(PrincipalId peer) const;
+  /// Null without Boot::founding.
+  const HistoryCheck* histories() const { return histories_.get(); }
 
  private:
+  /// A copy of the guard has a copy of the check.
+  struct OwnedCheck : std::unique_ptr<HistoryCheck> {
+    explicit OwnedCheck(std::unique_ptr<HistoryCheck> check) : unique_ptr(std::move(check)) {}
+    OwnedCheck(const OwnedCheck& other) : unique_ptr(other ? other->clone() : nullptr) {}
+  };
   struct Guarded {
     const InstanceRoute* route = nullptr;
     OnDataLoss policy = OnDataLoss::Refuse;
@@ -100,6 +109,8 @@ class RecoveryGuard final : public Machine {
     bool confirmed = false;                ///< Enough peers have found the lineage current.
     std::uint64_t unsynced = 0;            ///< Records at the end that may not be durable.
     std::deque<std::uint64_t> reported{};  ///< `appended` after each write that awaits on_durable.
+    bool has_history = true;               ///< HistoryCheck::serves.
+    PrincipalSet closed{};                 ///< HistoryCheck::closed_peers.
   };
   /// What the guard keeps on disk about its own node.
   struct Own {
@@ -138,6 +149,9 @@ class RecoveryGuard final : public Machine {
   void confirm_objects(Effects& effects);
   bool is_confirmed(const Guarded& guarded) const;
   PrincipalSet first_peers() const;
+  std::vector<HistoryCheck::ObjectView> object_views() const;
+  void advance_histories(Effects& effects);
+  void name_recovery_peers(Effects& effects) const;
 
   // What it remembers of its peers, and its log (guard_memory.cc).
   void on_announcement(PrincipalId peer, const recovery::Announcement& message, Effects& effects);
@@ -161,9 +175,11 @@ class RecoveryGuard final : public Machine {
   PrincipalId self_;
   DataLoss found_;
   std::vector<Guarded> objects_;
+  OwnedCheck histories_;
 
   // Durable.
   Own own_{};
+  SharedBytes history_state_{};
   std::map<PrincipalId, recovery::PeerMemory> peers_{};
   LogIndex last_record_{};
   LogIndex snapshot_index_{};

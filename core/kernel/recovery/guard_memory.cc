@@ -2,7 +2,7 @@
 //
 // What the recovery guard remembers of its peers, what it tells them of its logs, and its own log.
 //
-//   record = format:u8 has_own:flag [Own] count:varint { peer:varint PeerMemory }
+//   record = format:u8 has_own:flag [Own] count:varint { peer:varint PeerMemory } [histories:bytes]
 //
 // A record holds what has changed; the one chunk of a snapshot is a record that holds everything.
 #include <algorithm>
@@ -25,15 +25,18 @@ void RecoveryGuard::on_announcement(PrincipalId peer, const recovery::Announceme
   const recovery::Lineage& lineage = message.lineage;
   const auto known = peers_.find(peer);
   recovery::Verdict verdict{.token = lineage.current().token};
-  if (known != peers_.end()) {
-    const recovery::Finding finding = compare(known->second, lineage, message.at_start);
-    if (finding != recovery::Finding::Current) {
-      verdict.finding = static_cast<std::uint64_t>(finding);
-      verdict.remembered_start = known->second.lineage.current().number;
-      on_stale_peer(peer, {verdict.token, finding, voted_since_loss(known->second, lineage)},
-                    effects);
-      return effects.push_back(Send{peer, recovery::Verdict::type, parley::encode(verdict)});
-    }
+  const recovery::Finding finding = known == peers_.end()
+                                        ? recovery::Finding::Current
+                                        : compare(known->second, lineage, message.at_start);
+  if (histories_ && !histories_->admits(peer, message, finding)) return;
+  if (finding != recovery::Finding::Current) {
+    verdict.finding = static_cast<std::uint64_t>(finding);
+    verdict.remembered_start = known->second.lineage.current().number;
+    // Without history ids, the vote may have been cast in another cluster.
+    const bool has_voted = voted_since_loss(known->second, lineage) &&
+                           !(histories_ && vote_was_sound(known->second, lineage));
+    on_stale_peer(peer, {verdict.token, finding, has_voted}, effects);
+    return effects.push_back(Send{peer, recovery::Verdict::type, parley::encode(verdict)});
   }
   const bool is_new_start =
       known == peers_.end() || known->second.lineage.current().token != verdict.token;
@@ -67,6 +70,8 @@ void RecoveryGuard::on_stale_peer(PrincipalId peer, const StalePeer& stale, Effe
   if (!stale.has_voted) return;
   for (const Guarded& each : objects_) {
     const InstanceId instance = each.route->id;
+    // No commit would ever end the suspicion of a node that is not a member.
+    if (histories_ && !each.members->members.contains(self_)) continue;
     if (each.policy == OnDataLoss::Recover && each.route->hosts.contains(peer)) {
       own_.forks[instance] = true;
       own_changed_ = true;
@@ -193,6 +198,7 @@ void RecoveryGuard::read_record(ByteView record) {
     const PrincipalId peer{static_cast<std::uint32_t>(in.varint())};
     peers_[peer] = read_message<recovery::PeerMemory>(in);
   }
+  if (in.remaining() > 0) history_state_ = SharedBytes{in.bytes()};
   PARLEY_ASSERT(format == guard_log_format && in.finished() && "the guard's log does not decode");
 }
 
@@ -206,6 +212,7 @@ SharedBytes RecoveryGuard::make_record(bool with_own, const PrincipalSet& peers)
       out.varint(peer.value);
       write_message(out, peers_.at(peer));
     });
+    if (with_own && !history_state_.empty()) out.bytes(history_state_);
   });
 }
 
@@ -245,6 +252,7 @@ void RecoveryGuard::encode(StateWriter& out) const {
   }
   out.varint(last_record_.value);
   out.varint(static_cast<std::uint64_t>(retry_after_.count()));
+  if (histories_) histories_->encode(out);
 }
 
 }  // namespace parley

@@ -69,4 +69,12 @@ bool voted_since_loss(const PeerMemory& memory, const Lineage& lineage) {
          confirmed.number >= memory.lineage.starts.front().number;
 }
 
+bool vote_was_sound(const PeerMemory& memory, const Lineage& lineage) {
+  const std::uint64_t remembered = memory.lineage.superseded_below;
+  // A full list of starts may have been shortened, which also raises superseded_below.
+  if (lineage.superseded_below > remembered && lineage.starts.size() < starts_kept) return true;
+  return lineage.confirmed.token != lineage.current().token &&
+         lineage.confirmed.number < remembered;
+}
+
 }  // namespace parley::recovery

@@ -112,12 +112,17 @@ Finding compare(const PeerMemory& memory, const Lineage& lineage, const RecordCo
 
 /// For a lineage that is not current: whether other peers, who could not know, have let it vote.
 bool voted_since_loss(const PeerMemory& memory, const Lineage& lineage);
+/// Whether that vote is known to be harmless: it came before the recovery that the peer remembers,
+/// or after a later one.
+bool vote_was_sound(const PeerMemory& memory, const Lineage& lineage);
 
 /// "This is my directory." Sent until it is answered, and whenever the logs have grown.
 struct Announcement {
   static constexpr StatementType type{1};
   Lineage lineage{};
   RecordCounts at_start{};
+  /// An entry for guard_instance, which release 0.2.0 ignores, says that the issuer has a
+  /// HistoryCheck.
   RecordCounts now{};
   bool wants_answer = false;
 

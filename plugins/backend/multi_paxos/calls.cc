@@ -28,6 +28,11 @@ void MultiPaxos::on_submit(const Submit& submit, Effects& effects) {
   if (submit.port == port_reconfigure) return on_reconfigure(submit, effects);
   if (submit.port == port_recovery) return on_recovery_request(submit, effects);
   if (submit.port == port_partly_confirmed) return skip_ballots(submit);
+  if (submit.port == port_recovery_peers) {
+    Reader in{submit.value};
+    if (recovery_) recovery_->peers |= as_principals.read(in);
+    return;
+  }
   if (submit.port == port_suspect_fork) return on_suspect_fork(submit);
   branches_.refuse(submit, 0, effects);
 }

@@ -65,8 +65,11 @@ void MultiPaxos::on_send_part(PrincipalId issuer, SendPart message, Effects& eff
   set_election_timer(effects);  // The next round of heartbeats waits behind the parts.
   if (remember_leader(heartbeat)) note_place(message.ballot, effects);
   const ImagePart& part = message.part;
-  // Nothing in a snapshot shows whether it continues this member's history.
-  if (part.index > commit() && fork_ && fork_->last > 0) return disown(issuer, commit(), effects);
+  // A snapshot is known to continue this member's log only if one leader wrote the ends of both.
+  const bool continues = part.time == log().tip().time && part.index >= log().last();
+  if (part.index > commit() && fork_ && fork_->last > 0 && !continues) {
+    return disown(issuer, commit(), effects);
+  }
   if (part.index > commit()) take_part(issuer, message, effects);
   if (part.index <= commit()) {
     verified_ = std::max(verified_, part.index);

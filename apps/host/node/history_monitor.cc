@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/node/history_monitor.h"
+
+#include <fmt/format.h>
+
+#include "apps/history/history_exchange.h"
+#include "apps/host/os/log.h"
+#include "apps/service/member_changer.h"
+
+namespace parley {
+namespace {
+
+/// Every first start waits for a moment, which is not worth a line in the log.
+constexpr Duration obstacle_log_delay = 1s;
+
+const histories::ObjectHistory* history_on(const Node& node, InstanceId instance) {
+  const auto* exchange = histories::HistoryExchange::of(node);
+  return exchange == nullptr ? nullptr : exchange->find(instance);
+}
+
+/// 0 if the object has no id on this node.
+std::uint64_t history_id_on(const Node& node, InstanceId instance) {
+  const histories::ObjectHistory* history = history_on(node, instance);
+  const bool has_id = history != nullptr && history->state().stage == histories::Stage::Identified;
+  return has_id ? history->state().id : 0;
+}
+
+PrincipalSet foreign_peers_of(const Node& node) {
+  const auto* exchange = histories::HistoryExchange::of(node);
+  return exchange == nullptr ? PrincipalSet{} : exchange->foreign_peers();
+}
+
+}  // namespace
+
+std::string HistoryMonitor::names(const PrincipalSet& nodes) const {
+  std::string list;
+  nodes.for_each([&](PrincipalId node) {
+    list += (list.empty() ? "" : ", ") + member_name(node_.tables(), node);
+  });
+  return list;
+}
+
+bool HistoryMonitor::is_excluded(InstanceId instance) const {
+  const histories::ObjectHistory* history = history_on(node_, instance);
+  const PrincipalSet foreign = foreign_peers_of(node_) & node_.tables().instance(instance)->hosts;
+  if (history == nullptr || foreign.empty()) return false;
+  if ((history->answered() - foreign).size() > foreign.size()) return false;
+  const PrincipalSet members = node_.membership(instance)->members;
+  return node_.participation(instance) != Participation::Voting ||
+         (members - foreign).size() < majority(members.size());
+}
+
+std::string HistoryMonitor::waiting_reason(const InstanceRoute& route) const {
+  const histories::ObjectHistory& history = *history_on(node_, route.id);
+  if (history.founding() == Founding::Forbidden) {
+    return "this node has no data and waits for a peer that has, because [deployment] "
+           "allow_founding = false forbids a new cluster";
+  }
+  const PrincipalSet& founders = history.founders();
+  const PrincipalSet silent = founders - history.answered();
+  const std::size_t needed = majority(founders.size());
+  if (founders.size() - silent.size() >= needed) {
+    return "this node has no data and is waiting for peers to agree on one history";
+  }
+  return fmt::format(
+      "this node has no data and is waiting for peers: a new cluster needs answers from {} of {} "
+      "nodes, and there is none from {}. Start them{}",
+      needed, founders.size(), names(silent),
+      history.founding() == Founding::Forced
+          ? ""
+          : ". If the cluster has never run, `parley run --force-founding` lets a majority of the "
+            "initial members found it");
+}
+
+std::string HistoryMonitor::obstacle_of(const InstanceRoute& route) const {
+  const histories::ObjectHistory* history = history_on(node_, route.id);
+  if (is_excluded(route.id)) {
+    return fmt::format(
+        "object {}: this node's data belongs to another history than that of {}. The node keeps it "
+        "and does not serve. Stop the side that is wrong, save its data with `parley objects "
+        "salvage`, and put the right directory back or replace the node; see "
+        "docs/operating/histories.md",
+        route.name, names(foreign_peers_of(node_) & route.hosts));
+  }
+  const bool waits = history != nullptr && history->state().stage == histories::Stage::Empty &&
+                     node_.participation(route.id) == Participation::Unconfirmed;
+  return waits ? "object " + route.name + ": " + waiting_reason(route) : "";
+}
+
+std::string HistoryMonitor::unready_because() const {
+  for (const InstanceRoute& route : node_.tables().instances) {
+    if (std::string obstacle = obstacle_of(route); !obstacle.empty()) return obstacle;
+  }
+  return {};
+}
+
+void HistoryMonitor::poll() {
+  const std::string self = member_name(node_.tables(), node_.self());
+  const PrincipalSet foreign = foreign_peers_of(node_);
+  (foreign - std::exchange(logged_foreign_, foreign)).for_each([&](PrincipalId peer) {
+    log_warning(self, member_name(node_.tables(), peer) +
+                          " holds data of another history, so this node exchanges nothing with it");
+  });
+  const auto now = SteadyClock::now();
+  for (const InstanceRoute& route : node_.tables().instances) {
+    Logged& logged = logged_[route.id];
+    if (const std::uint64_t id = history_id_on(node_, route.id);
+        std::exchange(logged.id, id) != id) {
+      log_info(self, fmt::format("object {}: history {:016x}", route.name, id));
+    }
+    if (std::string obstacle = obstacle_of(route); obstacle != logged.obstacle) {
+      logged = {.id = logged.id, .obstacle = std::move(obstacle), .since = now};
+    }
+    if (logged.obstacle.empty() || now - logged.since < obstacle_log_delay ||
+        std::exchange(logged.has_obstacle, true)) {
+      continue;
+    }
+    is_excluded(route.id) ? log_error(self, logged.obstacle) : log_warning(self, logged.obstacle);
+  }
+}
+
+void HistoryMonitor::add_metrics(MetricsText& out) const {
+  for (const InstanceRoute& route : node_.tables().instances) {
+    if (const std::uint64_t id = history_id_on(node_, route.id); id != 0) {
+      out.gauge("parley_history_info", "The id of the object's history, as a label.",
+                {{"instance", route.name}, {"history", fmt::format("{:016x}", id)}}, 1);
+    }
+  }
+}
+
+}  // namespace parley

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The part of the recovery guard that gives each object's history an id, and compares it with
+// those of the peers (docs/operating/histories.md). apps/history implements it. It runs inside the
+// guard's steps, and uses the guard's log, statements and timers.
+#pragma once
+
+#include <memory>
+#include <span>
+
+#include "core/api/machine.h"
+#include "core/kernel/recovery/lineage.h"
+#include "core/kernel/tables.h"
+
+namespace parley {
+
+class HistoryCheck {
+ public:
+  static constexpr StatementType type_report{3};
+  static constexpr TimerId timer{4};
+
+  /// What the guard knows about one object.
+  struct ObjectView {
+    const InstanceRoute* route = nullptr;
+    SharedMembership members{};
+    bool had_records = false;  ///< Before this start, in which the backend may have added some.
+    bool has_records = false;
+    bool has_lost_data = false;  ///< More than the last append, and it has not recovered yet.
+  };
+
+  virtual ~HistoryCheck() = default;
+  virtual std::unique_ptr<HistoryCheck> clone() const = 0;
+  virtual void encode(StateWriter& out) const = 0;
+
+  /// `token` is random and names this start. `stored` is the last result of `durable_state`.
+  virtual void start(std::uint64_t token, ByteView stored, std::span<const ObjectView> objects) = 0;
+  /// Whether the guard may act on the announcement. A node of another history must neither be
+  /// confirmed nor be told to recover. `finding` compares it with the guard's memory of the peer.
+  virtual bool admits(PrincipalId peer, const recovery::Announcement& announcement,
+                      recovery::Finding finding) = 0;
+  /// Returns true for the first report of a start of the peer.
+  virtual bool on_report(PrincipalId peer, ByteView record, Effects& effects) = 0;
+  virtual void on_timer() = 0;
+  /// Ends each step of the guard. `settled`: the peers have had time to answer. If the node has
+  /// just joined a history in which it had taken part before, returns the peer that knew this.
+  virtual std::optional<PrincipalId> advance(std::span<const ObjectView> objects,
+                                             const PrincipalSet& confirming, bool settled,
+                                             Effects& effects) = 0;
+  /// What must be durable before the statements of this step leave. It may be empty.
+  virtual SharedBytes durable_state() const = 0;
+
+  /// Whether the object may take inputs, and the peers with which it must exchange nothing.
+  virtual bool serves(InstanceId instance) const = 0;
+  virtual const PrincipalSet& closed_peers(InstanceId instance) const = 0;
+};
+
+}  // namespace parley
