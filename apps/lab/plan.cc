@@ -62,6 +62,7 @@ Plan drawn(const Plan& plan, std::uint64_t seed) {
   constexpr std::uint64_t durations_count = 8;
   // Short storms as well as long ones: what matters may be over in a few ticks.
   run.hurt_ticks = std::max(1u, plan.hurt_ticks >> prng.below(durations_count));
+  if (plan.has_operator) run.hurt_ticks = plan.hurt_ticks;  // Its script takes seconds.
   // A storage fault stops a node of most backends for the rest of the run. Nearly every run would
   // have one of the five classes, and hardly any would reach the bugs that need many restarts.
   constexpr std::uint64_t runs_per_storage_run = 4;

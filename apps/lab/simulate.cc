@@ -6,6 +6,7 @@
 #include "apps/checkers/refinement/refinement_watch.h"
 #include "apps/lab/ado/clients.h"
 #include "apps/lab/byzantine/byzantine_node.h"
+#include "apps/lab/operations/simulated_operator.h"
 #include "apps/lab/redis/redis_workload.h"
 #include "apps/lab/world/built_in_checks.h"
 #include "apps/lab/world/callers.h"
@@ -106,13 +107,19 @@ class Run final : public WorldObserver {
                                                      plan_.workloads.front(), seed);
     }
     if (!faulty_.empty()) form_coalition();
+    if (!plan_.has_operator) return;
+    operator_ = std::make_unique<operations::SimulatedOperator>(
+        operations::OperatedCluster{
+            world_, *simulator.tables_, hosts_, storage_, simulator.options_.operator_mutation,
+            [this](Violation found) { violate_if_judged(std::move(found)); }},
+        node_maker(), seed);
   }
 
   RunReport run() {
     set_alarm(ticks(plan_.hurt_ticks), What::Heal);
     set_alarm(ticks(plan_.hurt_ticks) + ticks(plan_.progress_ticks), What::Deadline);
     Prng stagger{report_.seed ^ 0x626F6F74};
-    for (std::uint32_t node = 0; node < world_.nodes_count(); ++node) {
+    for (std::uint32_t node = 0; !operator_ && node < world_.nodes_count(); ++node) {
       const Duration at = Duration{stagger.between(0, ticks(boot_stagger_ticks).count())};
       set_alarm(at, What::Boot, node);
     }
@@ -123,6 +130,7 @@ class Run final : public WorldObserver {
     }
     if (simulator_.loses_data_) set_alarm(ticks(storage_poll_ticks), What::PollStorage);
     if (!rollout_.done()) set_alarm(rollout_.draw_pause(), What::Reload);
+    if (operator_) operator_->begin(!redis_ && callers_.size() == 0);
     injector_.begin();
     callers_.begin();
     processes_.begin();
@@ -137,6 +145,7 @@ class Run final : public WorldObserver {
                const NodeOutput& output) override {
     if (faulty_.contains(node)) return;
     if (redis_) redis_->on_step(node);
+    if (operator_) operator_->on_step(node, input);
     // A third party runs no program, so it takes its material from the network.
     const auto* arrived = std::get_if<Arrived>(&input);
     if (arrived != nullptr && coalition_ && coalition_->does(Behaviour::ThirdParty)) {
@@ -170,6 +179,7 @@ class Run final : public WorldObserver {
   }
 
   void on_durable(PrincipalId node, const NodeOutput& output) override {
+    if (operator_ && operator_->is_stray(node)) return;
     // Also of plans that expect no agreement: it says when all are there.
     violate_if_judged(hierarchies_.on_durable(node, output, world_.now()));
     if (!judged()) return;
@@ -223,6 +233,7 @@ class Run final : public WorldObserver {
 
   void on_crashed(PrincipalId node) override {
     if (redis_) redis_->on_crashed(node);
+    if (operator_) operator_->on_crashed(node);
     hosts_.on_crashed(node);
     if (faulty_.contains(node)) return;
     invariants_.on_restart(node);
@@ -235,6 +246,9 @@ class Run final : public WorldObserver {
     violate(programs_.violation());
   }
   void on_resuming(PrincipalId node) override { hosts_.on_resuming(node); }
+  std::optional<Founding> founding_of(PrincipalId node) override {
+    return operator_ ? operator_->founding_of(node) : std::nullopt;
+  }
   void on_booted(PrincipalId node) override {
     hosts_.on_booted(node);
     if (redis_) redis_->on_booted(node);
@@ -259,7 +273,7 @@ class Run final : public WorldObserver {
         hosts_.on_alarm(alarm);
         violate_if_judged(hosts_.violation());
         if (redis_) violate_if_judged(redis_->violation());
-        if (redis_ && healed_ && all_done()) end_soon();
+        if ((redis_ || operator_) && healed_ && all_done()) end_soon();
         return;
       case Alarm::Owner::Trials:
         trials_.on_alarm(alarm);
@@ -276,11 +290,12 @@ class Run final : public WorldObserver {
                               const StepListener* listener) {
     WorldSetting drawn = draw_world(seed, simulator.tables_->deployment.principals.size());
     drawn.digest = simulator.options_.digest;
-    drawn.observe_steps = listener != nullptr || has_redis_clients(plan) ||
+    drawn.observe_steps = listener != nullptr || plan.has_operator || has_redis_clients(plan) ||
                           checks_programs(simulator) || plan.byzantine.lists(Behaviour::ThirdParty);
     drawn.evidence_detects_damage = simulator.evidence_detects_damage_;
     drawn.reports_loss = !simulator.options_.trusts_stores;
-    drawn.keeps_disk_history = simulator.loses_data_ && has_fault(plan, is_storage_fault);
+    drawn.keeps_disk_history =
+        simulator.loses_data_ && (plan.has_operator || has_fault(plan, is_storage_fault));
     return drawn;
   }
 
@@ -343,6 +358,7 @@ class Run final : public WorldObserver {
   bool judged() const { return simulator_.options_.invariants && plan_.expect_agreement; }
   bool redis_is_done() const { return !redis_ || redis_->is_done(); }
   bool all_done() const {
+    if (operator_ && !operator_->is_done()) return false;
     return redis_is_done() && callers_.all_done() && processes_.all_done() &&
            ado_clients_.all_done() && trials_.all_done() && hierarchies_.is_whole() &&
            storage_.not_voting(faulty_).empty() && rollout_.done();
@@ -363,6 +379,7 @@ class Run final : public WorldObserver {
       case What::Heal:
         injector_.heal();
         healed_ = true;
+        if (operator_) operator_->on_healed();
         processes_.on_healed();
         ado_clients_.on_healed();
         programs_.on_healed(ticks(plan_.progress_ticks));
@@ -378,7 +395,8 @@ class Run final : public WorldObserver {
                   " ticks after the faults were healed, found unfinished: " +
                   (redis_is_done() ? "" : "the Redis clients ") + callers_.unfinished() +
                   processes_.unfinished() + ado_clients_.unfinished() + trials_.unfinished() +
-                  hierarchies_.unfinished() + storage_.not_voting(faulty_)});
+                  hierarchies_.unfinished() + storage_.not_voting(faulty_) +
+                  (operator_ ? operator_->unfinished() : "")});
         }
         if (!report_.violation) programs_.on_deadline();
         violate(programs_.violation());
@@ -482,6 +500,8 @@ class Run final : public WorldObserver {
     report_.checks = built_in_checks(simulator_, plan_, report_, covered_);
     trials_.add_tallies(why_safety_is_off(simulator_.options_, plan_), report_.checks);
     if (redis_) redis_->add_tallies(why_safety_is_off(simulator_.options_, plan_), report_.checks);
+    if (operator_)
+      operator_->add_tallies(why_safety_is_off(simulator_.options_, plan_), report_.checks);
     programs_.add_tallies(report_.checks);
     violate(ado_clients_.finish(report_.checks, report_.calls));
     return std::move(report_);
@@ -508,6 +528,7 @@ class Run final : public WorldObserver {
   Processes processes_;
   AdoClients ado_clients_;
   std::unique_ptr<resp::RedisWorkload> redis_;  ///< Null: the plan has another workload.
+  std::unique_ptr<operations::SimulatedOperator> operator_;
   Trials trials_;
   Upcalls upcalls_;
   ProgramChecks programs_;

@@ -114,6 +114,28 @@ bool asked_both_ways(const Plan& plan, const Deployment& deployment) {
   return false;
 }
 
+Status check_operator(const Plan& plan, const Deployment& deployment,
+                      const PrincipalSet& crashable) {
+  if (!plan.has_operator) return {};
+  const auto refuse = [](const std::string& why) {
+    return Error{ErrorCode::Configuration, "operator: expected " + why};
+  };
+  if (deployment.objects.empty() ||
+      std::ranges::any_of(deployment.objects, &ObjectEntry::is_byzantine) ||
+      plan.byzantine.is_active()) {
+    return refuse("a deployment with an object, and no Byzantine backend or node");
+  }
+  if (crashable.size() < deployment.principals.size() ||
+      !Network::tells_links_apart(static_cast<std::uint32_t>(crashable.size()))) {
+    return refuse(
+        "nodes that can be restarted and cut off, found one without a durable store, or too many");
+  }
+  if (std::ranges::count(plan.faults, FaultClass::ChangeMembers, &FaultPlan::fault) > 0) {
+    return refuse("no fault 'change_members', because the operator changes the members");
+  }
+  return {};
+}
+
 }  // namespace
 
 Simulator::Simulator(std::shared_ptr<const Tables> tables, SimulateOptions options,
@@ -221,6 +243,7 @@ Status Simulator::check(const Plan& plan) const {
                  "[[workload]] name: expected one kind of workload for each object, found two "
                  "for one"};
   }
+  if (Status fits = check_operator(plan, tables_->deployment, crashable_); !fits) return fits;
   for (const std::string& note : plan.notes_expected) {
     if (std::binary_search(declared_notes_.begin(), declared_notes_.end(), note)) continue;
     return Error{ErrorCode::Configuration,

@@ -63,6 +63,11 @@ bool StorageFaults::inject(FaultClass fault, PrincipalId node, Prng& prng) {
   if (fault == FaultClass::Wiped) {
     only_peers_know = true;
   } else if (fault == FaultClass::RolledBack) {
+    // A copy from when the node was the only member needs no peer's confirmation.
+    const auto was_alone = [&](const InstanceRoute* route) {
+      return route->membership->members == PrincipalSet{node};
+    };
+    if (std::ranges::any_of(recovery::guarded_objects(tables_, node), was_alone)) return false;
     after = world_.disk(node).as_of(prng.below(batches));
     only_peers_know = true;
   } else if (hits_last_append) {
@@ -80,7 +85,21 @@ bool StorageFaults::inject(FaultClass fault, PrincipalId node, Prng& prng) {
   return true;
 }
 
+bool StorageFaults::wipe(PrincipalId node) {
+  if (!candidates_.contains(node) || damaged_.contains(node)) return false;
+  if (world_.alive(node)) world_.crash(node, false);
+  damaged_.emplace(node, std::exchange(world_.disk(node), Disk{true}));
+  return true;
+}
+
+PrincipalSet StorageFaults::damaged() const {
+  PrincipalSet nodes;
+  for (const auto& [node, disk] : damaged_) nodes.insert(node);
+  return nodes;
+}
+
 bool StorageFaults::is_minority(PrincipalId node) const {
+  if (may_lose_) return may_lose_(node);
   if (has_shrunk_ || (members_change_ && !damaged_.empty())) return false;
   const auto objects = recovery::guarded_objects(tables_, node);
   return std::all_of(objects.begin(), objects.end(), [&](const InstanceRoute* route) {

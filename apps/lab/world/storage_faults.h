@@ -29,6 +29,12 @@ class StorageFaults {
   /// Crashes the node and damages its disk. False, and nothing happens, if the fault would go
   /// beyond the limits above. The caller restarts the node.
   bool inject(FaultClass fault, PrincipalId node, Prng& prng);
+  /// Likewise, but empties the disk whether or not the node runs or its peers have met it.
+  bool wipe(PrincipalId node);
+  /// For a run whose members change on purpose: `may_lose` decides what a minority is.
+  void limit_to(std::function<bool(PrincipalId)> may_lose) { may_lose_ = std::move(may_lose); }
+  /// The nodes that have not been repaired yet.
+  PrincipalSet damaged() const;
   void on_notes(const std::vector<NodeOutput::Noted>& notes);
   /// Notices nodes that have recovered or refused. To be called from an alarm.
   void poll();
@@ -48,6 +54,7 @@ class StorageFaults {
   const Tables& tables_;
   PrincipalSet candidates_;
   bool members_change_;
+  std::function<bool(PrincipalId)> may_lose_;
   bool has_shrunk_ = false;  ///< To fewer than three members, of which one is no minority.
   std::map<PrincipalId, Disk> damaged_;  ///< With the disk that each had before.
 };

@@ -282,6 +282,7 @@ void read_root(Section& root, Plan& plan, const std::filesystem::path& folder) {
   root.duration("tick", plan.tick);
   root.number("hurt_ticks", plan.hurt_ticks, 1, ticks_max);
   root.boolean("swarm", plan.swarm);
+  root.boolean("operator", plan.has_operator);
   root.number("inputs", plan.inputs, 0, 1'000'000);
   root.tables("workload", [&](Section& section) { read_workload(section, plan); });
   root.tables("fault", [&](Section& section) { read_fault(section, plan); });

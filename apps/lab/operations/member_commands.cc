@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/lab/operations/member_commands.h"
+
+#include <algorithm>
+
+#include "core/api/call.h"
+#include "core/api/reconfigure.h"
+#include "core/kernel/wires.h"
+
+namespace parley::operations {
+
+MemberCommands::MemberCommands(const OperatedCluster& cluster) : cluster_(cluster) {
+  for (const InstanceRoute& object : cluster.objects()) {
+    if (wire_from(port_configuration, object.wires) == nullptr)
+      members_[object.id] = object.membership->members;
+  }
+}
+
+/// In place of the host's pings, a node sees every peer that it can reach in both directions.
+MemberChanger& MemberCommands::changer_of(PrincipalId node) {
+  const auto progress = [this, node](InstanceId object, PrincipalId peer,
+                                     Duration) -> std::optional<std::uint64_t> {
+    const Network& network = cluster_.world.network();
+    const bool answers = cluster_.votes(peer, object) && !network.blocked(node, peer) &&
+                         !network.blocked(peer, node);
+    const std::uint64_t applied = cluster_.applied(peer, object);
+    if (peer == command_->change.who) {
+      const auto is_ahead = [&](PrincipalId host) {
+        return cluster_.applied(host, object) > applied;
+      };
+      leaver_was_ready_ = leaver_was_ready_ != false && answers &&
+                          std::ranges::none_of(command_->object->hosts.members(), is_ahead);
+    }
+    if (cluster_.mutation == OperatorMutation::RemovesAtOnce) return 0;
+    return answers ? std::optional{applied} : std::nullopt;
+  };
+  std::unique_ptr<MemberChanger>& changer = changers_[node];
+  if (!changer) {
+    changer = std::make_unique<MemberChanger>(cluster_.hosts.service(node).driver(),
+                                              cluster_.tables, progress);
+  }
+  return *changer;
+}
+
+bool MemberCommands::pursue(const InstanceRoute& object, const MemberChange& change, Prng& prng) {
+  if (!command_) command_ = Command{&object, change};
+  if (command_->is_done) {
+    command_.reset();
+    return true;
+  }
+  if (command_->asked) return false;
+  const std::vector<PrincipalId> hosts = object.hosts.members();
+  const PrincipalId node =
+      std::exchange(command_->leader, std::nullopt).value_or(hosts[prng.below(hosts.size())]);
+  if (!cluster_.votes(node, object.id)) return false;
+  command_->asked = node;
+  command_->voters = {};
+  for (const PrincipalId host : hosts) {
+    if (cluster_.votes(host, object.id)) command_->voters.insert(host);
+  }
+  leaver_was_ready_.reset();
+  changer_of(node).change(object, change,
+                          [this](const MembersAnswer& answer) { on_answer(answer); });
+  return false;
+}
+
+void MemberCommands::on_answer(const MembersAnswer& answer) {
+  command_->asked.reset();
+  command_->is_done = answer.kind == MembersAnswer::Kind::Done;
+  if (command_->is_done && members_.contains(command_->object->id)) {
+    members_[command_->object->id] = answer.members.members;
+  }
+  if (const auto outcome = answer.outcome ? decode_outcome(*answer.outcome) : std::nullopt) {
+    command_->leader = outcome->owner;
+  }
+}
+
+void MemberCommands::on_crashed(PrincipalId node) {
+  changers_.erase(node);
+  if (command_ && command_->asked == node) command_->asked.reset();
+}
+
+/// The members that the request asks for, if it is a proposal.
+std::optional<PrincipalSet> MemberCommands::proposed_members(const Request& request) const {
+  if (request.port == port_reconfigure) return decode_reconfiguration(request.value)->members;
+  const Wire* master = wire_from(port_configuration, command_->object->wires);
+  if (master == nullptr || request.instance != master->to || request.port != master->port)
+    return std::nullopt;
+  const std::optional<Call> call = decode_call(request.value);
+  const auto asked = call ? decode_configuration_call(call->method) : std::nullopt;
+  if (!asked || asked->kind != ConfigurationCallKind::Propose) return std::nullopt;
+  PrincipalSet next;
+  for (const PrincipalId member : asked->order) next.insert(member);
+  return next;
+}
+
+void MemberCommands::on_step(PrincipalId node, const NodeInput& input) {
+  if (!command_ || command_->change.adds) return;
+  if (cluster_.votes(node, command_->object->id)) command_->voters.insert(node);
+  const auto* request = std::get_if<Request>(&input);
+  if (request == nullptr || command_->asked != node || leaver_was_ready_ != true) return;
+  const std::optional<PrincipalSet> next = proposed_members(*request);
+  if (!next) return;
+  ++removals_checked_;
+  if ((*next & command_->voters).size() >= majority(next->size())) return;
+  cluster_.violate({"removal_keeps_quorum",
+                    command_->object->name + ": expected the removal of " +
+                        cluster_.name(command_->change.who) +
+                        " to wait for a quorum of the remaining members, found it submitted"});
+}
+
+bool MemberCommands::tolerates(const PrincipalSet& lost) const {
+  const auto has_quorum = [&](const PrincipalSet& members) {
+    return (members - lost).size() >= majority(members.size());
+  };
+  return std::ranges::all_of(members_, [&](const auto& entry) {
+    const PrincipalSet& now = entry.second;
+    if (!command_ || command_->object->id != entry.first) return has_quorum(now);
+    const PrincipalSet who{command_->change.who};
+    return has_quorum(now | who) && has_quorum(now - who);
+  });
+}
+
+}  // namespace parley::operations

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Draws what the simulated operator does. The first object decides which nodes come and go, and
+// every object with the same initial members and hosts follows it.
+#include <algorithm>
+
+#include "apps/lab/operations/simulated_operator.h"
+
+namespace parley::operations {
+namespace {
+
+constexpr Duration prompt_start_max = 5ms;
+constexpr Duration late_start_max = 2s;
+/// Longer than RecoveryGuard::grace, so that a node often has to start without its peers.
+constexpr Duration short_outage_max = 600ms;
+/// Long enough for nodes that are cut off to elect a leader and to acknowledge writes.
+constexpr Duration long_outage_max = 2500ms;
+constexpr std::size_t smallest_redundant_size = 3;
+
+}  // namespace
+
+void SimulatedOperator::draw_script() {
+  all_.for_each([&](PrincipalId node) {
+    const Duration most = prng_.below(3) == 0 ? late_start_max : prompt_start_max;
+    cluster_.hosts.schedule(Duration{prng_.between(0, most.count())},
+                            [this, node] { start(node); });
+  });
+  if (prng_.below(3) == 0) planned_old_ = old_release_ = all_;
+  const InstanceRoute& object = cluster_.objects().front();
+  const PrincipalSet founders = planned_members_ = object.membership->members;
+  std::vector<PrincipalId> spare;
+  if (has_changing_members(cluster_.tables, object)) spare = shuffled(object.hosts - founders);
+  const auto add_spare = [&] {
+    add_change(spare.back(), true);
+    spare.pop_back();
+    add_interlude();
+  };
+  add_pause(late_start_max);
+  add_interlude();
+  const bool replaces_founders = prng_.below(2) == 0;
+  const std::size_t size = smallest_redundant_size + (replaces_founders ? 0 : prng_.below(3));
+  while (planned_members_.size() < size && !spare.empty()) add_spare();
+  for (const PrincipalId founder : shuffled(replaces_founders ? founders : PrincipalSet{})) {
+    if (spare.empty()) break;
+    add_spare();
+    add_change(founder, false);
+    if (prng_.below(2) == 0) continue;
+    add_action([this, founder] {
+      retired_.insert(founder);
+      stop(founder);
+    });
+  }
+  while (!planned_old_.empty()) add_upgrade();
+  add_emptied_disks();
+  add_interlude();
+  add_action(
+      [this] { std::exchange(retired_, {}).for_each([&](PrincipalId node) { start(node); }); });
+}
+
+void SimulatedOperator::add_interlude() {
+  for (std::uint64_t left = prng_.below(all_.size() + 1); left > 0 && !planned_old_.empty(); --left)
+    add_upgrade();
+  switch (prng_.below(6)) {
+    case 0:
+      return add_restart();
+    case 1:
+      return add_emptied_disks();
+    case 2:
+      return add_stray_directory();
+    case 3:
+      return add_removal_during_repair();
+    default:
+      return add_pause(short_outage_max);
+  }
+}
+
+void SimulatedOperator::add_change(PrincipalId node, bool adds) {
+  planned_members_.erase(node);
+  if (adds) planned_members_.insert(node);
+  const InstanceRoute& first = cluster_.objects().front();
+  for (const InstanceRoute& object : cluster_.objects()) {
+    const bool follows =
+        object.hosts == first.hosts && object.membership->members == first.membership->members;
+    if (!follows || !has_changing_members(cluster_.tables, object)) continue;
+    if (adds) {
+      // The runbook adds only a node that is ready.
+      script_.push_back({"wait for " + cluster_.name(node),
+                         [this, node] { return !cluster_.storage.damaged().contains(node); }});
+    }
+    script_.push_back({object.name + (adds ? " add " : " remove ") + cluster_.name(node),
+                       [this, &object, node, adds] {
+                         return commands_.pursue(object, {adds, node}, prng_);
+                       }});
+  }
+}
+
+/// Removes a healthy member while another one is down or recovering, and then takes it back.
+void SimulatedOperator::add_removal_during_repair() {
+  if (planned_members_.size() < smallest_redundant_size) return;
+  const std::vector<PrincipalId> members = shuffled(planned_members_);
+  add_action([this, node = members[0]] {
+    if (!empty_disk(node)) stop(node);
+    cluster_.hosts.schedule(Duration{prng_.between(0, short_outage_max.count())},
+                            [this, node] { start(node); });
+  });
+  add_change(members[1], false);
+  add_change(members[1], true);
+}
+
+void SimulatedOperator::add_restart() {
+  add_action([this] { all_.for_each([&](PrincipalId node) { stop(node); }); });
+  for (const PrincipalId node : shuffled(all_)) {
+    add_action([this, node] {
+      if (!retired_.contains(node)) start(node);
+    });
+    if (prng_.below(2) == 0) add_pause(short_outage_max);
+  }
+}
+
+void SimulatedOperator::add_upgrade() {
+  const PrincipalId node = shuffled(planned_old_).front();
+  planned_old_.erase(node);
+  add_action([this, node] {
+    stop(node);
+    old_release_.erase(node);
+    if (!retired_.contains(node)) start(node);
+  });
+  add_pause(short_outage_max);
+}
+
+/// Empties as many disks as the cluster tolerates, and starts their nodes out of reach of the rest.
+void SimulatedOperator::add_emptied_disks() {
+  const PrincipalSet founders = cluster_.objects().front().membership->members;
+  add_action([this, nodes = shuffled(prng_.below(3) == 0 ? all_ : founders)] {
+    for (const PrincipalId node : nodes) {
+      if (empty_disk(node)) emptied_.insert(node);
+    }
+    cut_off(emptied_, true);
+    emptied_.for_each([&](PrincipalId node) { start(node); });
+  });
+  add_pause(long_outage_max);
+  add_action([this] { cut_off(std::exchange(emptied_, {}), false); });
+}
+
+void SimulatedOperator::add_stray_directory() {
+  add_action([this, node = shuffled(all_).front()] {
+    // The only member of another cluster is a quorum there, and may serve until it meets a peer.
+    const auto is_only_member = [&](const InstanceRoute& object) {
+      return object.membership->members == PrincipalSet{node};
+    };
+    const bool is_possible = StorageFaults::candidates(cluster_.tables).contains(node) &&
+                             cluster_.tables.deployment.programs.empty() &&
+                             !old_release_.contains(node);
+    if (!is_possible || !may_lose(node) || !cluster_.storage.damaged().empty() ||
+        std::ranges::any_of(cluster_.objects(), is_only_member))
+      return;
+    stop(node);
+    own_disk_ = std::exchange(cluster_.world.disk(node), foreign_disk(node));
+    stray_ = node;
+    ++strays_;
+    start(node);
+  });
+  add_pause(long_outage_max);
+  add_action([this] {
+    if (!stray_) return;
+    stop(*stray_);
+    cluster_.world.disk(*stray_) = std::exchange(own_disk_, Disk{});
+    start(*std::exchange(stray_, std::nullopt));
+  });
+}
+
+void SimulatedOperator::add_action(std::function<void()> action) {
+  script_.push_back({"act", [act = std::move(action)] {
+                       act();
+                       return true;
+                     }});
+}
+
+void SimulatedOperator::add_pause(Duration most) {
+  const Duration length{prng_.between(0, most.count())};
+  script_.push_back(
+      {"pause", [this, length] { return cluster_.world.now() >= step_began_ + length; }});
+}
+
+std::vector<PrincipalId> SimulatedOperator::shuffled(const PrincipalSet& nodes) {
+  std::vector<PrincipalId> order = nodes.members();
+  for (std::size_t left = order.size(); left > 1; --left)
+    std::swap(order[left - 1], order[prng_.below(left)]);
+  return order;
+}
+
+}  // namespace parley::operations
