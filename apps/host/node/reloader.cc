@@ -47,8 +47,8 @@ Result<std::shared_ptr<const Tables>> tables_to_run(const Tables& running, const
   for (const parley_kind kind : {PARLEY_KIND_AUTHENTICATOR, PARLEY_KIND_DISSEMINATOR}) {
     for (const Plugin* plugin : next.catalogue->of_kind(kind)) owner->catalogue.add(*plugin);
   }
-  const auto tables =
-      make_tables(next.deployment, owner->catalogue, running.hash, false, running.clock);
+  const auto tables = make_tables(next.deployment, owner->catalogue, running.hash, false,
+                                  {running.clock, running.observer});
   if (!tables) return tables.error();
   owner->tables = *tables;
   return std::shared_ptr<const Tables>{owner, owner->tables.get()};
