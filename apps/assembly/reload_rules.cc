@@ -376,6 +376,7 @@ std::vector<std::string> changed_tables(const Deployment& running, const Deploym
   compare("limits", [](D d) {
     return std::tie(d.limits.frame_bytes, d.limits.link_queue_bytes, d.limits.publications);
   });
+  compare("check", [](D d) { return std::tie(d.check.compare_every, d.check.scrub_rate); });
   compare("log", [](D d) { return std::tie(d.log_level, d.log_format); });
   compare("resp", [](D d) {
     const RespSettings& r = resp_of(d);

@@ -82,6 +82,7 @@ void read_settings(Reading& reading, TableReader& root) {
     deployment.check.programs = table.boolean("programs");
     deployment.check.compare_every =
         std::get<Duration>(table.value("compare_every").value_or(Duration{}));
+    deployment.check.scrub_rate = static_cast<std::uint64_t>(table.integer("scrub_rate"));
   });
   read_table(reading, root, "keys", [&](TableReader& table) {
     deployment.key_epoch = static_cast<std::uint64_t>(table.integer("epoch"));

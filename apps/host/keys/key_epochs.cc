@@ -30,12 +30,12 @@ KeyFolder in_epoch(KeyFolder folder, std::uint64_t epoch) {
   return folder;
 }
 
+}  // namespace
+
 bool is_retired(const KeyFolder& folder) {
   std::error_code ignored;
   return std::filesystem::exists(folder.path() / retired_file, ignored);
 }
-
-}  // namespace
 
 std::vector<std::uint64_t> epochs_beside(const KeyFolder& folder) {
   std::vector<std::uint64_t> epochs;

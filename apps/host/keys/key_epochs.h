@@ -15,6 +15,8 @@
 
 namespace parley {
 
+bool is_retired(const KeyFolder& folder);
+
 /// All other epochs that have a folder beside this one, retired or not, ascending.
 std::vector<std::uint64_t> epochs_beside(const KeyFolder& folder);
 

@@ -91,6 +91,7 @@ class NodeRuntime {
   void after_reload();
   void serve_reload(const HttpRequest& request, HttpListener::Respond respond);
   void boot(Boot boot);
+  void watch_stored_data();
   void begin_stop();
   void continue_stop();
   void finish(const Status& status);

@@ -404,6 +404,12 @@ Status write_cluster_record(const std::filesystem::path& directory, const Cluste
   return replace_file(directory / file_name, view_of(text));
 }
 
+std::optional<ClusterRecord> read_intact_record(const std::filesystem::path& directory) {
+  const std::optional<std::string> text = read_record_file(directory / file_name);
+  if (!text || text != read_record_file(directory / spare_file_name)) return std::nullopt;
+  return decode_cluster_record(*text);
+}
+
 Status check_directory(const std::filesystem::path& directory, const ClusterRecord& wanted) {
   const Result<ClusterRecord> kept =
       accepted_record(directory, wanted, read_record_file(directory / file_name));

@@ -61,6 +61,9 @@ Result<ClusterRecord> claim_directory(const std::filesystem::path& directory,
 /// Returns the error that claim_directory would, and writes nothing.
 Status check_directory(const std::filesystem::path& directory, const ClusterRecord& wanted);
 
+/// The directory's record, if its two copies are equal and well formed.
+std::optional<ClusterRecord> read_intact_record(const std::filesystem::path& directory);
+
 /// Effect: durable, and whole or not at all.
 Status write_cluster_record(const std::filesystem::path& directory, const ClusterRecord& record);
 

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ctime>
 #include <fstream>
 #include <utility>
 
@@ -72,6 +73,15 @@ Result<PortSecrets> read_port_secrets(const RespSettings& resp) {
   return PortSecrets{std::move(*password), std::make_shared<const TlsIdentity>(std::move(*tls))};
 }
 
+/// Fails if clients would refuse the certificate because of its dates.
+Status check_certificate_dates(const RespSettings& resp, const PortSecrets& secrets) {
+  const std::string why = secrets.tls ? secrets.tls->invalid_at(std::time(nullptr)) : "";
+  if (why.empty()) return {};
+  return Error{ErrorCode::Configuration,
+               "[resp] tls_certificate_file: expected a valid certificate chain in " +
+                   resp.tls_certificate_file + ", found a certificate that " + why};
+}
+
 class RespPort final : public ClientPort, public Connection::Owner, public ClientServices {
  public:
   /// `stand_in` is what the facts refer to, if the port has no object.
@@ -118,11 +128,17 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
   void add_metrics(MetricsText& out) const override {
     metrics_.add_to(out, connections_.size());
     buffers_.add_metrics(out);
+    if (!tls_) return;
+    out.gauge("parley_resp_certificate_expiry_timestamp_seconds",
+              "The earliest expiry in the certificate chain of the Redis port.", {},
+              static_cast<double>(tls_->expiry()));
   }
 
   Result<Task> prepare_reload(const Deployment& next) override {
     const Result<PortSecrets> secrets = read_port_secrets(resp_of(next));
     if (!secrets) return secrets.error();
+    if (Status valid = check_certificate_dates(resp_of(next), *secrets); !valid)
+      return valid.error();
     return Task{[this, resp = resp_of(next), read = *secrets] {
       configure(resp, read);
       buffers_.set_limits(buffer_limits(resp, lowest_memory_limit()), resp.request_timeout);
@@ -263,7 +279,9 @@ Status check_resp_port(const Tables& tables) {
   const InstanceRoute* instance = tables.instance(resp.object);
   const auto has_port = [](const PrincipalEntry& principal) { return !principal.resp.empty(); };
   if (std::ranges::none_of(deployment.principals, has_port)) return {};
-  if (const Result<PortSecrets> secrets = read_port_secrets(resp); !secrets) return secrets.error();
+  const Result<PortSecrets> secrets = read_port_secrets(resp);
+  if (!secrets) return secrets.error();
+  if (Status valid = check_certificate_dates(resp, *secrets); !valid) return valid;
   if (instance == nullptr) return {};
   const std::size_t position = instance->id.value - 1u;
   if (CallTarget::of_object(*tables.objects[position]).commands() != nullptr) return {};
@@ -277,6 +295,9 @@ Result<std::unique_ptr<ClientPort>> make_resp_port(const ClientPortParts& parts)
   const RespSettings& resp = resp_of(deployment);
   const Result<PortSecrets> secrets = read_port_secrets(resp);
   if (!secrets) return secrets.error();
+  // A start has no working certificate to keep, and the other members need this one's vote.
+  if (const Status valid = check_certificate_dates(resp, *secrets); !valid)
+    log_error(self.name, valid.error().message);
   if (resp.object.empty()) return port_without_object(parts, *secrets);
   const InstanceRoute* instance = parts.tables.instance(resp.object);
   if (instance == nullptr || !instance->hosts.contains(parts.self)) {
