@@ -114,6 +114,30 @@ groups:
           description: "Acknowledged writes may be missing from the cluster. Keep this node's directory, and follow the runbook."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyhistoryconflict"
 
+      - alert: ParleyReplicasDiffer
+        expr: parley_state_comparison{outcome="different"} == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has found that the replicas of {{ $labels.object }} hold different states"
+          description: "Clients may have read wrong results. Run parley status to see which replica differs."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyreplicasdiffer"
+
+      - alert: ParleyReplicaDiverged
+        expr: parley_replica_diverged == 1
+        labels: { severity: warning }
+        annotations:
+          summary: "the replica of {{ $labels.object }} on {{ $labels.instance }} differed from the majority"
+          description: "It is out of service, or was rebuilt within the last day. Check the node's plugin and memory."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyreplicadiverged"
+
+      - alert: ParleySnapshotsDiffer
+        expr: parley_state_comparison{outcome="suspect"} == 1
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has found that the replicas of {{ $labels.object }} write different snapshots"
+          description: "Either the object's plugin is not deterministic, or its snapshots are not canonical."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleysnapshotsdiffer"
+
       - alert: ParleyMemoryQuotaNear
         expr: parley_kv_memory_used_bytes / (parley_kv_memory_quota_bytes > 0) > 0.9
         for: 1m

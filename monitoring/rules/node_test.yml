@@ -351,6 +351,22 @@ tests:
               description: "Two members of its entity cannot reach each other, or a member of a static hierarchy has failed. Run parley oracle map to list the members."
               runbook_url: "/user/runbooks/alerts-links.html#parleyentitystuck"
 
+  - name: replicas that differ
+    interval: 1m
+    input_series:
+      - { series: 'parley_state_comparison{job="parley", instance="r1", object="kv", outcome="equal"}', values: "1x5 stale" }
+      - { series: 'parley_state_comparison{job="parley", instance="r1", object="kv", outcome="different"}', values: "_x6 1x5" }
+      - { series: 'parley_state_comparison{job="parley", instance="r1", object="sum", outcome="suspect"}', values: "_x6 1x5" }
+      - { series: 'parley_replica_diverged{job="parley", instance="r3", object="kv"}', values: "0x5 1x5" }
+    promql_expr_test:
+      - { expr: ALERTS, eval_time: 4m, exp_samples: [] }
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - { labels: '{alertname="ParleyReplicasDiffer", severity="critical"}', value: 1 }
+          - { labels: '{alertname="ParleyReplicaDiverged", severity="warning"}', value: 1 }
+          - { labels: '{alertname="ParleySnapshotsDiffer", severity="warning"}', value: 1 }
+
   - name: a conflicting history and a hierarchy that lost its state
     interval: 1m
     input_series:

@@ -9,6 +9,7 @@
 #include "apps/assembly/runners/runner_notes.h"
 #include "apps/host/guards/program_guard.h"
 #include "apps/host/languages/languages.h"
+#include "apps/host/node/divergence_guard.h"
 #include "apps/host/node/node_health.h"
 #include "apps/host/node/node_service.h"
 #include "apps/host/node/recovery_monitor.h"
@@ -248,6 +249,7 @@ std::string NodeService::metrics() const {
   add_links(out, tables_, self_, links_);
   if (client_port_ != nullptr) client_port_->add_metrics(out);
   objects_.add_metrics(out);
+  if (divergence_ != nullptr) divergence_->add_metrics(out);
   if (recovery_ != nullptr) recovery_->add_metrics(out);
   if (reloads_ != nullptr) reloads_->add_metrics(out);
   out.process();

@@ -5,6 +5,7 @@
 
 #include "apps/host/deployment/secret_file.h"
 #include "apps/host/keys/certificate_files.h"
+#include "apps/host/node/divergence_guard.h"
 #include "apps/host/node/node_reporter.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
@@ -89,6 +90,10 @@ Status NodeRuntime::open_parts() {
                                                 [this](const Error& error) { finish(error); });
   service_->tell_of(*recovery_);
   service_->tell_of(reload_status_);
+  divergence_ = std::make_unique<DivergenceGuard>(DivergenceGuard::Parts{
+      loop_, *driver_, objects_->service(), *health_, directory(), setup_.restart});
+  divergence_->prepare(recovered_);
+  service_->serve(*divergence_);
   programs_ = std::make_unique<ProgramPorts>(tables_, setup_.self, *driver_, loop_);
   driver_->attach(*programs_);
   service_->serve(*programs_);
@@ -168,6 +173,7 @@ void NodeRuntime::boot(Boot boot) {
   objects_->start();
   service_->set_running(true);
   health_->start();
+  divergence_->start();
   reporter_->start(client_port_.get());
   tick_.start_after(tick_interval);
   setup_.ready();
@@ -202,6 +208,7 @@ void NodeRuntime::begin_stop() {
   stop_began_ = SteadyClock::now();
   service_->set_running(false);
   health_->stop();
+  divergence_->stop();
   http_->stop_listening();
   admin_->stop_listening();
   programs_->answer_all();

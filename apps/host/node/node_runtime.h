@@ -130,6 +130,7 @@ class NodeRuntime {
   std::shared_ptr<StoreScrubber> scrubber_;
   std::shared_ptr<StoredProofs> proofs_;
   std::unique_ptr<ServiceHost> objects_;
+  std::unique_ptr<DivergenceGuard> divergence_;
   std::unique_ptr<NodeService> service_;
   std::unique_ptr<NodeReporter> reporter_;
   std::unique_ptr<HttpListener> http_;

@@ -6,10 +6,12 @@
 
 #include "apps/host/admin/http_password.h"
 #include "apps/host/dashboard/page_files.h"
+#include "apps/host/node/divergence_guard.h"
 #include "apps/host/node/node_health.h"
 #include "apps/host/node/node_reporter.h"
 #include "apps/host/node/object_call.h"
 #include "apps/host/node/object_state.h"
+#include "apps/host/node/object_verify.h"
 #include "apps/host/node/recovery_monitor.h"
 
 namespace parley {
@@ -105,9 +107,10 @@ void NodeService::serve_object(const HttpRequest& request, std::string_view rest
   const std::optional<PortId> port = object_port(what);
   const bool manages = what == "members" || what == "state";
   const bool is_object = instance != nullptr && instance->id.value <= tables_.objects.size();
-  if (!is_object || (!port && !manages)) {
-    return respond(json_failure(
-        404, "expected /objects/NAME/pull, invoke, push, members or state of a known object"));
+  if (!is_object || (!port && !manages && what != "verify" && what != "rebuild")) {
+    return respond(json_failure(404,
+                                "expected /objects/NAME/pull, invoke, push, members, state, verify "
+                                "or rebuild of a known object"));
   }
   if (request.method != "POST" && !(manages && request.method == "GET")) {
     HttpResponse response = json_failure(405, "calls to an object must use POST");
@@ -118,9 +121,15 @@ void NodeService::serve_object(const HttpRequest& request, std::string_view rest
     return respond(json_failure(404, "this node does not host the object"));
   }
   if (!running_) return respond(json_failure(503, "the node is stopping; nothing was done"));
+  if (what == "rebuild") {
+    const Status begun = divergence_->rebuild(instance->id);
+    return respond(begun ? HttpResponse{.content_type = "application/json", .body = "{}\n"}
+                         : json_failure(400, begun.error().message));
+  }
   if (const std::string* const reason = driver_.node().suspension(instance->id)) {
     return respond(json_failure(503, "the object is suspended on this node: " + *reason));
   }
+  if (what == "verify") return serve_verify(objects_.service(), instance->id, std::move(respond));
   if (port) return call_object(*instance, *port, request, std::move(respond));
   if (what == "members") return serve_members(*instance, request, std::move(respond));
   serve_state(*instance, request, std::move(respond));

@@ -14,6 +14,7 @@
 #include "apps/host/os/log.h"
 #include "apps/host/os/replace_file.h"
 #include "apps/host/storage/data_loss.h"
+#include "apps/host/storage/divergence_record.h"
 #include "apps/service/resp_settings.h"
 #include "core/api/store_damage.h"
 #include "core/kernel/recovery/policy.h"
@@ -83,6 +84,7 @@ Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId s
   stores->record_ = *record;
   stores->loss_ = read_loss_marker(directory);
   stores->has_marker_ = stores->loss_ != DataLoss::None;
+  if (Status moved = stores->give_up_diverged(); !moved) return moved.error();
   for (const InstanceRoute& instance : tables.instances) {
     if (!instance.hosts.contains(self) || instance.store.name.empty()) continue;
     const Result<std::size_t> place = stores->open_store(instance);
@@ -169,6 +171,20 @@ Result<std::unique_ptr<Store>> Stores::open_numbered(const StoreFactory& factory
   record_.stores[use.name] = *number;
   if (Status written = write_cluster_record(directory_, record_); !written) return written.error();
   return store;
+}
+
+/// Sets the stores of the replicas aside whose rebuild the previous start has approved.
+Status Stores::give_up_diverged() {
+  for (const ObjectEntry& object : tables_.deployment.objects) {
+    const DivergenceRecord divergence{directory_, object.name};
+    if (divergence.read() != Divergence::Approved) continue;
+    if (record_.stores.contains(object.store.name)) {
+      const std::string why = "object " + object.name + " is rebuilt from the other members";
+      if (Status moved = give_up_store(object.store.name, why); !moved) return moved;
+    }
+    if (Status written = divergence.write(Divergence::Rebuilt); !written) return written;
+  }
+  return {};
 }
 
 Status Stores::note_loss(DataLoss loss) {

@@ -62,6 +62,7 @@ class Stores {
   Result<std::size_t> open_store(const InstanceRoute& instance);
   Result<std::unique_ptr<Store>> open_checked(const StoreFactory& factory, const PluginUse& use);
   Result<std::unique_ptr<Store>> open_numbered(const StoreFactory& factory, const PluginUse& use);
+  Status give_up_diverged();
   Status note_loss(DataLoss loss);
   Status give_up_store(const std::string& name, const std::string& why);
   Status write(std::span<const StoreChange> changes, bool with_guard);

@@ -296,6 +296,36 @@ int import_object(const ObjectRequest& request, const std::string& file, bool re
   return exit_code::ok;
 }
 
+int verify_object(const ObjectRequest& request) {
+  const auto opening = Served::open(request);
+  if (const int* exit = std::get_if<int>(&opening)) return *exit;
+  Served& served = *std::get<std::unique_ptr<Served>>(opening);
+  const HttpAnswer answer = served.client().ask("POST", "verify");
+  const auto body = nlohmann::json::parse(answer.body, nullptr, false);
+  if (answer.status != 200 || !body.is_object()) return served.fail_with(answer, "not compared");
+  fmt::print("{}",
+             request.json ? answer.body : request.object + ": " + body.value("summary", "") + '\n');
+  const std::string outcome = body.value("outcome", "");
+  if (outcome == "equal") return exit_code::ok;
+  return outcome == "different" ? exit_code::check_failed : exit_code::undecided;
+}
+
+int rebuild_replica(const ObjectRequest& request, const std::string& node) {
+  const auto opening = Served::open(request);
+  if (const int* exit = std::get_if<int>(&opening)) return *exit;
+  const Served& served = *std::get<std::unique_ptr<Served>>(opening);
+  const Result<std::vector<PrincipalId>> chosen = chosen_nodes(served.deployment(), {node});
+  if (!chosen)
+    return fail(exit_code::usage, "expected a node of the deployment, found '" + node + "'", false);
+  const Result<HttpAnswer> answer = AdminClient{served.deployment(), chosen->front()}.ask(
+      "POST", "/objects/" + request.object + "/rebuild", {}, 10s);
+  if (!answer) return fail(answer.error());
+  if (answer->status != 200) return served.fail_with(*answer, node + " is not rebuilt");
+  fmt::print("{}: {} will restart and rebuild its replica once the other members are available\n",
+             request.object, node);
+  return exit_code::ok;
+}
+
 int object_members(const ObjectRequest& request, const std::string& change) {
   const auto opening = Served::open(request);
   if (const int* exit = std::get_if<int>(&opening)) return *exit;

@@ -28,4 +28,7 @@ int import_object(const ObjectRequest& request, const std::string& file, bool re
 /// `change`: "add NAME", "remove NAME", or nothing, to be told who they are.
 int object_members(const ObjectRequest& request, const std::string& change);
 
+int verify_object(const ObjectRequest& request);
+int rebuild_replica(const ObjectRequest& request, const std::string& node);
+
 }  // namespace parley

@@ -119,6 +119,32 @@ void add_members(CLI::App& objects, Action& action) {
   });
 }
 
+void add_replica_verify(CLI::App& objects, Action& action) {
+  CLI::App* verb = objects.add_subcommand("verify", "Compare the replicas of a running object");
+  verb->footer(
+      "Example:\n  parley objects verify configs/kv.toml kv\n\n"
+      "Exit codes: 0 all replicas are equal, 1 they differ, 3 some could not be compared,\n"
+      "69 the object is unavailable, 78 its backend keeps no single log.");
+  const auto options = add_object(*verb);
+  verb->add_flag("--json", options->request.json, "Print JSON");
+  verb->callback(
+      [&action, options] { action = [options] { return verify_object(request_of(*options)); }; });
+}
+
+void add_rebuild(CLI::App& objects, Action& action) {
+  CLI::App* verb = objects.add_subcommand(
+      "rebuild", "Rebuild a replica that stays out because it differed twice");
+  verb->footer(
+      "Example:\n  parley objects rebuild configs/kv.toml kv r3\n\n"
+      "Run it on the node's machine. The node keeps its files in DATA_DIR/NODE/damaged.\n"
+      "Exit codes: 0 accepted, 69 the node does not answer, 78 refused.");
+  const auto options = add_object(*verb);
+  verb->add_option("node", options->principal, "Node of the replica")->required();
+  verb->callback([&action, options] {
+    action = [options] { return rebuild_replica(request_of(*options), options->principal); };
+  });
+}
+
 void add_tree(CLI::App& objects, Action& action) {
   CLI::App* verb = objects.add_subcommand("tree", "Draw an object's cache tree from traces");
   verb->footer(
@@ -147,6 +173,8 @@ void add_objects(CLI::App& app, Action& action) {
   verb->footer("Example:\n  parley objects members configs/kv.toml kv");
   verb->require_subcommand(1);
   add_members(*verb, action);
+  add_replica_verify(*verb, action);
+  add_rebuild(*verb, action);
   add_export(*verb, action);
   add_import(*verb, action);
   add_salvage(*verb, action);

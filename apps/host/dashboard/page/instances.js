@@ -63,6 +63,12 @@ function hierarchyBoxes(status, { groups }) {
   return [element('h3', '', 'Groups, as the nodes that answer know them'), ...roots];
 }
 
+/** @param {InstanceStatus} instance @returns {Child[]} */
+function comparisonLine({ comparison: { outcome, summary, position, age_seconds: age } }) {
+  if (outcome === '') return [];
+  return [element('p', 'caption', `Replicas: ${summary}${position === 0 ? '' : ` (${age} s ago)`}`)];
+}
+
 /** @param {ClusterStatus} status @param {InstanceStatus} instance */
 export function instanceCard(status, instance) {
   const { quota_used_bytes: used, quota_bytes: quota } = instance;
@@ -81,6 +87,6 @@ export function instanceCard(status, instance) {
     const text = [muted('Memory quota: '), bytes(used), muted(` of ${bytes(quota)}`)];
     heading.append(element('div', 'quota', usage(text, used / quota)));
   }
-  return element('div', 'card', heading, ...firingBars(instance),
+  return element('div', 'card', heading, ...comparisonLine(instance), ...firingBars(instance),
     ...hierarchyBoxes(status, instance));
 }

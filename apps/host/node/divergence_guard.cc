@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/node/divergence_guard.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "apps/host/os/log.h"
+#include "apps/host/storage/data_loss.h"
+
+namespace parley {
+namespace {
+
+constexpr Duration divergence_poll_interval = 100ms;
+/// By then this node knows of every other replica that was suspended before its own. Two nodes
+/// therefore do not give up their stores at the same time.
+constexpr Duration rebuild_delay = health_window + 1s;
+/// A rebuilt replica that differs again within this time stays out.
+constexpr Duration rebuild_probation = std::chrono::hours{24};
+
+}  // namespace
+
+DivergenceGuard::DivergenceGuard(Parts parts)
+    : parts_(std::move(parts)),
+      tables_(parts_.objects.tables()),
+      self_(parts_.objects.self()),
+      timer_(parts_.loop, [this] { poll(); }) {
+  for (const auto& each : parts_.objects.supervisors()) {
+    const InstanceRoute& route = each->route();
+    replicas_.push_back({route.id, route.name, {parts_.directory, route.name}});
+  }
+}
+
+void DivergenceGuard::prepare(Boot& boot) const {
+  for (const Replica& replica : replicas_) {
+    if (replica.is_out()) boot.suspended.try_emplace(replica.id, why_out(replica));
+  }
+}
+
+void DivergenceGuard::poll() {
+  timer_.start_after(divergence_poll_interval);
+  for (Replica& replica : replicas_) {
+    if (replica.stage == Divergence::Found || replica.stage == Divergence::Approved) {
+      advance_rebuild(replica);
+    } else if (const StateComparison* const comparison = parts_.objects.comparison(replica.id);
+               comparison != nullptr && !replica.is_out()) {
+      follow_comparison(replica, comparison->result());
+    }
+  }
+}
+
+void DivergenceGuard::follow_comparison(Replica& replica, const ComparisonResult& result) {
+  const bool is_outvoted = result.minority.contains(self_);
+  if (result.outcome < ComparisonOutcome::Equal) return;
+  if (std::exchange(replica.logged_outcome, result.outcome) != result.outcome || is_outvoted) {
+    const auto log = result.outcome == ComparisonOutcome::Different ? log_error
+                     : result.outcome == ComparisonOutcome::Suspect ? log_warning
+                                                                    : log_info;
+    log(node_name(),
+        "object " + replica.name + ": " + describe_comparison(result, tables_.deployment));
+  }
+  if (replica.stage == Divergence::Rebuilt && replica.record.is_older_than(rebuild_probation)) {
+    enter(replica, Divergence::None);
+  }
+  if (!is_outvoted) return;
+  take_out(replica,
+           replica.stage == Divergence::Rebuilt ? Divergence::Repeated : Divergence::Found);
+}
+
+void DivergenceGuard::take_out(Replica& replica, Divergence stage) {
+  enter(replica, stage);
+  replica.stage = stage;  // Also if the disk refuses the record.
+  replica.out_since = SteadyClock::now();
+  parts_.driver.request(replica.id, port_suspend, view_of(why_out(replica)), 1s,
+                        [](const std::optional<SharedBytes>&) {});
+}
+
+bool DivergenceGuard::enter(Replica& replica, Divergence stage) {
+  if (replica.stage == stage) return true;
+  const Status recorded = replica.record.write(stage);
+  if (recorded) {
+    replica.stage = stage;
+  } else if (std::exchange(replica.logged_obstacle, recorded.error().message) !=
+             recorded.error().message) {
+    log_error(node_name(), recorded.error().message);
+  }
+  return recorded.ok();
+}
+
+void DivergenceGuard::advance_rebuild(Replica& replica) {
+  if (SteadyClock::now() - replica.out_since < rebuild_delay || !why_never_rebuilt().empty())
+    return;
+  std::string obstacle = why_not_rebuilt_now();
+  if (!enter(replica, obstacle.empty() ? Divergence::Approved : Divergence::Found)) return;
+  if (obstacle.empty() && parts_.restart) {
+    log_warning(node_name(), "object " + replica.name + ": restarting to rebuild this replica");
+    timer_.cancel();
+    return parts_.restart();
+  }
+  if (obstacle.empty()) obstacle = "the application restarts this node";
+  if (std::exchange(replica.logged_obstacle, obstacle) == obstacle) return;
+  log_warning(node_name(), "object " + replica.name + ": the rebuild waits until " + obstacle);
+}
+
+Status DivergenceGuard::rebuild(InstanceId object) {
+  const auto replica = std::ranges::find(replicas_, object, &Replica::id);
+  if (replica == replicas_.end() || !replica->is_out()) {
+    return Error{ErrorCode::Configuration,
+                 "no comparison has taken this node's replica out of service"};
+  }
+  if (const std::string why = why_never_rebuilt(); !why.empty()) {
+    return Error{ErrorCode::Configuration, why};
+  }
+  if (!enter(*replica, Divergence::Found)) return Error{ErrorCode::Io, replica->logged_obstacle};
+  return {};
+}
+
+std::string DivergenceGuard::why_out(const Replica& replica) const {
+  const std::string finding = "its state differed from the majority's";
+  if (const std::string why = why_never_rebuilt(); !why.empty()) {
+    return finding + ", and " + why + "; see docs/operating/comparison.md";
+  }
+  if (replica.stage != Divergence::Repeated) return finding + ", and will be rebuilt from theirs";
+  return fmt::format(
+      "{} again after a rebuild. Check this node's plugin and memory, then run `parley objects "
+      "rebuild FILE {} {}`",
+      finding, replica.name, node_name());
+}
+
+/// The objects of a node share its stores, and the nodes of a process restart together.
+std::string DivergenceGuard::why_never_rebuilt() const {
+  if (manual_recovery_steps(tables_, self_)) {
+    return "a backend or program of this node cannot recover its data from its peers";
+  }
+  for (const InstanceRoute& route : tables_.instances) {
+    if (!route.store.name.empty() && !tables_.catalogue->store(route.store.name)->durable()) {
+      return "a restart would lose the data of " + route.name + ", whose store is not durable";
+    }
+  }
+  return {};
+}
+
+std::string DivergenceGuard::why_not_rebuilt_now() const {
+  for (const Replica& replica : replicas_) {
+    const InstanceHealth* const health = parts_.health.find(replica.id);
+    if (health == nullptr) continue;
+    const InstanceHealth::Verdict verdict = health->verdict(SteadyClock::now());
+    const PrincipalSet& members =
+        verdict.leader ? verdict.leader->members : health->view().membership->members;
+    const PrincipalSet others = members - PrincipalSet{self_};
+    // A Byzantine replica without its data is one of the faulty ones.
+    const std::size_t needed =
+        health->view().is_byzantine ? others.size() : majority(members.size());
+    if (((others & verdict.available) - verdict.recovering).size() < needed) {
+      return fmt::format("{} other members of object {} are available", needed, replica.name);
+    }
+  }
+  return {};
+}
+
+const std::string& DivergenceGuard::node_name() const {
+  return tables_.deployment.principals[self_.value].name;
+}
+
+void DivergenceGuard::add_metrics(MetricsText& out) const {
+  const auto for_each_comparison = [&](const auto& add) {
+    for (const Replica& replica : replicas_) {
+      const StateComparison* const comparison = parts_.objects.comparison(replica.id);
+      if (comparison != nullptr && comparison->takes_part()) add(replica.name, *comparison);
+    }
+  };
+  using Seconds = std::chrono::duration<double>;
+  for_each_comparison([&](const std::string& object, const StateComparison& comparison) {
+    out.gauge("parley_state_comparison",
+              "1 for the outcome of the latest comparison of the replicas.",
+              {{"object", object}, {"outcome", word_of(comparison.result().outcome)}}, 1);
+  });
+  for_each_comparison([&](const std::string& object, const StateComparison& comparison) {
+    if (comparison.result().position == 0) return;
+    out.gauge("parley_state_comparison_age_seconds", "The time since that comparison began.",
+              {{"object", object}}, Seconds{comparison.result_age()}.count());
+  });
+  for_each_comparison([&](const std::string& object, const StateComparison& comparison) {
+    out.counter("parley_state_digest_seconds_total", "The time spent digesting this replica.",
+                {{"object", object}}, Seconds{comparison.time_spent()}.count());
+  });
+  for (const Replica& replica : replicas_) {
+    out.gauge("parley_replica_diverged",
+              "1 from when this replica differs from the majority until a day after its rebuild.",
+              {{"object", replica.name}}, replica.stage == Divergence::None ? 0 : 1);
+  }
+}
+
+}  // namespace parley
