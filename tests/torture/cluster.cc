@@ -7,6 +7,7 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstring>
@@ -118,6 +119,7 @@ Status Cluster::write_deployment() const {
       << "[[object]]\nname = \"kv\"\ntype = \"kv\"\nmembers = [" << members << "]\n"
       << "backend = " << backend_text(options_.backend) << "\n"
       << "store = " << store_text(options_.store) << "\n"
+      << "[check]\ncompare_every = \"2s\"\n"
       << "[resp]\nobject = \"kv\"\nrequest_timeout = \"2s\"\n";
   out.flush();
   if (out.good()) return {};
@@ -150,6 +152,38 @@ Status Cluster::await_serving() {
     }
   }
   return {};
+}
+
+std::string Cluster::compare_states() {
+  const auto text_of_file = [](const fs::path& path) {
+    std::ostringstream text;
+    text << std::ifstream{path}.rdbuf();
+    return text.str();
+  };
+  const fs::path log = folder_ / "verify.log";
+  const bool all_run = std::ranges::none_of(nodes_, &Node::retired);
+  const auto end = std::chrono::steady_clock::now() + serving_patience;
+  std::string result;
+  // A replica that is still catching up gives no digest.
+  do {
+    fs::remove(log);
+    static_cast<void>(run({.words = {options_.programs + "/parley", "objects", "verify",
+                                     folder_ / "torture.toml", "kv"},
+                           .output = log}));
+    result = text_of_file(log);
+  } while (all_run && result.find("no digest") != std::string::npos &&
+           std::chrono::steady_clock::now() < end);
+  const auto says = [&](const char* words) { return result.find(words) != std::string::npos; };
+  if (!says("are equal") && !says("single log") && !says("only one replica") &&
+      (all_run || !says("partly"))) {
+    note(result);
+  }
+  for (std::size_t i = 0; i < size(); ++i) {
+    if (text_of_file(log_of(i)).find("object kv: the state") != std::string::npos) {
+      note(nodes_[i].name + " has logged that the replicas differ");
+    }
+  }
+  return result;
 }
 
 void Cluster::stop_all() {

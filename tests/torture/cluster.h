@@ -30,6 +30,8 @@ class Cluster {
   Status start_all();
   /// Whether every node answers a read in time.
   Status await_serving();
+  /// Notes replicas that differ now, or that did during the campaign. Returns the result as text.
+  std::string compare_states();
   /// Asks every node to end and waits. Effect: unexpected statuses are noted.
   void stop_all();
 

@@ -181,6 +181,7 @@ Campaign hurt(const Options& options, Cluster& cluster, Network& network, Histor
   for (std::string& key : drain_queues(cluster.addresses(), process, histories.queues, ledger)) {
     campaign.reads.unread.push_back(std::move(key));
   }
+  fmt::print("comparison of the replicas: {}", cluster.compare_states());
   cluster.stop_all();
   campaign.whole = true;
   campaign.hurt = !nemesis.records().empty();

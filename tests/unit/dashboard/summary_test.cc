@@ -51,6 +51,16 @@ TEST(SummaryTest, ADeploymentWithUncheckedNodesIsNotCalledHealthy) {
   EXPECT_EQ(summarized({node("r1", NodeState::Ready)}, 100).health, ClusterHealth::Partial);
 }
 
+TEST(SummaryTest, TheLatestComparisonCountsAndADifferenceIsNotHealthy) {
+  const auto status_with = [](const Comparison& first, const Comparison& second) {
+    return summarized({node("r1", NodeState::Ready, {.available = true, .comparison = first}),
+                       node("r2", NodeState::Ready, {.available = true, .comparison = second})});
+  };
+  EXPECT_EQ(status_with({"partial", "", 9}, {"different", "", 9}).health, ClusterHealth::Degraded);
+  EXPECT_EQ(status_with({"equal", "", 10}, {"different", "", 9}).health, ClusterHealth::Healthy);
+  EXPECT_EQ(status_with({}, {"not_compared"}).instances[0].comparison.outcome, "not_compared");
+}
+
 TEST(SummaryTest, ASecondObserverFillsTheGapsOfTheFirst) {
   ClusterStatus status = summarized({node("r1", NodeState::Ready), {.name = "r2"}});
   EXPECT_EQ(status.health, ClusterHealth::Degraded);
