@@ -103,7 +103,7 @@ Duration ReplicaSupervisor::logged_time() const {
 }
 
 void ReplicaSupervisor::on_timer() {
-  if (parts_.driver.suspension(route_.id) != nullptr) return;
+  if (parts_.driver.suspension(route_.id) != nullptr) return stop();
   const SharedMembership membership = parts_.driver.membership(route_.id);
   const ClockReading now{parts_.driver.now(), parts_.driver.wall_clock()};
   receive_reports(now);

@@ -148,6 +148,7 @@ std::optional<InstanceHealth::Time> InstanceHealth::own_quorum(Time now) const {
 }
 
 bool InstanceHealth::has_quorum(Time now) const {
+  if (view_.is_suspended) return false;
   if (view_.is_byzantine) return is_recent(now, confirmed_at_);
   if (has_heartbeats()) return is_recent(now, leader_confirmed_at_);
   const bool follows = view_.replica && !view_.replica->leads && view_.replica->follows &&
@@ -212,6 +213,23 @@ InstanceHealth::Verdict InstanceHealth::verdict(Time now) const {
 const InstanceReport* InstanceHealth::report_since(PrincipalId peer, Time since) const {
   const auto found = replies_.find(peer);
   return found == replies_.end() || found->second.asked < since ? nullptr : &found->second.report;
+}
+
+bool InstanceHealth::can_spare_this_node(Time now) const {
+  PrincipalSet members = view_.membership->members;
+  PrincipalSet available;
+  std::uint64_t furthest = view_.replica ? view_.replica->committed : 0;
+  for (const auto& [peer, reply] : replies_) {
+    const InstanceReport& latest = reply.report;
+    if (!is_recent(now, reply.asked) || !latest.available) continue;
+    available.insert(peer);
+    if (view_.is_byzantine || latest.members.empty() || latest.committed <= furthest) continue;
+    furthest = latest.committed;
+    members = latest.members;
+  }
+  // A Byzantine replica without its data is one of the faulty ones.
+  if (view_.is_byzantine) return available.includes(members - PrincipalSet{self_});
+  return (available & members).size() >= majority(members.size());
 }
 
 PrincipalSet InstanceHealth::peers(Time now) const {

@@ -37,6 +37,7 @@ class InstanceHealth {
     std::optional<ReplicaStatus> replica{};
     bool recovering = false;  ///< As InstanceReport::recovering.
     bool is_byzantine = false;
+    bool is_suspended = false;  ///< It has no quorum then, whatever its peers report.
   };
 
   struct Leader {
@@ -66,6 +67,8 @@ class InstanceHealth {
 
   InstanceReport report(Time now) const;
   Verdict verdict(Time now) const;
+  /// Whether enough other members are available for this node to give up its data.
+  bool can_spare_this_node(Time now) const;
   /// The nodes to ping: the members, also those that only peers know of.
   PrincipalSet peers(Time now) const;
   /// The peer's latest reply, if it answers a ping from `since` or later. Otherwise null.

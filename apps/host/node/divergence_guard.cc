@@ -144,16 +144,8 @@ std::string DivergenceGuard::why_never_rebuilt() const {
 std::string DivergenceGuard::why_not_rebuilt_now() const {
   for (const Replica& replica : replicas_) {
     const InstanceHealth* const health = parts_.health.find(replica.id);
-    if (health == nullptr) continue;
-    const InstanceHealth::Verdict verdict = health->verdict(SteadyClock::now());
-    const PrincipalSet& members =
-        verdict.leader ? verdict.leader->members : health->view().membership->members;
-    const PrincipalSet others = members - PrincipalSet{self_};
-    // A Byzantine replica without its data is one of the faulty ones.
-    const std::size_t needed =
-        health->view().is_byzantine ? others.size() : majority(members.size());
-    if (((others & verdict.available) - verdict.recovering).size() < needed) {
-      return fmt::format("{} other members of object {} are available", needed, replica.name);
+    if (health != nullptr && !health->can_spare_this_node(SteadyClock::now())) {
+      return "more members of object " + replica.name + " are available";
     }
   }
   return {};

@@ -111,7 +111,9 @@ void NodeHealth::on_suspended(Watched& watched, Time now) {
   if (std::exchange(watched.is_suspended, true)) return;
   const InstanceRoute& route = *watched.route;
   watched.health = InstanceHealth{route.id, self_};
-  watched.health.observe(now, {.membership = driver_.node().membership(route.id)});
+  watched.health.observe(now, {.membership = driver_.node().membership(route.id),
+                               .is_byzantine = is_byzantine_object(tables_, route),
+                               .is_suspended = true});
   log_error(name(self_), label_of(route) + participation_fault(route));
 }
 
@@ -119,7 +121,11 @@ void NodeHealth::ping(Time now) {
   PrincipalSet peers;
   bool ready = true;
   for (const Watched& watched : watched_) {
-    if (watched.is_suspended) continue;
+    // The members that a suspended replica knows of may all have been replaced.
+    if (watched.is_suspended) {
+      peers |= watched.route->hosts - PrincipalSet{self_};
+      continue;
+    }
     peers |= watched.health.peers(now) & watched.route->hosts;
     const InstanceHealth::Verdict verdict = watched.health.verdict(now);
     ready = ready && verdict.has_quorum && !verdict.far_behind;
@@ -159,9 +165,9 @@ void NodeHealth::on_heartbeat(PrincipalId from, ByteView frame) {
     const auto found = std::find_if(watched_.begin(), watched_.end(), [&](const Watched& watched) {
       return watched.route->id == report.instance;
     });
-    if (found == watched_.end() || found->is_suspended || !listens_to(*found->route)) continue;
+    if (found == watched_.end() || !listens_to(*found->route)) continue;
     found->health.on_report(now, from, asked, std::move(report));
-    if (running_) log_leader_and_quorum(*found, now);
+    if (running_ && !found->is_suspended) log_leader_and_quorum(*found, now);
   }
 }
 
