@@ -77,8 +77,9 @@ SharedBytes HistoryExchange::durable_state() const {
 }
 
 HistoryExchange::Peer& HistoryExchange::peer_in_start(PrincipalId peer, std::uint64_t token) {
+  if (peers_[peer].token != token) peers_.erase(peer);
   Peer& known = peers_[peer];
-  if (known.token != token) known = {.token = token};
+  known.token = token;
   return known;
 }
 
