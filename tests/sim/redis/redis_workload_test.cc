@@ -93,6 +93,19 @@ TEST(RedisWorkloadTest, AMessageThatIsDeliveredBeforeItsSyncIsFound) {
   EXPECT_EQ(first_violation(run_seeds("kv_redis_alone.toml", plan, mutant.runs)), "");
 }
 
+// Goal: a leader that resumes finds forwarded writes in its queue before any of its timers has run.
+TEST(RedisWorkloadTest, AWriteThatIsStampedWithTheTimeBeforeAPauseIsFound) {
+  Plan plan = redis_plan();
+  plan.swarm = false;
+  plan.hurt_ticks = 10'000;
+  plan.faults = {{.fault = FaultClass::Pause, .every_ticks = 1'000, .lasts_ticks = {1'200, 1'800}}};
+  const CampaignReport mutant =
+      run_seeds("kv_redis_patient.toml", plan, 1'000, ServiceMutation::StampSurvivesPause);
+  EXPECT_TRUE(first_violation(mutant).starts_with("redis_key_lifetime")) << first_violation(mutant);
+  std::cout << first_violation(mutant) << '\n';
+  EXPECT_EQ(first_violation(run_seeds("kv_redis_patient.toml", plan, mutant.runs)), "");
+}
+
 TEST(RedisWorkloadTest, APlanThatCannotRunIsRefused) {
   Plan plan = redis_plan();
   EXPECT_FALSE(SimulatedDeployment{"register.toml"}.simulator->check(plan).ok());
