@@ -3,12 +3,23 @@
 #
 # `./dev check-release`: the checks that a release needs in addition to CI. Sourced by `dev`.
 
-readonly release_stages=(packages benchmarks distribution)
+readonly release_stages=(packages benchmarks upgrade distribution)
+readonly previous_release=e11019e1
 
 # The tests in tests/packaging would skip themselves, which must not pass for a release check.
 require_namespaces() {
   as_root unshare --mount --pid --net --fork --mount-proc true ||
     fail "check-release: the stages packages and distribution need root and Linux namespaces"
+}
+
+# Sets up both builds for the stage `upgrade`. PARLEY_PREVIOUS_BUILD may name an existing one.
+build_for_upgrade() {
+  ensure_packages python3
+  verb_build
+  [[ -z ${PARLEY_PREVIOUS_BUILD:-} ]] || return 0
+  mkdir -p build/previous
+  git archive "$previous_release" | tar -x -C build/previous
+  build/previous/dev build parley every_plugin
 }
 
 # check-release [STAGE...]
@@ -25,6 +36,11 @@ verb_check_release() {
     case $name in
       packages) stage ./dev package test ;;
       benchmarks) stage ./dev bench smoke ;;
+      upgrade)
+        build_for_upgrade
+        stage python3 -B tests/compatibility/upgrade.py \
+          "${PARLEY_PREVIOUS_BUILD:-build/previous/build}" build
+        ;;
       distribution)
         ensure_packages debootstrap debian-archive-keyring iproute2 git curl jq
         say "building a clone on another distribution"
