@@ -130,6 +130,15 @@ groups:
           description: "It is out of service, or was rebuilt within the last day. Check the node's plugin and memory."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyreplicadiverged"
 
+      - alert: ParleyReplicasNotCompared
+        expr: parley_state_comparison{outcome=~"partial|incomparable"} == 1
+        for: 2h
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has not been able to compare all replicas of {{ $labels.object }} for two hours"
+          description: "A difference would go unnoticed. Run parley objects verify to see the reason."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyreplicasnotcompared"
+
       - alert: ParleySnapshotsDiffer
         expr: parley_state_comparison{outcome="suspect"} == 1
         labels: { severity: warning }

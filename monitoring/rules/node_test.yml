@@ -351,6 +351,17 @@ tests:
               description: "Two members of its entity cannot reach each other, or a member of a static hierarchy has failed. Run parley oracle map to list the members."
               runbook_url: "/user/runbooks/alerts-links.html#parleyentitystuck"
 
+  - name: a replica that gives no digest
+    interval: 1m
+    input_series:
+      - { series: 'parley_state_comparison{job="parley", instance="r1", object="kv", outcome="partial"}', values: "1x130" }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 110m, exp_samples: [] }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 125m
+        exp_samples:
+          - { labels: '{alertname="ParleyReplicasNotCompared"}', value: 1 }
+
   - name: replicas that differ
     interval: 1m
     input_series:

@@ -64,8 +64,9 @@ void DivergenceGuard::follow_comparison(Replica& replica, const ComparisonResult
     enter(replica, Divergence::None);
   }
   if (!is_outvoted) return;
-  take_out(replica,
-           replica.stage == Divergence::Rebuilt ? Divergence::Repeated : Divergence::Found);
+  take_out(replica, result.was_disputed                    ? Divergence::Disputed
+                    : replica.stage == Divergence::Rebuilt ? Divergence::Repeated
+                                                           : Divergence::Found);
 }
 
 void DivergenceGuard::take_out(Replica& replica, Divergence stage) {
@@ -92,12 +93,12 @@ void DivergenceGuard::advance_rebuild(Replica& replica) {
   if (SteadyClock::now() - replica.out_since < rebuild_delay || !why_never_rebuilt().empty())
     return;
   std::string obstacle = why_not_rebuilt_now();
-  if (!enter(replica, obstacle.empty() ? Divergence::Approved : Divergence::Found)) return;
-  if (obstacle.empty() && parts_.restart) {
-    log_warning(node_name(), "object " + replica.name + ": restarting to rebuild this replica");
-    timer_.cancel();
-    return parts_.restart();
+  if (obstacle.empty() && replica.stage == Divergence::Approved) {
+    if (!replica.record.is_older_than(approval_lifetime / 3)) return;
+    replica.stage = Divergence::Found;  // So that the approval is renewed.
   }
+  if (!enter(replica, obstacle.empty() ? Divergence::Approved : Divergence::Found)) return;
+  if (obstacle.empty() && parts_.restart) return parts_.restart();
   if (obstacle.empty()) obstacle = "the application restarts this node";
   if (std::exchange(replica.logged_obstacle, obstacle) == obstacle) return;
   log_warning(node_name(), "object " + replica.name + ": the rebuild waits until " + obstacle);
@@ -121,11 +122,16 @@ std::string DivergenceGuard::why_out(const Replica& replica) const {
   if (const std::string why = why_never_rebuilt(); !why.empty()) {
     return finding + ", and " + why + "; see docs/operating/comparison.md";
   }
-  if (replica.stage != Divergence::Repeated) return finding + ", and will be rebuilt from theirs";
-  return fmt::format(
-      "{} again after a rebuild. Check this node's plugin and memory, then run `parley objects "
-      "rebuild FILE {} {}`",
-      finding, replica.name, node_name());
+  const std::string command =
+      fmt::format("`parley objects rebuild FILE {} {}`", replica.name, node_name());
+  if (replica.stage == Divergence::Repeated) {
+    return finding + " again after a rebuild. Check this node's plugin and memory, then run " +
+           command;
+  }
+  if (replica.stage == Divergence::Disputed) {
+    return finding + ", which formed only later. If the majority's state is right, run " + command;
+  }
+  return finding + ", and is rebuilt once every object has a majority without this node";
 }
 
 /// The objects of a node share its stores, and the nodes of a process restart together.

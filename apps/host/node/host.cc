@@ -96,9 +96,21 @@ struct Host::State {
   }
 
   /// For the nodes' threads. Empty if the process cannot restart.
-  Task restart_from_nodes() {
-    if (!options.can_restart) return {};
-    return [this] { loop.post([this] { stop_nodes(true); }); };
+  std::function<void(std::string)> restart_from_nodes() {
+    if (!options.can_restart || !options.reload.reread) return {};
+    return [this](const std::string& hash) { loop.post([this, hash] { restart(hash); }); };
+  }
+
+  /// A restart reads the file again, which must not end the process or apply an unfinished edit.
+  void restart(const std::string& config_hash) {
+    const std::string& name = options.tables->deployment.name;
+    const Result<RereadDeployment> read = options.reload.reread();
+    if (!read || read->config_hash != config_hash) {
+      return log_warning(name, "the rebuild of a replica waits, because " + options.reload.file +
+                                   " has changed; reload it, undo the change or restart the node");
+    }
+    log_warning(name, "restarting to rebuild a replica");
+    stop_nodes(true);
   }
 
   void stop_nodes(bool then_restart = false) {

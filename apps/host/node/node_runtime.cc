@@ -90,8 +90,10 @@ Status NodeRuntime::open_parts() {
                                                 [this](const Error& error) { finish(error); });
   service_->tell_of(*recovery_);
   service_->tell_of(reload_status_);
-  divergence_ = std::make_unique<DivergenceGuard>(DivergenceGuard::Parts{
-      loop_, *driver_, objects_->service(), *health_, directory(), setup_.restart});
+  const Task restart = [this] { setup_.restart(process_.config_hash); };
+  divergence_ = std::make_unique<DivergenceGuard>(
+      DivergenceGuard::Parts{loop_, *driver_, objects_->service(), *health_, directory(),
+                             setup_.restart ? restart : Task{}});
   divergence_->prepare(recovered_);
   service_->serve(*divergence_);
   programs_ = std::make_unique<ProgramPorts>(tables_, setup_.self, *driver_, loop_);

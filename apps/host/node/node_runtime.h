@@ -46,7 +46,7 @@ class NodeRuntime {
     /// From the node's thread: asks the process to reload. Empty: it cannot.
     std::function<void(ReloadRequest, Reloader::Done)> reload{};
     /// Likewise: asks the process to stop its nodes and to start them again.
-    Task restart{};
+    std::function<void(std::string config_hash)> restart{};
     Founding founding = Founding::ByMajority;
   };
 

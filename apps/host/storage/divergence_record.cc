@@ -10,7 +10,8 @@
 namespace parley {
 namespace {
 
-constexpr std::array divergence_words = {"none", "found", "approved", "rebuilt", "repeated"};
+constexpr std::array divergence_words = {"none",    "found",    "approved",
+                                         "rebuilt", "repeated", "disputed"};
 
 }  // namespace
 
@@ -21,7 +22,9 @@ Divergence DivergenceRecord::read() const {
   std::ifstream{path_} >> word;
   const auto* const found = std::ranges::find(divergence_words, word);
   if (found == divergence_words.end()) return Divergence::Repeated;
-  return static_cast<Divergence>(found - divergence_words.begin());
+  const auto stage = static_cast<Divergence>(found - divergence_words.begin());
+  return stage == Divergence::Approved && is_older_than(approval_lifetime) ? Divergence::Found
+                                                                           : stage;
 }
 
 Status DivergenceRecord::write(Divergence stage) const {

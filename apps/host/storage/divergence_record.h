@@ -16,10 +16,14 @@ namespace parley {
 enum class Divergence : std::uint8_t {
   None,
   Found,     ///< The replica is out of service until it is safe to rebuild it.
-  Approved,  ///< The next start sets its store aside.
+  Approved,  ///< A start within approval_lifetime sets its store aside.
   Rebuilt,
   Repeated,  ///< It differed again, and stays out until an operator asks for a rebuild.
+  Disputed,  ///< Likewise, because the majority formed only after the difference was known.
 };
+
+/// The other members were available at the time of the approval, and may fail afterwards.
+inline constexpr Duration approval_lifetime = 30s;
 
 class DivergenceRecord {
  public:

@@ -133,7 +133,7 @@ void add_replica_verify(CLI::App& objects, Action& action) {
 
 void add_rebuild(CLI::App& objects, Action& action) {
   CLI::App* verb = objects.add_subcommand(
-      "rebuild", "Rebuild a replica that stays out because it differed twice");
+      "rebuild", "Rebuild a replica that a comparison has left out of service");
   verb->footer(
       "Example:\n  parley objects rebuild configs/kv.toml kv r3\n\n"
       "Run it on the node's machine. The node keeps its files in DATA_DIR/NODE/damaged.\n"

@@ -10,10 +10,12 @@ namespace {
 ComparisonOutcome compare_pair(const StateDigest& left, const StateDigest& right,
                                bool is_canonical) {
   if (left.snapshot == right.snapshot) return ComparisonOutcome::Equal;
-  if (left.code != right.code) return ComparisonOutcome::Incomparable;
   const bool results_differ = left.results_since == right.results_since &&
                               left.results_since != ResultsDigest::unknown &&
                               left.results != right.results;
+  if (left.code != right.code) {
+    return results_differ ? ComparisonOutcome::Suspect : ComparisonOutcome::Incomparable;
+  }
   if (is_canonical || results_differ || left.reads != right.reads) {
     return ComparisonOutcome::Different;
   }

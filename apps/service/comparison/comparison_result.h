@@ -27,6 +27,8 @@ struct ComparisonResult {
   PrincipalSet compared{};
   PrincipalSet missing{};
   PrincipalSet minority{};  ///< Replicas that differ from a majority of the members.
+  /// An earlier comparison found no majority. The present one may rest on a copy of a wrong state.
+  bool was_disputed = false;
 };
 
 /// Only the digests of members and learners count.

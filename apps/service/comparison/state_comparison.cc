@@ -58,6 +58,7 @@ PrincipalSet StateComparison::initiators() const {
 void StateComparison::receive(PrincipalId peer, ByteView report) {
   if (const std::optional<Report> decoded = decode<Report>(report)) {
     reports_[peer] = *decoded;
+    position_at_start_ = position_at_start_.value_or(decoded->position);
   } else {
     reports_.erase(peer);
   }
@@ -141,13 +142,23 @@ void StateComparison::digest_part() {
   own.cost_ms = static_cast<std::uint64_t>(round_cost_ / 1ms);
 }
 
+/// One mark at two positions may have been logged twice. If that recurs, the logs differ.
+bool StateComparison::is_of_round(PrincipalId node, const Report& report) {
+  if (report.mark != round_.mark) return false;
+  if (report.position != round_.position) {
+    return miscounted_.try_emplace(node, report.mark).first->second != report.mark;
+  }
+  miscounted_.erase(node);
+  return true;
+}
+
 /// A digest that comes after the end of its round still counts.
 void StateComparison::collect_digests() {
   if (round_.mark == 0) return;
   bool has_news = false;
   bool is_digesting = false;
   for (const auto& [node, report] : reports_) {
-    if (report.mark != round_.mark || report.position != round_.position) continue;
+    if (!is_of_round(node, report)) continue;
     if (report.has_digest && round_.digests.try_emplace(node, report.digest).second)
       has_news = true;
     is_digesting = is_digesting || !report.has_digest;
@@ -167,6 +178,8 @@ void StateComparison::collect_digests() {
 /// match, although the results that proved it may not recur, and some of the replicas may be down.
 void StateComparison::conclude(ComparisonResult result) {
   result.position = round_.position;
+  result.was_disputed =
+      result.position == result_.position ? result_.was_disputed : !known_different_.empty();
   const bool may_persist =
       result.outcome == ComparisonOutcome::Suspect || !(known_different_ & result.missing).empty();
   if (result.outcome == ComparisonOutcome::Different) {
@@ -186,7 +199,9 @@ void StateComparison::update_report() {
       reports_, [&](const auto& each) { return each.second.position > round_.position; });
   Report& own = reports_[self_];
   own.has_writes = marks_.has_writes;
-  own.is_unchecked = has_missed || (engine().started_with_data() && result_.compared.size() < 2);
+  const std::uint64_t earlier = position_at_start_.value_or(0);
+  const bool was_compared = result_.compared.size() > 1 && result_.position > earlier;
+  own.is_unchecked = has_missed || (!was_compared && (engine().started_with_data() || earlier > 0));
   Bytes encoded = to_bytes(encode(own));
   if (encoded == report_) return;
   report_ = std::move(encoded);

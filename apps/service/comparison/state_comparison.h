@@ -86,6 +86,7 @@ class StateComparison {
   void follow_replicas();
   void digest_part();
   void collect_digests();
+  bool is_of_round(PrincipalId node, const Report& report);
   void conclude(ComparisonResult result);
   void update_report();
   bool serve_verifications();
@@ -114,7 +115,10 @@ class StateComparison {
   Duration round_cost_{};
   Duration time_spent_{};
 
-  std::map<PrincipalId, Report> reports_;  ///< This node's own is included.
+  std::map<PrincipalId, Report> reports_;           ///< This node's own is included.
+  std::optional<std::uint64_t> position_at_start_;  ///< In the first report of a peer.
+  /// The first mark that a peer has counted at another position, since they last agreed.
+  std::map<PrincipalId, std::uint64_t> miscounted_;
   Bytes report_;
   Duration resend_at_{};
   Duration resend_after_{};

@@ -114,6 +114,16 @@ TEST(ComparisonTest, ReplicasWithoutAMajorityAreNeverHealthy) {
   EXPECT_TRUE(cluster.shows("r2", "/status", R"("health":"degraded")"));
 }
 
+TEST(ComparisonTest, AMajorityThatFormsLaterRebuildsNoReplicaByItself) {
+  CounterCluster cluster{multi_paxos, {"DRIFT=0", "DRIFT=1", "DRIFT=1"}};
+  cluster.stop("r3");
+  cluster.add();
+  EXPECT_EQ(cluster.verify().status, 1);
+  EXPECT_EQ(cluster.verify().status, 1);
+  cluster.start("r3", {"DRIFT=1"});
+  EXPECT_TRUE(cluster.shows("r1", "/readyz", "which formed only later"));
+}
+
 TEST(ComparisonTest, ASnapshotThatIsNotCanonicalTakesNoReplicaOut) {
   CounterCluster cluster{multi_paxos, {"PADDING=0", "PADDING=0", "PADDING=1"}};
   cluster.add();
