@@ -30,10 +30,14 @@ struct FieldOperation {
     return static_cast<std::int64_t>(((value - lowest()) & (highest() - lowest())) + lowest());
   }
 
+  /// The bytes that hold the field, which `read` and `run` take.
+  std::string bytes_of(StringValue value) const {
+    return value.copy(offset / 8, (offset % 8 + width + 7) / 8);
+  }
   std::int64_t read(std::string_view bytes) const {
     WideInteger value = 0;
     for (std::uint64_t i = 0; i < width; ++i)
-      value = value * 2 + (bit_at(bytes, offset + i) ? 1 : 0);
+      value = value * 2 + (bit_at(bytes, offset % 8 + i) ? 1 : 0);
     return wrapped(value);
   }
 
@@ -46,20 +50,17 @@ struct FieldOperation {
     if (nearest != value && overflow == Overflow::Fail) return {};
     const std::int64_t stored = wrapped(overflow == Overflow::Saturate ? nearest : value);
     for (std::uint64_t i = 0; i < width; ++i) {
-      set_bit_at(bytes, offset + i, (stored >> (width - 1 - i) & 1) != 0);
+      set_bit_at(bytes, offset % 8 + i, (stored >> (width - 1 - i) & 1) != 0);
     }
     return {kind == Kind::Set ? old : stored};
   }
 
   /// The reply, or nullopt if the operation would change the string. Precondition: a field that is
   /// written lies within the string.
-  std::optional<CommandReply> run_unchanged(std::string_view bytes) const {
-    if (kind == Kind::Get) return CommandReply{read(bytes)};
-    const std::string_view before = bytes.substr(offset / 8, 9);
-    std::string after{before};
-    FieldOperation shifted = *this;
-    shifted.offset %= 8;
-    CommandReply reply = shifted.run(after);
+  std::optional<CommandReply> run_unchanged(StringValue value) const {
+    const std::string before = bytes_of(value);
+    std::string after = before;
+    CommandReply reply = run(after);
     if (after != before) return std::nullopt;
     return reply;
   }
@@ -134,10 +135,11 @@ CommandReply run_bitfield(Call& call) {
   }
   const Entry* const entry = call.keys.find(call.words[1]);
   if (holds_collection(entry)) return wrong_type();
-  const std::string_view value = string_of(entry);
+  const StringValue value = string_of(entry);
   CommandReply::Array replies;
   if (size_written == 0) {
-    for (const FieldOperation& operation : operations) replies.push_back({operation.read(value)});
+    for (const FieldOperation& operation : operations)
+      replies.push_back({operation.read(operation.bytes_of(value))});
     return {std::move(replies)};
   }
   const std::size_t size = std::max(size_written, value.size());
@@ -150,8 +152,12 @@ CommandReply run_bitfield(Call& call) {
     if (replies.size() == operations.size()) return {std::move(replies)};
     replies.clear();
   }
-  const std::span<char> bytes = call.keys.resize_string(call.words[1], size);
-  for (const FieldOperation& operation : operations) replies.push_back(operation.run(bytes));
+  Entry& changed = call.keys.resize_string(call.words[1], size);
+  for (const FieldOperation& operation : operations) {
+    std::string bytes = operation.bytes_of(changed.string());
+    replies.push_back(operation.run(bytes));
+    if (operation.kind != FieldOperation::Kind::Get) changed.write(operation.offset / 8, bytes);
+  }
   return {std::move(replies)};
 }
 

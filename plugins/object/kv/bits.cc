@@ -52,9 +52,50 @@ bool starts_word(std::uint64_t offset, const BitRange& range) {
   return offset % 8 == 0 && offset + 64 <= range.end;
 }
 
+/// The part of a range that is contiguous in memory, with positions relative to those bytes.
+std::pair<std::string_view, BitRange> first_piece(StringValue value, BitRange range) {
+  const std::string_view bytes = value.piece_at(range.first / 8);
+  return {bytes,
+          {range.first % 8,
+           std::min<std::uint64_t>(range.end - range.first / 8 * 8, bytes.size() * 8)}};
+}
+
+std::size_t count_bits(StringValue value, BitRange range) {
+  std::size_t count = 0;
+  while (range.first < range.end) {
+    const auto [bytes, part] = first_piece(value, range);
+    for (std::uint64_t at = part.first; at < part.end;) {
+      const bool whole = starts_word(at, part);
+      count +=
+          whole ? static_cast<std::size_t>(std::popcount(word_at(bytes, at))) : bit_at(bytes, at);
+      at += whole ? 64 : 1;
+    }
+    range.first += part.end - part.first;
+  }
+  return count;
+}
+
+/// Returns the position at which the search ended.
+std::uint64_t find_bit(StringValue value, BitRange range, bool bit) {
+  while (range.first < range.end) {
+    const auto [bytes, part] = first_piece(value, range);
+    std::uint64_t at = part.first;
+    while (at < part.end && bit_at(bytes, at) != bit) {
+      at += starts_word(at, part) && word_at(bytes, at) == (bit ? 0 : UINT64_MAX) ? 64 : 1;
+    }
+    range.first += at - part.first;
+    if (at < part.end) break;
+  }
+  return range.first;
+}
+
 template <class Operation>
-void combine(std::string& result, std::string_view operand, Operation operation) {
-  std::transform(operand.begin(), operand.end(), result.begin(), result.begin(), operation);
+void combine(std::string& result, StringValue operand, Operation operation) {
+  auto at = result.begin();
+  const auto add = [&](std::string_view piece) {
+    at = std::transform(piece.begin(), piece.end(), at, at, operation);
+  };
+  operand.for_each_piece(add, 0, result.size());
 }
 
 }  // namespace
@@ -64,7 +105,7 @@ CommandReply run_getbit(Call& call) {
   if (!offset) return bad_bit_offset();
   const Entry* const entry = call.keys.find(call.words[1]);
   if (holds_collection(entry)) return wrong_type();
-  return number_reply(bit_at(string_of(entry), *offset) ? 1 : 0);
+  return number_reply(bit_at(string_of(entry).piece_at(*offset / 8), *offset % 8) ? 1 : 0);
 }
 
 CommandReply run_setbit(Call& call) {
@@ -74,12 +115,15 @@ CommandReply run_setbit(Call& call) {
   if (!bit && call.words[3] != "0") return error("bit is not an integer or out of range");
   const Entry* const entry = call.keys.find(call.words[1]);
   if (holds_collection(entry)) return wrong_type();
-  const std::string_view value = string_of(entry);
-  const bool old = bit_at(value, *offset);
+  const StringValue value = string_of(entry);
+  std::string byte = value.copy(*offset / 8, 1);
+  byte.resize(1);
+  const bool old = bit_at(byte, *offset % 8);
   const std::size_t size = std::max<std::size_t>(value.size(), *offset / 8 + 1);
   if (size > large_value_size_max) return string_too_large();
   if ((old != bit || size > value.size()) && call.may_grow(size - value.size())) {
-    set_bit_at(call.keys.resize_string(call.words[1], size), *offset, bit);
+    set_bit_at(byte, *offset % 8, bit);
+    call.keys.resize_string(call.words[1], size).write(*offset / 8, byte);
   }
   return number_reply(old ? 1 : 0);
 }
@@ -94,20 +138,14 @@ CommandReply run_bitcount(Call& call) {
     const std::optional<std::int64_t> last = parse_integer(call.words[3]);
     if (start && last && *start < 0 && *start > *last) return number_reply(0);
   }
-  const std::string_view value = entry->value();
+  const StringValue value = entry->string();
   const auto parsed = parse_bit_range(call.words.subspan(2), value.size());
   if (const auto* wrong = std::get_if<CommandReply>(&parsed)) return *wrong;
   if (!call.keys.may_search()) return search_too_long();
   const BitRange range = std::get<BitRange>(parsed);
-  std::size_t count = 0;
-  for (std::uint64_t at = range.first; at < range.end;) {
-    const bool whole = starts_word(at, range);
-    count +=
-        whole ? static_cast<std::size_t>(std::popcount(word_at(value, at))) : bit_at(value, at);
-    at += whole ? 64 : 1;
-  }
-  call.moment.looked_at += (range.end - std::min(range.first, range.end)) / 8 / bytes_per_look;
-  return number_reply(count);
+  const std::uint64_t size = (range.end - std::min(range.first, range.end)) / 8;
+  call.moment.looked_at += size / bytes_per_look;
+  return number_reply(count_bits(value, range));
 }
 
 CommandReply run_bitpos(Call& call) {
@@ -118,15 +156,12 @@ CommandReply run_bitpos(Call& call) {
   const Entry* const entry = call.keys.find(call.words[1]);
   if (entry == nullptr) return {std::int64_t{bit ? -1 : 0}};
   if (holds_collection(entry)) return wrong_type();
-  const std::string_view value = entry->value();
+  const StringValue value = entry->string();
   const auto parsed = parse_bit_range(call.words.subspan(3), value.size());
   if (const auto* wrong = std::get_if<CommandReply>(&parsed)) return *wrong;
   if (!call.keys.may_search()) return search_too_long();
   const BitRange range = std::get<BitRange>(parsed);
-  std::uint64_t at = range.first;
-  while (at < range.end && bit_at(value, at) != bit) {
-    at += starts_word(at, range) && word_at(value, at) == (bit ? 0 : UINT64_MAX) ? 64 : 1;
-  }
+  const std::uint64_t at = find_bit(value, range, bit);
   call.moment.looked_at += (at - range.first) / 8 / bytes_per_look;
   // Unless the client gave an end, the string counts as padded with zeros.
   const bool padded = !bit && call.words.size() < 5 && range.first < range.end;
@@ -141,7 +176,8 @@ CommandReply run_bitop(Call& call) {
   if (operation == "not" && call.words.size() != 4) {
     return error("BITOP NOT must be called with a single source key.");
   }
-  std::vector<std::string_view> operands;
+  std::vector<StringValue> operands;
+  operands.reserve(call.words.size());
   std::size_t size = 0;
   std::size_t total = 0;
   for (const std::string_view key : call.words.subspan(3)) {
@@ -155,10 +191,10 @@ CommandReply run_bitop(Call& call) {
   if (total > operand_bytes_max) return error("the operands of BITOP exceed 1 GiB");
   if (size == 0) return call.keys.erase(call.words[2]), number_reply(0);
   std::string result(size, operation == "and" || operation == "not" ? '\xFF' : '\0');
-  for (const std::string_view operand : operands) {
+  for (const StringValue operand : operands) {
     if (operation == "and") {
       result.resize(std::min(result.size(), operand.size()));
-      combine(result, operand.substr(0, result.size()), std::bit_and<char>{});
+      combine(result, operand, std::bit_and<char>{});
     } else if (operation == "or") {
       combine(result, operand, std::bit_or<char>{});
     } else {

@@ -24,8 +24,8 @@ Type type_of(const Entry& entry);
 inline bool holds_collection(const Entry* entry) {
   return entry != nullptr && entry->collection() != nullptr;
 }
-inline std::string_view string_of(const Entry* entry) {
-  return entry == nullptr ? std::string_view{} : entry->value();
+inline StringValue string_of(const Entry* entry) {
+  return entry == nullptr ? StringValue{} : entry->string();
 }
 
 class Collection {

@@ -13,7 +13,7 @@ namespace {
 /// A long value gets up to a sixteenth more room, so that repeated APPENDs take linear time.
 std::size_t value_capacity(std::size_t size) {
   constexpr std::size_t exact_below = 4096;
-  if (size < exact_below) return size;
+  if (size < exact_below || size == string_page_size) return size;
   const std::size_t step = std::bit_floor(size) / 16;
   return (size + step - 1) / step * step;
 }
@@ -28,34 +28,47 @@ std::uint64_t hash_of(std::string_view key) {
 }
 
 std::uint64_t Entry::bytes() const {
-  const Collection* const held = collection();
-  return std::uint64_t{key_size_} + value_size_ + (held == nullptr ? 0 : held->charged_bytes());
+  const Collection* const elements = collection();
+  return std::uint64_t{key_size_} + value_size_ +
+         (elements == nullptr ? 0 : elements->charged_bytes());
 }
 
 bool Entry::resize_value(std::size_t size) {
-  if (value_capacity(size) != value_capacity(value_size_)) return false;
-  const std::size_t before = std::exchange(value_size_, static_cast<std::uint32_t>(size));
-  if (size > before) std::ranges::fill(value_to_change().subspan(before), '\0');
+  if (has_pages_ != 0) {
+    append_pages(*pages(), {}, size);
+  } else {
+    if (value_capacity(size) != value_capacity(value_size_)) return false;
+    std::memset(value_to_change() + value_size_, 0, size - value_size_);
+  }
+  value_size_ = static_cast<std::uint32_t>(size);
   return true;
+}
+
+void Entry::write(std::size_t offset, std::string_view part) {
+  if (has_pages_ != 0) return write_pages(*pages(), offset, part);
+  std::ranges::copy(part, value_to_change() + offset);
 }
 
 void Entry::destroy() const noexcept {
   delete collection_pointer();
+  delete pages();
   ::operator delete(const_cast<Entry*>(this));
 }
 
 EntryPointer EntryPointer::allocate(std::string_view key, std::string_view value, std::size_t size,
-                                    Collection* collection, std::uint64_t version,
-                                    std::int64_t deadline_ms) {
+                                    Held held, std::uint64_t version, std::int64_t deadline_ms) {
   static_assert(sizeof(Entry) == 20 && sizeof(void*) == Entry::field_size);
   const bool expires = deadline_ms != no_deadline;
-  const std::size_t fields = (expires ? 1 : 0) + (collection != nullptr ? 1 : 0);
+  void* const pointer = held.pages != nullptr ? static_cast<void*>(held.pages) : held.collection;
+  const std::size_t flat_size = pointer != nullptr ? 0 : size;
+  const std::size_t fields = (expires ? 1 : 0) + (pointer != nullptr ? 1 : 0);
   void* const memory = ::operator new(sizeof(Entry) + fields * Entry::field_size + key.size() +
-                                      value_capacity(size));
+                                      value_capacity(flat_size));
   auto* const entry = new (memory) Entry{};
-  entry->key_size_ = key.size() & 0x3FFF'FFFF;
+  entry->key_size_ = key.size() & 0x1FFF'FFFF;
   entry->expires_ = expires;
-  entry->has_collection_ = collection != nullptr;
+  entry->has_collection_ = held.collection != nullptr;
+  entry->has_pages_ = held.pages != nullptr;
   entry->value_size_ = static_cast<std::uint32_t>(size);
   entry->set_version(version);
   char* at = static_cast<char*>(memory) + sizeof(Entry);
@@ -64,10 +77,10 @@ EntryPointer EntryPointer::allocate(std::string_view key, std::string_view value
     at += count;
   };
   if (expires) append(&deadline_ms, Entry::field_size);
-  if (collection != nullptr) append(static_cast<const void*>(&collection), Entry::field_size);
+  if (pointer != nullptr) append(static_cast<const void*>(&pointer), Entry::field_size);
   append(key.data(), key.size());
-  append(value.data(), std::min(value.size(), size));
-  if (size > value.size()) std::memset(at, 0, size - value.size());
+  append(value.data(), std::min(value.size(), flat_size));
+  if (flat_size > value.size()) std::memset(at, 0, flat_size - value.size());
   EntryPointer made;
   made.entry_ = entry;
   return made;
@@ -75,22 +88,28 @@ EntryPointer EntryPointer::allocate(std::string_view key, std::string_view value
 
 EntryPointer EntryPointer::make(std::string_view key, std::string_view value, std::uint64_t version,
                                 std::int64_t deadline_ms) {
-  return allocate(key, value, value.size(), nullptr, version, deadline_ms);
+  return allocate(key, value, value.size(), {}, version, deadline_ms);
 }
 
 EntryPointer EntryPointer::make(std::string_view key, std::unique_ptr<Collection> collection,
                                 std::uint64_t version, std::int64_t deadline_ms) {
-  return allocate(key, {}, 0, collection.release(), version, deadline_ms);
+  return allocate(key, {}, 0, {collection.release(), nullptr}, version, deadline_ms);
 }
 
 EntryPointer EntryPointer::make_sized(std::string_view key, std::string_view value,
                                       std::size_t size, std::uint64_t version,
                                       std::int64_t deadline_ms) {
-  return allocate(key, value, size, nullptr, version, deadline_ms);
+  if (size <= flat_string_size_max) return allocate(key, value, size, {}, version, deadline_ms);
+  auto pages = std::make_unique<Tree>();
+  append_pages(*pages, value.substr(0, size), size);
+  return allocate(key, {}, size, {nullptr, pages.release()}, version, deadline_ms);
 }
 
 EntryPointer EntryPointer::make_like(std::string_view key, const Entry& source,
                                      std::uint64_t version, std::int64_t deadline_ms) {
+  if (const Tree* const pages = source.pages()) {
+    return allocate(key, {}, source.value_size_, {nullptr, new Tree{*pages}}, version, deadline_ms);
+  }
   const Collection* const collection = source.collection();
   if (collection == nullptr) return make(key, source.value(), version, deadline_ms);
   return make(key, collection->clone(), version, deadline_ms);

@@ -16,6 +16,9 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/assert.h"
+#include "plugins/object/kv/string_value.h"
+
 namespace parley::kv {
 
 class Collection;
@@ -26,15 +29,23 @@ inline constexpr std::uint64_t hash_max = (std::uint64_t{1} << 48) - 1;
 
 inline constexpr std::int64_t no_deadline = std::numeric_limits<std::int64_t>::max();
 
-/// The header is followed by the deadline and the collection, if it has them, then key and value.
+/// The header is followed by the deadline and the collection or the pages, if it has them, and then
+/// by the key and any other value.
 class Entry {
  public:
   Entry(const Entry&) = delete;
   Entry& operator=(const Entry&) = delete;
 
   std::string_view key() const { return {text(), key_size_}; }
+  /// The value of an element. A key of the keyspace may have pages, and is read with `string`.
+  std::string_view value() const {
+    PARLEY_ASSERT(has_pages_ == 0);
+    return {text() + key_size_, value_size_};
+  }
   /// Empty if the entry holds a collection.
-  std::string_view value() const { return {text() + key_size_, value_size_}; }
+  StringValue string() const {
+    return has_pages_ != 0 ? StringValue{*pages(), value_size_} : StringValue{value()};
+  }
   /// Null if the value is a string.
   const Collection* collection() const { return collection_pointer(); }
   /// In the keyspace, the version that WATCH compares. A collection may store any number here.
@@ -52,10 +63,10 @@ class Entry {
   Collection* collection() { return collection_pointer(); }
   void set_version(std::uint64_t version) { version_ = std::bit_cast<Halves>(version); }
   /// Pads with zeros. False, and no effect, if the allocation does not suit the new size.
+  /// Precondition: the value does not shrink.
   bool resize_value(std::size_t size);
-  std::span<char> value_to_change() {
-    return {reinterpret_cast<char*>(this + 1) + fields_size() + key_size_, value_size_};
-  }
+  /// Precondition: the value has these positions.
+  void write(std::size_t offset, std::string_view part);
 
  private:
   friend class EntryPointer;
@@ -66,36 +77,42 @@ class Entry {
 
   Entry() = default;
   const char* tail() const { return reinterpret_cast<const char*>(this + 1); }
-  std::size_t fields_size() const { return field_size * expires_ + field_size * has_collection_; }
+  std::size_t fields_size() const {
+    return field_size * expires_ + field_size * (has_collection_ | has_pages_);
+  }
   const char* text() const { return tail() + fields_size(); }
-  Collection* collection_pointer() const {
-    Collection* pointer = nullptr;
-    if (has_collection_ != 0) {
-      std::memcpy(static_cast<void*>(&pointer), tail() + field_size * expires_, field_size);
-    }
+  char* value_to_change() { return reinterpret_cast<char*>(this + 1) + fields_size() + key_size_; }
+  void* held() const {
+    void* pointer = nullptr;
+    std::memcpy(static_cast<void*>(&pointer), tail() + field_size * expires_, field_size);
     return pointer;
   }
+  Collection* collection_pointer() const {
+    return has_collection_ != 0 ? static_cast<Collection*>(held()) : nullptr;
+  }
+  Tree* pages() const { return has_pages_ != 0 ? static_cast<Tree*>(held()) : nullptr; }
   void release() const noexcept {
     if (--owners_ == 0) destroy();
   }
   void destroy() const noexcept;
 
   mutable std::uint32_t owners_ = 1;
-  std::uint32_t key_size_ : 30 = 0;
+  std::uint32_t key_size_ : 29 = 0;
+  std::uint32_t has_pages_ : 1 = 0;
   std::uint32_t expires_ : 1 = 0;
   std::uint32_t has_collection_ : 1 = 0;
   std::uint32_t value_size_ = 0;
   Halves version_{};
 };
 
-/// Shares an entry. Precondition of all that make one: key and value are below 1 GiB.
+/// Shares an entry. Precondition of all that make one: key and value are below 512 MiB.
 class EntryPointer {
  public:
   static EntryPointer make(std::string_view key, std::string_view value = {},
                            std::uint64_t version = 0, std::int64_t deadline_ms = no_deadline);
   static EntryPointer make(std::string_view key, std::unique_ptr<Collection> collection,
                            std::uint64_t version, std::int64_t deadline_ms);
-  /// The value is cut, or padded with zeros, to `size`.
+  /// The value is cut, or padded with zeros, to `size`. A long one gets pages.
   static EntryPointer make_sized(std::string_view key, std::string_view value, std::size_t size,
                                  std::uint64_t version, std::int64_t deadline_ms);
   /// With the string or the collection of `source`.
@@ -122,9 +139,13 @@ class EntryPointer {
 
  private:
   friend class Tree;
+  /// The entry takes over at most one of these.
+  struct Held {
+    Collection* collection;
+    Tree* pages;
+  };
   static EntryPointer allocate(std::string_view key, std::string_view value, std::size_t size,
-                               Collection* collection, std::uint64_t version,
-                               std::int64_t deadline_ms);
+                               Held held, std::uint64_t version, std::int64_t deadline_ms);
 
   const Entry* entry_ = nullptr;
 };

@@ -69,7 +69,7 @@ void Keys::put_made(std::string_view key, std::int64_t deadline_ms, Make&& make)
 
 void Keys::put(std::string_view key, std::string_view value, std::int64_t deadline_ms) {
   put_made(key, deadline_ms, [&](std::uint64_t version) {
-    return EntryPointer::make(key, value, version, deadline_ms);
+    return EntryPointer::make_sized(key, value, value.size(), version, deadline_ms);
   });
 }
 
@@ -102,13 +102,13 @@ void Keys::finish_change(Entry& owned, std::uint64_t bytes_before) {
       moment_.memory_ceiling != no_memory_quota && state_.memory_used() > moment_.memory_ceiling;
 }
 
-std::span<char> Keys::resize_string(std::string_view key, std::size_t size) {
+Entry& Keys::resize_string(std::string_view key, std::size_t size) {
   Entry* const entry = own(key);
   if (entry != nullptr) {
     const std::uint64_t bytes_before = entry->bytes();
     if (entry->resize_value(size)) {
       finish_change(*entry, bytes_before);
-      return entry->value_to_change();
+      return *entry;
     }
   }
   const std::uint64_t hash = hash_of(key);
@@ -118,7 +118,7 @@ std::span<char> Keys::resize_string(std::string_view key, std::size_t size) {
                                                              entry->deadline_ms()));
   Entry& made = keys.own(keys.lower_bound(hash, key));
   finish_change(made, made.bytes());
-  return made.value_to_change();
+  return made;
 }
 
 bool Keys::erase(std::string_view key) {

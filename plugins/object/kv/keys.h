@@ -174,9 +174,9 @@ class Keys {
   Edit<T> edit(std::string_view key) {
     return Edit<T>{*this, key};
   }
-  /// Cuts the key's string, or pads it with zeros, and returns it for a change in place. It is
+  /// Pads the key's string with zeros to that size, and returns it for Entry::write. It is
   /// valid until the next change. Precondition: the key is absent or holds a string.
-  std::span<char> resize_string(std::string_view key, std::size_t size);
+  Entry& resize_string(std::string_view key, std::size_t size);
   /// Whether it was there.
   bool erase(std::string_view key);
   /// Empties this database.

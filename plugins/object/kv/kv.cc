@@ -59,7 +59,7 @@ void end_provisional_time(State& state, std::int64_t agreed_ms) {
 
 CommandReply summary_of(const Entry& entry) {
   const Collection* const collection = entry.collection();
-  if (collection == nullptr) return text_reply(entry.value());
+  if (collection == nullptr) return {entry.string().copy()};
   return {CommandReply::Status{"(" + std::string{name_of(collection->type())} + " of " +
                                std::to_string(collection->size()) + ")"}};
 }

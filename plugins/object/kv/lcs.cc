@@ -85,14 +85,14 @@ CommandReply run_lcs(Call& call) {
   if (wants_length && wants_positions) {
     return error("If you want both the length and indexes, please just use IDX.");
   }
-  const std::string_view left = string_of(first);
-  const std::size_t cells = (left.size() + 1) * (string_of(second).size() + 1);
+  const std::size_t cells = (string_of(first).size() + 1) * (string_of(second).size() + 1);
   if (cells > lcs_cells_max) return error("the strings are too long for LCS");
   if (!call.keys.may_search()) return search_too_long();
   call.moment.looked_at += cells / lcs_cells_per_look;
+  const std::string left = string_of(first).copy();
   std::string common;
   CommandReply::Array matches;
-  for (const CommonRun& run : common_runs(left, string_of(second))) {
+  for (const CommonRun& run : common_runs(left, string_of(second).copy())) {
     common.insert(0, left.substr(run.left, run.length));
     if (static_cast<std::int64_t>(run.length) < length_min) continue;
     matches.push_back(run_positions(run, with_lengths));

@@ -61,11 +61,14 @@ std::uint64_t write_entry(Writer& writer, const Entry& entry, std::uint8_t form,
   if (const Collection* const collection = entry.collection()) {
     position = collection->write(writer, position, size);
   } else {
-    if (position == 0) writer.varint(entry.value().size());
-    const std::string_view part = entry.value().substr(position, std::max(size, value_size_max));
-    writer.raw(view_of(part));
-    position += part.size();
-    if (position == entry.value().size()) position = 0;
+    const StringValue value = entry.string();
+    if (position == 0) writer.varint(value.size());
+    const std::size_t count =
+        std::min<std::size_t>(value.size() - position, std::max(size, value_size_max));
+    value.for_each_piece([&](std::string_view piece) { writer.raw(view_of(piece)); }, position,
+                         count);
+    position += count;
+    if (position == value.size()) position = 0;
   }
   if (position > 0) return position;
   writer.varint(entry.version());
@@ -142,9 +145,10 @@ class StateReader {
     if (!is_script) version += version_offset_;
     const std::int64_t deadline_ms =
         deadline == 0 ? no_deadline : static_cast<std::int64_t>(deadline);
-    EntryPointer entry = collection
-                             ? EntryPointer::make(key_, std::move(collection), version, deadline_ms)
-                             : EntryPointer::make(key_, value_, version, deadline_ms);
+    EntryPointer entry =
+        collection  ? EntryPointer::make(key_, std::move(collection), version, deadline_ms)
+        : is_script ? EntryPointer::make(key_, value_, version)
+                    : EntryPointer::make_sized(key_, value_, value_.size(), version, deadline_ms);
     used_ += entry->bytes() + key_charge;
     if (used_ > state_.quota) return ImportResult::OverQuota;
     Tree& tree = is_script ? state_.scripts : state_.database_to_change(table);

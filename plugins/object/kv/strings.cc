@@ -75,8 +75,8 @@ std::variant<std::int64_t, CommandReply> deadline_of_option(const Call& call,
 CommandReply value_reply(Call& call, const Entry* entry) {
   if (entry == nullptr) return {};
   if (holds_collection(entry)) return wrong_type();
-  if (!call.take_room(entry->value().size())) return call.no_room();
-  return text_reply(entry->value());
+  if (!call.take_room(entry->string().size())) return call.no_room();
+  return {entry->string().copy()};
 }
 
 std::int64_t deadline_of_entry(const Entry* entry) {
@@ -97,7 +97,7 @@ CommandReply add(Call& call, std::int64_t change) {
   if (holds_collection(entry)) return wrong_type();
   std::int64_t number = 0;
   if (entry != nullptr) {
-    const std::optional<std::int64_t> old = parse_integer(entry->value());
+    const std::optional<std::int64_t> old = parse_integer(entry->string().number_text());
     if (!old) return not_an_integer();
     number = *old;
   }
@@ -115,7 +115,7 @@ CommandReply overwrite(Call& call, std::size_t size, std::size_t start, std::str
   if (start > size_max || start + part.size() > size_max) return string_too_large();
   const std::size_t grown = std::max(size, start + part.size());
   if (!call.may_grow(grown - size)) return {};
-  std::ranges::copy(part, call.keys.resize_string(call.words[1], grown).subspan(start).begin());
+  call.keys.resize_string(call.words[1], grown).write(start, part);
   return number_reply(grown);
 }
 
@@ -166,7 +166,7 @@ CommandReply run_set(Call& call) {
     call.keys.put(call.words[1], {});
   }
   call.keys.put(call.words[1], call.words[2], deadline);
-  return options->get ? old : ok_reply();
+  return options->get ? std::move(old) : ok_reply();
 }
 
 CommandReply run_setnx(Call& call) {
@@ -211,7 +211,7 @@ CommandReply run_getex(Call& call) {
   // For WATCH, Redis counts a deadline as a change even if the key already has it.
   const bool sets = !options->expiry.empty() && call.state.cluster_version >= version_with_waits;
   if (!is_failure(value) && (sets || deadline != entry->deadline_ms())) {
-    call.keys.put(call.words[1], entry->value(), deadline);
+    call.keys.put_like(call.words[1], *entry, deadline);
   }
   return value;
 }
@@ -264,7 +264,8 @@ CommandReply run_decrby(Call& call) {
 CommandReply run_incrbyfloat(Call& call) {
   const Entry* const entry = call.keys.find(call.words[1]);
   if (holds_collection(entry)) return wrong_type();
-  const FloatSum sum = add_floats(entry == nullptr ? "0" : entry->value(), call.words[2]);
+  const FloatSum sum =
+      add_floats(entry == nullptr ? "0" : entry->string().number_text(), call.words[2]);
   if (sum.status == FloatSum::Status::NotFinite) {
     return error("increment would produce NaN or Infinity");
   }
@@ -290,7 +291,7 @@ CommandReply run_getrange(Call& call) {
   if (!start || !end) return not_an_integer();
   const Entry* const entry = call.keys.find(call.words[1]);
   if (holds_collection(entry)) return wrong_type();
-  const std::string_view value = string_of(entry);
+  const StringValue value = string_of(entry);
   const auto size = static_cast<std::int64_t>(value.size());
   // Negative: from the end.
   const auto place = [size](std::int64_t at) {
@@ -300,10 +301,9 @@ CommandReply run_getrange(Call& call) {
   const std::int64_t last = std::min(place(*end), size - 1);
   const bool crossed = *start < 0 && *end < 0 && *start > *end;
   if (crossed || first > last) return text_reply("");
-  const std::string_view part =
-      value.substr(static_cast<std::size_t>(first), static_cast<std::size_t>(last - first + 1));
-  if (!call.take_room(part.size())) return call.no_room();
-  return text_reply(part);
+  const auto count = static_cast<std::size_t>(last - first + 1);
+  if (!call.take_room(count)) return call.no_room();
+  return {value.copy(static_cast<std::size_t>(first), count)};
 }
 
 CommandReply run_setrange(Call& call) {
@@ -320,7 +320,7 @@ CommandReply run_setrange(Call& call) {
 CommandReply run_cas(Call& call) {
   const Entry* const entry = call.keys.find(call.words[1]);
   if (holds_collection(entry)) return wrong_type();
-  if (entry == nullptr || entry->value() != call.words[2]) return number_reply(0);
+  if (entry == nullptr || entry->string() != StringValue{call.words[2]}) return number_reply(0);
   call.keys.put(call.words[1], call.words[3], entry->deadline_ms());
   return number_reply(1);
 }

@@ -89,7 +89,7 @@ CommandReply run_dump(Call& call) {
   Output out{payload};
   out.encoding(encoding_of(*entry));
   if (entry->collection() == nullptr) {
-    out.string(entry->value());
+    out.string_value(entry->string());
   } else {
     const std::unique_ptr<ValueWriter> writer = collection_writer(*entry);
     while (writer->write(out, payload_part_size) && payload.size() <= call.room_left) {

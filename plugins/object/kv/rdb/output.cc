@@ -44,6 +44,12 @@ void Output::string(std::string_view text) {
   raw(text);
 }
 
+void Output::string_value(StringValue value) {
+  if (value.piece_at(0).size() == value.size()) return string(value.piece_at(0));
+  length(value.size());
+  value.for_each_piece([this](std::string_view piece) { raw(piece); });
+}
+
 void Listpack::text(std::string_view text) {
   const std::size_t begin = elements_.size();
   Output out{elements_};

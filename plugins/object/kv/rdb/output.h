@@ -9,6 +9,7 @@
 
 #include "core/base/bytes.h"
 #include "plugins/object/kv/rdb/format.h"
+#include "plugins/object/kv/string_value.h"
 
 namespace parley::kv::rdb {
 
@@ -25,6 +26,7 @@ class Output {
   void big_endian(std::uint64_t number, std::size_t size);
   void length(std::uint64_t number);
   void string(std::string_view text);
+  void string_value(StringValue value);
 
   std::size_t size() const { return out_.size(); }
 

@@ -72,7 +72,7 @@ class FileWriter final : public ForeignFileWriter {
     }
     out.encoding(encoding_of(entry));
     out.string(entry.key());
-    if (entry.collection() == nullptr) return out.string(entry.value());
+    if (entry.collection() == nullptr) return out.string_value(entry.string());
     value_ = collection_writer(entry);
   }
 

@@ -16,7 +16,7 @@ namespace parley::kv::sorting {
 namespace {
 
 /// Nullopt stands for a key or field that is absent.
-using Text = std::optional<std::string_view>;
+using Text = std::optional<StringValue>;
 
 /// The argument of BY or GET: `#`, `prefix*suffix` or `prefix*suffix->field`.
 class Pattern {
@@ -40,7 +40,7 @@ class Pattern {
   }
 
   Text look_up(const Keys& keys, std::string_view element) const {
-    if (is_element_) return element;
+    if (is_element_) return StringValue{element};
     if (!prefix_) return std::nullopt;
     const std::string key = std::string{*prefix_}.append(element).append(suffix_);
     const Entry* entry = nullptr;
@@ -49,12 +49,13 @@ class Pattern {
     } else if (const Hash* const hash = keys.find_as<Hash>(key).value) {
       entry = hash->find(field_);
     }
-    return entry != nullptr && entry->collection() == nullptr ? Text{entry->value()} : std::nullopt;
+    return entry != nullptr && entry->collection() == nullptr ? Text{entry->string()}
+                                                              : std::nullopt;
   }
 
  private:
   bool is_element_;
-  Text prefix_{};
+  std::optional<std::string_view> prefix_{};
   std::string_view suffix_{};
   std::string_view field_{};
 };
@@ -65,7 +66,7 @@ struct SortOptions {
   bool sorts = true;
   std::int64_t offset = 0;
   std::int64_t limit = -1;
-  Text destination{};
+  std::optional<std::string_view> destination{};
   Pattern by{"#"};
   std::vector<Pattern> gets{};
 
@@ -139,8 +140,9 @@ Refusal sort_elements(const Keys& keys, const SortOptions& options, Elements& el
             [&](std::string_view element) { return options.by.look_up(keys, element); });
   } else {
     sort_by(elements, options.descending, [&](std::string_view element) {
-      const std::optional<double> number =
-          parse_lenient_double(options.by.look_up(keys, element).value_or("0"), false);
+      const StringValue weight = options.by.look_up(keys, element).value_or(StringValue{"0"});
+      std::string buffer;
+      const std::optional<double> number = parse_lenient_double(weight.joined(buffer), false);
       all_numbers = all_numbers && number.has_value();
       return std::pair{number.value_or(0), element};
     });
@@ -188,20 +190,24 @@ CommandReply run_sort(Call& call) {
   std::size_t bytes = 0;
   for (const Entry* const element : page) {
     for (const Pattern& get : options.gets) {
-      bytes += results.emplace_back(get.look_up(call.keys, element->key())).value_or("").size();
+      bytes += results.emplace_back(get.look_up(call.keys, element->key()))
+                   .value_or(StringValue{})
+                   .size();
     }
   }
   if (options.destination) {
     return store_result(call, *options.destination, bytes + element_charge * results.size(), [&] {
       auto list = std::make_unique<List>();
-      for (const Text& result : results) list->push_back(result.value_or(""));
+      std::string buffer;
+      for (const Text& result : results) list->push_back(result ? result->joined(buffer) : "");
       return list;
     });
   }
   if (!call.take_room(bytes + reply_item_charge * results.size())) return call.no_room();
   CommandReply::Array items;
   items.reserve(results.size());
-  for (const Text& result : results) items.push_back(result ? text_reply(*result) : CommandReply{});
+  for (const Text& result : results)
+    items.push_back(result ? CommandReply{result->copy()} : CommandReply{});
   return {std::move(items)};
 }
 
