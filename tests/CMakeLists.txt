@@ -51,6 +51,8 @@ parley_add_test(unit plugins/backend OPTIMIZED
 parley_add_test(unit plugins/disseminator parley_kernel disseminator_optimistic_quorum_objects)
 parley_add_test(unit plugins/object parley_kernel parley_objects object_register_objects object_kv_objects
   object_queue_objects object_lock_objects)
+# A program of its own, because it replaces operator new.
+parley_add_test(unit budget parley_resp object_kv_objects)
 parley_add_test(unit oracle OPTIMIZED parley_storms object_oracle_objects
   topology_token_ring_objects topology_tree_objects topology_sst_objects topology_gossip_objects)
 parley_add_test(unit plugins/topology parley_lab topology_token_ring_objects

@@ -67,6 +67,7 @@ CommandReply reply_of(const PortFacts& facts, const std::optional<CallResult>& r
     case CallResultKind::Refused:
     case CallResultKind::NotSupported: {
       const std::string_view why = text_of(result->value);
+      if (why.starts_with("OOM ")) return count_refusal(why, host), failure(std::string{why});
       return counted(failure("ERR not supported by backend " + facts.backend +
                              (why.empty() ? "" : ": " + std::string{why})),
                      ErrorKind::NotSupported, host);

@@ -20,9 +20,10 @@ constexpr OwnCommand table[] = {
      "It concerns the connections of one node. There is no TRACKING or PAUSE."},
     {Own::Cluster, "cluster", -2, false, true, "Describes the nodes as a cluster.",
      "One shard has all slots, and no command is redirected. Nothing can be reconfigured."},
-    {Own::Command, "command", -1, false, true, "Describes commands."},
+    {Own::Command, "command", -1, false, true, "Describes commands.", nullptr, 8},
     {Own::Config, "config", -2, false, true, "Reads and changes settings.",
-     "SET changes only the slow log of one node. Encoding settings are stored and have no effect."},
+     "SET changes only the slow log of one node. Encoding settings are stored and have no effect.",
+     64},
     {Own::Discard, "discard", 1, false, true, "Forgets a transaction."},
     {Own::Echo, "echo", 2, false, true, "Answers its argument."},
     {Own::Exec, "exec", 1, false, true, "Runs a transaction as one method."},
@@ -41,7 +42,7 @@ constexpr OwnCommand table[] = {
     {Own::PatternSubscribe, "psubscribe", -2, false, false, "Subscribes to patterns of channels.",
      "It is refused inside MULTI, and a pattern has at most 1,024 bytes."},
     {Own::PubSub, "pubsub", -2, false, true, "Lists and counts subscriptions.",
-     "It concerns the subscribers of one node, and there are no shard channels."},
+     "It concerns the subscribers of one node, and there are no shard channels.", 2},
     {Own::PatternUnsubscribe, "punsubscribe", -1, false, false, "Ends subscriptions to patterns.",
      "It is refused inside MULTI."},
     {Own::Quit, "quit", -1, true, true, "Ends the connection."},
@@ -155,6 +156,18 @@ const OwnCommand* find_own_command(std::string_view name) {
       std::begin(table), std::end(table), wanted,
       [](const OwnCommand& each, const std::string& text) { return each.name < text; });
   return found == std::end(table) || found->name != wanted ? nullptr : found;
+}
+
+std::optional<std::string> check_budget(const OwnCommand& command, const Words& words,
+                                        std::size_t request_max) {
+  constexpr std::size_t word_charge = 256;
+  constexpr std::size_t budget_min = std::size_t{16} << 20;
+  const std::size_t budget = std::max(request_max, budget_min);
+  std::size_t charge = 0;
+  for (const std::string& word : words) charge += command.weight * (word_charge + word.size());
+  if (charge <= budget) return std::nullopt;
+  return "OOM command exceeds its budget of " + std::to_string(budget) +
+         " bytes of temporary memory. Nothing was applied: ask for less at once";
 }
 
 CommandReply answer_command(const DataCommands& data, const Words& words) {

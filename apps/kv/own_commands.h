@@ -59,11 +59,18 @@ struct OwnCommand {
   bool in_transaction;    ///< Otherwise refused between MULTI and EXEC.
   const char* summary;
   const char* difference = nullptr;  ///< From Redis 7.0, as a sentence.
+  /// How many times the usual memory or work it spends on an argument.
+  std::size_t weight = 1;
 };
 
 /// Sorted by name.
 std::span<const OwnCommand> own_commands();
 const OwnCommand* find_own_command(std::string_view name);
+
+/// The error if the command needs more memory for these words than a node has whose requests may
+/// take `request_max` bytes.
+std::optional<std::string> check_budget(const OwnCommand& command, const Words& words,
+                                        std::size_t request_max);
 
 /// COMMAND and its subcommands: the object's commands and the port's.
 /// Precondition: words.front() is COMMAND.

@@ -239,6 +239,12 @@ bool Session::may_run(const OwnCommand& command, Words& words) {
                    "ERR wrong number of arguments for '" + std::string{command.name} + "' command");
     return false;
   }
+  if (auto refusal = check_budget(command, words, facts_.limits.request_max)) {
+    transaction_.spoil();
+    if (command.id == OwnCommandId::Watch) transaction_.fail_watch();
+    refuse_command(ErrorKind::Command, *std::move(refusal));
+    return false;
+  }
   using Id = OwnCommandId;
   const bool speaks_of_it = command.id == Id::Exec || command.id == Id::Discard ||
                             command.id == Id::Multi || command.id == Id::Quit ||

@@ -171,7 +171,14 @@ CommandReply Session::pubsub(const Words& words) const {
     return failure("ERR wrong number of arguments for 'pubsub|channels' command");
   const std::string_view pattern = words.size() == 3 ? std::string_view{words[2]} : "*";
   if (pattern.size() > Subscriptions::pattern_size_max) return pattern_too_long();
-  for (std::string& channel : all.channels_matching(pattern)) {
+  // The whole pattern may be tried at each position of a name.
+  constexpr std::size_t comparisons_max = std::size_t{1} << 29;
+  std::size_t comparisons = 0;
+  for (std::string& channel : all.channels_matching("*")) {
+    comparisons += channel.size() * pattern.size();
+    if (comparisons > comparisons_max)
+      return failure("ERR command exceeds its budget of work: use a shorter pattern");
+    if (!matches(pattern, channel)) continue;
     items.push_back(bulk_reply(std::move(channel)));
   }
   return {std::move(items)};

@@ -290,6 +290,14 @@ std::optional<CallResult> ObjectEngine::refusal_of(const Call& call, Effects& ef
                          " bytes exceeds the limit of " + std::to_string(limit) +
                          " bytes for one replicated method");
     }
+    // Every replica holds a method several times before the object can refuse it.
+    const auto budget = std::max<std::uint64_t>(memory_quota(), large_method_size_max / 8);
+    if (!call.id && call.method.size() > budget && cluster_version() >= cluster_version_waits) {
+      effects.push_back(Note{&engine_notes::too_large, {call.method.size()}});
+      return refusal(CallResultKind::NotSupported,
+                     "OOM a request of " + std::to_string(call.method.size()) +
+                         " bytes exceeds the memory quota. Nothing was applied");
+    }
   }
   if (calls_.size() >= calls_max) {
     effects.push_back(Note{&engine_notes::busy, {calls_.size()}});

@@ -59,6 +59,9 @@ bool ObjectEngine::admit_upload(CallId id, ActiveCall& call, Effects& effects) {
         effects);
   }
   if (upload_session_ == 0 || count > uploads_max || bytes > large_method_size_max) return false;
+  // The quota follows the memory of the smallest member, which has to hold these uploads too.
+  if (count > 1 && bytes > memory_quota() && cluster_version() >= cluster_version_waits)
+    return false;
   effects.push_back(Note{&engine_notes::upload_begun, {id, call.method.size()}});
   call.needs_preparing = bare_object_->needs_preparing(call.method);
   call.session = upload_session_;

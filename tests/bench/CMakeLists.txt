@@ -77,6 +77,11 @@ target_link_libraries(bench_storms PRIVATE compiled_apps parley_storms topology_
   topology_tree_objects topology_sst_objects topology_gossip_objects
   fmt::fmt PkgConfig::jemalloc Threads::Threads)
 
+# How the time of each Redis command grows with the data.
+add_executable(bench_growth EXCLUDE_FROM_ALL growth_main.cc)
+target_link_libraries(bench_growth PRIVATE object_kv_objects parley_base PkgConfig::jemalloc)
+parley_set_optimization(bench_growth ${PARLEY_UNOPTIMIZED})
+
 # What a token costs on a real link.
 add_executable(bench_tokens EXCLUDE_FROM_ALL tokens_main.cc processes.cc)
 target_link_libraries(bench_tokens PRIVATE parley_host topology_token_ring_objects fmt::fmt

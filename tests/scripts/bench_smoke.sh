@@ -77,6 +77,8 @@ smoke_mommie() {
 
 smoke_hierarchy() { run_briefly hierarchy 512 10 && expect_rows hierarchy '^ +512 ' 9; }
 
+smoke_growth() { run_briefly growth 1000 && expect_rows growth '^(constant|linear) ' 3; }
+
 smoke_tokens() { run_briefly tokens 0.3 && expect_rows tokens '^ *(plain|hmac_sha256) ' 3; }
 
 smoke_components() {

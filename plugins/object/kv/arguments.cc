@@ -63,6 +63,10 @@ bool is_word(std::string_view word, std::string_view lower_word) {
 }
 
 std::optional<std::int64_t> parse_integer(std::string_view word) {
+  constexpr std::size_t size_max = 20;
+  if (word.size() > size_max) return std::nullopt;
+  // A batch has such a count before each command.
+  if (word.size() == 1 && word[0] >= '0' && word[0] <= '9') return word[0] - '0';
   const std::string_view digits = word.substr(word.starts_with('-') ? 1 : 0);
   if (digits.starts_with('0') && word != "0") return std::nullopt;
   std::int64_t number = 0;

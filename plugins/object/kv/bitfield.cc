@@ -136,7 +136,9 @@ CommandReply run_bitfield(Call& call) {
   const Entry* const entry = call.keys.find(call.words[1]);
   if (holds_collection(entry)) return wrong_type();
   const StringValue value = string_of(entry);
+  if (!call.meter.hold(cost::reply_item * operations.size())) return {};
   CommandReply::Array replies;
+  replies.reserve(operations.size());
   if (size_written == 0) {
     for (const FieldOperation& operation : operations)
       replies.push_back({operation.read(operation.bytes_of(value))});

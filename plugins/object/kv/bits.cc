@@ -144,6 +144,7 @@ CommandReply run_bitcount(Call& call) {
   if (!call.keys.may_search()) return search_too_long();
   const BitRange range = std::get<BitRange>(parsed);
   const std::uint64_t size = (range.end - std::min(range.first, range.end)) / 8;
+  if (!call.meter.spend(cost::of_bytes(size))) return {};
   call.moment.looked_at += size / bytes_per_look;
   return number_reply(count_bits(value, range));
 }
@@ -162,6 +163,7 @@ CommandReply run_bitpos(Call& call) {
   if (!call.keys.may_search()) return search_too_long();
   const BitRange range = std::get<BitRange>(parsed);
   const std::uint64_t at = find_bit(value, range, bit);
+  call.meter.record(cost::of_bytes((at - range.first) / 8));
   call.moment.looked_at += (at - range.first) / 8 / bytes_per_look;
   // Unless the client gave an end, the string counts as padded with zeros.
   const bool padded = !bit && call.words.size() < 5 && range.first < range.end;
@@ -190,6 +192,7 @@ CommandReply run_bitop(Call& call) {
   constexpr std::size_t operand_bytes_max = std::size_t{1} << 30;
   if (total > operand_bytes_max) return error("the operands of BITOP exceed 1 GiB");
   if (size == 0) return call.keys.erase(call.words[2]), number_reply(0);
+  if (!call.meter.hold(size) || !call.meter.spend(cost::of_bytes(2 * total))) return {};
   std::string result(size, operation == "and" || operation == "not" ? '\xFF' : '\0');
   for (const StringValue operand : operands) {
     if (operation == "and") {

@@ -10,6 +10,7 @@
 
 #include "core/api/part_reader.h"
 #include "plugins/object/kv/limits.h"
+#include "plugins/object/kv/meter.h"
 #include "plugins/object/kv/tree.h"
 
 namespace parley::kv {

@@ -22,13 +22,13 @@ struct Call {
   State& state;
   Moment& moment;
   Keys keys;
-  Words words;             ///< The command's name first.
-  std::string_view name;   ///< In lower case.
-  std::size_t& room_left;  ///< Of the limit on the size of a reply.
+  Words words;            ///< The command's name first.
+  std::string_view name;  ///< In lower case.
+  Meter& meter = moment.meter;
 
   /// Whether a reply of that many bytes more is possible. Effect: if so, they are
-  /// counted.
-  bool take_room(std::size_t bytes);
+  /// counted. `items` counts its values, and by default stands for one in an array that grows.
+  bool take_room(std::size_t bytes, std::size_t items = 2);
   /// The error for a reply that has no room, under any cluster version.
   CommandReply no_room() const;
   /// False if growing the state by this much would exceed the quota. The command then returns any
@@ -47,6 +47,7 @@ enum CommandFlag : std::uint16_t {
   /// Writes, and may use more memory than its words, with key_charge for each, and 8 KiB.
   amplifies = 64,
   not_in_scripts = 128,
+  takes_job = 256,  ///< Hands an element to a worker, and may use the reserve of the quota.
 };
 
 struct CommandSpec {
@@ -100,8 +101,8 @@ enum class Within : std::uint8_t { Nothing, Batch, Transaction };
 
 /// Effect: runs the words as a command at that moment, in that database unless they name another.
 /// Precondition: there is a word.
-CommandReply run_command(State& state, Moment& moment, Words words, std::size_t& room_left,
-                         Within within = Within::Nothing, std::size_t database = 0);
+CommandReply run_command(State& state, Moment& moment, Words words, Within within = Within::Nothing,
+                         std::size_t database = 0);
 
 /// The words of PARLEY.EXEC, or of PARLEY.BATCH, which watches nothing.
 struct Transaction {

@@ -11,6 +11,8 @@ namespace {
 
 constexpr std::size_t table_line_size = 256;  ///< Of what COMMAND tells of one, about.
 
+constexpr std::size_t table_line_items = 24;
+
 std::size_t known_commands_count(const State& state) {
   const std::span<const CommandSpec> all = command_table();
   return static_cast<std::size_t>(std::count_if(all.begin(), all.end(), [&](const auto& spec) {
@@ -109,7 +111,7 @@ CommandReply run_command_command(Call& call) {
   if (is_word(what, "getkeys") && call.state.has_collections()) return keys_reply(call, names);
   // As much as the whole table, whatever is told of it: EXEC may ask again and again.
   const std::size_t told = std::max(names.size(), known_commands_count(call.state));
-  if (!call.take_room(told * table_line_size)) return call.no_room();
+  if (!call.take_room(told * table_line_size, told * table_line_items)) return call.no_room();
   if (is_word(what, "info")) {
     CommandReply::Array infos;
     for_each_named(call.state, names, [&](const CommandSpec* spec) {

@@ -78,11 +78,16 @@ Refusal RandomChoice::parse(Words words, std::string_view option, Shown with_opt
 CommandReply RandomChoice::reply(Call& call, const Tree* tree) const {
   if (tree == nullptr) return count ? CommandReply{CommandReply::Array{}} : CommandReply{};
   const std::uint64_t chance = call.keys.chance_for_read();
-  if (!count) return element_reply(call, sample_of(*tree, 1, chance).front()->key());
+  if (!count) {
+    const Elements one = sample_of(call.meter, *tree, 1, chance);
+    return one.empty() ? CommandReply{} : element_reply(call, one.front()->key());
+  }
   const std::size_t wanted =
       *count < 0 ? magnitude_of(*count) : std::min(magnitude_of(*count), tree->size());
-  if (wanted > call.room_left / reply_item_charge) return call.no_room();
-  if (*count >= 0) return elements_reply(call, sample_of(*tree, wanted, chance), shown);
+  if (wanted > call.meter.reply_room() / reply_item_charge) return call.no_room();
+  if (*count >= 0) return elements_reply(call, sample_of(call.meter, *tree, wanted, chance), shown);
+  if (!call.meter.hold(cost::pointer * wanted) || !call.meter.spend(cost::lookup * wanted))
+    return {};
   Prng random = Prng{chance}.fork();
   Elements chosen(wanted);
   for (const Entry*& element : chosen) element = &*tree->at(random.below(tree->size()));
@@ -98,13 +103,14 @@ CommandReply scan_elements(Call& call, const Scanned& scanned) {
   if (const auto* const refusal = std::get_if<CommandReply>(&parsed)) return *refusal;
   const Scan& scan = std::get<Scan>(parsed);
   const auto add = [&](const Entry& element, CommandReply::Array& found) {
-    if (!call.take_room(2 * reply_item_charge + element.bytes())) return false;
+    if (!call.take_room(2 * reply_item_charge + element.bytes(), scanned.second ? 4 : 2))
+      return false;
     found.push_back(text_reply(element.key()));
     if (scanned.second) found.push_back({scanned.second(element)});
     return true;
   };
   if (scanned.all.empty()) return scan_tree(call, scan, *scanned.by_hash, add);
-  Glob pattern{scan.pattern, call.moment.looks_again};
+  MeteredGlob pattern{call, scan.pattern};
   for (const Entry* const element : scanned.all) {
     if (pattern.matches(element->key()) && !add(*element, items)) return call.no_room();
   }

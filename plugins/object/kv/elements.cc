@@ -42,7 +42,8 @@ IndexRange clamp_range(std::int64_t start, std::int64_t stop, std::size_t size) 
   return {static_cast<std::size_t>(start), static_cast<std::size_t>(stop - start + 1)};
 }
 
-Elements elements_of(const Tree& tree, IndexRange range, bool reversed) {
+Elements elements_of(Meter& meter, const Tree& tree, IndexRange range, bool reversed) {
+  if (!meter.hold(cost::pointer * range.count) || !meter.spend(range.count)) return {};
   Elements elements;
   elements.reserve(range.count);
   for (Tree::Cursor at = tree.at(range.first); elements.size() < range.count; at.next()) {
@@ -53,7 +54,11 @@ Elements elements_of(const Tree& tree, IndexRange range, bool reversed) {
 }
 
 // A Fisher-Yates shuffle of the positions that records only those that were swapped.
-Elements sample_of(const Tree& tree, std::size_t count, std::uint64_t chance) {
+Elements sample_of(Meter& meter, const Tree& tree, std::size_t count, std::uint64_t chance) {
+  constexpr std::uint64_t swap_size = 48;
+  if (!meter.hold((cost::pointer + swap_size) * count) ||
+      !meter.spend((cost::lookup + cost::insertion) * count))
+    return {};
   Prng random = Prng{chance}.fork();
   std::map<std::size_t, std::size_t> swapped;
   const auto position_at = [&](std::size_t place) {
@@ -77,7 +82,8 @@ CommandReply element_reply(Call& call, std::string_view text) {
 bool take_room_for(Call& call, const Elements& elements, Shown shown) {
   std::size_t size = 0;
   for (const Entry* const element : elements) size += shown_size(*element, shown);
-  return call.take_room(size);
+  const bool pairs = shown == Shown::KeyAndValue || shown == Shown::KeyAndScore;
+  return call.take_room(size, elements.size() * (pairs ? 3 : 1));
 }
 
 CommandReply elements_reply(Call& call, const Elements& elements, Shown shown) {

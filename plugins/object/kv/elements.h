@@ -29,10 +29,11 @@ struct IndexRange {
 
 /// The positions from `start` to `stop` inclusive that exist. A negative one counts from the end.
 IndexRange clamp_range(std::int64_t start, std::int64_t stop, std::size_t size);
+// These two return nothing if the budget is exceeded.
 /// Precondition: the positions exist.
-Elements elements_of(const Tree& tree, IndexRange range, bool reversed = false);
+Elements elements_of(Meter& meter, const Tree& tree, IndexRange range, bool reversed = false);
 /// Different entries in random order. Precondition: the tree has that many.
-Elements sample_of(const Tree& tree, std::size_t count, std::uint64_t chance);
+Elements sample_of(Meter& meter, const Tree& tree, std::size_t count, std::uint64_t chance);
 
 /// What a reply shows of each element.
 enum class Shown : std::uint8_t { Key, Value, KeyAndValue, KeyAndScore };
@@ -56,6 +57,7 @@ CommandReply store_result(Call& call, std::string_view key, std::uint64_t charge
   const Entry* const replaced = call.keys.find(key);
   const std::uint64_t freed = replaced == nullptr ? 0 : replaced->bytes();
   if (charge > freed && !call.may_grow(charge - freed)) return {};
+  if (!call.meter.spend(charge / element_charge * cost::insertion)) return {};
   std::unique_ptr<Collection> result = make();
   const std::size_t size = result->size();
   call.keys.store(key, std::move(result));

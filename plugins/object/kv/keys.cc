@@ -136,7 +136,10 @@ void Keys::note_change(std::string_view key) {
 }
 
 void Keys::note_change_of_all() {
-  if (moment_.changed_awaited_keys != nullptr) *moment_.changed_awaited_keys = state_.waits.keys();
+  if (moment_.changed_awaited_keys == nullptr) return;
+  const Tree& waits = state_.waits.entries();
+  moment_.meter.record(cost::insertion * waits.size() + cost::of_bytes(waits.bytes()));
+  *moment_.changed_awaited_keys = state_.waits.keys();
 }
 
 void Keys::remove(const Entry& entry) {

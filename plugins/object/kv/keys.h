@@ -100,6 +100,9 @@ struct Moment {
   bool is_deferred = false;  ///< The latest command was undone for a blocked client.
   /// If it is not null, it collects the changed keys that have blocked clients.
   std::set<DatabaseKey>* changed_awaited_keys = nullptr;
+  Meter meter = Meter{};
+  bool has_taken_job = false;  ///< The command or transaction may use the reserve of the quota.
+  bool has_removed = false;    ///< A command that cannot add data has removed some.
 };
 
 /// A collection that a command reads.

@@ -138,7 +138,8 @@ CommandReply run_scan(Call& call) {
 
 CommandReply run_keys(Call& call) {
   if (!call.keys.may_search()) return search_too_long();
-  Glob pattern{call.words[1], call.moment.looks_again};
+  if (!call.meter.spend(call.keys.tree().size())) return {};
+  MeteredGlob pattern{call, call.words[1]};
   CommandReply::Array found;
   for (Tree::Cursor at = call.keys.tree().begin(); at; at.next()) {
     if (!call.keys.is_live(*at) || !pattern.matches(at->key())) continue;

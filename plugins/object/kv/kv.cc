@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/api/command.h"
+#include "plugins/object/kv/budget.h"
 #include "plugins/object/kv/commands.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/script/preparation.h"
@@ -68,7 +69,10 @@ CommandReply summary_of(const Entry& entry) {
 std::string print_state(const State& state) {
   CommandReply::Map entries;
   std::size_t left = state.tree.size();
+  std::size_t bytes = 0;
   for (Tree::Cursor at = state.tree.begin(); at && entries.size() < described_keys_max; at.next()) {
+    bytes += at->key().size() + at->string().size();
+    if (bytes > reply_size_max) break;
     --left;
     if (at->deadline_ms() <= state.now_ms) continue;
     entries.emplace_back(text_reply(at->key()), summary_of(*at));
@@ -105,12 +109,12 @@ Prepared KeyValues::prepare(ByteView method, std::size_t size_max, PreparationCa
 }
 
 Bytes KeyValues::run(const CommandView& command, script::Preparation* preparation) {
-  const Limits limits = state_.limits();
+  const Meter meter = meter_for(state_);
   const bool is_prepared = (command.stamp_ms & script::stamp_prepared_bit) != 0;
   const bool is_deferrable = (command.stamp_ms & stamp_deferrable_bit) != 0;
   if ((is_prepared && !state_.has_collections()) ||
       (is_deferrable && state_.cluster_version < version_with_waits)) {
-    return encode_command_reply(refusal(Unusable::BadStamp, limits.method_size));
+    return encode_command_reply(refusal(Unusable::BadStamp, state_.limits().method_size));
   }
   const bool provisional = (command.stamp_ms & stamp_provisional_bit) != 0;
   const auto stamp = static_cast<std::int64_t>(command.stamp_ms & ~stamp_flags);
@@ -127,9 +131,9 @@ Bytes KeyValues::run(const CommandView& command, script::Preparation* preparatio
                 .agreed_stamp_ms = provisional ? 0 : stamp,
                 .preparation = preparation,
                 .is_prepared = is_prepared,
-                .is_deferrable = is_deferrable && stamp + stopped_time_ms > state_.now_ms};
-  std::size_t room_left = limits.reply_size;
-  CommandReply reply = run_command(state_, moment, command.words, room_left);
+                .is_deferrable = is_deferrable && stamp + stopped_time_ms > state_.now_ms,
+                .meter = meter};
+  CommandReply reply = run_command(state_, moment, command.words);
   if (moment.is_deferred) return {};
   if (moment.ahead_of_state && state_.now_ms < moment.now_ms) {
     if (only_reads(command.words, state_.cluster_version))
@@ -138,7 +142,7 @@ Bytes KeyValues::run(const CommandView& command, script::Preparation* preparatio
     state_.now_ms = moment.now_ms;
   }
   Bytes result;
-  result.reserve(limits.reply_size - room_left + 64);
+  result.reserve(meter.reply_room() - moment.meter.reply_room() + 64);
   Writer out{result};
   write_command_reply(out, reply);
   return result;

@@ -89,6 +89,12 @@ CommandReply run_lcs(Call& call) {
   if (cells > lcs_cells_max) return error("the strings are too long for LCS");
   if (!call.keys.may_search()) return search_too_long();
   call.moment.looked_at += cells / lcs_cells_per_look;
+  // A match has up to eight items, and the reply copies them.
+  const std::size_t matches_max = std::min(string_of(first).size(), string_of(second).size());
+  if (!call.meter.hold(2 * cells + string_of(first).size() + string_of(second).size() +
+                       cost::growing(8 * cost::reply_item) * matches_max) ||
+      !call.meter.spend(cost::of_parsing(cells)))
+    return {};
   const std::string left = string_of(first).copy();
   std::string common;
   CommandReply::Array matches;

@@ -14,6 +14,8 @@ inline constexpr std::uint32_t version_with_collections = 4;
 /// From this one on, the store records blocked clients (waits.h), a message raises the revision,
 /// and the times in streams move along with deadlines.
 inline constexpr std::uint32_t version_with_waits = 5;
+/// From this one on, commands have a budget (budget.h), and workers have a reserve (quota.h).
+inline constexpr std::uint32_t version_with_budgets = 5;
 
 inline constexpr std::size_t key_size_max = std::size_t{64} << 10;
 inline constexpr std::size_t value_size_max = std::size_t{512} << 10;

@@ -221,6 +221,16 @@ std::string format_double(double number) {
   return {digits.data(), printed.ptr};
 }
 
+std::size_t float_steps(std::string_view word) {
+  if (word.size() > float_text_max) return 0;
+  const std::size_t mark = word.find_first_of("eE");
+  const std::int64_t power =
+      mark == std::string_view::npos ? 0 : parse_exponent(word.substr(mark + 1)).value_or(0);
+  const std::size_t digits =
+      word.size() + static_cast<std::size_t>(std::min(std::abs(power), 2 * decimal_exponent_max));
+  return digits * digits / 256;
+}
+
 FloatSum add_floats(std::string_view value, std::string_view increment) {
   std::optional<Extended> left = parse_extended(value);
   std::optional<Extended> right = parse_extended(increment);

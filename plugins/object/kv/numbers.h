@@ -24,5 +24,7 @@ struct FloatSum {
 };
 /// Adds two decimal numbers with a 64-bit significand, as Redis does on x86-64, but in software.
 FloatSum add_floats(std::string_view value, std::string_view increment);
+/// The work of add_floats for this operand, which is quadratic in its digits and its exponent.
+std::size_t float_steps(std::string_view word);
 
 }  // namespace parley::kv

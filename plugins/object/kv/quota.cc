@@ -14,6 +14,23 @@ CommandReply out_of_memory() {
       "or raise [resp] memory_quota"}};
 }
 
+std::uint64_t quota_with_reserve(const State& state) {
+  constexpr std::uint64_t reserve_min = std::uint64_t{256} << 10;
+  if (state.cluster_version < version_with_budgets) return state.quota;
+  return state.quota +
+         std::min(std::max(state.quota / 16, reserve_min), no_memory_quota - state.quota);
+}
+
+std::uint64_t ceiling_of(const State& state, std::uint64_t used) {
+  const std::uint64_t allowed = std::max(quota_with_reserve(state), used);
+  return allowed + std::min(overshoot_max, no_memory_quota - allowed);
+}
+
+bool keeps_quota(const State& state, std::uint64_t used, bool has_taken_job) {
+  return state.memory_used() <=
+         std::max(used, has_taken_job ? quota_with_reserve(state) : state.quota);
+}
+
 std::uint64_t growth_max_of(const State& state, const CommandSpec& spec, Words words) {
   const bool renames = spec.run == run_rename || spec.run == run_renamenx;
   if ((spec.flags & (grows | amplifies)) == 0 && !renames) return 0;
@@ -40,16 +57,18 @@ CommandReply run_within_quota(Call& call, std::uint64_t growth_max,
   while (!fits(likely_max) && call.keys.reclaim_one()) {
   }
   State before = state;
-  const std::uint64_t allowed = std::max(state.quota, state.memory_used());
-  const std::size_t room_before = call.room_left;
-  call.moment.memory_ceiling = allowed + std::min(overshoot_max, no_memory_quota - allowed);
+  const std::uint64_t used = state.memory_used();
+  const std::size_t room_before = call.meter.reply_room();
+  call.moment.memory_ceiling = ceiling_of(state, used);
+  call.moment.has_taken_job = false;
   CommandReply reply = run();
   call.moment.memory_ceiling = no_memory_quota;
-  if (!std::exchange(call.moment.over_ceiling, false) && state.memory_used() <= allowed) {
+  if (!std::exchange(call.moment.over_ceiling, false) &&
+      keeps_quota(state, used, call.moment.has_taken_job)) {
     return reply;
   }
   state = std::move(before);
-  call.room_left = room_before;
+  call.meter.set_reply_room(room_before);
   return out_of_memory();
 }
 

@@ -22,6 +22,14 @@ inline constexpr std::uint64_t growth_unbounded = std::uint64_t{1} << 62;
 /// An upper bound of what one command, which nests no others, can add to the memory used.
 std::uint64_t growth_max_of(const State& state, const CommandSpec& spec, Words words);
 
+/// The quota plus a reserve for workers. Taking a job can add data, such as a pending entry or a
+/// lock, so without the reserve a full queue could not be drained.
+std::uint64_t quota_with_reserve(const State& state);
+/// What the state may take while a command runs that found `used` bytes.
+std::uint64_t ceiling_of(const State& state, std::uint64_t used);
+/// Whether the state may stay as a command has left it that found `used` bytes.
+bool keeps_quota(const State& state, std::uint64_t used, bool has_taken_job);
+
 CommandReply out_of_memory();
 
 }  // namespace parley::kv

@@ -5,6 +5,7 @@
 #include <array>
 #include <string>
 
+#include "plugins/object/kv/budget.h"
 #include "plugins/object/kv/commands.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/quota.h"
@@ -143,18 +144,24 @@ bool watched_key_changed(const Call& call, const Transaction& transaction) {
 }
 
 /// Under PARLEY.WITH, a reply that has no room rolls the transaction back, so that the caller can
-/// repeat it. Otherwise only that command fails.
+/// repeat it. Otherwise only that command fails. An exceeded budget always rolls it back.
 CommandReply run_transaction(Call& call, const Transaction& transaction) {
   std::optional<State> before;
-  if (call.moment.has_reply_limit) before = call.state;
+  Meter& meter = call.meter;
+  if (!meter.hold(cost::word * 2 * transaction.watched.size())) return over_budget(meter);
+  if (call.moment.has_reply_limit || meter.is_limited()) before = call.state;
   CommandReply::Array replies;
+  replies.reserve(std::min<std::uint64_t>(transaction.commands.size(),
+                                          meter.memory_max() / cost::reply_item + 1));
   for (const Words words : transaction.commands) {
     if (call.moment.over_ceiling) break;
-    replies.push_back(run_command(call.state, call.moment, words, call.room_left,
-                                  Within::Transaction, call.keys.database()));
-    if (before && is_failure(replies.back()) && replies.back() == call.no_room()) {
+    const std::size_t room = meter.reply_room();
+    const CommandReply& reply = replies.emplace_back(
+        run_command(call.state, call.moment, words, Within::Transaction, call.keys.database()));
+    const bool is_kept = meter.hold(memory_to_keep(reply, room - meter.reply_room()));
+    if (!is_kept || (call.moment.has_reply_limit && is_failure(reply) && reply == call.no_room())) {
       call.state = *std::move(before);
-      return call.no_room();
+      return is_kept ? call.no_room() : over_budget(meter);
     }
   }
   return {std::move(replies)};
@@ -181,10 +188,8 @@ struct KeysSeen {
 
 }  // namespace
 
-bool Call::take_room(std::size_t bytes) {
-  if (bytes + reply_overhead > room_left) return false;
-  room_left -= bytes + reply_overhead;
-  return true;
+bool Call::take_room(std::size_t bytes, std::size_t items) {
+  return meter.take_reply(bytes + reply_overhead, items);
 }
 
 CommandReply Call::no_room() const {
@@ -252,8 +257,8 @@ std::optional<std::string_view> only_key(Words words) {
   return seen.several ? std::nullopt : seen.key;
 }
 
-CommandReply run_command(State& state, Moment& moment, Words words, std::size_t& room_left,
-                         Within within, std::size_t database) {
+CommandReply run_command(State& state, Moment& moment, Words words, Within within,
+                         std::size_t database) {
   if (const Addressed inner = address_of(state.cluster_version, words);
       inner.words.size() < words.size()) {
     words = inner.words;
@@ -264,7 +269,7 @@ CommandReply run_command(State& state, Moment& moment, Words words, std::size_t&
   if (!has_arity(*spec, words.size())) return wrong_arity(spec->name);
   const bool itself_writes = (spec->flags & (writes | nests)) == writes;
   if (within != Within::Nothing && (spec->flags & nests) != 0) return nested_call(spec->name);
-  Call call{state, moment, Keys{state, moment, database}, words, spec->name, room_left};
+  Call call{state, moment, Keys{state, moment, database}, words, spec->name};
   if (itself_writes) {
     call.keys.begin_write();
     if (auto wrong = too_large(*spec, words, state.limits().value_size)) return *std::move(wrong);
@@ -273,11 +278,12 @@ CommandReply run_command(State& state, Moment& moment, Words words, std::size_t&
   if (spec->run == run_parley_wait) {
     return within == Within::Transaction ? nested_call(spec->name) : spec->run(call);
   }
-  if (within == Within::Transaction) return spec->run(call);
+  if (within == Within::Transaction) return run_metered(call, *spec);
   const auto run = [&call, spec] {
-    if ((spec->flags & (writes | nests)) != writes) return spec->run(call);
+    if ((spec->flags & nests) != 0) return spec->run(call);
+    if ((spec->flags & writes) == 0) return run_metered(call, *spec);
     return run_within_quota(call, growth_max_of(call.state, *spec, call.words),
-                            [&] { return spec->run(call); });
+                            [&] { return run_metered(call, *spec); });
   };
   const bool yields = moment.is_deferrable && !state.waits.empty() &&
                       ((spec->flags & (reads | nests)) == 0 || spec->run == run_parley_exec);
@@ -336,7 +342,8 @@ CommandReply run_parley_exec(Call& call) {
 }
 
 /// A command that finds no room has changed nothing and may have it alone, so it
-/// and what follows is left to the caller.
+/// and what follows is left to the caller. Each command has a budget of its own, so the batch also
+/// ends once they have used an eighth of one.
 CommandReply run_parley_batch(Call& call) {
   const std::optional<Transaction> batch =
       parse_transaction(call.words, call.state.cluster_version);
@@ -346,18 +353,26 @@ CommandReply run_parley_batch(Call& call) {
   }
   CommandReply::Array replies;
   replies.reserve(batch->commands.size());
-  const std::size_t room = call.room_left;
+  Meter& meter = call.meter;
+  const std::size_t room = meter.reply_room();
+  std::uint64_t steps = 0;
+  std::uint64_t kept = 0;
   for (std::span rest{batch->commands}; !rest.empty(); rest = rest.subspan(1)) {
-    if (room - call.room_left >= batch_reply_size) break;
+    const std::size_t room_before = meter.reply_room();
+    if (room - room_before >= batch_reply_size) break;
+    if (steps > meter.steps_max() / 8 || kept > meter.memory_max() / 8) break;
+    meter.restart();
     if (replies.size() % Tree::prefetch_max == 0) prefetch_keys(call.state, rest);
-    CommandReply reply = run_command(call.state, call.moment, rest.front(), call.room_left,
-                                     Within::Batch, call.keys.database());
+    CommandReply reply =
+        run_command(call.state, call.moment, rest.front(), Within::Batch, call.keys.database());
     if (call.moment.is_deferred) {
       call.moment.is_deferred = replies.empty();
       break;
     }
     if (!replies.empty() && came_too_late(call, reply)) break;
     if (call.moment.has_reply_limit && is_failure(reply) && reply == call.no_room()) return reply;
+    steps += meter.steps();
+    kept += memory_to_keep(reply, room_before - meter.reply_room());
     replies.push_back(std::move(reply));
   }
   return {std::move(replies)};
@@ -371,8 +386,7 @@ CommandReply run_parley_tick(Call& call) {
     return nested_call(call.name);
   }
   call.keys.begin_write();
-  return run_command(call.state, call.moment, words, call.room_left, Within::Nothing,
-                     call.keys.database());
+  return run_command(call.state, call.moment, words, Within::Nothing, call.keys.database());
 }
 
 // PARLEY.WITH reply_size seed word+
@@ -383,12 +397,12 @@ CommandReply run_parley_with(Call& call) {
   if (size < 0 || seed < 0) return not_an_integer();
   call.moment.has_reply_limit = true;
   call.moment.seed = static_cast<std::uint64_t>(seed);
-  const std::size_t withheld =
-      call.room_left - std::min(call.room_left, static_cast<std::size_t>(size));
-  call.room_left -= withheld;
-  CommandReply reply = run_command(call.state, call.moment, call.words.subspan(3), call.room_left,
-                                   Within::Nothing, call.keys.database());
-  call.room_left += withheld;
+  const std::size_t room = call.meter.reply_room();
+  const std::size_t withheld = room - std::min(room, static_cast<std::size_t>(size));
+  call.meter.set_reply_room(room - withheld);
+  CommandReply reply = run_command(call.state, call.moment, call.words.subspan(3), Within::Nothing,
+                                   call.keys.database());
+  call.meter.set_reply_room(call.meter.reply_room() + withheld);
   return reply;
 }
 

@@ -40,11 +40,12 @@ std::variant<Scan, CommandReply> parse_scan(Words words, bool takes_type) {
 CommandReply scan_tree(Call& call, const Scan& scan, const Tree& tree, const AddScanned& add,
                        const std::function<bool(const Entry&)>& wanted) {
   if (!call.keys.may_search()) return search_too_long();
-  Glob pattern{scan.pattern, call.moment.looks_again};
+  MeteredGlob pattern{call, scan.pattern};
   CommandReply::Array found;
   Tree::Cursor at = tree.lower_bound(scan.from);
   std::uint64_t last_hash = 0;
   for (std::size_t seen = 0; at && (seen < scan.count || at.order() == last_hash); at.next()) {
+    if (!call.meter.spend(1)) return {};
     ++seen;
     last_hash = at.order();
     if (!wanted) ++call.moment.looked_at;

@@ -12,6 +12,23 @@
 
 namespace parley::kv {
 
+/// A Glob that charges the call. It matches nothing once the budget is exceeded.
+class MeteredGlob {
+ public:
+  MeteredGlob(Call& call, std::string_view pattern)
+      : meter_(call.meter),
+        glob_(meter_.hold(cost::pattern_byte * pattern.size()) ? pattern : "",
+              call.moment.looks_again) {}
+
+  bool matches(std::string_view text) {
+    return meter_.spend(1 + cost::of_parsing(text.size())) && glob_.matches(text);
+  }
+
+ private:
+  Meter& meter_;
+  Glob glob_;
+};
+
 struct Scan {
   std::uint64_t from = 0;
   std::string_view pattern = "*";

@@ -75,7 +75,7 @@ std::variant<std::int64_t, CommandReply> deadline_of_option(const Call& call,
 CommandReply value_reply(Call& call, const Entry* entry) {
   if (entry == nullptr) return {};
   if (holds_collection(entry)) return wrong_type();
-  if (!call.take_room(entry->string().size())) return call.no_room();
+  if (!call.take_room(entry->string().size(), 0)) return call.no_room();
   return {entry->string().copy()};
 }
 
@@ -144,6 +144,10 @@ CommandReply run_get(Call& call) {
 }
 
 CommandReply run_set(Call& call) {
+  if (call.words.size() == 3 && call.state.has_collections()) {
+    call.keys.put(call.words[1], call.words[2]);
+    return ok_reply();
+  }
   const std::optional<Options> options = parse_options(call.words.subspan(3), true);
   if (!options) return syntax_error();
   std::int64_t deadline = no_deadline;
@@ -218,6 +222,7 @@ CommandReply run_getex(Call& call) {
 
 CommandReply run_mget(Call& call) {
   CommandReply::Array values;
+  values.reserve(call.words.size() - 1);
   for (const std::string_view key : call.words.subspan(1)) {
     const Entry* const entry = call.keys.find(key);
     values.push_back(value_reply(call, holds_collection(entry) ? nullptr : entry));
@@ -264,8 +269,9 @@ CommandReply run_decrby(Call& call) {
 CommandReply run_incrbyfloat(Call& call) {
   const Entry* const entry = call.keys.find(call.words[1]);
   if (holds_collection(entry)) return wrong_type();
-  const FloatSum sum =
-      add_floats(entry == nullptr ? "0" : entry->string().number_text(), call.words[2]);
+  const std::string_view value = entry == nullptr ? "0" : entry->string().number_text();
+  if (!call.meter.spend(float_steps(value) + float_steps(call.words[2]))) return {};
+  const FloatSum sum = add_floats(value, call.words[2]);
   if (sum.status == FloatSum::Status::NotFinite) {
     return error("increment would produce NaN or Infinity");
   }

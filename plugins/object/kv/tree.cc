@@ -267,6 +267,13 @@ struct Tree::Algorithms {
     prefetch_line(first + size - 1);
   }
 
+  /// The child in which a search continues.
+  static std::size_t descend(Node* node, std::uint64_t order, std::string_view key) {
+    const std::size_t slot = std::max<std::size_t>(search(children(node), order, key), 1) - 1;
+    if (node->height == 1) prefetch_leaf(children(node)[slot]);
+    return slot;
+  }
+
   /// Covers a short key and a value of about 100 bytes.
   static void prefetch_entry(const Entry* entry) {
     for (std::size_t line = 0; line < 3; ++line) {
@@ -379,10 +386,9 @@ Tree::Cursor Tree::lower_bound(std::uint64_t order, std::string_view key) const 
   cursor.depth_ = static_cast<std::uint8_t>(node->height + 1);
   for (std::size_t height = node->height; height > 0; --height) {
     const std::span<Child> children = Algorithms::children(node);
-    const std::size_t slot = std::max<std::size_t>(Algorithms::search(children, order, key), 1) - 1;
+    const std::size_t slot = Algorithms::descend(node, order, key);
     cursor.nodes_[height] = node;
     cursor.slots_[height] = static_cast<std::uint8_t>(slot);
-    if (height == 1) Algorithms::prefetch_leaf(children[slot]);
     node = children[slot].node;
   }
   cursor.nodes_[0] = node;
@@ -393,8 +399,20 @@ Tree::Cursor Tree::lower_bound(std::uint64_t order, std::string_view key) const 
 }
 
 const Entry* Tree::find(std::uint64_t order, std::string_view key) const {
-  const Cursor at = lower_bound(order, key);
-  return at.is(order, key) ? &*at : nullptr;
+  if (empty()) return nullptr;
+  Node* node = root_.node;
+  for (std::size_t height = node->height; height > 0; --height) {
+    node = Algorithms::children(node)[Algorithms::descend(node, order, key)].node;
+  }
+  const std::span<Slot> slots = Algorithms::slots(node);
+  std::size_t index = Algorithms::count_lower(slots, order);
+  if (index == slots.size() || slots[index].order != order) return nullptr;
+  // Unless orders collide, the keys are compared only once.
+  if (slots[index].entry->key() == key) return slots[index].entry;
+  index = Algorithms::search(slots, order, key);
+  const bool is_found =
+      index < slots.size() && slots[index].order == order && slots[index].entry->key() == key;
+  return is_found ? slots[index].entry : nullptr;
 }
 
 void Tree::prefetch(std::span<const std::uint64_t> orders) const {

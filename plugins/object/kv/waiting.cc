@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "plugins/object/kv/budget.h"
 #include "plugins/object/kv/list/commands.h"
 #include "plugins/object/kv/stream/commands.h"
 
@@ -24,10 +25,16 @@ struct WaitSource {
   std::string wanted;
 };
 
-std::vector<WaitSource> wait_sources(const CommandSpec& spec, Words words, std::size_t database) {
+std::vector<WaitSource> wait_sources(Call& call, const CommandSpec& spec, Words words) {
+  constexpr std::uint64_t source_size = 72;
+  const std::size_t database = call.keys.database();
   std::vector<WaitSource> sources;
   const auto add = [&](std::string_view key, char kind, std::string_view detail) {
     if (key.size() > key_size_max || detail.size() > key_size_max) return;
+    // The names are copied here, and again when the wait is recorded.
+    if (!call.meter.hold(cost::growing(source_size) + key_charge +
+                         2 * (key.size() + detail.size())))
+      return;
     sources.push_back({{database, std::string{key}}, std::string(1, kind).append(detail)});
   };
   if (spec.run == streams::run_xread) {
@@ -164,7 +171,7 @@ CommandReply run_after_waiters(Call& call, const CommandSpec& spec,
                               : may_deprive(state, spec, {call.keys.database(), call.words});
   if (!is_checked) return run();
   const State before = state;
-  const std::size_t room_before = call.room_left;
+  const std::size_t room_before = call.meter.reply_room();
   std::set<DatabaseKey> changed;
   call.moment.changed_awaited_keys = &changed;
   CommandReply reply = run();
@@ -187,7 +194,7 @@ CommandReply run_after_waiters(Call& call, const CommandSpec& spec,
   Waits waits = std::move(state.waits);
   state = before;
   state.waits = std::move(waits);
-  call.room_left = room_before;
+  call.meter.set_reply_room(room_before);
   return {};
 }
 
@@ -205,7 +212,8 @@ CommandReply run_parley_wait(Call& call) {
         "blocking command");
   }
   if (!has_arity(*spec, words.size())) return wrong_arity(spec->name);
-  const std::vector<WaitSource> sources = wait_sources(*spec, words, call.keys.database());
+  const std::vector<WaitSource> sources = wait_sources(call, *spec, words);
+  if (call.meter.is_exceeded()) return over_budget(call.meter);
   if (*lease_ms < 0) return end_wait(call, sources, client), CommandReply{};
 
   const auto has_later_elements = [&](const WaitSource& source) {
@@ -223,8 +231,8 @@ CommandReply run_parley_wait(Call& call) {
   });
   const bool is_deferrable = call.moment.is_deferrable;
   call.moment.is_deferrable = is_deferrable && !was_blocked;
-  CommandReply reply = run_command(call.state, call.moment, words, call.room_left, Within::Batch,
-                                   call.keys.database());
+  CommandReply reply =
+      run_command(call.state, call.moment, words, Within::Batch, call.keys.database());
   call.moment.is_deferrable = is_deferrable;
   if (is_failure(reply) && reply == call.no_room()) return reply;
   // A newcomer waits behind the others, so that its batch goes on.

@@ -44,6 +44,13 @@ TEST_F(SmallQuotaTest, EveryNodeRefusesTheSameWritesAlsoAfterARestart) {
   EXPECT_EQ(cli("r3", "COPY a c").output, "1\n");
 }
 
+TEST_F(SmallQuotaTest, ARequestFarBeyondTheQuotaIsNotUploaded) {
+  ASSERT_TRUE(eventually([&] { return exports("r1", "parley_cluster_version{object=\"kv\"} 5"); }));
+  const std::string set = "head -c 17000000 /dev/zero | redis-cli -p " + port("r1") + " -x SET k";
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "OOM a request of", run_shell(set).output);
+  EXPECT_EQ(cli("r1", "SET k v").output, "OK\n");
+}
+
 TEST_F(SmallQuotaTest, WrongClocksNeitherExpireKeysNorKeepThem) {
   if (faketime_library().empty()) GTEST_SKIP() << "libfaketime is not installed";
   const auto expect_right_expiry = [&](const std::string& node) {

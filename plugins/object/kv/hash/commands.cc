@@ -26,13 +26,13 @@ void put_field(Call& call, std::string_view value) {
   call.keys.edit<Hash>(call.words[1])->put(call.words[2], value);
 }
 
-Elements all_fields(const Found<Hash>& hash) {
-  return hash.value == nullptr ? Elements{} : hash.value->in_order();
+Elements all_fields(Call& call, const Found<Hash>& hash) {
+  return hash.value == nullptr ? Elements{} : hash.value->in_order(call.meter);
 }
 
 CommandReply list_fields(Call& call, Shown shown) {
   const Found<Hash> hash = call.keys.find_as<Hash>(call.words[1]);
-  return hash.wrong_type ? wrong_type() : elements_reply(call, all_fields(hash), shown);
+  return hash.wrong_type ? wrong_type() : elements_reply(call, all_fields(call, hash), shown);
 }
 
 }  // namespace
@@ -76,10 +76,12 @@ CommandReply run_hincrby(Call& call) {
 }
 
 CommandReply run_hincrbyfloat(Call& call) {
+  if (!call.meter.spend(2 * float_steps(call.words[3]))) return {};
   const FloatSum::Status increment = add_floats("0", call.words[3]).status;
   if (increment == FloatSum::Status::BadIncrement) return not_a_float();
   if (increment == FloatSum::Status::NotFinite) return error("value is NaN or Infinity");
   return with_field(call, [&](const Entry* field) {
+    if (field != nullptr && !call.meter.spend(float_steps(field->value()))) return CommandReply{};
     const FloatSum sum = add_floats(field == nullptr ? "0" : field->value(), call.words[3]);
     if (sum.status == FloatSum::Status::BadValue) return error("hash value is not a float");
     if (sum.status != FloatSum::Status::Ok) return error("increment would produce NaN or Infinity");
@@ -115,7 +117,7 @@ CommandReply run_hmget(Call& call) {
     const Entry* const field = fields.emplace_back(field_of(hash, name));
     size += reply_item_charge + (field == nullptr ? 0 : field->value().size());
   }
-  if (!call.take_room(size)) return call.no_room();
+  if (!call.take_room(size, fields.size())) return call.no_room();
   CommandReply::Array values;
   values.reserve(fields.size());
   for (const Entry* const field : fields) {
@@ -135,7 +137,7 @@ CommandReply run_hvals(Call& call) {
 CommandReply run_hgetall(Call& call) {
   const Found<Hash> hash = call.keys.find_as<Hash>(call.words[1]);
   if (hash.wrong_type) return wrong_type();
-  const Elements fields = all_fields(hash);
+  const Elements fields = all_fields(call, hash);
   if (!take_room_for(call, fields, Shown::KeyAndValue)) return call.no_room();
   CommandReply::Map map;
   map.reserve(fields.size());
@@ -152,16 +154,16 @@ CommandReply run_hrandfield(Call& call) {
   if (hash.wrong_type) return wrong_type();
   if (hash.value == nullptr) return choice.reply(call, nullptr);
   if (!choice.takes_all(hash.value->size())) return choice.reply(call, &hash.value->tree());
-  return elements_reply(call, hash.value->in_order(), choice.shown);
+  return elements_reply(call, hash.value->in_order(call.meter), choice.shown);
 }
 
 CommandReply run_hscan(Call& call) {
   const Found<Hash> hash = call.keys.find_as<Hash>(call.words[1]);
   if (hash.value == nullptr) return scan_elements(call, {.wrong_type = hash.wrong_type});
-  return scan_elements(call,
-                       {.by_hash = &hash.value->tree(),
-                        .all = hash.value->is_small() ? hash.value->in_order() : Elements{},
-                        .second = [](const Entry& field) { return std::string{field.value()}; }});
+  return scan_elements(
+      call, {.by_hash = &hash.value->tree(),
+             .all = hash.value->is_small() ? hash.value->in_order(call.meter) : Elements{},
+             .second = [](const Entry& field) { return std::string{field.value()}; }});
 }
 
 }  // namespace parley::kv::hashes

@@ -30,9 +30,10 @@ std::uint64_t Hash::write(Writer& out, std::uint64_t position, std::size_t size)
   });
 }
 
-std::vector<const Entry*> Hash::in_order() const {
-  Elements fields = elements_of(fields_, {0, size()});
-  if (is_small()) std::ranges::stable_sort(fields, {}, &Entry::version);
+std::vector<const Entry*> Hash::in_order(Meter& meter) const {
+  Elements fields = elements_of(meter, fields_, {0, size()});
+  if (is_small() && meter.spend(cost::of_sorting(size(), 0)))
+    std::ranges::stable_sort(fields, {}, &Entry::version);
   return fields;
 }
 

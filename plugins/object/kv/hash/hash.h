@@ -30,7 +30,7 @@ class Hash final : public Collection {
   const Tree& tree() const { return fields_; }
   bool is_small() const { return size() <= small_size_max; }
   /// All fields: in the order of insertion if the hash is small, otherwise in the tree's.
-  std::vector<const Entry*> in_order() const;
+  std::vector<const Entry*> in_order(Meter& meter) const;
   /// Null if there is no such field.
   const Entry* find(std::string_view field) const { return fields_.find(hash_of(field), field); }
 

@@ -36,7 +36,7 @@ CommandReply take(Call& call, std::string_view key, const List& list, End end,
                   std::optional<std::size_t> count) {
   const IndexRange range = range_at_end(end == End::Left, count.value_or(1), list.size());
   CommandReply reply =
-      count ? elements_reply(call, elements_of(list.tree(), range, end == End::Right))
+      count ? elements_reply(call, elements_of(call.meter, list.tree(), range, end == End::Right))
             : element_reply(call, list.tree().at(range.first)->key());
   if (!is_failure(reply) && range.count > 0) {
     call.keys.edit<List>(key)->erase(range.first, range.count);
@@ -99,16 +99,20 @@ struct Search {
   std::size_t compared_max = 0;  ///< 0: no limit.
 };
 
-/// The indexes of the matches, in the order in which they are found.
-std::vector<std::size_t> find_matches(const List& list, Search search) {
+/// The indexes of the matches, in the order in which they are found. There are none if the budget
+/// is exceeded.
+std::vector<std::size_t> find_matches(Meter& meter, const List& list, Search search) {
   std::vector<std::size_t> indexes;
   const std::size_t last = list.size() - 1;
   Tree::Cursor at = list.tree().at(search.backwards ? last : 0);
   for (std::size_t compared = 0;; ++compared) {
+    if (!meter.spend(1 + cost::of_bytes(std::min(at->key().size(), search.element.size()))))
+      return {};
     if (at->key() == search.element) {
       if (search.skipped > 0) {
         --search.skipped;
       } else {
+        if (!meter.hold(cost::growing(cost::pointer))) return {};
         indexes.push_back(search.backwards ? last - compared : compared);
         if (indexes.size() == search.matches_max) return indexes;
       }
@@ -233,7 +237,8 @@ CommandReply run_lset(Call& call) {
 
 CommandReply run_lrange(Call& call) {
   return with_range(call, [&](const List* list, IndexRange range) {
-    return elements_reply(call, list == nullptr ? Elements{} : elements_of(list->tree(), range));
+    return elements_reply(
+        call, list == nullptr ? Elements{} : elements_of(call.meter, list->tree(), range));
   });
 }
 
@@ -254,7 +259,7 @@ CommandReply run_linsert(Call& call) {
   const Found<List> found = call.keys.find_as<List>(call.words[1]);
   if (found.value == nullptr) return found.wrong_type ? wrong_type() : number_reply(0);
   const std::vector<std::size_t> pivot =
-      find_matches(*found.value, {.element = call.words[3], .matches_max = 1});
+      find_matches(call.meter, *found.value, {.element = call.words[3], .matches_max = 1});
   if (pivot.empty()) return {std::int64_t{-1}};
   Edit<List> list = call.keys.edit<List>(call.words[1]);
   list->insert(pivot.front() + (after ? 1 : 0), EntryPointer::make(call.words[4]));
@@ -267,7 +272,7 @@ CommandReply run_lrem(Call& call) {
   const Found<List> found = call.keys.find_as<List>(call.words[1]);
   if (found.value == nullptr) return found.wrong_type ? wrong_type() : number_reply(0);
   std::vector<std::size_t> indexes = find_matches(
-      *found.value,
+      call.meter, *found.value,
       {.element = call.words[3], .backwards = *count < 0, .matches_max = magnitude_of(*count)});
   if (indexes.empty()) return number_reply(0);
   // Erasing from the back leaves the other indexes valid.
@@ -287,9 +292,9 @@ CommandReply run_lpos(Call& call) {
   if (list.wrong_type) return wrong_type();
   search.matches_max = count.value_or(1);
   std::vector<std::size_t> indexes;
-  if (list.value != nullptr) indexes = find_matches(*list.value, search);
+  if (list.value != nullptr) indexes = find_matches(call.meter, *list.value, search);
   if (!count) return indexes.empty() ? CommandReply{} : number_reply(indexes.front());
-  if (!call.take_room(reply_item_charge * indexes.size())) return call.no_room();
+  if (!call.take_room(reply_item_charge * indexes.size(), indexes.size())) return call.no_room();
   CommandReply::Array items(indexes.size());
   std::ranges::transform(indexes, items.begin(), number_reply);
   return {std::move(items)};

@@ -61,7 +61,7 @@ CommandReply restore_payload(Call& call, ByteView body, std::int64_t deadline_ms
   const Entry* const old = call.keys.find(key);
   const std::uint64_t others = call.state.memory_used() - (old == nullptr ? 0 : old->bytes());
   const std::uint64_t room = std::max(call.state.quota, call.state.memory_used()) - others;
-  Input in{body};
+  Input in{body, &call.meter};
   const auto encoding = static_cast<Encoding>(in.byte());
   Value value = read_value(in, encoding, std::min(room, restored_charge_max));
   if (in.remaining() > 0) in.damaged("more data follows the value");
@@ -85,14 +85,23 @@ CommandReply restore_payload(Call& call, ByteView body, std::int64_t deadline_ms
 CommandReply run_dump(Call& call) {
   const Entry* const entry = call.keys.find(call.words[1]);
   if (entry == nullptr) return {};
+  // A collection is charged more than its payload takes. The room of the reply covers a part.
+  const std::size_t size_max =
+      std::min<std::uint64_t>(entry->bytes(), call.state.limits().reply_size) +
+      2 * payload_footer_size;
+  if (entry->string().size() > call.meter.reply_room()) return call.no_room();
+  if (!call.meter.hold(size_max - std::min(size_max, call.meter.reply_room())) ||
+      !call.meter.spend(cost::of_parsing(size_max)))
+    return {};
   Bytes payload;
+  payload.reserve(size_max);
   Output out{payload};
   out.encoding(encoding_of(*entry));
   if (entry->collection() == nullptr) {
     out.string_value(entry->string());
   } else {
     const std::unique_ptr<ValueWriter> writer = collection_writer(*entry);
-    while (writer->write(out, payload_part_size) && payload.size() <= call.room_left) {
+    while (writer->write(out, payload_part_size) && payload.size() <= call.meter.reply_room()) {
     }
   }
   if (!call.take_room(payload.size() + payload_footer_size)) return call.no_room();

@@ -39,6 +39,14 @@ bool Input::fits(std::uint64_t size, std::size_t size_max, std::string_view what
   return ok();
 }
 
+bool Input::charge(std::uint64_t steps, std::uint64_t buffer_size) {
+  if (meter_ == nullptr || !ok()) return ok();
+  const std::uint64_t growth = buffer_size - std::min(buffer_size, largest_buffer_);
+  largest_buffer_ += growth;
+  if (!meter_->hold(growth) || !meter_->spend(steps)) fail(Fault::Kind::TooLarge, {});
+  return ok();
+}
+
 std::string_view Input::raw(std::uint64_t size) {
   if (size > remaining()) fail(Fault::Kind::Truncated, "the data ends too early");
   if (!ok()) return {};
@@ -94,7 +102,8 @@ std::string_view Input::decompress(std::string& buffer, std::size_t size_max,
   if (size == 0 || size > compressed.size() * lzf_ratio_max || compressed.size() / 2 > size) {
     damaged("a compressed string states an impossible size");
   }
-  if (!fits(size, size_max, what)) return {};
+  // The reader copies the string before the quota is checked.
+  if (!fits(size, size_max, what) || !charge(cost::of_parsing(size), 2 * size)) return {};
   buffer.resize(size);
   if (lzf_decompress(compressed.data(), static_cast<unsigned>(compressed.size()), buffer.data(),
                      static_cast<unsigned>(size)) != size) {

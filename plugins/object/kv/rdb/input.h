@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "plugins/object/kv/meter.h"
 
 namespace parley::kv::rdb {
 
@@ -32,7 +33,8 @@ struct Fault {
 
 class Input {
  public:
-  explicit Input(ByteView bytes) : bytes_(bytes) {}
+  /// The meter, if there is one, outlives this.
+  explicit Input(ByteView bytes, Meter* meter = nullptr) : bytes_(bytes), meter_(meter) {}
 
   std::string_view raw(std::uint64_t size);
   /// Precondition of both: the size is 1 to 8.
@@ -50,6 +52,8 @@ class Input {
   /// Fails if the size is above the limit.
   bool fits(std::uint64_t size, std::size_t size_max, std::string_view what);
 
+  /// Charges work, and a buffer that replaces the earlier ones. Fails if the budget is exceeded.
+  bool charge(std::uint64_t steps, std::uint64_t buffer_size = 0);
   bool ok() const { return !fault_; }
   const std::optional<Fault>& fault() const { return fault_; }
   std::size_t offset() const { return offset_; }
@@ -60,6 +64,8 @@ class Input {
   std::string_view decompress(std::string& buffer, std::size_t size_max, std::string_view what);
 
   ByteView bytes_;
+  Meter* meter_;
+  std::uint64_t largest_buffer_ = 0;
   std::size_t offset_ = 0;
   std::optional<Fault> fault_;
 };

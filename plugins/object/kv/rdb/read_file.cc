@@ -133,8 +133,8 @@ class FileReader {
     const CommandView command{.words = {"function", "load", source}};
     script::Preparation preparation{command, SIZE_MAX, interpreter_, nullptr};
     Moment moment{.preparation = &preparation};
-    std::size_t room = large_reply_size_max;
-    const CommandReply reply = run_command(state_, moment, command.words, room);
+    moment.meter.set_reply_room(large_reply_size_max);
+    const CommandReply reply = run_command(state_, moment, command.words);
     if (const auto* const failure = std::get_if<CommandReply::Failure>(&reply.value)) {
       in_.fail(Fault::Kind::Unsupported, "the library of functions " +
                                              quoted_text(source.substr(0, source.find('\n'))) +

@@ -52,6 +52,8 @@ class StreamReader {
 
   void add_word(Bytes& words, std::string_view word) {
     if (!in_.fits(word.size(), large_value_size_max, "a value in a stream")) return;
+    if (!in_.charge(1 + cost::of_bytes(word.size()), cost::growing(words.size() + word.size())))
+      return;
     Writer{words}.text(word);
     in_.fits(words.size(), streams::fields_size_max, "an entry of a stream");
   }

@@ -153,7 +153,7 @@ void refuse_encoding(Input& in, Encoding encoding) {
 
 bool within_charge(Input& in, const Collection& collection, std::uint64_t charge_max) {
   if (collection.charged_bytes() > charge_max) in.fail(Fault::Kind::TooLarge, {});
-  return in.ok();
+  return in.charge(cost::lookup);
 }
 
 Value read_value(Input& in, Encoding encoding, std::uint64_t charge_max) {

@@ -60,9 +60,11 @@ std::unique_ptr<ValueWriter> collection_writer(const Entry& entry) {
   if (type == Type::Stream) return stream_writer(value);
   if (type == Type::Hash) {
     // Applications see the fields of a small hash in the order of their insertion.
+    Meter unlimited;
     const auto& hash = static_cast<const Hash&>(value);
     return std::make_unique<ElementsWriter>(
-        type, hash.tree(), hash.is_small() ? hash.in_order() : std::vector<const Entry*>{});
+        type, hash.tree(),
+        hash.is_small() ? hash.in_order(unlimited) : std::vector<const Entry*>{});
   }
   const Tree& elements = type == Type::List  ? static_cast<const List&>(value).tree()
                          : type == Type::Set ? static_cast<const Set&>(value).tree()

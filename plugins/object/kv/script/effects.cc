@@ -16,8 +16,10 @@ void apply_command_change(Call& call, Reader& in, std::vector<std::string_view>&
     return;
   }
   Moment moment = moment_within(call);
-  std::size_t room = call.state.limits().reply_size;
-  run_command(call.state, moment, words, room, Within::Transaction, database);
+  // The leader has checked the memory and the work.
+  moment.meter.set_reply_room(call.state.limits().reply_size);
+  run_command(call.state, moment, words, Within::Transaction, database);
+  call.moment.has_taken_job |= opens_reserve(moment);
 }
 
 }  // namespace
@@ -68,7 +70,8 @@ void begin_effects(Call& call) {
 }
 
 void end_effects(Call& call, bool over_quota, std::size_t reply_size) {
-  call.room_left -= std::min(call.room_left, reply_size);
+  call.meter.set_reply_room(call.meter.reply_room() -
+                            std::min(call.meter.reply_room(), reply_size));
   // A transaction is refused as a whole.
   if (over_quota && call.moment.memory_ceiling != no_memory_quota) call.moment.over_ceiling = true;
 }

@@ -40,6 +40,11 @@ inline Moment moment_within(const Call& script) {
           .changed_awaited_keys = script.moment.changed_awaited_keys};
 }
 
+/// Whether a command of a script, which ran at this moment, opens the reserve of the quota for it.
+inline bool opens_reserve(const Moment& moment) {
+  return moment.has_taken_job || moment.has_removed;
+}
+
 /// What the leader and the other replicas both do before the changes,
 void begin_effects(Call& call);
 /// and after them.

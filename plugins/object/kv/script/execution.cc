@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "plugins/object/kv/budget.h"
 #include "plugins/object/kv/quota.h"
 
 namespace parley::kv::script {
@@ -47,6 +48,10 @@ std::optional<CommandReply> refuse_blocking(const CommandSpec& spec, Words words
 CommandReply refusal_of(const Budget& budget, std::size_t room) {
   const Excess excess = budget.excess;
   if (excess == Excess::Quota) return out_of_memory();
+  if (excess == Excess::Command) {
+    return error(
+        "a command of the script exceeded its budget of memory or work. Nothing was applied");
+  }
   const std::string limit =
       excess == Excess::Steps    ? std::to_string(steps_max) + " instructions"
       : excess == Excess::Memory ? std::to_string(budget.memory) + " bytes of memory"
@@ -85,9 +90,9 @@ Execution::Outcome Execution::run_body(Body body, bool may_defer) {
   CommandReply reply = body(*this);
   prevent_retry(call_, reply);
   Bytes encoded = encode_command_reply(reply);
-  if (state.memory_used() > memory_allowed_) budget_.exceed(Excess::Quota);
+  if (!keeps_quota(state, memory_found_, has_taken_job_)) budget_.exceed(Excess::Quota);
   if (changes_.size() + encoded.size() + room_min / 2 > room_) budget_.exceed(Excess::Effects);
-  if (!budget_.is_exceeded() && encoded.size() > call_.room_left) {
+  if (!budget_.is_exceeded() && encoded.size() > call_.meter.reply_room()) {
     budget_.exceed(Excess::Effects);
     may_defer = true;
   }
@@ -98,6 +103,7 @@ Execution::Outcome Execution::run_body(Body body, bool may_defer) {
     reply = defers ? call_.no_room() : refusal_of(budget_, room_);
     encoded = encode_command_reply(reply);
   }
+  call_.moment.has_taken_job |= has_taken_job_ && !budget_.is_exceeded();
   const bool over_quota = budget_.excess == Excess::Quota;
   end_effects(call_, over_quota, encoded.size());
   return {std::move(reply), encode_effects(version_read, over_quota, changes_, encoded)};
@@ -117,6 +123,12 @@ bool Execution::may_store(std::uint64_t bytes) const {
          (!in_transaction && stored + bytes <= stored_beyond_quota_max);
 }
 
+bool Execution::hold(std::uint64_t bytes) {
+  held_ += bytes;
+  if (held_ > budget_.memory) budget_.exceed(Excess::Memory);
+  return !budget_.is_exceeded();
+}
+
 bool Execution::begin_change() {
   if (changes_.size() > room_) budget_.exceed(Excess::Effects);
   if (budget_.is_exceeded()) return false;
@@ -134,12 +146,12 @@ CommandReply Execution::invoke(const Script& script, std::optional<Flags> flags)
   read_only_ = call_.name.ends_with("_ro");
   if (flags && !flags->has(Flags::no_writes)) {
     if (read_only_) return error("Can not execute a script with write flag using *_ro command.");
-    if (!flags->has(Flags::allow_oom) && state.memory_used() > state.quota) {
+    if (!flags->has(Flags::allow_oom) && state.memory_used() > quota_with_reserve(state)) {
       budget_.exceed(Excess::Quota);
     }
   }
   read_only_ = read_only_ || (flags && flags->has(Flags::no_writes));
-  memory_allowed_ = std::max(state.quota, state.memory_used());
+  memory_found_ = state.memory_used();
   const Words rest = call_.words.subspan(3);
   const auto keys = static_cast<std::size_t>(parse_integer(call_.words[2]).value_or(0));
   return interpreter_.run(
@@ -188,22 +200,31 @@ CommandReply Execution::run_data_command(const CommandSpec& spec, Words words) {
   // A write that fails is logged too, because it removes expired keys.
   if ((spec.flags & reads) == 0) {
     if (read_only_) return error("Write commands are not allowed from read-only scripts.");
+    std::size_t size = changes_.size();
+    for (const std::string_view word : words) size += word.size();
+    if (size > room_) return budget_.exceed(Excess::Effects), CommandReply{};
     write_command_change(changes_, database_, words);
     if (!begin_change()) return {};
   }
   State& state = call_.state;
   Moment moment = moment_within(call_);
-  moment.memory_ceiling =
-      memory_allowed_ + std::min(overshoot_max, no_memory_quota - memory_allowed_);
+  moment.memory_ceiling = ceiling_of(state, memory_found_);
   moment.random_reads = random_reads_;
-  std::size_t room = state.limits().reply_size;
+  moment.meter = meter_for(state);
   const std::uint64_t used = state.memory_used();
-  CommandReply reply = run_command(state, moment, words, room, Within::Transaction, database_);
+  CommandReply reply = run_command(state, moment, words, Within::Transaction, database_);
   random_reads_ = moment.random_reads;
   if (moment.over_ceiling) budget_.exceed(Excess::Quota);
+  if (moment.meter.is_exceeded()) budget_.exceed(Excess::Command);
+  has_taken_job_ |= opens_reserve(moment);
   const std::uint64_t growth = state.memory_used() - std::min(used, state.memory_used());
-  budget_.steps += 4 * moment.looked_at + moment.looks_again +
-                   std::min<std::uint64_t>(growth, large_value_size_max) / bytes_per_step;
+  const std::uint64_t estimate =
+      4 * moment.looked_at + moment.looks_again +
+      std::min<std::uint64_t>(growth, large_value_size_max) / bytes_per_step;
+  // One command may use its whole budget, for example to delete a large key.
+  const std::uint64_t metered =
+      moment.meter.is_limited() ? std::min(moment.meter.steps() / 2, steps_max / 4) : 0;
+  budget_.steps += std::max(estimate, metered);
   return reply;
 }
 

@@ -34,6 +34,8 @@ class Execution final : private CommandRunner {
   EntryPointer stored(std::string_view key) const;
   /// Whether State::scripts may grow by this much.
   bool may_store(std::uint64_t bytes) const;
+  /// Charges memory that the body takes outside of Lua. False if the budget is exceeded.
+  bool hold(std::uint64_t bytes);
   void change_store(const StoreChange& change);
   /// Runs a script or function with the keys and arguments of the command, which has their count
   /// as its third word. `flags` is nullopt for a script without a shebang.
@@ -54,7 +56,9 @@ class Execution final : private CommandRunner {
   std::optional<State> before_{};  ///< Copied at the first change.
   Bytes changes_{};
   std::size_t database_ = call_.keys.database();
-  std::uint64_t memory_allowed_ = no_memory_quota;
+  std::uint64_t memory_found_ = no_memory_quota;  ///< What the state took when the script began.
+  bool has_taken_job_ = false;
+  std::uint64_t held_ = 0;
   std::uint64_t random_reads_ = 0;
   bool read_only_ = false;
 };

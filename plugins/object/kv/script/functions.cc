@@ -140,12 +140,17 @@ CommandReply list_libraries(Execution& execution, Words options) {
       return error("library name argument was not given");
     }
   }
+  if (!execution.hold(cost::pattern_byte * pattern.size())) return {};
   std::size_t looks_again = 0;
   Glob glob{pattern, looks_again};
   CommandReply::Array listed;
   for (const auto& [name, functions] : all_libraries(execution)) {
     const EntryPointer library = execution.stored(library_key(name));
     if (library.get() == nullptr || !glob.matches(lower_case(name))) continue;
+    // The description of a function has about a dozen items, and they are copied once.
+    if (!execution.hold(24 * cost::reply_item * functions.size() +
+                        (with_code ? cost::growing(library->value().size()) : 0)))
+      return {};
     CommandReply::Array described;
     for (const Function& function : functions) described.push_back(describe_function(function));
     CommandReply::Map fields{{text_reply("library_name"), text_reply(name)},

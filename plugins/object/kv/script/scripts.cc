@@ -133,6 +133,7 @@ CommandReply manage_scripts(Execution& execution) {
   }
   if (is_word(what, "exists")) {
     CommandReply::Array found;
+    found.reserve(rest.size());
     for (const std::string_view sha : rest) {
       found.push_back(number_reply(script_named(execution, sha).get() != nullptr ? 1 : 0));
     }

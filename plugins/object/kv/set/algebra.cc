@@ -15,6 +15,7 @@ using Operands = std::vector<const Operand*>;
 /// Visits the union by merging the trees, which all have the same order.
 void merge_operands(const Operands& operands, const VisitMember& visit) {
   std::vector<Tree::Cursor> cursors;
+  cursors.reserve(operands.size());
   // The order and key of an operand's next entry, and the operand's index.
   using Head = std::tuple<std::uint64_t, std::string_view, std::size_t>;
   std::priority_queue<Head, std::vector<Head>, std::greater<>> heads;
@@ -55,12 +56,15 @@ void probe_operands(const Operands& operands, bool in_all, const VisitMember& vi
 
 }  // namespace
 
-bool combine(Operation operation, const std::vector<Operand>& operands, const VisitMember& visit) {
+bool combine(Meter& meter, Operation operation, const std::vector<Operand>& operands,
+             const VisitMember& visit) {
   Operands ordered;
   std::size_t merge_steps = 0;
+  std::uint64_t merge_bytes = 0;
   for (const Operand& operand : operands) {
     ordered.push_back(&operand);
     merge_steps += operand.members.size();
+    merge_bytes += operand.members.bytes();
   }
   if (operation != Operation::Difference) {
     std::ranges::stable_sort(ordered, {}, [](const Operand* one) { return one->members.size(); });
@@ -68,6 +72,12 @@ bool combine(Operation operation, const std::vector<Operand>& operands, const Vi
   const std::size_t probe_steps = ordered[0]->members.size() * ordered.size();
   const bool probes = operation != Operation::Union && probe_steps <= merge_steps;
   if ((probes ? probe_steps : merge_steps) > combined_elements_max) return false;
+  const auto heap_depth = static_cast<std::uint64_t>(std::bit_width(ordered.size()));
+  const std::uint64_t steps = probes
+                                  ? cost::lookup * probe_steps +
+                                        cost::of_bytes(ordered[0]->members.bytes()) * ordered.size()
+                                  : heap_depth * (merge_steps + cost::of_bytes(merge_bytes));
+  if (!meter.spend(steps)) return false;
   if (probes) {
     probe_operands(ordered, operation == Operation::Intersection, visit);
     return true;

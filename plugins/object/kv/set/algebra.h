@@ -9,6 +9,7 @@
 #include <span>
 #include <vector>
 
+#include "plugins/object/kv/meter.h"
 #include "plugins/object/kv/tree.h"
 
 namespace parley::kv::sets {
@@ -22,6 +23,9 @@ struct Operand {
   double weight = 1;
 };
 
+/// What an Operand and its cursor in `combine` take. The caller charges it.
+inline constexpr std::uint64_t operand_memory = 320;
+
 /// A member as one operand holds it.
 struct Occurrence {
   const Operand* operand;
@@ -33,8 +37,8 @@ struct Occurrence {
 using VisitMember = std::function<bool(std::span<const Occurrence>)>;
 
 /// Visits each member of the result. False, and nothing is visited, if that would take more than
-/// combined_elements_max steps. Precondition: there is an operand.
-[[nodiscard]] bool combine(Operation operation, const std::vector<Operand>& operands,
+/// combined_elements_max steps or exceed the budget. Precondition: there is an operand.
+[[nodiscard]] bool combine(Meter& meter, Operation operation, const std::vector<Operand>& operands,
                            const VisitMember& visit);
 
 }  // namespace parley::kv::sets

@@ -9,8 +9,8 @@
 namespace parley::kv::sets {
 namespace {
 
-Elements all_members(const Set* set) {
-  return set == nullptr ? Elements{} : elements_of(set->tree(), {0, set->size()});
+Elements all_members(Call& call, const Set* set) {
+  return set == nullptr ? Elements{} : elements_of(call.meter, set->tree(), {0, set->size()});
 }
 
 /// An array with that shape, in numeric order if the members are few and all are integers.
@@ -29,16 +29,20 @@ CommandReply membership_reply(const Set* set, std::string_view member) {
 /// Appends the result to `members`, until they are `limit`. A limit of 0 is none.
 Refusal combine_keys(const Call& call, Operation operation, Words keys, Elements& members,
                      std::size_t limit = 0) {
+  if (!call.meter.hold(operand_memory * keys.size())) return CommandReply{};
   std::vector<Operand> operands;
+  operands.reserve(keys.size());
   for (const std::string_view key : keys) {
     const Found<Set> set = call.keys.find_as<Set>(key);
     if (set.wrong_type) return wrong_type();
     operands.push_back({set.value == nullptr ? Tree{} : set.value->tree()});
   }
-  const bool done = combine(operation, operands, [&](std::span<const Occurrence> occurrences) {
-    members.push_back(occurrences.front().entry);
-    return members.size() != limit;
-  });
+  const bool done =
+      combine(call.meter, operation, operands, [&](std::span<const Occurrence> occurrences) {
+        if (!call.meter.hold(cost::growing(cost::pointer))) return false;
+        members.push_back(occurrences.front().entry);
+        return members.size() != limit;
+      });
   return done ? std::nullopt : Refusal{too_many_elements()};
 }
 
@@ -85,6 +89,7 @@ CommandReply run_smismember(Call& call) {
   if (set.wrong_type) return wrong_type();
   if (!call.take_room(reply_item_charge * (call.words.size() - 2))) return call.no_room();
   CommandReply::Array items;
+  items.reserve(call.words.size() - 2);
   for (const std::string_view member : call.words.subspan(2)) {
     items.push_back(membership_reply(set.value, member));
   }
@@ -93,7 +98,7 @@ CommandReply run_smismember(Call& call) {
 
 CommandReply run_smembers(Call& call) {
   const Found<Set> set = call.keys.find_as<Set>(call.words[1]);
-  return set.wrong_type ? wrong_type() : members_reply(call, all_members(set.value));
+  return set.wrong_type ? wrong_type() : members_reply(call, all_members(call, set.value));
 }
 
 CommandReply run_smove(Call& call) {
@@ -120,8 +125,10 @@ CommandReply run_spop(Call& call) {
   if (found.value == nullptr && !has_count) return {};
   if (found.value == nullptr || *count == 0) return members_reply(call, {});
   const bool takes_all = *count >= found.value->size();
-  const Elements members = takes_all ? all_members(found.value)
-                                     : sample_of(found.value->tree(), *count, call.keys.chance());
+  const Elements members =
+      takes_all ? all_members(call, found.value)
+                : sample_of(call.meter, found.value->tree(), *count, call.keys.chance());
+  if (call.meter.is_exceeded()) return {};
   CommandReply reply =
       has_count ? members_reply(call, members) : element_reply(call, members.front()->key());
   if (is_failure(reply)) return reply;
@@ -141,13 +148,14 @@ CommandReply run_srandmember(Call& call) {
   if (set.wrong_type) return wrong_type();
   if (set.value == nullptr) return choice.reply(call, nullptr);
   if (!choice.takes_all(set.value->size())) return choice.reply(call, &set.value->tree());
-  return members_reply(call, all_members(set.value), CommandReply::Shape::Plain);
+  return members_reply(call, all_members(call, set.value), CommandReply::Shape::Plain);
 }
 
 CommandReply run_sscan(Call& call) {
   const Found<Set> set = call.keys.find_as<Set>(call.words[1]);
   if (set.value == nullptr) return scan_elements(call, {.wrong_type = set.wrong_type});
-  Elements all = set.value->size() <= Set::small_size_max ? all_members(set.value) : Elements{};
+  Elements all =
+      set.value->size() <= Set::small_size_max ? all_members(call, set.value) : Elements{};
   if (!Set::sort_integers(all)) all.clear();
   return scan_elements(call, {.by_hash = &set.value->tree(), .all = std::move(all)});
 }

@@ -18,6 +18,10 @@ namespace {
 /// Nullopt stands for a key or field that is absent.
 using Text = std::optional<StringValue>;
 
+// What the meter is charged for a Text, and for an element with its weight during a stable sort.
+constexpr std::uint64_t text_size = 32;
+constexpr std::uint64_t weighted_size = 60;
+
 /// The argument of BY or GET: `#`, `prefix*suffix` or `prefix*suffix->field`.
 class Pattern {
  public:
@@ -39,10 +43,20 @@ class Pattern {
     return 1 + (prefix_.value_or("").size() + suffix_.size() + field_.size()) / bytes_per_step;
   }
 
-  Text look_up(const Keys& keys, std::string_view element) const {
+  /// Also returns nullopt if the budget is exceeded.
+  Text look_up(Call& call, std::string_view element) const {
     if (is_element_) return StringValue{element};
     if (!prefix_) return std::nullopt;
-    const std::string key = std::string{*prefix_}.append(element).append(suffix_);
+    const std::size_t size = prefix_->size() + element.size() + suffix_.size();
+    const std::uint64_t held = call.meter.held();
+    if (!call.meter.spend(2 * cost::lookup + cost::of_bytes(size + field_.size())) ||
+        !call.meter.hold(size))
+      return std::nullopt;
+    call.meter.release_to(held);
+    std::string key;
+    key.reserve(size);
+    key.append(*prefix_).append(element).append(suffix_);
+    const Keys& keys = call.keys;
     const Entry* entry = nullptr;
     if (field_.empty()) {
       entry = keys.find(key);
@@ -121,26 +135,46 @@ const Tree* tree_to_sort(const Entry& entry) {
   }
 }
 
+/// The bytes that a comparison of this weight may read.
+std::size_t compared_size(const Text& weight) {
+  return weight ? weight->size() : 0;
+}
+std::size_t compared_size(const std::pair<double, std::string_view>& weight) {
+  return weight.second.size();
+}
+
 /// Sorts the elements by the weights that `weigh` returns. Equal ones keep their order.
 template <class Weigh>
-void sort_by(Elements& elements, bool descending, Weigh&& weigh) {
+void sort_by(Meter& meter, Elements& elements, bool descending, Weigh&& weigh) {
+  const std::uint64_t held = meter.held();
+  if (!meter.hold(weighted_size * elements.size())) return;
   std::vector<std::pair<std::invoke_result_t<Weigh, std::string_view>, const Entry*>> items;
   items.reserve(elements.size());
-  for (const Entry* const element : elements) items.emplace_back(weigh(element->key()), element);
+  std::uint64_t bytes = 0;
+  for (const Entry* const element : elements) {
+    bytes += compared_size(items.emplace_back(weigh(element->key()), element).first);
+  }
+  if (!meter.spend(cost::of_sorting(items.size(), bytes))) return;
   std::stable_sort(items.begin(), items.end(), [&](const auto& one, const auto& other) {
     return descending ? other.first < one.first : one.first < other.first;
   });
   std::ranges::transform(items, elements.begin(), [](const auto& item) { return item.second; });
+  meter.release_to(held);
 }
 
-Refusal sort_elements(const Keys& keys, const SortOptions& options, Elements& elements) {
+Refusal sort_elements(Call& call, const SortOptions& options, Elements& elements) {
   bool all_numbers = true;
+  std::size_t longest = 0;
   if (options.alpha) {
-    sort_by(elements, options.descending,
-            [&](std::string_view element) { return options.by.look_up(keys, element); });
+    sort_by(call.meter, elements, options.descending,
+            [&](std::string_view element) { return options.by.look_up(call, element); });
   } else {
-    sort_by(elements, options.descending, [&](std::string_view element) {
-      const StringValue weight = options.by.look_up(keys, element).value_or(StringValue{"0"});
+    sort_by(call.meter, elements, options.descending, [&](std::string_view element) {
+      const StringValue weight = options.by.look_up(call, element).value_or(StringValue{"0"});
+      const std::size_t growth = weight.size() - std::min(weight.size(), longest);
+      longest += growth;
+      if (!call.meter.hold(growth) || !call.meter.spend(cost::of_parsing(weight.size())))
+        return std::pair{0.0, element};
       std::string buffer;
       const std::optional<double> number = parse_lenient_double(weight.joined(buffer), false);
       all_numbers = all_numbers && number.has_value();
@@ -152,7 +186,7 @@ Refusal sort_elements(const Keys& keys, const SortOptions& options, Elements& el
 }
 
 /// Finds the elements that LIMIT keeps, in their final order.
-Refusal select_page(const Keys& keys, const Entry& entry, SortOptions& options, Elements& page) {
+Refusal select_page(Call& call, const Entry& entry, SortOptions& options, Elements& page) {
   const Tree* const tree = tree_to_sort(entry);
   if (tree == nullptr) return wrong_type();
   if (options.steps(tree->size()) > combined_elements_max) return too_many_elements();
@@ -160,17 +194,20 @@ Refusal select_page(const Keys& keys, const Entry& entry, SortOptions& options, 
   const bool is_set = type_of(entry) == Type::Set;
   if (!options.sorts && !is_set) {
     const bool reversed = options.descending;
-    page = elements_of(*tree, reversed ? range.mirrored(tree->size()) : range, reversed);
+    page =
+        elements_of(call.meter, *tree, reversed ? range.mirrored(tree->size()) : range, reversed);
     return std::nullopt;
   }
-  Elements all = elements_of(*tree, {0, tree->size()});
+  Elements all = elements_of(call.meter, *tree, {0, tree->size()});
   const bool is_numeric = is_set && Set::sort_integers(all);
   if (options.sorts) {
-    if (Refusal refusal = sort_elements(keys, options, all)) return refusal;
+    if (Refusal refusal = sort_elements(call, options, all)) return refusal;
   } else if (options.destination || !is_numeric) {
     // A set has no order of its own. Redis sorts it in this way for STORE and in scripts.
-    sort_by(all, options.descending, [](std::string_view element) { return element; });
+    sort_by(call.meter, all, options.descending,
+            [](std::string_view element) { return Text{element}; });
   }
+  if (!call.meter.hold(cost::pointer * range.count)) return CommandReply{};
   const auto kept = std::span{all}.subspan(range.first, range.count);
   page.assign(kept.begin(), kept.end());
   return std::nullopt;
@@ -179,20 +216,24 @@ Refusal select_page(const Keys& keys, const Entry& entry, SortOptions& options, 
 }  // namespace
 
 CommandReply run_sort(Call& call) {
+  // A Pattern takes more than the usual charge of its two words.
+  if (!call.meter.hold(cost::word * call.words.size())) return {};
   SortOptions options;
   if (Refusal refusal = options.parse(call.words.subspan(2), call.name == "sort")) return *refusal;
   if (options.destination && options.destination->size() > key_size_max) return key_too_large();
   Elements page;
   if (const Entry* const entry = call.keys.find(call.words[1])) {
-    if (Refusal refusal = select_page(call.keys, *entry, options, page)) return *refusal;
+    if (Refusal refusal = select_page(call, *entry, options, page)) return *refusal;
   }
+  const std::size_t count = page.size() * options.gets.size();
+  if (!call.meter.hold(text_size * count) || !call.meter.spend(count)) return {};
   std::vector<Text> results;
+  results.reserve(count);
   std::size_t bytes = 0;
   for (const Entry* const element : page) {
     for (const Pattern& get : options.gets) {
-      bytes += results.emplace_back(get.look_up(call.keys, element->key()))
-                   .value_or(StringValue{})
-                   .size();
+      bytes +=
+          results.emplace_back(get.look_up(call, element->key())).value_or(StringValue{}).size();
     }
   }
   if (options.destination) {
@@ -203,7 +244,7 @@ CommandReply run_sort(Call& call) {
       return list;
     });
   }
-  if (!call.take_room(bytes + reply_item_charge * results.size())) return call.no_room();
+  if (!call.take_room(bytes + reply_item_charge * count, count)) return call.no_room();
   CommandReply::Array items;
   items.reserve(results.size());
   for (const Text& result : results)

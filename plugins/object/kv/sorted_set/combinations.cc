@@ -25,6 +25,7 @@ enum class Aggregate : std::uint8_t { Sum, Min, Max };
 
 /// Pairs compare in the order of a sorted set.
 using Scored = std::vector<std::pair<double, std::string_view>>;
+constexpr std::uint64_t scored_size = 24;
 
 double nan_to_zero(double score) {
   return std::isnan(score) ? 0 : score;
@@ -53,6 +54,8 @@ struct Combination {
       return error("at least 1 input key is needed for '" + std::string{call.name} + "' command");
     }
     if (magnitude_of(*count) >= words.size()) return syntax_error();
+    if (!call.meter.hold(sets::operand_memory * magnitude_of(*count))) return CommandReply{};
+    operands.reserve(magnitude_of(*count));
     for (const std::string_view key : words.subspan(1, magnitude_of(*count))) {
       if (const SortedSet* const sorted = call.keys.find_as<SortedSet>(key).value) {
         operands.push_back({sorted->by_member(), true});
@@ -112,7 +115,10 @@ struct Combination {
 
 CommandReply scored_reply(Call& call, Scored members, std::size_t bytes, bool with_scores) {
   const std::size_t items_count = members.size() * (with_scores ? 2 : 1);
-  if (!call.take_room(bytes + reply_item_charge * items_count)) return call.no_room();
+  if (!call.take_room(bytes + reply_item_charge * items_count,
+                      members.size() * (with_scores ? 3 : 1)))
+    return call.no_room();
+  if (!call.meter.spend(cost::of_sorting(members.size(), bytes))) return {};
   std::ranges::sort(members);
   CommandReply::Array items;
   items.reserve(members.size());
@@ -131,11 +137,12 @@ CommandReply run_combination(Call& call, Operation operation, Outcome outcome) {
   Scored members;
   std::size_t bytes = 0;
   const auto add = [&](std::span<const Occurrence> occurrences) {
+    if (!call.meter.hold(cost::growing(scored_size))) return false;
     members.emplace_back(combination.score_of(occurrences), occurrences.front().entry->key());
     bytes += members.back().second.size();
     return members.size() != combination.limit;
   };
-  if (!sets::combine(operation, combination.operands, add)) return too_many_elements();
+  if (!sets::combine(call.meter, operation, combination.operands, add)) return too_many_elements();
   if (outcome == Outcome::Count) return number_reply(members.size());
   if (outcome == Outcome::Reply) {
     return scored_reply(call, std::move(members), bytes, combination.with_scores);

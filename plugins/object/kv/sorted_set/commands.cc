@@ -92,7 +92,7 @@ CommandReply take_members(Call& call, std::string_view key, const SortedSet& set
                           std::size_t count) {
   const IndexRange range = range_at_end(lowest, count, set.size());
   CommandReply reply =
-      elements_reply(call, elements_of(set.tree(), range, !lowest), Shown::KeyAndScore);
+      elements_reply(call, elements_of(call.meter, set.tree(), range, !lowest), Shown::KeyAndScore);
   if (!is_failure(reply) && range.count > 0) {
     call.keys.edit<SortedSet>(key)->erase_ranks(range.first, range.count);
   }
@@ -161,6 +161,7 @@ CommandReply run_zmscore(Call& call) {
   if (set.wrong_type) return wrong_type();
   if (!call.take_room(reply_item_charge * (call.words.size() - 2))) return call.no_room();
   CommandReply::Array scores;
+  scores.reserve(call.words.size() - 2);
   for (const std::string_view member : call.words.subspan(2)) {
     scores.push_back(member_score_reply(set.value, member));
   }
@@ -211,7 +212,8 @@ CommandReply run_zrandmember(Call& call) {
   if (set.value == nullptr) return choice.reply(call, nullptr);
   const Tree& members = set.value->tree();
   if (!choice.takes_all(members.size())) return choice.reply(call, &members);
-  return elements_reply(call, elements_of(members, {0, members.size()}, true), choice.shown);
+  return elements_reply(call, elements_of(call.meter, members, {0, members.size()}, true),
+                        choice.shown);
 }
 
 CommandReply run_zscan(Call& call) {
@@ -221,7 +223,7 @@ CommandReply run_zscan(Call& call) {
   const bool is_small = size <= SortedSet::small_size_max;
   return scan_elements(
       call, {.by_hash = &set.value->by_member(),
-             .all = elements_of(set.value->tree(), {0, is_small ? size : 0}),
+             .all = elements_of(call.meter, set.value->tree(), {0, is_small ? size : 0}),
              .second = [&](const Entry& member) { return scanned_score(member, is_small); }});
 }
 

@@ -158,7 +158,7 @@ struct RangeQuery {
       if (descends) page = page.mirrored(ranks.count);
       ranks = {ranks.first + page.first, page.count};
     }
-    members = elements_of(set.value->tree(), ranks, descends);
+    members = elements_of(call.meter, set.value->tree(), ranks, descends);
     return std::nullopt;
   }
 };

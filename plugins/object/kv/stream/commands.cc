@@ -29,8 +29,14 @@ std::optional<CommandReply> parse_range_bound(std::string_view word, bool is_sta
 
 }  // namespace
 
-std::size_t room_of(const Item& item) {
-  return record_room + item.fields.size() + word_room * item.words_count;
+bool take_item_room(Call& call, const Item& item) {
+  return call.take_room(record_room + item.fields.size() + word_room * item.words_count,
+                        3 + item.words_count);
+}
+
+bool take_record_room(Call& call, std::string_view name) {
+  constexpr std::size_t record_items = 6;
+  return call.take_room(record_room + name.size(), record_items);
 }
 
 CommandReply id_reply(Id id) {
@@ -48,7 +54,7 @@ CommandReply item_reply(const Item& item) {
 
 CommandReply items_reply(Call& call, const Run<Item>& items) {
   for (const Item item : items) {
-    if (!call.take_room(room_of(item))) return call.no_room();
+    if (!take_item_room(call, item)) return call.no_room();
   }
   CommandReply::Array replies;
   replies.reserve(items.size());

@@ -40,9 +40,9 @@ inline constexpr std::array commands = std::to_array<CommandSpec>({
      "Removes entries from the pending entries of a group.", 4, of_groups},
     {"xadd", -5, writes | grows | fast, 1, 1, 1, run_xadd, "stream",
      "Appends an entry, and optionally trims the stream.", 4, of_trimming},
-    {"xautoclaim", -6, writes | fast | amplifies, 1, 1, 1, run_xautoclaim, "stream",
+    {"xautoclaim", -6, writes | takes_job | fast | amplifies, 1, 1, 1, run_xautoclaim, "stream",
      "Searches for idle pending entries and gives them to a consumer.", 4, of_names},
-    {"xclaim", -6, writes | fast | amplifies, 1, 1, 1, run_xclaim, "stream",
+    {"xclaim", -6, writes | takes_job | fast | amplifies, 1, 1, 1, run_xclaim, "stream",
      "Gives pending entries to a consumer.", 4, of_names},
     {"xdel", -3, writes | fast, 1, 1, 1, run_xdel, "stream", "Deletes entries by their IDs.", 4},
     {"xgroup", -2, writes | grows | amplifies, 2, 2, 1, run_xgroup, "stream",
@@ -56,10 +56,10 @@ inline constexpr std::array commands = std::to_array<CommandSpec>({
     {"xrange", -4, reads, 1, 1, 1, run_xrange, "stream", "Returns the entries between two IDs.", 4},
     {"xread", -4, reads | blocks, 0, 0, 0, run_xread, "stream",
      "Returns the entries after an ID from several streams.", 4, "", -1},
-    {"xreadgroup", -7, writes | blocks | amplifies, 0, 0, 0, run_xread, "stream",
+    {"xreadgroup", -7, writes | takes_job | blocks | amplifies, 0, 0, 0, run_xread, "stream",
      "Delivers entries to a consumer of a group.", 4,
-     "A delivery counts as a change for WATCH, and it fails with OOM if its pending entries would "
-     "exceed the quota.",
+     "A delivery counts as a change for WATCH, and a full store may deliver fewer entries than "
+     "were asked for.",
      -1},
     {"xrevrange", -4, reads, 1, 1, 1, run_xrange, "stream",
      "Returns the entries between two IDs, the last one first.", 4},
@@ -72,7 +72,9 @@ inline constexpr std::array commands = std::to_array<CommandSpec>({
 /// The room in a reply of an ID with a few numbers.
 inline constexpr std::size_t record_room = 96;
 
-std::size_t room_of(const Item& item);
+/// These charge the reply for an entry, or for an ID with a few numbers and a name.
+bool take_item_room(Call& call, const Item& item);
+bool take_record_room(Call& call, std::string_view name = {});
 CommandReply id_reply(Id id);
 CommandReply item_reply(const Item& item);
 /// An array of the items, or the error if it has no room.

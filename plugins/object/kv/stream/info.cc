@@ -12,6 +12,7 @@ namespace {
 constexpr std::size_t default_info_count = 10;
 /// The room in a reply of the fields of a group or a consumer, without its name.
 constexpr std::size_t description_room = 384;
+constexpr std::size_t description_items = 18;
 
 constexpr std::string_view xinfo_help[] = {
     "XINFO <subcommand> [<argument> ...]. The subcommands are:",
@@ -28,7 +29,7 @@ constexpr std::string_view xinfo_help[] = {
 class Description {
  public:
   explicit Description(Call& call, std::string_view name = {})
-      : call_(call), fits_(call.take_room(description_room + name.size())) {}
+      : call_(call), fits_(call.take_room(description_room + name.size(), description_items)) {}
 
   void add(std::string_view field, CommandReply value) {
     fits_ = fits_ && !is_failure(value);
@@ -92,7 +93,7 @@ CommandReply describe_consumer_fully(Call& call, const Stream& stream, const Con
   out.add("seen-time", {consumer.seen_ms});
   out.add("pel-count", number_reply(pending.size()));
   out.add("pending", describe_each(pending.first(count), [&](const Pending& each) {
-            if (!call.take_room(record_room)) return call.no_room();
+            if (!take_record_room(call)) return call.no_room();
             return array_of(id_reply(each.id), CommandReply{each.delivered_ms},
                             number_reply(each.deliveries));
           }));
@@ -108,7 +109,7 @@ CommandReply describe_group_fully(Call& call, const Stream& stream, const Group&
   out.add("pel-count", number_reply(pending.size()));
   out.add("pending", describe_each(pending.first(count), [&](const Pending& each) {
             const std::string_view name = stream.consumer_name(each.consumer);
-            if (!call.take_room(record_room + name.size())) return call.no_room();
+            if (!take_record_room(call, name)) return call.no_room();
             return array_of(id_reply(each.id), text_reply(name), CommandReply{each.delivered_ms},
                             number_reply(each.deliveries));
           }));
@@ -121,7 +122,7 @@ CommandReply describe_group_fully(Call& call, const Stream& stream, const Group&
 CommandReply describe_end(Call& call, const Stream& stream, bool last) {
   if (stream.size() == 0) return {};
   const Item item = stream.items()[last ? stream.size() - 1 : 0];
-  return call.take_room(room_of(item)) ? item_reply(item) : call.no_room();
+  return take_item_room(call, item) ? item_reply(item) : call.no_room();
 }
 
 CommandReply describe_stream(Call& call, const Stream& stream) {

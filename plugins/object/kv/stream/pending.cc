@@ -21,9 +21,10 @@ CommandReply pending_summary(Call& call, const Stream& stream, const Group& grou
   }
   CommandReply::Array consumers;
   for (const Consumer consumer : stream.consumers(group.number)) {
+    if (!call.meter.spend(2 * cost::lookup)) return {};
     const std::size_t count = stream.pending_of_consumer(consumer.number).size();
     if (count == 0) continue;
-    if (!call.take_room(record_room + consumer.name.size())) return call.no_room();
+    if (!take_record_room(call, consumer.name)) return call.no_room();
     consumers.push_back(array_of(text_reply(consumer.name), text_reply(std::to_string(count))));
   }
   return array_of(number_reply(all.size()), id_reply(all[0].id), id_reply(all.back().id),
@@ -64,10 +65,11 @@ CommandReply pending_list(Call& call, const Stream& stream, const Run<Pending>& 
   CommandReply::Array replies;
   for (const Pending pending : candidates) {
     if (replies.size() == range.count) break;
+    if (!call.meter.spend(2)) return {};
     const std::int64_t idle = idle_time(pending, call.keys.now_ms());
     if (idle < range.idle_min_ms) continue;
     const std::string_view name = stream.consumer_name(pending.consumer);
-    if (!call.take_room(record_room + name.size())) return call.no_room();
+    if (!take_record_room(call, name)) return call.no_room();
     replies.push_back(array_of(id_reply(pending.id), text_reply(name), CommandReply{idle},
                                number_reply(pending.deliveries)));
   }
@@ -86,7 +88,12 @@ struct Claim {
   Id last_delivered{};
 
   bool takes(const Pending& pending) const { return idle_time(pending, now_ms) >= idle_min_ms; }
-  std::size_t room_for(const Item& item) const { return only_ids ? record_room : room_of(item); }
+  /// Charges the reply and the work for handing over one entry.
+  bool charge(Call& call, const Item& item) const {
+    return (only_ids ? take_record_room(call) : take_item_room(call, item)) &&
+           call.meter.hold(pending_charge) &&
+           call.meter.spend(2 * cost::insertion + cost::of_bytes(consumer.size()));
+  }
 };
 
 /// Returns the entry as the reply has it.
@@ -143,7 +150,7 @@ CommandReply claim_listed(Call& call, Edit<Stream>& stream, Group group, const C
                           const std::vector<Id>& ids) {
   for (const Id id : ids) {
     const std::optional<Item> item = stream->find(id);
-    if (item && !call.take_room(claim.room_for(*item))) return call.no_room();
+    if (item && !claim.charge(call, *item)) return call.no_room();
   }
   if (claim.last_delivered > group.last_delivered) {
     group.last_delivered = claim.last_delivered;
@@ -176,9 +183,10 @@ CommandReply claim_idle(Call& call, Edit<Stream>& stream, std::uint64_t group, c
       next = pending.id;
       break;
     }
+    if (!call.meter.spend(cost::lookup)) return {};
     const std::optional<Item> item = stream->find(pending.id);
     if (item && !claim.takes(pending)) continue;
-    if (!call.take_room(item ? claim.room_for(*item) : record_room)) return call.no_room();
+    if (!(item ? claim.charge(call, *item) : take_record_room(call))) return call.no_room();
     found.push_back(pending);
   }
   CommandReply::Array claimed;

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "plugins/object/kv/quota.h"
 #include "plugins/object/kv/stream/commands.h"
 
 namespace parley::kv::streams {
@@ -86,6 +87,17 @@ std::optional<CommandReply> check_source(const Call& call, const Reading& readin
   return std::nullopt;
 }
 
+/// How many of these new entries the quota lets a consumer take. If they do not all fit, half of
+/// the space is left for other streams and consumers.
+std::size_t deliverable(const State& state, const Reading& reading, std::size_t count) {
+  if (!reading.acknowledges || state.cluster_version < version_with_budgets) return count;
+  const std::uint64_t limit = quota_with_reserve(state);
+  const std::uint64_t with_consumer =
+      state.memory_used() + pending_charge + 2 * reading.consumer.size();
+  const std::uint64_t fitting = (limit - std::min(limit, with_consumer)) / pending_charge;
+  return count <= fitting ? count : std::max<std::uint64_t>(fitting / 2, 1);
+}
+
 // Each of the next three functions answers for one stream: with its entries, an error, or nil if
 // the stream is left out of the reply. Only the first of these changes the stream.
 
@@ -99,7 +111,8 @@ CommandReply read_after(Call& call, const Stream& stream, Id after, std::size_t 
 CommandReply deliver_new(Call& call, const Reading& reading, Stream& stream, Group group) {
   const std::optional<Id> start = successor(group.last_delivered);
   if (!start) return {};
-  const Run<Item> items = stream.items(*start).first(reading.count);
+  const Run<Item> wanted = stream.items(*start).first(reading.count);
+  const Run<Item> items = wanted.first(deliverable(call.state, reading, wanted.size()));
   if (items.empty()) return {};
   CommandReply reply = items_reply(call, items);
   if (is_failure(reply)) return reply;
@@ -122,7 +135,9 @@ CommandReply deliver_again(Call& call, const Reading& reading, Stream& stream, c
     for (const Pending each :
          stream.pending_of_consumer(known->number, start).first(reading.count)) {
       const std::optional<Item> item = stream.find(each.id);
-      if (!call.take_room(item ? room_of(*item) : record_room)) return call.no_room();
+      if (!(item ? take_item_room(call, *item) : take_record_room(call))) return call.no_room();
+      if (!call.meter.hold(pending_charge) || !call.meter.spend(2 * cost::insertion))
+        return call.no_room();
       replies.push_back(item ? item_reply(*item) : array_of(id_reply(each.id), null_array_reply()));
       if (item) delivered.push_back(each);
     }
@@ -164,6 +179,8 @@ Sources sources_of(Words words) {
 CommandReply run_xread(Call& call) {
   Reading reading{.in_group = call.name == "xreadgroup"};
   if (auto wrong = parse_reading(call.words, reading)) return *std::move(wrong);
+  const std::size_t names_size = reading.group.value_or("").size() + reading.consumer.size();
+  if (!call.meter.spend(cost::of_bytes(names_size) * reading.keys.size())) return {};
   for (std::size_t i = 0; i < reading.keys.size(); ++i) {
     if (auto wrong = check_source(call, reading, reading.keys[i], reading.ids[i])) {
       return *std::move(wrong);
@@ -174,8 +191,9 @@ CommandReply run_xread(Call& call) {
   if (reading.in_group && reading.keys.size() > 1) before = call.state;
   CommandReply::Map replies;
   for (std::size_t i = 0; i < reading.keys.size(); ++i) {
+    if (call.meter.is_limited() && call.moment.over_ceiling) return {};
     const std::string_view key = reading.keys[i];
-    CommandReply reply = call.take_room(key.size())
+    CommandReply reply = call.take_room(key.size(), 4)
                              ? read_source(call, reading, key, reading.ids[i])
                              : call.no_room();
     if (is_failure(reply)) {

@@ -317,7 +317,8 @@ TEST_F(CollectionsTest, APopWhoseReplyHasNoRoomRemovesNothing) {
   const auto run = [&](const std::string& line, std::size_t room) {
     const Strings words = *split_words(line);
     const std::vector<std::string_view> views(words.begin(), words.end());
-    return run_command(state, moment, views, room);
+    moment.meter = Meter{room};
+    return run_command(state, moment, views);
   };
   for (const std::string add : {"sadd s ", "rpush l ", "zadd z 1 "}) {
     run(add + std::string(200, 'x'), 1000);

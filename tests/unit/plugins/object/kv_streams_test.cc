@@ -168,9 +168,9 @@ TEST_F(KvStreamsTest, ADeliveryWithoutRoomInTheReplyChangesNoStream) {
   State state{.cluster_version = version_with_collections};
   const auto run_with = [&](std::size_t room, std::string_view line) {
     const std::vector<std::string> words = split_words(line).value();
-    Moment moment;
-    return flat(run_command(state, moment,
-                            std::vector<std::string_view>{words.begin(), words.end()}, room));
+    Moment moment{.meter = Meter{room}};
+    return flat(
+        run_command(state, moment, std::vector<std::string_view>{words.begin(), words.end()}));
   };
   for (const char* line :
        {"xadd a 1 f v", "xadd b 1 f v", "xgroup create a g 0", "xgroup create b g 0"}) {
