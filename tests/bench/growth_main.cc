@@ -10,7 +10,7 @@
 
 // By default jemalloc unmaps blocks of 8 MiB at once, so only the larger size would pay page
 // faults.
-const char* malloc_conf = "oversize_threshold:0,dirty_decay_ms:-1";
+[[gnu::visibility("default")]] const char* malloc_conf = "oversize_threshold:0,dirty_decay_ms:-1";
 
 namespace parley::kv::examples {
 namespace {

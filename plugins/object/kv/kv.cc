@@ -84,7 +84,7 @@ std::string print_state(const State& state) {
 }  // namespace
 
 Bytes KeyValues::apply(ByteView method) {
-  const Limits limits = state_.limits();
+  const Limits limits = limits_of(state_.cluster_version);
   const auto read = read_method(method, limits.method_size);
   if (const auto* reason = std::get_if<Unusable>(&read)) {
     return encode_command_reply(refusal(*reason, limits.method_size));

@@ -272,7 +272,8 @@ CommandReply run_command(State& state, Moment& moment, Words words, Within withi
   Call call{state, moment, Keys{state, moment, database}, words, spec->name};
   if (itself_writes) {
     call.keys.begin_write();
-    if (auto wrong = too_large(*spec, words, state.limits().value_size)) return *std::move(wrong);
+    if (auto wrong = too_large(*spec, words, limits_of(state.cluster_version).value_size))
+      return *std::move(wrong);
   }
   // A transaction is charged and deferred as a whole. PARLEY.WAIT leaves both to its command.
   if (spec->run == run_parley_wait) {
@@ -282,8 +283,9 @@ CommandReply run_command(State& state, Moment& moment, Words words, Within withi
   const auto run = [&call, spec] {
     if ((spec->flags & nests) != 0) return spec->run(call);
     if ((spec->flags & writes) == 0) return run_metered(call, *spec);
-    return run_within_quota(call, growth_max_of(call.state, *spec, call.words),
-                            [&] { return run_metered(call, *spec); });
+    const std::uint64_t growth_max = growth_max_of(call.state, *spec, call.words);
+    if (call.state.memory_used() + growth_max <= call.state.quota) return run_metered(call, *spec);
+    return run_within_quota(call, growth_max, [&] { return run_metered(call, *spec); });
   };
   const bool yields = moment.is_deferrable && !state.waits.empty() &&
                       ((spec->flags & (reads | nests)) == 0 || spec->run == run_parley_exec);
