@@ -82,8 +82,9 @@ TEST(ElfNoteTest, SurvivesAnyBytesInTheHeaders) {
   for (const auto& path : built_plugins()) {
     const Bytes file = contents(path);
     const std::size_t headers = std::min<std::size_t>(file.size(), 1'024);
+    Bytes hostile = file;
     for (int round = 0; round < 500; ++round) {
-      Bytes hostile = file;
+      std::copy_n(file.begin(), headers, hostile.begin());
       for (std::uint64_t flips = 1 + random.below(8); flips > 0; --flips) {
         hostile[random.below(headers)] = static_cast<std::uint8_t>(random.next());
       }

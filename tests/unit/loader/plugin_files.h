@@ -7,7 +7,7 @@
 
 #include <filesystem>
 #include <fstream>
-#include <iterator>
+#include <sstream>
 #include <string>
 
 #include "core/base/bytes.h"
@@ -24,8 +24,9 @@ inline fs::path fixture(const std::string& name) {
 
 inline Bytes contents(const fs::path& file) {
   std::ifstream in{file, std::ios::binary};
-  const std::string text{std::istreambuf_iterator<char>(in), {}};
-  return to_bytes(text);
+  std::ostringstream text;
+  text << in.rdbuf();
+  return to_bytes(text.view());
 }
 
 /// A new empty directory that is gone when the test is.

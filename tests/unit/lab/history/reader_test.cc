@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "apps/lab/history/model.h"
+#include "tests/support/repetitions.h"
 #include "tests/unit/lab/history/random_history.h"
 
 namespace parley::history::testing {
@@ -125,7 +126,7 @@ TEST(ReaderTest, AnyBytesGiveFaultsOrAHistory) {
   const std::string text = as_text(RandomHistory{RandomShape{.operations = 10}, 9}.make());
   Prng random{17};
   std::size_t refused = 0;
-  for (int i = 0; i < 5'000; ++i) {
+  for (std::uint64_t i = 0; i < repetitions(5'000); ++i) {
     std::string bytes = text;
     for (std::uint64_t n = 1 + random.below(4); n > 0; --n) {
       const std::size_t at = random.below(bytes.size());
@@ -140,7 +141,7 @@ TEST(ReaderTest, AnyBytesGiveFaultsOrAHistory) {
     understand(history, Model::KeyValue, faults);
     refused += faults.has_errors() ? 1 : 0;
   }
-  EXPECT_GT(refused, 2'500U);
+  EXPECT_GT(refused, repetitions(2'500));
 }
 
 }  // namespace

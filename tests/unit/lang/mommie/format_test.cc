@@ -169,7 +169,7 @@ TEST(FormatTest, DependsOnTokensAlone) {
     TokenList list = tokenize(source, diagnostics);
     list.comments.clear();
     const std::string plain = scattered(source.text, list, prng, Scatter::Spaces);
-    for (int i = 0; i < 20; ++i) {
+    for (std::uint64_t i = 0; i < repetitions(20); ++i) {
       EXPECT_EQ(formatted(scattered(source.text, list, prng, Scatter::Lines)), formatted(plain));
     }
   }

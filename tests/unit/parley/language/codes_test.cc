@@ -27,7 +27,8 @@ const std::set<std::string> without_example = {"M0001", "M0012", "M0106", "M0159
                                                "M0203", "M0204", "M0219"};
 
 std::set<std::string> codes_in_sources(char letter) {
-  const std::regex code{"\"(" + std::string{letter} + "\\d{4})\""};
+  const std::string start{'"', letter};
+  const std::regex code{start + "\\d{4}\""};
   std::set<std::string> codes;
   std::vector<fs::path> files;
   for (const char* folder : {"core", "apps"}) {
@@ -38,9 +39,8 @@ std::set<std::string> codes_in_sources(char letter) {
   }
   for (const fs::path& file : files) {
     const std::string text = mommie::file_content(file);
-    for (std::sregex_iterator at{text.begin(), text.end(), code}; at != std::sregex_iterator{};
-         ++at) {
-      codes.insert((*at)[1]);
+    for (auto at = text.find(start); at != std::string::npos; at = text.find(start, at + 1)) {
+      if (std::regex_match(text.substr(at, 7), code)) codes.insert(text.substr(at + 1, 5));
     }
   }
   return codes;

@@ -3,6 +3,7 @@
 // An editor that gives something another name finds every place where it is used: the program is
 // as right as before.
 #include "apps/parley/language/document.h"
+#include "tests/support/repetitions.h"
 #include "tests/unit/lang/properties/sources.h"
 
 namespace parley::language {
@@ -40,8 +41,10 @@ bool has_errors(const Document& document) {
 
 template <class Symbols>
 void expect_renames(const Document& document, const Symbols& symbols) {
+  std::uint64_t declared = 0;
   for (const auto& symbol : symbols) {
     if (!symbol.span.somewhere() || symbol.span.source != 0) continue;
+    if (declared++ % 10 >= repetitions(10)) continue;  // ASan renames every tenth symbol.
     const Document again{renamed(document, symbol.span)};
     EXPECT_FALSE(has_errors(again)) << symbol.description << '\n'
                                     << render_diagnostics(again.diagnostics(), again.files());

@@ -8,6 +8,7 @@
 #include "plugins/topology/sst/sst.h"
 #include "plugins/topology/token_ring/token_ring.h"
 #include "plugins/topology/tree/tree.h"
+#include "tests/support/repetitions.h"
 
 namespace parley {
 namespace {
@@ -33,7 +34,8 @@ void keeps_the_rules(Options options, bool repeats = false) {
   descriptor.name = "topology";
   if (!repeats) descriptor.guarantees = PARLEY_GUARANTEE_FOLDS_ONCE;
   const auto factory = std::make_shared<Factory<Topology, Options>>(options, repeats);
-  for (const Finding& finding : check_topology({&descriptor, factory})) {
+  const std::uint64_t seeds = repetitions(topology_seeds_count);
+  for (const Finding& finding : check_topology_seeds({&descriptor, factory}, seeds)) {
     EXPECT_TRUE(finding.passed) << finding.rule << ": " << finding.detail;
   }
 }
