@@ -7,6 +7,7 @@
 readonly lint_exempt=tests/scripts/lint_exempt.txt
 # Versions before 21 also run every check on the system headers, which takes several times as long.
 readonly clang_tidy_versions=(22 21 20 19 18)
+readonly heap_on_huge_pages=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864
 
 clang_tidy() { versioned_command clang-tidy "${clang_tidy_versions[@]}"; }
 
@@ -63,16 +64,22 @@ tidy_units() {
 
 # run_clang_tidy FILE...: reports findings in these files only, not in other headers they include.
 run_clang_tidy() {
-  local filter
+  local filter compiler precompiled
   filter="/($(IFS='|' && echo "$*"))\$"
-  configure_clang build-lint -DCMAKE_UNITY_BUILD=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON \
-    -DPARLEY_WERROR=OFF
-  compile build-lint generated_headers
+  # clang-tidy reads only those precompiled headers that its own version of clang wrote, at the same
+  # optimization level. A Debug build has one level for all files.
+  compiler=$(dirname "$(readlink -f "$(command -v "$(clang_tidy)")")")/clang++
+  # When the compiler of a folder changes, CMake forgets the other options.
+  grep -q -s -F "=$compiler" build-lint/CMakeCache.txt || rm -rf build-lint
+  configure build-lint -DCMAKE_CXX_COMPILER="$compiler" -DCMAKE_UNITY_BUILD=OFF \
+    -DCMAKE_BUILD_TYPE=Debug -DPARLEY_WERROR=OFF
+  mapfile -t precompiled < <(ninja -C build-lint -t targets all | sed -n 's/\.pch: .*/.pch/p')
+  compile build-lint generated_headers "${precompiled[@]}" || return
   say "clang-tidy on $# files"
   # xargs appends each unit's main file, followed by an -include option for each of its other files.
   tidy_units "$@" | sed -E 's/ +/ --extra-arg=-include/g' |
-    xargs -L 1 -P "$(nproc)" "$(clang_tidy)" -p build-lint --quiet --header-filter="$filter" \
-      --extra-arg="-I$PWD/build-lint/generated" 2>&1 |
+    GLIBC_TUNABLES=$heap_on_huge_pages xargs -L 1 -P "$(nproc)" "$(clang_tidy)" -p build-lint \
+      --quiet --header-filter="$filter" --extra-arg="-I$PWD/build-lint/generated" 2>&1 |
     sed -E '/^[0-9]+ warnings? generated\.$/d'
 }
 
@@ -103,7 +110,6 @@ verb_lint() {
   local sources c_sources scripts javascript python_files ruby_files failed=()
   verb_setup
   ensure_packages clang-format shellcheck "$(any_of "${clang_tidy_versions[@]/#/clang-tidy-}")"
-  ensure_clang
   check_exempt_list || failed+=("the exempt list")
   if (($# > 0)); then
     mapfile -t sources < <(printf '%s\n' "$@" | grep -E '\.(cc|h|c|c\.in)$')
