@@ -63,7 +63,8 @@ sanitize_thread() {
   configure_sanitized build-tsan thread
   rm -rf "$reports"
   mkdir "$reports"
-  TSAN_OPTIONS="${TSAN_OPTIONS:-}:log_path='$reports/process'" PARLEY_TEST_TOOLS=$PWD/build/bin/parley \
+  TSAN_OPTIONS="${TSAN_OPTIONS:-}:log_path='$reports/process'" \
+    PARLEY_TEST_TOOLS=$PWD/build/bin/parley \
     run_programs build-tsan "${programs[@]}" || status=$?
   if compgen -G "$reports/*" >/dev/null; then
     cat "$reports"/* >&2

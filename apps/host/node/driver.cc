@@ -11,10 +11,10 @@
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
 #include "apps/host/storage/trace_writer.h"
+#include "apps/service/engine_tick.h"
 #include "apps/trace/trace.h"
 #include "core/base/overloaded.h"
 #include "core/kernel/kernel_notes.h"
-#include "core/objects/engine.h"
 
 namespace parley {
 namespace {
@@ -52,13 +52,6 @@ std::size_t size_of(const NodeOutput& output) {
   }
   for (const NodeOutput::Told& told : output.outputs) size += sizeof(told) + told.value.size();
   return size;
-}
-
-bool repeats_engine_tick(const TimerKey& fired, const NodeOutput& output) {
-  return fired.owner == TimerKey::Owner::Machine && fired.timer == timer_engine_tick.value &&
-         std::ranges::any_of(output.timers, [&](const NodeOutput::TimerChange& change) {
-           return change.key == fired && change.set && change.min == ObjectEngine::tick;
-         });
 }
 
 }  // namespace
@@ -420,10 +413,8 @@ void Driver::fire_due_timers(SteadyClock::time_point now) {
   for (auto moment = timers_.next(); moment && *moment <= now; moment = timers_.next()) {
     const TimerKey due = *timers_.take_due(now);
     step(NodeTimerFired{due});
-    // The engine counts a call's timeout in ticks, so late wake-ups must not add up. Ticks that
-    // were missed entirely are dropped, or a stall would end calls whose answers are still unread.
     if (!failed_ && repeats_engine_tick(due, output_)) {
-      timers_.set(due, now + ObjectEngine::tick - (now - *moment) % ObjectEngine::tick);
+      timers_.set(due, now + time_to_next_engine_tick(now - *moment));
     }
     fired = true;
   }
