@@ -53,7 +53,7 @@ parley_add_plugin(backend multi_paxos
   backend/multi_paxos/applied.cc backend/multi_paxos/calls.cc backend/multi_paxos/election.cc
   backend/multi_paxos/follower.cc backend/multi_paxos/leader.cc backend/multi_paxos/reconfiguration.cc
   backend/multi_paxos/recovery.cc backend/multi_paxos/state.cc backend/multi_paxos/transfer.cc
-  backend/multi_paxos/durability.cc)
+  backend/multi_paxos/durability.cc backend/multi_paxos/damaged_log.cc backend/multi_paxos/repair.cc)
 
 parley_add_plugin(backend caspaxos
   backend/caspaxos/plugin.cc backend/caspaxos/caspaxos.cc backend/caspaxos/acceptor.cc
@@ -126,11 +126,12 @@ target_compile_options(parley_store_disk PRIVATE $<$<CXX_COMPILER_ID:GNU>:-fno-g
 parley_add_plugin(store rocksdb
   store/rocksdb/plugin.cc store/rocksdb/rocksdb.cc store/rocksdb/layout.cc
   store/rocksdb/wal_scan.cc store/rocksdb/engine.cc store/rocksdb/rows.cc store/rocksdb/inspect.cc
+  store/rocksdb/scrub.cc store/rocksdb/remains.cc
   LIBRARIES RocksDB::rocksdb-shared parley_store_disk)
 parley_add_plugin(store journal
   store/journal/plugin.cc store/journal/journal.cc store/journal/change.cc
   store/journal/frame.cc store/journal/log_file.cc store/journal/file_reader.cc
-  store/journal/log_reader.cc store/journal/scan.cc
+  store/journal/log_reader.cc store/journal/scan.cc store/journal/scrub.cc store/journal/remains.cc
   LIBRARIES parley_store_disk)
 parley_add_plugin(store faulty
   store/faulty/plugin.cc store/faulty/faulty.cc store/faulty/faults.cc store/faulty/frame.cc

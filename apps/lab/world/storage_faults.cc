@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/api/checkpoint.h"
 #include "core/api/refinement.h"
 #include "core/kernel/log_entry.h"
 #include "core/kernel/recovery/guard.h"
@@ -57,6 +58,17 @@ bool StorageFaults::inject(FaultClass fault, PrincipalId node, Prng& prng) {
   if (!candidates_.contains(node) || damaged_.contains(node) || !is_minority(node)) return false;
   const std::uint64_t batches = world_.disk(node).synced();
   if (batches == 0) return false;
+  if (fault == FaultClass::BitRot) {
+    const std::uint64_t kind = prng.below(4);
+    if (kind == 0) {
+      request_checkpoints(node, prng);
+      return false;
+    }
+    if (kind > 1 && LostRecords::are_repairable(tables_, node)) {
+      lose_records(node, prng);
+      return true;
+    }
+  }
   Disk after = world_.disk(node).as_of(0);
   bool only_peers_know = false;
   const bool hits_last_append = fault != FaultClass::LostFile && prng.below(2) == 0;
@@ -96,6 +108,51 @@ PrincipalSet StorageFaults::damaged() const {
   PrincipalSet nodes;
   for (const auto& [node, disk] : damaged_) nodes.insert(node);
   return nodes;
+}
+
+/// What the scrub does when it finds the damage while the node runs.
+void StorageFaults::request_checkpoints(PrincipalId node, Prng& prng) {
+  constexpr RequestId of_no_caller{0x0FFF'FFFF};
+  for (const InstanceRoute* route : recovery::guarded_objects(tables_, node)) {
+    world_.submit(node, route->id, of_no_caller, port_checkpoint,
+                  SharedBytes{Bytes(prng.below(2))});
+  }
+}
+
+void StorageFaults::lose_records(PrincipalId node, Prng& prng) {
+  constexpr unsigned polls_for_repair = 20;
+  const auto damage = [&](PrincipalId victim) {
+    world_.crash(victim, false);
+    damaged_.emplace(victim, world_.disk(victim));
+    return LostRecords{world_.disk(victim), tables_, victim, prng};
+  };
+  // The guard of a node that is recovering takes further damage for an unbounded loss.
+  const auto is_sound = [&](PrincipalId each) {
+    return candidates_.contains(each) && votes(each) &&
+           LostRecords::are_repairable(tables_, each) &&
+           world_.disk(each).synced() == world_.disk(each).appended();
+  };
+  const std::vector<PrincipalId> peers = peers_of(tables_, node);
+  const PrincipalId second = peers[prng.below(peers.size())];
+  const bool hits_two =
+      damaged_.empty() && !may_lose_ && !members_change_ && is_sound(node) && is_sound(second);
+  LostRecords first = damage(node);
+  if (!hits_two) return;
+  lost_records_ = {{node, std::move(first)}, {second, damage(second)}};
+  polls_until_put_back_ = polls_for_repair;
+  world_.restart(second);
+}
+
+void StorageFaults::put_records_back() {
+  std::erase_if(lost_records_, [&](const auto& each) { return !damaged_.contains(each.first); });
+  if (lost_records_.empty() || --polls_until_put_back_ > 0) return;
+  for (const auto& [node, records] : std::exchange(lost_records_, {})) {
+    if (!records.remain_on(world_.disk(node))) continue;
+    const bool runs = world_.alive(node);
+    if (runs) world_.crash(node, false);
+    records.put_back(world_.disk(node));
+    if (runs) world_.restart(node);
+  }
 }
 
 bool StorageFaults::is_minority(PrincipalId node) const {
@@ -172,6 +229,7 @@ void StorageFaults::poll() {
         votes(node) && is_checked(node) && !must_refuse(node) && disk.synced() == disk.appended();
     entry = recovered ? damaged_.erase(entry) : std::next(entry);
   }
+  put_records_back();
 }
 
 bool StorageFaults::must_refuse(PrincipalId node) const {

@@ -6,6 +6,9 @@
 //
 // A node that refuses to go on gets its latest directory back, as the first step of its procedure
 // tells an operator to do.
+//
+// Bit rot may also take single records of one member more than a minority. That can destroy every
+// copy of an entry, so records that stay unrepaired become readable again after a while.
 #pragma once
 
 #include <map>
@@ -13,6 +16,7 @@
 #include <string>
 
 #include "apps/lab/plan.h"
+#include "apps/lab/world/lost_records.h"
 #include "apps/lab/world/world.h"
 #include "core/kernel/tables.h"
 
@@ -45,6 +49,9 @@ class StorageFaults {
   std::string not_voting(const PrincipalSet& ignored) const;
 
  private:
+  void request_checkpoints(PrincipalId node, Prng& prng);
+  void lose_records(PrincipalId node, Prng& prng);
+  void put_records_back();
   bool is_minority(PrincipalId node) const;
   bool peers_would_notice(PrincipalId node, const Disk& older) const;
   bool votes(PrincipalId node) const;
@@ -56,7 +63,9 @@ class StorageFaults {
   bool members_change_;
   std::function<bool(PrincipalId)> may_lose_;
   bool has_shrunk_ = false;  ///< To fewer than three members, of which one is no minority.
-  std::map<PrincipalId, Disk> damaged_;  ///< With the disk that each had before.
+  std::map<PrincipalId, Disk> damaged_;              ///< With the disk that each had before.
+  std::map<PrincipalId, LostRecords> lost_records_;  ///< Only of more than a minority.
+  unsigned polls_until_put_back_ = 0;
 };
 
 }  // namespace parley

@@ -191,6 +191,10 @@ void RecoveryGuard::read_log(const Recovered& recovered) {
 }
 
 void RecoveryGuard::read_record(ByteView record) {
+  if (record.empty()) {  // It was lost, and perhaps so was the progress of a backend's recovery.
+    for (auto& [instance, request] : own_.recoveries) request.last_append_only = false;
+    return;
+  }
   Reader in{record};
   const std::uint8_t format = in.u8();
   if (in.flag()) own_ = read_message<Own>(in);

@@ -34,6 +34,9 @@ void MultiPaxos::on_submit(const Submit& submit, Effects& effects) {
     return;
   }
   if (submit.port == port_suspect_fork) return on_suspect_fork(submit);
+  if (submit.port == port_checkpoint) {  // Only while the log is damaged.
+    return effects.push_back(CheckpointResult{}.reply_to(submit.request));
+  }
   branches_.refuse(submit, 0, effects);
 }
 

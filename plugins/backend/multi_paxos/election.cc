@@ -128,6 +128,7 @@ void MultiPaxos::remember_promise(Ballot ballot, Duration owed) {
     out.varint(restored_.episode);
     out.varint(restored_.promised);
     write_position(out, restored_.floor);
+    if (restored_.discarded_log) out.flag(true);
   }
   replica_.remember(std::move(facts));
 }

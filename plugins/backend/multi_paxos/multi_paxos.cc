@@ -9,7 +9,8 @@
 namespace parley::multi_paxos {
 
 MultiPaxos::MultiPaxos(const Object& initial, const Options& options)
-    : options_(options),
+    : initial_(initial),
+      options_(options),
       replica_(initial, {.times = ballots,
                          .snapshot_after = options.snapshot_after,
                          .suffix_dropped = &notes::suffix_dropped,
@@ -27,13 +28,14 @@ MultiPaxos::MultiPaxos(const Object& initial, const Options& options)
 /// What a snapshot stands for was decided in earlier steps, so that a crash after this one seldom
 /// finds decisions that nobody has seen.
 void MultiPaxos::begin_step(Effects& effects) {
+  if (damaged_) return;  // A snapshot would drop the records that a repair needs.
   const Leader* role = std::get_if<Leader>(&role_);
   replica_.compact(role != nullptr ? needed_to_catch_up(role->peers, log().base()) : std::nullopt,
                    effects);
 }
 
 void MultiPaxos::step(const Input& input, Effects& effects) {
-  const bool checkpoints = replica_.take_checkpoint_input(input, effects);
+  const bool checkpoints = !damaged_ && replica_.take_checkpoint_input(input, effects);
   if (!std::holds_alternative<Start>(input)) begin_step(effects);
   if (checkpoints) return;
   std::visit(
@@ -63,7 +65,7 @@ void MultiPaxos::on_start(const Start& start, Effects& effects) {
   self_ = start.self;
   told_ = start.membership;
   told_epoch_ = start.membership->epoch;
-  const Bytes facts = replica_.recover(start.recovered, start.membership, effects);
+  const Bytes facts = recover_log(start, effects);
   if (start.background_writes) replica_.allow_background_writes();
   if (!facts.empty()) {
     Reader kept{facts};
@@ -71,6 +73,7 @@ void MultiPaxos::on_start(const Start& start, Effects& effects) {
     owed_ = Duration{static_cast<std::int64_t>(kept.varint())};
     if (kept.remaining() > 0) {
       restored_ = {kept.varint(), kept.varint(), read_position(kept, ballots)};
+      restored_.discarded_log = kept.remaining() > 0 && kept.flag();
     }
   }
   announce_members(effects);
@@ -88,6 +91,9 @@ void MultiPaxos::on_deliver(const Deliver& deliver, Effects& effects) {
         if (!message) return malformed(deliver.issuer, deliver.type, effects);
         (this->*handler)(deliver.issuer, *std::move(message), effects);
       };
+  if (damaged_ && !recovery_) return late(deliver.issuer, deliver.type, effects);
+  if (deliver.type == AskRepair::type) return handle(&MultiPaxos::on_ask_repair);
+  if (deliver.type == RepairPart::type) return handle(&MultiPaxos::on_repair_part);
   if (deliver.type == AskRecovery::type) return handle(&MultiPaxos::on_ask_recovery);
   if (deliver.type == RecoveryAnswer::type) return handle(&MultiPaxos::on_recovery_answer);
   if (abstains() && deliver.type != AskResign::type) {
@@ -133,6 +139,7 @@ void MultiPaxos::on_timer(TimerId timer, Effects& effects) {
   if (timer == timer_wait) return on_wait_over(effects);
   if (timer == timer_recovery) return ask_recovery(effects);
   if (timer == timer_recovery_wait) return on_recovery_wait_over(effects);
+  if (timer == timer_offers) return offers_.clear();
   if (timer == timer_pushes) {
     if (std::holds_alternative<Leader>(role_)) advance_commit(effects);
     return;

@@ -21,6 +21,7 @@
 #include "core/api/managed_object.h"
 #include "core/api/node_delays.h"
 #include "core/api/replica_status.h"
+#include "plugins/backend/multi_paxos/damaged_log.h"
 #include "plugins/backend/multi_paxos/messages.h"
 #include "plugins/backend/multi_paxos/notes.h"
 #include "plugins/backend/multi_paxos/options.h"
@@ -43,6 +44,7 @@ inline constexpr TimerId timer_recovery{9};
 inline constexpr TimerId timer_recovery_wait{10};
 inline constexpr TimerId timer_ask_index{11};
 inline constexpr TimerId timer_repeat_index{12};
+inline constexpr TimerId timer_offers{13};
 
 /// Messages with entries that a follower may owe an answer to.
 inline constexpr std::size_t window_messages = 4;
@@ -169,9 +171,23 @@ class MultiPaxos final : public Machine,
   };
   /// What the latest recovery found.
   struct Restored {
-    std::uint64_t episode = 0;  ///< 0: there was none.
-    Ballot promised = 0;        ///< The member may have voted in any ballot up to this one.
-    Position floor{};           ///< Its log may have reached this far.
+    std::uint64_t episode = 0;   ///< 0: there was none.
+    Ballot promised = 0;         ///< The member may have voted in any ballot up to this one.
+    Position floor{};            ///< Its log may have reached this far.
+    bool discarded_log = false;  ///< It gave up a damaged log, and has not caught up yet.
+  };
+  /// What this member sends to one with a damaged log.
+  struct Offer {
+    std::vector<RunStart> runs{};
+    SharedBytes bytes{};
+    std::uint64_t fingerprint = 0;
+  };
+  /// An offer that this member is receiving.
+  struct Download {
+    PrincipalId source{};
+    std::uint64_t offer = 0;
+    Bytes bytes{};
+    std::uint64_t idle_rounds = 0;
   };
   struct SuspectedFork {
     RequestId request{};
@@ -291,7 +307,11 @@ class MultiPaxos final : public Machine,
 
   // Recovery from lost data (recovery.cc).
   bool abstains() const { return recovery_ && !recovery_->restored; }
-  bool may_lead() const { return !abstains() && log().tip() >= restored_.floor; }
+  bool may_lead() const { return !abstains() && !damaged_ && log().tip() >= restored_.floor; }
+  /// Whether more than the last append is missing. Precondition: the member recovers.
+  bool has_lost_log() const {
+    return !recovery_->loss.last_append_only || damaged_ || restored_.discarded_log;
+  }
   void on_recovery_request(const Submit& submit, Effects& effects);
   void ask_recovery(Effects& effects);
   void on_recovery_wait_over(Effects& effects);
@@ -309,6 +329,16 @@ class MultiPaxos final : public Machine,
   void on_suspect_fork(const Submit& submit);
   void skip_ballots(const Submit& submit);
   bool overwrites_fork(const AcceptEntries& message) const;
+
+  // Repair of a damaged log (repair.cc).
+  Bytes recover_log(const Start& start, Effects& effects);
+  void continue_repair(Effects& effects);
+  void ask_repair(Effects& effects) const;
+  void on_ask_repair(PrincipalId issuer, AskRepair message, Effects& effects);
+  void on_repair_part(PrincipalId issuer, RepairPart message, Effects& effects);
+  void adopt_repaired_log(Effects& effects);
+  void discard_damaged_log(Effects& effects);
+  void encode_repair(StateWriter& out) const;
 
   // Calls (calls.cc).
   void on_submit(const Submit& submit, Effects& effects);
@@ -350,6 +380,7 @@ class MultiPaxos final : public Machine,
   static void encode_role(StateWriter& out, const Leader& role);
   void encode_recovery(StateWriter& out) const;
 
+  const Object& initial_;
   Options options_;
   PrincipalId self_{};
 
@@ -362,6 +393,9 @@ class MultiPaxos final : public Machine,
   // Volatile.
   Role role_;
   std::optional<Recovery> recovery_{};
+  std::optional<DamagedLog> damaged_{};  ///< While it is set, `replica_` is empty.
+  std::optional<Download> download_{};
+  std::map<PrincipalId, Offer> offers_{};
   std::optional<SuspectedFork> fork_{};
   Ballot seen_ = 0;                 ///< The latest ballot that anybody told of.
   std::optional<Ballot> leader_{};  ///< The ballot whose leader was heard of, lately.

@@ -43,6 +43,8 @@ enum class Mutation {
   RecoveryInOneRound,       ///< Recovery does not ask again after another member lost data.
   RecoveryLowersAnyFloor,   ///< A floor is lowered although a quorum lost its data.
   RecoveryIgnoresFork,      ///< A returning member lets a forked history replace its own.
+  RecoveryJoinsAnyLog,      ///< A gap is filled with entries whose ballots are not compared.
+  RecoveryTrustsLostEnd,    ///< A damaged log counts as whole although its last record is lost.
   ReadIndexUnconfirmed,  ///< A leader gives a follower its commit index without lease or question.
   ReadIgnoresIndex,      ///< A follower answers a read before it has applied the leader's index.
   ReadSharesEarlierRequest,  ///< A read uses the answer to a request that was sent before it came.

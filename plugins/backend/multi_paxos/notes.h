@@ -116,6 +116,11 @@ inline constexpr NoteDeclaration abstained{
 inline constexpr NoteDeclaration quorum_lost{
     "multi_paxos_quorum_lost", "Recovery cannot finish because a quorum of members lost data.",
     "others"};
+inline constexpr NoteDeclaration gap_filled{
+    "multi_paxos_gap_filled", "Another member supplied entries that a damaged log had lost.",
+    "issuer index"};
+inline constexpr NoteDeclaration log_repaired{
+    "multi_paxos_log_repaired", "This member has filled the gaps of its damaged log.", "index"};
 inline constexpr NoteDeclaration log_went_back{"multi_paxos_log_went_back",
                                                "A follower lacks entries that it had acknowledged.",
                                                "follower acknowledged has"};
@@ -172,6 +177,8 @@ inline constexpr const NoteDeclaration* all[] = {
     &abstained,
     &quorum_lost,
     &log_went_back,
+    &gap_filled,
+    &log_repaired,
 };
 
 }  // namespace parley::multi_paxos::notes

@@ -10,6 +10,7 @@ namespace {
 class Factory final : public BackendFactory {
  public:
   std::uint32_t invokes_per_pull_max() const override { return 0; }
+  bool repairs_gaps() const override { return true; }
   std::unique_ptr<Machine> create(const BackendSpec& spec) const override {
     return std::make_unique<MultiPaxos>(spec.initial, options_of(spec));
   }

@@ -28,11 +28,11 @@ void MultiPaxos::on_recovery_request(const Submit& submit, Effects& effects) {
   if (std::holds_alternative<Leader>(role_)) step_down(effects);
   if (std::holds_alternative<Candidate>(role_)) lose_campaign(0, effects);
   await_writes(effects);
-  recovery_ = Recovery{
-      .request = submit.request,
-      .loss = *request,
-      .restored = restored_.episode == request->episode || mutated(Mutation::RecoveryVotesAtOnce),
-      .peers = describe_for_recovery().members};
+  recovery_ = Recovery{.request = submit.request,
+                       .loss = *request,
+                       .restored = (restored_.episode == request->episode && !damaged_) ||
+                                   mutated(Mutation::RecoveryVotesAtOnce),
+                       .peers = describe_for_recovery().members};
   effects.push_back(Note{&notes::recovery_begun, {request->last_append_only ? 1u : 0u}});
   // The member may have forgotten that it acknowledged a lease.
   const Duration silence = std::max(options_.lease_wait, owed_);
@@ -89,7 +89,7 @@ RecoveryAnswer MultiPaxos::describe_for_recovery() const {
     if (at->index <= commit()) break;
   }
   answer.abstains = abstains();
-  if (recovery_ && !recovery_->loss.last_append_only) {
+  if (recovery_ && has_lost_log()) {
     answer.lost_episode = recovery_->loss.episode;
   } else if (!recovery_ && !may_lead()) {
     answer.lost_episode = restored_.episode;
@@ -163,7 +163,7 @@ std::optional<MultiPaxos::RecoveryRound> MultiPaxos::complete_round() const {
   const bool has_one = !recovery_->answers.empty() && mutated(Mutation::RecoveryFromOneAnswer);
   if (!missing.empty() && !has_one) return std::nullopt;
   // A committed entry may have been on the lost disks alone.
-  const bool self_lost = !recovery_->loss.last_append_only && latest.members.contains(self_);
+  const bool self_lost = has_lost_log() && latest.members.contains(self_);
   round.quorum_lost = round.lost.size() + (self_lost ? 1 : 0) >= latest.quorum;
   // A member that lost its disk during this round may have committed an entry after the others
   // answered. The next round begins after that loss, so its answers include the entry.
@@ -184,6 +184,7 @@ void MultiPaxos::restore_from_all(Effects& effects) {
   recovery_->lost_before = std::move(round->lost);
   recovery_->answers.clear();
   ++recovery_->round;
+  if (quorum_lost && damaged_) continue_repair(effects);
 }
 
 void MultiPaxos::lower_floor(Effects& effects) {
@@ -206,8 +207,10 @@ void MultiPaxos::restore(Ballot promised, Position floor, Effects& effects) {
   if (mutated(Mutation::RecoveryWithoutFloor)) floor = {};
   promised = std::max(promised, promised_);
   recovery_->restored = true;
-  restored_ = {recovery_->loss.episode, promised, std::max(floor, restored_.floor)};
+  restored_ = {recovery_->loss.episode, promised, std::max(floor, restored_.floor),
+               restored_.discarded_log};
   remember_promise(promised, owed_);
+  if (damaged_) discard_damaged_log(effects);
   const Position last = log().tip();
   effects.push_back(Note{&ado_notes::restored, {promised, last.time, last.version}});
   set_election_timer(effects);
@@ -222,6 +225,7 @@ void MultiPaxos::finish_recovery(Effects& effects) {
   if (!recovery_ || !recovery_->restored) return;
   // No leader sends its log to a node that is not a member.
   if (!may_lead() && latest_answer().members.contains(self_)) return;
+  if (std::exchange(restored_.discarded_log, false)) remember_promise(promised_, owed_);
   effects.push_back(Note{&notes::recovery_finished, {log().last()}});
   effects.push_back(Reply{recovery_->request, {}});
   effects.push_back(CancelTimer{timer_recovery});

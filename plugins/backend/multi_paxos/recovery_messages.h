@@ -52,4 +52,64 @@ struct RecoveryAnswer {
   }
 };
 
+/// Where a run of entries begins that follows a gap in a damaged log.
+struct RunStart {
+  Index first = 1;
+  Ballot ballot = 0;            ///< Of that entry; 0 if the run only marks the end of the log.
+  bool follows_commit = false;  ///< The entry before it is known to be committed.
+
+  static void fields(auto& message, auto&& field) {
+    field(message.first, NumberForm{.least = 1, .most = entry_index_max});
+    field(message.ballot, as_ballot_or_none);
+    field(message.follows_commit, as_flag);
+  }
+  friend bool operator==(const RunStart&, const RunStart&) = default;
+};
+
+inline constexpr std::size_t runs_asked_max = 4'096;
+
+struct RunStartsForm {
+  void write(Writer& out, const std::vector<RunStart>& runs) const {
+    out.varint(runs.size());
+    for (const RunStart& run : runs) write_message(out, run);
+  }
+  std::vector<RunStart> read(Reader& in) const {
+    std::vector<RunStart> runs;
+    for (std::uint64_t left = NumberForm{.most = runs_asked_max}.read(in); left > 0 && in.ok();
+         --left) {
+      runs.push_back(read_message<RunStart>(in));
+    }
+    return runs;
+  }
+};
+
+/// Asks for a log that leads to one of these runs (repair.cc).
+struct AskRepair {
+  static constexpr StatementType type{20};
+  std::vector<RunStart> runs{};
+  std::uint64_t offer = 0;   ///< The fingerprint of the offer that the issuer is receiving.
+  std::uint64_t offset = 0;  ///< How much of it has arrived.
+
+  static void fields(auto& message, auto&& field) {
+    field(message.runs, RunStartsForm{});
+    field(message.offer, as_number);
+    field(message.offset, as_number);
+  }
+};
+
+struct RepairPart {
+  static constexpr StatementType type{21};
+  std::uint64_t offer = 0;
+  std::uint64_t offset = 0;
+  bool last = false;
+  SharedBytes bytes{};
+
+  static void fields(auto& message, auto&& field) {
+    field(message.offer, as_number);
+    field(message.offset, as_number);
+    field(message.last, as_flag);
+    field(message.bytes, BytesForm{ImageParts::part_size});
+  }
+};
+
 }  // namespace parley::multi_paxos

@@ -53,7 +53,9 @@ void MultiPaxos::encode(StateWriter& out) const {
 }
 
 void MultiPaxos::encode_recovery(StateWriter& out) const {
-  out.flag(fork_.has_value());
+  const bool repairs = damaged_ || !offers_.empty();
+  out.u8(static_cast<std::uint8_t>((fork_ ? 1 : 0) | (repairs ? 2 : 0)));
+  if (repairs) encode_repair(out);
   if (fork_) write_all(out, std::array{fork_->request.value, fork_->last});
   out.flag(recovery_.has_value());
   if (!recovery_) return;

@@ -99,6 +99,26 @@ void File::drop_cached_pages() const {
   ::posix_fadvise(descriptor_, 0, 0, POSIX_FADV_DONTNEED);
 }
 
+void File::drop_cached_pages_before(std::uint64_t end) const {
+  const auto pages = static_cast<off_t>(end) / ::getpagesize();
+  if (pages > 0) ::posix_fadvise(descriptor_, 0, pages * ::getpagesize(), POSIX_FADV_DONTNEED);
+}
+
+/// It asks for no timestamps, because Linux would then update them at the next write.
+Status File::check_in_place() {
+  struct statx found {};
+  if (inode_ == 0) {
+    if (::statx(descriptor_, "", AT_EMPTY_PATH, STATX_INO, &found) != 0) return failed("stat");
+    inode_ = found.stx_ino;
+  }
+  const bool exists = ::statx(AT_FDCWD, path_.c_str(), 0, STATX_INO, &found) == 0;
+  if (exists ? found.stx_ino == inode_ : errno == EACCES) return {};
+  if (!exists && errno != ENOENT) return failed("stat");
+  return Error{ErrorCode::Io, path_.string() + ": the file was " +
+                                  (exists ? "replaced" : "removed") +
+                                  " while it was being written"};
+}
+
 Error File::failed(const char* call) const {
   return {ErrorCode::Io, path_.string() + ": " + call + " failed: " + std::strerror(errno)};
 }
@@ -131,6 +151,16 @@ Result<std::vector<fs::path>> list_files(const fs::path& directory) {
   }
   std::sort(files.begin(), files.end());
   return files;
+}
+
+std::string describe_if_missing(const fs::path& path, std::uint64_t size) {
+  std::error_code failure;
+  const std::uintmax_t found = fs::file_size(path, failure);
+  if (failure == std::errc::no_such_file_or_directory)
+    return path.string() + ": the file is missing";
+  if (failure || found >= size) return {};
+  return path.string() + ": the file was shortened from " + std::to_string(size) + " to " +
+         std::to_string(found) + " bytes";
 }
 
 StoreReport intact_report(std::span<const fs::path> files) {

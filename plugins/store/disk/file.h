@@ -31,6 +31,7 @@ class File {
   File& operator=(File&& other) noexcept {
     std::swap(path_, other.path_);
     std::swap(descriptor_, other.descriptor_);
+    std::swap(inode_, other.inode_);
     return *this;
   }
 
@@ -50,12 +51,17 @@ class File {
   /// Makes the next reads come from the disk. After a failed sync, the page cache may hold data
   /// that was never written.
   void drop_cached_pages() const;
+  /// The same for the whole pages before `end`, so that an append finds its page in the cache.
+  void drop_cached_pages_before(std::uint64_t end) const;
+  /// Fails if the path no longer leads to this file. Writes to it would still succeed.
+  Status check_in_place();
 
  private:
   Error failed(const char* call) const;
 
   std::filesystem::path path_;
   int descriptor_ = -1;
+  std::uint64_t inode_ = 0;  ///< 0 until check_in_place needs it.
 };
 
 /// Makes the names in a directory durable.
@@ -63,6 +69,9 @@ Status sync_directory(const std::filesystem::path& directory);
 Status remove_file(const std::filesystem::path& path);
 /// The regular files of a directory, sorted by name.
 Result<std::vector<std::filesystem::path>> list_files(const std::filesystem::path& directory);
+
+/// Describes a file that is missing, or has fewer than `size` bytes. Empty otherwise.
+std::string describe_if_missing(const std::filesystem::path& path, std::uint64_t size);
 
 /// An Intact report with the number and the total size of the files.
 StoreReport intact_report(std::span<const std::filesystem::path> files);

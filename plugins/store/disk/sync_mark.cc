@@ -119,6 +119,13 @@ Status SyncMarkFile::write(const SyncMark& mark) {
   return file_.write_at(serial_ % 2 * slot_size, slot_);
 }
 
+std::string SyncMarkFile::find_damage() {
+  if (const Status here = file_.check_in_place(); !here) return here.error().message;
+  const Result<Bytes> content = file_.read_all();
+  if (content && decode_slots(*content).valid == 2) return {};
+  return file_.path().string() + ": the record of the last sync is damaged";
+}
+
 Status SyncMarkFile::write_durably(const SyncMark& mark) {
   for (int slot = 0; slot < 2; ++slot) {
     if (Status written = write(mark); !written) return written;

@@ -48,6 +48,8 @@ class SyncMarkFile {
   Status write(const SyncMark& mark);
   /// Writes and syncs one slot after the other.
   Status write_durably(const SyncMark& mark);
+  /// What is wrong with the open file; empty if it is in place and both slots are valid.
+  std::string find_damage();
 
  private:
   File file_;

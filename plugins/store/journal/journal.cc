@@ -6,7 +6,9 @@
 
 #include "core/base/assert.h"
 #include "plugins/store/disk/sync_mark.h"
+#include "plugins/store/journal/remains.h"
 #include "plugins/store/journal/scan.h"
+#include "plugins/store/journal/scrub.h"
 
 namespace parley::journal {
 namespace {
@@ -19,6 +21,8 @@ constexpr std::size_t kept_capacity_max = std::size_t{1} << 20;
 constexpr std::uint64_t idle_files_max = 4;
 /// Removed files beyond this number are freed at once, to spare file descriptors.
 constexpr std::size_t removed_files_max = 256;
+/// One frame in this many states where every log ends.
+constexpr std::uint64_t frames_per_statement = 16;
 
 class Journal final : public Store {
  public:
@@ -67,6 +71,7 @@ class Journal final : public Store {
                          {file_.number(), file_.end(), file_.end() + before},
                          buffer_.size() - before);
     }
+    if ((file_.last_frame() + 1) % frames_per_statement == 0) state_log_ends(out);
     if (Status written = file_.append(buffer_, mark_.synced); !written) {
       return fail(written.error());
     }
@@ -79,6 +84,7 @@ class Journal final : public Store {
     if (failed_) return *failed_;
     if (mark_.synced == file_.last_frame()) return {};
     if (Status synced = file_.sync(); !synced) return fail(synced.error());
+    if (Status here = file_.check_in_place(); !here) return fail(here.error());
     mark_.synced_before = std::exchange(mark_.synced, file_.last_frame());
     mark_.file_size = file_.size();
     Status done = mark_file_.write(mark_);
@@ -92,7 +98,30 @@ class Journal final : public Store {
     return std::make_shared<std::vector<disk::File>>(std::exchange(removed_, {}));
   }
 
+  StoreScrub begin_scrub() override { return scrub_of(directory_, files_); }
+
+  Result<std::string> find_missing_file() override {
+    if (failed_) return *failed_;
+    if (Status here = file_.check_in_place(); !here) return fail(here.error());
+    for (const auto& [number, end] : files_) {
+      std::string missing = disk::describe_if_missing(
+          path_of(directory_, number), number == file_.number() ? file_.size() : end);
+      if (!missing.empty()) return missing;
+    }
+    return mark_file_.find_damage();
+  }
+
+  void stop_compacting() override { moves_logs_ = false; }
+
  private:
+  /// Truncations that remove nothing. They show that damage in an earlier frame did not take the
+  /// last records of a log that is rarely written.
+  void state_log_ends(Writer& out) const {
+    for (const auto& [instance, places] : places_) {
+      write_change_head(out, instance, ChangeKind::TruncateSuffix, places.next());
+    }
+  }
+
   Error fail(Error error) {
     failed_ = std::move(error);
     return *failed_;
@@ -191,6 +220,7 @@ class Journal final : public Store {
   /// An instance that seldom writes must not keep all later files. Once most of what they hold
   /// is obsolete, a log that needs the oldest file is copied to the next one.
   std::vector<InstanceId> logs_to_move(FileNumber newest) const {
+    if (!moves_logs_) return {};
     const FileNumber oldest = oldest_needed(newest);
     std::uint64_t kept = 0;
     for (auto file = files_.lower_bound(oldest); file != files_.end(); ++file) kept += file->second;
@@ -214,6 +244,7 @@ class Journal final : public Store {
   std::vector<disk::File> removed_;  ///< Still open, so that their blocks are not freed yet.
   Bytes buffer_;
   bool opened_ = false;
+  bool moves_logs_ = true;
   std::optional<Error> failed_;
 };
 
@@ -235,6 +266,10 @@ Result<std::unique_ptr<Store>> Factory::open(const fs::path& directory,
 Result<std::unique_ptr<Store>> Factory::open_damaged(const fs::path& directory,
                                                      const Config& config) const {
   return open_journal(directory, config, /*accept_damage=*/true);
+}
+
+std::vector<LogRemains> Factory::read_remains(const fs::path& directory, const Config&) const {
+  return remains_of(directory);
 }
 
 Result<StoreReport> Factory::inspect(const fs::path& directory, const Config&) const {

@@ -19,6 +19,8 @@ class Factory final : public StoreFactory {
                               const Config& config) const override;
   Result<std::unique_ptr<Store>> open_damaged(const std::filesystem::path& directory,
                                               const Config& config) const override;
+  std::vector<LogRemains> read_remains(const std::filesystem::path& directory,
+                                       const Config& config) const override;
 };
 
 }  // namespace parley::journal

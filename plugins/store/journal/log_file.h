@@ -44,6 +44,7 @@ class LogFile {
   /// its new places. Precondition: the file is not published yet.
   Result<Places> copy_log(InstanceId instance, const Places& places);
   Status sync() { return file_.sync(); }
+  Status check_in_place() { return file_.check_in_place(); }
   /// Makes the file durable under its final name.
   Status publish();
   /// Removes the zeros after the end marker. Nothing is appended afterwards.

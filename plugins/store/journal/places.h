@@ -87,6 +87,7 @@ class Places {
     records_bytes_ += bytes;
   }
   void truncate(std::uint64_t from) {
+    if (from > last_) return;
     last_ = std::min(last_, std::max(from, trimmed_ + 1) - 1);
     run_ended_ = true;
     forget(records_.upper_bound(last_), records_.end());

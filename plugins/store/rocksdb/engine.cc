@@ -68,6 +68,14 @@ engine::Options engine_options(std::uint64_t segment_bytes) {
   return options;
 }
 
+bool is_about_the_machine(const engine::Status& status) {
+  const std::string text = status.ToString();
+  for (const char* cause : {"Permission denied", "Too many open files", "Cannot allocate memory"}) {
+    if (text.find(cause) != std::string::npos) return true;
+  }
+  return false;
+}
+
 Database open_database(engine::Options options, const std::string& directory, bool read_only) {
   Database opened;
   opened.filter = std::make_shared<StopAtGap>();

@@ -24,6 +24,9 @@ inline ByteView view(const engine::Slice& bytes) {
 
 engine::Options engine_options(std::uint64_t segment_bytes);
 
+/// Whether RocksDB failed because of the machine, and not because of what the files hold.
+bool is_about_the_machine(const engine::Status& status);
+
 struct Database {
   engine::Status status;
   std::shared_ptr<engine::WalFilter> filter{};

@@ -24,15 +24,6 @@ Bytes content_of(const fs::path& path) {
   return content ? std::move(*content) : Bytes{};
 }
 
-/// Whether RocksDB failed because of the machine, and not because of what the files hold.
-bool is_about_the_machine(const engine::Status& status) {
-  const std::string text = status.ToString();
-  for (const char* cause : {"Permission denied", "Too many open files", "Cannot allocate memory"}) {
-    if (text.find(cause) != std::string::npos) return true;
-  }
-  return false;
-}
-
 class Inspector {
  public:
   Inspector(fs::path directory, std::vector<fs::path> files)
@@ -156,11 +147,10 @@ class Inspector {
       disk::add_finding(
           found_.report, Condition::TornTail,
           file + ": the last append is incomplete, at byte " + std::to_string(wal.damage->offset));
-    } else if (mark.may_be_stale()) {
-      // A log file has no end marker, so one that lost whole batches looks intact.
+    } else if (mark.may_be_stale() && wal.ends_in_zeros) {
+      // The file's size is synced with each batch, so it serves as the end marker.
       disk::add_finding(found_.report, Condition::TornTail,
-                        file + ": the machine stopped while the store was open, so the last " +
-                            "append may be missing");
+                        file + ": the last append is incomplete: the file ends in zeros");
     }
   }
 

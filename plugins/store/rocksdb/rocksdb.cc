@@ -10,7 +10,9 @@
 #include "core/base/overloaded.h"
 #include "plugins/store/disk/sync_mark.h"
 #include "plugins/store/rocksdb/inspect.h"
+#include "plugins/store/rocksdb/remains.h"
 #include "plugins/store/rocksdb/rows.h"
+#include "plugins/store/rocksdb/scrub.h"
 #include "plugins/store/rocksdb/wal_scan.h"
 
 namespace parley::rocksdb {
@@ -149,7 +151,28 @@ class RocksDb final : public Store {
     if (failed_) return *failed_;
     if (mark_.synced == sequence_) return {};
     if (Status synced = sync_log(); !synced) return synced;
+    if (Status here = remember_failure(log_file_.check_in_place()); !here) return here;
     return segment_used_ < segment_bytes_ ? Status{} : next_segment();
+  }
+
+  StoreScrub begin_scrub() override {
+    const bool has_batches = mark_.synced > log_file_begin_;
+    return scrub_of({live_files(db()), log_file_.path(), has_batches ? mark_.synced : 0});
+  }
+
+  Result<std::string> find_missing_file() override {
+    if (failed_) return *failed_;
+    if (Status here = remember_failure(log_file_.check_in_place()); !here) return here.error();
+    for (const auto& [path, size] : live_files(db())) {
+      std::string missing = disk::describe_if_missing(path, size);
+      // A compaction may just have removed it.
+      if (!missing.empty() && live_files(db()).contains(path)) return missing;
+    }
+    return mark_file_.find_damage();
+  }
+
+  void stop_compacting() override {
+    db().SetOptions({{"disable_auto_compactions", "true"}}).PermitUncheckedError();
   }
 
  private:
@@ -206,6 +229,7 @@ class RocksDb final : public Store {
     options.allow_write_stall = true;
     if (auto status = db().Flush(options); !status.ok()) return fail("flush", status);
     segment_used_ = 0;
+    log_file_begin_ = mark_.synced;
     return record_log_file();
   }
 
@@ -213,6 +237,10 @@ class RocksDb final : public Store {
   Status record_log_file() {
     std::unique_ptr<engine::LogFile> file;
     if (auto status = db().GetCurrentWalFile(&file); !status.ok()) return fail("flush", status);
+    Result<disk::File> opened =
+        disk::File::open(directory_ + file->PathName(), disk::File::Mode::Read);
+    if (!opened) return remember_failure(opened.error());
+    log_file_ = std::move(*opened);
     mark_.newest_file = file->LogNumber();
     mark_.synced_before = mark_.synced;
     mark_.boot = disk::current_boot();
@@ -239,6 +267,8 @@ class RocksDb final : public Store {
   std::uint64_t digest_ = 0;    ///< Of all logs, as in Summary.
   disk::SyncMark mark_;
   disk::SyncMarkFile mark_file_;
+  disk::File log_file_;               ///< The one that RocksDB writes.
+  std::uint64_t log_file_begin_ = 0;  ///< The last sequence number in earlier log files.
   std::map<InstanceId, Log> logs_;
   engine::WriteBatch batch_;
   bool opened_ = false;
@@ -285,6 +315,12 @@ Result<std::unique_ptr<Store>> Factory::open(const std::filesystem::path& direct
 Result<std::unique_ptr<Store>> Factory::open_damaged(const std::filesystem::path& directory,
                                                      const Config& config) const {
   return open_store(directory, config, /*accept_damage=*/true);
+}
+
+std::vector<LogRemains> Factory::read_remains(const std::filesystem::path& directory,
+                                              const Config& config) const {
+  return remains_of(directory,
+                    engine_options(static_cast<std::uint64_t>(config.integer("segment_size"))));
 }
 
 Result<StoreReport> Factory::inspect(const std::filesystem::path& directory,

@@ -22,21 +22,32 @@ constexpr std::uint8_t batch_log_data = 3;
 constexpr std::size_t batch_header_size = 12;  // Sequence, count.
 constexpr std::size_t watermark_size = 8;
 
-consteval std::array<std::uint32_t, 256> make_crc_table() {
-  std::array<std::uint32_t, 256> table{};
+/// Table k has the CRC of each byte when k zero bytes follow it.
+using CrcTables = std::array<std::array<std::uint32_t, 256>, 8>;
+
+consteval CrcTables make_crc_tables() {
+  CrcTables tables{};
   for (std::uint32_t i = 0; i < 256; ++i) {
     std::uint32_t crc = i;
-    for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1) ^ ((crc & 1) != 0 ? 0x82F63B78u : 0u);
-    table[i] = crc;
+    for (auto& table : tables) {
+      for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1) ^ ((crc & 1) != 0 ? 0x82F63B78u : 0u);
+      table[i] = crc;
+    }
   }
-  return table;
+  return tables;
 }
 
 /// CRC-32C, rotated and offset as the log format stores it.
 std::uint32_t masked_crc(ByteView bytes) {
-  static constexpr std::array<std::uint32_t, 256> table = make_crc_table();
+  static constexpr CrcTables tables = make_crc_tables();
   std::uint32_t crc = 0xFFFFFFFF;
-  for (const std::uint8_t byte : bytes) crc = (crc >> 8) ^ table[(crc ^ byte) & 0xFF];
+  for (; bytes.size() >= 8; bytes = bytes.subspan(8)) {
+    const std::uint64_t before = std::exchange(crc, 0);
+#pragma GCC unroll 8
+    for (std::size_t i = 0; i < 8; ++i)
+      crc ^= tables[7 - i][(bytes[i] ^ (before >> (8 * i))) & 0xFF];
+  }
+  for (const std::uint8_t byte : bytes) crc = (crc >> 8) ^ tables[0][(crc ^ byte) & 0xFF];
   crc = ~crc;
   return ((crc >> 15) | (crc << 17)) + 0xA282EAD8;
 }
@@ -77,7 +88,7 @@ class WalReader {
       if (const std::optional<Fragment> fragment = fragment_at(block.subspan(at))) {
         take(*fragment);
         at += header_size + fragment->payload.size();
-        intact_end_ = block_offset_ + at;
+        scan_.intact_end = intact_end_ = block_offset_ + at;
       } else if (at >= written) {
         after_zeros_ = true;
         break;
@@ -90,6 +101,7 @@ class WalReader {
   }
 
   void finish() {
+    scan_.ends_in_zeros = after_zeros_;
     if (batch_open_) damaged();
   }
 
@@ -105,6 +117,11 @@ class WalReader {
     // A batch that never ended, or an end without its beginning.
     if (begins == batch_open_) damaged();
     if (begins) note_watermark(fragment.payload);
+    if (scan_.on_batch && (begins || batch_open_)) {
+      if (begins) batch_.clear();
+      batch_.insert(batch_.end(), fragment.payload.begin(), fragment.payload.end());
+      if (fragment.type == type_full || fragment.type == type_last) scan_.on_batch(batch_);
+    }
     batch_open_ = fragment.type == type_first || (fragment.type == type_middle && batch_open_);
   }
 
@@ -119,6 +136,7 @@ class WalReader {
 
   const std::filesystem::path& file_;
   WalScan& scan_;
+  Bytes batch_;
   std::uint64_t block_offset_ = 0;
   std::uint64_t intact_end_ = 0;  ///< Of the last intact fragment.
   bool after_zeros_ = false;
@@ -141,23 +159,36 @@ void scan_wal(const std::filesystem::path& file, ByteView content, WalScan& scan
   reader.finish();
 }
 
-Result<WalScan> scan_wal_files(const std::filesystem::path& directory) {
+Status scan_wal(const disk::File& file, WalScan& scan,
+                const std::function<bool(std::uint64_t)>& pace) {
+  Bytes block(block_size);
+  WalReader reader{file.path(), scan};
+  for (std::uint64_t at = 0;; at += block_size) {
+    const Result<std::size_t> count = file.read_at(at, block);
+    if (!count) return count.error();
+    reader.read_block(ByteView{block}.first(*count));
+    if (!pace(*count)) return {};
+    if (*count < block_size) break;
+  }
+  reader.finish();
+  return {};
+}
+
+std::pair<std::uint64_t, std::uint64_t> sequences_of(ByteView batch) {
+  Reader header{batch};
+  const std::uint64_t first = header.u64();
+  return {first, first + header.u32()};
+}
+
+Result<WalScan> scan_wal_files(const std::filesystem::path& directory, WalScan scan) {
   const Result<std::vector<std::filesystem::path>> files = disk::list_files(directory);
   if (!files) return files.error();
-  WalScan scan;
-  Bytes block(block_size);
   for (const std::filesystem::path& path : *files) {
     if (path.extension() != ".log") continue;
     const Result<disk::File> file = disk::File::open(path, disk::File::Mode::Read);
     if (!file) return file.error();
-    WalReader reader{path, scan};
-    for (std::uint64_t at = 0;; at += block_size) {
-      const Result<std::size_t> count = file->read_at(at, block);
-      if (!count) return count.error();
-      reader.read_block(ByteView{block}.first(*count));
-      if (*count < block_size) break;
-    }
-    reader.finish();
+    if (Status read = scan_wal(*file, scan, [](std::uint64_t) { return true; }); !read)
+      return read.error();
   }
   return scan;
 }

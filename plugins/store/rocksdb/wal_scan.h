@@ -12,11 +12,13 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <string>
 
 #include "core/base/bytes.h"
 #include "core/base/result.h"
+#include "plugins/store/disk/file.h"
 
 namespace parley::rocksdb {
 
@@ -30,6 +32,10 @@ struct WalScan {
   std::optional<WalDamage> damage{};
   /// The highest sequence number that some intact batch says was synced.
   std::uint64_t synced_through = 0;
+  bool ends_in_zeros = false;    ///< The last file does. RocksDB writes none there.
+  std::uint64_t intact_end = 0;  ///< The offset after the last intact fragment.
+  /// If set, it is called with every whole batch, also after damage.
+  std::function<void(ByteView batch)> on_batch{};
 };
 
 /// What a batch's first entry, its log data, holds.
@@ -38,7 +44,14 @@ Bytes encode_watermark(std::uint64_t synced_through);
 /// Effect: adds what the log in `content`, read from `file`, says.
 void scan_wal(const std::filesystem::path& file, ByteView content, WalScan& scan);
 
+/// The same for an open file. It stops after a block for whose size `pace` returns false.
+Status scan_wal(const disk::File& file, WalScan& scan,
+                const std::function<bool(std::uint64_t)>& pace);
+
+/// The sequence numbers of a batch: the first one, and the one after its last.
+std::pair<std::uint64_t, std::uint64_t> sequences_of(ByteView batch);
+
 /// Scans all log files of `directory`, oldest first. Fails only if one cannot be read.
-Result<WalScan> scan_wal_files(const std::filesystem::path& directory);
+Result<WalScan> scan_wal_files(const std::filesystem::path& directory, WalScan scan = {});
 
 }  // namespace parley::rocksdb

@@ -44,6 +44,20 @@ TEST_P(StorageSimulation, NodesThatTrustTheirStoresBreakSafety) {
   }));
 }
 
+TEST(StorageSimulationSeeds, TwoOfThreeMembersFillTheGapsInTheirLogs) {
+  const SimulatedDeployment lab{"kv_multi_paxos_3.toml"};
+  Plan plan{.swarm = false, .workloads = {{.asking = Asking::Call, .clients = 12}}};
+  plan.faults = {{.fault = FaultClass::BitRot, .every_ticks = 100, .lasts_ticks = {1, 50}},
+                 {.fault = FaultClass::Partition, .every_ticks = 400}};
+  const CampaignReport report =
+      run_campaign(*lab.simulator, plan, {.seeds = 60, .jobs = 2}, [](const CampaignReport&) {});
+  for (const RunReport& run : report.violations) {
+    ADD_FAILURE() << "seed " << run.seed << ": " << run.violation->message;
+  }
+  EXPECT_TRUE(report.notes.contains("multi_paxos_gap_filled"));
+  EXPECT_TRUE(report.notes.contains("multi_paxos_log_repaired"));
+}
+
 // Goal: peers do not count the records that a node may still lose in a crash.
 TEST(StorageSimulationSeeds, LostBackgroundWritesAreNoDataLoss) {
   const SimulatedDeployment lab{"kv_multi_paxos_3.toml"};

@@ -15,11 +15,14 @@ class ScriptedMember {
  public:
   static constexpr std::uint64_t episode = 77;
 
-  explicit ScriptedMember(const testing::ClusterOptions& options)
-      : machine_(options.machine(initial_)) {
-    const Recovered nothing;
+  explicit ScriptedMember(const testing::ClusterOptions& options) : options_(options) {
+    restart({});
+  }
+
+  void restart(const Recovered& log) {
+    machine_ = options_.machine(initial_);
     step(Start{PrincipalId{0},
-               std::make_shared<const Membership>(testing::membership_of(1, {0, 1, 2})), nothing});
+               std::make_shared<const Membership>(testing::membership_of(1, {0, 1, 2})), log});
   }
 
   static Ballot ballot(std::uint64_t round, std::uint32_t owner) {
@@ -81,10 +84,25 @@ class ScriptedMember {
   }
 
  private:
+  testing::ClusterOptions options_;
   testing::Journal initial_;
   std::unique_ptr<Machine> machine_;
   Effects effects_;
 };
+
+/// One record for each entry, of these ballots. Each knows the entry `lag` before it as committed.
+inline Recovered log_of(const std::vector<Ballot>& entries, Index lag,
+                        const std::set<Index>& lost = {}) {
+  Recovered log;
+  for (Index index = 1; index <= entries.size(); ++index) {
+    const LogEntry entry{entries[index - 1], EntryKind::Method, SharedBytes{Bytes(index, 1)}};
+    const SharedBytes record = encode_record(
+        ChangeRecord{.commit = index - std::min(index, lag), .first = index, .entries = {entry}});
+    log.records.push_back(
+        {LogIndex{index}, lost.contains(index) ? Bytes{} : to_bytes(record.view())});
+  }
+  return log;
+}
 
 namespace recovery_rules {
 
@@ -190,6 +208,34 @@ inline bool catches_up_a_shortened_log(Member& member) {
   return again && again->previous == 0 && again->entries.size() == 1;
 }
 
+/// Member 2 has lost its disk, and member 1 offers these uncommitted entries from index 1 on.
+inline bool votes_after_repair(Member& member, const Recovered& damaged,
+                               const std::vector<LogEntry>& offered) {
+  member.restart(damaged);
+  member.lose_data(true);
+  const SharedBytes offer = written_before(encode_image({}, testing::Journal{}),
+                                           [&](Writer& out) { write_entries(out, offered); });
+  member.receive(1, RepairPart{.offer = 1, .last = true, .bytes = offer});
+  for (std::uint64_t round = 1; round <= 3; ++round) {
+    member.answer(1, {.round = round});
+    member.answer(2, {.round = round, .lost_episode = 5, .abstains = true});
+  }
+  return member.votes_for(Member::ballot(9, 1), {Member::ballot(8, 1), 1});
+}
+
+inline bool fills_gap_only_from_same_ballot(Member& member) {
+  const Ballot own = Member::ballot(2, 2);
+  const Recovered damaged = log_of({own, own}, 2, {1});
+  return !votes_after_repair(member, damaged, {{Member::ballot(1, 1)}}) &&
+         votes_after_repair(member, damaged, {{own}}) &&
+         !member.votes_for(Member::ballot(10, 1), {own, 1});
+}
+
+inline bool distrusts_lost_end(Member& member) {
+  const Ballot own = Member::ballot(2, 2);
+  return !votes_after_repair(member, log_of({own, own}, 1, {2}), {{own}});
+}
+
 struct Rule {
   const char* name;
   bool (*holds)(Member&);
@@ -206,6 +252,8 @@ inline constexpr std::array all = {
     Rule{"recovery_lowers_unreachable_floor", lowers_unreachable_floor},
     Rule{"recovery_keeps_floor_at_quorum_loss", keeps_floor_at_quorum_loss},
     Rule{"recovery_barrier_commits_without_it", leader_commits_without_it},
+    Rule{"repair_compares_ballots", fills_gap_only_from_same_ballot},
+    Rule{"repair_distrusts_lost_end", distrusts_lost_end},
     Rule{"fork_keeps_entries", keeps_entries_of_a_fork},
     Rule{"shortened_log_is_caught_up", catches_up_a_shortened_log},
 };

@@ -33,5 +33,34 @@ TEST(MultiPaxosRecoveryTest, AnswersToAnotherEpisodeRestoreNothing) {
   EXPECT_FALSE(member.accepts(leader));
 }
 
+// Goal: no third copy is needed, whichever two different records are lost.
+TEST(DamagedLogTest, OfTwoLogsWithDifferentGapsOneBecomesWhole) {
+  const testing::Journal initial;
+  const auto members = std::make_shared<const Membership>(testing::membership_of(1, {0, 1, 2}));
+  const std::vector<Ballot> entries(7, ScriptedMember::ballot(1, 1));
+  const auto content = [](const DamagedLog& log) {
+    LogReplica replica = log.prefix();
+    Effects unused;
+    replica.commit_to(replica.log().last(), unused, [](Index, const Bytes&) {});
+    return encode_image(replica.place(), replica.state());
+  };
+  for (const Index lag : {1U, 3U}) {
+    const DamagedLog intact{initial, log_of(entries, lag), members};
+    for (Index later = 2; later <= entries.size(); ++later) {
+      for (Index earlier = 1; earlier < later; ++earlier) {
+        SCOPED_TRACE(std::to_string(earlier) + " and " + std::to_string(later));
+        DamagedLog first{initial, log_of(entries, lag, {earlier}), members};
+        const DamagedLog second{initial, log_of(entries, lag, {later}), members};
+        ASSERT_FALSE(first.is_whole() || second.is_whole());
+        EXPECT_TRUE(DamagedLog::make_offer(first.prefix(), second.runs()).empty());
+        const SharedBytes offer = DamagedLog::make_offer(second.prefix(), first.runs());
+        EXPECT_FALSE(first.take_offer(offer.view().first(3)));
+        ASSERT_TRUE(first.take_offer(offer) && first.is_whole());
+        EXPECT_EQ(content(first), content(intact));
+      }
+    }
+  }
+}
+
 }  // namespace
 }  // namespace parley::multi_paxos

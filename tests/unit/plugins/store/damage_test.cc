@@ -141,6 +141,32 @@ class DamageTest : public DurableStoreTest<Factory> {
     }
   }
 
+  /// Opens the filled store again, and writes one more record.
+  std::unique_ptr<Store> reopen() {
+    auto store = Base::open(this->directory_, segment_size).value();
+    const StoreChange change{busy, {Append{SharedBytes{record(++count_, size_)}}}};
+    EXPECT_TRUE(store->recover(busy).ok() && store->append({&change, 1}).ok() &&
+                store->sync().ok());
+    return store;
+  }
+  static std::string find_damage(Store& store) {
+    const std::string missing = store.find_missing_file().value();
+    return missing.empty() ? store.begin_scrub()([](std::uint64_t) { return true; }) : missing;
+  }
+  /// Damages the record in every file of a copy that holds it.
+  fs::path copy_without(std::size_t number) {
+    fs::path copy = this->image();
+    for (const fs::path& file : files()) {
+      const std::size_t at = content_of(file).find(text_of(record(number, 1'000)));
+      if (at != std::string::npos) Base::flip_byte(copy / file.filename(), at + 500);
+    }
+    return copy;
+  }
+  fs::path newest_log() const {
+    const std::vector<fs::path> all = files();
+    return *std::find_if(all.rbegin(), all.rend(), is_log);
+  }
+
   std::size_t count_ = 0;
   std::size_t size_ = 0;
 };
@@ -248,6 +274,76 @@ TYPED_TEST(DamageTest, AStaleMarkIsNotDamage) {
     this->overwrite(copy / "synced", 0, mark);
     EXPECT_EQ(this->inspect(copy).condition, Condition::Intact);
     EXPECT_EQ(this->intact_prefix(copy), 5u);
+  }
+}
+
+TYPED_TEST(DamageTest, APowerFailureLeavesIntactFilesIntactAndShowsAZeroedEnd) {
+  this->fill(5, 100, /*killed=*/true);
+  make_mark_stale(this->directory_, this->is_journal ? 3 : 2);
+  EXPECT_EQ(this->inspect(this->directory_).condition, Condition::Intact);
+  const fs::path log = this->newest_log();
+  const std::size_t used = this->used_size(log);
+  for (std::size_t at = used - 1; at > used - 220; --at) {
+    this->overwrite(log, at, std::string(1, '\0'));
+    EXPECT_EQ(this->inspect(this->directory_).condition, Condition::TornTail) << at;
+  }
+}
+
+TYPED_TEST(DamageTest, AnOpenStoreFindsDamageToEachOfItsFiles) {
+  this->fill(20, 5'000);
+  const auto store = this->reopen();
+  for (const fs::path& file : this->files()) {
+    const auto is_named = [&] { return this->find_damage(*store).find(file) != std::string::npos; };
+    ASSERT_EQ(this->find_damage(*store), "");
+    const std::size_t used = this->used_size(file);
+    for (const std::size_t at : {std::size_t{0}, used / 2, used * 9 / 10}) {
+      this->flip_byte(file, at);
+      EXPECT_TRUE(is_named()) << file << " at " << at;
+      this->flip_byte(file, at);
+    }
+    if (file == this->newest_log()) continue;
+    fs::rename(file, this->scratch_ / "away");
+    EXPECT_TRUE(is_named()) << file;
+    fs::rename(this->scratch_ / "away", file);
+  }
+}
+
+TYPED_TEST(DamageTest, AScrubBlamesNoFileThatChangesMeanwhile) {
+  this->fill(20, 5'000);
+  const auto store = this->reopen();
+  const auto write_on = [&](std::uint64_t) {
+    const StoreChange changes[] = {{busy, {Append{SharedBytes{Bytes(20'000, 1)}}}},
+                                   {busy, {Snapshot{LogIndex{this->count_++}, {}}}}};
+    EXPECT_TRUE(store->append(changes).ok() && store->sync().ok());
+    EXPECT_EQ(store->find_missing_file().value(), "");
+    return true;
+  };
+  for (int pass = 0; pass < 6; ++pass) EXPECT_EQ(store->begin_scrub()(write_on), "");
+}
+
+TYPED_TEST(DamageTest, NoSyncSucceedsOnceTheLogFileIsReplacedByACopy) {
+  this->fill(3, 10);
+  const auto store = this->reopen();
+  fs::rename(this->image() / this->newest_log().filename(), this->newest_log());
+  std::size_t next = 1;
+  ASSERT_TRUE(this->append_next(*store, next).ok());
+  EXPECT_FALSE(store->sync().ok());
+  EXPECT_FALSE(store->find_missing_file().ok());
+}
+
+TYPED_TEST(DamageTest, TheRemainsLackOnlyTheDamagedRecord) {
+  this->fill(36, 5'000);
+  for (const std::size_t lost : {3U, 20U, 30U, 36U}) {
+    const std::vector<LogRemains> all =
+        TypeParam{}.read_remains(this->copy_without(lost), this->config());
+    ASSERT_EQ(all.size(), 2U) << lost;
+    EXPECT_EQ(all[0].log.records.size(), 35U) << lost;
+    for (const Recovered::Record& each : all[0].log.records) {
+      EXPECT_TRUE(each.bytes == this->record(each.index.value, 5'000)) << each.index.value;
+    }
+    // Damage to the last append may have taken a record of any log.
+    for (const LogRemains& remains : all) EXPECT_EQ(remains.has_end, lost != 36) << lost;
+    EXPECT_EQ(all[1].log.snapshot_chunks, std::vector<Bytes>{this->record(0, 9)});
   }
 }
 

@@ -176,14 +176,6 @@ TEST_F(RocksDbTest, AMissingLastRecordIsAnError) {
   expect_refused(directory_, directory_, "differ from their summary");
 }
 
-TEST_F(RocksDbTest, AfterAPowerFailureTheEndOfTheLogIsInDoubt) {
-  fill(5, 0);
-  const Config config{{{"segment_size", std::int64_t{8 << 20}}}};
-  EXPECT_EQ(Factory{}.inspect(directory_, config)->condition, StoreReport::Condition::TornTail);
-  EXPECT_EQ(intact_prefix(directory_), 5u);
-  EXPECT_EQ(Factory{}.inspect(directory_, config)->condition, StoreReport::Condition::Intact);
-}
-
 // Goal: RocksDB skips a zeroed block, and must not keep the unsynced batches after it.
 TEST_F(RocksDbTest, UnsyncedBatchesAfterAnUnwrittenBlockAreDropped) {
   fill(5, 300);
