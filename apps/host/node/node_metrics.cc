@@ -15,6 +15,8 @@
 #include "apps/host/node/recovery_monitor.h"
 #include "apps/host/node/reload_status.h"
 #include "apps/host/node/service_host.h"
+#include "apps/host/node/store_scrubber.h"
+#include "apps/host/node/stored_proofs.h"
 #include "apps/host/os/metrics.h"
 #include "core/kernel/kernel_notes.h"
 #include "core/objects/engine_notes.h"
@@ -252,6 +254,8 @@ std::string NodeService::metrics() const {
   if (divergence_ != nullptr) divergence_->add_metrics(out);
   if (recovery_ != nullptr) recovery_->add_metrics(out);
   if (reloads_ != nullptr) reloads_->add_metrics(out);
+  if (scrubber_ != nullptr) scrubber_->add_metrics(out);
+  if (proofs_ != nullptr) proofs_->add_metrics(out);
   out.process();
   return out.text();
 }

@@ -15,6 +15,7 @@
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/node/node_runtime.h"
 #include "apps/host/node/object_call.h"
+#include "apps/host/node/stored_proofs.h"
 #include "apps/host/os/log.h"
 #include "apps/service/resp_settings.h"
 
@@ -62,6 +63,7 @@ void NodeRuntime::use_keys(const Reload& next) {
   current_ = next;
   links_->reload(next);
   driver_->reload(next);
+  proofs_->on_keys();
   reload_status_.on_keys(*next.keys);
   // The next start recognises the data directory by a secret that the node has now.
   const ClusterRecord record = cluster_record(tables_, setup_.self);

@@ -7,6 +7,8 @@
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/node/divergence_guard.h"
 #include "apps/host/node/node_reporter.h"
+#include "apps/host/node/store_scrubber.h"
+#include "apps/host/node/stored_proofs.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
 #include "apps/service/resp_settings.h"
@@ -170,6 +172,7 @@ void NodeRuntime::start() {
 void NodeRuntime::boot(Boot boot) {
   boot.background_writes = stores_->durable();  // Otherwise a write is done within its step.
   driver_->boot(boot);
+  watch_stored_data();
   recovery_->start();
   links_->dial(companions());
   objects_->start();
@@ -179,6 +182,15 @@ void NodeRuntime::boot(Boot boot) {
   reporter_->start(client_port_.get());
   tick_.start_after(tick_interval);
   setup_.ready();
+}
+
+void NodeRuntime::watch_stored_data() {
+  scrubber_ = std::make_shared<StoreScrubber>(loop_, tables_, *driver_, *stores_,
+                                              [this](const Error& error) { finish(error); });
+  scrubber_->start();
+  service_->tell_of(*scrubber_);
+  proofs_ = std::make_shared<StoredProofs>(loop_, driver_->node());
+  service_->tell_of(*proofs_);
 }
 
 /// Whom it will surely have something to say to. Who only hosts an object talks to its members,

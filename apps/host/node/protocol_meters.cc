@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <string>
 
-#include "apps/assembly/runners/role_runner.h"
+#include "apps/host/node/hosted_role.h"
 #include "apps/host/os/metrics.h"
 #include "apps/service/object_status.h"
 #include "core/kernel/kernel_notes.h"
@@ -15,13 +15,6 @@ namespace {
 
 /// After the stages of a rule, the kernel sends to all recipients until the publication ends.
 constexpr std::uint64_t final_stage = 0;
-
-/// Null unless the machine runs a role, as a program or as the backend of an object.
-const RoleMachine* role_machine_of(const Machine* machine) {
-  if (const auto* program = dynamic_cast<const RoleMachine*>(machine)) return program;
-  const auto* backend = dynamic_cast<const RoleRunner*>(backend_in(machine));
-  return backend == nullptr ? nullptr : &backend->role_machine();
-}
 
 /// The length of the longest dissemination chain that this node may use.
 std::size_t stages_count_of(const Tables& tables, PrincipalId self) {

@@ -7,6 +7,7 @@
 #include "apps/assembly/reload_rules.h"
 #include "apps/host/keys/key_epochs.h"
 #include "apps/host/keys/load_keys.h"
+#include "apps/host/keys/proof_keys.h"
 #include "apps/host/node/node_runtime.h"
 #include "apps/host/os/log.h"
 #include "apps/host/storage/cluster_record.h"
@@ -64,6 +65,7 @@ Result<Reload> with_keys(const std::shared_ptr<const Tables>& tables, PrincipalI
   if (Status own = check_directory(directory, cluster_record(*tables, node)); !own) {
     return own.error();
   }
+  if (Status kept = check_proof_keys(deployment, node); !kept) return kept.error();
   return Reload{encode_settings(tables->deployment), tables, std::move(*keys)};
 }
 

@@ -10,11 +10,15 @@
 #include <cerrno>
 #include <cstring>
 
+#include "apps/host/keys/proof_keys.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
 #include "apps/host/os/replace_file.h"
 #include "apps/host/storage/data_loss.h"
 #include "apps/host/storage/divergence_record.h"
+#include "apps/host/storage/repairable_store.h"
+#include "apps/host/storage/store_remains.h"
+#include "apps/host/storage/store_replacement.h"
 #include "apps/service/resp_settings.h"
 #include "core/api/store_damage.h"
 #include "core/kernel/recovery/policy.h"
@@ -81,7 +85,11 @@ Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId s
   stores->lock_ = *lock;
   const Result<ClusterRecord> record = claim_directory(directory, cluster_record(tables, self));
   if (!record) return record.error();
+  if (Status kept = check_proof_keys(tables.deployment, self); !kept) return kept.error();
   stores->record_ = *record;
+  for (const auto& [name, number] : record->stores) {
+    if (Status resumed = resume_replacement(directory / name); !resumed) return resumed.error();
+  }
   stores->loss_ = read_loss_marker(directory);
   stores->has_marker_ = stores->loss_ != DataLoss::None;
   if (Status moved = stores->give_up_diverged(); !moved) return moved.error();
@@ -114,12 +122,84 @@ Result<std::size_t> Stores::open_store(const InstanceRoute& instance) {
   const std::filesystem::path place = directory_ / instance.store.name;
   if (Status made = make_directory_durably(place); !made) return made.error();
   Result<std::unique_ptr<Store>> store = factory->durable()
-                                             ? open_checked(*factory, instance.store)
+                                             ? open_durable(*factory, instance.store)
                                              : factory->open(place, instance.store.config);
   if (!store) return store.error();
   stores_.push_back({instance.store, std::move(*store)});
   durable_ = durable_ || factory->durable();
   return stores_.size() - 1;
+}
+
+Result<std::unique_ptr<Store>> Stores::open_durable(const StoreFactory& factory,
+                                                    const PluginUse& use) {
+  Result<std::unique_ptr<Store>> opened = open_checked(factory, use);
+  if (!opened) return opened;
+  auto store = std::make_unique<RepairableStore>(factory, directory_ / use.name, use.config,
+                                                 std::move(*opened));
+  // A repair must also keep the logs that no machine recovers.
+  std::vector<InstanceId> unused{host_instance};
+  for (const auto& [name, object] : record_.objects) {
+    const InstanceRoute* route = tables_.instance(name);
+    if (object.store == use.name && (route == nullptr || !route->hosts.contains(self_)))
+      unused.push_back(InstanceId{object.instance});
+  }
+  for (const InstanceId instance : unused) {
+    if (const Result<Recovered> log = store->recover_as_stream(instance); !log) return log.error();
+  }
+  repairable_.push_back(store.get());
+  return std::unique_ptr<Store>{std::move(store)};
+}
+
+/// Replaces a damaged store by one with its intact records, if the backends of all its objects can
+/// fill the gaps. Returns false, and changes nothing, otherwise.
+Result<bool> Stores::keep_remains(const StoreFactory& factory, const PluginUse& use,
+                                  const std::string& why) {
+  const auto guarded = recovery::guarded_objects(tables_, self_);
+  const auto number = record_.stores.find(use.name);
+  if (guarded.empty() || guarded.front()->store.name != use.name ||
+      number == record_.stores.end() || manual_recovery_steps(tables_, self_))
+    return false;
+  std::map<InstanceId, LogRemains> logs{{guard_instance, {guard_instance}}};
+  for (const InstanceRoute* route : guarded) {
+    if (route->store.name != use.name) continue;
+    const ObjectEntry& object = tables_.deployment.objects[route->id.value - 1U];
+    if (!tables_.catalogue->backend(object.backend.name)->repairs_gaps()) return false;
+    logs[route->id] = {route->id};
+  }
+  const std::filesystem::path place = directory_ / use.name;
+  bool has_any = false;
+  for (LogRemains& remains : factory.read_remains(place, use.config)) {
+    const auto& records = remains.log.records;
+    if (remains.instance == host_instance && !records.empty() &&
+        text_of(records.front().bytes) != number->second)
+      return false;
+    const auto wanted = logs.find(remains.instance);
+    if (wanted == logs.end()) continue;
+    has_any = has_any || (remains.instance != guard_instance && !records.empty());
+    wanted->second = std::move(remains);
+  }
+  if (!has_any) return false;
+  logs[guard_instance].has_end = false;  // The lost record tells the guard about the damage.
+  Result<std::unique_ptr<Store>> store = open_replacement(factory, place, use.config, 1);
+  if (!store) {
+    log_warning(record_.node, "the intact records cannot be kept: " + store.error().message);
+    return false;
+  }
+  if (const Result<std::string> none = number_of(**store); !none) return none.error();
+  Status done = give_number(**store, number->second);
+  for (auto& [instance, remains] : logs) {
+    if (done) done = write_with_gaps(**store, std::move(remains));
+  }
+  store->reset();
+  if (done) done = note_loss(DataLoss::LastAppend);
+  if (!done) return done.error();
+  const Result<std::filesystem::path> aside = install_replacement(place);
+  if (!aside) return aside.error();
+  ++faults_.damaged;
+  log_error(record_.node,
+            why + "; the intact records are kept, and the store's files were moved to " +
+                aside->string());
+  return true;
 }
 
 Result<std::unique_ptr<Store>> Stores::open_checked(const StoreFactory& factory,
@@ -130,7 +210,10 @@ Result<std::unique_ptr<Store>> Stores::open_checked(const StoreFactory& factory,
   const bool repairs_tail =
       only_last_append_damaged(*report) && !manual_recovery_steps(tables_, self_);
   if (report->condition == StoreReport::Condition::Damaged && !repairs_tail) {
-    if (Status moved = give_up_store(use.name, report->detail); !moved) return moved.error();
+    const Result<bool> kept = keep_remains(factory, use, report->detail);
+    if (!kept) return Error{kept.error().code, report->detail + '\n' + kept.error().message};
+    if (Status moved = *kept ? Status{} : give_up_store(use.name, report->detail); !moved)
+      return moved.error();
   } else if (report->condition == StoreReport::Condition::TornTail || repairs_tail) {
     if (Status noted = note_loss(DataLoss::LastAppend); !noted) return noted.error();
     ++faults_.torn_tails;

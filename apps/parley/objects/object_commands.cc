@@ -14,6 +14,7 @@
 #include "apps/parley/objects/rdb_converter.h"
 #include "apps/parley/objects/state_file.h"
 #include "apps/parley/progress_line.h"
+#include "apps/parley/stores/node_directory.h"
 #include "apps/startup/failure.h"
 #include "apps/startup/local_nodes.h"
 #include "core/base/digest.h"
@@ -57,6 +58,13 @@ class Served {
   }
 
   Status start_unless_running() { return client_->anybody_listens() ? Status{} : start(); }
+  /// Without their data, the nodes would found a new cluster, whose empty state would be read.
+  Status start_to_read() {
+    if (client_->anybody_listens()) return {};
+    if (const auto here = chosen_nodes(deployment(), {}); !here) return here.error();
+    if (Status stored = check_object_is_stored(deployment(), *object_); !stored) return stored;
+    return start();
+  }
 
   const Deployment& deployment() const { return opened_.deployment; }
   const ObjectEntry& object() const { return *object_; }
@@ -208,7 +216,7 @@ HttpAnswer read_state(Served& served) {
 int export_rdb(Served& served, const std::string& file) {
   const Result<RdbConverter> converter = served.rdb_converter();
   if (!converter) return fail(converter.error());
-  if (const Status started = served.start_unless_running(); !started) return fail(started.error());
+  if (const Status started = served.start_to_read(); !started) return fail(started.error());
   const HttpAnswer answer = read_state(served);
   if (answer.status != 200) return served.fail_with(answer, "cannot read its state");
   const Result<std::uint64_t> size = converter->write(file, view_of(answer.body));
@@ -250,7 +258,7 @@ int export_object(const ObjectRequest& request, const std::string& file, ExportF
       (format == ExportFormat::RdbIfSupported && served.rdb_converter())) {
     return export_rdb(served, file);
   }
-  if (const Status started = served.start_unless_running(); !started) return fail(started.error());
+  if (const Status started = served.start_to_read(); !started) return fail(started.error());
   const HttpAnswer answer = read_state(served);
   if (answer.status != 200) return served.fail_with(answer, "cannot read its state");
   const Status written = write_state_file(file, {.type = served.object().object.name,

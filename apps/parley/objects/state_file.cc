@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/objects/state_file.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+#include <cerrno>
 #include <fstream>
 #include <sstream>
 
@@ -79,8 +82,12 @@ Status write_export_file(const std::filesystem::path& path,
   }
   out.close();
   std::error_code failure;
-  if (out) std::filesystem::rename(aside, path, failure);
-  if (out && !failure) return {};
+  // Otherwise a power failure could leave an empty file in place of the previous export.
+  const int fd = ::open(aside.c_str(), O_WRONLY | O_CLOEXEC);
+  const bool synced = out && fd >= 0 && (::fsync(fd) == 0 || errno == EINVAL);
+  if (fd >= 0) ::close(fd);
+  if (synced) std::filesystem::rename(aside, path, failure);
+  if (synced && !failure) return {};
   std::error_code ignored;
   std::filesystem::remove(aside, ignored);
   return Error{ErrorCode::Io, path.string() + ": cannot be written"};

@@ -14,6 +14,7 @@
 #include "apps/host/keys/key_epochs.h"
 #include "apps/host/keys/key_plan.h"
 #include "apps/host/keys/list_keys.h"
+#include "apps/host/keys/proof_keys.h"
 #include "apps/host/keys/set_key_epoch.h"
 #include "apps/parley/server/reload_client.h"
 #include "apps/startup/failure.h"
@@ -213,6 +214,27 @@ class KeyRotation {
     return accepted;
   }
 
+  /// Fails if a node stores a proof that was signed with keys of the epoch before `epoch`.
+  Status check_no_proof_before(std::uint64_t epoch) const {
+    const std::string why = fmt::format(
+        "stores proofs that are signed with keys from before epoch {}, and needs them to replace a "
+        "leader; {}. If the keys have leaked, run `{} --discard-proofs`",
+        epoch, proof_renewal_advice, command("retire"));
+    Status running = check_nodes([&](PrincipalId, const std::string& metrics) {
+      const std::string label = metric_label("epoch", std::to_string(epoch - 1));
+      return has_sample(metrics, "parley_proof_keys_info", {label}) ? why : "";
+    });
+    if (!running) return running;
+    for (const PrincipalId node : here_) {
+      for (const ProofKey& key : read_proof_keys(deployment(), node)) {
+        if (key.epoch >= epoch || is_retired(key_folder(at_epoch(key.epoch), key.mechanism, node)))
+          continue;
+        return Error{ErrorCode::Configuration, name_of(node) + ' ' + why};
+      }
+    }
+    return {};
+  }
+
   int generate() const {
     const std::uint64_t epoch = deployment().key_epoch + 1;
     const auto keys = generate_mechanism_keys(at_epoch(epoch), *opened_.catalogue, std::nullopt);
@@ -248,6 +270,8 @@ class KeyRotation {
     const std::uint64_t epoch = has_next ? current + 1 : current;
     Status ready = has_next ? check_file_is_active() : Status{};
     if (ready) ready = check_all_accept(epoch);
+    // A node accepts only one earlier epoch.
+    if (ready && has_next) ready = check_no_proof_before(current);
     if (ready && has_next) ready = set_key_epoch(request_.file, epoch);
     if (!ready) return fail(ready.error());
     fmt::print("{} has [keys] epoch = {}\n", request_.file.string(), epoch);
@@ -276,6 +300,8 @@ class KeyRotation {
     });
     if (!switched) return fail(switched.error());
     std::this_thread::sleep_for(in_flight_time);
+    const Status unused = request_.discard_proofs ? Status{} : check_no_proof_before(epoch);
+    if (!unused) return fail(unused.error());
     std::size_t marked = 0;
     for (std::uint32_t i = 0; i < deployment().principals.size(); ++i) {
       const Result<std::size_t> count = retire_earlier_epochs(deployment(), PrincipalId{i});

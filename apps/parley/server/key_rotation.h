@@ -21,7 +21,8 @@ struct RotationRequest {
   std::filesystem::path file;
   std::vector<std::filesystem::path> directories{};
   RotationStep step = RotationStep::All;
-  bool force = false;  ///< Continue although a node on another host cannot be asked.
+  bool force = false;           ///< Continue although a node on another host cannot be asked.
+  bool discard_proofs = false;  ///< Retire keys although stored proofs need them.
 };
 
 /// Prints what it does. Returns the exit code.

@@ -13,6 +13,7 @@ struct RotateOptions {
   std::vector<std::string> directories;
   std::string step;
   bool force = false;
+  bool discard_proofs = false;
 };
 
 int rotate(const RotateOptions& options) {
@@ -23,7 +24,8 @@ int rotate(const RotateOptions& options) {
   return rotate_keys({.file = options.file,
                       .directories = {options.directories.begin(), options.directories.end()},
                       .step = steps.at(options.step),
-                      .force = options.force});
+                      .force = options.force,
+                      .discard_proofs = options.discard_proofs});
 }
 
 }  // namespace
@@ -41,6 +43,8 @@ void add_keys_rotate(CLI::App& keys, Action& action) {
       ->check(CLI::IsMember({"generate", "switch", "retire"}));
   verb->add_flag("--force", options->force,
                  "Continue although the metrics of a node on another host cannot be read");
+  verb->add_flag("--discard-proofs", options->discard_proofs,
+                 "Retire the old keys although stored proofs are signed with them");
   add_directories(*verb, options->directories);
   verb->callback([&action, options] { action = [options] { return rotate(*options); }; });
 }

@@ -11,6 +11,7 @@
 #include "apps/host/keys/key_epochs.h"
 #include "apps/host/keys/list_keys.h"
 #include "apps/host/keys/load_keys.h"
+#include "apps/host/keys/proof_keys.h"
 #include "apps/host/os/socket.h"
 #include "apps/host/storage/cluster_record.h"
 #include "apps/host/storage/stores.h"
@@ -89,7 +90,8 @@ Status check_local_node(const OpenedDeployment& opened, const Tables& tables, Pr
   if (!generates_keys || !deployment.tls.ca_file.empty() || has_certificate(deployment, node)) {
     if (const Result<LinkTls> tls = load_link_tls(deployment, node); !tls) return tls.error();
   }
-  return check_directory(directory, cluster_record(tables, node));
+  if (Status own = check_directory(directory, cluster_record(tables, node)); !own) return own;
+  return check_proof_keys(deployment, node);
 }
 
 }  // namespace

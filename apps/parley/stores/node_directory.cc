@@ -56,6 +56,23 @@ Result<NodeDirectory> NodeDirectory::open(const std::filesystem::path& path) {
   return directory;
 }
 
+Status check_object_is_stored(const Deployment& deployment, const ObjectEntry& object) {
+  for (const PrincipalId node : (object.hosts() - object.clients).members()) {
+    const auto directory =
+        std::filesystem::path{deployment.data_dir} / deployment.principals[node.value].name;
+    // With a damaged record or another store, the node's start reports what is wrong.
+    const std::optional<ClusterRecord> record = read_intact_record(directory);
+    if (record && !record->objects.contains(object.name)) continue;
+    const std::string& store = record ? record->objects.at(object.name).store : object.store.name;
+    std::error_code missing;
+    if (!std::filesystem::is_empty(directory / store, missing) && !missing) return {};
+  }
+  return Error{
+      ErrorCode::Io,
+      "object " + object.name + ": no node is running, and " + deployment.data_dir +
+          " holds no data of it; check [deployment] data_dir and that its volume is mounted"};
+}
+
 NodeDirectory::NodeDirectory(NodeDirectory&& other) noexcept
     : path_(std::move(other.path_)),
       store_(std::move(other.store_)),

@@ -40,4 +40,7 @@ class NodeDirectory {
 /// The built-in store that wrote the files in a directory; nullopt: none did.
 std::optional<std::string> store_of_files(const std::filesystem::path& directory);
 
+/// Fails unless a node of the object has a store with its data on this machine.
+Status check_object_is_stored(const Deployment& deployment, const ObjectEntry& object);
+
 }  // namespace parley

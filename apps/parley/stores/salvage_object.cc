@@ -135,10 +135,17 @@ Result<SalvagedState> salvage_state(const SalvageRequest& request, const Tables&
                                              object.store.config, store, request.file, instance);
   if (!stored) return stored.error();
   report = stored->report;
-  const Unwrapped own = unwrap(stored->log, instance, PrincipalId{0},
-                               static_cast<std::uint32_t>(tables.deployment.principals.size()));
+  Unwrapped own = unwrap(stored->log, instance, PrincipalId{0},
+                         static_cast<std::uint32_t>(tables.deployment.principals.size()));
   stored->log = {};
-  const Recovered& log = own.recovered;
+  Recovered& log = own.recovered;
+  // A node that waits for the repair of its log has an empty record for each lost one.
+  const auto gap =
+      std::ranges::find_if(log.records, [](const auto& each) { return each.bytes.empty(); });
+  if (gap != log.records.end()) {
+    report = {StoreReport::Condition::Damaged, fmt::format("record {} was lost", gap->index.value)};
+    log.records.erase(gap, log.records.end());
+  }
   if (log.records.empty() && log.snapshot_chunks.empty()) {
     return Error{ErrorCode::BadSource, store.string() + ": no data of " + object.name + " is left"};
   }

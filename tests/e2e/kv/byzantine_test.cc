@@ -94,6 +94,40 @@ TEST(ByzantineStoreTest, ADirectoryIsRefusedUnderOtherConstantsOrWithoutItsSigna
   EXPECT_EQ(cluster.answer("GET key"), "1\n");
 }
 
+TEST(ByzantineStoreTest, KeysAndMechanismsStayWhileStoredProofsNeedThem) {
+  ByzantineCluster cluster{pbft};
+  cluster.start_all();
+  ASSERT_EQ(cluster.answer("SET key 1"), "OK\n");
+  const auto reload = [&](const std::string& mechanisms) {
+    const std::string file = cluster.write_deployment("kv.toml", pbft, mechanisms);
+    EXPECT_EQ(run_parley("keys gen " + file).status, 0);
+    return run_parley("reload " + file + " --node r1");
+  };
+  ASSERT_EQ(reload(R"("ed25519", "ecdsa_p256")").status, 0);
+  ASSERT_EQ(run_parley("reload " + cluster.file()).status, 0);
+  ASSERT_EQ(reload(R"("ecdsa_p256", "ed25519")").status, 0);
+  EXPECT_THAT(reload(R"("ecdsa_p256")").output, HasSubstr("proofs are signed with 'ed25519'"));
+  ASSERT_EQ(reload(R"("ed25519", "ecdsa_p256")").status, 0);
+
+  const std::string rotate = "keys rotate " + cluster.file();
+  ASSERT_EQ(run_parley(rotate).status, 0);
+  const Finished early = run_parley(rotate + " --step retire");
+  EXPECT_EQ(early.status, 78);
+  EXPECT_THAT(early.output, HasSubstr("stores proofs"));
+  EXPECT_THAT(run_parley(rotate).output, HasSubstr("stores proofs"));
+  ASSERT_THAT(cluster.cli("-r 140 INCR counter"), testing::EndsWith("\n140\n"));
+  // A busy machine may have changed the view, whose proof only the next change replaces.
+  if (run_parley(rotate + " --step retire").status == 0) return;
+  for (const char* node : {"r1", "r2", "r3", "r4"}) {
+    if (cluster.metric(node, "parley_is_leader") == 0) continue;
+    cluster.kill_hard(node);
+    ASSERT_EQ(cluster.answer("SET key 2"), "OK\n");
+    cluster.start(node);
+    break;
+  }
+  EXPECT_TRUE(eventually([&] { return run_parley(rotate + " --step retire").status == 0; }));
+}
+
 TEST(ByzantineStoreTest, APrimaryThatForgesResultsDeceivesNoClient) {
   ByzantineCluster cluster{pbft};
   cluster.write_deployment("forging.toml", write_forging_program(cluster));

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Real nodes whose directories are damaged, emptied or rolled back while they are down.
+// Real nodes whose directories are damaged, emptied or rolled back.
+#include <deque>
+
 #include "tests/e2e/objects/shipped_cluster.h"
 #include "tests/torture/resp_client.h"
 
@@ -127,6 +129,87 @@ INSTANTIATE_TEST_SUITE_P(Faults, RecoveryTest,
                          [](const auto& row) {
                            return std::get<0>(row.param) + std::string{std::get<1>(row.param).name};
                          });
+
+class StoreRotTest : public testing::TestWithParam<const char*> {};
+
+// Goal: r3 has none of these writes, so each damaged node needs the other one.
+TEST_P(StoreRotTest, DamageToDifferentRecordsOfTwoStoppedNodesLosesNothing) {
+  Cluster cluster{GetParam()};
+  cluster.start_all();
+  EXPECT_TRUE(cluster.exports("r3", "parley_ready 1"));
+  cluster.kill_hard("r3");
+  const std::vector<std::string> values{"rots-on-r1", "between", "rots-on-r2", "afterwards"};
+  for (const std::string& value : values) cluster.ask("r1", {"SET", value, value});
+  cluster.stop_all();
+  cluster.flip_bit("r1", "rots-on-r1");
+  cluster.flip_bit("r2", "rots-on-r2");
+  // What is left must also outlive a restart before the repair.
+  cluster.start("r1");
+  ASSERT_TRUE(cluster.exports("r1", "parley_recovering{instance=\"kv\"} 1"));
+  cluster.kill_hard("r1");
+  cluster.start_all();
+  for (const std::string& value : values) EXPECT_EQ(cluster.ask("r3", {"GET", value}).text, value);
+}
+
+TEST_P(StoreRotTest, NodesWhoseDirectoriesHaveVanishedAcknowledgeNothing) {
+  Cluster cluster{GetParam()};
+  cluster.start_all();
+  cluster.ask("r1", {"SET", "key", "acknowledged"});
+  fs::rename(cluster.data_of("r2"), cluster.folder() / "unmounted");
+  fs::rename(cluster.data_of("r3"), cluster.folder() / "replaced");
+  fs::create_directories(cluster.data_of("r3") / GetParam());
+  torture::RespClient client;
+  ASSERT_TRUE(client.connect(cluster.resp("r1"), std::chrono::seconds{3}));
+  EXPECT_NE(client.commands({{"SET", "key", "lost"}}, std::chrono::milliseconds{300}).text, "OK");
+  for (const char* node : {"r2", "r3"}) EXPECT_EQ(cluster.status_of(node), 74);
+  EXPECT_TRUE(cluster.logs("r2", "has vanished"));
+  EXPECT_TRUE(cluster.logs("r3", "was replaced"));
+}
+
+INSTANTIATE_TEST_SUITE_P(Stores, StoreRotTest, testing::Values("journal", "rocksdb"));
+
+// Goal: the same record rots on every node, so only their memory can repair it. The log is too
+// large for the host's own copy, so each backend has to write a checkpoint.
+TEST(ScrubTest, RunningNodesRewriteTheirDamagedStores) {
+  std::deque<Cluster> clusters;
+  clusters.emplace_back("journal", "chain");
+  clusters.emplace_back("journal", "caspaxos");
+  clusters.emplace_back("rocksdb", "multi_paxos");
+  for (Cluster& cluster : clusters) {
+    cluster.start_all();
+    cluster.ask("r1", {"SET", "key", "acknowledged"});
+    for (int i = 0; i < 24; ++i)
+      cluster.ask("r1", {"SET", std::to_string(i), std::string(50'000, 'x')});
+    for (const char* node : {"r1", "r2", "r3"}) {
+      cluster.ask(node, {"SET", node, "last"});
+      cluster.flip_bit(node, std::string(1'000, 'x'));
+    }
+  }
+  for (Cluster& cluster : clusters) {
+    for (const char* node : {"r1", "r2", "r3"}) ASSERT_TRUE(cluster.logs(node, "is repaired"));
+    cluster.ask("r1", {"SET", "after", "the repair"});
+    for (const char* node : {"r1", "r2", "r3"}) cluster.kill_hard(node);
+    cluster.start_all();
+  }
+  for (const Cluster& cluster : clusters) {
+    EXPECT_EQ(cluster.ask("r2", {"GET", "key"}).text, "acknowledged");
+    EXPECT_EQ(cluster.ask("r2", {"GET", "after"}).text, "the repair");
+    EXPECT_TRUE(cluster.ask("r2", {"GET", "23"}).text == std::string(50'000, 'x'));
+  }
+}
+
+TEST(ExportTest, WithoutItsDataItFailsAndKeepsThePreviousFile) {
+  const Cluster cluster{"journal"};
+  const fs::path backup = cluster.folder() / "nightly";
+  std::ofstream{backup} << "previous";
+  for (const char* options : {"", " --format rdb"}) {
+    const Finished exported =
+        run_parley("objects export " + cluster.file() + " kv " + backup.string() + options);
+    EXPECT_EQ(exported.status, 74) << exported.output;
+    EXPECT_EQ(fs::file_size(backup), 8U);
+    EXPECT_FALSE(fs::exists(cluster.data_of("r1")));
+  }
+}
 
 class RefusalTest : public testing::TestWithParam<const char*> {};
 

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/storage/record_keeper.h"
+
+#include "apps/host/os/log.h"
+
+namespace parley {
+
+void RecordKeeper::check() {
+  // If the whole directory was replaced, the node stops before it would write into the new one.
+  constexpr unsigned checks_before_writing = 3;
+  if (std::optional<ClusterRecord> found = read_intact_record(directory_)) {
+    known_ = std::move(found);
+    failed_checks_ = 0;
+  } else if (known_ && ++failed_checks_ == checks_before_writing) {
+    const Status written = write_cluster_record(directory_, *known_);
+    log_warning(known_->node, directory_.string() +
+                                  ": cluster.toml or its spare copy was damaged or missing; " +
+                                  (written ? "both were written again" : written.error().message));
+  }
+}
+
+}  // namespace parley

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Restores `cluster.toml` or its spare copy if one is damaged or removed while the node runs.
+// Without both, the next start would refuse the directory. It belongs to the node's thread, which
+// is the only other writer of these files.
+#pragma once
+
+#include <filesystem>
+#include <optional>
+
+#include "apps/host/storage/cluster_record.h"
+
+namespace parley {
+
+class RecordKeeper {
+ public:
+  explicit RecordKeeper(std::filesystem::path directory)
+      : directory_(std::move(directory)), known_(read_intact_record(directory_)) {}
+
+  /// Call it every second.
+  void check();
+
+ private:
+  std::filesystem::path directory_;
+  std::optional<ClusterRecord> known_;
+  unsigned failed_checks_ = 0;
+};
+
+}  // namespace parley

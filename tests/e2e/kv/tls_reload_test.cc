@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Renewals of the Redis port's certificate that would lock out all new clients.
+#include <gmock/gmock.h>
+
+#include <fstream>
+
+#include "tests/e2e/process_cluster.h"
+#include "tests/fixtures/tls_identity.h"
+
+namespace parley::e2e::tls_reload_test {
+namespace {
+
+void write_key_of_another_type(const std::string& path) {
+  const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key{
+      EVP_PKEY_Q_keygen(nullptr, nullptr, "ED25519"), EVP_PKEY_free};
+  const std::unique_ptr<BIO, decltype(&BIO_free)> file{BIO_new_file(path.c_str(), "w"), BIO_free};
+  EXPECT_EQ(PEM_write_bio_PrivateKey(file.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr),
+            1);
+}
+
+TEST(CertificateReloadTest, AnUnusableCertificateIsRefused) {
+  ProcessCluster cluster;
+  const auto files = parley::testing::make_tls_files(cluster.folder());
+  std::ofstream{cluster.file()} << cluster.store_text(
+      {.members = {"r1"},
+       .tail = "tls_certificate_file = \"" + files.certificate + "\"\ntls_key_file = \"" +
+               files.key + "\"\n"});
+  cluster.generate_keys();
+  cluster.start("r1");
+  ASSERT_TRUE(cluster.is_ready("r1"));
+  for (const auto& [years_ahead, reason] :
+       {std::pair{-2, "expired on"}, {2, "not valid before"}, {0, "a key of another type"}}) {
+    parley::testing::make_tls_files(cluster.folder(), years_ahead);
+    if (years_ahead == 0) write_key_of_another_type(files.key);
+    for (const char* command : {"reload ", "config check "}) {
+      const Finished refused = run_parley(command + cluster.file());
+      EXPECT_NE(refused.status, 0);
+      EXPECT_THAT(refused.output, ::testing::HasSubstr(reason));
+    }
+  }
+  parley::testing::make_tls_files(cluster.folder());
+  EXPECT_EQ(run_parley("reload " + cluster.file()).status, 0);
+}
+
+}  // namespace
+}  // namespace parley::e2e::tls_reload_test
