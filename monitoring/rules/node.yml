@@ -106,6 +106,23 @@ groups:
           description: "Its log names the files. Check the disk, and whether the directory was restored from a backup."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleystorefault"
 
+      - alert: ParleyStoreDamaged
+        expr: parley_store_damaged == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has not repaired its damaged store {{ $labels.store }}"
+          description: "It serves from memory, and would lose data in a restart. Its log says what the repair waits for."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleystoredamaged"
+
+      - alert: ParleyStoreRepaired
+        expr: increase(parley_store_repairs_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} found and repaired damage in its store {{ $labels.store }}"
+          description: "Nothing was lost, but the disk may be failing. Its log names the file."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleystorerepaired"
+
       - alert: ParleyHistoryConflict
         expr: parley_history_conflict == 1
         labels: { severity: critical }

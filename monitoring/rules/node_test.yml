@@ -139,6 +139,30 @@ tests:
               runbook_url: "/user/runbooks/alerts-links.html#parleyreloadrefused"
       - { eval_time: 18m, alertname: ParleyReloadRefused, exp_alerts: [] }
 
+  - name: one store is repaired at once, and another stays damaged
+    interval: 1m
+    input_series:
+      - { series: 'parley_store_damaged{job="parley", instance="r1", store="journal"}', values: "0 1 0x10" }
+      - { series: 'parley_store_repairs_total{job="parley", instance="r1", store="journal"}', values: "0 0 1x10" }
+      - { series: 'parley_store_damaged{job="parley", instance="r2", store="journal"}', values: "0 1x11" }
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: ParleyStoreDamaged
+        exp_alerts:
+          - exp_labels: { severity: critical, job: parley, instance: r2, store: journal }
+            exp_annotations:
+              summary: "r2 has not repaired its damaged store journal"
+              description: "It serves from memory, and would lose data in a restart. Its log says what the repair waits for."
+              runbook_url: "/user/runbooks/alerts.html#parleystoredamaged"
+      - eval_time: 10m
+        alertname: ParleyStoreRepaired
+        exp_alerts:
+          - exp_labels: { severity: warning, job: parley, instance: r1, store: journal }
+            exp_annotations:
+              summary: "r1 found and repaired damage in its store journal"
+              description: "Nothing was lost, but the disk may be failing. Its log names the file."
+              runbook_url: "/user/runbooks/alerts.html#parleystorerepaired"
+
   - name: certificates that expire in a year, in ten days, and after eight minutes
     interval: 1m
     input_series:
