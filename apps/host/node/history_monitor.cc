@@ -54,7 +54,8 @@ std::string HistoryMonitor::waiting_reason(const InstanceRoute& route) const {
   const histories::ObjectHistory& history = *history_on(node_, route.id);
   if (history.founding() == Founding::Forbidden) {
     return "this node has no data and waits for a peer that has, because [deployment] "
-           "allow_founding = false forbids a new cluster";
+           "allow_founding = false forbids a new cluster. If the object is new, start its hosts "
+           "once without that key";
   }
   const PrincipalSet& founders = history.founders();
   const PrincipalSet silent = founders - history.answered();
@@ -87,8 +88,9 @@ std::string HistoryMonitor::obstacle_of(const InstanceRoute& route) const {
   return waits ? "object " + route.name + ": " + waiting_reason(route) : "";
 }
 
-std::string HistoryMonitor::unready_because() const {
+std::string HistoryMonitor::unready_because(std::optional<InstanceId> only) const {
   for (const InstanceRoute& route : node_.tables().instances) {
+    if (only && route.id != *only) continue;
     if (std::string obstacle = obstacle_of(route); !obstacle.empty()) return obstacle;
   }
   return {};

@@ -23,7 +23,7 @@ class HistoryMonitor {
   /// Whether peers with another history keep this node from serving the object.
   bool is_excluded(InstanceId instance) const;
   /// Empty if the histories are no obstacle.
-  std::string unready_because() const;
+  std::string unready_because(std::optional<InstanceId> only) const;
   void add_metrics(MetricsText& out) const;
 
  private:

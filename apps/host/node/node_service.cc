@@ -94,7 +94,7 @@ HttpResponse NodeService::readiness(std::string_view query) const {
 }
 
 std::string NodeService::unready_because(std::optional<InstanceId> only) const {
-  const std::string conflict = recovery_ == nullptr ? "" : recovery_->unready_because();
+  const std::string conflict = recovery_ == nullptr ? "" : recovery_->unready_because(only);
   return conflict.empty() ? health_.unready_because(only) : conflict;
 }
 

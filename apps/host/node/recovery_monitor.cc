@@ -143,9 +143,10 @@ bool RecoveryMonitor::has_conflict(InstanceId instance) const {
   });
 }
 
-std::string RecoveryMonitor::unready_because() const {
-  if (suspected_since_.empty()) return histories_.unready_because();
-  return "object " + tables_.instance(suspected_since_.begin()->first)->name +
+std::string RecoveryMonitor::unready_because(std::optional<InstanceId> only) const {
+  const auto suspected = only ? suspected_since_.find(*only) : suspected_since_.begin();
+  if (suspected == suspected_since_.end()) return histories_.unready_because(only);
+  return "object " + tables_.instance(suspected->first)->name +
          ": this node's entries may conflict with those of its peers; see its log";
 }
 

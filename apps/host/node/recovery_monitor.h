@@ -29,7 +29,7 @@ class RecoveryMonitor {
   void flush();
   void add_metrics(MetricsText& out) const;
   /// Why the node is not ready although it may reach a quorum; empty if nothing speaks against it.
-  std::string unready_because() const;
+  std::string unready_because(std::optional<InstanceId> only) const;
 
  private:
   struct Episode {
