@@ -180,7 +180,12 @@ class ReloadCheck {
                "; restore them, or move the state to a new cluster with "
                "`parley objects export` and `parley objects import`");
       } else {
-        require(same_use(was.object, now.object), place + "type");
+        const bool has_other_settings = was.object.name == now.object.name;
+        require(
+            same_use(was.object, now.object),
+            place + (has_other_settings
+                         ? "type (after `parley objects freeze`, if the setting affects the log)"
+                         : "type"));
       }
       require(was.clients == now.clients, place + "clients");
       require(same_use(was.backend, now.backend) && was.program_digest == now.program_digest,

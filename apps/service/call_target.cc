@@ -74,7 +74,9 @@ CallTarget CallTarget::of_dapp(const CallSyntax& syntax) {
 CallTarget::Method CallTarget::parse(std::span<const std::string> words,
                                      std::string_view caller) const {
   if (words.empty()) return {.error = "expected a method"};
-  const WatchedCall call{watch_, PluginEvent::Translate};
+  const WatchedCall call{watch_, PluginEvent::Translate, view_of(words.front())};
+  // The parser may be what crashed. The service refuses any method of a suspended object.
+  if (!call.may_run && !commands_) return {};
   CallSyntax::ParsedCall parsed = parse_words(words, caller);
   std::optional<Words> split;
   // An object that understands the text knows its types, so the text is split only otherwise.

@@ -54,7 +54,8 @@ LoadedPlugins ReloadableDeployment::load(const PluginScan& scan,
            {RefusalReason::ChangedSinceScan,
             "the file of " + known->first.second + " that is loaded", "a different one",
             "replacing a loaded plugin needs a restart; restart the nodes one at a time, or give "
-            "the new plugin another name and file"}});
+            "the new plugin another name and file; another version of an object plugin may need "
+            "`parley objects freeze` first"}});
     }
   }
   if (!replaced.refusals.empty()) return replaced;

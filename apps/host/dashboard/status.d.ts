@@ -33,6 +33,7 @@ interface InstanceFigures {
 export interface InstanceView extends InstanceFigures {
   role: string;
   leads: boolean;
+  upgrade: '' | 'freezing' | 'frozen';
   leader: string;
 }
 

@@ -66,7 +66,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Group, level, position, epoch, m
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Comparison, outcome, summary, position, age_seconds)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(InstanceView, name, role, available, leads, term,
                                                 follower_lag, quota_used_bytes, quota_bytes,
-                                                firings, groups, leader, comparison)
+                                                firings, groups, leader, upgrade, comparison)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(NodeReport, version, config_hash, uptime_seconds,
                                                 unready_because, serves_clients, clients,
                                                 memory_resident_bytes, memory_limit_bytes,

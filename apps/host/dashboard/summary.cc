@@ -175,6 +175,17 @@ std::vector<std::string> warnings_of(const ClusterStatus& status) {
   return warnings;
 }
 
+std::vector<std::string> frozen_objects(const ClusterStatus& status) {
+  std::set<std::string> names;
+  for (const NodeStatus& node : status.nodes) {
+    if (!node.answers()) continue;
+    for (const InstanceView& view : node.report->instances) {
+      if (!view.upgrade.empty()) names.insert(view.name);
+    }
+  }
+  return {names.begin(), names.end()};
+}
+
 void assess_health(ClusterStatus& status) {
   std::vector<std::string> silent;
   std::vector<std::string> unready;
@@ -202,14 +213,17 @@ void assess_health(ClusterStatus& status) {
   if (!unready.empty()) text += " Not ready: " + listed(unready) + ".";
   if (!unavailable.empty()) text += " No node that answers can serve " + listed(unavailable) + ".";
   if (!diverged.empty()) text += " The replicas of " + listed(diverged) + " differ.";
+  const std::vector<std::string> frozen = frozen_objects(status);
+  if (!frozen.empty()) text += " Frozen for an upgrade: " + listed(frozen) + ".";
   if (partial) {
     text +=
         " Not checked: " + quantity(status.nodes_total - status.nodes.size(), "other node") + ".";
   }
   if (!unavailable.empty()) return;
-  status.health = ready < status.nodes.size() || !diverged.empty() ? ClusterHealth::Degraded
-                  : partial                                        ? ClusterHealth::Partial
-                                                                   : ClusterHealth::Healthy;
+  status.health = ready < status.nodes.size() || !frozen.empty() || !diverged.empty()
+                      ? ClusterHealth::Degraded
+                  : partial ? ClusterHealth::Partial
+                            : ClusterHealth::Healthy;
 }
 
 }  // namespace

@@ -29,6 +29,11 @@ class ApplicationFactory final : public ObjectFactory {
   std::unique_ptr<Object> create(const Config& config) const override {
     return objects_.at(config.text("object"))->clone();
   }
+  LogCompatibility log_compatibility(const Config& config) const override {
+    const auto* const versioned =
+        dynamic_cast<const VersionedObject*>(objects_.at(config.text("object")).get());
+    return {versioned == nullptr ? "" : versioned->code_version(), "object"};
+  }
 
  private:
   ApplicationObjects objects_;

@@ -9,6 +9,7 @@
 #include <map>
 #include <utility>
 
+#include "apps/host/code/watchdog.h"
 #include "apps/host/guards/refinement_guard.h"
 #include "apps/host/node/node_runtime.h"
 #include "apps/host/os/log.h"
@@ -118,6 +119,7 @@ struct Host::State {
     if (std::exchange(stopping, true)) return;
     if (!restarts) notify("STOPPING=1");
     reloader.stop();
+    watchdog.on_stopping();
     for (auto& [id, node] : nodes) node->stop();
   }
 
@@ -126,6 +128,7 @@ struct Host::State {
   EventLoop loop;  // Of the thread that calls run: signals, and what nodes report.
   std::map<PrincipalId, std::unique_ptr<NodeRuntime>> nodes;
   Reloader reloader{loop, nodes, options.tables, options.reload};
+  Watchdog watchdog{loop, options.tables->deployment.plugin_call_limit, options.owns_process};
   Workers workers{workers_count};  // Gone before the nodes whose frames it checks.
   Status status;
   std::size_t ready_count = 0;
@@ -169,6 +172,7 @@ Result<std::unique_ptr<Host>> Host::open(HostOptions options) {
          .reload = state->reload_from_nodes(),
          .restart = state->restart_from_nodes()});
     if (!runtime) return runtime.error();
+    state->watchdog.watch((*runtime)->calls());
     state->nodes.emplace(node, std::move(*runtime));
   }
   return host;

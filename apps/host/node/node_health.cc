@@ -31,6 +31,10 @@ const ReplicaReporter* reporter_of(const Machine* machine) {
   return dynamic_cast<const ReplicaReporter*>(backend_in(machine));
 }
 
+const std::string* code_objection(const Driver& driver, PrincipalId peer, InstanceId instance) {
+  return driver.filter() == nullptr ? nullptr : driver.filter()->objection(peer, instance);
+}
+
 bool is_byzantine_object(const Tables& tables, const InstanceRoute& route) {
   const std::vector<ObjectEntry>& objects = tables.deployment.objects;
   return route.id.value <= objects.size() && objects[route.id.value - 1U].is_byzantine();
@@ -149,7 +153,8 @@ void NodeHealth::on_heartbeat(PrincipalId from, ByteView frame) {
   observe(now);
   // A peer whose statements this node rejects can neither use it nor count for its quorum.
   const auto listens_to = [&](const InstanceRoute& route) {
-    return route.hosts.contains(from) && !driver_.rejected_peers().contains(from, route.id, now);
+    return route.hosts.contains(from) && code_objection(driver_, from, route.id) == nullptr &&
+           !driver_.rejected_peers().contains(from, route.id, now);
   };
   if (!heartbeat->is_reply) {
     HealthMessage reply{.to = from, .stamp = heartbeat->stamp, .is_reply = true};
@@ -234,6 +239,8 @@ std::string NodeHealth::quorum_fault(const Watched& watched,
   missing.for_each([&](PrincipalId peer) {
     const Time now = SteadyClock::now();
     if (driver_.rejected_peers().contains(peer, watched.route->id, now)) rejected.insert(peer);
+    const std::string* const objection = code_objection(driver_, peer, watched.route->id);
+    if (objection != nullptr) reason.append(", ").append(*objection);
   });
   if (!rejected.empty()) reason += ", messages from " + names(rejected) + " fail authentication";
   if (!verdict.recovering.empty()) {

@@ -7,6 +7,7 @@
 
 #include "apps/assembly/engine_of_program.h"
 #include "apps/assembly/runners/runner_notes.h"
+#include "apps/host/code/object_codes.h"
 #include "apps/host/guards/program_guard.h"
 #include "apps/host/languages/languages.h"
 #include "apps/host/node/divergence_guard.h"
@@ -230,6 +231,7 @@ std::string NodeService::metrics() const {
   add_information(out, tables_, self_, process_);
   out.gauge("parley_ready", "1 when the node can serve.", {}, unready_because().empty() ? 1 : 0);
   health_.add_metrics(out);
+  if (codes_ != nullptr) codes_->add_metrics(out);
   add_steps(out, driver);
   out.gauge("parley_requests_pending", "Requests waiting for a reply.", {},
             static_cast<double>(driver_.requests_count()));

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/host/code/object_codes.h"
 #include "apps/host/dashboard/configuration.h"
 #include "apps/host/dashboard/resource_use.h"
 #include "apps/host/dashboard/status_json.h"
@@ -200,6 +201,7 @@ dashboard::InstanceView NodeReporter::view_of_instance(const InstanceRoute& rout
   }
   if (route.id.value <= parts_.tables.objects.size() && route.hosts.contains(parts_.self)) {
     view.comparison = comparison_view(parts_.objects, route.id);
+    view.upgrade = parts_.service.codes()->upgrade_of(route.id);
     const ObjectStatus status = parts_.objects.status(route.id);
     if (status.memory_used && status.memory_quota > 0) {
       view.quota_bytes = status.memory_quota;

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "apps/host/code/object_codes.h"
 #include "apps/host/deployment/secret_file.h"
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/node/divergence_guard.h"
@@ -105,11 +106,26 @@ Status NodeRuntime::open_parts() {
       NodeReporter::Parts{loop_, tables_, setup_.self, *driver_, *links_, *health_, *service_,
                           objects_->service(), process_});
   service_->serve(*reporter_);
+  if (Status supervised = supervise_plugins(); !supervised) return supervised;
   if (Status listening = links_->listen(); !listening) return listening;
   // Posted before anybody can ask anything of this node.
   loop_.post([this] { boot(std::exchange(recovered_, {})); });
   if (Status opened = open_client_port(); !opened) return opened;
   return open_http();
+}
+
+Status NodeRuntime::supervise_plugins() {
+  calls_ = std::make_unique<CallMonitor>(*driver_, directory());
+  calls_->suspend_faulty(recovered_);
+  loop_.prepare_standby([this] { calls_->enter_thread(); });
+  codes_ = std::make_unique<ObjectCodes>(
+      ObjectCodes::Parts{loop_, *driver_, objects_->service(), *calls_},
+      stores_->durable() ? directory() : "");
+  calls_->attach(*codes_);
+  driver_->attach(*codes_);
+  links_->announce(codes_->announcement());
+  service_->serve(*codes_);
+  return codes_->open(recovered_);
 }
 
 /// A node needs neither its socket nor the password to replicate, so it starts without them.
@@ -166,12 +182,18 @@ bool NodeRuntime::clients_idle() const {
 }
 
 void NodeRuntime::start() {
-  thread_ = std::thread{[this] { loop_.run(); }};
+  thread_ = std::thread{[this] {
+    calls_->enter_thread();
+    loop_.run();
+  }};
 }
 
 void NodeRuntime::boot(Boot boot) {
   boot.background_writes = stores_->durable();  // Otherwise a write is done within its step.
   driver_->boot(boot);
+  calls_->on_tick();
+  codes_->start();
+  if (driver_->has_failed()) return;
   watch_stored_data();
   recovery_->start();
   links_->dial(companions());
@@ -207,6 +229,7 @@ PrincipalSet NodeRuntime::companions() const {
 }
 
 void NodeRuntime::on_tick() {
+  calls_->on_tick();
   if (!stopping_) links_->dial(companions());  // Members may be others by now.
   if (trace_ != nullptr) trace_->flush();
   tick_.start_after(tick_interval);

@@ -121,8 +121,8 @@ class NodeRuntime {
   std::unique_ptr<ProgramGuard> guard_;  // Null: no [check] programs.
   Boot recovered_;
   std::unique_ptr<Driver> driver_;
-  std::shared_ptr<CallMonitor> calls_;
-  std::shared_ptr<ObjectCodes> codes_;
+  std::unique_ptr<CallMonitor> calls_;
+  std::unique_ptr<ObjectCodes> codes_;
   std::unique_ptr<RecoveryMonitor> recovery_;
   std::unique_ptr<Links> links_;
   std::unique_ptr<NodeHealth> health_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "apps/host/admin/http_password.h"
+#include "apps/host/code/object_codes.h"
 #include "apps/host/dashboard/page_files.h"
 #include "apps/host/node/divergence_guard.h"
 #include "apps/host/node/node_health.h"
@@ -107,10 +108,12 @@ void NodeService::serve_object(const HttpRequest& request, std::string_view rest
   const std::optional<PortId> port = object_port(what);
   const bool manages = what == "members" || what == "state";
   const bool is_object = instance != nullptr && instance->id.value <= tables_.objects.size();
-  if (!is_object || (!port && !manages && what != "verify" && what != "rebuild")) {
-    return respond(json_failure(404,
-                                "expected /objects/NAME/pull, invoke, push, members, state, verify "
-                                "or rebuild of a known object"));
+  if (!is_object ||
+      (!port && !manages && what != "verify" && what != "rebuild" && what != "code")) {
+    return respond(
+        json_failure(404,
+                     "expected /objects/NAME/pull, invoke, push, code, members, state, verify "
+                     "or rebuild of a known object"));
   }
   if (request.method != "POST" && !(manages && request.method == "GET")) {
     HttpResponse response = json_failure(405, "calls to an object must use POST");
@@ -131,6 +134,7 @@ void NodeService::serve_object(const HttpRequest& request, std::string_view rest
   }
   if (what == "verify") return serve_verify(objects_.service(), instance->id, std::move(respond));
   if (port) return call_object(*instance, *port, request, std::move(respond));
+  if (what == "code") return codes_->serve(instance->id, request.body, std::move(respond));
   if (what == "members") return serve_members(*instance, request, std::move(respond));
   serve_state(*instance, request, std::move(respond));
 }

@@ -10,6 +10,7 @@
 #include "apps/host/keys/list_keys.h"
 #include "apps/host/os/log.h"
 #include "apps/host/os/replace_file.h"
+#include "apps/host/storage/frozen_marker.h"
 #include "core/text/text.h"
 #include "oracle/hierarchy/hierarchy_route.h"
 
@@ -75,11 +76,16 @@ std::string another_program(const std::string& object, const ClusterRecord::Writ
          ". Only the source and the constants that wrote a log can read it, so restore them";
 }
 
+bool is_ado(const ClusterRecord::Written& object) {
+  return object.type.find('@') != std::string::npos;
+}
+
 std::string another_ado(const std::string& object, const ClusterRecord::Written& wanted,
                         const ClusterRecord::Written& written) {
   return "object " + object + ": expected data of " + wanted.type + ", found data of the ADO " +
          written.type +
-         ". Only the code and the constants that wrote a log can read it, so restore them";
+         ". Only the code and the constants that wrote a log can read it, so restore them and run "
+         "`parley objects freeze` before you change them";
 }
 
 std::optional<std::uint16_t> take_number(std::string_view& rest, std::string_view before) {
@@ -273,6 +279,11 @@ Result<ClusterRecord> merged_record(const std::filesystem::path& directory,
         continues(object->second.backend, written.backend)) {
       written.backend = object->second.backend;
     }
+    // Another version of an ADO may start from a frozen snapshot.
+    if (object != wanted.objects.end() && is_ado(written) && is_ado(object->second) &&
+        is_marked_frozen(directory, name)) {
+      written.type = object->second.type;
+    }
     if (object == wanted.objects.end() || object->second == written) continue;
     if (const std::string why = misread_because(object->second, written); !why.empty()) {
       return unfit(directory, "object " + name + ": " + why);
@@ -281,7 +292,7 @@ Result<ClusterRecord> merged_record(const std::filesystem::path& directory,
         object->second.backend != written.backend) {
       return unfit_but_portable(directory, name, another_program(name, object->second, written));
     }
-    if (object->second.type != written.type && written.type.find('@') != std::string::npos) {
+    if (object->second.type != written.type && is_ado(written)) {
       return unfit_but_portable(directory, name, another_ado(name, object->second, written));
     }
     return unfit_but_portable(directory, name,

@@ -11,6 +11,7 @@
 #include <mutex>
 #include <thread>
 
+#include "apps/host/code/plugin_observer.h"
 #include "apps/host/os/log.h"
 #include "apps/host/os/processor_time.h"
 #include "apps/libraries/node/local_port.h"
@@ -267,7 +268,8 @@ class Node::Impl {
       return {without_last_newlines(problems), *code};
     const OpenedDeployment& opened =
         opened_.emplace(std::get<OpenedDeployment>(std::move(opening)));
-    const Result<std::shared_ptr<const Tables>> tables = opened.tables(processor_time);
+    const Result<std::shared_ptr<const Tables>> tables =
+        opened.tables(processor_time, observe_plugin);
     if (!tables) return status_of(tables.error());
     tables_ = *tables;
     set_log_level(opened.deployment.log_level);

@@ -63,6 +63,11 @@ bool false_for(const char* /*exception*/) {
 ObjectAdapter::ObjectAdapter(std::shared_ptr<const AnyObject> initial)
     : initial_(std::move(initial)) {}
 
+std::string ObjectAdapter::code_version() const {
+  const auto* const declared = static_cast<const LogVersion*>(initial_->get(typeid(LogVersion)));
+  return declared == nullptr ? "" : declared->text;
+}
+
 AnyObject& ObjectAdapter::own_state() {
   if (state_.use_count() != 1) state_ = state()->copy();
   // Unlike use_count, a new reference orders this thread after one that has just dropped its own.

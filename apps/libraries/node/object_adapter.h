@@ -10,12 +10,13 @@
 #include <cstdint>
 #include <memory>
 
+#include "apps/host/deployment/application_objects.h"
 #include "apps/libraries/parley/object.h"
 #include "core/api/object.h"
 
 namespace parley::node {
 
-class ObjectAdapter final : public Object {
+class ObjectAdapter final : public Object, public VersionedObject {
  public:
   explicit ObjectAdapter(std::shared_ptr<const AnyObject> initial);
 
@@ -33,6 +34,7 @@ class ObjectAdapter final : public Object {
                                               std::string_view caller) const override;
   std::optional<std::string> value_for_client(ByteView result) const override;
   std::optional<std::string> refusal_for_client(ByteView result) const override;
+  std::string code_version() const override;
 
   /// It never changes, and any thread may read it.
   std::shared_ptr<const AnyObject> state() const { return state_ != nullptr ? state_ : initial_; }

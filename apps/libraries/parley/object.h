@@ -7,6 +7,7 @@
 //   bool restore(std::string_view);         replaces the state; false if the bytes are malformed
 //   a copy constructor
 //   bool reads_only(const Method&) const;   optional: the method never changes any state
+//   std::string log_version() const;        optional: differs whenever the meaning of methods does
 //
 // Backends copy the object and apply methods that may never be committed, and they apply methods
 // again after a restart. So `apply` must be deterministic, and change nothing but its own copy.
@@ -56,6 +57,12 @@ concept Replicable = requires(T object, const T constant, const Method method,
   requires std::copy_constructible<T>;  // Last, or it would recurse for InitialState itself.
 };
 
+/// AnyObject::get returns this for an initial state whose class has `log_version`. A further
+/// virtual function would break programs that were built with an earlier release.
+struct PARLEY_PUBLIC LogVersion {
+  std::string text{};
+};
+
 /// The interface through which the library uses any Replicable class.
 class PARLEY_PUBLIC AnyObject {
  public:
@@ -72,7 +79,13 @@ class PARLEY_PUBLIC AnyObject {
 template <Replicable T>
 class ObjectOf final : public AnyObject {
  public:
-  explicit ObjectOf(T object) : object_(std::move(object)) {}
+  explicit ObjectOf(T object) : object_(std::move(object)) {
+    if constexpr (requires {
+                    { object_.log_version() } -> std::convertible_to<std::string>;
+                  }) {
+      version_.text = object_.log_version();
+    }
+  }
 
   Answer apply(const Method& method) override { return object_.apply(method); }
   std::string snapshot() const override { return object_.snapshot(); }
@@ -85,11 +98,13 @@ class ObjectOf final : public AnyObject {
   }
   std::shared_ptr<AnyObject> copy() const override { return std::make_shared<ObjectOf>(object_); }
   const void* get(const std::type_info& type) const override {
+    if (type == typeid(LogVersion)) return &version_;
     return type == typeid(T) ? &object_ : nullptr;
   }
 
  private:
   T object_;
+  LogVersion version_;
 };
 
 /// The state of an object before its first method. It must be the same on every node.

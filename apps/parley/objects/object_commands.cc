@@ -14,6 +14,7 @@
 #include "apps/parley/objects/rdb_converter.h"
 #include "apps/parley/objects/state_file.h"
 #include "apps/parley/progress_line.h"
+#include "apps/parley/server/status_query.h"
 #include "apps/parley/stores/node_directory.h"
 #include "apps/startup/failure.h"
 #include "apps/startup/local_nodes.h"
@@ -28,6 +29,7 @@ namespace {
 
 constexpr std::size_t piece_size_max = std::size_t{512} << 10;
 constexpr std::chrono::seconds version_patience{10};
+constexpr std::chrono::seconds freeze_patience{30};
 constexpr std::chrono::milliseconds version_pause{50};
 
 /// A deployment and one of its objects; its nodes run while this lives.
@@ -226,6 +228,24 @@ int export_rdb(Served& served, const std::string& file) {
   return exit_code::ok;
 }
 
+/// The members and learners that do not report a snapshot of the frozen object.
+std::vector<std::string> replicas_not_frozen(const Served& served, const std::string& members) {
+  const nlohmann::json roles = nlohmann::json::parse(members);
+  std::vector<std::string> names;
+  for (const char* role : {"members", "learners"}) {
+    for (const auto& name : roles.value(role, nlohmann::json::array())) names.push_back(name);
+  }
+  const dashboard::ClusterStatus status = query_status(served.deployment());
+  for (const dashboard::NodeStatus& node : status.nodes) {
+    if (!node.answers()) continue;
+    for (const dashboard::InstanceView& view : node.report->instances) {
+      if (view.name == served.object().name && view.upgrade == "frozen")
+        std::erase(names, node.name);
+    }
+  }
+  return names;
+}
+
 /// A state to import, and how the report names it.
 struct Imported {
   Bytes state;
@@ -331,6 +351,41 @@ int rebuild_replica(const ObjectRequest& request, const std::string& node) {
   if (answer->status != 200) return served.fail_with(*answer, node + " is not rebuilt");
   fmt::print("{}: {} will restart and rebuild its replica once the other members are available\n",
              request.object, node);
+  return exit_code::ok;
+}
+
+int freeze_object(const ObjectRequest& request, bool frozen) {
+  const auto opening = Served::open(request);
+  if (const int* exit = std::get_if<int>(&opening)) return *exit;
+  Served& served = *std::get<std::unique_ptr<Served>>(opening);
+  const std::string verb = frozen ? "freeze" : "unfreeze";
+  const HttpAnswer answer = served.client().ask("POST", "code", verb);
+  if (answer.status != 200) return served.fail_with(answer, "cannot " + verb + " it");
+  if (!frozen) {
+    fmt::print("object {} takes writes again\n", request.object);
+    return exit_code::ok;
+  }
+  const HttpAnswer members = served.client().ask("GET", "members");
+  if (members.status != 200)
+    return served.fail_with(members, "it is frozen, but its members are unknown");
+  for (const auto end = std::chrono::steady_clock::now() + freeze_patience;;) {
+    const std::vector<std::string> missing = replicas_not_frozen(served, members.body);
+    if (missing.empty()) break;
+    if (std::chrono::steady_clock::now() > end) {
+      return fail(
+          exit_code::unavailable,
+          fmt::format("object {} is frozen, but no snapshot is reported by {}; change no code yet. "
+                      "Repeat this command, or give up with `parley objects unfreeze`",
+                      request.object, listed(missing)));
+    }
+    std::this_thread::sleep_for(version_pause);
+  }
+  fmt::print(
+      "object {} is frozen, and every replica has a snapshot.\n"
+      "Restart each node with the new plugin or settings. {}\n",
+      request.object,
+      served.object().is_byzantine() ? "Then run `parley objects unfreeze`."
+                                     : "Writes resume once a quorum has them.");
   return exit_code::ok;
 }
 

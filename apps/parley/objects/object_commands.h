@@ -25,6 +25,9 @@ int export_object(const ObjectRequest& request, const std::string& file, ExportF
 /// The file may have either format. With `replace`, an existing state is overwritten.
 int import_object(const ObjectRequest& request, const std::string& file, bool replace);
 
+/// Freezes the object and waits until every replica has its snapshot, or unfreezes it.
+int freeze_object(const ObjectRequest& request, bool frozen);
+
 /// `change`: "add NAME", "remove NAME", or nothing, to be told who they are.
 int object_members(const ObjectRequest& request, const std::string& change);
 

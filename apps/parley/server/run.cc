@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "apps/host/code/plugin_observer.h"
 #include "apps/host/os/log.h"
 #include "apps/host/os/processor_time.h"
 #include "apps/parley/verbs/verb.h"
@@ -47,7 +48,7 @@ std::optional<int> run_once(const RunOptions& options) {
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   const OpenedDeployment& opened = std::get<OpenedDeployment>(opening);
   const Deployment& deployment = opened.deployment;
-  const auto tables = opened.tables(processor_time);
+  const auto tables = opened.tables(processor_time, observe_plugin);
   if (!tables) return fail(tables.error());
   set_log_level(deployment.log_level);
   set_log_format(deployment.log_format);

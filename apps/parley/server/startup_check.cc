@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <string>
 
+#include "apps/host/code/code_record.h"
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/keys/key_epochs.h"
 #include "apps/host/keys/list_keys.h"
@@ -14,6 +15,7 @@
 #include "apps/host/keys/proof_keys.h"
 #include "apps/host/os/socket.h"
 #include "apps/host/storage/cluster_record.h"
+#include "apps/host/storage/frozen_marker.h"
 #include "apps/host/storage/stores.h"
 #include "apps/host/storage/trace_writer.h"
 #include "apps/kv/port/resp_port.h"
@@ -91,6 +93,13 @@ Status check_local_node(const OpenedDeployment& opened, const Tables& tables, Pr
     if (const Result<LinkTls> tls = load_link_tls(deployment, node); !tls) return tls.error();
   }
   if (Status own = check_directory(directory, cluster_record(tables, node)); !own) return own;
+  for (const ObjectEntry& object : deployment.objects) {
+    // Only the application knows the version of its class.
+    if (opened.catalogue->object(object.object.name) == nullptr ||
+        is_marked_frozen(directory, object.name))
+      continue;
+    if (Status same = check_recorded_code(directory, tables, object); !same) return same;
+  }
   return check_proof_keys(deployment, node);
 }
 

@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "apps/host/code/code_record.h"
 #include "apps/parley/objects/state_file.h"
 #include "apps/parley/stores/node_directory.h"
 #include "apps/parley/stores/salvaged_state.h"
@@ -131,6 +132,7 @@ Result<SalvagedState> salvage_state(const SalvageRequest& request, const Tables&
                      ": expected the directory of a node, DATA_DIR/NODE, " + "or of its store " +
                      object.store.name + ", found no such store"};
   }
+  if (Status same = check_recorded_code(store / "..", tables, object); !same) return same.error();
   Result<StoredLog> stored = read_stored_log(*tables.catalogue->store(object.store.name),
                                              object.store.config, store, request.file, instance);
   if (!stored) return stored.error();

@@ -145,6 +145,21 @@ void add_rebuild(CLI::App& objects, Action& action) {
   });
 }
 
+void add_freeze(CLI::App& objects, Action& action, bool frozen) {
+  CLI::App* verb =
+      frozen
+          ? objects.add_subcommand("freeze", "Stop an object's writes, so that its code can change")
+          : objects.add_subcommand("unfreeze", "Let a frozen object take writes again");
+  verb->footer(
+      "Example:\n  parley objects " + verb->get_name() +
+      " counter.toml counter\n\n"
+      "Exit codes: 0 done, 69 a member or the object is unavailable, 78 the request is refused.");
+  const auto options = add_object(*verb);
+  verb->callback([&action, options, frozen] {
+    action = [options, frozen] { return freeze_object(request_of(*options), frozen); };
+  });
+}
+
 void add_tree(CLI::App& objects, Action& action) {
   CLI::App* verb = objects.add_subcommand("tree", "Draw an object's cache tree from traces");
   verb->footer(
@@ -178,6 +193,8 @@ void add_objects(CLI::App& app, Action& action) {
   add_export(*verb, action);
   add_import(*verb, action);
   add_salvage(*verb, action);
+  add_freeze(*verb, action, true);
+  add_freeze(*verb, action, false);
   add_tree(*verb, action);
 }
 

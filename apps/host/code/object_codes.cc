@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/code/object_codes.h"
+
+#include <utility>
+
+#include "apps/host/node/object_call.h"
+#include "apps/host/node/object_state.h"
+#include "apps/host/os/log.h"
+#include "apps/host/os/replace_file.h"
+#include "apps/host/storage/frozen_marker.h"
+#include "apps/service/freeze.h"
+#include "core/api/checkpoint.h"
+#include "core/kernel/log_entry.h"
+
+namespace parley {
+namespace {
+
+constexpr Duration upgrade_review_interval = 100ms;
+constexpr Duration frozen_checkpoint_timeout = 600s;
+
+}  // namespace
+
+ObjectCodes::ObjectCodes(const Parts& parts, std::filesystem::path directory)
+    : parts_(parts),
+      tables_(parts.service.tables()),
+      self_(parts.service.self()),
+      directory_(std::move(directory)),
+      peers_(tables_, self_),
+      timer_(parts.loop, [this] { on_timer(); }) {
+  for (const ObjectEntry& object : tables_.deployment.objects) {
+    replicas_.push_back({object_instance(replicas_.size()), code_of(tables_, object)});
+  }
+}
+
+Status ObjectCodes::open(const Boot& boot) {
+  if (directory_.empty()) return {};
+  Result<CodeRecord> found = read_code_record(directory_);
+  if (!found) return found.error();
+  record_ = std::move(*found);
+  for (Replica& replica : replicas_) {
+    const ObjectEntry& object = entry_of(replica);
+    if (!(object.hosts() - object.clients).contains(self_) || boot.suspended.contains(replica.id))
+      continue;
+    const auto log = boot.recovered.find(replica.id);
+    const bool has_data = log != boot.recovered.end() &&
+                          (last_of(log->second).value > 0 || !log->second.snapshot_chunks.empty());
+    if (Status claimed = claim(replica, has_data); !claimed) return claimed;
+  }
+  return write_code_record(directory_, record_);
+}
+
+Status ObjectCodes::claim(Replica& replica, bool has_data) {
+  const ObjectEntry& object = entry_of(replica);
+  const std::uint64_t guarantees = backend_guarantees_of(tables_, object);
+  const bool is_observed = tables_.observer != nullptr && (guarantees & PARLEY_GUARANTEE_LOG) != 0;
+  // A backend that keeps partitions apart stores their states, and never applies a method again.
+  if (!has_data || (guarantees & PARLEY_GUARANTEE_PARTITIONS) != 0) record_.erase(object.name);
+  const auto written = record_.find(object.name);
+  replica.has_checkpoint = is_marked_frozen(directory_, object.name);
+  // An upgrade that turns out to be compatible also ends the freeze.
+  replica.unfreezes =
+      replica.has_checkpoint && written != record_.end() && written->second != replica.code;
+  if (written != record_.end() && !are_compatible(written->second, replica.code)) {
+    if (!replica.has_checkpoint || !is_observed)
+      return other_code_error(tables_, object, written->second);
+    replica.claim = Claim::Unverified;
+  } else if (!is_observed || replica.code.is_built_in()) {
+    record_[object.name] = replica.code;
+  } else if (written == record_.end() || written->second != replica.code) {
+    replica.claim = Claim::Unrecorded;
+  }
+  return {};
+}
+
+void ObjectCodes::start() {
+  has_booted_ = true;
+  for (const Replica& replica : replicas_) {
+    if (replica.claim == Claim::Unverified) refuse(replica, record_.at(entry_of(replica).name));
+  }
+  on_timer();
+}
+
+void ObjectCodes::record(Replica& replica) {
+  if (std::exchange(replica.claim, Claim::Settled) == Claim::Settled) return;
+  record_[entry_of(replica).name] = replica.code;
+  if (const Status stored = write_code_record(directory_, record_); !stored)
+    parts_.driver.fail(stored.error());
+}
+
+void ObjectCodes::refuse(const Replica& replica, const ObjectCode& written) {
+  if (parts_.driver.has_failed()) return;
+  parts_.driver.fail(other_code_error(tables_, entry_of(replica), written));
+}
+
+void ObjectCodes::on_peer_greeted(PrincipalId peer, ByteView extensions) {
+  peers_.on_announcement(peer, extensions);
+}
+
+bool ObjectCodes::admit(const Arrived& arrived) {
+  Replica* const replica = find(arrived.frame.instance);
+  if (replica == nullptr) return true;
+  if (peers_.difference(arrived.frame.issuer, replica->id) != nullptr ||
+      peers_.difference(arrived.from, replica->id) != nullptr) {
+    return false;
+  }
+  // A member may store entries long before it applies one.
+  if (replica->claim == Claim::Unrecorded && parts_.service.follows_log(replica->id))
+    record(*replica);
+  return true;
+}
+
+const std::string* ObjectCodes::objection(PrincipalId peer, InstanceId instance) const {
+  return peers_.difference(peer, instance);
+}
+
+void ObjectCodes::on_state(InstanceId object, PluginEvent event, ByteView detail) {
+  Replica& replica = *find(object);
+  if (event == PluginEvent::Apply && replica.claim == Claim::Settled) return;
+  if (event == PluginEvent::Rejected) return on_rejected(replica);
+  if (replica.claim == Claim::Unverified) {
+    if (event != PluginEvent::RestoredFrozen)
+      return refuse(replica, record_.at(entry_of(replica).name));
+    replica.claim = Claim::TakingOver;
+  }
+  if (event == PluginEvent::Frozen || event == PluginEvent::Unfrozen) {
+    Reader in{detail};
+    const ObjectCode logged = read_code(in);
+    if (!are_compatible(logged, replica.code)) return refuse(replica, logged);
+  }
+  const bool is_unfrozen = event == PluginEvent::Unfrozen || event == PluginEvent::Restored;
+  if (is_unfrozen || replica.claim == Claim::Unrecorded) record(replica);
+  if (event != PluginEvent::Apply) on_change(replica, !is_unfrozen);
+}
+
+void ObjectCodes::on_rejected(Replica& replica) {
+  const std::string what = "object " + entry_of(replica).name + ": the plugin " +
+                           describe_code(replica.code) + " rejected ";
+  if (has_booted_) {
+    if (!worth_saying(++replica.rejections)) return;
+    return log_error(
+        node_name(),
+        what + "a replicated snapshot; install a build that reads what the other members write");
+  }
+  parts_.calls.record_rejected_snapshot(replica.id);
+  parts_.driver.fail(
+      {ErrorCode::Configuration, what + "the snapshot in " + directory_.string() +
+                                     ". The data is unchanged. Install a build that reads it, or "
+                                     "start the node again to run without this object"});
+}
+
+void ObjectCodes::on_change(Replica& replica, bool is_frozen) {
+  if (!std::exchange(replica.is_frozen, is_frozen) && !is_frozen) return;
+  ++replica.changes;
+  // At a start, a frozen state is that of the checkpoint.
+  if (has_booted_ || !is_frozen) drop_checkpoint(replica);
+  if (has_booted_) timer_.start_after(0s);
+}
+
+void ObjectCodes::drop_checkpoint(Replica& replica) {
+  // Until it has taken over, new code needs the marker for its next start.
+  if (replica.claim == Claim::TakingOver) return;
+  if (!std::exchange(replica.has_checkpoint, false) || directory_.empty()) return;
+  std::error_code ignored;
+  std::filesystem::remove(frozen_marker(directory_, entry_of(replica).name), ignored);
+}
+
+void ObjectCodes::on_timer() {
+  if (parts_.driver.has_failed()) return;
+  bool is_upgrading = false;
+  for (Replica& replica : replicas_) is_upgrading = review(replica) || is_upgrading;
+  if (is_upgrading) timer_.start_after(upgrade_review_interval);
+}
+
+/// Takes the next step of an upgrade. Returns whether the replica must be reviewed again.
+bool ObjectCodes::review(Replica& replica) {
+  const Node& node = parts_.driver.node();
+  if (node.machine(replica.id) == nullptr || node.suspension(replica.id) != nullptr) return false;
+  // The latest event may have come from a speculative state.
+  const std::optional<bool> committed = is_committed_frozen(node.machine(replica.id));
+  parts_.service.set_frozen(replica.id, committed.value_or(false));
+  if (!committed.value_or(replica.is_frozen)) {
+    drop_checkpoint(replica);
+    if (std::exchange(replica.unfreezes, false)) {
+      log_info(node_name(), "object " + entry_of(replica).name + ": continues with " +
+                                describe_code(replica.code));
+    }
+    return replica.is_frozen;
+  }
+  if (replica.is_busy) return true;
+  if (!replica.has_checkpoint) {
+    take_checkpoint(replica);
+  } else if (replica.unfreezes && !entry_of(replica).is_byzantine()) {
+    replica.is_busy = true;
+    propose(replica, false, [&replica](bool) { replica.is_busy = false; });
+  }
+  return true;
+}
+
+void ObjectCodes::take_checkpoint(Replica& replica) {
+  replica.is_busy = true;
+  const auto done = [this, &replica,
+                     changes = replica.changes](const std::optional<SharedBytes>& answer) {
+    replica.is_busy = false;
+    const auto result = answer ? decode<CheckpointResult>(*answer) : std::nullopt;
+    if (!result || !result->written || changes != replica.changes) return;
+    const std::string& name = entry_of(replica).name;
+    const Status marked =
+        directory_.empty() ? Status{} : replace_file(frozen_marker(directory_, name), {});
+    if (!marked) return parts_.driver.fail(marked.error());
+    replica.has_checkpoint = true;
+    log_info(node_name(), "object " + name + ": frozen on a snapshot");
+  };
+  parts_.driver.request(replica.id, port_checkpoint, {}, frozen_checkpoint_timeout, done);
+}
+
+void ObjectCodes::propose(const Replica& replica, bool frozen, std::function<void(bool)> done) {
+  propose_freeze(parts_.service.driver(), replica.id, frozen,
+                 written([&](Writer& out) { write_code(out, replica.code); }), std::move(done));
+}
+
+/// Why the object cannot be frozen; empty if it can.
+std::string ObjectCodes::freeze_obstacle(const Replica& replica) const {
+  const ObjectEntry& object = entry_of(replica);
+  const Node& node = parts_.driver.node();
+  if (replica.code.is_built_in()) return "its plugin is upgraded node by node, without a freeze";
+  if (dynamic_cast<const CheckpointBackend*>(backend_in(node.machine(replica.id))) == nullptr) {
+    return "its backend writes no snapshot on request; use `parley objects export` and `import`";
+  }
+  const SharedMembership membership = node.membership(replica.id);
+  // Release 0.2.0 would ignore the freeze, and apply the writes that the others skip.
+  PrincipalSet unknown = (membership->members | membership->learners) - peers_.announced();
+  unknown |= object.hosts() & peers_.outdated();
+  unknown.erase(self_);
+  if (unknown.empty()) return {};
+  return tables_.deployment.principals.at(unknown.members().front().value).name +
+         " is down or runs an earlier release of Parley";
+}
+
+void ObjectCodes::serve(InstanceId object, std::string_view body, HttpListener::Respond respond) {
+  const Replica& replica = *find(object);
+  const ObjectEntry& entry = entry_of(replica);
+  const bool freezes = body == "freeze";
+  if (!freezes && body != "unfreeze")
+    return respond(json_failure(400, "expected freeze or unfreeze"));
+  if (!has_whole_state(tables_, *tables_.instance(object))) {
+    return respond(
+        json_failure(501, "it has no single log. " + how_to_change_code(tables_, entry)));
+  }
+  if (entry.is_byzantine() && !entry.clients.contains(self_)) {
+    return respond(json_failure(503, "only the object's `clients` take this request"));
+  }
+  if (const std::string obstacle = freezes ? freeze_obstacle(replica) : ""; !obstacle.empty()) {
+    return respond(json_failure(400, obstacle));
+  }
+  propose(replica, freezes, [respond = std::move(respond)](bool is_committed) {
+    respond(is_committed
+                ? HttpResponse{.content_type = "application/json", .body = "{}\n"}
+                : json_failure(504, "no quorum has confirmed it, so the outcome is unknown"));
+  });
+}
+
+const char* ObjectCodes::upgrade_of(InstanceId object) const {
+  if (object.value > replicas_.size()) return "";
+  const Replica& replica = replicas_[object.value - 1U];
+  if (!is_committed_frozen(parts_.driver.node().machine(object)).value_or(replica.is_frozen))
+    return "";
+  return replica.has_checkpoint ? "frozen" : "freezing";
+}
+
+void ObjectCodes::add_metrics(MetricsText& out) const {
+  for (const Replica& replica : replicas_) {
+    if (!entry_of(replica).hosts().contains(self_)) continue;
+    out.gauge("parley_frozen", "1 while the object refuses writes for a change of its code.",
+              {{"instance", entry_of(replica).name}}, *upgrade_of(replica.id) == 0 ? 0 : 1);
+  }
+}
+
+ObjectCodes::Replica* ObjectCodes::find(InstanceId object) {
+  const std::size_t position = object.value - 1U;
+  return position < replicas_.size() ? &replicas_[position] : nullptr;
+}
+
+const ObjectEntry& ObjectCodes::entry_of(const Replica& replica) const {
+  return tables_.deployment.objects[replica.id.value - 1U];
+}
+
+const std::string& ObjectCodes::node_name() const {
+  return tables_.deployment.principals[self_.value].name;
+}
+
+}  // namespace parley
