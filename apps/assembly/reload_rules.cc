@@ -111,6 +111,7 @@ class ReloadCheck {
   void check_process() {
     require(was_.name == now_.name, "[deployment] name");
     require(was_.data_dir == now_.data_dir, "[deployment] data_dir");
+    require(was_.plugin_call_limit == now_.plugin_call_limit, "[plugins] call_limit");
     require(was_.trace.file == now_.trace.file, "[trace] file");
     require(was_.check.refinement == now_.check.refinement, "[check] refinement");
     require(was_.check.programs == now_.check.programs, "[check] programs");
@@ -361,7 +362,7 @@ std::vector<std::string> changed_tables(const Deployment& running, const Deploym
     if (!std::ranges::equal(running.*list, next.*list, same)) names.emplace_back(name);
   };
   using D = const Deployment&;
-  compare("plugins", [](D d) { return std::pair{d.plugin_directories, d.plugin_call_limit}; });
+  compare("plugins", [](D d) { return d.plugin_directories; });
   compare_lists("principals", &Deployment::principals, [](const auto& a, const auto& b) {
     return a.address == b.address && a.metrics == b.metrics && a.resp == b.resp;
   });

@@ -230,6 +230,7 @@ SessionObject::SessionObject(const SessionObject& other)
 
 std::unique_ptr<SessionObject> SessionObject::reporting_to(
     std::shared_ptr<StateMarks> marks) const {
+  const WatchedCall call{watch_, PluginEvent::Copy};
   std::unique_ptr<SessionObject> copy{new SessionObject(*this)};
   copy->marks_ = std::move(marks);
   return copy;

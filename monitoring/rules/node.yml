@@ -70,6 +70,15 @@ groups:
           description: "The node serves its other objects. Its /readyz gives the reason and the remedy."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyobjectsuspended"
 
+      - alert: ParleyObjectFrozen
+        expr: parley_frozen == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.exported_instance }} is still frozen on {{ $labels.instance }}"
+          description: "The object refuses writes. Finish its upgrade, or run parley objects unfreeze."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyobjectfrozen"
+
       - alert: ParleyTooFewMembers
         expr: >-
           max by (job, exported_instance) (parley_members_available)

@@ -402,6 +402,19 @@ tests:
           - { labels: '{alertname="ParleyReplicaDiverged", severity="warning"}', value: 1 }
           - { labels: '{alertname="ParleySnapshotsDiffer", severity="warning"}', value: 1 }
 
+  - name: a suspended object and a forgotten freeze
+    interval: 1m
+    input_series:
+      - { series: 'parley_suspended{job="parley", instance="r1", exported_instance="a"}', values: "0x15 1x5" }
+      - { series: 'parley_frozen{job="parley", instance="r1", exported_instance="b"}', values: "1x20" }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 14m, exp_samples: [] }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 19m
+        exp_samples:
+          - { labels: '{alertname="ParleyObjectSuspended"}', value: 1 }
+          - { labels: '{alertname="ParleyObjectFrozen"}', value: 1 }
+
   - name: a conflicting history and a hierarchy that lost its state
     interval: 1m
     input_series:

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // parley::node runs nodes of a deployment inside the application's process, on threads of their
-// own. They are the same nodes as those of `parley run`. The library handles no signals, and its
-// log goes to stderr.
+// own. They are the same nodes as those of `parley run`. The library handles no signals other
+// than those of a crash, and its log goes to stderr.
 #pragma once
 
 #include <chrono>

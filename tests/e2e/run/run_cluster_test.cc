@@ -366,7 +366,7 @@ TEST_F(ClusterTest, ANodeThatIsStoppedWhileItStartsExitsWell) {
   ::close(writer);
 }
 
-TEST_F(ClusterTest, TheServiceManagerHearsOfReadyAndStopping) {
+TEST_F(ClusterTest, TheServiceManagerHearsOfReadyProgressAndStopping) {
   const std::string path = (directory_ / "notify").string();
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
@@ -380,8 +380,9 @@ TEST_F(ClusterTest, TheServiceManagerHearsOfReadyAndStopping) {
       return size > 0 && std::string_view(room, static_cast<std::size_t>(size)) == message;
     });
   };
-  Process all{{"run", file()}, log("all"), {"NOTIFY_SOCKET=" + path}};
+  Process all{{"run", file()}, log("all"), {"NOTIFY_SOCKET=" + path, "WATCHDOG_USEC=60000000"}};
   EXPECT_TRUE(heard("READY=1"));
+  EXPECT_TRUE(heard("WATCHDOG=1"));
   all.signal(SIGTERM);
   EXPECT_TRUE(heard("STOPPING=1"));
   EXPECT_EQ(all.wait(), 0);

@@ -113,6 +113,30 @@ TEST(NodeTest, AnUnacknowledgedPublicationIsSentAgainToThoseOwedOnly) {
   EXPECT_TRUE(noted(out, kernel_notes::retransmitted));
 }
 
+TEST(NodeTest, ASuspendedInstanceTakesNoInputAndRepeatsNothing) {
+  FakeDeployment deployment{
+      on_submit([](const Submit&, Effects& e) { e.push_back(publish(PublicationId{5}, "x")); })};
+  Node sender = deployment.node(0);
+  Node receiver = deployment.node(1);
+  NodeOutput out;
+  NodeOutput answer;
+  sender.step(Boot{}, out);
+  receiver.step(Boot{.suspended = {{thing, "at boot"}}}, answer);
+  sender.step(submit(), out);
+  ASSERT_TRUE(arrive(receiver, r1, out.sends[0].frame, answer));
+  EXPECT_TRUE(answer.empty());
+
+  EXPECT_EQ(sender.suspension(thing), nullptr);
+  sender.step(Request{thing, RequestId{2}, port_suspend, view_of("later")}, out);
+  EXPECT_EQ(out.replies.size(), 1U);
+  ASSERT_NE(sender.suspension(thing), nullptr);
+  EXPECT_EQ(*sender.suspension(thing), "later");
+  for (const NodeInput& input : {NodeInput{submit(3)}, {NodeTimerFired{publication_timer(5)}}}) {
+    sender.step(input, out);
+    EXPECT_TRUE(out.sends.empty());
+  }
+}
+
 TEST(NodeTest, APublicationEndsWhenEveryVerifierAcknowledged) {
   FakeDeployment deployment{
       on_submit([](const Submit&, Effects& e) { e.push_back(publish(PublicationId{5}, "x")); })};

@@ -105,6 +105,7 @@ TEST(TraceTest, InputsSurviveTheirEncoding) {
   const Bytes value{1, 2, 3};
   const std::vector<NodeInput> inputs{
       boot,
+      Boot{.loss = DataLoss::None, .suspended = {{InstanceId{1}, "why"}, {InstanceId{2}, ""}}},
       Request{InstanceId{1}, RequestId{8}, PortId{2}, value},
       NodeTimerFired{{InstanceId{1}, TimerKey::Owner::Publication, 99}},
       PeerRestarted{PrincipalId{2}},

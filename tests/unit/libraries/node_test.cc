@@ -278,6 +278,17 @@ TEST_F(EmbeddedNodeTest, ConcurrentClientCallsAreAppliedOnceWhileNodesRestart) {
   EXPECT_EQ(results, expected);
 }
 
+TEST_F(EmbeddedNodeTest, AClassWithAnotherLogVersionIsRefused) {
+  struct LaterTally : Tally {
+    static std::string log_version() { return "2"; }
+  };
+  deploy(1, tally);
+  ASSERT_EQ(Node{with_tally()}.call("tally", "add", {"5"}, generous).value, "5");
+  const node::Status refused = Node{{.file = file_, .objects = {{"tally", LaterTally{}}}}}.status();
+  EXPECT_THAT(refused.error, HasSubstr("this node has application 2"));
+  EXPECT_EQ(Node{with_tally()}.call("tally", "get", {}, generous).value, "5");
+}
+
 TEST_F(EmbeddedNodeTest, AClientVerifiesTheCertificateAndGivesThePassword) {
   write_certificate("server");
   write_certificate("other");
