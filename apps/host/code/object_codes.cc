@@ -177,7 +177,8 @@ bool ObjectCodes::review(Replica& replica) {
   if (node.machine(replica.id) == nullptr || node.suspension(replica.id) != nullptr) return false;
   // The latest event may have come from a speculative state.
   const std::optional<bool> committed = is_committed_frozen(node.machine(replica.id));
-  parts_.service.set_frozen(replica.id, committed.value_or(false));
+  const bool follows_log = parts_.service.follows_log(replica.id);
+  parts_.service.set_frozen(replica.id, follows_log && committed.value_or(false));
   if (!committed.value_or(replica.is_frozen)) {
     drop_checkpoint(replica);
     if (std::exchange(replica.unfreezes, false)) {
@@ -186,6 +187,8 @@ bool ObjectCodes::review(Replica& replica) {
     }
     return replica.is_frozen;
   }
+  // A removed member never learns that the freeze has ended, and must not end a later one.
+  if (!follows_log) replica.unfreezes = false;
   if (replica.is_busy) return true;
   if (!replica.has_checkpoint) {
     take_checkpoint(replica);
@@ -260,7 +263,7 @@ void ObjectCodes::serve(InstanceId object, std::string_view body, HttpListener::
 }
 
 const char* ObjectCodes::upgrade_of(InstanceId object) const {
-  if (object.value > replicas_.size()) return "";
+  if (object.value > replicas_.size() || !parts_.service.follows_log(object)) return "";
   const Replica& replica = replicas_[object.value - 1U];
   if (!is_committed_frozen(parts_.driver.node().machine(object)).value_or(replica.is_frozen))
     return "";
@@ -269,7 +272,7 @@ const char* ObjectCodes::upgrade_of(InstanceId object) const {
 
 void ObjectCodes::add_metrics(MetricsText& out) const {
   for (const Replica& replica : replicas_) {
-    if (!entry_of(replica).hosts().contains(self_)) continue;
+    if (parts_.driver.node().machine(replica.id) == nullptr) continue;
     out.gauge("parley_frozen", "1 while the object refuses writes for a change of its code.",
               {{"instance", entry_of(replica).name}}, *upgrade_of(replica.id) == 0 ? 0 : 1);
   }

@@ -93,12 +93,6 @@ Status NodeRuntime::open_parts() {
                                                 [this](const Error& error) { finish(error); });
   service_->tell_of(*recovery_);
   service_->tell_of(reload_status_);
-  const Task restart = [this] { setup_.restart(process_.config_hash); };
-  divergence_ = std::make_unique<DivergenceGuard>(
-      DivergenceGuard::Parts{loop_, *driver_, objects_->service(), *health_, directory(),
-                             setup_.restart ? restart : Task{}});
-  divergence_->prepare(recovered_);
-  service_->serve(*divergence_);
   programs_ = std::make_unique<ProgramPorts>(tables_, setup_.self, *driver_, loop_);
   driver_->attach(*programs_);
   service_->serve(*programs_);
@@ -114,7 +108,14 @@ Status NodeRuntime::open_parts() {
   return open_http();
 }
 
+/// Opens the parts that may keep an object out of service.
 Status NodeRuntime::supervise_plugins() {
+  const Task restart = [this] { setup_.restart(process_.config_hash); };
+  divergence_ = std::make_unique<DivergenceGuard>(
+      DivergenceGuard::Parts{loop_, *driver_, objects_->service(), *health_, directory(),
+                             setup_.restart ? restart : Task{}});
+  divergence_->prepare(recovered_);
+  service_->serve(*divergence_);
   calls_ = std::make_unique<CallMonitor>(*driver_, directory());
   calls_->suspend_faulty(recovered_);
   loop_.prepare_standby([this] { calls_->enter_thread(); });

@@ -81,10 +81,11 @@ void prepare_thread_for_fatal_signals() {
 }
 
 void log_fatal(std::string_view who, std::string_view message) {
-  using namespace std::chrono;
-  const auto now = floor<milliseconds>(system_clock::now());
-  const year_month_day date{floor<days>(now)};
-  const hh_mm_ss time{now - floor<days>(now)};
+  using std::chrono::days;
+  using std::chrono::floor;
+  const auto now = floor<std::chrono::milliseconds>(std::chrono::system_clock::now());
+  const std::chrono::year_month_day date{floor<days>(now)};
+  const std::chrono::hh_mm_ss time{now - floor<days>(now)};
   std::array<char, 40> stamp{};
   fmt::format_to_n(stamp.data(), stamp.size() - 1, "{}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}+00:00",
                    int{date.year()}, unsigned{date.month()}, unsigned{date.day()},

@@ -38,10 +38,9 @@ class ObjectCodeTest : public testing::Test, public ProcessCluster {
   }
 
   void use_type(const std::string& type) {
-    std::string text = store_text({.members = members_,
-                                   .tail = "serve = ['meter']\n[[object]]\nname = 'meter'\nmembers "
-                                           "= '*'\nstore = 'journal'\ntype = " +
-                                           type + "\nbackend = 'multi_paxos'\n"});
+    const std::string object = "[[object]]\nname = 'meter'\nstore = 'journal'\ntype = " + type;
+    std::string text = store_text(
+        {.members = members_, .tail = "serve = ['meter']\n" + object + '\n' + replication_});
     const std::string key = "directories = [";
     std::ofstream{file()} << text.replace(text.find(key), key.size(),
                                           "call_limit = '" + call_limit_ + "'\n" + key + "'own', ");
@@ -83,6 +82,7 @@ class ObjectCodeTest : public testing::Test, public ProcessCluster {
   }
 
   std::vector<std::string> members_;
+  std::string replication_ = "members = '*'\nbackend = 'multi_paxos'\n";
   std::string call_limit_ = "1m";
 };
 
@@ -148,6 +148,23 @@ TEST_F(ObjectCodeTest, NewCodeTakesOverAFrozenObjectNodeByNode) {
   stop("r1");
   install("");
   expect_refused("r1", "its log was written by meter 2.0.0");
+}
+
+TEST_F(ObjectCodeTest, AMemberThatIsReplacedDuringAFreezeDoesNotStayFrozen) {
+  replication_ =
+      "members = ['r1', 'r2', 'r3']\nstandby = 'r4'\nbackend = 'chain'\n"
+      "configuration = 'master'\n[[object]]\nname = 'master'\ntype = 'oracle'\n"
+      "members = '*'\nbackend = 'multi_paxos'\nstore = 'journal'\n";
+  deploy({"r1", "r2", "r3", "r4"});
+  start_all();
+  objects("freeze");
+  stop("r1");
+  ASSERT_TRUE(shows("r4", "/metrics", "parley_frozen{instance=\"meter\"} 1"));
+  objects("unfreeze");
+  start("r1");
+  ASSERT_TRUE(is_ready("r1"));
+  EXPECT_THAT(result("r1", "tick"), HasSubstr("total 1."));
+  EXPECT_TRUE(shows("r1", "/metrics", "parley_frozen{instance=\"meter\"} 0"));
 }
 
 TEST_F(ObjectCodeTest, AWriteThatReachesAFrozenLogIsNotReportedAsCommitted) {
