@@ -57,6 +57,7 @@ export interface NodeReport {
   data_bytes: number;
   disk_free_bytes: number;
   disk_total_bytes: number;
+  store_damaged: boolean;
   instances: InstanceView[];
   plugins: LoadedPlugin[];
   load: LoadSeries;

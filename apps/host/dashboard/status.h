@@ -98,6 +98,7 @@ struct NodeReport {
   std::vector<LoadedPlugin> plugins{};
   LoadSeries load{};
   std::vector<RecentEvent> events{};
+  bool store_damaged = false;  ///< The scrub has found damage that is not repaired yet.
 };
 
 /// From the least to the most that is known about a node.
@@ -156,7 +157,7 @@ struct Route {
 
 enum class ClusterHealth : std::uint8_t {
   Unavailable,  ///< No node answers, or an instance is available on none of those that do.
-  Degraded,     ///< Some node is not ready, or replicas differ.
+  Degraded,     ///< Some node is not ready or has a damaged store, or replicas differ.
   Partial,      ///< The shown nodes are ready, but the deployment has more.
   Healthy,
 };

@@ -189,9 +189,11 @@ std::vector<std::string> frozen_objects(const ClusterStatus& status) {
 void assess_health(ClusterStatus& status) {
   std::vector<std::string> silent;
   std::vector<std::string> unready;
+  std::vector<std::string> damaged;
   for (const NodeStatus& node : status.nodes) {
     if (!node.answers()) silent.push_back(node.name);
     if (node.state == NodeState::Unready) unready.push_back(node.name);
+    if (node.answers() && node.report->store_damaged) damaged.push_back(node.name);
   }
   status.health = ClusterHealth::Unavailable;
   if (silent.size() == status.nodes.size()) {
@@ -211,6 +213,7 @@ void assess_health(ClusterStatus& status) {
          (ready == 1 ? " is ready." : " are ready.");
   if (!silent.empty()) text += " No answer from " + listed(silent) + ".";
   if (!unready.empty()) text += " Not ready: " + listed(unready) + ".";
+  if (!damaged.empty()) text += " A store is damaged on " + listed(damaged) + ".";
   if (!unavailable.empty()) text += " No node that answers can serve " + listed(unavailable) + ".";
   if (!diverged.empty()) text += " The replicas of " + listed(diverged) + " differ.";
   const std::vector<std::string> frozen = frozen_objects(status);
@@ -220,10 +223,11 @@ void assess_health(ClusterStatus& status) {
         " Not checked: " + quantity(status.nodes_total - status.nodes.size(), "other node") + ".";
   }
   if (!unavailable.empty()) return;
-  status.health = ready < status.nodes.size() || !frozen.empty() || !diverged.empty()
-                      ? ClusterHealth::Degraded
-                  : partial ? ClusterHealth::Partial
-                            : ClusterHealth::Healthy;
+  status.health =
+      ready < status.nodes.size() || !damaged.empty() || !frozen.empty() || !diverged.empty()
+          ? ClusterHealth::Degraded
+      : partial ? ClusterHealth::Partial
+                : ClusterHealth::Healthy;
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "apps/host/keys/key_epochs.h"
 #include "apps/host/keys/key_plan.h"
 #include "apps/host/os/replace_file.h"
+#include "core/base/digest.h"
 
 namespace parley {
 namespace {
@@ -16,6 +17,10 @@ namespace {
 std::filesystem::path proof_keys_file(const Deployment& deployment, PrincipalId node) {
   return std::filesystem::path{deployment.data_dir} / deployment.principals[node.value].name /
          "proofs";
+}
+
+std::string proof_key_line(const ProofKey& key) {
+  return fmt::format("{} {}", key.mechanism, key.epoch);
 }
 
 /// Why the node would not accept the key; empty if it would.
@@ -41,14 +46,20 @@ std::string why_dropped(const Deployment& deployment, PrincipalId node, const Pr
 std::set<ProofKey> read_proof_keys(const Deployment& deployment, PrincipalId node) {
   std::ifstream file{proof_keys_file(deployment, node)};
   std::set<ProofKey> keys;
-  for (ProofKey key; file >> key.mechanism >> key.epoch;) keys.insert(key);
+  std::uint64_t checksum = 0;
+  for (ProofKey key; file >> key.mechanism >> key.epoch >> checksum;) {
+    if (checksum == fingerprint(view_of(proof_key_line(key)))) keys.insert(key);
+  }
   return keys;
 }
 
 Status write_proof_keys(const Deployment& deployment, PrincipalId node,
                         const std::set<ProofKey>& keys) {
   std::string text;
-  for (const ProofKey& key : keys) text += fmt::format("{} {}\n", key.mechanism, key.epoch);
+  for (const ProofKey& key : keys) {
+    const std::string line = proof_key_line(key);
+    text += fmt::format("{} {}\n", line, fingerprint(view_of(line)));
+  }
   return replace_file(proof_keys_file(deployment, node), view_of(text));
 }
 

@@ -25,7 +25,7 @@ inline constexpr const char* proof_renewal_advice =
     "let the replicas pass two checkpoints, and if that is not enough, stop their leader for a "
     "while so that they change the view";
 
-/// Empty if the node has no such file.
+/// Empty if the node has no such file. Lines with a wrong checksum are ignored.
 std::set<ProofKey> read_proof_keys(const Deployment& deployment, PrincipalId node);
 Status write_proof_keys(const Deployment& deployment, PrincipalId node,
                         const std::set<ProofKey>& keys);

@@ -72,6 +72,10 @@ void NodeRuntime::use_keys(const Reload& next) {
   }
 }
 
+void NodeRuntime::refresh_proof_keys() {
+  if (proofs_ != nullptr) proofs_->refresh();
+}
+
 void NodeRuntime::after_reload() {
   const Deployment& deployment = tables_.deployment;
   if (!resp_of(deployment).auth_file.empty()) {

@@ -11,6 +11,7 @@
 #include "apps/host/dashboard/summary.h"
 #include "apps/host/node/node_health.h"
 #include "apps/host/node/object_call.h"
+#include "apps/host/node/store_scrubber.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "apps/service/object_service.h"
 #include "core/kernel/dapp_factory.h"
@@ -146,7 +147,8 @@ dashboard::NodeReport NodeReporter::report() const {
       .serves_clients = client_port_ != nullptr,
       .clients = client_port_ == nullptr ? 0 : client_port_->load().connections,
       .plugins = dashboard::describe_plugins(*tables.catalogue),
-      .load = load_.series(now)};
+      .load = load_.series(now),
+      .store_damaged = scrubber_ != nullptr && scrubber_->has_damage()};
   dashboard::read_resource_use(std::filesystem::path{tables.deployment.data_dir} / self, made);
   for (const InstanceRoute& route : tables.instances) {
     if (route.hosts.contains(parts_.self)) made.instances.push_back(view_of_instance(route));

@@ -37,6 +37,7 @@ class NodeReporter {
   /// Returns false if the frame is not a request for a report or a reply to one.
   bool on_frame(PrincipalId from, ByteView frame) { return exchange_.on_frame(from, frame); }
   void serve_status(HttpListener::Respond respond);
+  void tell_of(const StoreScrubber& scrubber) { scrubber_ = &scrubber; }
 
  private:
   using Time = SteadyClock::time_point;
@@ -53,6 +54,7 @@ class NodeReporter {
 
   Parts parts_;
   const ClientPort* client_port_ = nullptr;
+  const StoreScrubber* scrubber_ = nullptr;
   Time started_{};
   dashboard::LoadHistory load_;
   LoopTimer sample_timer_;

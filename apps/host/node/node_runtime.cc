@@ -212,6 +212,7 @@ void NodeRuntime::watch_stored_data() {
                                               [this](const Error& error) { finish(error); });
   scrubber_->start();
   service_->tell_of(*scrubber_);
+  reporter_->tell_of(*scrubber_);
   proofs_ = std::make_shared<StoredProofs>(loop_, driver_->node());
   service_->tell_of(*proofs_);
 }

@@ -80,6 +80,8 @@ class NodeRuntime {
   void use_keys(const Reload& next);
   /// On the node's thread.
   void count_refused_reload() { reload_status_.on_reload(false); }
+  /// On the node's thread. Updates the list of keys that a reload must keep.
+  void refresh_proof_keys();
 
  private:
   explicit NodeRuntime(Setup setup);

@@ -105,8 +105,15 @@ ReloadOutcome Reloader::outcome(bool applied, std::string message) const {
 
 void Reloader::reload(const ReloadRequest& request, Done done) {
   if (stopped_) return done(outcome(false, "the node is stopping"));
-  if (request.keys_only) return reload_keys(std::move(done));
-  reload_file(request.expected_hash, std::move(done));
+  Tasks tasks;
+  for (const auto& [id, node] : nodes_) {
+    tasks[id] = [runtime = node.get()] { runtime->refresh_proof_keys(); };
+  }
+  run_on_nodes(std::move(tasks), [this, request, done = std::move(done)] {
+    if (stopped_) return done(outcome(false, "the node is stopping"));
+    if (request.keys_only) return reload_keys(done);
+    reload_file(request.expected_hash, done);
+  });
 }
 
 void Reloader::reload_keys(Done done) {

@@ -166,6 +166,10 @@ Status StoreScrubber::advance_repair(Watched& watched) {
   return {};
 }
 
+bool StoreScrubber::has_damage() const {
+  return std::ranges::any_of(stores_, [](const Watched& each) { return each.damaged.load(); });
+}
+
 void StoreScrubber::add_metrics(MetricsText& out) const {
   for (const Watched& each : stores_) {
     out.gauge("parley_store_damaged",

@@ -27,6 +27,7 @@ class StoreScrubber {
 
   /// Precondition: the node has booted.
   void start();
+  bool has_damage() const;
   void add_metrics(MetricsText& out) const;
 
  private:

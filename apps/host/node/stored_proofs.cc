@@ -13,6 +13,7 @@ namespace parley {
 namespace {
 
 constexpr Duration proof_poll_interval = 500ms;
+constexpr Duration settled_proof_poll_interval = 30s;
 
 /// Without this node's own signatures, which it makes anew whenever it sends a proof.
 Certificates certificates_held_by(const RoleMachine& machine) {
@@ -78,27 +79,29 @@ void StoredProofs::find_signers(InstanceId instance, Certificates certificates,
 void StoredProofs::refresh() {
   const Deployment& deployment = node_.tables().deployment;
   Signers found;
+  std::set<ProofKey> keys;
   bool has_roles = false;
   for (const InstanceRoute& route : node_.tables().instances) {
     const RoleMachine* machine = role_machine_of(node_.machine(route.id));
     if (machine == nullptr || deployment.non_repudiation.empty()) continue;
     if (node_.suspension(route.id)) {  // Its proofs may be on disk only.
-      is_settled_ = true;
-      return;
+      keys = keys_;
+      continue;
     }
     has_roles = true;
     find_signers(route.id, certificates_held_by(*machine), found);
   }
   signers_ = std::move(found);
-  std::set<ProofKey> keys;
   is_settled_ = !has_roles || !signers_.empty();
   for (const auto& [evidence, signer] : signers_) {
     if (signer) keys.insert(signer->key);
     if (signer && !signer->is_current) is_settled_ = false;
   }
-  if (!is_settled_) timer_.start_after(proof_poll_interval);
-  if (keys == keys_) return;
+  if (has_roles)
+    timer_.start_after(is_settled_ ? settled_proof_poll_interval : proof_poll_interval);
   keys_ = std::move(keys);
+  // The file may be damaged, or its last write may have failed.
+  if (keys_ == read_proof_keys(deployment, node_.self())) return;
   if (const Status written = write_proof_keys(deployment, node_.self(), keys_); !written) {
     log_warning(deployment.principals[node_.self().value].name, written.error().message);
   }

@@ -2,7 +2,7 @@
 //
 // Finds out which keys signed the proofs in the variables of a node's roles, and keeps the list of
 // apps/host/keys/proof_keys.h current. A signature does not name its key, so it is verified again.
-// That happens only while some proof has a key other than the one that the rules sign with.
+// That happens rarely, unless some proof has a key other than the one that the rules sign with.
 #pragma once
 
 #include <map>
@@ -22,6 +22,7 @@ class StoredProofs {
 
   /// The node has taken other rules or keys.
   void on_keys();
+  void refresh();
   void add_metrics(MetricsText& out);
 
  private:
@@ -32,14 +33,13 @@ class StoredProofs {
   /// By the fingerprint of the evidence. No accepted key verifies those without a signer.
   using Signers = std::map<std::uint64_t, std::optional<Signer>>;
 
-  void refresh();
   void find_signers(InstanceId instance, Certificates certificates, Signers& found) const;
 
   const Node& node_;
   LoopTimer timer_;
   std::set<ProofKey> keys_;
   Signers signers_;
-  bool is_settled_ = false;  ///< All proofs have the current keys, and so will later ones.
+  bool is_settled_ = false;  ///< All proofs have the current keys.
 };
 
 }  // namespace parley

@@ -117,7 +117,6 @@ Status RepairableStore::recover_all(Store& store) const {
 Result<std::vector<InstanceId>> RepairableStore::begin_repair() {
   const std::lock_guard lock{mutex_};
   if (failed_) return *failed_;
-  store_->stop_compacting();
   // The snapshots go to both stores.
   Result<std::unique_ptr<Store>> opened = open_replacement(factory_, place_, config_, 2);
   if (!opened) return opened.error();
@@ -133,6 +132,7 @@ Result<std::vector<InstanceId>> RepairableStore::begin_repair() {
   }
   abandon_repair_unless(done);
   if (!done) return done.error();
+  store_->stop_compacting();
   return instances;
 }
 

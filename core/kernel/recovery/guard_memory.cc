@@ -222,6 +222,7 @@ SharedBytes RecoveryGuard::make_record(bool with_own, const PrincipalSet& peers)
 
 void RecoveryGuard::write_changes(WriteMode mode, Effects& effects) {
   if (!own_changed_ && peers_changed_.empty()) return;
+  if (histories_ && !own_.recoveries.empty()) own_changed_ = true;  // An earlier record may rot.
   effects.push_back(Persist{
       Append{make_record(std::exchange(own_changed_, false), std::exchange(peers_changed_, {}))},
       mode});

@@ -17,6 +17,16 @@ constexpr std::uint64_t repair_idle_rounds_max = 20;
 /// An offer is as large as the state, so it is dropped when no member has asked for this long.
 constexpr Duration offer_lifetime = 10s;
 
+bool is_restorable(const LogReplica& replica, const Object& initial) {
+  ImageParts image{replica.place(), replica.state()};
+  SharedBytes part;
+  const auto next_part = [&]() -> ByteView {
+    part = image.finished() ? SharedBytes{} : image.next();
+    return part;
+  };
+  return restore_image(next_part, ballots, *initial.clone()).has_value();
+}
+
 }  // namespace
 
 /// Returns the facts.
@@ -81,6 +91,8 @@ void MultiPaxos::on_repair_part(PrincipalId issuer, RepairPart message, Effects&
 /// One step writes all of it, so that a crash leaves either the damaged records or the whole log.
 void MultiPaxos::adopt_repaired_log(Effects& effects) {
   const LogReplica& whole = damaged_->prefix();
+  // The member keeps its damaged records and goes on abstaining. The host reports the rejection.
+  if (whole.place().index > 0 && !is_restorable(whole, initial_)) return;
   remember_promise(std::max({promised_, damaged_->latest_ballot(), whole.log().tip().time}), owed_);
   const ImagePlace place = whole.place();
   if (place.index == 0) replica_.write_image(effects);
@@ -88,7 +100,7 @@ void MultiPaxos::adopt_repaired_log(Effects& effects) {
     ImagePart part{.index = place.index, .time = place.position.time, .bytes = image.next()};
     part.last = image.finished();
     const bool taken = replica_.take_part(part, effects);
-    PARLEY_ASSERT(taken && "an object restores its own snapshot");
+    PARLEY_ASSERT(taken && "the object has just restored this snapshot");
   }
   for (LogEntry& entry : whole.log().entries_between(place.index, whole.log().last())) {
     replica_.append(std::move(entry));

@@ -111,7 +111,7 @@ class Journal final : public Store {
     return mark_file_.find_damage();
   }
 
-  void stop_compacting() override { moves_logs_ = false; }
+  void stop_compacting() override { is_damaged_ = true; }
 
  private:
   /// Truncations that remove nothing. They show that damage in an earlier frame did not take the
@@ -220,13 +220,14 @@ class Journal final : public Store {
   /// An instance that seldom writes must not keep all later files. Once most of what they hold
   /// is obsolete, a log that needs the oldest file is copied to the next one.
   std::vector<InstanceId> logs_to_move(FileNumber newest) const {
-    if (!moves_logs_) return {};
     const FileNumber oldest = oldest_needed(newest);
     std::uint64_t kept = 0;
     for (auto file = files_.lower_bound(oldest); file != files_.end(); ++file) kept += file->second;
     std::uint64_t needed = 0;
     for (const auto& [instance, places] : places_) needed += places.bytes();
-    if (kept < 2 * needed + idle_files_max * segment_size_) return {};
+    const std::uint64_t kept_max = 2 * needed + idle_files_max * segment_size_;
+    // A move may read the damage, but a repair that never ends must not fill the disk.
+    if (kept < (is_damaged_ ? 2 * kept_max : kept_max)) return {};
     for (const auto& [instance, places] : places_) {
       if (places.oldest() == oldest) return {instance};
     }
@@ -244,7 +245,7 @@ class Journal final : public Store {
   std::vector<disk::File> removed_;  ///< Still open, so that their blocks are not freed yet.
   Bytes buffer_;
   bool opened_ = false;
-  bool moves_logs_ = true;
+  bool is_damaged_ = false;
   std::optional<Error> failed_;
 };
 

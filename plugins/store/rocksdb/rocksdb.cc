@@ -163,6 +163,7 @@ class RocksDb final : public Store {
   Result<std::string> find_missing_file() override {
     if (failed_) return *failed_;
     if (Status here = remember_failure(log_file_.check_in_place()); !here) return here.error();
+    resume_compacting_if_large();
     for (const auto& [path, size] : live_files(db())) {
       std::string missing = disk::describe_if_missing(path, size);
       // A compaction may just have removed it.
@@ -172,11 +173,27 @@ class RocksDb final : public Store {
   }
 
   void stop_compacting() override {
+    constexpr std::uint64_t growth_min = std::uint64_t{256} << 20;
+    if (compacts_from_) return;
+    compacts_from_ = 2 * live_bytes() + growth_min;
     db().SetOptions({{"disable_auto_compactions", "true"}}).PermitUncheckedError();
   }
 
  private:
   engine::DB& db() { return *database_.db; }
+
+  std::uint64_t live_bytes() {
+    std::uint64_t bytes = 0;
+    for (const auto& [path, size] : live_files(db())) bytes += size;
+    return bytes;
+  }
+
+  /// A compaction may read the damage, but a repair that never ends must not fill the disk.
+  void resume_compacting_if_large() {
+    if (!compacts_from_ || live_bytes() < *compacts_from_) return;
+    compacts_from_.reset();
+    db().SetOptions({{"disable_auto_compactions", "false"}}).PermitUncheckedError();
+  }
 
   Result<Recovered> read(InstanceId instance, bool as_stream) {
     if (failed_) return *failed_;
@@ -272,6 +289,7 @@ class RocksDb final : public Store {
   std::map<InstanceId, Log> logs_;
   engine::WriteBatch batch_;
   bool opened_ = false;
+  std::optional<std::uint64_t> compacts_from_;  ///< The size that ends a pause of compactions.
   std::optional<Error> failed_;
 };
 

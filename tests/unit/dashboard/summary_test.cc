@@ -61,6 +61,12 @@ TEST(SummaryTest, TheLatestComparisonCountsAndADifferenceIsNotHealthy) {
   EXPECT_EQ(status_with({}, {"not_compared"}).instances[0].comparison.outcome, "not_compared");
 }
 
+TEST(SummaryTest, ADamagedStoreIsNotHealthy) {
+  NodeStatus damaged = node("r1", NodeState::Ready, leading(1));
+  damaged.report->store_damaged = true;
+  EXPECT_EQ(summarized({damaged}).health, ClusterHealth::Degraded);
+}
+
 TEST(SummaryTest, ASecondObserverFillsTheGapsOfTheFirst) {
   ClusterStatus status = summarized({node("r1", NodeState::Ready), {.name = "r2"}});
   EXPECT_EQ(status.health, ClusterHealth::Degraded);
