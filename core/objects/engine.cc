@@ -174,7 +174,11 @@ void ObjectEngine::sort_out(Effects& from_backend, Effects& effects) {
     Reply* reply = std::get_if<Reply>(&effect);
     if (reply != nullptr && text_of(reply->value).ends_with(frozen_result) &&
         decode_outcome(reply->value).value_or(Outcome{}).value.size() == frozen_result.size()) {
-      reply->value = SharedBytes{encode_outcome({.kind = OutcomeKind::Unknown})};
+      // No read is skipped, so its result is a client's own value.
+      const auto call = calls_.find(call_of(reply->request));
+      if ((reply->request.value & engine_request_bit) == 0 || call == calls_.end() ||
+          !call->second.only_reads)
+        reply->value = SharedBytes{encode_outcome({.kind = OutcomeKind::Unknown})};
     }
     if (reply != nullptr && (reply->request.value & engine_request_bit) != 0) {
       on_outcome(reply->request, reply->value, effects);

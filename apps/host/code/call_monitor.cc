@@ -12,6 +12,7 @@
 #include "apps/host/os/fatal_signals.h"
 #include "apps/service/object_status.h"
 #include "core/base/digest.h"
+#include "parley_version.h"
 
 namespace parley {
 namespace {
@@ -20,6 +21,14 @@ namespace {
 constexpr std::uint64_t fault_memory_ticks = 600;
 
 constinit thread_local CallMonitor* monitor_of_thread = nullptr;
+
+/// Parley's own backends, and those that it compiles, have the version of the release.
+bool has_user_backend(const Tables& tables, const ObjectEntry& object) {
+  const Plugin& backend = *tables.catalogue->find(PARLEY_KIND_BACKEND, object.backend.name);
+  const char* const version = backend.descriptor->version;
+  return !backend.file.empty() &&
+         (version == nullptr || std::string_view{version} != PARLEY_VERSION);
+}
 
 const char* activity_of(PluginEvent call) {
   if (call == PluginEvent::Apply) return "applying a method";
@@ -48,6 +57,7 @@ CallMonitor::CallMonitor(const Driver& driver, const std::filesystem::path& dire
     watched.faults.emplace(directory, node.tables(), object);
     watched.replica = dynamic_cast<const ReplicaReporter*>(backend_in(machine));
     watched.is_user_code = !code.is_built_in();
+    watched.step_is_user_code = watched.is_user_code || has_user_backend(node.tables(), object);
   }
   for (const ProgramEntry& program : deployment.programs) {
     const std::string& component = program.component.name;
@@ -66,7 +76,7 @@ void CallMonitor::suspend_faulty(Boot& boot) {
 }
 
 bool CallMonitor::has_user_code() const {
-  return std::ranges::any_of(watched_, &Watched::is_user_code);
+  return std::ranges::any_of(watched_, &Watched::step_is_user_code);
 }
 
 void CallMonitor::catch_crashes() {
@@ -127,7 +137,7 @@ CallMonitor::Sample CallMonitor::sample() const {
   return {.progress = progress,
           .call = (is_step ? watched->in_step : watched->in_object) + " has been " +
                   activity_of(callee.event),
-          .is_user_code = watched->is_user_code,
+          .is_user_code = is_step ? watched->step_is_user_code : watched->is_user_code,
           .scales_with_state = callee.event == PluginEvent::Copy || (is_step && ticks_ == 0)};
 }
 

@@ -35,7 +35,7 @@ class CallMonitor {
   /// Adds the objects whose faults have repeated to Boot::suspended.
   void suspend_faulty(Boot& boot);
   void attach(StateListener& listener) { listener_ = &listener; }
-  /// Whether the node hosts an object that is not built in.
+  /// Whether the node hosts an object or a backend that is not built in.
   bool has_user_code() const;
   /// Installs the signal handlers of the process.
   static void catch_crashes();
@@ -75,6 +75,7 @@ class CallMonitor {
     std::optional<FaultRecord> faults{};  ///< Of a hosted object.
     const ReplicaReporter* replica = nullptr;
     bool is_user_code = false;
+    bool step_is_user_code = false;  ///< The object or its backend is not built in.
     bool is_suspended = false;
   };
 

@@ -125,7 +125,10 @@ void ObjectCodes::on_state(InstanceId object, PluginEvent event, ByteView detail
   if (event == PluginEvent::Frozen || event == PluginEvent::Unfrozen) {
     Reader in{detail};
     const ObjectCode logged = read_code(in);
-    if (!are_compatible(logged, replica.code)) return refuse(replica, logged);
+    // An entry that no node proposes must not stop every replay, but cannot end a takeover either.
+    const bool binds =
+        replica.claim == Claim::TakingOver || (in.ok() && !replica.code.is_built_in());
+    if (binds && !are_compatible(logged, replica.code)) return refuse(replica, logged);
   }
   const bool is_unfrozen = event == PluginEvent::Unfrozen || event == PluginEvent::Restored;
   if (is_unfrozen || replica.claim == Claim::Unrecorded) record(replica);
@@ -142,10 +145,11 @@ void ObjectCodes::on_rejected(Replica& replica) {
         what + "a replicated snapshot; install a build that reads what the other members write");
   }
   parts_.calls.record_rejected_snapshot(replica.id);
+  // The systemd unit restarts after this kind of error, so the other objects return to service.
   parts_.driver.fail(
-      {ErrorCode::Configuration, what + "the snapshot in " + directory_.string() +
-                                     ". The data is unchanged. Install a build that reads it, or "
-                                     "start the node again to run without this object"});
+      {ErrorCode::Io, what + "the snapshot in " + directory_.string() +
+                          ". The data is unchanged. Install a build that reads it, or "
+                          "start the node again to run without this object"});
 }
 
 void ObjectCodes::on_change(Replica& replica, bool is_frozen) {

@@ -15,6 +15,7 @@ constexpr Duration stuck_after = 2500ms;  // An idle node makes progress every s
 constexpr Duration stuck_logged_after = 5s;
 /// A call whose time depends on the size of the state may take this many times the limit.
 constexpr int large_call_factor = 15;
+constexpr Duration restart_time_max = 900s;  // As TimeoutStartSec of the systemd unit.
 
 }  // namespace
 
@@ -28,6 +29,16 @@ void Watchdog::watch(CallMonitor& monitor) {
   if (owns_process_ || monitor.has_user_code()) CallMonitor::catch_crashes();
   nodes_.push_back({&monitor});
   timer_.start_after(watchdog_period);
+}
+
+void Watchdog::on_restarting() const {
+  if (feeds_systemd_) sd_notify("WATCHDOG_USEC=" + std::to_string(restart_time_max / 1us));
+}
+
+void Watchdog::on_ready() const {
+  const char* const configured = std::getenv("WATCHDOG_USEC");
+  if (feeds_systemd_ && !is_stopping_ && configured != nullptr)
+    sd_notify(std::string{"WATCHDOG_USEC="} + configured);
 }
 
 void Watchdog::on_timer() {
@@ -49,10 +60,11 @@ bool Watchdog::check(WatchedNode& node) const {
                                        " s; the node does nothing else meanwhile");
   }
   const Duration limit = call_limit_ * (sample.scales_with_state ? large_call_factor : 1);
-  const bool is_overdue = sample.is_user_code && limit > 0s && node.stuck_for >= limit;
-  if (is_overdue || (sample.is_user_code && is_stopping_ && node.stuck_for >= stuck_after)) {
+  const bool is_overdue = limit > 0s && node.stuck_for >= limit;
+  const bool delays_stop =
+      is_stopping_ && limit > 0s && !sample.scales_with_state && node.stuck_for >= stuck_after;
+  if (sample.is_user_code && (is_overdue || delays_stop))
     node.monitor->abort_call(sample, is_overdue);
-  }
   return node.stuck_for < stuck_after || (sample.scales_with_state && !is_overdue);
 }
 

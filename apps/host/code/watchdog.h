@@ -17,8 +17,11 @@ class Watchdog {
 
   /// `monitor` outlives the loop's run.
   void watch(CallMonitor& monitor);
-  /// From now on, a user's object cannot delay the end of the process for long.
+  /// From now on, a user's method cannot delay the end of the process for long.
   void on_stopping() { is_stopping_ = owns_process_; }
+  /// Extends systemd's timeout until the next host of this process calls on_ready.
+  void on_restarting() const;
+  void on_ready() const;
 
  private:
   struct WatchedNode {

@@ -53,7 +53,9 @@ struct Host::State {
 
   void on_ready(PrincipalId node) {
     if (options.ready) options.ready(node);
-    if (++ready_count == nodes.size()) notify("READY=1");
+    if (++ready_count != nodes.size()) return;
+    notify("READY=1");
+    watchdog.on_ready();
   }
 
   void on_stopped(const Status& result) {
@@ -118,6 +120,7 @@ struct Host::State {
     restarts = then_restart && (restarts || !stopping);
     if (std::exchange(stopping, true)) return;
     if (!restarts) notify("STOPPING=1");
+    if (restarts) watchdog.on_restarting();
     reloader.stop();
     watchdog.on_stopping();
     for (auto& [id, node] : nodes) node->stop();

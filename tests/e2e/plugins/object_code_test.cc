@@ -70,10 +70,10 @@ class ObjectCodeTest : public testing::Test, public ProcessCluster {
     ASSERT_TRUE(shows(node, "/readyz?object=kv", "ready\n"));
     EXPECT_TRUE(eventually([&] { return redis(node, "SET k v").starts_with("+OK"); }));
   }
-  void expect_refused(const std::string& node, const std::string& reason) {
+  void expect_refused(const std::string& node, const std::string& reason, int status = 78) {
     std::filesystem::remove(folder() / (node + ".log"));
     start(node);
-    EXPECT_EQ(status_of(node), 78);
+    EXPECT_EQ(status_of(node), status);
     EXPECT_THAT(log_of(node), HasSubstr(reason));
   }
   void objects(const std::string& verb) const {
@@ -221,7 +221,7 @@ TEST_F(ObjectCodeTest, ARejectedSnapshotIsAnErrorAndLosesNothing) {
   objects("freeze");
   stop("r1");
   install("-DVERSION=2 -DFORMAT=2");
-  expect_refused("r1", "rejected the snapshot");
+  expect_refused("r1", "rejected the snapshot", 74);
   start("r1");
   EXPECT_TRUE(shows("r1", "/readyz", "rejected the stored snapshot"));
   expect_store_is_served("r1");

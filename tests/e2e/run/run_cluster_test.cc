@@ -382,6 +382,7 @@ TEST_F(ClusterTest, TheServiceManagerHearsOfReadyProgressAndStopping) {
   };
   Process all{{"run", file()}, log("all"), {"NOTIFY_SOCKET=" + path, "WATCHDOG_USEC=60000000"}};
   EXPECT_TRUE(heard("READY=1"));
+  EXPECT_TRUE(heard("WATCHDOG_USEC=60000000"));
   EXPECT_TRUE(heard("WATCHDOG=1"));
   all.signal(SIGTERM);
   EXPECT_TRUE(heard("STOPPING=1"));
