@@ -271,6 +271,8 @@ if(TARGET sim_smoke_test)
 endif()
 
 # Redis clients on the real sessions, and the seeded bugs of the call path.
+parley_add_test(sim operator parley_simulation)
+add_dependencies(sim_operator_test ${plugins})
 parley_add_test(sim redis parley_simulation)
 add_dependencies(sim_redis_test ${plugins})
 

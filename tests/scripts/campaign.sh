@@ -12,7 +12,7 @@ verb_campaign() {
     fail "campaign takes one name; see ./dev help"
   verb_setup
   case $1 in
-    simulate | storage | byzantine | dapps | explore | redis)
+    simulate | storage | byzantine | dapps | explore | redis | operator)
       configure_gcc
       compile build parley every_plugin
       "campaign_$1"
@@ -54,6 +54,20 @@ campaign_redis() {
   build/bin/parley simulate tests/sim/kv_redis.toml --seeds "${PARLEY_SIMULATE_SEEDS:-5000}" \
     --jobs "$(nproc)" || status=1
   build/bin/sim_redis_test --gtest_filter='*Found' || status=1
+  return "$status"
+}
+
+# Each backend gets half of its seeds from one initial member, and half from three.
+campaign_operator() {
+  local seeds=$(((${PARLEY_SIMULATE_SEEDS:-5000} + 1) / 2)) plan=build/operator.toml name status=0
+  compile build sim_operator_test
+  for name in {multi_paxos,chain}_{1,3}; do
+    say "$seeds seeds with an operator: $name"
+    sed "s|^deployment = .*|deployment = \"../tests/sim/operator/$name.toml\"|" \
+      tests/sim/operator/plan.toml >"$plan"
+    build/bin/parley simulate "$plan" --ideal --seeds "$seeds" --jobs "$(nproc)" || status=1
+  done
+  build/bin/sim_operator_test --gtest_filter='*Found' || status=1
   return "$status"
 }
 

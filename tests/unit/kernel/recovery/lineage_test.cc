@@ -80,6 +80,18 @@ TEST(LineageTest, ABackupThatOtherPeersConfirmedHasVoted) {
   EXPECT_TRUE(voted_since_loss(memory, restarted(started({}, 99), 100)));
 }
 
+TEST(LineageTest, AVoteBeforeAKnownRecoveryOrAfterALaterOneWasSound) {
+  const Lineage backup = started({}, 10);
+  Lineage recovered = restarted({}, 50);
+  recovered.supersede(backup.current().number);
+  const PeerMemory after_recovery{recovered, {}};
+  EXPECT_TRUE(vote_was_sound(after_recovery, restarted(backup, 99)));
+  EXPECT_FALSE(vote_was_sound(after_recovery, started(backup, 99)));
+  const PeerMemory before_recovery{started(backup, 20, 5), {}};
+  EXPECT_TRUE(vote_was_sound(before_recovery, started(recovered, 99)));
+  EXPECT_FALSE(vote_was_sound(before_recovery, restarted(started(backup, 99), 100)));
+}
+
 TEST(LineageTest, ATruncatedOrEmptyAnnouncementIsRefused) {
   const SharedBytes whole = encode(Announcement{started({}, 10, 3), {{kv, 1}}, {{kv, 2}}, true});
   ASSERT_TRUE(decode<Announcement>(whole));

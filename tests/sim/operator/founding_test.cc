@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The rules of apps/history, one at a time, on simulated nodes without random faults.
+#include <gtest/gtest.h>
+
+#include "apps/history/history_exchange.h"
+#include "apps/lab/world/world.h"
+#include "tests/sim/smoke/simulated_deployment.h"
+
+namespace parley::founding_test {
+namespace {
+
+constexpr InstanceId kv{1};
+constexpr std::optional<Founding> old_release;
+
+/// Nodes are given by their digits, as in "13" for r1 and r3.
+class Cluster final : private WorldObserver {
+ public:
+  explicit Cluster(const std::string& name, std::uint64_t seed = 1)
+      : lab_(name + ".toml", {}, {.ideal = true}),
+        world_(
+            {.nodes_count = static_cast<std::uint32_t>(tables_.deployment.principals.size()),
+             .seed = seed,
+             .reports_loss = true,
+             .keeps_disk_history = true},
+            [this](PrincipalId self, Chooser& chooser) {
+              return std::make_unique<KernelNode>(tables_, self, keys_.of(self), chooser);
+            },
+            *this) {}
+
+  /// Starts or restarts the nodes, and lets the cluster settle.
+  void start(std::string_view nodes, std::optional<Founding> founding = Founding::ByMajority) {
+    stop(nodes);
+    founding_ = founding;
+    for (const char node : nodes) world_.restart(id_of(node));
+    world_.run(world_.now() + 4s);
+  }
+  void stop(std::string_view nodes) {
+    for (const char node : nodes) {
+      if (world_.alive(id_of(node))) world_.crash(id_of(node), false);
+    }
+  }
+  /// Stops the node.
+  Disk& disk(char node) {
+    stop({&node, 1});
+    return world_.disk(id_of(node));
+  }
+  std::string nodes_that_are(Participation wanted) const {
+    std::string nodes;
+    for (char node = '1'; id_of(node).value < world_.nodes_count(); ++node) {
+      const Node* kernel = world_.kernel(id_of(node));
+      if (kernel != nullptr && kernel->participation(kv) == wanted) nodes += node;
+    }
+    return nodes;
+  }
+  std::string voters() const { return nodes_that_are(Participation::Voting); }
+  const histories::HistoryExchange& exchange(char node) const {
+    return *histories::HistoryExchange::of(*world_.kernel(id_of(node)));
+  }
+  std::uint64_t history(char node) const { return exchange(node).find(kv)->state().id; }
+
+ private:
+  static PrincipalId id_of(char node) {
+    return PrincipalId{static_cast<std::uint32_t>(node - '1')};
+  }
+  std::optional<Founding> founding_of(PrincipalId /*node*/) override { return founding_; }
+
+  SimulatedDeployment lab_;
+  const Tables& tables_ = lab_.simulator->tables();
+  SimulatedKeys keys_{tables_};
+  std::optional<Founding> founding_;
+  World world_;
+};
+
+TEST(FoundingTest, EmptyNodesNeedAMajorityOfAllHostsUnlessForced) {
+  const std::tuple<Founding, std::string, std::string> rows[] = {
+      {Founding::ByMajority, "123", ""},
+      {Founding::ByMajority, "1245", "1245"},
+      {Founding::Forced, "12", "12"},
+      {Founding::Forced, "1", ""},
+      {Founding::Forbidden, "123456", ""}};
+  for (const char* name : {"operator/multi_paxos_3", "operator/chain_3"}) {
+    for (const auto& [founding, started, voters] : rows) {
+      Cluster cluster{name};
+      // What a backend appends at its first start is no history.
+      cluster.start(started, founding);
+      cluster.start(started, founding);
+      EXPECT_EQ(cluster.voters(), voters) << name << ": " << started;
+    }
+  }
+}
+
+TEST(FoundingTest, ANodeJoinsAnExistingHistoryWhateverItsRule) {
+  for (const Founding founding : {Founding::ByMajority, Founding::Forced, Founding::Forbidden}) {
+    Cluster cluster{"kv_multi_paxos_3"};
+    cluster.start("12");
+    cluster.stop("1");
+    cluster.start("3", founding);
+    EXPECT_EQ(cluster.voters(), "23");
+    EXPECT_EQ(cluster.history('3'), cluster.history('2'));
+  }
+}
+
+TEST(FoundingTest, APeerThatNeverMetAnEmptiedNodeStillKnowsThatItHadData) {
+  Cluster cluster{"kv_multi_paxos_3"};
+  cluster.start("12");
+  cluster.disk('2') = Disk{};
+  cluster.start("3");
+  cluster.stop("1");
+  cluster.start("2");
+  EXPECT_EQ(cluster.nodes_that_are(Participation::Recovering), "2");
+  cluster.start("1");
+  EXPECT_EQ(cluster.voters(), "123");
+}
+
+TEST(FoundingTest, AStrayDirectoryIsExcludedAndTheMajorityContinues) {
+  for (const char* name : {"kv_multi_paxos_3", "kv_chain", "kv_caspaxos"}) {
+    for (const auto release : {std::optional{Founding::ByMajority}, old_release}) {
+      if (!release && name == std::string_view{"kv_caspaxos"}) continue;  // It has written nothing.
+      Cluster other{name, 2};
+      other.start("123", release);
+      Cluster cluster{name};
+      cluster.start("123");
+      const Disk own = std::exchange(cluster.disk('3'), other.disk('3'));
+      cluster.start("123");
+      EXPECT_EQ(cluster.voters(), "12") << name;
+      EXPECT_EQ(cluster.exchange('3').foreign_peers().size(), 2U) << name;
+      cluster.disk('3') = own;
+      cluster.start("3");
+      EXPECT_EQ(cluster.voters(), "123") << name;
+      EXPECT_TRUE(cluster.exchange('1').foreign_peers().empty()) << name;
+    }
+  }
+}
+
+TEST(FoundingTest, AnOlderClusterAdoptsAnIdOnceAllMembersAreUpgraded) {
+  Cluster cluster{"kv_multi_paxos_3"};
+  cluster.start("123", old_release);
+  cluster.start("12", Founding::Forbidden);
+  EXPECT_EQ(cluster.voters(), "123");
+  EXPECT_TRUE(cluster.exchange('1').durable_state().empty());
+  cluster.start("3", Founding::Forbidden);
+  EXPECT_EQ(cluster.voters(), "123");
+  EXPECT_NE(cluster.history('1'), 0U);
+  EXPECT_EQ(cluster.history('1'), cluster.history('3'));
+}
+
+TEST(FoundingTest, EmptyNodesOfTwoReleasesFormACluster) {
+  Cluster cluster{"kv_multi_paxos_3"};
+  cluster.start("1", old_release);
+  cluster.start("2");
+  EXPECT_EQ(cluster.voters(), "12");
+}
+
+TEST(FoundingTest, ATruncatedOrInvalidReportIsRefused) {
+  histories::HistoryReport report{.token = 7, .objects = {{kv, {{.joined = {PrincipalId{2}}}, 1}}}};
+  const SharedBytes whole = encode(report);
+  ASSERT_TRUE(decode<histories::HistoryReport>(whole));
+  for (std::size_t size = 0; size < whole.size(); ++size) {
+    EXPECT_FALSE(decode<histories::HistoryReport>(whole.view().first(size))) << size;
+  }
+  report.objects[kv].state.promised = UINT64_MAX;
+  EXPECT_FALSE(decode<histories::HistoryReport>(encode(report)));
+}
+
+}  // namespace
+}  // namespace parley::founding_test
