@@ -17,6 +17,8 @@ constexpr parley_field deployment_fields[] = {
      "Name of the deployment; every signature and MAC covers it."},
     {"data_dir", type_path, 1, nullptr, 0, 0,
      "Directory for stores and keys, with one subdirectory per node."},
+    {"allow_founding", PARLEY_FIELD_BOOL, 0, "true", 0, 0,
+     "Whether nodes without data may found a new cluster. Set it to false once in service."},
 };
 
 constexpr parley_field plugins_fields[] = {

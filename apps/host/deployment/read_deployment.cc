@@ -96,6 +96,7 @@ void read_tree(Reading& reading, const TomlValue& tree) {
   read_table(reading, root, "deployment", [&](TableReader& table) {
     reading.deployment.name = table.text("name");
     reading.deployment.data_dir = table.text("data_dir");
+    reading.deployment.allow_founding = table.boolean("allow_founding");
   });
   read_table(reading, root, "plugins", [&](TableReader& table) {
     read_plugin_directories(reading, table);

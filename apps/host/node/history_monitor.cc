@@ -53,7 +53,7 @@ bool HistoryMonitor::is_excluded(InstanceId instance) const {
 std::string HistoryMonitor::waiting_reason(const InstanceRoute& route) const {
   const histories::ObjectHistory& history = *history_on(node_, route.id);
   if (history.founding() == Founding::Forbidden) {
-    return "this node has no data and waits for a peer that has, because [deployment] "
+    return "this node has no data, and is waiting for peers that have, because [deployment] "
            "allow_founding = false forbids a new cluster. If the object is new, start its hosts "
            "once without that key";
   }

@@ -145,6 +145,14 @@ Host::Host(std::unique_ptr<State> state) : state_(std::move(state)) {}
 Host::~Host() = default;
 
 Result<std::unique_ptr<Host>> Host::open(HostOptions options) {
+  const bool allows_founding = options.tables->deployment.allow_founding;
+  if (options.forces_founding && !allows_founding) {
+    return Error{ErrorCode::Configuration,
+                 "--force-founding: expected a deployment that allows a new cluster, found "
+                 "[deployment] allow_founding = false"};
+  }
+  const Founding unforced = allows_founding ? Founding::ByMajority : Founding::Forbidden;
+  const Founding founding = options.forces_founding ? Founding::Forced : unforced;
   if (options.owns_process) {
     raise_descriptor_limit();
     shrink_thread_stacks_if_limited();
@@ -173,7 +181,8 @@ Result<std::unique_ptr<Host>> Host::open(HostOptions options) {
              },
          .nodes_in_process = state->options.nodes.size(),
          .reload = state->reload_from_nodes(),
-         .restart = state->restart_from_nodes()});
+         .restart = state->restart_from_nodes(),
+         .founding = founding});
     if (!runtime) return runtime.error();
     state->watchdog.watch((*runtime)->calls());
     state->nodes.emplace(node, std::move(*runtime));

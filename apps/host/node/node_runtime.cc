@@ -53,6 +53,7 @@ Status NodeRuntime::open_parts() {
   if (!recovered) return recovered.error();
   recovered_.recovered = std::move(*recovered);
   recovered_.loss = stores_->loss();
+  recovered_.founding = setup_.founding;
   committer_ = stores_->durable() ? make_threaded_committer(*stores_, loop_)
                                   : make_inline_committer(*stores_);
   if (!deployment.trace.file.empty()) {

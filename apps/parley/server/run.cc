@@ -21,6 +21,7 @@ struct RunOptions {
   std::string deployment;
   std::vector<std::string> nodes;
   std::vector<std::string> directories;
+  bool forces_founding = false;
 };
 
 void announce(const PrincipalEntry& principal) {
@@ -59,6 +60,7 @@ std::optional<int> run_once(const RunOptions& options) {
   }
   Result<HostOptions> setup = host_options(file, opened, *tables, *nodes, options.nodes.empty());
   if (!setup) return fail(setup.error());
+  setup->forces_founding = options.forces_founding;
   setup->ready = [&](PrincipalId node) { announce(deployment.principals[node.value]); };
   setup->can_restart = true;
   Result<std::unique_ptr<Host>> host = Host::open(std::move(*setup));
@@ -90,6 +92,9 @@ void add_run(CLI::App& app, Action& action) {
                    "Node to run (repeatable; default: all, if all addresses are on loopback)")
       ->envname("PARLEY_NODE")
       ->allow_extra_args(false);
+  verb->add_flag(
+      "--force-founding", options->forces_founding,
+      "Found a new cluster with a majority of the initial members, without the standbys");
   add_directories(*verb, options->directories);
   verb->callback([&action, options] { action = [options] { return run(*options); }; });
 }

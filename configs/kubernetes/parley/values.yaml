@@ -12,6 +12,8 @@ imagePullSecrets: []
 replicas: 3
 # The storage plugin: journal or rocksdb. It cannot change after the installation.
 store: journal
+# Set it to false once the store is in service, so that pods with empty volumes never found a new one.
+allowFounding: true
 
 keys:
   # The Secret with one bundle per pod, as `parley init` writes them. The default is RELEASE-keys.

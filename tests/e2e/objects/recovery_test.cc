@@ -271,5 +271,32 @@ TEST(ConflictTest, AReturningNodeKeepsItsEntriesAndRaisesTheAlert) {
             std::string::npos);
 }
 
+TEST(ConflictTest, TheSurvivorOfAReplacedMajorityKeepsItsDataAndSaysWhatToDo) {
+  Cluster cluster{"journal"};
+  cluster.start_all();
+  cluster.ask("r1", {"SET", "key", "acknowledged"});
+  cluster.ask("r1", {"GET", "key"});
+  cluster.stop_all();
+  const std::string in_service =
+      cluster.variant({{"data_dir = .*", "data_dir = \"data\"\nallow_founding = false"}});
+  EXPECT_EQ(run_parley("run --force-founding " + in_service).status, 78);
+  for (const char* node : {"r2", "r3"}) {
+    fs::remove_all(cluster.data_of(node));
+    cluster.start_from(in_service, node);
+  }
+  EXPECT_TRUE(cluster.logs("r2", "forbids a new cluster"));
+  cluster.stop_all();
+
+  cluster.start("r2");
+  cluster.start("r3");
+  cluster.ask("r3", {"SET", "key", "new"});
+  cluster.start("r1");
+  EXPECT_TRUE(cluster.logs("r1", "another history than that of r2, r3"));
+  EXPECT_TRUE(cluster.exports("r1", "parley_history_conflict{instance=\"kv\"} 1"));
+  EXPECT_EQ(cluster.get("r1", "/readyz").status, 503);
+  EXPECT_EQ(cluster.ask("r2", {"GET", "key"}).text, "new");
+  EXPECT_FALSE(cluster.find("r1", "acknowledged").first.empty());
+}
+
 }  // namespace
 }  // namespace parley::e2e::recovery_test

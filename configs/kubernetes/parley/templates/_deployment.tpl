@@ -7,6 +7,9 @@ schema = 1
 [deployment]
 name = "{{ .Release.Name }}"
 data_dir = "/var/lib/parley"
+{{- if eq (toString .Values.allowFounding) "false" }}
+allow_founding = false
+{{- end }}
 
 [principals]
 {{- range $index := until (int .Values.replicas) }}
