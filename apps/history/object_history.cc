@@ -59,8 +59,11 @@ std::optional<PrincipalId> ObjectHistory::join(const Surroundings& peers, bool h
   } else if (was_empty && at_stage(peers, Stage::Identified).empty()) {
     const PrincipalSet holders = at_stage(peers, Stage::Unidentified) | peers.legacy_with_data;
     // A node of an earlier release cannot agree on an id, so the history begins without one.
-    const bool begins_without_id = !(peers.legacy & peers.confirming).empty() &&
-                                   (has_lost_data || (may_agree(peers) && is_quorum(answered_)));
+    // Such nodes also begin one by themselves if they are a majority of the initial members.
+    const PrincipalSet legacy = peers.legacy & peers.confirming;
+    const bool begins_without_id =
+        (legacy & setting_.initial).size() >= majority(setting_.initial.size()) ||
+        (!legacy.empty() && (has_lost_data || (may_agree(peers) && is_quorum(answered_))));
     if (!(holders & peers.confirming).empty() || begins_without_id) {
       state_.stage = Stage::Unidentified;
     }

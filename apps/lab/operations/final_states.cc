@@ -71,7 +71,9 @@ std::string FinalStates::unsettled() const {
           cluster_.history(member, object.id) == nullptr) {
         return " node " + cluster_.name(member) + " has no history id for " + object.name;
       }
-      if (cluster_.applied(member, object.id) < latest)
+      // After a restart, no member may know yet that the end of its log is committed.
+      const ReplicaStatus status = cluster_.status(member, object.id);
+      if (status.committed < std::max(latest, status.last))
         return " node " + cluster_.name(member) + " lags behind in " + object.name;
     }
   }

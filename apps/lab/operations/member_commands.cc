@@ -66,8 +66,10 @@ bool MemberCommands::pursue(const InstanceRoute& object, const MemberChange& cha
 
 void MemberCommands::on_answer(const MembersAnswer& answer) {
   command_->asked.reset();
-  command_->is_done = answer.kind == MembersAnswer::Kind::Done;
-  if (command_->is_done && members_.contains(command_->object->id)) {
+  const bool is_made = answer.kind == MembersAnswer::Kind::Done;
+  // A chain may have shrunk by itself, and its last member cannot be removed.
+  command_->is_done = is_made || answer.kind == MembersAnswer::Kind::Invalid;
+  if (is_made && members_.contains(command_->object->id)) {
     members_[command_->object->id] = answer.members.members;
   }
   if (const auto outcome = answer.outcome ? decode_outcome(*answer.outcome) : std::nullopt) {

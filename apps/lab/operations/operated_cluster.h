@@ -30,11 +30,14 @@ struct OperatedCluster {
   bool votes(PrincipalId node, InstanceId object) const {
     return world.alive(node) && world.kernel(node)->participation(object) == Participation::Voting;
   }
-  /// The entries that the node has applied; 0 if it is down or its backend does not say.
-  std::uint64_t applied(PrincipalId node, InstanceId object) const {
+  /// All zero if the node is down, or if its backend reports nothing.
+  ReplicaStatus status(PrincipalId node, InstanceId object) const {
     const auto* reporter =
         dynamic_cast<const ReplicaReporter*>(backend_in(world.machine(node, object)));
-    return reporter == nullptr ? 0 : reporter->replica_status().committed;
+    return reporter == nullptr ? ReplicaStatus{} : reporter->replica_status();
+  }
+  std::uint64_t applied(PrincipalId node, InstanceId object) const {
+    return status(node, object).committed;
   }
   /// Null unless the node runs and has an id for the object.
   const histories::HistoryState* history(PrincipalId node, InstanceId object) const {

@@ -54,7 +54,8 @@ void RecoveryGuard::step(const Input& input, Effects& effects) {
       if (!histories_->on_report(statement.issuer, statement.record, effects)) return;
       // The peer ignores announcements until it has this node's report.
       advance_histories(effects);
-      return announce(PrincipalSet{statement.issuer}, effects);
+      if (!own_.refused) announce(PrincipalSet{statement.issuer}, effects);
+      return;
     }
     effects.push_back(Note{&kernel_notes::frame_malformed, {statement.issuer.value}});
   };
@@ -148,7 +149,7 @@ void RecoveryGuard::advance_histories(Effects& effects) {
   const SharedBytes before = std::exchange(history_state_, histories_->durable_state());
   own_changed_ = own_changed_ || before != history_state_;
   for (Guarded& each : objects_) {
-    each.has_history = histories_->serves(each.route->id);
+    each.has_history = !own_.refused && histories_->serves(each.route->id);
     const PrincipalSet& closed = histories_->closed_peers(each.route->id);
     opened_ |= (std::exchange(each.closed, closed) - closed) & confirming_;
   }
@@ -207,7 +208,12 @@ void RecoveryGuard::on_backend_reply(RequestId request, Effects& effects) {
 
 void RecoveryGuard::announce(const PrincipalSet& peers, Effects& effects) const {
   recovery::Announcement message{own_.lineage, at_start_, record_counts()};
-  if (histories_) message.now[guard_instance] = 1;
+  // Release 0.2.0 ignores this entry. It is 1 as long as the node has no history at all.
+  if (histories_)
+    message.now[guard_instance] =
+        std::ranges::none_of(objects_, &Guarded::has_history) && own_.lineage.confirmed.number == 0
+            ? 1
+            : 0;
   const bool all_confirmed = std::all_of(objects_.begin(), objects_.end(),
                                          [](const Guarded& each) { return each.confirmed; });
   peers.for_each([&](PrincipalId peer) {

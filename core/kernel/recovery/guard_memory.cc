@@ -25,9 +25,16 @@ void RecoveryGuard::on_announcement(PrincipalId peer, const recovery::Announceme
   const recovery::Lineage& lineage = message.lineage;
   const auto known = peers_.find(peer);
   recovery::Verdict verdict{.token = lineage.current().token};
-  const recovery::Finding finding = known == peers_.end()
-                                        ? recovery::Finding::Current
-                                        : compare(known->second, lineage, message.at_start);
+  const bool is_empty =
+      histories_ && message.now.contains(guard_instance) && message.now.at(guard_instance) == 1;
+  // A start on an empty directory, such as a volume that was not mounted, says nothing against the
+  // directory that returns afterwards.
+  const bool is_unknown =
+      known == peers_.end() || (known->second.records.contains(guard_instance) && !is_empty &&
+                                known->second.lineage.identity != lineage.identity &&
+                                known->second.lineage.superseded_below == 0);
+  const recovery::Finding finding =
+      is_unknown ? recovery::Finding::Current : compare(known->second, lineage, message.at_start);
   if (histories_ && !histories_->admits(peer, message, finding)) return;
   if (finding != recovery::Finding::Current) {
     verdict.finding = static_cast<std::uint64_t>(finding);
@@ -42,6 +49,8 @@ void RecoveryGuard::on_announcement(PrincipalId peer, const recovery::Announceme
       known == peers_.end() || known->second.lineage.current().token != verdict.token;
   recovery::PeerMemory& memory = peers_[peer];
   if (is_new_start) memory.records.clear();
+  if (is_new_start && is_empty) memory.records[guard_instance] = 0;  // Seen only without a history.
+  if (!is_empty && memory.records.erase(guard_instance) > 0) peers_changed_.insert(peer);
   // The verdict must not leave before this start is durable here.
   if (is_new_start || lineage.current().number > memory.lineage.current().number) {
     if (memory.lineage.identity != lineage.identity)

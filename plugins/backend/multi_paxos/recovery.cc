@@ -223,8 +223,9 @@ void MultiPaxos::finish_recovery(Effects& effects) {
     effects.push_back(Reply{std::exchange(fork_, std::nullopt)->request, {}});
   }
   if (!recovery_ || !recovery_->restored) return;
-  // No leader sends its log to a node that is not a member.
-  if (!may_lead() && latest_answer().members.contains(self_)) return;
+  // No leader sends its log to a node that is not a member, except to tell it of its removal. An
+  // empty initial member must learn of that, or a later recovery would trust its outdated members.
+  if (!may_lead() && (is_member() || latest_answer().members.contains(self_))) return;
   if (std::exchange(restored_.discarded_log, false)) remember_promise(promised_, owed_);
   effects.push_back(Note{&notes::recovery_finished, {log().last()}});
   effects.push_back(Reply{recovery_->request, {}});

@@ -133,6 +133,19 @@ TEST(FoundingTest, AStrayDirectoryIsExcludedAndTheMajorityContinues) {
   }
 }
 
+TEST(FoundingTest, NodesThatMetOnEmptyDirectoriesAcceptEachOthersData) {
+  Cluster cluster{"operator/chain_3"};
+  cluster.start("123456");
+  cluster.stop("123456");
+  const Disk own = std::exchange(cluster.disk('1'), Disk{});
+  cluster.disk('4') = Disk{};
+  cluster.start("14");
+  cluster.disk('1') = own;
+  cluster.start("1");
+  cluster.start("23");
+  EXPECT_EQ(cluster.voters(), "123");
+}
+
 TEST(FoundingTest, AnOlderClusterAdoptsAnIdOnceAllMembersAreUpgraded) {
   Cluster cluster{"kv_multi_paxos_3"};
   cluster.start("123", old_release);
