@@ -70,7 +70,8 @@ void MemberCommands::on_answer(const MembersAnswer& answer) {
   // A chain may have shrunk by itself, and its last member cannot be removed.
   command_->is_done = is_made || answer.kind == MembersAnswer::Kind::Invalid;
   if (is_made && members_.contains(command_->object->id)) {
-    members_[command_->object->id] = answer.members.members;
+    previous_members_[command_->object->id] =
+        std::exchange(members_[command_->object->id], answer.members.members);
   }
   if (const auto outcome = answer.outcome ? decode_outcome(*answer.outcome) : std::nullopt) {
     command_->leader = outcome->owner;
@@ -117,6 +118,11 @@ bool MemberCommands::tolerates(const PrincipalSet& lost) const {
   };
   return std::ranges::all_of(members_, [&](const auto& entry) {
     const PrincipalSet& now = entry.second;
+    // Until the commit of a removal is on their disks, recovering members count the removed node.
+    const auto previous = previous_members_.find(entry.first);
+    if (previous != previous_members_.end() &&
+        (lost & (now | previous->second)).size() >= majority(now.size()))
+      return false;
     if (!command_ || command_->object->id != entry.first) return has_quorum(now);
     const PrincipalSet who{command_->change.who};
     return has_quorum(now | who) && has_quorum(now - who);

@@ -42,6 +42,7 @@ class MemberCommands {
   std::map<PrincipalId, std::unique_ptr<MemberChanger>> changers_;
   /// Of the objects whose members only the operator changes.
   std::map<InstanceId, PrincipalSet> members_;
+  std::map<InstanceId, PrincipalSet> previous_members_;
   std::optional<Command> command_;
   /// Whenever the changer asked during this attempt. It does not ask about a former member.
   std::optional<bool> leaver_was_ready_;

@@ -91,8 +91,6 @@ bool StorageFaults::inject(FaultClass fault, PrincipalId node, Prng& prng) {
     after.report(DataLoss::Unbounded);  // The host sets the damaged store aside.
   }
   if (only_peers_know && !peers_would_notice(node, after)) return false;
-  hidden_.erase(node);
-  if (only_peers_know) hidden_.insert(node);
   world_.crash(node, false);
   damaged_.emplace(node, world_.disk(node));
   world_.disk(node) = std::move(after);
@@ -102,7 +100,6 @@ bool StorageFaults::inject(FaultClass fault, PrincipalId node, Prng& prng) {
 bool StorageFaults::wipe(PrincipalId node) {
   if (!candidates_.contains(node) || damaged_.contains(node)) return false;
   if (world_.alive(node)) world_.crash(node, false);
-  hidden_.insert(node);
   damaged_.emplace(node, std::exchange(world_.disk(node), Disk{true}));
   return true;
 }
@@ -205,17 +202,18 @@ bool StorageFaults::votes(PrincipalId node) const {
 bool StorageFaults::is_checked(PrincipalId node) const {
   const RecoveryGuard* checked = world_.kernel(node)->recovery_guard();
   if (checked == nullptr) return true;
-  // Standbys never meet each other. The node needs no peer to learn of a torn tail.
-  if (may_lose_ && !hidden_.contains(node)) return true;
   const RecoveryGuard& own = *checked;
   const std::vector<PrincipalId> peers = peers_of(tables_, node);
-  return own.loss() || std::all_of(peers.begin(), peers.end(), [&](PrincipalId peer) {
-           const Node* kernel = world_.kernel(peer);
-           const RecoveryGuard* guard = kernel == nullptr ? nullptr : kernel->recovery_guard();
-           const recovery::PeerMemory* memory = guard == nullptr ? nullptr : guard->memory_of(node);
-           return memory != nullptr &&
-                  memory->lineage.current().token == own.lineage().current().token;
-         });
+  const auto confirms = [&](PrincipalId peer) {
+    const Node* kernel = world_.kernel(peer);
+    const RecoveryGuard* guard = kernel == nullptr ? nullptr : kernel->recovery_guard();
+    const recovery::PeerMemory* memory = guard == nullptr ? nullptr : guard->memory_of(node);
+    return memory != nullptr && memory->lineage.current().token == own.lineage().current().token;
+  };
+  // The standbys of an operator's cluster never meet each other, so one intact peer has to do.
+  const auto vouches = [&](PrincipalId peer) { return !damaged_.contains(peer) && confirms(peer); };
+  return own.loss() ||
+         (may_lose_ ? std::ranges::any_of(peers, vouches) : std::ranges::all_of(peers, confirms));
 }
 
 void StorageFaults::poll() {

@@ -60,7 +60,6 @@ class StorageFaults {
   World& world_;
   const Tables& tables_;
   PrincipalSet candidates_;
-  PrincipalSet hidden_;  ///< Only the peers of these nodes can notice their latest damage.
   bool members_change_;
   std::function<bool(PrincipalId)> may_lose_;
   bool has_shrunk_ = false;  ///< To fewer than three members, of which one is no minority.

@@ -157,14 +157,19 @@ void RecoveryGuard::advance_histories(Effects& effects) {
 }
 
 void RecoveryGuard::name_recovery_peers(Effects& effects) const {
-  if (!histories_ || own_.recoveries.empty()) return;  // Traces of 0.2.0 lack this request.
-  for (const auto& [peer, views] : their_members_) {
-    for (const auto& view : views) {
-      if (find(view.first) == nullptr || !own_.recoveries.contains(view.first)) continue;
-      const PrincipalSet members = view.second & find(view.first)->route->hosts;
-      effects.push_back(Local{port_recovery_peers, RequestId{silent_request_bit | view.first.value},
-                              written([&](Writer& out) { out.principals(members); })});
+  if (!histories_) return;  // Traces of 0.2.0 lack this request.
+  for (const Guarded& each : objects_) {
+    const InstanceId instance = each.route->id;
+    if (!own_.recoveries.contains(instance)) continue;
+    PrincipalSet members;
+    for (const auto& [peer, views] : their_members_) {
+      if (views.contains(instance)) members |= views.at(instance);
     }
+    effects.push_back(Local{port_recovery_peers, RequestId{silent_request_bit | instance.value},
+                            written([&](Writer& out) {
+                              out.principals(members & each.route->hosts);
+                              out.principals(each.route->hosts);
+                            })});
   }
 }
 

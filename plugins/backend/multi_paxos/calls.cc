@@ -30,7 +30,9 @@ void MultiPaxos::on_submit(const Submit& submit, Effects& effects) {
   if (submit.port == port_partly_confirmed) return skip_ballots(submit);
   if (submit.port == port_recovery_peers) {
     Reader in{submit.value};
-    if (recovery_) recovery_->peers |= as_principals.read(in);
+    if (!recovery_) return;
+    recovery_->peers |= as_principals.read(in);
+    recovery_->hosts = as_principals.read(in);
     return;
   }
   if (submit.port == port_suspect_fork) return on_suspect_fork(submit);

@@ -159,6 +159,7 @@ class MultiPaxos final : public Machine,
     std::map<PrincipalId, RecoveryAnswer> answers{};  ///< The latest of each member.
     /// The members that had lost data in the last complete round, with their episodes.
     std::map<PrincipalId, std::uint64_t> lost_before{};
+    PrincipalSet hosts{};  ///< Of the object, if the node has named them.
   };
   /// A summary of one answer from every other member.
   struct RecoveryRound {

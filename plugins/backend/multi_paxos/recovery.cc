@@ -130,6 +130,8 @@ void MultiPaxos::on_recovery_answer(PrincipalId issuer, RecoveryAnswer message, 
   const Ballot promised = message.promised;
   const Position committed = message.committed_since;
   recovery_->answers.insert_or_assign(issuer, std::move(message));
+  // Only with an even number of members can complete_round need answers from the other hosts.
+  if (latest_answer().members.size() % 2 == 0) recovery_->peers |= recovery_->hosts;
   if (recovery_->restored) return lower_floor(effects);
   if (committed.time != 0) return restore(promised, committed, effects);
   restore_from_all(effects);
@@ -149,10 +151,12 @@ std::optional<MultiPaxos::RecoveryRound> MultiPaxos::complete_round() const {
   const RecoveryAnswer latest = latest_answer();
   PrincipalSet missing = latest.members;
   missing.erase(self_);
+  PrincipalSet silent_hosts = recovery_->hosts - PrincipalSet{self_};
   RecoveryRound round;
   for (const auto& [issuer, answer] : recovery_->answers) {
     if (answer.round != recovery_->round) continue;
     missing.erase(issuer);
+    silent_hosts.erase(issuer);
     round.promised = std::max(round.promised, answer.promised);
     round.last = std::max(round.last, answer.last);
     round.floor = std::max(round.floor, answer.floor);
@@ -164,7 +168,12 @@ std::optional<MultiPaxos::RecoveryRound> MultiPaxos::complete_round() const {
   if (!missing.empty() && !has_one) return std::nullopt;
   // A committed entry may have been on the lost disks alone.
   const bool self_lost = has_lost_log() && latest.members.contains(self_);
-  round.quorum_lost = round.lost.size() + (self_lost ? 1 : 0) >= latest.quorum;
+  const std::size_t lost = round.lost.size() + (self_lost ? 1 : 0);
+  round.quorum_lost = lost >= latest.quorum;
+  // Half of the members and one added node are a quorum. If that half has lost its data, only the
+  // added node may know of the change, and it can be any host.
+  if (!round.quorum_lost && 2 * lost == latest.members.size() && !silent_hosts.empty())
+    return std::nullopt;
   // A member that lost its disk during this round may have committed an entry after the others
   // answered. The next round begins after that loss, so its answers include the entry.
   round.is_stable = round.lost.empty() || round.lost == recovery_->lost_before ||

@@ -64,6 +64,7 @@ void MultiPaxos::encode_recovery(StateWriter& out) const {
   out.flag(recovery_->restored);
   out.flag(recovery_->lease_over);
   out.principals(recovery_->peers);
+  out.principals(recovery_->hosts);
   out.varint(recovery_->answers.size());
   for (const auto& [issuer, answer] : recovery_->answers) {
     out.principal(issuer);
