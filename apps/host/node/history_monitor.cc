@@ -61,13 +61,13 @@ std::string HistoryMonitor::waiting_reason(const InstanceRoute& route) const {
   const PrincipalSet silent = founders - history.answered();
   const std::size_t needed = majority(founders.size());
   if (founders.size() - silent.size() >= needed) {
-    return "this node has no data and is waiting for peers to agree on one history";
+    return "this node has no data, and is waiting for peers to confirm which history it joins";
   }
   return fmt::format(
-      "this node has no data and is waiting for peers: a new cluster needs answers from {} of {} "
-      "nodes, and there is none from {}. Start them{}",
+      "this node has no data, and is waiting for peers to confirm that the cluster is new. It "
+      "needs answers from {} of {} nodes, and has none from {}. Start them{}",
       needed, founders.size(), names(silent),
-      history.founding() == Founding::Forced
+      founders == route.membership->members
           ? ""
           : ". If the cluster has never run, `parley run --force-founding` lets a majority of the "
             "initial members found it");
