@@ -37,12 +37,21 @@ TEST_P(MembersTest, AFourthTakesTheSeatOfOneThatDied) {
       EXPECT_EQ(changed.status, 0) << object << ": " << changed.output;
     }
   };
+  // A member of a chain that starts late is removed, and rejoins at the end.
+  Names order;
+  ASSERT_TRUE(eventually([&] {
+    order = cluster.members();
+    return order.size() == 3;
+  }));
+  ASSERT_TRUE(std::ranges::is_permutation(order, Names{"r1", "r2", "r3"}));
   change("add r4");
-  ASSERT_TRUE(cluster.members_become({"r1", "r2", "r3", "r4"}));
+  order.emplace_back("r4");
+  ASSERT_TRUE(cluster.members_become(order));
   EXPECT_TRUE(load.goes_on());
   cluster.kill_hard("r3");
   change("remove r3");
-  ASSERT_TRUE(cluster.members_become({"r1", "r2", "r4"}));
+  std::erase(order, "r3");
+  ASSERT_TRUE(cluster.members_become(order));
   EXPECT_TRUE(load.goes_on());
   // Now r4 is needed.
   cluster.kill_hard("r1");
