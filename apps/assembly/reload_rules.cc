@@ -362,6 +362,7 @@ std::vector<std::string> changed_tables(const Deployment& running, const Deploym
     if (!std::ranges::equal(running.*list, next.*list, same)) names.emplace_back(name);
   };
   using D = const Deployment&;
+  compare("deployment", [](D d) { return d.allow_founding; });
   compare("plugins", [](D d) { return d.plugin_directories; });
   compare_lists("principals", &Deployment::principals, [](const auto& a, const auto& b) {
     return a.address == b.address && a.metrics == b.metrics && a.resp == b.resp;

@@ -175,7 +175,7 @@ std::string Cluster::compare_states() {
            std::chrono::steady_clock::now() < end);
   const auto says = [&](const char* words) { return result.find(words) != std::string::npos; };
   if (!says("are equal") && !says("single log") && !says("only one replica") &&
-      (all_run || !says("partly"))) {
+      (all_run || !says("no digest"))) {
     note(result);
   }
   for (std::size_t i = 0; i < size(); ++i) {

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/api/configuration.h"
+#include "core/kernel/wires.h"
 #include "core/objects/engine.h"
 
 namespace parley {
@@ -178,6 +180,13 @@ void StateComparison::collect_digests() {
 /// match, although the results that proved it may not recur, and some of the replicas may be down.
 void StateComparison::conclude(ComparisonResult result) {
   result.position = round_.position;
+  // A configuration master removes a member that is down or suspended, until that member returns.
+  const PrincipalSet& wanted = entry().membership.members;
+  if (wire_from(port_configuration, entry().wires) != nullptr &&
+      driver_.membership(object_)->members.size() < wanted.size()) {
+    result.missing |= wanted - replicas();
+    if (result.outcome == ComparisonOutcome::Equal) result.outcome = ComparisonOutcome::Partial;
+  }
   result.was_disputed =
       result.position == result_.position ? result_.was_disputed : !known_different_.empty();
   const bool may_persist =

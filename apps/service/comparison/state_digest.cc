@@ -6,6 +6,12 @@
 namespace parley {
 namespace {
 
+/// A result may list elements in any order, but the digits of one number have only one.
+std::uint64_t hash_of_result(ByteView result) {
+  const bool is_number = text_of(result).find_first_not_of("0123456789") == std::string_view::npos;
+  return is_number ? fingerprint(result) : unordered_hash(result);
+}
+
 std::uint64_t digest_example_reads(Object& state) {
   constexpr std::string_view placeholder = "{n}";
   Fingerprint sum;
@@ -14,7 +20,7 @@ std::uint64_t digest_example_reads(Object& state) {
       words.replace(at, placeholder.size(), 1, '1');
     }
     const std::optional<Bytes> method = state.parse_method(words);
-    if (method && state.reads_only(*method)) sum.add(unordered_hash(state.apply(*method)));
+    if (method && state.reads_only(*method)) sum.add(hash_of_result(state.apply(*method)));
   }
   return sum.value();
 }

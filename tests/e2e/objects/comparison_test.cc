@@ -79,6 +79,8 @@ TEST(ComparisonTest, AReplicaInTheMinorityTakesItselfOutOnEveryBackendWithALog) 
     ASSERT_TRUE(cluster.shows("r3", "/metrics", "parley_replica_diverged{object=\"count\"} 1"));
     EXPECT_TRUE(cluster.shows("r3", "/readyz", "differed from the majority's"));
     EXPECT_TRUE(cluster.shows("r1", "/metrics", "parley_replica_diverged{object=\"count\"} 0"));
+    if (keys.find("chain") == std::string::npos) continue;
+    EXPECT_EQ(cluster.verify().status, 3) << "although the master removes r3";
   }
 }
 
