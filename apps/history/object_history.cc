@@ -8,6 +8,7 @@ namespace {
 
 /// A ballot is its round times this number, plus the node that leads it.
 constexpr std::uint64_t ballots_per_round = std::uint64_t{1} << 32;
+constexpr std::uint64_t founder_ticks_max = 4;
 
 template <class Predicate>
 PrincipalSet reporting(const Surroundings& peers, const Predicate& holds) {
@@ -47,6 +48,10 @@ std::optional<PrincipalId> ObjectHistory::advance(const HistoryCheck::ObjectView
     state_.joined |= setting_.initial;
   }
   if (state_ != before) idle_ticks_ = 0;
+  // The backend's first statements would be dropped for peers that are just about to join.
+  const bool is_new = before.stage == Stage::Empty && state_.stage == Stage::Identified;
+  awaits_founders_ = (awaits_founders_ || is_new) && idle_ticks_ < founder_ticks_max &&
+                     !(at_stage(peers, Stage::Empty) & peers.confirming).empty();
   yields_ = is_superseded(peers);
   return witness;
 }
@@ -194,6 +199,7 @@ void ObjectHistory::encode(StateWriter& out) const {
   write_message(out, state_);
   out.varint(idle_ticks_);
   out.flag(yields_);
+  out.flag(awaits_founders_);
 }
 
 }  // namespace parley::histories

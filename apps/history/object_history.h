@@ -49,7 +49,7 @@ class ObjectHistory {
 
   const HistoryState& state() const { return state_; }
   ObjectReport report() const { return {state_, members_->epoch.value}; }
-  bool serves() const { return state_.stage != Stage::Empty && !yields_; }
+  bool serves() const { return state_.stage != Stage::Empty && !yields_ && !awaits_founders_; }
   /// The peers whose next report this node waits for.
   PrincipalSet awaited(const Surroundings& peers) const;
 
@@ -79,6 +79,7 @@ class ObjectHistory {
   PrincipalSet answered_;
   std::uint64_t idle_ticks_ = 0;  ///< Since the state last changed.
   bool yields_ = false;
+  bool awaits_founders_ = false;
 };
 
 }  // namespace parley::histories

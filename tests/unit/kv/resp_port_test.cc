@@ -27,7 +27,7 @@ using test::FakeObject;
 using test::request;
 
 /// No agreement: one member that applies what is pushed. A push of "hang" is never
-/// answered, and one of "alone" leaves this member as the only one.
+/// answered, and one of "alone" leaves this member as the only one. "pair" adds a second member.
 class Local final : public Machine {
  public:
   explicit Local(const Object& initial) : object_(initial.clone()) {}
@@ -52,7 +52,8 @@ class Local final : public Machine {
       methods_.erase(branch);
       const std::string last = decode_command(method)->words.back();
       if (last == "hang") return;
-      if (last == "alone") effects.push_back(ChangeMembership{only_member()});
+      if (last == "pair") effects.push_back(ChangeMembership{first_members(2, Epoch{8})});
+      if (last == "alone") effects.push_back(ChangeMembership{first_members(1, Epoch{9})});
       outcome.value = object_->apply(method);
     }
     effects.push_back(Reply{submit->request, SharedBytes{encode_outcome(outcome)}});
@@ -61,10 +62,10 @@ class Local final : public Machine {
   std::unique_ptr<Machine> clone() const override { return std::make_unique<Local>(*this); }
 
  private:
-  static SharedMembership only_member() {
-    Membership membership{.epoch = Epoch{9}};
-    membership.members.insert(PrincipalId{0});
-    membership.order = {PrincipalId{0}};
+  static SharedMembership first_members(std::uint32_t count, Epoch epoch) {
+    Membership membership{.epoch = epoch};
+    for (std::uint32_t node = 0; node < count; ++node) membership.members.insert(PrincipalId{node});
+    membership.order = membership.members.members();
     return std::make_shared<const Membership>(std::move(membership));
   }
 
@@ -88,8 +89,8 @@ class FakeFactory final : public ObjectFactory {
   }
 };
 
-/// One node with a Redis port, running on a thread of its own; other members are
-/// never there.
+/// One node with a Redis port, running on a thread of its own; the others are
+/// standbys, and never there.
 class RunningPort {
  public:
   explicit RunningPort(const RespSettings& resp, std::uint32_t members = 1) : cluster_{members} {
@@ -100,6 +101,10 @@ class RunningPort {
     deployment.data_dir = directory_.path();
     deployment.objects.front().object = {"fake", {}};
     deployment.objects.front().backend = {"local", {}};
+    Membership& initial = deployment.objects.front().membership;
+    deployment.objects.front().standby = initial.members - PrincipalSet{PrincipalId{0}};
+    initial.members = {PrincipalId{0}};
+    initial.order = {PrincipalId{0}};
     deployment.principals.front().resp = address_.text();
     const auto settings = std::make_shared<RespSettings>(resp);
     settings->object = "traffic";
@@ -111,6 +116,7 @@ class RunningPort {
                         },
                         .make_client_port = make_resp_port,
                         .handle_signals = false};
+    options.forces_founding = true;
     Result<std::unique_ptr<Host>> host = Host::open(std::move(options));
     if (!host) {
       error = host.error().message;
@@ -509,9 +515,9 @@ TEST(RespPortTest, StatusAndReadinessFollowTheMembersInForce) {
   RunningPort port{settings(), 2};
   ASSERT_EQ(port.error, "");
   Socket client{port.address()};
-  client.send("PARLEY.STATUS\r\nQUIT\r\n");
+  client.send("SET k pair\r\nPARLEY.STATUS\r\nQUIT\r\n");
   const std::string before = client.receive_all();
-  EXPECT_NE(before.find("waiting for peers to confirm"), std::string::npos) << before;
+  EXPECT_NE(before.find("1 of 2 members are available"), std::string::npos) << before;
   Socket later{port.address()};
   later.send("SET k alone\r\nPARLEY.STATUS\r\nQUIT\r\n");
   const std::string after = later.receive_all();
