@@ -108,7 +108,7 @@ mistake hit_counter 's/summary=/sumary=/' 'expected a known key in line 5 of par
 mistake hit_counter 's/parley_c_manifest/manifest/' 'export parley_c_manifest'
 mistake hit_counter 's/kind=object/kind=disseminator/' "symbol 'parley_c_disseminator'"
 mistake hit_counter '/\.struct_size/d' 'set it to sizeof(parley_c_object_functions)'
-mistake hit_counter 's/(struct_size = ).*/\116,/' 'parley_c_object.struct_size 104, found 16'
+mistake hit_counter 's/(struct_size = ).*/\116,/' 'parley_c_object.struct_size 120, found 16'
 mistake hit_counter '/\.restore =/d' 'expected a valid parley_c_object.restore'
 mistake hit_counter 's/return clone_counter.*/return NULL;/' 'create returned NULL'
 mistake hit_counter 's/"start"\)/"stop")/' "config->integer for 'stop'"
