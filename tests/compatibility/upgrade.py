@@ -23,7 +23,7 @@ class MixedCluster(Parley):
         lines = self.deployment.read_text().splitlines(keepends=True)
         text = "".join(line for line in lines if not line.startswith("plugins"))
         if backend != "multi_paxos":
-            oracle = text[text.index("[[object]]") :].replace('"kv"', '"oracle"')
+            oracle = "[[object]]" + text.partition("[[object]]")[2].replace('"kv"', '"oracle"')
             text = text.replace("multi_paxos", backend) + 'configuration = "oracle"\n' + oracle
         self.deployment.write_text(text)
 

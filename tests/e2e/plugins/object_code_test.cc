@@ -30,9 +30,9 @@ class ObjectCodeTest : public testing::Test, public ProcessCluster {
   /// Nodes that start from now on have a build with these macros, and these settings.
   void install(const std::string& macros, const std::string& settings = "step = 1") {
     std::filesystem::create_directories(folder() / "own");
-    const Finished built =
-        run_shell("cc -shared -fPIC -I" + source_root() + " " + macros + " " + source_root() +
-                  "/tests/fixtures/meter.c -o " + (folder() / "own/meter.so").string());
+    const Finished built = run_shell("cc -shared -fPIC -I" + source_root() + "/core/api " + macros +
+                                     " " + source_root() + "/tests/fixtures/meter.c -o " +
+                                     (folder() / "own/meter.so").string());
     ASSERT_EQ(built.status, 0) << built.output;
     use_type("{ use = 'meter', " + settings + " }");
   }

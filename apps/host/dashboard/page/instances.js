@@ -66,7 +66,8 @@ function hierarchyBoxes(status, { groups }) {
 /** @param {InstanceStatus} instance @returns {Child[]} */
 function comparisonLine({ comparison: { outcome, summary, position, age_seconds: age } }) {
   if (outcome === '') return [];
-  return [element('p', 'caption', `Replicas: ${summary}${position === 0 ? '' : ` (${age} s ago)`}`)];
+  const when = position === 0 ? '' : ` (${age} s ago)`;
+  return [element('p', 'caption', `Replicas: ${summary}${when}`)];
 }
 
 /** @param {ClusterStatus} status @param {InstanceStatus} instance */
