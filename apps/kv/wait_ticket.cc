@@ -31,8 +31,9 @@ WaitTicket::WaitTicket(const PortFacts& facts, std::uint64_t client, const Block
 }
 
 Words WaitTicket::wrap(const Words& words, SessionHost& host) {
-  is_used_ = true;
   const Object* const replica = host.replica();
+  // This attempt records no wait otherwise, and the node may be a member when it is answered.
+  is_used_ = replica != nullptr;
   bool expects_element = late_attempts_ > 0;
   if (replica != nullptr && consumes_) {
     revision_ = std::max(revision_, revision_of(*replica));
