@@ -188,7 +188,7 @@ bool ObjectHistory::is_superseded(const Surroundings& peers) const {
 }
 
 PrincipalSet ObjectHistory::awaited(const Surroundings& peers) const {
-  const PrincipalSet all = reporting(peers, [](const ObjectReport&) { return true; });
+  PrincipalSet all = reporting(peers, [](const ObjectReport&) { return true; });
   if (state_.stage != Stage::Identified) return all;
   const PrincipalSet equal =
       reporting(peers, [&](const ObjectReport& each) { return each.state == state_; });

@@ -72,7 +72,7 @@ void report(std::size_t size) {
 }  // namespace
 }  // namespace parley::kv::examples
 
-int main(int count, char** arguments) {
+int main(int count, char** arguments) try {
   const std::int64_t size =
       count == 1 ? 12'500 : parley::kv::parse_integer(arguments[1]).value_or(0);
   if (count > 2 || size < 1'000 || size > 25'000) {
@@ -81,4 +81,8 @@ int main(int count, char** arguments) {
     return 2;
   }
   parley::kv::examples::report(static_cast<std::size_t>(size));
+  return 0;
+} catch (const std::exception& error) {
+  static_cast<void>(std::fputs(error.what(), stderr));
+  return 1;
 }

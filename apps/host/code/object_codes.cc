@@ -220,7 +220,8 @@ void ObjectCodes::take_checkpoint(Replica& replica) {
   parts_.driver.request(replica.id, port_checkpoint, {}, frozen_checkpoint_timeout, done);
 }
 
-void ObjectCodes::propose(const Replica& replica, bool frozen, std::function<void(bool)> done) {
+void ObjectCodes::propose(const Replica& replica, bool frozen,
+                          std::function<void(bool)> done) const {
   propose_freeze(parts_.service.driver(), replica.id, frozen,
                  written([&](Writer& out) { write_code(out, replica.code); }), std::move(done));
 }

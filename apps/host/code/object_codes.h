@@ -78,7 +78,7 @@ class ObjectCodes final : public PeerFilter, public StateListener {
   bool review(Replica& replica);
   void take_checkpoint(Replica& replica);
   void drop_checkpoint(Replica& replica);
-  void propose(const Replica& replica, bool frozen, std::function<void(bool)> done);
+  void propose(const Replica& replica, bool frozen, std::function<void(bool)> done) const;
   std::string freeze_obstacle(const Replica& replica) const;
   Replica* find(InstanceId object);
   const ObjectEntry& entry_of(const Replica& replica) const;
