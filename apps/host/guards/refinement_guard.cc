@@ -46,15 +46,16 @@ Status RefinementGuard::on_durable(PrincipalId node, const NodeOutput& output) {
   }
   if (notes.empty()) return {};
   const std::lock_guard lock{mutex_};
-  if (found_violation_) return Error{ErrorCode::Io, "stopped by a violation at another node"};
+  if (found_violation_) return failure_;
   const std::optional<Violation> violation = watch_.on_notes(node, notes);
   if (!violation) return {};
   found_violation_ = true;
   const std::string& trace = tables_.deployment.trace.file;
-  return Error{ErrorCode::Io,
-               "refinement: " + violation->invariant + ": " + violation->message + "; " +
-                   (trace.empty() ? "no trace was recorded; set [trace] file to record one"
-                                  : "the nodes' traces are next to " + trace)};
+  failure_ = Error{ErrorCode::Io,
+                   "refinement: " + violation->invariant + ": " + violation->message + "; " +
+                       (trace.empty() ? "no trace was recorded; set [trace] file to record one"
+                                      : "the nodes' traces are next to " + trace)};
+  return failure_;
 }
 
 }  // namespace parley

@@ -36,6 +36,7 @@ class RefinementGuard {
   RefinementWatch watch_;
   std::vector<bool> is_whole_;  ///< By position of the object: all its nodes are here.
   std::atomic<bool> found_violation_{false};
+  Status failure_;  ///< Every node stops with it, because any of them may be the first to report.
 };
 
 }  // namespace parley
