@@ -286,7 +286,12 @@ void ReplicaSupervisor::report_time(const ClockReading& now) {
   if (!stamps_methods_ || now.monotonic < next_time_at_ || !takes_commands()) return;
   if (!engine().takes_calls() || parts_.options.mutation == ServiceMutation::StampSurvivesDelay)
     return;
-  tell_engine(port_engine_time, next_time_report(now.monotonic));
+  // An overdue report stays so until the node has taken it, because other inputs may come first.
+  const Duration was_due_at = next_time_at_;
+  const Bytes report = next_time_report(now.monotonic);
+  const Duration next = std::exchange(next_time_at_, was_due_at);
+  tell_engine(port_engine_time, report);
+  parts_.driver.post([this, next] { next_time_at_ = std::max(next_time_at_, next); });
 }
 
 std::optional<Bytes> ReplicaSupervisor::overdue_time(Duration now) {
