@@ -28,8 +28,8 @@ inline constexpr PortId port_suspect_fork{0xFE01};
 /// old copy. The value is a random varint, with which the backend can avoid logical times that it
 /// may have used since. A fork then shows as entries of different times.
 inline constexpr PortId port_partly_confirmed{0xFE02};
-/// A Submit that needs no reply, during a recovery: the value is the set of principals that peers
-/// take for the members. The members that the backend's own log names may all have been replaced.
+/// A Submit that needs no reply, during a recovery. The value is two sets of principals: those that
+/// peers take for the members, and all hosts. The members in the backend's log may be outdated.
 inline constexpr PortId port_recovery_peers{0xFE03};
 
 struct PrincipalsForm {
