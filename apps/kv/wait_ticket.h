@@ -30,7 +30,7 @@ class WaitTicket {
   WaitTicket(const PortFacts& facts, std::uint64_t client, const BlockingCommand& command,
              Duration now);
 
-  /// Whether `wrap` has been called, so that the object may have recorded the client.
+  /// Whether the last `wrap` asked for a lease, so that the object may have recorded the client.
   bool is_used() const { return is_used_; }
   /// The words of the next attempt. `words` is the command, perhaps for some of its keys.
   Words wrap(const Words& words, SessionHost& host);
