@@ -15,7 +15,7 @@ namespace {
 constexpr Duration proof_poll_interval = 500ms;
 constexpr Duration settled_proof_poll_interval = 30s;
 
-/// Without this node's own signatures, which it makes anew whenever it sends a proof.
+/// Without this node's own signatures, which it recreates whenever it sends a proof.
 Certificates certificates_held_by(const RoleMachine& machine) {
   std::vector<HeldProof> proofs;
   machine.role().proofs_in_variables(proofs);
