@@ -50,6 +50,10 @@ class ReplicaSupervisor {
   bool is_byzantine() const;
   bool has_quota() const { return managed_ != nullptr; }
   std::uint64_t memory_quota() const;
+  /// Whether neither the object nor its backend ever copies the whole state.
+  bool shares_memory() const;
+  /// This node's replica, valid until the next step. Null if there is none, or it has no quota.
+  const ManagedObject* replica() const;
   /// Null if the object takes no stamps.
   const AgreedClock* clock() const { return clock_ ? &*clock_ : nullptr; }
   /// Whether commands can be stamped, and will be applied under the current version and quota.

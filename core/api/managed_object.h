@@ -41,6 +41,16 @@ class ManagedObject : public Object {
   virtual void export_snapshot(Bytes& out) const = 0;
   /// Like import_snapshot, in parts. Nothing changes unless the result is Done.
   virtual ImportResult import_parts(const NextPart& next) = 0;
+  /// Whether clones share their data and snapshots are streamed, which allows a larger quota.
+  virtual bool shares_memory() const { return false; }
+  /// Reallocates some blocks that the predicate selects, from a cursor as in snapshot_part on.
+  virtual bool defragment(Bytes&, const std::function<bool(const void*)>&) const { return false; }
+};
+
+/// A second base class of the state that a backend is given, by which it can size its buffers.
+struct StateWithQuota {
+  virtual ~StateWithQuota() = default;
+  virtual std::uint64_t logged_quota() const = 0;  ///< In bytes, or no_memory_quota.
 };
 
 /// A second base class of a backend's Machine.

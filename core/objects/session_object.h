@@ -99,7 +99,7 @@ struct MemoResult {
 };
 std::optional<MemoResult> decode_memo_result(ByteView result);
 
-class SessionObject final : public Object, public PreparingObject {
+class SessionObject final : public Object, public PreparingObject, public StateWithQuota {
  public:
   static constexpr std::size_t sessions_max = 1'024;
   static constexpr std::size_t results_per_session_max = 8'192;
@@ -144,6 +144,7 @@ class SessionObject final : public Object, public PreparingObject {
   /// The wrapped object if it takes a memory quota, otherwise null.
   const ManagedObject* managed() const { return dynamic_cast<const ManagedObject*>(inner_.get()); }
   const ClusterSettings& settings() const { return memory_->settings; }
+  std::uint64_t logged_quota() const override { return settings().quota(); }
   const LargeValues& large_values() const { return memory_->large; }
   /// Whether the wrapped object is a ManagedObject that no client has written to yet.
   bool is_unused() const;

@@ -14,6 +14,8 @@
 
 namespace parley {
 
+class MemoryReclaimer;
+
 class ServiceHost final : private ServiceDriver {
  public:
   /// The references outlive it. `nodes_in_process` share the limit of the address space.
@@ -68,6 +70,7 @@ class ServiceHost final : private ServiceDriver {
   std::map<InstanceId, Logged> logged_;
   resp::CallTargets targets_;
   ObjectService service_;
+  std::shared_ptr<MemoryReclaimer> reclaimer_;
 };
 
 }  // namespace parley
