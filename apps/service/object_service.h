@@ -92,6 +92,8 @@ class ObjectService {
   /// The timestamp that a command would get now.
   std::uint64_t stamp_ms(InstanceId object);
 
+  /// Null unless this node hosts the object and its backend has a log.
+  ReplicaSupervisor* supervisor_of(InstanceId object) const;
   /// Null if the replicas of the object cannot be compared.
   StateComparison* comparison(InstanceId object) const;
 
@@ -120,7 +122,6 @@ class ObjectService {
   };
   using SharedPending = std::shared_ptr<Pending>;
 
-  ReplicaSupervisor* supervisor_of(InstanceId object) const;
   const ObjectEngine* engine_of(InstanceId object) const;
   VersionGate& gate_of(InstanceId object);
   const ReplicaSupervisor* part_without_ids(const ServiceRequest& request) const;

@@ -23,6 +23,7 @@ namespace parley {
 class ObjectEngine;
 class SessionObject;
 class StateComparison;
+class UploadSweeper;
 
 class ReplicaSupervisor {
  public:
@@ -47,6 +48,8 @@ class ReplicaSupervisor {
   const ObjectEngine& engine() const;
   /// Null before the start, and if the backend keeps no single log.
   StateComparison* comparison() const { return comparison_.get(); }
+  /// Null before the start, and if the backend keeps no single log.
+  UploadSweeper* sweeper() const { return sweeper_.get(); }
   bool is_byzantine() const;
   bool has_quota() const { return managed_ != nullptr; }
   std::uint64_t memory_quota() const;
@@ -90,6 +93,7 @@ class ReplicaSupervisor {
   std::optional<AgreedClock> clock_;
   QuotaOffers offers_;
   std::unique_ptr<StateComparison> comparison_;
+  std::shared_ptr<UploadSweeper> sweeper_;
   Duration next_reports_at_{};
   Duration next_clock_at_{};
   Duration next_time_at_{};

@@ -8,10 +8,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
-#include "core/base/bytes.h"
+#include "core/api/part_reader.h"
 #include "core/base/result.h"
 
 namespace parley {
@@ -37,6 +38,15 @@ class ConvertibleObject {
   /// A writer of the present state. Later changes of the object do not affect it, and it may
   /// outlive the object.
   virtual std::unique_ptr<ForeignFileWriter> foreign_file_writer() const = 0;
+  /// Takes a part of an export. Sorted by their `order`, which a valid file never repeats, the
+  /// parts are the whole export.
+  using TakePart = std::function<void(std::string order, Bytes part)>;
+  /// Converts what read_foreign_file reads into an export, and holds neither of them whole.
+  /// nullopt, before anything is read: the object cannot.
+  virtual std::optional<Result<std::string>> convert_foreign_file(const NextPart&, std::uint64_t,
+                                                                  const TakePart&) const {
+    return std::nullopt;
+  }
 };
 
 }  // namespace parley

@@ -41,6 +41,12 @@ class ManagedObject : public Object {
   virtual void export_snapshot(Bytes& out) const = 0;
   /// Like import_snapshot, in parts. Nothing changes unless the result is Done.
   virtual ImportResult import_parts(const NextPart& next) = 0;
+  /// Like import_parts, but may answer OverQuota as soon as the export's `size` proves it.
+  virtual ImportResult import_sized(const NextPart& next, std::uint64_t /*size*/) {
+    return import_parts(next);
+  }
+  /// A clone whose snapshot is the export, to write that in parts. Null: it is written whole.
+  virtual std::unique_ptr<Object> clone_for_export() const { return nullptr; }
   /// Whether clones share their data and snapshots are streamed, which allows a larger quota.
   virtual bool shares_memory() const { return false; }
   /// Reallocates some blocks that the predicate selects, from a cursor as in snapshot_part on.

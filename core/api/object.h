@@ -276,6 +276,10 @@ class Object : public CallSyntax {
   virtual bool needs_preparing(ByteView /*method*/) const { return false; }
   /// Not null if `needs_preparing` is true of any method.
   virtual PreparingObject* preparing() { return nullptr; }
+  /// The state that a pull returns. A large state may append just what describe_snapshot needs.
+  virtual void snapshot_to_describe(Bytes& out) const { snapshot(out); }
+  /// Whether applying the method builds a whole new state. A backend should free its clones first.
+  virtual bool replaces_state(ByteView /*method*/) const { return false; }
 };
 
 /// The code with which an object plugin may share a log (docs/plugins/changing.md).

@@ -66,6 +66,8 @@ class LargeValues {
   /// Appends the method to `out` and drops its pieces. Precondition: all of them are here.
   void take_method(SessionCall call, Bytes& out);
   void drop_upload(SessionCall call) { uploads_.erase(call); }
+  /// Maps each SessionCall to its upload, whose `have` counts the bytes so far.
+  const auto& uploads() const { return uploads_; }
   void drop_uploads_of(PrincipalId node);
   /// Precondition: the entry that is being applied is no piece of a prepared method.
   void drop_abandoned_uploads(std::uint64_t now);

@@ -385,8 +385,10 @@ Bytes SessionObject::apply_bare(ByteView method) {
   if (kind == MethodKind::ReplaceState) {
     const WatchedCall call{watch_, PluginEvent::Copy};
     const std::optional<StatePiece> piece = decode_state_piece(method.subspan(1));
-    return encode(piece ? upload_.take(*piece, *inner_, settings())
-                        : UploadAnswer{UploadAnswer::Kind::Refused, 0});
+    UploadAnswer answer{UploadAnswer::Kind::Refused, 0};
+    if (piece) answer = upload_.take(*piece, *inner_, settings());
+    if (marks_ != nullptr) marks_->upload = upload_.progress();
+    return encode(answer);
   }
   if (const std::optional<VersionAnnouncement> announcement = decode_announce_method(method)) {
     return apply_announcement(*announcement);
@@ -405,7 +407,10 @@ Bytes SessionObject::apply_bare(ByteView method) {
 
 Bytes SessionObject::apply_memoised(ByteView method) {
   const std::optional<Memoised> call = decode_memoised(method);
-  if (const std::optional<std::uint64_t> id = call ? std::nullopt : decode_mark(method)) {
+  const std::optional<std::uint64_t> id = call ? std::nullopt : decode_mark(method);
+  if (id >= export_mark_bit) {
+    if (marks_ != nullptr && id == marks_->awaited) marks_->exported = reporting_to({});
+  } else if (id) {
     const ResultsDigest results = std::exchange(results_, {*id});
     if (marks_ != nullptr && marks_->is_watched) marks_->applied = {*id, reporting_to({}), results};
   }
@@ -549,6 +554,14 @@ bool SessionObject::reads_only(ByteView method) const {
   return kind == MethodKind::Plain && inner_->reads_only(method.subspan(1));
 }
 
+bool SessionObject::replaces_state(ByteView method) const {
+  method = without_settings(method);
+  if (kind_of(method) != MethodKind::ReplaceState) return false;
+  const StatePiece piece = decode_state_piece(method.subspan(1)).value_or(StatePiece{});
+  return piece.offset > 0 && piece.offset + piece.bytes.size() == piece.size &&
+         settings().version() >= cluster_version_waits;
+}
+
 std::uint64_t SessionObject::stamp_of(ByteView method) const {
   method = without_settings(method);
   if (managed() == nullptr || decode_announce_method(method)) return 0;
@@ -576,22 +589,6 @@ std::optional<Bytes> SessionObject::parse_method(std::string_view words) const {
 std::string SessionObject::describe(ByteView result) const {
   const WatchedCall call{watch_, PluginEvent::Translate};
   return inner_->describe(result);
-}
-
-std::string SessionObject::describe_state(ByteView snapshot) const {
-  const WatchedCall call{watch_, PluginEvent::Copy};
-  const NextPart next = single_part(snapshot);
-  PartReader reader{next};
-  Memory memory;
-  StateUpload upload;
-  return inner_->describe_snapshot(read_memory(reader, memory, upload) ? reader.next_part()
-                                                                       : ByteView{});
-}
-
-std::string state_in_words(const Object& object, ByteView snapshot) {
-  const auto* remembering = dynamic_cast<const SessionObject*>(&object);
-  return remembering == nullptr ? object.describe_snapshot(snapshot)
-                                : remembering->describe_state(snapshot);
 }
 
 }  // namespace parley

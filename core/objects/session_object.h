@@ -118,6 +118,8 @@ class SessionObject final : public Object, public PreparingObject, public StateW
   void snapshot(Bytes& out) const override;
   bool snapshot_part(Bytes& cursor, std::size_t size, Bytes& out) const override;
   void discard_before(ByteView cursor) override;
+  void snapshot_to_describe(Bytes& out) const override;
+  bool replaces_state(ByteView method) const override;
   bool restore(ByteView snapshot) override;
   bool restore_parts(const NextPart& next) override;
   std::unique_ptr<Object> clone() const override;

@@ -87,9 +87,9 @@ bool SessionObject::snapshot_part(Bytes& cursor, std::size_t size, Bytes& out) c
 }
 
 void SessionObject::discard_before(ByteView cursor) {
-  if (cursor.size() > 1 && cursor.front() == section_inner) {
-    inner_->discard_before(cursor.subspan(1));
-  }
+  if (cursor.size() <= 1) return;
+  if (cursor.front() == section_upload) upload_.discard(Reader{cursor.subspan(1)}.varint());
+  if (cursor.front() == section_inner) inner_->discard_before(cursor.subspan(1));
 }
 
 /// Effect: the reader is at the inner snapshot. False: malformed.
@@ -153,10 +153,36 @@ bool SessionObject::restore_parts(const NextPart& next) {
   }
   watch_.report(memory.is_frozen ? PluginEvent::RestoredFrozen : PluginEvent::Restored);
   upload_ = std::move(upload);
+  if (marks_ != nullptr) marks_->upload = upload_.progress();
   results_.since = ResultsDigest::unknown;
   memory_ = std::make_shared<Memory>(std::move(memory));
   adopt_settings();
   return true;
+}
+
+void SessionObject::snapshot_to_describe(Bytes& out) const {
+  const std::uint64_t used = managed() == nullptr ? 0 : managed()->memory_used();
+  const std::uint64_t kept = memory_->bytes + memory_->large.bytes() + upload_.progress().have;
+  if (used + kept <= results_bytes_min) return snapshot(out);
+  const WatchedCall call{watch_, PluginEvent::Copy};
+  SessionObject{inner_->clone()}.write_memory(out);
+  inner_->snapshot_to_describe(out);
+}
+
+std::string SessionObject::describe_state(ByteView snapshot) const {
+  const WatchedCall call{watch_, PluginEvent::Copy};
+  const NextPart next = single_part(snapshot);
+  PartReader reader{next};
+  Memory memory;
+  StateUpload upload;
+  return inner_->describe_snapshot(read_memory(reader, memory, upload) ? reader.next_part()
+                                                                       : ByteView{});
+}
+
+std::string state_in_words(const Object& object, ByteView snapshot) {
+  const auto* remembering = dynamic_cast<const SessionObject*>(&object);
+  return remembering == nullptr ? object.describe_snapshot(snapshot)
+                                : remembering->describe_state(snapshot);
 }
 
 }  // namespace parley

@@ -12,12 +12,14 @@
 #include <optional>
 #include <utility>
 
-#include "core/api/object.h"
 #include "core/base/digest.h"
+#include "core/objects/state_upload.h"
 
 namespace parley {
 
 inline constexpr std::uint8_t mark_prefix[] = {2, 0, 'C', 'V'};
+/// Set in the id of a mark for an export. Only the node that awaits it copies its state.
+inline constexpr std::uint64_t export_mark_bit = std::uint64_t{1} << 63;
 
 inline Bytes mark_method(std::uint64_t id) {
   Bytes method = to_bytes(ByteView{mark_prefix});
@@ -64,12 +66,16 @@ struct StateMarks {
   bool is_watched = false;  ///< Set by the host. Until then no state is copied.
   bool has_writes = false;  ///< Another method was decided after the latest mark.
   MarkedState applied{};
-  MarkedState decided{};  ///< For the host to take.
+  MarkedState decided{};               ///< For the host to take.
+  std::uint64_t awaited = 0;           ///< The host's export mark, until it is decided.
+  std::unique_ptr<Object> exported{};  ///< The state at that mark.
+  UploadProgress upload{};             ///< Of the copy that last took a piece or was restored.
 
   void on_decide(std::uint64_t position, ByteView method) {
+    if (awaited != 0 && decode_mark(method) == awaited) awaited = 0;
     if (!is_watched) return;
     const std::optional<std::uint64_t> id = decode_mark(method);
-    has_writes = !id;
+    if (id < export_mark_bit) has_writes = !id;
     if (id != applied.id || applied.state == nullptr) return;
     decided = std::exchange(applied, {});
     decided.position = position;

@@ -11,15 +11,11 @@ namespace {
 /// By how much an export may be larger than the memory that is charged for its state.
 constexpr std::uint64_t export_header_size_max = 64;
 
-NextPart parts_of_upload(const std::vector<SharedBytes>& pieces) {
-  return [&pieces, at = std::size_t{0}]() mutable {
-    return at < pieces.size() ? pieces[at++].view() : ByteView{};
-  };
-}
-
 /// Equal to the fingerprint of the pieces joined.
 std::uint64_t fingerprint_of_upload(const std::vector<SharedBytes>& pieces, std::uint64_t size) {
-  const NextPart next = parts_of_upload(pieces);
+  const NextPart next = [&pieces, at = std::size_t{0}]() mutable {
+    return at < pieces.size() ? pieces[at++].view() : ByteView{};
+  };
   PartReader in{next};
   Fingerprint sum;
   sum.add(size);
@@ -30,15 +26,22 @@ std::uint64_t fingerprint_of_upload(const std::vector<SharedBytes>& pieces, std:
   return sum.value();
 }
 
-ImportResult install_upload(const std::vector<SharedBytes>& pieces, Object& object,
+/// Frees each piece once it is read, so the pieces and the new state together take one copy.
+ImportResult install_upload(std::vector<SharedBytes>& pieces, std::uint64_t size, Object& object,
                             std::uint32_t version) {
+  const NextPart next = [&pieces, at = std::size_t{0}]() mutable {
+    if (at > 0) pieces[at - 1] = {};
+    return at < pieces.size() ? pieces[at++].view() : ByteView{};
+  };
   const auto result = [](bool done) { return done ? ImportResult::Done : ImportResult::Malformed; };
-  if (version == 1) return result(object.restore_parts(parts_of_upload(pieces)));
+  if (version == 1) return result(object.restore_parts(next));
   if (auto* managed = dynamic_cast<ManagedObject*>(&object)) {
-    return managed->import_parts(parts_of_upload(pieces));
+    return version < cluster_version_waits ? managed->import_parts(next)
+                                           : managed->import_sized(next, size);
   }
   Bytes state;
-  for (const SharedBytes& each : pieces) Writer{state}.raw(each);
+  state.reserve(size);
+  for (SharedBytes& each : pieces) Writer{state}.raw(std::exchange(each, {}));
   return result(object.import_snapshot(state));
 }
 
@@ -101,7 +104,7 @@ UploadAnswer StateUpload::take(const StatePiece& piece, Object& object,
   have_ += piece.bytes.size();
   if (have_ < piece.size) return {Kind::More, have_};
   const ImportResult result = fingerprint_of_upload(pieces_, have_) == piece.fingerprint
-                                  ? install_upload(pieces_, object, settings.version())
+                                  ? install_upload(pieces_, have_, object, settings.version())
                                   : ImportResult::Malformed;
   *this = StateUpload{};
   if (result == ImportResult::OverQuota) return over_quota;

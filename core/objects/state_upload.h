@@ -19,8 +19,8 @@ namespace parley {
 
 struct StatePiece {
   std::uint64_t upload = 0;       ///< Chosen anew for each upload, not 0.
-  std::uint64_t fingerprint = 0;  ///< Of the whole state.
-  std::uint64_t size = 0;         ///< Likewise.
+  std::uint64_t fingerprint = 0;  ///< Of the whole state. Only that of the last piece counts.
+  std::uint64_t size = 0;         ///< Of the whole state.
   std::uint64_t offset = 0;
   ByteView bytes{};
 };
@@ -34,6 +34,11 @@ struct UploadAnswer {
   };
   Kind kind = Kind::More;
   std::uint64_t have = 0;
+};
+
+struct UploadProgress {
+  std::uint64_t upload = 0;
+  std::uint64_t have = 0;  ///< 0: no upload is in progress.
 };
 
 void encode(const StatePiece& piece, Bytes& out);
@@ -50,6 +55,9 @@ class StateUpload {
   /// The encoding is the head, then each piece as Writer::bytes.
   void encode_head(Writer& out) const;
   const std::vector<SharedBytes>& pieces() const { return pieces_; }
+  UploadProgress progress() const { return {upload_, have_}; }
+  /// As Object::discard_before, for this many pieces.
+  void discard(std::size_t count) { std::fill_n(pieces_.begin(), count, SharedBytes{}); }
   /// Total; a malformed one fails the reader.
   void decode(PartReader& in);
 

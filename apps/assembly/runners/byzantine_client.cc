@@ -251,7 +251,11 @@ void ByzantineClient::make_call(std::vector<Push> pushes, Effects& effects) {
   out.varint(time);
   const std::size_t methods_begin = out.size();
   out.varint(pushes.size());
-  for (const Push& push : pushes) out.bytes(push.method);
+  for (const Push& push : pushes) {
+    // This node has no replica, so it fetches the state and applies the mark of an export to that.
+    const bool exports = decode_mark(without_settings(push.method)) >= export_mark_bit;
+    out.bytes(exports ? ByteView{read_state_method()} : push.method.view());
+  }
   effects.push_back(Note{&runner_notes::called, {id, pushes.size()}});
   const ByteView methods = ByteView{arguments}.subspan(methods_begin);
   now_.open.emplace(id, OpenCall{fingerprint_of_call(time, methods), std::move(pushes)});

@@ -57,7 +57,7 @@ void ObjectRole::open_branch(const Pull& pull, Effects& effects) {
   const Branch branch = (leader_->term << branch_counter_bits) | ++leader_->branches;
   branches_.open(branch, *replica_, effects);
   Outcome outcome{.branch = branch, .position = replica_->log().tip()};
-  if (pull.with_state) branches_.ahead(*replica_).snapshot(outcome.value);
+  if (pull.with_state) branches_.ahead(*replica_).snapshot_to_describe(outcome.value);
   effects.push_back(answer_to(pull.request, outcome));
 }
 

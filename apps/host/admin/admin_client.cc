@@ -32,8 +32,9 @@ bool AdminClient::has_socket() const {
 }
 
 Result<HttpAnswer> AdminClient::ask(std::string_view method, std::string_view path,
-                                    std::string_view body, Duration patience) const {
-  HttpQuestion question{.method = method, .path = path, .body = body};
+                                    std::string_view body, Duration patience,
+                                    bool wants_stream) const {
+  HttpQuestion question{.method = method, .path = path, .body = body, .wants_stream = wants_stream};
   const Result<int> local = connect_admin_socket(socket_);
   if (local) return ask_http_over(*local, socket_.string(), question, patience);
   if (address_.empty()) {

@@ -24,7 +24,7 @@ class AdminClient {
 
   /// The error is Unavailable: the node cannot be reached, or gave no complete answer in time.
   Result<HttpAnswer> ask(std::string_view method, std::string_view path, std::string_view body,
-                         Duration patience) const;
+                         Duration patience, bool wants_stream = false) const;
 
  private:
   std::string name_;

@@ -4,6 +4,8 @@
 // Requests are decoded in http_parser.h.
 #pragma once
 
+#include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -22,6 +24,16 @@ struct HttpRequest {
   std::string authorization{};  ///< That header. It is a secret, and never logged.
 };
 
+/// A body that is produced part by part, as fast as the client reads it.
+class HttpBodyStream {
+ public:
+  virtual ~HttpBodyStream() = default;
+  virtual std::uint64_t size() const = 0;
+  /// Valid until the next call. An empty part ends the connection, so that the client receives
+  /// fewer bytes than Content-Length states.
+  virtual std::string_view next_part() = 0;
+};
+
 struct HttpResponse {
   int status = 200;
   std::string content_type = "text/plain; charset=utf-8";
@@ -29,6 +41,7 @@ struct HttpResponse {
   std::string allow{};  ///< Methods, with 405.
   /// Further headers. Their values must never come from a request.
   std::vector<std::pair<const char*, std::string>> headers{};
+  std::shared_ptr<HttpBodyStream> stream{};  ///< If it is not null, `body` is empty.
 };
 
 /// Whether a Host header names this machine: 127.0.0.0/8, [::1] or localhost.

@@ -41,6 +41,7 @@ class NodeReporter;
 class ObjectCodes;
 class RecoveryMonitor;
 class ReloadStatus;
+class StateExports;
 class StoredProofs;
 class StoreScrubber;
 
@@ -116,6 +117,7 @@ class NodeService {
   const ProcessFacts& process_;
   std::optional<std::string> password_;
   ObjectMembers members_;
+  std::shared_ptr<StateExports> exports_;  ///< Null before the first export.
   bool running_ = false;
   const ClientPort* client_port_ = nullptr;
   const StoreScrubber* scrubber_ = nullptr;

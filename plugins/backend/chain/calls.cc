@@ -41,7 +41,7 @@ void Chain::on_pull(const Submit& submit, Effects& effects) {
   // New entries would tell the members that this head works.
   if (is_isolated()) return reply(submit.request, {.kind = OutcomeKind::NoQuorum}, effects);
   Outcome outcome{.branch = open_branch(effects), .position = log().tip()};
-  if (call->with_state) branches_.ahead(replica_).snapshot(outcome.value);
+  if (call->with_state) branches_.ahead(replica_).snapshot_to_describe(outcome.value);
   reply(submit.request, outcome, effects);
 }
 

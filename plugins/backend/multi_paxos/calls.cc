@@ -86,7 +86,7 @@ void MultiPaxos::open_branch(const Pull& pull, Effects& effects) {
   const Branch branch = (round_of(role.ballot) << branch_counter_bits) | role.branches;
   branches_.open(branch, replica_, effects);
   Outcome outcome{.branch = branch, .position = log().tip()};
-  if (pull.with_state) branches_.ahead(replica_).snapshot(outcome.value);
+  if (pull.with_state) branches_.ahead(replica_).snapshot_to_describe(outcome.value);
   reply(pull.request, outcome, effects);
 }
 

@@ -48,7 +48,7 @@ void VerticalPaxos::on_pull(const Submit& submit, Effects& effects) {
   // New entries would tell the members that this leader works.
   if (is_isolated()) return reply(submit.request, {.kind = OutcomeKind::NoQuorum}, effects);
   Outcome outcome{.branch = open_branch(*leader, effects), .position = log().tip()};
-  if (call->with_state) branches_.ahead(replica_).snapshot(outcome.value);
+  if (call->with_state) branches_.ahead(replica_).snapshot_to_describe(outcome.value);
   reply(submit.request, outcome, effects);
 }
 

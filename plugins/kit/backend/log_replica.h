@@ -346,6 +346,11 @@ void LogReplica::commit_to(EntryIndex index, Effects& effects, Answer&& answer) 
     const LogEntry& entry = log_.entry(++commit_);
     Bytes result;
     if (entry.kind == EntryKind::Method) {
+      if (compaction_ && state_->replaces_state(entry.bytes)) {
+        // Its clone would be a third copy in memory. The image begins again, of the new state.
+        compaction_.reset();
+        record_bytes_ = std::max({record_bytes_, setting_.snapshot_after, image_bytes_});
+      }
       result = state_->apply(entry.bytes);
       effects.push_back(Decide{++methods_, entry.bytes});
     }
