@@ -117,6 +117,7 @@ class ObjectService {
     std::optional<Duration> deferred_since{};
     Duration deferred_until{};
     bool was_deferred_with_id = false;
+    bool has_space = false;
 
     void finish(const ServiceAnswer& answer) const;
   };
@@ -129,6 +130,7 @@ class ObjectService {
 
   const char* outage_of(const ServiceRequest& request) const;
   void advance(const SharedPending& pending, Duration now);
+  bool claim_space(const SharedPending& pending, Duration now);
   void hold(const SharedPending& pending);
   void release_held();
   void send(const SharedPending& pending, Duration left);

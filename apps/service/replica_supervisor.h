@@ -22,6 +22,7 @@ namespace parley {
 
 class ObjectEngine;
 class SessionObject;
+class SpaceGate;
 class StateComparison;
 class UploadSweeper;
 
@@ -50,6 +51,11 @@ class ReplicaSupervisor {
   StateComparison* comparison() const { return comparison_.get(); }
   /// Null before the start, and if the backend keeps no single log.
   UploadSweeper* sweeper() const { return sweeper_.get(); }
+  /// Null unless the node manages its disk space. The gate's reports travel with the others.
+  SpaceGate* space() const { return space_; }
+  void attach(SpaceGate& space) { space_ = &space; }
+  /// Exchanges reports now, ahead of the next round.
+  void exchange_reports();
   bool is_byzantine() const;
   bool has_quota() const { return managed_ != nullptr; }
   std::uint64_t memory_quota() const;
@@ -94,6 +100,7 @@ class ReplicaSupervisor {
   QuotaOffers offers_;
   std::unique_ptr<StateComparison> comparison_;
   std::shared_ptr<UploadSweeper> sweeper_;
+  SpaceGate* space_ = nullptr;
   Duration next_reports_at_{};
   Duration next_clock_at_{};
   Duration next_time_at_{};

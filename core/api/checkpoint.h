@@ -28,6 +28,28 @@ struct CheckpointResult {
   Reply reply_to(RequestId request) const { return {request, encode(*this)}; }
 };
 
+/// Lets the host schedule snapshots. A backend that keeps its own schedule gives an empty reply.
+inline constexpr PortId port_compaction{0xFE51};
+struct CompactionOrder {
+  bool holds = false;       ///< No snapshot may begin until the next order.
+  bool begins = false;      ///< A snapshot is due, unless one is in progress.
+  std::uint64_t bytes = 0;  ///< A snapshot in progress advances by this much.
+  static void fields(auto& message, auto&& field) {
+    for (auto* flag : {&message.holds, &message.begins}) field(*flag, as_flag);
+    field(message.bytes, as_number);
+  }
+};
+/// The reply, in bytes, as of before the order takes effect.
+struct CompactionStatus {
+  std::uint64_t snapshot = 0;  ///< The last complete one.
+  std::uint64_t log = 0;       ///< The records that the next snapshot would replace.
+  std::uint64_t tail = 0;      ///< The uncommitted entries, which it would write again.
+  std::uint64_t written = 0;   ///< Of a snapshot that is being written or received.
+  static void fields(auto& of, auto&& field) {
+    for (auto* bytes : {&of.snapshot, &of.log, &of.tail, &of.written}) field(*bytes, as_number);
+  }
+};
+
 /// A second base class of a backend's Machine, which declares that it serves port_checkpoint.
 class CheckpointBackend {};
 

@@ -86,6 +86,11 @@ class Store {
   virtual Result<std::string> find_missing_file() { return std::string{}; }
   /// The store is damaged and will be replaced. Until then it should not read old data to move it.
   virtual void stop_compacting() {}
+  /// Returns true if the store will call `retry`, on any thread, when it lacks that many bytes of
+  /// disk (0: a descriptor), and repeat the system call as long as `retry` returns true.
+  virtual bool on_shortage(const std::function<bool(std::uint64_t)>& /*retry*/) { return false; }
+  /// Space is short. Frees obsolete data, and uses at most `room` more bytes to do so. It may sync.
+  virtual Status reclaim(std::uint64_t /*room*/) { return {}; }
 };
 
 class StoreFactory {

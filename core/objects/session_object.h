@@ -148,6 +148,8 @@ class SessionObject final : public Object, public PreparingObject, public StateW
   const ClusterSettings& settings() const { return memory_->settings; }
   std::uint64_t logged_quota() const override { return settings().quota(); }
   const LargeValues& large_values() const { return memory_->large; }
+  /// About how many bytes a snapshot takes for small results and an incomplete import.
+  auto extra_bytes() const { return memory_->bytes + upload_.progress().have; }
   /// Whether the wrapped object is a ManagedObject that no client has written to yet.
   bool is_unused() const;
   /// A copy that reports marks to `marks`, as do its own copies. Null: it reports none.

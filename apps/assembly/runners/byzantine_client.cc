@@ -114,6 +114,7 @@ void ByzantineClient::step(const Input& input, Effects& effects) {
 }
 
 void ByzantineClient::on_submit(const Submit& submit, Effects& effects) {
+  if (submit.port == port_compaction) return effects.push_back(Reply{submit.request, {}});
   if (submit.port == port_checkpoint) return on_checkpoint(submit.request, effects);
   if (submit.port == port_push) return on_push(submit, effects);
   if (submit.port == port_host_clock) {

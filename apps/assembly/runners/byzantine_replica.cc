@@ -118,6 +118,7 @@ void ByzantineReplica::step(const Input& input, Effects& effects) {
 }
 
 void ByzantineReplica::on_submit(const Submit& submit, Effects& effects) {
+  if (submit.port == port_compaction) return effects.push_back(Reply{submit.request, {}});
   if (submit.port == port_checkpoint) return on_checkpoint(submit.request, effects);
   if (submit.port != port_host_clock) {
     const OutcomeKind kind = submit.port == port_pull ? OutcomeKind::NoQuorum : OutcomeKind::Stale;

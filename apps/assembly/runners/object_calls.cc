@@ -14,6 +14,7 @@ constexpr std::uint64_t terms_max = std::uint64_t{1} << (64 - branch_counter_bit
 }  // namespace
 
 void ObjectRole::on_submit(const Submit& submit, Effects& effects) {
+  if (submit.port == port_compaction) return effects.push_back(Reply{submit.request, {}});
   if (submit.port == port_checkpoint) return on_checkpoint(submit.request, effects);
   if (submit.port == port_pull) return on_pull(submit, effects);
   if (submit.port == port_invoke) return on_invoke(submit, effects);

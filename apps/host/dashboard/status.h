@@ -99,6 +99,8 @@ struct NodeReport {
   LoadSeries load{};
   std::vector<RecentEvent> events{};
   bool store_damaged = false;  ///< The scrub has found damage that is not repaired yet.
+  /// Empty unless the node refuses writes for lack of disk space, on itself or on a replica.
+  std::string writes_refused_because{};
 };
 
 /// From the least to the most that is known about a node.
@@ -157,7 +159,7 @@ struct Route {
 
 enum class ClusterHealth : std::uint8_t {
   Unavailable,  ///< No node answers, or an instance is available on none of those that do.
-  Degraded,     ///< Some node is not ready or has a damaged store, or replicas differ.
+  Degraded,     ///< Some node is not ready or has a damaged or full store, or replicas differ.
   Partial,      ///< The shown nodes are ready, but the deployment has more.
   Healthy,
 };

@@ -72,6 +72,14 @@ class PeerFilter {
   virtual const std::string* objection(PrincipalId peer, InstanceId instance) const = 0;
 };
 
+/// What one instance has added to its log, and what it would cost to replay.
+struct LogGrowth {
+  std::uint64_t appended_bytes = 0;
+  std::uint64_t snapshots = 0;
+  std::uint64_t snapshot_bytes = 0;  ///< Of the chunks of the last one.
+  Duration work{};                   ///< Spent in steps that applied entries.
+};
+
 struct DriverStatistics {
   std::array<std::uint64_t, std::variant_size_v<NodeInput>> inputs{};
   std::uint64_t persists = 0;
@@ -83,6 +91,7 @@ struct DriverStatistics {
   std::uint64_t requests_expired = 0;
   std::unordered_map<NoteKey, std::uint64_t, NoteKeyHash> notes;
   std::map<InstanceId, std::uint64_t> decided_position;
+  std::map<InstanceId, LogGrowth> logs;
   DurationHistogram commit_seconds{std::chrono::microseconds{62}};
   DurationHistogram step_seconds{std::chrono::microseconds{1}};  ///< Of one step in 64.
 };
@@ -152,6 +161,8 @@ class Driver final : public LinkReceiver, private Chooser {
     return !committing_ && next_.output.persists.empty() && answered_.empty() && checks_.idle();
   }
   bool syncing() const { return committing_; }
+  /// About how much the steps have put out that is not durable yet.
+  std::size_t unsynced_bytes() const { return syncing_.bytes + next_.bytes; }
   bool has_failed() const { return failed_; }
   const DriverStatistics& statistics() const { return statistics_; }
   const ProtocolMeters& meters() const { return meters_; }

@@ -132,6 +132,7 @@ class NodeRuntime {
   std::shared_ptr<StoreScrubber> scrubber_;
   std::shared_ptr<StoredProofs> proofs_;
   std::unique_ptr<ServiceHost> objects_;
+  std::shared_ptr<DiskMonitor> disk_;
   std::unique_ptr<DivergenceGuard> divergence_;
   std::unique_ptr<NodeService> service_;
   std::unique_ptr<NodeReporter> reporter_;

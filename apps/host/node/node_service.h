@@ -35,6 +35,7 @@
 
 namespace parley {
 
+class DiskMonitor;
 class DivergenceGuard;
 class NodeHealth;
 class NodeReporter;
@@ -80,6 +81,9 @@ class NodeService {
   void tell_of(const ReloadStatus& reloads) { reloads_ = &reloads; }
   void tell_of(const StoreScrubber& scrubber) { scrubber_ = &scrubber; }
   void tell_of(StoredProofs& proofs) { proofs_ = &proofs; }
+  void tell_of(const DiskMonitor& disk) { disk_ = &disk; }
+  /// Null before the node has booted.
+  const DiskMonitor* disk() const { return disk_; }
 
   /// Effect: they are served, too. They outlive this.
   void serve(ProgramPorts& programs) { programs_ = &programs; }
@@ -121,6 +125,7 @@ class NodeService {
   bool running_ = false;
   const ClientPort* client_port_ = nullptr;
   const StoreScrubber* scrubber_ = nullptr;
+  const DiskMonitor* disk_ = nullptr;
   StoredProofs* proofs_ = nullptr;
   const RecoveryMonitor* recovery_ = nullptr;
   const ReloadStatus* reloads_ = nullptr;

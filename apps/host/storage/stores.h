@@ -23,6 +23,7 @@
 
 namespace parley {
 
+class DiskReserve;
 class RepairableStore;
 
 /// The objects and programs of one node share each store, so their settings for it must be equal.
@@ -50,6 +51,9 @@ class Stores {
   bool durable() const { return durable_; }
   /// The durable stores. They live as long as this.
   const std::vector<RepairableStore*>& repairable() const { return repairable_; }
+
+  /// Null if no store is durable.
+  DiskReserve* reserve() const { return reserve_.get(); }
 
   /// Effect: applies the changes to their stores, in order, and syncs those.
   Status commit(std::span<const StoreChange> changes);
@@ -85,6 +89,7 @@ class Stores {
   int lock_ = -1;
   std::jthread reclaimer_;  ///< Destroys what Store::take_garbage returned last.
   bool durable_ = false;
+  std::shared_ptr<DiskReserve> reserve_;
   std::vector<Opened> stores_;
   std::vector<RepairableStore*> repairable_;
   std::map<InstanceId, std::size_t> store_of_instance_;

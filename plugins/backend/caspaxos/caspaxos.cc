@@ -59,6 +59,7 @@ void CasPaxos::on_start(const Start& start) {
 
 void CasPaxos::on_submit(const Submit& submit, Effects& effects) {
   if (submit.port == port_pull) return on_pull(submit, effects);
+  if (submit.port == port_compaction) return effects.push_back(Reply{submit.request, {}});
   if (submit.port == port_checkpoint) return on_checkpoint(submit.request, effects);
   if (submit.port == port_invoke && on_invoke(submit, effects)) return;
   if (submit.port == port_push && on_push(submit, effects)) return;

@@ -36,7 +36,8 @@ void MultiPaxos::on_submit(const Submit& submit, Effects& effects) {
     return;
   }
   if (submit.port == port_suspect_fork) return on_suspect_fork(submit);
-  if (submit.port == port_checkpoint) {  // Only while the log is damaged.
+  // These two arrive here only while the log is damaged.
+  if (submit.port == port_checkpoint || submit.port == port_compaction) {
     return effects.push_back(CheckpointResult{}.reply_to(submit.request));
   }
   branches_.refuse(submit, 0, effects);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The members of LogReplica that replace its log by an image: when the log has grown enough, and
-// when a checkpoint asks for it. log_replica.h includes this file at its end.
+// when the host asks for it. log_replica.h includes this file at its end.
 #pragma once
 
 #include "plugins/kit/backend/log_replica.h"
@@ -11,22 +11,22 @@ namespace parley {
 inline void LogReplica::compact(std::optional<EntryIndex> needed, Effects& effects) {
   bound_memory(needed);
   if (!compaction_) {
-    // As much as the last image took is logged before the next begins: half of what is
-    // written is the log itself.
-    const bool due =
-        checkpoint_ || record_bytes_ >= std::max(setting_.snapshot_after, image_bytes_);
+    const bool due = checkpoint_ || is_image_due();
     // The sender of an image may have failed. Otherwise it starts over.
     if (checkpoint_) incoming_.reset();
     // Entries that are not durable yet wait for their backend, which says what that means.
     if (!due || incoming_ || is_new() || durable_ != log_.last()) return;
-    // A snapshot must stand for more records than the previous one.
-    facts_changed_ = facts_changed_ || checkpoint_.has_value();
+    // A snapshot must stand for more records than the previous one. The record also has the
+    // commit index, from which a restart resumes the image.
+    facts_changed_ = facts_changed_ || checkpoint_ || order_;
+    if (order_) order_->begins = false;
     begin_compaction(effects);
   }
   // At least twice as fast as the log grows, so that it ends before the next is due.
   const std::uint64_t pace = background_ ? setting_.background_image_pace : 2;
   const std::uint64_t logged = record_bytes_;
-  const std::uint64_t allowance = std::max(pace * logged, checkpoint_ ? checkpoint_->allowance : 0);
+  const std::uint64_t allowance =
+      std::max({pace * logged, compaction_->ordered, checkpoint_ ? checkpoint_->allowance : 0});
   while (!compaction_->image.finished() && compaction_->written <= allowance) {
     const SharedBytes part = compaction_->image.next();
     compaction_->written += part.size();
@@ -36,6 +36,7 @@ inline void LogReplica::compact(std::optional<EntryIndex> needed, Effects& effec
   if (!compaction_->image.finished()) return;
   const Compaction done = *std::move(compaction_);
   compaction_.reset();
+  interrupted_.reset();
   image_bytes_ = done.written;
   write_snapshot(done.after, LogIndex{done.after.value + 1}, image_mode(), effects);
   effects.push_back(Note{setting_.compacted, {done.image.place().index, done.after.value}});
@@ -43,6 +44,62 @@ inline void LogReplica::compact(std::optional<EntryIndex> needed, Effects& effec
   drop_entries(image_index_, needed);
   image_index_ = done.image.place().index;
   if (checkpoint_) end_checkpoint(effects);
+}
+
+inline bool LogReplica::is_image_due() const {
+  // Each image writes the uncommitted entries again, so it must replace more than those. Traces of
+  // earlier releases have no orders, and replay without this rule.
+  if (order_ && (order_->holds || record_bytes_ < 2 * tail_bytes())) return false;
+  if (order_ && order_->begins) return true;
+  // As much as the last image took is logged before the next begins: half of what is
+  // written is the log itself.
+  return record_bytes_ >= std::max(setting_.snapshot_after, image_bytes_);
+}
+
+/// Makes the stored parts of an incomplete image again during the replay. If they are all equal,
+/// the image can go on from there, and needs no more disk space than it did before the restart.
+inline void LogReplica::follow_interrupted(const ImageRecordView& stored) {
+  if (stored.part.empty()) return;
+  if (!interrupted_ || interrupted_->after != stored.after) {
+    // A start may begin another image before its first order. That one is abandoned, unless the
+    // earlier one is too old to be worth the memory that its copy of the state holds.
+    const std::uint64_t age_max =
+        setting_.snapshot_after + image_bytes_ + 8 * ImageParts::part_size;
+    if (interrupted_ && record_bytes_ - interrupted_at_ < age_max) return;
+    interrupted_.reset();
+    const std::optional<StateImage> head = decode_image(stored.part, setting_.times);
+    if (!head || head->place != place()) return;
+    interrupted_.emplace(stored.after, ImageParts{place(), *state_});
+    interrupted_at_ = record_bytes_ - stored.part.size();
+  }
+  ImageParts& image = interrupted_->image;
+  if (image.finished() || !std::ranges::equal(image.next().view(), stored.part)) {
+    return interrupted_.reset();
+  }
+  interrupted_->written += stored.part.size();
+  interrupted_at_ += stored.part.size();
+}
+
+inline void LogReplica::take_order(const Submit& submit, Effects& effects) {
+  const CompactionOrder order = decode<CompactionOrder>(submit.value).value_or(CompactionOrder{});
+  if (!order_ && !checkpoint_ && interrupted_) {
+    if (!compaction_) record_bytes_ -= std::min(record_bytes_, interrupted_at_);
+    compaction_ = std::move(interrupted_);
+  } else if (!order_ && !checkpoint_ && order.holds && compaction_) {
+    compaction_.reset();
+    record_bytes_ += std::max(setting_.snapshot_after, image_bytes_);  // It stays due.
+  }
+  interrupted_.reset();
+  order_ = order;
+  CompactionStatus status{.snapshot = image_bytes_, .tail = tail_bytes()};
+  status.log = record_bytes_ - std::min(record_bytes_, status.tail);
+  if (incoming_) status.written = incoming_->parts.size() * incoming_->parts.front().size();
+  if (compaction_) {
+    status.written = compaction_->written;
+    if (order.bytes > 0) compaction_->ordered = compaction_->written + order.bytes - 1;
+  }
+  if (status.written > 0) order_->begins = false;
+  effects.push_back(Reply{submit.request, parley::encode(status)});
 }
 
 inline void LogReplica::begin_compaction(Effects& effects) {
@@ -101,6 +158,10 @@ inline bool LogReplica::take_checkpoint_input(const Input& input, Effects& effec
   constexpr Duration part_interval = 4ms;
   const auto* submit = std::get_if<Submit>(&input);
   const auto* fired = std::get_if<TimerFired>(&input);
+  if (submit != nullptr && submit->port == port_compaction) {
+    take_order(*submit, effects);
+    return true;
+  }
   if (submit != nullptr && submit->port == port_checkpoint) {
     if (is_new()) {
       effects.push_back(CheckpointResult{true, log_.last()}.reply_to(submit->request));

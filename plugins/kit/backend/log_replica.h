@@ -121,7 +121,7 @@ class LogReplica {
   /// Effect: writes on at an image, or begins one if it is time. Entries after `needed`
   /// stay for a while.
   void compact(std::optional<EntryIndex> needed, Effects& effects);
-  /// Serves port_checkpoint (core/api/checkpoint.h). Call it with each input, before compact.
+  /// Serves the ports of core/api/checkpoint.h. Call it with each input, before compact.
   /// Returns true if the input needs nothing but that call of compact.
   bool take_checkpoint_input(const Input& input, Effects& effects);
   /// Replaces all records by an image, durably with this step.
@@ -160,6 +160,7 @@ class LogReplica {
     LogIndex after;  ///< The last record that it will stand for.
     ImageParts image;
     std::uint64_t written = 0;
+    std::uint64_t ordered = 0;  ///< The host has asked for this much of it.
   };
 
   /// Requests on port_checkpoint that wait for an image.
@@ -185,6 +186,10 @@ class LogReplica {
   void recover_changes(const Recovered& recovered, LogIndex replay_from, Effects& effects);
   void replay(ChangeRecord& record, Effects& effects);
   void write(const SharedBytes& record, WriteMode mode, Effects& effects);
+  void follow_interrupted(const ImageRecordView& stored);
+  void take_order(const Submit& submit, Effects& effects);
+  std::uint64_t tail_bytes() const { return log_.bytes_between(commit_, log_.last()); }
+  bool is_image_due() const;
   void begin_compaction(Effects& effects);
   void end_checkpoint(Effects& effects);
   void write_snapshot(LogIndex after, LogIndex replay_from, WriteMode mode, Effects& effects) const;
@@ -209,6 +214,10 @@ class LogReplica {
   std::optional<Incoming> incoming_{};
   std::optional<Compaction> compaction_{};
   std::optional<Checkpoint> checkpoint_{};
+  std::optional<CompactionOrder> order_{};  ///< The host's latest.
+  /// An image that a restart has interrupted. The host's first order resumes it.
+  std::optional<Compaction> interrupted_{};
+  std::uint64_t interrupted_at_ = 0;  ///< The part of record_bytes_ that it holds or stands for.
 
   bool background_ = false;
   bool unreported_ = false;
@@ -264,6 +273,7 @@ inline void LogReplica::recover_changes(const Recovered& recovered, LogIndex rep
     last_record_ = kept->index;
     const std::optional<ImageRecordView> image = view_image_record(kept->bytes);
     if (!image || image->after != recovered.snapshot_index) record_bytes_ += kept->bytes.size();
+    if (image && image->after > recovered.snapshot_index) follow_interrupted(*image);
     if (image || kept->index < replay_from) continue;
     std::optional<LogRecord> record = decode_log_record(kept->bytes, setting_.times);
     PARLEY_ASSERT(record.has_value() && "our own record does not decode");
@@ -415,6 +425,7 @@ inline void LogReplica::write_changes(WriteMode mode, Effects& effects) {
 
 inline bool LogReplica::take_part(const ImagePart& part, Effects& effects) {
   if (parts_of(part.index, part.time) == 0) {
+    interrupted_.reset();
     incoming_ = Incoming{part.index, part.time, last_record_};
   }
   write(encode_record(ImageRecord{incoming_->after, part.bytes}), WriteMode::Blocking, effects);
@@ -484,7 +495,9 @@ inline void LogReplica::encode(StateWriter& out) const {
        {durable_, last_record_.value, record_bytes_, image_bytes_, image_index_}) {
     out.varint(number);
   }
-  out.u8(static_cast<std::uint8_t>((unreported_ ? 1 : 0) | (checkpoint_ ? 2 : 0)));
+  out.u8(
+      static_cast<std::uint8_t>((unreported_ ? 1 : 0) | (checkpoint_ ? 2 : 0) | (order_ ? 4 : 0)));
+  if (order_) write_message(out, *order_);
   if (checkpoint_) {
     out.varint(checkpoint_->allowance);
     out.varint(checkpoint_->requests.size());
