@@ -12,8 +12,8 @@
 namespace parley::e2e::byzantine_test {
 namespace {
 
-using testing::HasSubstr;
-using testing::StartsWith;
+using ::testing::HasSubstr;
+using ::testing::StartsWith;
 
 const std::string pbft = "use = \"pbft\"";
 
@@ -32,14 +32,14 @@ std::string write_forging_program(const ByzantineCluster& cluster) {
   return "source = \"" + file + '"';
 }
 
-class ByzantineBackendTest : public testing::TestWithParam<std::string> {};
+class ByzantineBackendTest : public ::testing::TestWithParam<std::string> {};
 
 // Goal: the late replica has to fetch a state, and is then part of every quorum.
 TEST_P(ByzantineBackendTest, ServesAfterALateStartALeadersDeathAndARestartOfAll) {
   ByzantineCluster cluster{"use = \"" + GetParam() + "\", INTERVAL = 8"};
   for (const char* node : {"r1", "r2", "r3", "g1"}) cluster.start(node);
   ASSERT_EQ(cluster.answer("SET early 1"), "OK\n");
-  ASSERT_THAT(cluster.cli("-r 40 INCR counter"), testing::EndsWith("\n40\n"));
+  ASSERT_THAT(cluster.cli("-r 40 INCR counter"), ::testing::EndsWith("\n40\n"));
   // A restart empties the queues of the links, from which r4 could otherwise catch up.
   for (const char* node : {"r1", "r2", "r3", "g1"}) cluster.kill_hard(node);
   cluster.start_all();
@@ -67,7 +67,7 @@ TEST_P(ByzantineBackendTest, ServesAfterALateStartALeadersDeathAndARestartOfAll)
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(Shipped, ByzantineBackendTest, testing::Values("pbft", "hotstuff"),
+INSTANTIATE_TEST_SUITE_P(Shipped, ByzantineBackendTest, ::testing::Values("pbft", "hotstuff"),
                          [](const auto& shown) { return shown.param; });
 
 // Goal: neither change can leave replicas that abort, or that cannot replace their primary.
@@ -115,7 +115,7 @@ TEST(ByzantineStoreTest, KeysAndMechanismsStayWhileStoredProofsNeedThem) {
   EXPECT_EQ(early.status, 78);
   EXPECT_THAT(early.output, HasSubstr("stores proofs"));
   EXPECT_THAT(run_parley(rotate).output, HasSubstr("stores proofs"));
-  ASSERT_THAT(cluster.cli("-r 140 INCR counter"), testing::EndsWith("\n140\n"));
+  ASSERT_THAT(cluster.cli("-r 140 INCR counter"), ::testing::EndsWith("\n140\n"));
   // A busy machine may have changed the view, whose proof only the next change replaces.
   if (run_parley(rotate + " --step retire").status == 0) return;
   for (const char* node : {"r1", "r2", "r3", "r4"}) {

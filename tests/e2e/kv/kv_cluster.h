@@ -15,7 +15,7 @@
 
 namespace parley::e2e {
 
-class KvCluster : public testing::Test, public ProcessCluster {
+class KvCluster : public ::testing::Test, public ProcessCluster {
  protected:
   /// `resp`: more lines of the deployment's [resp].
   explicit KvCluster(const std::string& resp = {}) : ProcessCluster("kv.toml") {

@@ -37,7 +37,7 @@ TEST_F(OwnBackendTest, TheSourceOf010KeepsItsDirectoryAndTheNewSourceRefusesIt) 
   use_source(present);
   const Finished refused = run_parley("run " + file() + " --node r1");
   EXPECT_EQ(refused.status, 78);
-  EXPECT_THAT(refused.output, testing::HasSubstr("the constants that wrote a log can read it"));
+  EXPECT_THAT(refused.output, ::testing::HasSubstr("the constants that wrote a log can read it"));
 
   use_source(of_0_1_0);
   for (const std::string& node : names) start(node);
@@ -55,7 +55,7 @@ TEST_F(OwnBackendTest, AReplicaThatMissedDiscardedSlotsFetchesTheState) {
     return serves("r1");
   };
   ASSERT_TRUE(restart_others());
-  ASSERT_THAT(cli("r1", "-r 300 INCR counter").output, testing::EndsWith("\n300\n"));
+  ASSERT_THAT(cli("r1", "-r 300 INCR counter").output, ::testing::EndsWith("\n300\n"));
   ASSERT_TRUE(restart_others());
   start("r3");
   EXPECT_TRUE(eventually([&] {

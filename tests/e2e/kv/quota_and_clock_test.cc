@@ -47,7 +47,7 @@ TEST_F(SmallQuotaTest, EveryNodeRefusesTheSameWritesAlsoAfterARestart) {
 TEST_F(SmallQuotaTest, ARequestFarBeyondTheQuotaIsNotUploaded) {
   ASSERT_TRUE(eventually([&] { return exports("r1", "parley_cluster_version{object=\"kv\"} 5"); }));
   const std::string set = "head -c 17000000 /dev/zero | redis-cli -p " + port("r1") + " -x SET k";
-  EXPECT_PRED_FORMAT2(testing::IsSubstring, "OOM a request of", run_shell(set).output);
+  EXPECT_PRED_FORMAT2(::testing::IsSubstring, "OOM a request of", run_shell(set).output);
   EXPECT_EQ(cli("r1", "SET k v").output, "OK\n");
 }
 

@@ -9,7 +9,7 @@
 namespace parley::e2e::rdb_test {
 namespace {
 
-using testing::HasSubstr;
+using ::testing::HasSubstr;
 
 /// Values that are too large for the packed encodings, or need several blocks.
 constexpr const char* large_values = R"lua(
