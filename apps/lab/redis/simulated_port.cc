@@ -111,9 +111,11 @@ void SimulatedPort::check_parked_clients() {
   const std::vector<std::uint64_t> parked = waiters.parked_clients();
   // An element may be set aside for another client, whose attempt is in progress.
   if (replica() == nullptr || parked.size() < waiters.blocked_count()) return;
+  // One element serves one client, and the earliest comes first.
+  const std::unique_ptr<Object> copy = replica()->clone();
   for (const std::uint64_t client : parked) {
     const BlockingCommand& command = waiters.command_of(client);
-    const CommandReply reply = rehearse(*replica()->clone(), command.database, command.words);
+    const CommandReply reply = rehearse(*copy, command.database, command.words);
     const bool is_servable = std::holds_alternative<CommandReply::Array>(reply.value);
     const std::uint64_t calls = static_cast<SimulatedLink&>(*connections_.at(client)).calls();
     if (is_servable) servable_.emplace(client, calls);
