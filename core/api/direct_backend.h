@@ -23,6 +23,9 @@ struct DirectCall {
   /// calls between two restarts of this node and differs otherwise, so that the backend can
   /// recognise a late answer to a request from before a restart.
   std::uint64_t life = 0;
+  /// The call should not time out while the log makes progress, because the engine would then
+  /// append its method once more.
+  bool follows_progress = false;
 };
 
 /// A second base class of a backend's Machine.

@@ -32,7 +32,7 @@ std::uint64_t call_of(RequestId request) {
 /// Whether engines exchange statements of this type about forwarded calls.
 bool is_about_forward(StatementType type) {
   return type == type_forward || type == type_forward_answer || type == type_result_part ||
-         type == type_fetch_part;
+         type == type_fetch_part || type == type_forward_pending;
 }
 
 void write_optional_principal(StateWriter& out, std::optional<PrincipalId> principal) {
@@ -78,6 +78,7 @@ void ObjectEngine::step(const Input& input, Effects& effects) {
     if (deliver->type == type_forward_answer) on_forward_answer(*deliver, effects);
     if (deliver->type == type_result_part) on_result_part(*deliver, effects);
     if (deliver->type == type_fetch_part) on_fetch_part(*deliver, effects);
+    if (deliver->type == type_forward_pending) on_forward_pending(*deliver, effects);
     if (forwards) return drain(effects);
   }
   if (const TimerFired* fired = std::get_if<TimerFired>(&input)) {
@@ -162,7 +163,8 @@ bool ObjectEngine::call_directly(RequestId request, Effects& effects) {
                       .method = wrapped_method(id, call),
                       .only_reads = call.only_reads,
                       .skips_uncommitted = call.only_reads && allows_large_values(),
-                      .life = leads ? 0 : life_},
+                      .life = leads ? 0 : life_,
+                      .follows_progress = !call.only_reads && follows_progress()},
                      from_backend_);
   sort_out(from_backend_, effects);
   from_backend_.clear();

@@ -44,6 +44,7 @@ inline constexpr StatementType type_forward_answer{0xFF01};
 inline constexpr StatementType type_host_report{0xFF02};
 inline constexpr StatementType type_result_part{0xFF03};
 inline constexpr StatementType type_fetch_part{0xFF04};
+inline constexpr StatementType type_forward_pending{0xFF05};
 /// The host's ports. Each is answered at once, with no value.
 inline constexpr PortId port_engine_settings{0xFE10};  ///< Takes encode_engine_settings.
 inline constexpr PortId port_host_reports{0xFE11};     ///< Takes any number of append_host_report.
@@ -113,7 +114,10 @@ class ObjectEngine final : public Machine {
  public:
   static constexpr Duration tick = 10ms;
   static constexpr std::size_t calls_max = 4'096;
-  static constexpr std::uint32_t forward_ticks = 50;  ///< A forwarded attempt is given up after.
+  /// A forwarded attempt is given up after this long without a sign of progress.
+  static constexpr std::uint32_t forward_ticks = 50;
+  /// An upload has at least this much time left after each piece.
+  static constexpr std::uint32_t piece_ticks = 500;
   /// A larger result of a forwarded call is sent in parts.
   static constexpr std::size_t forwarded_result_size_max = std::size_t{1} << 20;
 
@@ -154,6 +158,9 @@ class ObjectEngine final : public Machine {
   const SessionObject* committed_state() const;
   /// Null unless the backend keeps one log for the whole object.
   StateMarks* marks() const { return spec_.marked == nullptr ? nullptr : spec_.marked->marks(); }
+  /// How much longer a call may take because this node's disk is slow.
+  Duration disk_allowance() const { return disk_ticks_ * tick; }
+  std::uint64_t uploaded_pieces() const { return uploaded_pieces_; }
   bool started_with_data() const { return started_with_data_; }
   /// The version and the quota under which this node's next write would be applied.
   std::uint32_t cluster_version() const;
@@ -233,6 +240,10 @@ class ObjectEngine final : public Machine {
   void on_call(const Submit& submit, Effects& effects);
   void on_forward(const Deliver& deliver, Effects& effects);
   void on_forward_answer(const Deliver& deliver, Effects& effects);
+  void on_forward_pending(const Deliver& deliver, Effects& effects);
+  void report_pending(ActiveCall& call, Effects& effects);
+  void extend_forwards(PrincipalId owner, std::uint64_t first);
+  bool follows_progress() const { return reached(cluster_version_waits); }
   void on_tick(Effects& effects);
   void on_own_delay(const Submit& submit);
   void on_peer_delay(const Deliver& deliver);
@@ -246,7 +257,8 @@ class ObjectEngine final : public Machine {
   std::optional<CallResult> refusal_of(const Call& call, Effects& effects) const;
 
   // Large methods and results, in engine_large.cc.
-  bool allows_large_values() const;
+  bool reached(std::uint32_t version) const;
+  bool allows_large_values() const { return reached(cluster_version_large_values); }
   bool admit_upload(CallId id, ActiveCall& call, Effects& effects);
   void continue_upload(CallId id, ActiveCall& call, ByteView progress, Effects& effects);
   void cancel_upload(SessionCall call, Effects& effects);
@@ -369,6 +381,7 @@ class ObjectEngine final : public Machine {
   Effects from_backend_;      ///< Of one pass; kept for its room, empty between them.
   Standing standing_;         ///< Told, never acted on, and so no part of the encoding.
   std::map<PrincipalId, SharedBytes> reports_;  ///< Likewise.
+  std::uint64_t uploaded_pieces_ = 0;           ///< Likewise.
   bool started_with_data_ = false;              ///< Likewise.
 };
 

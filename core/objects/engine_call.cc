@@ -215,6 +215,7 @@ void ObjectEngine::on_tick(Effects& effects) {
     const auto found = calls_.find(id);
     if (found == calls_.end()) continue;
     ActiveCall& call = found->second;
+    if (call.asker.member && call.stage == Stage::Pushing) report_pending(call, effects);
     if (--call.ticks_left == 0) {
       effects.push_back(Note{&engine_notes::timed_out, {id, call.pushed ? 1u : 0u}});
       end(id, failure_of(call), effects);
@@ -252,10 +253,7 @@ void ObjectEngine::on_peer_delay(const Deliver& deliver) {
       report->busy > NodeDelays::allowance_max) {
     return;
   }
-  for (auto& [id, call] : calls_) {
-    if (call.stage != Stage::Forwarded || call.owner != deliver.issuer) continue;
-    call.wait_ticks = std::max(call.wait_ticks, std::uint32_t{forward_ticks});
-  }
+  extend_forwards(deliver.issuer, 0);
 }
 
 /// Effect: calls that wait for the session make their attempt, in their order.

@@ -13,6 +13,11 @@ namespace {
 
 /// The bits of Taken::before.
 constexpr std::uint64_t window = 64;
+/// A leader reports an attempt that it is still committing this often, for at most this long.
+constexpr std::uint32_t pending_report_ticks = 15;
+constexpr std::uint32_t pending_ticks_max = 3'000;
+/// What a slow link carries in one tick.
+constexpr std::size_t bytes_per_tick = std::size_t{4} << 10;
 
 /// [me, {owner}] "make one attempt of this method".
 struct Forward {
@@ -145,7 +150,10 @@ void ObjectEngine::forward(CallId id, ActiveCall& call, PrincipalId owner, Effec
   call.pushed = call.pushed || !call.stages_piece();  // Until the owner says otherwise.
   call.fetched = Bytes{};
   // A repeated piece is logged again, which would slow down a busy leader even more.
-  const std::uint32_t patience = call.is_upload() ? 4 * forward_ticks : forward_ticks;
+  std::uint32_t patience = call.is_upload() ? 4 * forward_ticks : forward_ticks;
+  if (!call.is_upload() && call.method.size() >= bytes_per_tick && follows_progress()) {
+    patience += static_cast<std::uint32_t>(call.method.size() / bytes_per_tick);
+  }
   call.wait_ticks = std::min(call.ticks_left, patience + disk_ticks_);
   // The answer names the attempt, so that a late one is not taken for the next.
   call.owner = owner;
@@ -157,6 +165,30 @@ void ObjectEngine::forward(CallId id, ActiveCall& call, PrincipalId owner, Effec
       owner, type_forward,
       encode_forward(Forward{
           .id = {life_, call.forward, id}, .ticks = ticks, .method = wrapped_method(id, call)})});
+}
+
+/// Tells the asker not to send the method again. While the call is pushed, `wait_ticks` is its age.
+void ObjectEngine::report_pending(ActiveCall& call, Effects& effects) {
+  if (!follows_progress() || ++call.wait_ticks > pending_ticks_max) return;
+  if (call.wait_ticks % pending_report_ticks != 0) return;
+  call.ticks_left = std::max(call.ticks_left, 2 * pending_report_ticks);
+  effects.push_back(Send{call.asker.member.value(), type_forward_pending,
+                         written([&](Writer& out) { call.asker.forward.write(out); })});
+}
+
+void ObjectEngine::on_forward_pending(const Deliver& deliver, Effects& effects) {
+  Reader in{deliver.record};
+  const ForwardId id = ForwardId::read(in);
+  if (!in.finished() || awaiting(id, deliver.issuer, effects) == nullptr) return;
+  extend_forwards(deliver.issuer, id.number);
+}
+
+/// The attempts from number `first` on are queued behind one that makes progress.
+void ObjectEngine::extend_forwards(PrincipalId owner, std::uint64_t first) {
+  for (auto& [id, call] : calls_) {
+    if (call.stage != Stage::Forwarded || call.owner != owner || call.forward < first) continue;
+    call.wait_ticks = std::max(call.wait_ticks, std::uint32_t{forward_ticks});
+  }
 }
 
 /// The call that waits for this answer; null if there is none.
@@ -195,6 +227,9 @@ void ObjectEngine::on_forward_answer(const Deliver& deliver, Effects& effects) {
   ActiveCall& call = *found;
   switch (answer->kind) {
     case CallResultKind::Ok:
+      if (call.wait_ticks < forward_ticks / 2 && follows_progress()) {
+        extend_forwards(deliver.issuer, call.forward);
+      }
       return on_forwarded_result(id, call, answer->value, effects);
     case CallResultKind::NotApplied:
     case CallResultKind::NotSupported: {

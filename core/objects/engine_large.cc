@@ -28,10 +28,9 @@ constexpr std::uint32_t held_result_ticks = 4 * ObjectEngine::forward_ticks;
 
 }  // namespace
 
-bool ObjectEngine::allows_large_values() const {
-  if (!supports_ids() || offered_version_ < cluster_version_large_values) return false;
-  return (settings_ && settings_->version >= cluster_version_large_values) ||
-         cluster_version() >= cluster_version_large_values;
+bool ObjectEngine::reached(std::uint32_t version) const {
+  if (!supports_ids() || offered_version_ < version) return false;
+  return (settings_ && settings_->version >= version) || cluster_version() >= version;
 }
 
 /// Gives the call its session. False: it waits for that session, or for earlier uploads.
@@ -92,6 +91,8 @@ void ObjectEngine::continue_upload(CallId id, ActiveCall& call, ByteView progres
     return attempt_failed(id, call, OutcomeKind::Stale, effects);
   }
   call.failures = 0;
+  ++uploaded_pieces_;
+  if (follows_progress()) call.ticks_left = std::max(call.ticks_left, piece_ticks);
   attempt(id, call, effects);
 }
 

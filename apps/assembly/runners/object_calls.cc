@@ -83,6 +83,7 @@ bool ObjectRole::takes_calls() const {
 void ObjectRole::step_call(DirectCall call, Effects& effects) {
   ++leader_->branches;  // As the pull would, so that earlier traces replay.
   std::optional<Branches::Pushed> pushed = branches_.push(call, *replica_, effects);
+  if (call.follows_progress && !leader_->slots_seen) leader_->slots_seen = replica_->slots;
   if (pushed) add_to_batch(call.request, *pushed, effects);
   follow_role(false, effects);
 }
@@ -163,7 +164,10 @@ void ObjectRole::on_calls_timer(Effects& effects) {
     expire(batch.pushes, port_push, OutcomeKind::Unknown);
     expire(batch.reads, port_push, OutcomeKind::Stale);
   };
-  if (leader_) {
+  if (leader_ && leader_->slots_seen &&
+      std::exchange(leader_->slots_seen, replica_->slots) < replica_->slots) {
+    ++left;  // Slots are being decided, and a retry would only queue behind its first attempt.
+  } else if (leader_) {
     for (Batch& batch : leader_->proposed) expire_batch(batch);
     expire_batch(leader_->next);  // What it has is proposed nevertheless.
   }
@@ -199,6 +203,7 @@ void ObjectRole::encode(StateWriter& out) const {
   out.varint(leader_->proposed.size());
   for (const Batch& batch : leader_->proposed) write_batch(batch);
   write_batch(leader_->next);
+  out.varint(leader_->slots_seen ? *leader_->slots_seen + 1 : 0);
   if (!leader_->next.prepared && !leader_->branch_prepared) return;
   out.flag(leader_->next.prepared);
   out.flag(leader_->branch_prepared);

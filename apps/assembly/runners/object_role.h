@@ -125,6 +125,8 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend {
     bool branch_prepared = false;
     std::deque<Batch> proposed{};
     Batch next{};  ///< Grows until all that came together is there.
+    /// If timeouts follow progress: the decided slots at the last firing of the call timer.
+    std::optional<std::uint64_t> slots_seen{};
   };
 
   // The role.

@@ -93,8 +93,8 @@ void Chain::push_methods(RequestId request, Branches::Pushed& pushed, Effects& e
   }
   const Index before = stable();
   branches_.prepare(pushed.methods, replica_);
-  const Index last = append_own(EntryKind::Method, pushed.methods, effects);
-  head_->pushes.push_back({{request}, last});
+  append_own(EntryKind::Method, pushed.methods, effects);
+  head_->pushes.push_back(pending_push(request, pushed, replica_));
   expect_calls(effects);
   serve_all(effects);
   advance(before, effects);
@@ -130,7 +130,7 @@ void Chain::on_calls_timer(Effects& effects) {
   calls_timer_runs_ = false;
   if (!head_) return;
   const Note timed_out{&options_.notes->timed_out, {port_push.value}};
-  expire_calls(head_->pushes, OutcomeKind::Unknown, timed_out, effects);
+  expire_pushes(head_->pushes, replica_, timed_out, effects);
   expire_calls(head_->reads, OutcomeKind::Stale, timed_out, effects);
   if (!head_->pushes.empty() || !head_->reads.empty()) expect_calls(effects);
 }

@@ -128,8 +128,8 @@ void MultiPaxos::push_methods(RequestId request, Branches::Pushed& pushed, Effec
     return campaign(effects);
   }
   branches_.prepare(pushed.methods, replica_);
-  const Index last = append_own(EntryKind::Method, pushed.methods, effects);
-  std::get<Leader>(role_).pushes.push_back({{request}, last});
+  append_own(EntryKind::Method, pushed.methods, effects);
+  std::get<Leader>(role_).pushes.push_back(pending_push(request, pushed, replica_));
   expect_calls(effects);
   // Those that come together are one record, and one message to each follower.
   effects.push_back(SetTimer{timer_pushes, Duration{0}, Duration{0}});
@@ -198,7 +198,7 @@ void MultiPaxos::on_calls_timer(Effects& effects) {
   expire_calls(follower_reads_.reads, OutcomeKind::Stale, timed_out, effects);
   std::size_t left = pulls_.size() + follower_reads_.reads.size();
   if (Leader* role = std::get_if<Leader>(&role_)) {
-    expire_calls(role->pushes, OutcomeKind::Unknown, timed_out, effects);
+    expire_pushes(role->pushes, replica_, timed_out, effects);
     expire_calls(role->reads, OutcomeKind::Stale, timed_out, effects);
     expire_changes(effects);
     left += role->pushes.size() + role->reads.size() + role->changes.size();

@@ -102,8 +102,8 @@ void VerticalPaxos::push_methods(RequestId request, Branches::Pushed& pushed, Ef
     return reply(request, {.kind = OutcomeKind::Stale}, effects);
   }
   branches_.prepare(pushed.methods, replica_);
-  const Index last = append_own(EntryKind::Method, pushed.methods, effects);
-  pushes_.push_back({{request}, last});
+  append_own(EntryKind::Method, pushed.methods, effects);
+  pushes_.push_back(pending_push(request, pushed, replica_));
   expect_calls(effects);
   serve_all(effects);
   advance_commit(effects);
@@ -139,7 +139,7 @@ void VerticalPaxos::expect_calls(Effects& effects) {
 void VerticalPaxos::on_calls_timer(Effects& effects) {
   calls_timer_runs_ = false;
   const Note timed_out{&notes::timed_out, {port_push.value}};
-  expire_calls(pushes_, OutcomeKind::Unknown, timed_out, effects);
+  expire_pushes(pushes_, replica_, timed_out, effects);
   Leader* leader = leading();
   if (leader != nullptr) expire_calls(leader->reads, OutcomeKind::Stale, timed_out, effects);
   if (!pushes_.empty() || (leader != nullptr && !leader->reads.empty())) expect_calls(effects);

@@ -46,6 +46,7 @@ class Branches {
     EntryIndex base = 0;  ///< The end of the log at the pull.
     std::vector<SharedBytes> methods{};
     bool only_reads = false;
+    bool follows_progress = false;  ///< As in DirectCall.
   };
 
   /// `ignores_base`: a mistake that test modules make.
@@ -248,7 +249,8 @@ inline std::optional<Branches::Pushed> Branches::push(DirectCall& call, const au
   }
   if (ahead_ && ahead_->index <= replica.commit()) ahead_.reset();
   const bool skips = call.only_reads && call.skips_uncommitted;
-  Pushed pushed{skips ? replica.commit() : replica.log().last(), {}, call.only_reads};
+  Pushed pushed{
+      skips ? replica.commit() : replica.log().last(), {}, call.only_reads, call.follows_progress};
   pushed.methods.push_back(std::move(call.method));
   return pushed;
 }

@@ -10,6 +10,7 @@
 #include <deque>
 #include <utility>
 
+#include <optional>
 #include "core/api/effects.h"
 #include "core/api/state_writer.h"
 #include "plugins/kit/backend/branches.h"
@@ -25,7 +26,18 @@ struct PendingCall {
 
 struct PendingPush : PendingCall {
   EntryIndex index = 0;  ///< Of its last entry.
+  /// If its timeout follows progress: the commit index when it was last seen to advance.
+  std::optional<EntryIndex> commit_seen{};
+  std::uint32_t stalls = 0;  ///< Firings of the call timer since then.
 };
+
+/// The push whose methods have just been appended.
+inline PendingPush pending_push(RequestId request, const Branches::Pushed& pushed,
+                                const LogReplica& replica) {
+  return {{request},
+          replica.log().last(),
+          pushed.follows_progress ? std::optional{replica.commit()} : std::nullopt};
+}
 
 struct PendingRead : PendingCall {
   EntryIndex index = 0;     ///< What must be committed first.
@@ -70,12 +82,32 @@ void expire_calls(Calls& calls, OutcomeKind outcome, const Note& timed_out, Effe
   });
 }
 
+/// Like expire_calls, but a push that follows progress is spared while the commit index advances,
+/// and for as long as a slow link needs for one large entry.
+inline void expire_pushes(std::deque<PendingPush>& pushes, const LogReplica& replica,
+                          const Note& timed_out, Effects& effects) {
+  constexpr std::uint64_t bytes_per_firing = std::uint64_t{256} << 10;
+  const std::uint64_t uncommitted =
+      replica.log().bytes_between(replica.commit(), replica.log().last());
+  const std::uint64_t stalls_max = std::min<std::uint64_t>(uncommitted / bytes_per_firing, 4);
+  for (PendingPush& push : pushes) {
+    if (!push.commit_seen) continue;
+    const bool has_advanced = std::exchange(push.commit_seen, replica.commit()) < replica.commit();
+    push.stalls = has_advanced ? 0 : push.stalls + 1;
+    if (push.stalls <= stalls_max) push.aged = false;
+  }
+  expire_calls(pushes, OutcomeKind::Unknown, timed_out, effects);
+}
+
 inline void encode_pending(StateWriter& out, const std::deque<PendingPush>& pushes) {
   out.varint(pushes.size());
   for (const PendingPush& push : pushes) {
     out.varint(push.request.value);
-    out.flag(push.aged);
+    out.u8(static_cast<std::uint8_t>((push.aged ? 1 : 0) | (push.commit_seen ? 2 : 0)));
     out.varint(push.index);
+    if (!push.commit_seen) continue;
+    out.varint(*push.commit_seen);
+    out.varint(push.stalls);
   }
 }
 
