@@ -73,10 +73,14 @@ void CallBatcher::flush(Lane& lane, Duration now) {
   std::size_t commands = 0;
   std::size_t bytes = 0;
   std::size_t reply_bytes = 0;
-  for (std::size_t left = lane.waiting.size(); left > 0; --left) {
+  std::size_t left = lane.waiting.size();
+  for (; left > 0 && lane.calls < calls_max; --left) {
     Member member = std::move(lane.waiting.front());
     lane.waiting.pop_front();
     const Ask& ask = member.ask;
+    if (lane.succeeded_at > member.since) {
+      member.deadline = lane.succeeded_at + parts_of_call(ask.value).timeout;
+    }
     if (member.deadline + call_timeout_min < now) {
       host_.post([caller = std::move(member.caller)] {
         if (const auto self = caller.lock()) self->refuse("no quorum");
@@ -111,6 +115,8 @@ void CallBatcher::flush(Lane& lane, Duration now) {
     batch->members.push_back(std::move(member));
   }
   if (batch != nullptr) send(batch, now);
+  // The commands that were passed over stay ahead of those that were not reached.
+  std::ranges::rotate(lane.waiting, lane.waiting.begin() + static_cast<std::ptrdiff_t>(left));
 }
 
 void CallBatcher::send(const std::shared_ptr<Batch>& batch, Duration now) {
@@ -131,7 +137,11 @@ void CallBatcher::send(const std::shared_ptr<Batch>& batch, Duration now) {
     call =
         encode_call_of_parts(reads, timeout, {}, parts_of_call(members.front().ask.value).method);
   }
-  host_.call(std::move(call), batch->reply_limit,
+  ++batch->lane->calls;
+  const auto is_awaited = [&members] {
+    return std::ranges::any_of(members, is_connected, &Member::caller);
+  };
+  host_.call(std::move(call), batch->reply_limit, is_awaited,
              [this, batch](const ServiceAnswer& result) { on_answer(batch, result.view()); });
 }
 
@@ -139,6 +149,8 @@ void CallBatcher::on_answer(const std::shared_ptr<Batch>& batch, std::optional<B
   const Duration now = host_.now();
   const bool combined = batch->members.size() > 1;
   const std::optional<ByteView> value = value_if(CallResultKind::Ok, result);
+  --batch->lane->calls;
+  if (value) batch->lane->succeeded_at = now;
   if (batch->unbounded) --batch->lane->unbounded_calls;
   if (!batch->lane->waiting.empty()) flush_soon();
   if (batch->reply_limit > 0 && exceeds_reply_limit(result)) {
@@ -178,7 +190,7 @@ void CallBatcher::distribute(Batch& batch, Reader replies, std::size_t count, Du
     Member& member = batch.members[i];
     member.ask.followed_large = count > 0;
     if (const auto caller = member.caller.lock()) {
-      caller->resubmit(std::move(member.ask), member.since);
+      caller->resubmit(std::move(member.ask));
     }
   }
   const ByteView all = Reader{replies}.rest();

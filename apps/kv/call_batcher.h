@@ -6,7 +6,8 @@
 // had. A connection has one call at a time, so the order of its commands is kept.
 //
 // Any call but one with only scalar replies may return more than was reserved for it, so only a few
-// of them are in flight at a time. Others wait here, and form larger batches.
+// of them are in flight at a time. Others wait here, and form larger batches. So do all commands
+// under overload. A command's timeout restarts whenever a call ahead of it succeeds.
 #pragma once
 
 #include <deque>
@@ -25,6 +26,7 @@ class CallBatcher {
   static constexpr std::size_t bytes_max = std::size_t{256} << 10;
   /// Reads and writes each.
   static constexpr std::size_t unbounded_calls_max = 16;
+  static constexpr std::size_t calls_max = 64;
 
   /// Exactly one of these follows each `add`, from a task of its own.
   class Caller {
@@ -35,14 +37,22 @@ class CallBatcher {
     /// The call was not made.
     virtual void refuse(std::string_view why) = 0;
     /// None of the commands ran. The caller submits them again when it has space for the replies.
-    virtual void resubmit(Ask ask, Duration since) = 0;
+    virtual void resubmit(Ask ask) = 0;
+    /// Whether the client has closed its side, even if that has not been read yet.
+    virtual bool peer_has_closed() const { return false; }
   };
+
+  static bool is_connected(const std::weak_ptr<Caller>& caller) {
+    const std::shared_ptr<Caller> self = caller.lock();
+    return self != nullptr && !self->peer_has_closed();
+  }
 
   class Host {
    public:
     virtual ~Host() = default;
     /// Submits an encoded Call with that Ask::reply_limit. `done` follows from its own task.
-    virtual void call(Bytes value, std::size_t reply_limit, ObjectService::Done done) = 0;
+    virtual void call(Bytes value, std::size_t reply_limit, std::function<bool()> is_awaited,
+                      ObjectService::Done done) = 0;
     virtual Duration now() const = 0;
     virtual void post(std::function<void()> task) = 0;
     virtual void observe_call(Duration took) = 0;
@@ -65,7 +75,9 @@ class CallBatcher {
   };
   struct Lane {
     std::deque<Member> waiting;
+    std::size_t calls = 0;
     std::size_t unbounded_calls = 0;
+    Duration succeeded_at{};
   };
   struct Batch {
     Lane* lane;

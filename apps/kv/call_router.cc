@@ -24,7 +24,8 @@ void CallRouter::submit_alone(const std::weak_ptr<CallBatcher::Caller>& caller, 
                          .port = ask.port,
                          .timeout = timeout_for(facts_.request_timeout, ask.value.size()),
                          .cluster_version = ask.cluster_version,
-                         .caller = caller};
+                         .caller = caller,
+                         .is_awaited = [caller] { return CallBatcher::is_connected(caller); }};
   request.value = ask.reply_limit > 0 ? with_reply_limit(ask.value, ask.reply_limit, ++last_seed_)
                                       : std::exchange(ask.value, {});
   service_.submit(std::move(request), [this, caller, kept = std::move(ask),
@@ -34,18 +35,21 @@ void CallRouter::submit_alone(const std::weak_ptr<CallBatcher::Caller>& caller, 
     if (!answer.refusal.empty()) return self->refuse(answer.refusal);
     if (kept.reply_limit > 0 && exceeds_reply_limit(answer.view())) {
       kept.allow_large_reply();
-      return self->resubmit(std::move(kept), began);
+      return self->resubmit(std::move(kept));
     }
     if (kept.port != port_await_version) observe_call(now() - began);
     self->answer(answer.view());
   });
 }
 
-void CallRouter::call(Bytes value, std::size_t reply_limit, ObjectService::Done done) {
+void CallRouter::call(Bytes value, std::size_t reply_limit, std::function<bool()> is_awaited,
+                      ObjectService::Done done) {
   if (reply_limit > 0) value = with_reply_limit(value, reply_limit, ++last_seed_);
-  service_.submit(
-      {.instance = facts_.instance, .value = std::move(value), .returns_deferral = true},
-      std::move(done));
+  service_.submit({.instance = facts_.instance,
+                   .value = std::move(value),
+                   .returns_deferral = true,
+                   .is_awaited = std::move(is_awaited)},
+                  std::move(done));
 }
 
 }  // namespace parley::resp

@@ -26,15 +26,14 @@ class CallRouter final : private CallBatcher::Host {
     explicit NoClient(CallRouter& router) : router_(router) {}
     void answer(std::optional<ByteView> /*value*/) override {}
     void refuse(std::string_view /*why*/) override {}
-    void resubmit(Ask ask, Duration /*since*/) override {
-      router_.submit_unanswered(std::move(ask));
-    }
+    void resubmit(Ask ask) override { router_.submit_unanswered(std::move(ask)); }
 
    private:
     CallRouter& router_;
   };
 
-  void call(Bytes value, std::size_t reply_limit, ObjectService::Done done) override;
+  void call(Bytes value, std::size_t reply_limit, std::function<bool()> is_awaited,
+            ObjectService::Done done) override;
   Duration now() const override { return service_.driver().now(); }
   void post(std::function<void()> task) override { service_.driver().post(std::move(task)); }
   void observe_call(Duration took) override { observe_(took); }

@@ -16,8 +16,6 @@ class ClientLink : public CallBatcher::Caller {
   virtual void resume() = 0;
   /// The same from a task of its own.
   virtual void resume_soon() = 0;
-  /// Whether the client has closed its side, even if that has not been read yet.
-  virtual bool peer_has_closed() const = 0;
   /// Whether bytes have arrived that the session has not been given yet.
   virtual bool has_unread_requests() const = 0;
   /// Since the last bytes were read.

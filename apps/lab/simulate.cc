@@ -78,7 +78,7 @@ class Run final : public WorldObserver {
             world_, *simulator.tables_,
             has_fault(plan_, [](FaultClass fault) { return fault == FaultClass::ChangeMembers; })),
         callers_(world_, *simulator.tables_, plan_, seed, faulty_),
-        hosts_(world_, *simulator.tables_, service_options(),
+        hosts_(world_, *simulator.tables_, service_options(seed),
                has_redis_clients(plan_) ? resp::RedisWorkload::quota_of(seed) : no_memory_quota),
         injector_(world_,
                   {.faults = plan_.faults,
@@ -306,13 +306,14 @@ class Run final : public WorldObserver {
            interval < Deployment::Check{}.compare_every;
   }
 
-  ServiceOptions service_options() const {
+  ServiceOptions service_options(std::uint64_t seed) const {
     // Callers are checked against the bytes that are decided, to which settings would be added.
     // Probes would keep a program from ever becoming idle.
     return {.proposes_settings = !simulator_.options_.trusts_stores && callers_.size() == 0,
             .probes_replicas = false,
             .serves_managed_objects = true,
             .compares_states = compares_states(),
+            .admitted_calls_max = seed % 4 == 3 ? 2 : ServiceOptions{}.admitted_calls_max,
             .clock_mutation = simulator_.options_.clock_mutation,
             .mutation = simulator_.options_.service_mutation};
   }

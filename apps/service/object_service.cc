@@ -20,6 +20,7 @@ constexpr Duration deferral_pause_max = 50ms;
 /// A busy queue always has an element on its way to some client. This is a little longer than the
 /// object waits for one client, so that the object gets to drop a client whose node is down.
 constexpr Duration deferral_max = 1'200ms;
+constexpr Duration queue_review_interval = 20ms;
 constexpr Duration pull_wait_max = 1s;
 constexpr const char* node_is_stopping = "the node is stopping";
 
@@ -71,7 +72,8 @@ ObjectService::ObjectService(ServiceDriver& driver, const Tables& tables, Princi
       self_(self),
       targets_(targets),
       options_(options),
-      held_timer_(driver.make_timer([this] { release_held(); })) {
+      held_timer_(driver.make_timer([this] { release_held(); })),
+      review_timer_(driver.make_timer([this] { review_queues(); })) {
   for (std::size_t i = 0; i < tables.objects.size(); ++i) {
     const InstanceRoute& route = tables.instances[i];
     const auto* const object = dynamic_cast<const SessionObject*>(tables.objects[i].get());
@@ -104,6 +106,7 @@ void ObjectService::stop() {
   for (const SharedPending& pending : std::exchange(held_, {})) {
     pending->finish(refusal_of(pending->request, node_is_stopping));
   }
+  for (auto& [key, queue] : queues_) queue.refuse_all(node_is_stopping);
 }
 
 void ObjectService::submit(ServiceRequest request, Done done) {
@@ -156,7 +159,7 @@ const char* ObjectService::outage_of(const ServiceRequest& request) const {
 }
 
 /// Sends the request, answers it, or holds it.
-void ObjectService::advance(const SharedPending& pending, Duration now) {
+void ObjectService::advance(const SharedPending& pending, Duration now, bool has_queued) {
   const ServiceRequest& request = pending->request;
   const Duration left = pending->deadline - now;
   if (request.caller && request.caller->expired()) return;
@@ -193,7 +196,54 @@ void ObjectService::advance(const SharedPending& pending, Duration now) {
   const ReplicaSupervisor* const supervisor = supervisor_of(request.instance);
   if (waits_for_time && supervisor != nullptr && !supervisor->takes_commands())
     return hold(pending);
-  send(pending, left);
+  if (admit(pending, now, has_queued)) send(pending, left);
+}
+
+/// False: the call waits in a queue. A DApp's procedure never does, because it may wait for
+/// another.
+bool ObjectService::admit(const SharedPending& pending, Duration now, bool has_queued) {
+  const ServiceRequest& request = pending->request;
+  if (request.port != port_call || dapp_of(tables_.deployment, request.instance) != nullptr)
+    return true;
+  const std::pair key{request.instance, class_of_call(request.value)};
+  AdmissionQueue& queue = queues_.try_emplace(key, options_.admitted_calls_max).first->second;
+  if (has_queued || queue.admits()) {
+    pending->queue = &queue;
+    pending->ticket = queue.begin(request.value.size(), now);
+    return true;
+  }
+  const auto resume = [this, pending](Duration deadline) {
+    pending->deadline = deadline;
+    advance(pending, driver_.now(), true);
+  };
+  const auto refuse = [this, pending](const char* why) {
+    if (running_) return answer_soon(pending, refusal_of(pending->request, why));
+    pending->finish(refusal_of(pending->request, why));
+  };
+  queue.wait({pending->deadline, request.timeout, request.is_awaited, resume, refuse});
+  if (!std::exchange(reviews_queues_, true)) review_timer_->start_after(queue_review_interval);
+  return false;
+}
+
+void ObjectService::review_queues() {
+  const Duration now = driver_.now();
+  reviews_queues_ = false;
+  for (auto& [key, queue] : queues_) {
+    if (const ObjectEngine* const engine = engine_of(key.first);
+        engine != nullptr && key.second == CallClass::Upload) {
+      const std::uint64_t pieces = engine->uploaded_pieces();
+      if (std::exchange(uploaded_pieces_[key.first], pieces) != pieces) queue.note_progress(now);
+    }
+    queue.expire(now);
+    reviews_queues_ = reviews_queues_ || queue.waiting() > 0;
+  }
+  if (reviews_queues_) review_timer_->start_after(queue_review_interval);
+}
+
+std::size_t ObjectService::queued_calls(InstanceId object) const {
+  std::size_t count = 0;
+  for (const auto& [key, queue] : queues_) count += key.first == object ? queue.waiting() : 0;
+  return count;
 }
 
 /// A procedure with an id would stop half way at a part whose cluster version is too low. A node
@@ -250,7 +300,10 @@ void ObjectService::send(const SharedPending& pending, Duration left) {
     }
     resp::stamp_call(request.value, left, stamp);
   }
-  driver_.request(request.instance, request.port, request.value, left + answer_grace,
+  // The engine extends the timeout of an upload with each piece that it commits.
+  const auto pieces = static_cast<int>(request.is_awaited ? pending->ticket.round_trips - 1 : 0);
+  const Duration extension = pieces * ObjectEngine::tick * ObjectEngine::piece_ticks;
+  driver_.request(request.instance, request.port, request.value, left + extension + answer_grace,
                   [this, pending](std::optional<SharedBytes> value) {
                     on_answer(pending, {std::move(value)});
                   });
@@ -274,6 +327,12 @@ void ObjectService::stamp_invoked(ServiceRequest& request) {
 }
 
 void ObjectService::on_answer(const SharedPending& pending, const ServiceAnswer& answer) {
+  if (AdmissionQueue* const queue = std::exchange(pending->queue, nullptr)) {
+    const std::optional<ByteView> reply = resp::value_if(CallResultKind::Ok, answer.view());
+    const ObjectEngine* const engine = engine_of(pending->request.instance);
+    queue->end(pending->ticket, reply ? std::optional{reply->size()} : std::nullopt,
+               engine == nullptr ? Duration{} : engine->disk_allowance() / 2, driver_.now());
+  }
   Bytes& call = pending->request.value;
   if (!call.empty() && resp::log_time_if_asked(call, answer.view())) {
     return advance(pending, driver_.now());

@@ -5,6 +5,7 @@
 // the committed replica from here. For every caller, the service:
 //
 // - holds a request until the node has an agreed time and the cluster version that it needs;
+// - queues a call while too many bytes are in flight (admission_window.h);
 // - stamps a command with that time;
 // - repeats a read as a write if it finds a key that has expired;
 // - repeats a write that the object has deferred, because a blocked client comes first.
@@ -17,6 +18,7 @@
 #include <memory>
 #include <vector>
 
+#include "apps/service/admission_queue.h"
 #include "apps/service/call_targets.h"
 #include "apps/service/object_status.h"
 #include "apps/service/replica_supervisor.h"
@@ -38,6 +40,8 @@ struct ServiceRequest {
   std::optional<std::weak_ptr<const void>> caller{};
   /// The caller gets the empty result of a deferred method, and repeats the method itself.
   bool returns_deferral = false;
+  /// For a caller that would rather wait than fail under overload; see AdmissionQueue::Waiter.
+  std::function<bool()> is_awaited{};
 };
 
 struct ServiceAnswer {
@@ -77,6 +81,8 @@ class ObjectService {
   /// engines would stamp commands with an outdated time. The requests need no answer.
   std::vector<ServiceRequest> overdue_reports(Duration now);
 
+  /// The calls that wait for admission.
+  std::size_t queued_calls(InstanceId object) const;
   ObjectStatus status(InstanceId object) const;
   /// The object after all methods that this node knows to be committed, valid until the node's next
   /// step. Null if the backend shows none, or the object is suspended. It is current only while
@@ -118,6 +124,8 @@ class ObjectService {
     Duration deferred_until{};
     bool was_deferred_with_id = false;
     bool has_space = false;
+    AdmissionQueue* queue = nullptr;  ///< That admitted the attempt in flight.
+    AdmissionWindow::Ticket ticket{};
 
     void finish(const ServiceAnswer& answer) const;
   };
@@ -129,8 +137,10 @@ class ObjectService {
   std::uint32_t version_needed(const ServiceRequest& request);
 
   const char* outage_of(const ServiceRequest& request) const;
-  void advance(const SharedPending& pending, Duration now);
   bool claim_space(const SharedPending& pending, Duration now);
+  void advance(const SharedPending& pending, Duration now, bool has_queued = false);
+  bool admit(const SharedPending& pending, Duration now, bool has_queued);
+  void review_queues();
   void hold(const SharedPending& pending);
   void release_held();
   void send(const SharedPending& pending, Duration left);
@@ -148,6 +158,10 @@ class ObjectService {
   std::vector<InstanceId> frozen_;
   std::deque<SharedPending> held_;
   std::unique_ptr<ServiceDriver::Timer> held_timer_;
+  std::map<std::pair<InstanceId, CallClass>, AdmissionQueue> queues_;
+  std::map<InstanceId, std::uint64_t> uploaded_pieces_;  ///< At the last review of the queues.
+  std::unique_ptr<ServiceDriver::Timer> review_timer_;
+  bool reviews_queues_ = false;
   bool running_ = false;
 };
 

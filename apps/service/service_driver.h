@@ -77,6 +77,8 @@ struct ServiceOptions {
   /// Whether clients call every ManagedObject, and not only those that [resp] names.
   bool serves_managed_objects = false;
   bool compares_states = true;
+  /// The calls of one class that may be in flight. The simulator lowers it, so that calls queue.
+  std::size_t admitted_calls_max = 1'024;
   ClockMutation clock_mutation = ClockMutation::None;
   ServiceMutation mutation = ServiceMutation::None;
 };

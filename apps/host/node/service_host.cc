@@ -139,6 +139,10 @@ void ServiceHost::add_metrics(MetricsText& out) const {
         [&](const ReplicaSupervisor& each) {
           return Value{service_.status(each.route().id).cluster_version};
         });
+  gauge("parley_calls_queued", "Calls that wait on this node because the cluster is saturated.",
+        [&](const ReplicaSupervisor& each) {
+          return Value{static_cast<double>(service_.queued_calls(each.route().id))};
+        });
   gauge("parley_kv_memory_used_bytes", "Bytes that count against the memory quota.",
         [&](const ReplicaSupervisor& each) {
           const std::optional<std::uint64_t> used = service_.status(each.route().id).memory_used;

@@ -115,7 +115,7 @@ void BufferBudget::review() {
   serve();
   const SteadyClock::time_point now = SteadyClock::now();
   while (wait_max_ > Duration{} && !urgent_.empty() &&
-         now - urgent_.front()->waiting_since_ > wait_max_) {
+         now - std::max(urgent_.front()->waiting_since_, progressed_at_) > wait_max_) {
     Share& late = *urgent_.front();
     late.cancel();
     late.client_.on_expired(kind_);

@@ -88,6 +88,10 @@ class BufferBudget {
     serve_soon();
   }
 
+  /// Records that a call with a share has succeeded, which restarts `wait_max` for the whole line.
+  void note_progress() { progressed_at_ = SteadyClock::now(); }
+  SteadyClock::time_point progressed_at() const { return progressed_at_; }
+
   std::size_t used() const { return used_; }
   std::size_t bytes_max() const { return bytes_max_; }
   std::uint64_t evictions() const { return evictions_; }
@@ -113,6 +117,7 @@ class BufferBudget {
   BufferKind kind_;
   std::size_t bytes_max_;
   Duration wait_max_;
+  SteadyClock::time_point progressed_at_{};
   std::size_t used_ = 0;
   std::size_t excused_ = 0;
   std::uint64_t evictions_ = 0;

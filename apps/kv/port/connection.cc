@@ -43,7 +43,7 @@ std::size_t charged(std::size_t bytes) {
   return bytes - std::min(bytes, uncharged_bytes);
 }
 
-/// Time spent waiting for space counts against the call's timeout.
+/// Time spent waiting for space counts against the call's timeout, unless the line advances.
 void shorten_timeout(Ask& ask, Duration waited) {
   if (ask.port != port_call) return;
   const Duration left = parts_of_call(ask.value).timeout - waited;
@@ -150,6 +150,10 @@ void Connection::answer(std::optional<ByteView> value) {
   if (!socket_.is_open()) return;
   const auto self = shared_from_this();
   if (value && expected_ > uncharged_bytes) likely_reply_bytes_ = value->size();
+  if (expected_ > uncharged_bytes && value_if(CallResultKind::Ok, value)) {
+    owner_.buffers().replies().note_progress();
+    owner_.buffers().transfers().note_progress();
+  }
   const std::size_t reserved = replies_.bytes();
   end_call();
   session_.answer(value);
@@ -161,12 +165,11 @@ void Connection::answer(std::optional<ByteView> value) {
   advance();
 }
 
-void Connection::resubmit(Ask ask, Duration since) {
+void Connection::resubmit(Ask ask) {
   if (!socket_.is_open()) return;
   const auto self = shared_from_this();
   end_call();
   ask_ = std::move(ask);
-  ask_waits_since_ = SteadyClock::time_point{since};
   advance();
 }
 
@@ -264,7 +267,10 @@ void Connection::submit_if_room() {
     if (!ask_waits_since_) ask_waits_since_ = SteadyClock::now();
     return;
   }
-  if (ask_waits_since_) shorten_timeout(*ask_, SteadyClock::now() - *ask_waits_since_);
+  if (ask_waits_since_) {
+    const auto since = std::max(*ask_waits_since_, owner_.buffers().replies().progressed_at());
+    shorten_timeout(*ask_, SteadyClock::now() - since);
+  }
   Ask ask = std::move(*ask_);
   ask_.reset();
   ask.likely_reply_bytes = likely;

@@ -46,7 +46,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   void answer(std::optional<ByteView> value) override;
   /// The call was not made.
   void refuse(std::string_view why) override;
-  void resubmit(Ask ask, Duration since) override;
+  void resubmit(Ask ask) override;
 
   bool busy() const override { return session_.waiting() || sent_ < sending_.size(); }
   ClientInfo info() const override;

@@ -41,7 +41,7 @@ void SimulatedLink::refuse(std::string_view why) {
   resume();
 }
 
-void SimulatedLink::resubmit(Ask ask, Duration /*since*/) {
+void SimulatedLink::resubmit(Ask ask) {
   ++calls_;
   if (!ask.scalar_replies) ask.reply_limit = ask.exceeded_reply_limit ? 0 : reply_limit_min;
   port_.router().submit(weak_from_this(), std::move(ask));
@@ -63,7 +63,7 @@ void SimulatedLink::resume() {
   }
   std::optional<Ask> ask = session_.advance();
   if (!output_) return;
-  if (ask) resubmit(*std::move(ask), {});
+  if (ask) resubmit(*std::move(ask));
   if (!session_.output().empty()) output_(std::exchange(session_.output(), {}));
   if (session_.pauses() || (!unread_.empty() && session_.wants_input())) return resume_soon();
   const bool is_calling = session_.waiting() && !session_.parked();

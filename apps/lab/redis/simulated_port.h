@@ -32,7 +32,7 @@ class SimulatedLink final : public ClientLink, public std::enable_shared_from_th
 
   void answer(std::optional<ByteView> value) override;
   void refuse(std::string_view why) override;
-  void resubmit(Ask ask, Duration since) override;
+  void resubmit(Ask ask) override;
   Session& session() override { return session_; }
   void resume() override;
   void resume_soon() override;

@@ -25,7 +25,7 @@ struct Peer final : CallBatcher::Caller, std::enable_shared_from_this<Peer> {
     std::optional<Ask> ask = client.session.advance();
     said += std::exchange(client.session.output(), {});
     if (!ask && client.session.pauses()) return advance();
-    if (ask) resubmit(*std::move(ask), {});
+    if (ask) resubmit(*std::move(ask));
   }
   void answer(std::optional<ByteView> value) override {
     client.session.answer(value);
@@ -35,7 +35,7 @@ struct Peer final : CallBatcher::Caller, std::enable_shared_from_this<Peer> {
     client.session.refuse(why);
     advance();
   }
-  void resubmit(Ask ask, Duration /*since*/) override {
+  void resubmit(Ask ask) override {
     if (ask.batchable > 0) return batcher.add(weak_from_this(), std::move(ask));
     client.serve(ask);
     advance();
@@ -50,7 +50,8 @@ class CallBatcherTest : public ::testing::Test, public CallBatcher::Host {
  protected:
   CallBatcherTest() { object_.set_cluster_version(cluster_version_supported); }
 
-  void call(Bytes value, std::size_t reply_limit, ObjectService::Done answer) override {
+  void call(Bytes value, std::size_t reply_limit, std::function<bool()> /*is_awaited*/,
+            ObjectService::Done answer) override {
     if (reply_limit > 0) value = with_reply_limit(value, reply_limit, 0);
     stamp_call(value, parts_of_call(value).timeout, now_ms_);
     calls_.push_back(decode_call(value).value());
@@ -77,7 +78,7 @@ class CallBatcherTest : public ::testing::Test, public CallBatcher::Host {
     const SharedBytes result{encode_result({kind, value})};
     const ObjectService::Done done = std::exchange(unanswered_[at], {});
     Bytes made = encode_call(calls_[at]);
-    if (log_time_if_asked(made, result.view())) return call(made, 0, done);
+    if (log_time_if_asked(made, result.view())) return call(made, 0, {}, done);
     done({result});
   }
   void answer_all() {
