@@ -558,7 +558,8 @@ bool SessionObject::replaces_state(ByteView method) const {
   method = without_settings(method);
   if (kind_of(method) != MethodKind::ReplaceState) return false;
   const StatePiece piece = decode_state_piece(method.subspan(1)).value_or(StatePiece{});
-  return piece.offset > 0 && piece.offset + piece.bytes.size() == piece.size &&
+  return piece.offset > 0 && piece.offset == upload_.progress().have &&
+         piece.offset + piece.bytes.size() >= piece.size &&
          settings().version() >= cluster_version_waits;
 }
 

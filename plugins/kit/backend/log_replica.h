@@ -356,9 +356,11 @@ void LogReplica::commit_to(EntryIndex index, Effects& effects, Answer&& answer) 
     const LogEntry& entry = log_.entry(++commit_);
     Bytes result;
     if (entry.kind == EntryKind::Method) {
-      if (compaction_ && state_->replaces_state(entry.bytes)) {
-        // Its clone would be a third copy in memory. The image begins again, of the new state.
+      if (state_->replaces_state(entry.bytes)) {
+        // The clone for an image would be a third copy in memory. An image of the new state is due.
         compaction_.reset();
+        interrupted_.reset();
+        if (checkpoint_ && checkpoint_->allowance != UINT64_MAX) checkpoint_->allowance = 0;
         record_bytes_ = std::max({record_bytes_, setting_.snapshot_after, image_bytes_});
       }
       result = state_->apply(entry.bytes);
