@@ -7,6 +7,7 @@ namespace parley {
 namespace {
 
 constexpr std::uint8_t versioned_snapshot_prefix[] = {0, 'C', 'V'};
+constexpr std::size_t described_whole_max = std::size_t{256} << 10;
 
 /// What a cursor of snapshot_part points into; its first byte.
 enum SnapshotSection : std::uint8_t { section_inner, section_upload, section_large };
@@ -163,7 +164,7 @@ bool SessionObject::restore_parts(const NextPart& next) {
 void SessionObject::snapshot_to_describe(Bytes& out) const {
   const std::uint64_t used = managed() == nullptr ? 0 : managed()->memory_used();
   const std::uint64_t kept = memory_->bytes + memory_->large.bytes() + upload_.progress().have;
-  if (used + kept <= results_bytes_min) return snapshot(out);
+  if (used + kept <= described_whole_max) return snapshot(out);
   const WatchedCall call{watch_, PluginEvent::Copy};
   SessionObject{inner_->clone()}.write_memory(out);
   inner_->snapshot_to_describe(out);

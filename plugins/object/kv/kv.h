@@ -37,6 +37,11 @@ class KeyValues final : public ManagedObject,
     return import_parts(single_part(snapshot)) == ImportResult::Done;
   }
   ImportResult import_parts(const NextPart& next) override { return read_export(next, state_); }
+  ImportResult import_sized(const NextPart& next, std::uint64_t size) override {
+    return read_export(next, state_, size);
+  }
+  std::unique_ptr<Object> clone_for_export() const override;
+  void snapshot_to_describe(Bytes& out) const override;
   /// O(1): shares the tree.
   std::unique_ptr<Object> clone() const override { return std::make_unique<KeyValues>(*this); }
 
@@ -70,6 +75,11 @@ class KeyValues final : public ManagedObject,
   std::string_view foreign_format() const override { return "rdb"; }
   Result<std::string> read_foreign_file(ByteView file, std::uint64_t now_ms) override {
     return rdb::read_file(file, static_cast<std::int64_t>(now_ms), state_);
+  }
+  std::optional<Result<std::string>> convert_foreign_file(const NextPart& next,
+                                                          std::uint64_t now_ms,
+                                                          const TakePart& take) const override {
+    return rdb::convert_file(next, static_cast<std::int64_t>(now_ms), state_, take);
   }
   std::unique_ptr<ForeignFileWriter> foreign_file_writer() const override {
     return rdb::file_writer(state_);

@@ -19,6 +19,10 @@ constexpr std::uint8_t fourth_form = 0x84;
 constexpr std::size_t scripts_table = databases_count;
 constexpr std::size_t waits_table = scripts_table + 1;
 
+/// The most that an entry takes beyond its key and value: two sizes, type, version and deadline.
+constexpr std::uint64_t entry_fields_size_max = 4 + 4 + 1 + 10 + 10;
+static_assert(key_charge >= entry_fields_size_max);
+
 const Tree& table_of(const State& state, std::size_t table) {
   if (table == waits_table) return state.waits.entries();
   return table == scripts_table ? state.scripts : state.database(table);
@@ -37,7 +41,8 @@ std::size_t tables_count(std::uint8_t form) {
   return form == third_form ? scripts_table + 1 : 1;
 }
 
-void write_head(Writer& writer, const State& state, std::uint8_t form) {
+/// Writes what precedes the counts.
+void write_preamble(Writer& writer, const State& state, std::uint8_t form) {
   writer.u8(form);
   if (form != first_form) {
     writer.varint(state.provisional ? state.provisional->after_version + 1 : 0);
@@ -46,6 +51,10 @@ void write_head(Writer& writer, const State& state, std::uint8_t form) {
   if (form >= third_form) writer.varint(state.swap_version);
   writer.varint(static_cast<std::uint64_t>(state.now_ms));
   writer.varint(state.version);
+}
+
+void write_head(Writer& writer, const State& state, std::uint8_t form) {
+  write_preamble(writer, state, form);
   for (std::size_t table = 0; table < tables_count(form); ++table) {
     writer.varint(table_of(state, table).size());
   }
@@ -88,12 +97,17 @@ class StateReader {
         version_offset_(version_offset),
         is_large_(cluster_version >= version_with_collections) {}
 
-  ImportResult read() {
+  /// `unfetched` counts down bytes that are known to follow the parts that were fetched.
+  ImportResult read(const std::uint64_t& unfetched = 0) {
     if (!read_head()) return ImportResult::Malformed;
     std::vector<std::uint64_t> counts(tables_count(form_));
     for (std::uint64_t& count : counts) count = in_.varint();
+    std::uint64_t entries_left = 0;
+    for (const std::uint64_t count : counts)
+      entries_left += std::min<std::uint64_t>(count, UINT32_MAX);
     for (std::size_t table = 0; table < counts.size(); ++table) {
       for (std::uint64_t left = counts[table]; left > 0; --left) {
+        if (will_exceed_quota(unfetched, entries_left--)) return ImportResult::OverQuota;
         const ImportResult result = table == waits_table ? read_wait() : read_entry(table);
         if (result != ImportResult::Done) return result;
       }
@@ -104,6 +118,12 @@ class StateReader {
   }
 
  private:
+  /// Each entry is charged more than its size. The waits of the fourth form are not charged.
+  bool will_exceed_quota(std::uint64_t bytes_left, std::uint64_t entries_left) const {
+    return bytes_left > 0 && form_ != fourth_form &&
+           bytes_left + entries_left * (key_charge - entry_fields_size_max) > state_.quota - used_;
+  }
+
   bool read_head() {
     form_ = in_.u8();
     if (form_ < first_form || form_ > (is_large_ ? fourth_form : second_form)) return false;
@@ -218,16 +238,21 @@ void discard_written(State& state, ByteView cursor) {
   }
 }
 
-void write_export(const State& state, Bytes& out) {
+State exported_state(const State& state) {
   State exported = state;
   exported.deletions = {};
   exported.waits = {};
   exported.provisional.reset();
   exported.swap_version = 0;
+  exported.events = {};
+  return exported;
+}
+
+void write_export(const State& state, Bytes& out) {
   // Growing by doubling would hold up to three times the export. Untouched pages cost nothing.
   constexpr std::size_t head_size_max = 256;
   out.reserve(out.size() + state.memory_used() + head_size_max);
-  write_snapshot(exported, out);
+  write_snapshot(exported_state(state), out);
 }
 
 bool read_snapshot(const NextPart& next, State& state) {
@@ -240,11 +265,16 @@ bool read_snapshot(const NextPart& next, State& state) {
   return true;
 }
 
-ImportResult read_export(const NextPart& next, State& state) {
+ImportResult read_export(const NextPart& next, State& state, std::uint64_t size) {
+  const NextPart counted = [&] {
+    const ByteView part = next();
+    size -= std::min<std::uint64_t>(size, part.size());
+    return part;
+  };
   State read{.cluster_version = state.cluster_version, .quota = state.quota};
   // A store that has never had a key keeps the versions of the export.
   const std::uint64_t offset = state.version == 0 ? 0 : state.version + 1;
-  const ImportResult result = StateReader{next, read, offset, state.cluster_version}.read();
+  const ImportResult result = StateReader{counted, read, offset, state.cluster_version}.read(size);
   if (result != ImportResult::Done) return result;
   read.deletions = Deletions{read.version};
   read.provisional.reset();
@@ -256,6 +286,51 @@ ImportResult read_export(const NextPart& next, State& state) {
   read.waits.shift(read.now_ms - state.now_ms);
   state = std::move(read);
   return result;
+}
+
+UnsortedExport::UnsortedExport(bool has_types, const ConvertibleObject::TakePart& take)
+    : form_(has_types ? third_form : first_form), take_(take), counts_(tables_count(form_)) {}
+
+bool UnsortedExport::write_table(const State& state, std::size_t table) {
+  for (Tree::Cursor at = table_of(state, table).begin(); at; at.next()) {
+    const bool is_plain =
+        table == 0 && at->collection() == nullptr && at->string().size() <= value_size_max;
+    if (form_ == first_form && !is_plain) return false;
+    std::string order(1, static_cast<char>(table));
+    for (int shift = 56; shift >= 0; shift -= 8) order += static_cast<char>(at.order() >> shift);
+    order += at->key();
+    Bytes part;
+    Writer writer{part};
+    for (std::uint64_t position = 0; part.empty() || position > 0;) {
+      position = write_entry(writer, *at, form_, position, SIZE_MAX);
+    }
+    ++counts_[table];
+    take_(std::move(order), std::move(part));
+  }
+  return true;
+}
+
+bool UnsortedExport::move_keys(State& state) {
+  for (std::size_t table = 0; table < state.databases_in_use(); ++table) {
+    if (!write_table(state, table)) return false;
+    state.database_to_change(table) = {};
+  }
+  return true;
+}
+
+bool UnsortedExport::finish(State state) {
+  if (!write_table(state, scripts_table)) return false;
+  // The form was chosen before the keys were known. A swap makes the third form the right one for
+  // any keys, and an import ignores it.
+  if (state.version == 0) form_ = form_of(state);
+  counts_.resize(tables_count(form_));
+  state.swap_version = state.version;
+  Bytes head;
+  Writer writer{head};
+  write_preamble(writer, state, form_);
+  for (const std::uint64_t count : counts_) writer.varint(count);
+  take_({}, std::move(head));
+  return true;
 }
 
 }  // namespace parley::kv

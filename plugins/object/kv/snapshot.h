@@ -16,9 +16,13 @@
 // strings in database 0.
 #pragma once
 
+#include "core/api/convertible_object.h"
 #include "plugins/object/kv/keys.h"
 
 namespace parley::kv {
+
+/// Followed by text, it stands for the snapshot of a large state in the answer to a pull.
+inline constexpr std::uint8_t description_form = 0x80;
 
 void write_snapshot(const State& state, Bytes& out);
 /// As Object::snapshot_part; the cursor is a table, an index in it and a position in that value.
@@ -26,13 +30,33 @@ bool write_snapshot_part(const State& state, Bytes& cursor, std::size_t size, By
 /// As Object::discard_before.
 void discard_written(State& state, ByteView cursor);
 /// Without the deletions, the waits, the last SWAPDB and the provisional time.
+State exported_state(const State& state);
 void write_export(const State& state, Bytes& out);
 
 /// Total. False, and no effect, unless the bytes are the one encoding of a state. The quota does
 /// not apply.
 bool read_snapshot(const NextPart& next, State& state);
 /// Replaces the keys and the time of a live state. Every key gets a version that the state has not
-/// used, and every absent key counts as changed.
-ImportResult read_export(const NextPart& next, State& state);
+/// used, and every absent key counts as changed. The export has at least `size` bytes.
+ImportResult read_export(const NextPart& next, State& state, std::uint64_t size = 0);
+
+/// Writes an export from keys that come in any order, as parts that the receiver sorts.
+class UnsortedExport {
+ public:
+  /// Without `has_types` it takes only strings in database 0. `take` outlives it.
+  UnsortedExport(bool has_types, const ConvertibleObject::TakePart& take);
+
+  /// Writes the keys of the state and removes them from it. False: it cannot hold them.
+  bool move_keys(State& state);
+  /// Writes the scripts and the head. False: it cannot hold the scripts.
+  bool finish(State state);
+
+ private:
+  bool write_table(const State& state, std::size_t table);
+
+  std::uint8_t form_;
+  const ConvertibleObject::TakePart& take_;
+  std::vector<std::uint64_t> counts_;  ///< Of the entries of each table.
+};
 
 }  // namespace parley::kv

@@ -14,6 +14,10 @@ namespace parley::kv::rdb {
 
 /// As ConvertibleObject::read_foreign_file. The new state has no logged time.
 Result<std::string> read_file(ByteView file, std::int64_t now_ms, State& state);
+/// As ConvertibleObject::convert_foreign_file. The export suits the cluster version of `target`,
+/// whose quota limits each key.
+Result<std::string> convert_file(const NextPart& next, std::int64_t now_ms, const State& target,
+                                 const ConvertibleObject::TakePart& take);
 std::unique_ptr<ForeignFileWriter> file_writer(const State& state);
 
 }  // namespace parley::kv::rdb

@@ -4,16 +4,16 @@
 #include <utility>
 
 #include "plugins/object/kv/rdb/file.h"
+#include "plugins/object/kv/rdb/file_window.h"
 #include "plugins/object/kv/rdb/value.h"
 #include "plugins/object/kv/script/preparation.h"
+#include "plugins/object/kv/snapshot.h"
 
 namespace parley::kv::rdb {
 namespace {
 
 constexpr unsigned first_version_with_checksum = 5;
 constexpr std::size_t quoted_size_max = 128;
-/// `redis-cli --rdb -` cannot remove the mark that ends a transfer from its output.
-constexpr std::size_t transfer_mark_size = 40;
 
 std::string quoted_text(std::string_view bytes) {
   std::string text{bytes.substr(0, quoted_size_max)};
@@ -26,28 +26,21 @@ std::string keys_text(std::uint64_t count) {
   return std::to_string(count) + (count == 1 ? " key" : " keys");
 }
 
-bool ends_with_transfer_mark(ByteView bytes) {
-  return bytes.size() >= transfer_mark_size &&
-         text_of(bytes.last(transfer_mark_size)).find_first_not_of("0123456789abcdef") ==
-             std::string_view::npos;
-}
-
-/// Whether the file ends with its checksum, or with the zeros that stand for none.
-bool has_valid_checksum(ByteView file) {
-  if (file.size() < checksum_size) return false;
-  const std::uint64_t stated = Input{file.last(checksum_size)}.little_endian(checksum_size);
-  return stated == 0 || stated == crc64(0, file.first(file.size() - checksum_size));
+Error needs_collections(std::uint32_t version) {
+  return {ErrorCode::Configuration,
+          "the data needs cluster version " + std::to_string(version_with_collections) +
+              ", and the object is at version " + std::to_string(version)};
 }
 
 class FileReader {
  public:
-  FileReader(ByteView file, std::int64_t now_ms, State& state)
-      : file_(ends_with_transfer_mark(file) ? file.first(file.size() - transfer_mark_size) : file),
-        in_(file_),
-        now_ms_(now_ms),
-        state_(state) {}
+  /// Runs after each record, and may take the keys out of the state. An error ends the reading.
+  using AfterRecord = std::function<Status()>;
 
-  Result<std::string> read() {
+  FileReader(const NextPart& next, std::int64_t now_ms, State& state)
+      : window_(next), in_(window_.bytes()), now_ms_(now_ms), state_(state) {}
+
+  Result<std::string> read(const AfterRecord& after_record) {
     if (in_.raw(file_magic.size()) != file_magic) {
       return Error{ErrorCode::BadSource, "expected an RDB file, found another kind of file"};
     }
@@ -60,9 +53,10 @@ class FileReader {
                    "expected an RDB version up to " + std::to_string(version_read_max) +
                        " (Redis 7.4), found version " + std::to_string(version_)};
     }
-    while (in_.ok() && read_record()) {
+    while (in_.ok() && read_whole_record()) {
+      if (const Status taken = after_record(); !taken) return taken.error();
     }
-    read_end();
+    if (in_.ok()) read_end();
     if (const std::optional<Fault>& fault = in_.fault()) return error_of(*fault);
     std::string summary = keys_text(keys_count_);
     if (libraries_count_ > 0) {
@@ -75,6 +69,21 @@ class FileReader {
   }
 
  private:
+  /// A record has no effect until all of it is read, so it is read again from a larger window.
+  bool read_whole_record() {
+    window_.advance(in_.offset());
+    for (;;) {
+      in_ = Input{window_.bytes()};
+      const bool has_more = read_record();
+      const std::optional<Fault>& fault = in_.fault();
+      if (!fault || fault->kind != Fault::Kind::Truncated) return has_more;
+      if (window_.bytes().size() > std::max<std::uint64_t>(state_.quota, packed_size_max) ||
+          !window_.grow())
+        return false;
+      failed_key_.clear();
+    }
+  }
+
   /// False at the end of the keys.
   bool read_record() {
     const std::uint8_t first = in_.byte();
@@ -148,11 +157,13 @@ class FileReader {
     if (!in_.ok()) return;
     const std::uint64_t used = state_.memory_used();
     Value value = read_value(in_, encoding, state_.quota - std::min(state_.quota, used));
-    const std::int64_t deadline_ms = std::exchange(deadline_ms_, no_deadline);
-    if (deadline_ms <= now_ms_) {
-      ++expired_count_;
-    } else if (in_.ok() && !value.is_empty()) {
-      store(key, std::move(value), deadline_ms);
+    if (in_.ok()) {
+      const std::int64_t deadline_ms = std::exchange(deadline_ms_, no_deadline);
+      if (deadline_ms <= now_ms_) {
+        ++expired_count_;
+      } else if (!value.is_empty()) {
+        store(key, std::move(value), deadline_ms);
+      }
     }
     if (!in_.ok()) failed_key_ = "key " + quoted_text(key) + ": ";
   }
@@ -176,9 +187,12 @@ class FileReader {
   }
 
   void read_end() {
+    window_.advance(in_.offset());
+    window_.grow();
+    in_ = Input{window_.bytes()};
     if (version_ >= first_version_with_checksum) {
       in_.raw(checksum_size);
-      if (in_.ok() && !has_valid_checksum(file_.first(in_.offset()))) {
+      if (in_.ok() && !window_.is_at_checksum()) {
         in_.damaged("the checksum does not match");
       }
     }
@@ -187,18 +201,17 @@ class FileReader {
     }
   }
 
-  Error error_of(const Fault& fault) const {
-    const std::string cause =
-        failed_key_ + fault.cause + " (at byte " + std::to_string(fault.offset) + ')';
+  Error error_of(const Fault& fault) {
+    const std::string cause = failed_key_ + fault.cause + " (at byte " +
+                              std::to_string(window_.offset() + fault.offset) + ')';
     if (fault.kind == Fault::Kind::Damaged) {
       return {ErrorCode::BadSource, "the file is damaged: " + cause};
     }
-    // Damage can look like anything else.
-    const bool intact = version_ < first_version_with_checksum || has_valid_checksum(file_);
     if (fault.kind == Fault::Kind::Truncated) {
       return {ErrorCode::BadSource, "the file is truncated or damaged: " + cause};
     }
-    if (!intact) {
+    // Damage can look like anything else.
+    if (version_ >= first_version_with_checksum && !window_.ends_with_checksum()) {
       return {ErrorCode::BadSource,
               "the file is truncated or damaged: the checksum does not match"};
     }
@@ -210,7 +223,7 @@ class FileReader {
     return {ErrorCode::BadSource, "the file has content that cannot be imported: " + cause};
   }
 
-  ByteView file_;
+  FileWindow window_;
   Input in_;
   std::int64_t now_ms_;
   State& state_;
@@ -233,8 +246,21 @@ Result<std::string> read_file(ByteView file, std::int64_t now_ms, State& state) 
                  "RDB files need cluster version " + std::to_string(version_with_collections)};
   }
   State read{.cluster_version = state.cluster_version, .quota = state.quota};
-  Result<std::string> summary = FileReader{file, now_ms, read}.read();
+  const NextPart next = single_part(file);
+  Result<std::string> summary = FileReader{next, now_ms, read}.read([] { return Status{}; });
   if (summary) state = std::move(read);
+  return summary;
+}
+
+Result<std::string> convert_file(const NextPart& next, std::int64_t now_ms, const State& target,
+                                 const ConvertibleObject::TakePart& take) {
+  State read{.cluster_version = std::max(target.cluster_version, version_with_collections),
+             .quota = target.quota};
+  UnsortedExport out{target.has_collections(), take};
+  Result<std::string> summary = FileReader{next, now_ms, read}.read(
+      [&] { return out.move_keys(read) ? Status{} : needs_collections(target.cluster_version); });
+  if (summary && !out.finish(exported_state(read)))
+    return needs_collections(target.cluster_version);
   return summary;
 }
 

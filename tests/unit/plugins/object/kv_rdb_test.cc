@@ -105,6 +105,39 @@ TEST_F(KvRdbTest, ReadsTheFilesOfEveryRelease) {
   }
 }
 
+TEST_F(KvRdbTest, AFileIsConvertedFromPartsOfAnySize) {
+  const std::string source = "#!lua name=l\nredis.register_function('f', function() end)";
+  const std::string strings = file_with(binary("\x00\x01k\x01v\x00\x01j\x01w"));
+  for (const std::string& file :
+       {fixture("redis_6_2.rdb"), fixture("redis_7_4.rdb") + std::string(40, 'a'), strings,
+        file_with(""), file_with('\xF5' + (static_cast<char>(source.size()) + source))}) {
+    const std::string summary = read(file);
+    Bytes expected;
+    object.export_snapshot(expected);
+    for (std::size_t size = 1; size < 200; size += 3) {
+      KeyValues target;
+      target.set_cluster_version(file == strings && size % 2 == 0 ? 2 : version_with_collections);
+      std::size_t at = 0;
+      const NextPart next = [&] {
+        const std::string_view part = std::string_view{file}.substr(at, size);
+        at += part.size();
+        return view_of(part);
+      };
+      std::map<std::string, Bytes> parts;
+      const Result<std::string> converted = *target.convert_foreign_file(
+          next, now_ms,
+          [&](std::string order, Bytes part) { parts.emplace(std::move(order), std::move(part)); });
+      ASSERT_EQ(converted ? *converted : converted.error().message, summary) << size;
+      Bytes state;
+      for (const auto& [order, part] : parts) Writer{state}.raw(part);
+      ASSERT_TRUE(target.import_snapshot(state)) << summary << size;
+      state.clear();
+      target.export_snapshot(state);
+      ASSERT_EQ(state, expected) << summary << size;
+    }
+  }
+}
+
 TEST_F(KvRdbTest, ReadsWhatItWritesInPartsOfAnySize) {
   run_fixture_commands();
   const std::string expected = content() + say("xinfo stream stream full");
