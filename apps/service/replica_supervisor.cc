@@ -6,6 +6,7 @@
 
 #include "apps/service/comparison/state_comparison.h"
 #include "apps/service/resp_settings.h"
+#include "apps/service/transfer/upload_sweeper.h"
 #include "core/objects/engine.h"
 
 namespace parley {
@@ -58,6 +59,8 @@ void ReplicaSupervisor::start(std::uint64_t derived_quota) {
     comparison_ =
         std::make_unique<StateComparison>(parts_.driver, parts_.tables, parts_.self, route_.id);
   }
+  if (sweeper_ == nullptr && engine().marks() != nullptr)
+    sweeper_ = std::make_shared<UploadSweeper>();
   on_timer();
 }
 
@@ -114,6 +117,7 @@ void ReplicaSupervisor::on_timer() {
     if (clock_) update_clock(now, membership->members);
   }
   if (comparison_ != nullptr) comparison_->poll();
+  if (sweeper_ != nullptr) sweeper_->poll(parts_.driver, route_.id, parts_.self);
   send_reports(now, membership->members);
   report_time(now);
   parts_.driver.on_supervised(*this);

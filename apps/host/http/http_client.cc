@@ -9,6 +9,7 @@
 #include <chrono>
 #include <cstring>
 #include <optional>
+#include <utility>
 
 #include "apps/host/os/socket.h"
 
@@ -37,18 +38,19 @@ class ClientConnection {
     return true;
   }
 
-  /// All that comes until the other end closes; nullopt: it broke or took too long.
-  std::optional<std::string> receive() const {
-    std::string all;
+  /// Appends the next bytes. False: the connection has ended, has broken or took too long.
+  bool receive(std::string& out) const {
     std::array<std::uint8_t, 65'536> room;
     while (ready(POLLIN)) {
       const std::ptrdiff_t size = read_some(fd_, room);
-      if (size == 0) return all;
-      if (size == -2) return std::nullopt;
-      if (size > 0) all += text_of(ByteView{room}.first(static_cast<std::size_t>(size)));
+      if (size == -1) continue;
+      if (size > 0) out += text_of(ByteView{room}.first(static_cast<std::size_t>(size)));
+      return size > 0;
     }
-    return std::nullopt;
+    return false;
   }
+
+  void set_deadline(Clock::time_point end) { end_ = end; }
 
  private:
   bool ready(short events) const {
@@ -61,22 +63,61 @@ class ClientConnection {
   Clock::time_point end_;
 };
 
+/// A body that is read as its caller asks for it. The timeout applies to each part.
+class ReceivedBody final : public HttpBodyStream {
+ public:
+  /// `start`: what arrived together with the head.
+  ReceivedBody(std::unique_ptr<ClientConnection> connection, std::string start, std::uint64_t size,
+               Duration timeout)
+      : connection_(std::move(connection)),
+        start_(std::move(start)),
+        size_(size),
+        timeout_(timeout) {}
+
+  std::uint64_t size() const override { return size_; }
+  std::string_view next_part() override {
+    part_ = std::exchange(start_, {});
+    connection_->set_deadline(Clock::now() + timeout_);
+    if (part_.empty() && received_ < size_) connection_->receive(part_);
+    received_ += part_.size();
+    return received_ <= size_ ? part_ : std::string_view{};
+  }
+
+ private:
+  std::unique_ptr<ClientConnection> connection_;
+  std::string start_;
+  std::string part_;
+  std::uint64_t size_;
+  std::uint64_t received_ = 0;
+  Duration timeout_;
+};
+
 /// nullopt: not a whole response.
-std::optional<HttpAnswer> parse(std::string_view text) {
+std::optional<HttpAnswer> receive_answer(std::unique_ptr<ClientConnection> connection,
+                                         bool wants_stream, Duration patience) {
   constexpr std::string_view version = "HTTP/1.1 ";
   constexpr std::string_view length_key = "\r\nContent-Length: ";
-  const std::size_t head = text.find("\r\n\r\n");
-  const std::size_t length_at = text.find(length_key);
-  if (!text.starts_with(version) || head == std::string_view::npos || length_at > head) {
-    return std::nullopt;
+  constexpr std::string_view head_end = "\r\n\r\n";
+  std::string text;
+  while (text.find(head_end) == std::string::npos) {
+    if (!connection->receive(text)) return std::nullopt;
   }
-  HttpAnswer answer;
+  const std::size_t head = text.find(head_end);
+  const std::size_t length_at = text.find(length_key);
+  if (!text.starts_with(version) || length_at > head) return std::nullopt;
+  HttpAnswer answer{.body = text.substr(head + head_end.size())};
   const char* const end = text.data() + text.size();
   std::from_chars(text.data() + version.size(), end, answer.status);
   std::size_t length = 0;
   std::from_chars(text.data() + length_at + length_key.size(), end, length);
-  if (text.size() - head - 4 != length) return std::nullopt;
-  answer.body = text.substr(head + 4);
+  if (wants_stream && answer.status == 200) {
+    answer.stream = std::make_shared<ReceivedBody>(
+        std::move(connection), std::exchange(answer.body, {}), length, patience);
+    return answer;
+  }
+  while (connection->receive(answer.body)) {
+  }
+  if (answer.body.size() != length) return std::nullopt;
   return answer;
 }
 
@@ -93,8 +134,8 @@ Result<HttpAnswer> ask_http(const std::string& address, std::string_view method,
 
 Result<HttpAnswer> ask_http_over(int fd, const std::string& address, const HttpQuestion& question,
                                  Duration patience) {
-  const ClientConnection connection{fd, Clock::now() + patience};
-  if (!connection.connected()) return Error{ErrorCode::Unavailable, address + ": nobody listens"};
+  auto connection = std::make_unique<ClientConnection>(fd, Clock::now() + patience);
+  if (!connection->connected()) return Error{ErrorCode::Unavailable, address + ": nobody listens"};
   std::string request{question.method};
   request.append(" ").append(question.path);
   request += " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n";
@@ -103,8 +144,10 @@ Result<HttpAnswer> ask_http_over(int fd, const std::string& address, const HttpQ
   }
   request += "Content-Length: " + std::to_string(question.body.size()) + "\r\n\r\n";
   request += question.body;
-  const auto answered = connection.send(request) ? connection.receive() : std::nullopt;
-  std::optional<HttpAnswer> answer = answered ? parse(*answered) : std::nullopt;
+  std::optional<HttpAnswer> answer;
+  if (connection->send(request)) {
+    answer = receive_answer(std::move(connection), question.wants_stream, patience);
+  }
   if (answer) return *std::move(answer);
   return Error{ErrorCode::Unavailable,
                address + ": the connection was lost, or no whole answer came in time"};

@@ -14,6 +14,8 @@ namespace parley {
 namespace {
 
 constexpr std::size_t connections_max = 256;
+/// Of the responses that clients have not read, without the latest and the largest.
+constexpr std::size_t unread_bytes_max = std::size_t{32} << 20;
 constexpr auto request_time_max = std::chrono::seconds{10};
 constexpr auto idle_time_max = std::chrono::seconds{60};
 
@@ -24,11 +26,12 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   using Close = std::function<void(const std::shared_ptr<HttpConnection>&)>;
 
   HttpConnection(EventLoop& loop, int fd, bool loopback, const HttpListener::Handler& handler,
-                 Close close)
+                 Close close, Task before_response)
       : loop_(loop),
         loopback_(loopback),
         handler_(handler),
         close_(std::move(close)),
+        before_response_(std::move(before_response)),
         socket_(
             loop, fd, [this] { on_readable(); }, [this] { write(); }),
         timer_(loop, [this] { finish(); }) {}
@@ -38,7 +41,8 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
     socket_.await_readable();
   }
 
-  bool busy() const { return answering_ || written_ < out_.size(); }
+  bool busy() const { return answering_ || unstreamed_ > 0 || written_ < out_.size(); }
+  std::size_t held_bytes() const { return out_.size(); }
   void make_way() { finish(); }
 
  private:
@@ -81,9 +85,12 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   }
 
   void send(const HttpResponse& response) {
+    before_response_();
     answering_ = false;
     out_ = encode_response(response, keep_alive_);
     if (bodiless_) out_.resize(out_.size() - response.body.size());
+    unstreamed_ = response.stream && !bodiless_ ? response.stream->size() : 0;
+    if (unstreamed_ > 0) stream_ = response.stream;
     written_ = 0;
     timer_.start_after(idle_time_max);
     write();
@@ -98,12 +105,26 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
       if (done < 0) return socket_.await_writable();
       written_ += static_cast<std::size_t>(done);
     }
+    if (unstreamed_ > 0) return continue_stream();
+    std::string{}.swap(out_);
     if (!keep_alive_) return finish();
     // From a task of its own: a handler that answers at once must not recurse.
     loop_.post([weak = weak_from_this()] {
       const auto connection = weak.lock();
       if (connection != nullptr && connection->socket_.is_open()) connection->advance();
     });
+  }
+
+  /// The part is written in a later turn of the loop, so that a fast client does not hold up the
+  /// node.
+  void continue_stream() {
+    out_ = stream_->next_part();
+    written_ = 0;
+    if (out_.empty() || out_.size() > unstreamed_) return finish();
+    unstreamed_ -= out_.size();
+    if (unstreamed_ == 0) stream_.reset();
+    timer_.start_after(idle_time_max);
+    socket_.await_writable();
   }
 
   void finish() {
@@ -117,9 +138,12 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   bool loopback_;
   const HttpListener::Handler& handler_;
   Close close_;
+  Task before_response_;
   HttpParser parser_;
   std::string out_;
   std::size_t written_ = 0;
+  std::shared_ptr<HttpBodyStream> stream_;
+  std::uint64_t unstreamed_ = 0;  ///< The bytes that `stream_` has yet to produce.
   bool answering_ = false;
   bool keep_alive_ = true;
   bool bodiless_ = false;
@@ -145,9 +169,23 @@ struct HttpListener::State {
     if (peer.family() != AF_UNIX) tune_link(fd);
     const auto made = std::make_shared<HttpConnection>(
         loop, fd, peer.is_loopback(), handler,
-        [this](const std::shared_ptr<HttpConnection>& gone) { std::erase(connections, gone); });
+        [this](const std::shared_ptr<HttpConnection>& gone) { std::erase(connections, gone); },
+        [this] { limit_unread(); });
     connections.push_back(made);
     made->start();
+  }
+
+  /// Closes the connections that hold the most, so a stream with its small parts goes last.
+  void limit_unread() {
+    std::size_t held = 0;
+    for (const auto& connection : connections) held += connection->held_bytes();
+    while (held > unread_bytes_max) {
+      const std::shared_ptr<HttpConnection> largest =
+          *std::ranges::max_element(connections, {}, &HttpConnection::held_bytes);
+      held -= largest->held_bytes();
+      if (held <= unread_bytes_max) break;
+      largest->make_way();
+    }
   }
 
   EventLoop& loop;

@@ -65,9 +65,10 @@ bool names_loopback(std::string_view host) {
 }
 
 std::string encode_response(const HttpResponse& response, bool keep_alive) {
+  const std::uint64_t size = response.stream ? response.stream->size() : response.body.size();
   std::string out = "HTTP/1.1 " + std::to_string(response.status) + " " + reason(response.status) +
                     "\r\nContent-Type: " + response.content_type +
-                    "\r\nContent-Length: " + std::to_string(response.body.size());
+                    "\r\nContent-Length: " + std::to_string(size);
   if (!response.allow.empty()) out += "\r\nAllow: " + response.allow;
   for (const auto& [name, value] : response.headers) {
     out.append("\r\n").append(name).append(": ").append(value);

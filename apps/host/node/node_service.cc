@@ -14,6 +14,7 @@
 #include "apps/host/node/object_state.h"
 #include "apps/host/node/object_verify.h"
 #include "apps/host/node/recovery_monitor.h"
+#include "apps/host/node/state_exports.h"
 
 namespace parley {
 namespace {
@@ -193,7 +194,8 @@ void NodeService::serve_state(const InstanceRoute& instance, const HttpRequest& 
                                          " does not keep a single log for the whole object"));
   }
   if (request.method == "GET") {
-    return read_object_state(objects_.service(), instance, std::move(respond));
+    if (exports_ == nullptr) exports_ = std::make_shared<StateExports>(objects_.service());
+    return exports_->serve(instance.id, request.query, std::move(respond));
   }
   write_object_state(objects_.service(), instance, request.body, std::move(respond));
 }

@@ -5,81 +5,59 @@
 #include <utility>
 
 #include "apps/host/node/object_call.h"
+#include "apps/service/transfer/branch_call.h"
+#include "apps/service/transfer/upload_sweeper.h"
 #include "core/objects/session_object.h"
 
 namespace parley {
 namespace {
 
-constexpr Duration state_time_max = 60s;  // Of a large state.
+/// The first piece of an export may prove that the whole would be charged more than the quota.
+bool is_known_to_exceed(const SessionObject& initial, const ObjectStatus& status,
+                        const StatePiece& piece) {
+  const bool begins_upload = piece.offset == 0 && piece.bytes.size() < piece.size;
+  if (!begins_upload || initial.managed() == nullptr || status.memory_quota == 0) return false;
+  const WatchedCall call{initial.watch(), PluginEvent::Copy};
+  const std::unique_ptr<Object> empty = initial.inner().clone();
+  auto& managed = dynamic_cast<ManagedObject&>(*empty);
+  managed.set_cluster_version(status.cluster_version);
+  managed.set_memory_quota(status.memory_quota);
+  return managed.import_sized(single_part(piece.bytes), piece.size) == ImportResult::OverQuota;
+}
 
-/// One attempt of a method that is the engine's own: pull, invoke, push. A state is
-/// larger than a message, so that no other node can answer for this one.
-class Attempt : public std::enable_shared_from_this<Attempt> {
- public:
-  using Respond = std::function<void(HttpResponse response)>;
-
-  Attempt(ObjectService& objects, InstanceId instance, Bytes method, Respond respond)
-      : tables_(objects.tables()),
-        objects_(objects),
-        instance_(instance),
-        method_(std::move(method)),
-        respond_(std::move(respond)) {}
-
-  void run() {
-    ask(port_pull, encode_call(PullCall{}), [self = shared_from_this()](const Outcome& pulled) {
-      const Branch branch = pulled.branch;
-      self->ask(port_invoke, encode_call(InvokeCall{branch, std::move(self->method_), false}),
-                [self, branch](const Outcome&) {
-                  self->ask(port_push, encode_call(PushCall{branch}),
-                            [self](const Outcome& pushed) { self->succeed(pushed.value); });
-                });
-    });
-  }
-
- private:
-  /// Calls `then` with an outcome that is Ok; any other is the answer.
-  void ask(PortId port, Bytes call, std::function<void(const Outcome&)> then) {
-    objects_.submit(
-        {instance_, port, std::move(call), state_time_max},
-        [self = shared_from_this(), port, then = std::move(then)](const ServiceAnswer& answer) {
-          const std::optional<SharedBytes>& value = answer.value;
-          const auto outcome = value ? decode_outcome(*value) : std::nullopt;
-          if (outcome && outcome->kind == OutcomeKind::Ok) return then(*outcome);
-          self->fail(port, value);
-        });
-  }
-
-  void succeed(ByteView result) {
-    respond_({.content_type = "application/octet-stream", .body = std::string{text_of(result)}});
-  }
-
-  void fail(PortId port, const std::optional<SharedBytes>& value) {
-    respond_(outcome_response(
-        *tables_.objects[instance_.value - 1u], port, false, value,
-        [this](PrincipalId who) { return tables_.deployment.principals.at(who.value).name; }));
-  }
-
-  const Tables& tables_;
-  ObjectService& objects_;
-  InstanceId instance_;
-  Bytes method_;
-  Respond respond_;
-};
+HttpResponse upload_response(const UploadAnswer& answer) {
+  return {.content_type = "application/octet-stream", .body = std::string{text_of(encode(answer))}};
+}
 
 }  // namespace
-
-void read_object_state(ObjectService& objects, const InstanceRoute& instance,
-                       std::function<void(HttpResponse)> respond) {
-  std::make_shared<Attempt>(objects, instance.id, read_state_method(), std::move(respond))->run();
-}
 
 void write_object_state(ObjectService& objects, const InstanceRoute& instance,
                         std::string_view piece, std::function<void(HttpResponse)> respond) {
   const std::optional<StatePiece> decoded = decode_state_piece(view_of(piece));
   if (!decoded) return respond(json_failure(400, "expected a chunk of an object's state"));
-  std::make_shared<Attempt>(objects, instance.id, replace_state_method(*decoded),
-                            std::move(respond))
-      ->run();
+  const InstanceId id = instance.id;
+  const auto& initial =
+      dynamic_cast<const SessionObject&>(*objects.tables().objects[id.value - 1U]);
+  if (const ObjectStatus status = objects.status(id);
+      is_known_to_exceed(initial, status, *decoded)) {
+    return respond(upload_response({UploadAnswer::Kind::OverQuota, status.memory_quota}));
+  }
+  const auto answered = [&objects, id, upload = decoded->upload,
+                         done = std::move(respond)](const ServiceAnswer& answer) {
+    const Tables& tables = objects.tables();
+    const std::optional<Outcome> pushed = successful_outcome(answer);
+    if (!pushed) {
+      return done(outcome_response(
+          *tables.objects[id.value - 1U], port_push, false, answer.value,
+          [&](PrincipalId who) { return tables.deployment.principals.at(who.value).name; }));
+    }
+    const std::optional<UploadAnswer> taken = decode_upload_answer(pushed->value);
+    if (!taken) return done(json_failure(500, "the backend's reply is malformed"));
+    objects.supervisor_of(id)->sweeper()->on_piece(
+        {upload, taken->kind == UploadAnswer::Kind::More ? taken->have : 0});
+    done(upload_response(*taken));
+  };
+  call_on_branch(objects, id, replace_state_method(*decoded), answered);
 }
 
 bool has_whole_state(const Tables& tables, const InstanceRoute& instance) {

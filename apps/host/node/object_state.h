@@ -3,7 +3,7 @@
 // The whole state of an object, as bytes, out of a running deployment and into one:
 // what `parley objects export` and `import` ask of a node.
 //
-//   GET  /objects/NAME/state     the state, read like any other value
+//   GET  /objects/NAME/state     state_exports.h
 //   POST /objects/NAME/state     one StatePiece; answered with an UploadAnswer
 #pragma once
 
@@ -18,9 +18,7 @@ namespace parley {
 
 /// Calls `respond` once. Precondition: this node hosts the instance, whose backend
 /// keeps a log of the whole object.
-void read_object_state(ObjectService& objects, const InstanceRoute& instance,
-                       std::function<void(HttpResponse response)> respond);
-/// The same; `piece` is an encoded StatePiece.
+/// `piece` is an encoded StatePiece.
 void write_object_state(ObjectService& objects, const InstanceRoute& instance,
                         std::string_view piece, std::function<void(HttpResponse response)> respond);
 

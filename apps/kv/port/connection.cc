@@ -157,7 +157,10 @@ void Connection::answer(std::optional<ByteView> value) {
   const std::size_t reserved = replies_.bytes();
   end_call();
   session_.answer(value);
-  if (session_.downloads()) restart_timer();
+  if (session_.downloads()) {
+    restart_timer();
+    owner_.on_download(self);
+  }
   if (const std::size_t unread = charged(unread_bytes()); unread > reserved) {
     replies_.excuse(unread - reserved);
     replies_.set(unread);

@@ -21,6 +21,7 @@
 #include "apps/kv/client_services.h"
 #include "apps/kv/port/cluster_view.h"
 #include "apps/kv/port/connection.h"
+#include "apps/kv/port/download_watch.h"
 #include "apps/kv/port/port_metrics.h"
 #include "apps/kv/served_by_node.h"
 #include "apps/service/resp_settings.h"
@@ -184,6 +185,9 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
   void submit(const std::shared_ptr<Connection>& connection, Ask ask) override {
     router().submit(connection, std::move(ask));
   }
+  void on_download(const std::shared_ptr<Connection>& connection) override {
+    downloads_.add(connection, parts_.objects.status(facts_.instance));
+  }
   void on_gone(const Connection& connection) override { connections_.erase(connection.id()); }
   const TlsIdentity* tls() const override { return tls_.get(); }
   ClientBuffers& buffers() override { return buffers_; }
@@ -237,6 +241,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
   PortMetrics metrics_;
   PortStatus counted_before_{};  ///< The last CONFIG RESETSTAT.
   ClientBuffers buffers_;
+  DownloadWatch downloads_{parts_.loop, facts_.node};
   Acceptor acceptor_;
   SteadyClock::time_point started_ = SteadyClock::now();
   std::uint64_t last_id_ = 0;

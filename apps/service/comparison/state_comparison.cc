@@ -86,6 +86,8 @@ void StateComparison::poll() {
   if (round_.is_running) return;
   const bool is_requested = serve_verifications();
   if (now < next_mark_at_) return;
+  // A copy that holds the pieces of an import would keep them in memory beside the new state.
+  if (!is_requested && marks_.upload.have > 0 && !entry().is_byzantine()) return;
   if (is_requested ||
       (can_verify() && replicas().size() > 1 && schedule_.is_due(now, situation()))) {
     log_mark();

@@ -12,15 +12,9 @@
 #include "plugins/object/kv/kv.h"
 #include "plugins/object/kv/quota.h"
 #include "tests/support/repetitions.h"
+#include "tests/unit/budget/allocations.h"
 #include "tests/unit/budget/command_examples.h"
 #include "tests/unit/kv/fake_store.h"
-
-namespace {
-
-std::size_t allocated_now = 0;
-std::size_t allocated_peak = 0;
-
-}  // namespace
 
 void* operator new(std::size_t size) {
   void* const block = std::malloc(size);
@@ -47,13 +41,6 @@ constexpr std::size_t elements = 10'000;
 constexpr std::size_t kibibyte = 1'024;
 /// For what does not depend on the arguments, such as the copied path of a tree.
 constexpr std::size_t overhead = 48 * kibibyte;
-
-template <class Run>
-std::size_t peak_of(Run&& run) {
-  const std::size_t before = allocated_peak = allocated_now;
-  run();
-  return allocated_peak - before;
-}
 
 Store& store() {
   static Store shared{elements};

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Tells when a node must give up the clones of its state that exports hold. A clone costs nothing
+// at first, and then keeps the old version of all that clients change. The guard watches the memory
+// of the whole process, so the clones of snapshots and comparisons count too, for any object.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+
+namespace parley {
+
+/// An amount or a limit of each kind of memory, in bytes.
+struct ProcessMemory {
+  std::uint64_t resident = 0;
+  std::uint64_t mapped = 0;
+};
+
+class CopyGuard {
+ public:
+  static constexpr std::chrono::milliseconds poll_interval{10};
+
+  /// Starts to watch this process. `quota` is 0 if the object has none.
+  CopyGuard(std::uint64_t quota, std::uint64_t used);
+  CopyGuard(std::uint64_t quota, std::uint64_t used, ProcessMemory start, ProcessMemory limit);
+
+  /// Whether the process has grown by a whole further copy of a full store, or has grown to near
+  /// its limit.
+  bool is_exceeded() const;
+  bool is_exceeded_by(ProcessMemory now) const;
+
+ private:
+  ProcessMemory ceiling_;
+};
+
+}  // namespace parley

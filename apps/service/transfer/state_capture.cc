@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/service/transfer/state_capture.h"
+
+#include "apps/service/encoded_call.h"
+#include "apps/service/transfer/branch_call.h"
+#include "core/objects/engine.h"
+
+namespace parley {
+namespace {
+
+constexpr Duration capture_retry_pause = 100ms;
+/// From the start of a capture: until when a mark is tried again, and until the replica must have
+/// applied it.
+constexpr Duration capture_retry_time = 2s;
+constexpr Duration capture_time_max = 8s;
+
+}  // namespace
+
+StateCapture::StateCapture(ObjectService& objects, InstanceId object)
+    : objects_(objects),
+      object_(object),
+      supervisor_(*objects.supervisor_of(object)),
+      marks_(*supervisor_.engine().marks()),
+      began_(objects.driver().now()) {}
+
+StateCapture::~StateCapture() {
+  marks_.awaited = 0;
+  marks_.exported.reset();
+}
+
+const SessionObject& StateCapture::state() const {
+  return dynamic_cast<const SessionObject&>(*marks_.exported);
+}
+
+StateCapture::Progress StateCapture::poll() {
+  const bool fetches = supervisor_.is_byzantine();
+  if (fetches ? !supervisor_.engine().takes_calls() : !objects_.follows_log(object_))
+    return Progress::NoReplica;
+  const Duration now = objects_.driver().now();
+  if (*mark_ == Mark::Committed) {
+    // Until the replica has decided the mark, the copy may be of a speculative state.
+    if (marks_.exported != nullptr && (fetches || marks_.awaited == 0)) return Progress::Captured;
+    if (now - began_ >= capture_time_max) return Progress::Lagging;
+  }
+  if (*mark_ == Mark::Failed && now >= retry_at_) {
+    if (now - began_ >= capture_retry_time) return Progress::NoQuorum;
+    retry_at_ = now + capture_retry_pause;
+    log_mark();
+  }
+  return Progress::Waiting;
+}
+
+void StateCapture::log_mark() {
+  const std::uint64_t id = objects_.driver().draw_number() | export_mark_bit;
+  marks_.awaited = id;
+  marks_.exported.reset();
+  *mark_ = Mark::InFlight;
+  if (supervisor_.is_byzantine()) {
+    // Fetching a large state takes longer than the engine waits for a mark.
+    return call_on_branch(objects_, object_, mark_method(id),
+                          [mark = mark_](const ServiceAnswer& answer) {
+                            *mark = successful_outcome(answer) ? Mark::Committed : Mark::Failed;
+                          });
+  }
+  objects_.driver().request(
+      object_, port_engine_mark, written([&](Writer& out) { out.u64(id); }), capture_time_max,
+      [mark = mark_](const std::optional<SharedBytes>& answer) {
+        const bool is_ok = answer && resp::value_if(CallResultKind::Ok, answer->view());
+        *mark = is_ok ? Mark::Committed : Mark::Failed;
+      });
+}
+
+}  // namespace parley

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Obtains a linearizable copy of an object's state on this node, whichever node leads. The node
+// logs a mark (core/objects/state_marks.h) like any forwarded write, and its replica clones itself
+// when it applies that mark. The client of a Byzantine backend applies the mark to a state that it
+// fetches. Pure: its driver supplies every input.
+#pragma once
+
+#include <memory>
+
+#include "apps/service/object_service.h"
+#include "core/objects/session_object.h"
+
+namespace parley {
+
+class StateCapture {
+ public:
+  enum class Progress : std::uint8_t { Waiting, Captured, NoQuorum, NoReplica, Lagging };
+
+  /// Precondition: the node hosts the object, whose backend keeps a single log. There is one
+  /// capture of an object at a time.
+  StateCapture(ObjectService& objects, InstanceId object);
+  ~StateCapture();
+  StateCapture(const StateCapture&) = delete;
+  StateCapture& operator=(const StateCapture&) = delete;
+
+  /// Call it every few milliseconds while it returns Waiting.
+  Progress poll();
+  /// Precondition: `poll` has returned Captured.
+  const SessionObject& state() const;
+
+ private:
+  enum class Mark : std::uint8_t { InFlight, Failed, Committed };
+
+  void log_mark();
+
+  ObjectService& objects_;
+  InstanceId object_;
+  const ReplicaSupervisor& supervisor_;
+  StateMarks& marks_;
+  Duration began_;
+  Duration retry_at_{};
+  /// Shared with the request, which may outlive the capture.
+  std::shared_ptr<Mark> mark_ = std::make_shared<Mark>(Mark::Failed);
+};
+
+}  // namespace parley
