@@ -16,6 +16,8 @@ using Json = nlohmann::json;
 constexpr Duration answer_patience = 90s;
 constexpr Duration metrics_patience = 2s;
 constexpr std::chrono::seconds patience{20};
+/// How long to wait for the end of other exports.
+constexpr std::chrono::minutes busy_patience{10};
 /// How long to wait for another leader after the current one has refused this caller.
 constexpr std::chrono::seconds remote_leader_patience{2};
 constexpr std::chrono::milliseconds pause{100};
@@ -69,18 +71,18 @@ std::optional<std::uint32_t> HttpObjectClient::cluster_version() const {
   return highest;
 }
 
-HttpAnswer HttpObjectClient::ask(std::string_view method, std::string_view what,
-                                 std::string_view body) {
+HttpAnswer HttpObjectClient::ask_in_turn(const HttpQuestion& question) {
+  const Clock::time_point busy_end = Clock::now() + busy_patience;
   Clock::time_point end = Clock::now() + patience;
   HttpAnswer last;
   HttpAnswer telling;  // Who leads says more than those who only know that it does.
   for (std::size_t tries = 1;; ++tries) {
-    Result<HttpAnswer> answer = ask_once(method, what, body);
+    Result<HttpAnswer> answer = ask_once(question);
     if (answer && refuses_caller(answer->status) && nodes_.size() > 1) {
       // It runs on another machine, or has another password. One of the others may serve.
       if (telling.status == 0) telling = *std::move(answer);
-      // A request for the members never moves the leader here, unlike an export or an import.
-      if (what == "members" && text_in(last, "owner") == nodes_[next_].name()) {
+      // A request for the members never moves the leader here, unlike an import.
+      if (question.path == "members" && text_in(last, "owner") == nodes_[next_].name()) {
         end = std::min(end, Clock::now() + remote_leader_patience);
       }
       nodes_.erase(nodes_.begin() + static_cast<std::ptrdiff_t>(next_));
@@ -90,6 +92,7 @@ HttpAnswer HttpObjectClient::ask(std::string_view method, std::string_view what,
     if (answer) {
       last = *std::move(answer);
       if (!is_worth_another_try(last.status)) return last;
+      if (text_in(last, "kind") == "busy") end = std::min(Clock::now() + patience, busy_end);
       if (telling.status == 0 || refuses_caller(telling.status) ||
           text_in(last, "kind") != "preempted")
         telling = last;
@@ -108,16 +111,16 @@ HttpAnswer HttpObjectClient::call(std::string_view words) {
     if (pulled.status != 200) return pulled;
     // The branch is one of the node that answered. A stale one never happens: a new one is pulled.
     const std::string branch = "?branch=" + text_in(pulled, "branch");
-    Result<HttpAnswer> answer = ask_once("POST", "invoke" + branch, words);
-    if (answer && answer->status == 200) answer = ask_once("POST", "push" + branch, {});
+    Result<HttpAnswer> answer = ask_once({"POST", "invoke" + branch, words});
+    if (answer && answer->status == 200) answer = ask_once({"POST", "push" + branch});
     if (!answer) return {.body = answer.error().message};
     if (text_in(*answer, "kind") != "stale" || Clock::now() > end) return *std::move(answer);
   }
 }
 
-Result<HttpAnswer> HttpObjectClient::ask_once(std::string_view method, std::string_view what,
-                                              std::string_view body) const {
-  return nodes_[next_].ask(method, path_ + std::string{what}, body, answer_patience);
+Result<HttpAnswer> HttpObjectClient::ask_once(const HttpQuestion& question) const {
+  return nodes_[next_].ask(question.method, path_ + std::string{question.path}, question.body,
+                           answer_patience, question.wants_stream);
 }
 
 /// The owner that the answer names, else the next in turn.

@@ -32,14 +32,21 @@ class HttpObjectClient {
   /// Asks one node after the other, the one that is named as the owner next, until
   /// the answer is Ok or such that asking again is of no use. The last answer; its
   /// status is 0 when nobody listened.
-  HttpAnswer ask(std::string_view method, std::string_view what, std::string_view body = {});
+  HttpAnswer ask(std::string_view method, std::string_view what, std::string_view body = {}) {
+    return ask_in_turn({method, what, body});
+  }
+  /// Like a GET with `ask`, but a successful answer has a stream in place of its body.
+  HttpAnswer download(std::string_view what) {
+    return ask_in_turn({.method = "GET", .path = what, .wants_stream = true});
+  }
   /// Pull, invoke and push of a method in words, again where another caller came between.
   /// The answer to the last one that it came to.
   HttpAnswer call(std::string_view words);
 
  private:
-  Result<HttpAnswer> ask_once(std::string_view method, std::string_view what,
-                              std::string_view body) const;
+  // The path of a question is relative to that of the object.
+  HttpAnswer ask_in_turn(const HttpQuestion& question);
+  Result<HttpAnswer> ask_once(const HttpQuestion& question) const;
   std::size_t after(const HttpAnswer& answer, std::size_t asked) const;
 
   std::string path_;

@@ -3,11 +3,9 @@
 
 #include <algorithm>
 #include <chrono>
-#include <fstream>
 #include <utility>
 
 #include "apps/host/os/memory_limits.h"
-#include "apps/parley/objects/state_file.h"
 #include "apps/parley/progress_line.h"
 #include "core/api/convertible_object.h"
 #include "core/api/managed_object.h"
@@ -18,7 +16,7 @@ namespace {
 
 constexpr std::size_t rdb_part_size = std::size_t{1} << 20;
 
-/// A compressed file can stand for much more data than it has bytes. The converted state and its
+/// A compressed file can stand for much more data than it has bytes. A converted key and its
 /// export are in memory together.
 std::uint64_t converted_size_max() {
   const MemoryLimits found = read_memory_limits();
@@ -27,36 +25,32 @@ std::uint64_t converted_size_max() {
          2;
 }
 
-Result<std::string> read_rdb_bytes(const std::filesystem::path& path) {
-  std::error_code failure;
-  const std::uintmax_t size = std::filesystem::file_size(path, failure);
-  if (!failure && size > converted_size_max()) {
-    return Error{ErrorCode::Configuration,
-                 path.string() + ": the file is larger than half of this machine's memory"};
-  }
-  std::string bytes(failure ? 0 : size, '\0');
-  std::ifstream in{path, std::ios::binary};
-  in.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-  if (failure || !in) return Error{ErrorCode::Io, path.string() + ": cannot be read"};
-  return bytes;
-}
-
 std::uint64_t system_time_ms() {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   return static_cast<std::uint64_t>(
       std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
 }
 
-}  // namespace
-
-bool is_rdb_file(const std::filesystem::path& path) {
-  // Reading from a pipe here would take its first bytes away from the reader of exports.
-  std::error_code failure;
-  if (!std::filesystem::is_regular_file(path, failure)) return false;
-  std::string start(5, '\0');
-  std::ifstream{path, std::ios::binary}.read(start.data(), 5);
-  return start == "REDIS";
+/// For an object that converts only whole files.
+Result<std::string> convert_whole_file(const NextPart& next, ManagedObject& object,
+                                       SortedParts& out) {
+  const std::uint64_t size_max = converted_size_max();
+  Bytes bytes;
+  for (ByteView part = next(); !part.empty(); part = next()) {
+    Writer{bytes}.raw(part);
+    if (bytes.size() <= size_max) continue;
+    return Error{ErrorCode::Configuration, "the file is larger than half of this machine's memory"};
+  }
+  object.set_cluster_version(cluster_version_supported);
+  Result<std::string> summary =
+      dynamic_cast<ConvertibleObject&>(object).read_foreign_file(bytes, system_time_ms());
+  bytes.clear();
+  object.export_snapshot(bytes);
+  out.add({}, std::move(bytes));
+  return summary;
 }
+
+}  // namespace
 
 std::optional<RdbConverter> RdbConverter::of(std::unique_ptr<Object> empty) {
   const auto* const convertible = dynamic_cast<const ConvertibleObject*>(empty.get());
@@ -68,39 +62,41 @@ std::optional<RdbConverter> RdbConverter::of(std::unique_ptr<Object> empty) {
   return RdbConverter{std::move(empty)};
 }
 
-Result<RdbConverter::Converted> RdbConverter::read(const std::filesystem::path& path) const {
+Result<std::string> RdbConverter::read(ImportInput& input, std::uint32_t cluster_version,
+                                       SortedParts& out) const {
   const std::unique_ptr<Object> object = empty_->clone();
   auto& managed = dynamic_cast<ManagedObject&>(*object);
   managed.set_memory_quota(converted_size_max());
-  Result<std::string> summary = with_progress("reading the file", [&]() -> Result<std::string> {
-    const Result<std::string> bytes = read_rdb_bytes(path);
-    if (!bytes) return bytes.error();
-    Result<std::string> read = dynamic_cast<ConvertibleObject&>(*object).read_foreign_file(
-        view_of(*bytes), system_time_ms());
-    if (read) return read;
-    return Error{read.error().code,
-                 path.string() + ": " + read.error().message + "; nothing was imported"};
-  });
-  if (!summary) return summary.error();
-  Converted converted{.state = {}, .summary = std::move(*summary)};
-  managed.export_snapshot(converted.state);
-  return converted;
+  managed.set_cluster_version(cluster_version);
+  const ProgressLine progress{"reading the file"};
+  const NextPart next = [&] { return out.status() ? input.read(rdb_part_size) : ByteView{}; };
+  const auto streamed = dynamic_cast<const ConvertibleObject&>(*object).convert_foreign_file(
+      next, system_time_ms(),
+      [&](std::string order, Bytes part) { out.add(std::move(order), std::move(part)); });
+  Result<std::string> summary = streamed ? *streamed : convert_whole_file(next, managed, out);
+  if (!input.status()) return input.status().error();
+  if (!out.status()) return out.status().error();
+  if (summary) return summary;
+  return Error{summary.error().code,
+               input.path() + ": " + summary.error().message + "; nothing was imported"};
 }
 
-Result<std::uint64_t> RdbConverter::write(const std::filesystem::path& path, ByteView state) const {
+Result<std::uint64_t> RdbConverter::write(const NextPart& state, ExportOutput& out) const {
   const std::unique_ptr<Object> object = empty_->clone();
-  if (!object->restore(state)) {
-    return Error{ErrorCode::Configuration,
-                 "the object's state cannot be read; use the release that the nodes run"};
+  if (!object->restore_parts(state)) {
+    return Error{
+        ErrorCode::Configuration,
+        "the object's state is incomplete or cannot be read; use the release that the nodes run"};
   }
   const auto writer = dynamic_cast<const ConvertibleObject&>(*object).foreign_file_writer();
   std::uint64_t size = 0;
-  const Status written = write_export_file(path, [&](Bytes& part) {
-    const bool more = writer->write_part(rdb_part_size, part);
+  for (bool more = true; more && out.status();) {
+    Bytes part;
+    more = writer->write_part(rdb_part_size, part);
+    out.write(part);
     size += part.size();
-    return more;
-  });
-  if (!written) return written.error();
+  }
+  if (!out.status()) return out.status().error();
   return size;
 }
 

@@ -5,32 +5,31 @@
 #pragma once
 
 #include <cstdint>
-#include <filesystem>
 #include <memory>
 #include <optional>
 #include <string>
 
+#include "apps/parley/objects/export_output.h"
+#include "apps/parley/objects/sorted_parts.h"
 #include "core/api/object.h"
 #include "core/base/result.h"
 
 namespace parley {
 
-/// Whether the file begins as an RDB file does.
-bool is_rdb_file(const std::filesystem::path& path);
+/// How every RDB file begins.
+inline constexpr std::string_view rdb_magic = "REDIS";
 
 class RdbConverter {
  public:
-  struct Converted {
-    Bytes state;
-    std::string summary;
-  };
-
   /// Takes a new instance of the object. nullopt: it does not know the format.
   static std::optional<RdbConverter> of(std::unique_ptr<Object> empty);
 
-  Result<Converted> read(const std::filesystem::path& path) const;
-  /// Writes the file whole or not at all, and returns its size.
-  Result<std::uint64_t> write(const std::filesystem::path& path, ByteView state) const;
+  /// Converts the file into an export for an object at that cluster version. Returns a summary.
+  Result<std::string> read(ImportInput& input, std::uint32_t cluster_version,
+                           SortedParts& out) const;
+  /// Converts the export of a node that cannot do so itself, and returns the size of the file. The
+  /// whole state is in memory meanwhile.
+  Result<std::uint64_t> write(const NextPart& state, ExportOutput& out) const;
 
  private:
   explicit RdbConverter(std::unique_ptr<Object> empty) : empty_(std::move(empty)) {}

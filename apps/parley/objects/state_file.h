@@ -7,32 +7,48 @@
 //          state:bytes sha256:32      (of all before it; text and bytes: size:varint, content)
 #pragma once
 
-#include <filesystem>
-#include <functional>
 #include <string>
 
-#include "core/base/bytes.h"
-#include "core/base/result.h"
+#include "apps/host/keys/sha256_stream.h"
+#include "apps/parley/objects/export_output.h"
+#include "apps/parley/objects/import_input.h"
+#include "core/api/part_reader.h"
 
 namespace parley {
 
-struct StateFile {
+struct StateFileHead {
   std::string type;        ///< The object's plugin.
   std::string object;      ///< Its name.
   std::string deployment;  ///< Where it comes from.
-  Bytes state;             ///< As the object's snapshot.
+  std::uint64_t size = 0;  ///< Of the state.
 };
 
-Bytes encode_state_file(const StateFile& file);
-/// The error, BadSource, says what was expected and found.
-Result<StateFile> decode_state_file(ByteView bytes);
+/// Copies the parts. The error is Unavailable if they are not exactly `size` bytes.
+Status copy_export(const NextPart& next, std::uint64_t size, ExportOutput& out);
+/// The same as a state file, which gets its checksum only if the state is complete.
+Status write_state_file(const StateFileHead& head, const NextPart& next, ExportOutput& out);
 
-/// Whole or not at all: written aside, then renamed.
-Status write_state_file(const std::filesystem::path& path, const StateFile& file);
-Result<StateFile> read_state_file(const std::filesystem::path& path);
+class StateFileReader final : public ImportedState {
+ public:
+  /// The input outlives the reader.
+  explicit StateFileReader(ImportInput& input) : input_(input) {}
 
-/// Like write_state_file, for any content. `next` appends a part, and returns false with the last.
-Status write_export_file(const std::filesystem::path& path,
-                         const std::function<bool(Bytes& part)>& next);
+  /// Call it first. An error of the kind BadSource says what was expected and found.
+  Status read_head();
+  const StateFileHead& head() const { return head_; }
+
+  std::uint64_t size() const override { return head_.size; }
+  Result<ByteView> read(std::size_t size) override;
+  bool rewind() override { return input_.rewind() && read_head(); }
+
+ private:
+  Error malformed(const std::string& expected, const std::string& found) const;
+  Error damaged() const { return malformed("a valid checksum", "a damaged or truncated file"); }
+
+  ImportInput& input_;
+  StateFileHead head_;
+  std::uint64_t left_ = 0;
+  Sha256Stream hash_;
+};
 
 }  // namespace parley

@@ -11,8 +11,10 @@
 #include "apps/parley/objects/state_file.h"
 #include "apps/parley/stores/node_directory.h"
 #include "apps/parley/stores/salvaged_state.h"
+#include "apps/service/transfer/export_parts.h"
 #include "apps/startup/failure.h"
 #include "apps/startup/opened_deployment.h"
+#include "core/api/recovered_records.h"
 #include "core/kernel/log_entry.h"
 #include "core/text/quantity.h"
 #include "core/text/suggestion.h"
@@ -22,9 +24,19 @@ namespace {
 
 namespace fs = std::filesystem;
 
-struct StoredLog {
-  StoreReport report;
-  Recovered log;
+/// A store that is opened in a temporary folder, which is removed afterwards.
+struct StoreCopy {
+  StoreCopy() = default;
+  StoreCopy(const StoreCopy&) = delete;
+  StoreCopy& operator=(const StoreCopy&) = delete;
+  ~StoreCopy() {
+    store.reset();
+    std::error_code ignored;
+    if (!folder.empty()) fs::remove_all(folder, ignored);
+  }
+
+  fs::path folder;
+  std::unique_ptr<Store> store;
 };
 
 Status check_backend(const ObjectEntry& object, bool committed_only) {
@@ -65,8 +77,7 @@ Status check_record(const NodeDirectory& directory, const ObjectEntry& object,
                   found.instance, found.type, found.backend, found.store)};
 }
 
-Result<Recovered> read_copy(const StoreFactory& factory, const Config& config, const fs::path& from,
-                            const fs::path& copy, InstanceId instance) {
+Status copy_store_files(const fs::path& from, const fs::path& copy) {
   std::error_code failure;
   for (fs::directory_iterator file{from, failure}; !failure && file != fs::directory_iterator{};) {
     const fs::path to = copy / file->path().filename();
@@ -80,36 +91,35 @@ Result<Recovered> read_copy(const StoreFactory& factory, const Config& config, c
     return Error{ErrorCode::Io,
                  from.string() + ": cannot copy to " + copy.string() + ": " + failure.message()};
   }
-  Result<std::unique_ptr<Store>> store = factory.open_damaged(copy, config);
-  if (!store) return store.error();
-  return (*store)->recover(instance);
+  return {};
 }
 
-/// Copies the store to a temporary folder next to the export, and reads one log from the copy.
-Result<StoredLog> read_stored_log(const StoreFactory& factory, const Config& config,
-                                  const fs::path& store, const fs::path& file,
-                                  InstanceId instance) {
-  Result<StoreReport> report = factory.inspect(store, config);
-  if (!report) return report.error();
-  std::string copy = file.string() + ".copy.XXXXXX";
-  if (::mkdtemp(copy.data()) == nullptr) {
-    return Error{ErrorCode::Io, file.string() + ": cannot be written: " + std::strerror(errno)};
-  }
-  Result<Recovered> log = read_copy(factory, config, store, copy, instance);
+/// Copies the store next to the export, or to TMPDIR if the export goes to a pipe.
+Status open_copy(const StoreFactory& factory, const Config& config, const fs::path& store,
+                 const fs::path& file, StoreCopy& copy) {
   std::error_code ignored;
-  fs::remove_all(copy, ignored);
-  if (!log) return log.error();
-  return StoredLog{std::move(*report), std::move(*log)};
+  const fs::path beside = is_stream_path(file) ? fs::temp_directory_path(ignored) / "parley" : file;
+  std::string folder = beside.string() + ".copy.XXXXXX";
+  if (::mkdtemp(folder.data()) == nullptr) {
+    return Error{ErrorCode::Io, beside.string() + ": cannot be written: " + std::strerror(errno)};
+  }
+  copy.folder = folder;
+  if (Status copied = copy_store_files(store, copy.folder); !copied) return copied;
+  Result<std::unique_ptr<Store>> opened = factory.open_damaged(copy.folder, config);
+  if (!opened) return opened.error();
+  copy.store = std::move(*opened);
+  return {};
 }
 
-void print_limits(const StoreReport& report) {
-  fmt::print("The export may lack:\n");
+void print_limits(std::FILE* to, const StoreReport& report) {
+  fmt::print(to, "The export may lack:\n");
   if (report.condition == StoreReport::Condition::Damaged) {
-    fmt::print("  - every write after the damage in this store: {}\n", report.detail);
+    fmt::print(to, "  - every write after the damage in this store: {}\n", report.detail);
   } else if (report.condition == StoreReport::Condition::TornTail) {
-    fmt::print("  - the last append of this store: {}\n", report.detail);
+    fmt::print(to, "  - the last append of this store: {}\n", report.detail);
   }
   fmt::print(
+      to,
       "  - writes that other members acknowledged without this node, while it was down, cut off\n"
       "    or behind. If several directories survive, salvage each and compare them.\n");
 }
@@ -133,27 +143,29 @@ Result<SalvagedState> salvage_state(const SalvageRequest& request, const Tables&
                      object.store.name + ", found no such store"};
   }
   if (Status same = check_recorded_code(store / "..", tables, object); !same) return same.error();
-  Result<StoredLog> stored = read_stored_log(*tables.catalogue->store(object.store.name),
-                                             object.store.config, store, request.file, instance);
+  const StoreFactory& factory = *tables.catalogue->store(object.store.name);
+  const Result<StoreReport> inspected = factory.inspect(store, object.store.config);
+  if (!inspected) return inspected.error();
+  StoreCopy copy;
+  if (Status opened = open_copy(factory, object.store.config, store, request.file, copy); !opened)
+    return opened.error();
+  const bool has_registers = object.backend.name == "caspaxos";
+  Result<Recovered> stored =
+      has_registers ? copy.store->recover(instance) : copy.store->recover_as_stream(instance);
   if (!stored) return stored.error();
-  report = stored->report;
-  Unwrapped own = unwrap(stored->log, instance, PrincipalId{0},
-                         static_cast<std::uint32_t>(tables.deployment.principals.size()));
-  stored->log = {};
-  Recovered& log = own.recovered;
-  // A node that waits for the repair of its log has an empty record for each lost one.
-  const auto gap =
-      std::ranges::find_if(log.records, [](const auto& each) { return each.bytes.empty(); });
-  if (gap != log.records.end()) {
-    report = {StoreReport::Condition::Damaged, fmt::format("record {} was lost", gap->index.value)};
-    log.records.erase(gap, log.records.end());
+  report = *inspected;
+  Recovered log = unwrap(std::exchange(*stored, {}), instance, PrincipalId{0},
+                         static_cast<std::uint32_t>(tables.deployment.principals.size()))
+                      .recovered;
+  if (const std::optional<LogIndex> lost = cut_at_lost_record(log)) {
+    report = {StoreReport::Condition::Damaged, fmt::format("record {} was lost", lost->value)};
   }
-  if (log.records.empty() && log.snapshot_chunks.empty()) {
+  if (!RecoveredRecords{log}.next() && log.snapshot_chunks.empty()) {
     return Error{ErrorCode::BadSource, store.string() + ": no data of " + object.name + " is left"};
   }
   const Object& initial = *tables.objects[number];
-  return object.backend.name == "caspaxos" ? salvage_registers(log, initial)
-                                           : salvage_log(log, initial, request.committed_only);
+  return has_registers ? salvage_registers(log, initial)
+                       : salvage_log(log, initial, request.committed_only);
 }
 
 }  // namespace
@@ -181,17 +193,20 @@ int salvage_object(const SalvageRequest& request) {
     if (!report.detail.empty()) error.message += "\n" + report.detail;
     return fail(error);
   }
-  const std::size_t size = salvaged->state.size();
-  const Status written =
-      write_state_file(request.file, {.type = deployment.objects[number].object.name,
-                                      .object = *named,
-                                      .deployment = deployment.name,
-                                      .state = std::move(salvaged->state)});
+  ExportParts parts{dynamic_cast<const SessionObject&>(*salvaged->state)};
+  while (parts.measure_part()) {
+  }
+  ExportOutput out{request.file};
+  Status written = write_state_file(
+      {deployment.objects[number].object.name, *named, deployment.name, parts.size()},
+      [&] { return parts.next(); }, out);
+  if (written) written = out.commit();
   if (!written) return fail(written.error());
-  fmt::print("{}: object {} salvaged from {}, {}\n", request.file.string(), *named,
-             request.directory.string(), quantity(size, "byte"));
-  for (const std::string& note : salvaged->notes) fmt::print("{}\n", note);
-  print_limits(report);
+  std::FILE* const to = report_stream_for(request.file);
+  fmt::print(to, "{}: object {} salvaged from {}, {}\n", request.file.string(), *named,
+             request.directory.string(), quantity(parts.size(), "byte"));
+  for (const std::string& note : salvaged->notes) fmt::print(to, "{}\n", note);
+  print_limits(to, report);
   return exit_code::ok;
 }
 

@@ -17,23 +17,55 @@ Error unreadable(const std::string& what) {
   return {ErrorCode::BadSource, what + " is incomplete or malformed, so no state can be rebuilt"};
 }
 
+/// The records of a stream before one of them.
+class LogPrefix final : public RecordStream {
+ public:
+  LogPrefix(std::shared_ptr<const RecordStream> whole, LogIndex end)
+      : whole_(std::move(whole)), end_(end) {}
+
+  std::unique_ptr<Cursor> open() const override { return std::make_unique<PrefixCursor>(*this); }
+  LogIndex last() const override { return LogIndex{end_.value - 1}; }
+
+ private:
+  class PrefixCursor final : public Cursor {
+   public:
+    explicit PrefixCursor(const LogPrefix& log) : whole_(log.whole_->open()), end_(log.end_) {}
+    std::optional<Record> next() override {
+      const std::optional<Record> record = whole_->next();
+      return record && record->index < end_ ? record : std::nullopt;
+    }
+
+   private:
+    std::unique_ptr<Cursor> whole_;
+    LogIndex end_;
+  };
+
+  std::shared_ptr<const RecordStream> whole_;
+  LogIndex end_;
+};
+
 /// Checks what LogReplica::recover asserts: a damaged store may lack a part of the snapshot.
 Status check_replayable(const Recovered& log, const Object& initial) {
-  Bytes image;
-  for (const Recovered::Record& kept : log.records) {
-    const std::optional<LogRecord> record = decode_log_record(kept.bytes, {});
-    if (!record) return unreadable("record " + std::to_string(kept.index.value));
-    const auto* part = std::get_if<ImageRecord>(&*record);
-    if (part == nullptr || part->after != log.snapshot_index) continue;
-    image.insert(image.end(), part->part.view().begin(), part->part.view().end());
+  std::optional<LogIndex> first;
+  RecoveredRecords all{log};
+  while (const std::optional<RecordStream::Record> kept = all.next()) {
+    first = first.value_or(kept->index);
+    if (!decode_log_record(kept->bytes, {}))
+      return unreadable("record " + std::to_string(kept->index.value));
   }
   if (log.snapshot_chunks.empty()) {
-    const bool from_start = log.records.empty() || log.records.front().index.value == 1;
-    return from_start ? Status{} : unreadable("the snapshot");
+    return !first || first->value == 1 ? Status{} : unreadable("the snapshot");
   }
-  const std::optional<StateImage> whole = decode_image(image, {});
+  RecoveredRecords records{log};
+  const auto next_part = [&]() -> ByteView {
+    while (const std::optional<RecordStream::Record> record = records.next()) {
+      const std::optional<ImageRecordView> image = view_image_record(record->bytes);
+      if (image && image->after == log.snapshot_index && !image->part.empty()) return image->part;
+    }
+    return {};
+  };
   const bool sound =
-      decode_head(join(log.snapshot_chunks)) && whole && initial.clone()->restore(whole->object);
+      decode_head(join(log.snapshot_chunks)) && restore_image(next_part, {}, *initial.clone());
   return sound ? Status{} : unreadable("the snapshot");
 }
 
@@ -66,6 +98,19 @@ CommandReply run_at_time_zero(Object& object, std::vector<std::string> arguments
 
 }  // namespace
 
+/// A node that waits for the repair of its log has an empty record for each lost one.
+std::optional<LogIndex> cut_at_lost_record(Recovered& log) {
+  RecoveredRecords records{log};
+  while (const std::optional<RecordStream::Record> record = records.next()) {
+    if (!record->bytes.empty()) continue;
+    const LogIndex lost = record->index;
+    std::erase_if(log.records, [&](const Recovered::Record& each) { return each.index >= lost; });
+    if (log.stream != nullptr) log.stream = std::make_shared<LogPrefix>(log.stream, lost);
+    return lost;
+  }
+  return std::nullopt;
+}
+
 Result<SalvagedState> salvage_log(const Recovered& log, const Object& initial,
                                   bool committed_only) {
   if (Status sound = check_replayable(log, initial); !sound) return sound.error();
@@ -76,7 +121,7 @@ Result<SalvagedState> salvage_log(const Recovered& log, const Object& initial,
   const EntryIndex commit = replica.commit();
   const EntryIndex last = replica.log().last();
   if (!committed_only) replica.commit_to(last, effects, [](EntryIndex, const Bytes&) {});
-  SalvagedState salvaged{replica.read(read_state_method()), {}};
+  SalvagedState salvaged{replica.state().clone(), {}};
   salvaged.notes.push_back(
       fmt::format("It holds the log up to entry {}. The node knew {} to be committed.",
                   replica.commit(), quantity(commit, "entry", "entries")));
@@ -124,7 +169,7 @@ Result<SalvagedState> salvage_registers(const Recovered& log, const Object& init
     ++keys;
   }
   return SalvagedState{
-      merged->apply(read_state_method()),
+      merged->clone(),
       {fmt::format("It holds {}, each with the value that this node accepted last, which is "
                    "not known to be committed. The keys have new versions.",
                    quantity(keys, "key")),

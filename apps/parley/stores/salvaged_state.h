@@ -13,9 +13,12 @@
 namespace parley {
 
 struct SalvagedState {
-  Bytes state;                     ///< As in an export.
+  std::unique_ptr<Object> state;   ///< With sessions.
   std::vector<std::string> notes;  ///< Sentences on what it holds.
 };
+
+/// Ends the log before the first record that its node has lost, and returns that record's index.
+std::optional<LogIndex> cut_at_lost_record(Recovered& log);
 
 /// For the backends that keep a LogReplica. `initial` is the object as its backend sees it, with
 /// sessions. `committed_only`: leave out the entries after the last recorded commit index.

@@ -37,11 +37,13 @@ void add_export(CLI::App& objects, Action& action) {
   CLI::App* verb = objects.add_subcommand("export", "Write an object's whole state to a file");
   verb->footer(
       "Examples:\n  parley objects export configs/kv.toml kv kv.state\n"
-      "  parley objects export configs/kv.toml kv dump.rdb\n\n"
+      "  parley objects export configs/kv.toml kv dump.rdb\n"
+      "  parley objects export configs/kv.toml kv - | gzip >kv.state.gz\n\n"
       "Uses the nodes that are running on this machine. If none is running, starts all of them\n"
       "for the duration of the command.");
   const auto options = add_object(*verb);
-  verb->add_option("file", options->file, "File to write")->required();
+  verb->add_option("file", options->file, "File or pipe to write; - for the standard output")
+      ->required();
   verb->add_option("--format", options->format,
                    "parley, or rdb for redis-server (default: rdb if the name ends in .rdb)")
       ->check(CLI::IsMember({"parley", "rdb"}));
@@ -60,10 +62,13 @@ void add_import(CLI::App& objects, Action& action) {
   CLI::App* verb = objects.add_subcommand("import", "Load an object's state from a file");
   verb->footer(
       "Examples:\n  parley objects import configs/kv_chain.toml kv kv.state\n"
-      "  parley objects import configs/kv.toml kv dump.rdb\n\n"
+      "  parley objects import configs/kv.toml kv dump.rdb\n"
+      "  zcat kv.state.gz | parley objects import configs/kv.toml kv -\n\n"
       "The file may come from another deployment, backend or store, or from Redis 6 or 7.");
   const auto options = add_object(*verb);
-  verb->add_option("file", options->file, "File written by `parley objects export`, or an RDB file")
+  verb->add_option(
+          "file", options->file,
+          "File written by `parley objects export`, or an RDB file; - for the standard input")
       ->required();
   verb->add_flag("--replace", options->replace,
                  "Overwrite the object's existing state, which is lost");

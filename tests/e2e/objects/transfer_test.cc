@@ -88,6 +88,74 @@ TEST_F(TransferTest, NodesThatDoNotRunAreRunMeanwhile) {
   to.stop_all();
 }
 
+/// Keys of 256 KiB each, from a small log.
+void fill_sparsely(const std::string& address, int keys) {
+  for (int i = 0; i < keys; ++i) ask(address, {"SETRANGE", "s" + std::to_string(i), "262143", "x"});
+}
+
+/// Runs a line in which `objects VERB ...` stands for that command on the cluster's store.
+Finished run_on(const ShippedCluster& cluster, const std::string& line) {
+  return run_shell("cd " + cluster.folder().string() + "; objects() { verb=$1; shift; " +
+                   parley_for("objects") + " objects $verb " + cluster.file() +
+                   " kv \"$@\"; }; { " + line + "; } 2>&1");
+}
+
+TEST_F(TransferTest, EveryMemberExportsTheLatestWriteAndTheLeaderStays) {
+  ShippedCluster cluster{"kv.toml"};
+  cluster.start_all();
+  const auto leader = [&](const char* node) {
+    const std::string info = ask(cluster.resp(node), {"INFO", "parley"}).text;
+    return info.substr(info.find("\nowner:"), 9);
+  };
+  for (const char* node : {"r1", "r2", "r3"}) {
+    const std::string value = std::string{"written-for-"} + node;
+    ask(cluster.resp("r1"), {"SET", "latest", value});
+    ask(cluster.resp(node), {"GET", "other"});
+    const std::string before = leader(node);
+    const HttpReply exported = cluster.get(node, "/objects/kv/state");
+    EXPECT_NE(exported.body.find(value), std::string::npos) << exported.body;
+    EXPECT_EQ(leader(node), before);
+  }
+  cluster.kill_hard("r2");
+  cluster.kill_hard("r3");
+  EXPECT_EQ(cluster.get("r1", "/objects/kv/state").status, 503);
+}
+
+TEST_F(TransferTest, BothFormatsPassThroughPipesAndATruncatedStreamChangesNothing) {
+  ShippedCluster cluster{"kv.toml"};
+  cluster.start_all();
+  fill_sparsely(cluster.resp("r1"), 40);  // More than the command sorts in memory.
+  const Finished exported = run_on(cluster,
+                                   "mkfifo fifo; cat fifo >rdb & objects export fifo --format rdb "
+                                   "&& wait && objects export - 2>report | cat >state");
+  ASSERT_EQ(exported.status, 0) << exported.output;
+  for (const std::string file : {"state", "rdb"}) {
+    ask(cluster.resp("r1"), {"SET", "s0", "changed"});
+    const Finished cut = run_on(cluster, "head -c -1 " + file + " | objects import - --replace");
+    EXPECT_EQ(cut.status, 65) << cut.output;
+    EXPECT_EQ(ask(cluster.resp("r2"), {"STRLEN", "s0"}).integer, 7);
+    const Finished whole = run_on(cluster, "cat " + file +
+                                               " | objects import /dev/stdin --replace && objects "
+                                               "export again.rdb && cmp rdb again.rdb");
+    EXPECT_EQ(whole.status, 0) << whole.output;
+  }
+}
+
+TEST_F(TransferTest, AnExportWhoseNodeDiesFailsAndItsOutputIsRefused) {
+  ShippedCluster cluster{"kv.toml"};
+  cluster.start_all();
+  fill_sparsely(cluster.resp("r1"), 40);
+  ASSERT_EQ(run_on(cluster, "mkfifo fifo").status, 0);
+  const std::string fifo = cluster.folder() / "fifo";
+  Process exporting{{"objects", "export", cluster.file(), "kv", fifo}, cluster.folder() / "report"};
+  std::ifstream stream{fifo};
+  stream.peek();
+  for (const char* node : {"r1", "r2", "r3"}) cluster.kill_hard(node);
+  std::ofstream{cluster.folder() / "state"} << stream.rdbuf();
+  EXPECT_EQ(exporting.wait(), 69) << exporting.output();
+  EXPECT_EQ(run_on(cluster, "objects import state --replace").status, 65);
+}
+
 TEST_F(TransferTest, ADamagedFileIsRefused) {
   ShippedCluster to{"kv.toml"};
   const std::string state = to.folder() / "kv.state";

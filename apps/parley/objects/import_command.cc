@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// `parley objects import`: checks that the input suits the object, and uploads it.
+#include <chrono>
+#include <thread>
+
+#include "apps/lang/ado/object.h"
+#include "apps/parley/objects/served_object.h"
+#include "apps/parley/objects/state_file.h"
+#include "apps/parley/objects/state_uploader.h"
+#include "apps/parley/progress_line.h"
+#include "apps/service/resp_settings.h"
+#include "core/objects/cluster_settings.h"
+#include "core/text/quantity.h"
+
+namespace parley {
+namespace {
+
+constexpr std::chrono::seconds version_patience{10};
+constexpr std::chrono::milliseconds version_pause{50};
+/// An object at this cluster version can hold every export.
+constexpr std::uint32_t version_of_exports = cluster_version_large_values;
+
+/// A state to import, and how the report names it.
+struct Imported {
+  std::unique_ptr<ImportedState> state;
+  std::string description;
+};
+
+/// The cluster version that the object gets to, as far as it matters for exports.
+std::uint32_t reachable_version(const Served& served) {
+  const bool advances =
+      is_callable(served.deployment(), served.object().name) && !served.object().is_byzantine();
+  return advances ? version_of_exports : cluster_version_baseline;
+}
+
+/// Nodes that have just started need a moment to agree on their cluster version. Until then they
+/// would refuse a state that only the newest version can hold.
+std::uint32_t await_cluster_version(Served& served) {
+  const std::uint32_t wanted = reachable_version(served);
+  const auto end = std::chrono::steady_clock::now() + version_patience;
+  for (;; std::this_thread::sleep_for(version_pause)) {
+    const std::uint32_t found = served.client().cluster_version().value_or(wanted);
+    // The first write takes an object to the baseline.
+    if (std::max(found, cluster_version_baseline) >= wanted ||
+        std::chrono::steady_clock::now() >= end)
+      return found;
+  }
+}
+
+/// Reads all of the state, into `whole` unless that is null.
+Status read_to_end(ImportedState& state, Bytes* whole) {
+  std::uint64_t left = state.size();
+  do {
+    const Result<ByteView> bytes = state.read(import_piece_size);
+    if (!bytes) return bytes.error();
+    if (whole != nullptr) Writer{*whole}.raw(*bytes);
+    left -= bytes->size();
+  } while (left > 0);
+  return {};
+}
+
+/// Finds damage before a node is involved, if the input can be read twice.
+Status check_intact(ImportedState& state) {
+  if (!state.rewind()) return {};
+  Status intact = with_progress("checking the file", [&] { return read_to_end(state, nullptr); });
+  if (intact && !state.rewind()) return Error{ErrorCode::Io, "the file cannot be read again"};
+  return intact;
+}
+
+Result<Imported> open_rdb_file(Served& served, ImportInput& input) {
+  const Result<RdbConverter> converter = served.rdb_converter();
+  if (!converter) return converter.error();
+  auto parts = std::make_unique<SortedParts>(input.path());
+  const Result<std::string> summary = converter->read(input, await_cluster_version(served), *parts);
+  if (!summary) return summary.error();
+  if (const Status intact = check_intact(*parts); !intact) return intact.error();
+  return Imported{std::move(parts), "data of " + input.path() + ": " + *summary};
+}
+
+Result<Imported> open_state_file(const Served& served, ImportInput& input) {
+  auto file = std::make_unique<StateFileReader>(input);
+  if (const Status begun = file->read_head(); !begun) return begun.error();
+  if (const Status intact = check_intact(*file); !intact) return intact.error();
+  const StateFileHead head = file->head();
+  std::string description = fmt::format("state of object {} of '{}', {}", head.object,
+                                        head.deployment, quantity(head.size, "byte"));
+  const std::string& type = served.object().object.name;
+  if (type == head.type) return Imported{std::move(file), std::move(description)};
+  const std::string mismatch = "object " + served.object().name + ": expected the state of a " +
+                               type + ", found that of a " + head.type;
+  if (!ado::is_identity(type) || !ado::is_identity(head.type))
+    return Error{ErrorCode::Configuration, mismatch};
+  // An ADO also takes the state of another version of itself, which is checked as a whole.
+  Bytes state;
+  if (const Status read = read_to_end(*file, &state); !read) return read.error();
+  const Result<Bytes> converted =
+      static_cast<const ado::AdoFactory&>(served.factory()).definition().convert(state);
+  if (!converted)
+    return Error{ErrorCode::Configuration, mismatch + ": " + converted.error().message};
+  auto parts = std::make_unique<SortedParts>(input.path());
+  parts->add({}, std::move(state));
+  parts->rewind();
+  return Imported{std::move(parts), std::move(description)};
+}
+
+/// Returns the exit code, after printing why the object is not known to be empty.
+int require_empty(Served& served) {
+  const std::string object = "object " + served.object().name;
+  if (served.is_of_application()) {
+    return fail(
+        exit_code::configuration,
+        object + ": only its application knows whether it is empty; use --replace to overwrite it");
+  }
+  const HttpAnswer now = served.client().download("state");
+  if (now.status != 200) return served.fail_with(now, "cannot read its state");
+  Bytes initial;
+  served.create()->snapshot(initial);
+  const NextPart next = [&] { return view_of(now.stream->next_part()); };
+  PartReader in{next};
+  if (now.stream->size() == initial.size() && equal(in.raw(initial.size()), initial))
+    return exit_code::ok;
+  if (!in.ok())
+    return served.fail_with({.body = "the connection was lost"}, "cannot read its state");
+  return fail(
+      exit_code::configuration,
+      object + ": expected an empty object, found existing state; use --replace to overwrite it");
+}
+
+}  // namespace
+
+int import_object(const ObjectRequest& request, const std::string& file, bool replace) {
+  const auto opening = Served::open(request);
+  if (const int* exit = std::get_if<int>(&opening)) return *exit;
+  Served& served = *std::get<std::unique_ptr<Served>>(opening);
+  ImportInput input{file};
+  const bool is_rdb = text_of(input.peek(rdb_magic.size())) == rdb_magic;
+  const Result<Imported> from =
+      is_rdb ? open_rdb_file(served, input) : open_state_file(served, input);
+  if (!from) return fail(from.error());
+  if (const Status started = served.start_unless_running(); !started) return fail(started.error());
+  if (const int exit = replace ? exit_code::ok : require_empty(served); exit != exit_code::ok)
+    return exit;
+  const bool has_versions = !served.is_of_application() &&
+                            dynamic_cast<const ManagedObject*>(served.create().get()) != nullptr;
+  const std::uint32_t reached = has_versions ? await_cluster_version(served) : version_of_exports;
+  Result<HttpAnswer> done = upload_state(served.client(), *from->state);
+  if (!done) return fail(done.error());
+  if (done->status == 400 && reached < version_of_exports) {
+    done->body += fmt::format(
+        ", or the data needs cluster version {}, and the object is at version {}; nothing was "
+        "changed. The object of [resp] reaches that version once every member has run with this "
+        "release",
+        version_of_exports, reached);
+  }
+  if (done->status != 200) return served.fail_with(*done, "the import failed");
+  fmt::print("object {} of deployment '{}' now has the {}\n", request.object,
+             served.deployment().name, from->description);
+  return exit_code::ok;
+}
+
+}  // namespace parley
