@@ -26,6 +26,7 @@ constexpr const char* usage =
     "                [--store NAME] [--seconds S] [--rounds N] [--keys N]\n"
     "                [--build FOLDER] [--out FOLDER] [--data FOLDER]\n"
     "parts:   targets throughput overhead idle memory recovery failover catch_up byzantine ado\n"
+    "         backup\n"
     "systems: etcd redis multi_paxos chain primary_backup vertical_paxos caspaxos\n"
     "         pbft hotstuff (in the part byzantine only)\n";
 
@@ -37,7 +38,8 @@ constexpr Part parts[] = {{"targets", measure_targets},     {"throughput", measu
                           {"overhead", measure_overhead},   {"idle", measure_idle},
                           {"memory", measure_memory},       {"recovery", measure_recovery},
                           {"failover", measure_failover},   {"catch_up", measure_catch_up},
-                          {"byzantine", measure_byzantine}, {"ado", measure_ado}};
+                          {"byzantine", measure_byzantine}, {"ado", measure_ado},
+                          {"backup", measure_backup}};
 
 std::vector<std::string> split(const std::string& text) {
   std::vector<std::string> words;

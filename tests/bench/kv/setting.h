@@ -47,6 +47,7 @@ nlohmann::json measure_throughput(const Setting& setting);
 nlohmann::json measure_overhead(const Setting& setting);
 nlohmann::json measure_idle(const Setting& setting);
 nlohmann::json measure_memory(const Setting& setting);
+nlohmann::json measure_backup(const Setting& setting);
 nlohmann::json measure_recovery(const Setting& setting);
 nlohmann::json measure_failover(const Setting& setting);
 nlohmann::json measure_catch_up(const Setting& setting);

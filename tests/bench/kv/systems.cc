@@ -145,7 +145,7 @@ Parley::Parley(const ParleyOptions& options, const std::filesystem::path& direct
   // Whoever decides about the members of a chain or a primary is added by itself.
   toml_ += "\n[[object]]\nname = \"kv\"\ntype = \"kv\"\nmembers = \"replicas\"\n" + backend + store;
   if (has_gateway_) toml_ += "clients = \"r1\"\n";
-  toml_ += "\n[resp]\nobject = \"kv\"\n";
+  toml_ += "\n[resp]\nobject = \"kv\"\n" + options.resp_keys;
 }
 
 std::string Parley::version() const {

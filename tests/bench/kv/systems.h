@@ -80,6 +80,7 @@ struct ParleyOptions {
   std::string tables{};
   std::string store_keys{};                  ///< Like `backend_keys`.
   std::filesystem::path plugin_directory{};  ///< Of plugins beside those of the build.
+  std::string resp_keys{};                   ///< Further lines of [resp].
 };
 
 class Parley final : public System {
