@@ -118,7 +118,7 @@ parley_add_plugin(store memory
   store/memory/plugin.cc store/memory/memory.cc)
 # What the stores on disk share. Each of them links its own copy.
 add_library(parley_store_disk STATIC
-  store/disk/checksum.cc store/disk/file.cc store/disk/sync_mark.cc)
+  store/disk/checksum.cc store/disk/file.cc store/disk/shortage.cc store/disk/sync_mark.cc)
 set_target_properties(parley_store_disk PROPERTIES
   CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON POSITION_INDEPENDENT_CODE ON)
 target_link_libraries(parley_store_disk PUBLIC parley::api PRIVATE PkgConfig::xxhash)
@@ -126,7 +126,7 @@ target_compile_options(parley_store_disk PRIVATE $<$<CXX_COMPILER_ID:GNU>:-fno-g
 parley_add_plugin(store rocksdb
   store/rocksdb/plugin.cc store/rocksdb/rocksdb.cc store/rocksdb/layout.cc
   store/rocksdb/wal_scan.cc store/rocksdb/engine.cc store/rocksdb/rows.cc store/rocksdb/inspect.cc
-  store/rocksdb/scrub.cc store/rocksdb/remains.cc
+  store/rocksdb/scrub.cc store/rocksdb/remains.cc store/rocksdb/retrying_files.cc
   LIBRARIES RocksDB::rocksdb-shared parley_store_disk)
 parley_add_plugin(store journal
   store/journal/plugin.cc store/journal/journal.cc store/journal/change.cc

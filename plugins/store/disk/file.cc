@@ -13,9 +13,22 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "plugins/store/disk/shortage.h"
+
 namespace parley::disk {
 
 namespace fs = std::filesystem;
+
+namespace {
+
+int open_descriptor(const fs::path& path, int flags) {
+  for (;;) {
+    const int descriptor = ::open(path.c_str(), flags | O_CLOEXEC, 0600);
+    if (descriptor >= 0 || !RetryScope::repeats(0)) return descriptor;
+  }
+}
+
+}  // namespace
 
 Result<File> File::open(const fs::path& path, Mode mode) {
   const int flags = mode == Mode::Read    ? O_RDONLY
@@ -23,7 +36,7 @@ Result<File> File::open(const fs::path& path, Mode mode) {
                                           : O_RDWR | O_CREAT | O_TRUNC;
   File file;
   file.path_ = path;
-  file.descriptor_ = ::open(path.c_str(), flags | O_CLOEXEC, 0600);
+  file.descriptor_ = open_descriptor(path, flags);
   if (file.descriptor_ < 0) return file.failed("open");
   return file;
 }
@@ -70,7 +83,7 @@ Status File::write_at(std::uint64_t offset, ByteView bytes) {
   while (!bytes.empty()) {
     const ssize_t count =
         ::pwrite(descriptor_, bytes.data(), bytes.size(), static_cast<off_t>(offset));
-    if (count < 0 && errno != EINTR) return failed("write");
+    if (count < 0 && errno != EINTR && !RetryScope::repeats(bytes.size())) return failed("write");
     if (count <= 0) continue;
     bytes = bytes.subspan(static_cast<std::size_t>(count));
     offset += static_cast<std::uint64_t>(count);
@@ -90,7 +103,9 @@ Status File::sync() {
 
 Status File::publish_as(const fs::path& path) {
   if (Status synced = sync(); !synced) return synced;
-  if (::rename(path_.c_str(), path.c_str()) != 0) return failed("rename");
+  while (::rename(path_.c_str(), path.c_str()) != 0) {
+    if (!RetryScope::repeats(0)) return failed("rename");
+  }
   path_ = path;
   return sync_directory(path.parent_path());
 }
@@ -124,7 +139,7 @@ Error File::failed(const char* call) const {
 }
 
 Status sync_directory(const fs::path& directory) {
-  const int descriptor = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  const int descriptor = open_descriptor(directory, O_RDONLY | O_DIRECTORY);
   const int failure = descriptor >= 0 && ::fsync(descriptor) == 0 ? 0 : errno;
   if (descriptor >= 0) ::close(descriptor);
   if (failure == 0) return {};

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "core/base/assert.h"
+#include "plugins/store/disk/shortage.h"
 #include "plugins/store/disk/sync_mark.h"
 #include "plugins/store/journal/remains.h"
 #include "plugins/store/journal/scan.h"
@@ -21,13 +22,16 @@ constexpr std::size_t kept_capacity_max = std::size_t{1} << 20;
 constexpr std::uint64_t idle_files_max = 4;
 /// Removed files beyond this number are freed at once, to spare file descriptors.
 constexpr std::size_t removed_files_max = 256;
+/// A new file takes up to this much space, so freeing less is not worth one.
+constexpr std::uint64_t new_file_bytes = std::uint64_t{576} << 10;
 /// One frame in this many states where every log ends.
 constexpr std::uint64_t frames_per_statement = 16;
 
 class Journal final : public Store {
  public:
   Journal(fs::path directory, std::uint64_t segment_size)
-      : directory_(std::move(directory)), segment_size_(segment_size) {}
+      : directory_(std::move(directory)),
+        segment_size_(disk::segment_size_for(directory_, segment_size)) {}
   ~Journal() override {
     mark_.boot = 0;
     // If this fails, the mark is stale, as after a power failure.
@@ -59,6 +63,7 @@ class Journal final : public Store {
   Status append(std::span<const StoreChange> changes) override {
     if (failed_) return *failed_;
     if (changes.empty()) return {};
+    const disk::RetryScope scope{retry_};
     buffer_.assign(frame_head_size, 0);
     Writer out{buffer_};
     for (const StoreChange& each : changes) {
@@ -83,13 +88,14 @@ class Journal final : public Store {
   Status sync() override {
     if (failed_) return *failed_;
     if (mark_.synced == file_.last_frame()) return {};
+    const disk::RetryScope scope{retry_};
     if (Status synced = file_.sync(); !synced) return fail(synced.error());
     if (Status here = file_.check_in_place(); !here) return fail(here.error());
     mark_.synced_before = std::exchange(mark_.synced, file_.last_frame());
     mark_.file_size = file_.size();
     Status done = mark_file_.write(mark_);
     // Only here does a file end, hence never with anything unsynced in it.
-    if (done && file_.end() >= segment_size_) done = next_file();
+    if (done && file_.end() >= segment_size_) done = next_file(logs_to_move(file_.number()));
     return done ? done : fail(done.error());
   }
 
@@ -113,7 +119,65 @@ class Journal final : public Store {
 
   void stop_compacting() override { is_damaged_ = true; }
 
+  bool on_shortage(const disk::Retry& retry) override {
+    retry_ = retry;
+    return true;
+  }
+
+  Status reclaim(std::uint64_t room) override {
+    if (failed_) return *failed_;
+    // Only a trim that is synced makes files obsolete.
+    if (mark_.synced != file_.last_frame()) return {};
+    const disk::RetryScope scope{retry_};
+    Status done;
+    if (oldest_needed(file_.number()) > files_.begin()->first) done = record_files();
+    removed_.clear();
+    const std::vector<InstanceId> moved = logs_worth_moving(room);
+    if (done && !moved.empty()) done = end_file(moved);
+    removed_.clear();
+    return done ? done : fail(done.error());
+  }
+
  private:
+  /// The logs whose move frees the most space, among those that hold the oldest files.
+  std::vector<InstanceId> logs_worth_moving(std::uint64_t room) const {
+    if (is_damaged_) return {};
+    std::multimap<FileNumber, InstanceId> by_age;
+    for (const auto& [instance, places] : places_) {
+      if (places.oldest()) by_age.emplace(*places.oldest(), instance);
+    }
+    std::vector<InstanceId> moved;
+    std::size_t best_count = 0;
+    std::uint64_t best_gain = new_file_bytes;
+    std::uint64_t copied = 0;
+    std::uint64_t freed = 0;
+    auto file = files_.begin();
+    for (auto log = by_age.begin(); log != by_age.end();) {
+      moved.push_back(log->second);
+      copied += places_.at(log->second).bytes();
+      if (copied + new_file_bytes > room) break;
+      const FileNumber kept = ++log == by_age.end() ? UINT64_MAX : log->first;
+      for (; file != files_.end() && file->first < kept; ++file) freed += file->second;
+      const std::uint64_t cost = copied + copied / 8;  // Copying also takes time.
+      if (freed <= cost + best_gain) continue;
+      best_gain = freed - cost;
+      best_count = moved.size();
+    }
+    moved.resize(best_count);
+    return moved;
+  }
+
+  /// A file is named after its first frame, so it needs one before another file can follow.
+  Status end_file(const std::vector<InstanceId>& moved) {
+    if (file_.last_frame() < file_.number()) {
+      const LogIndex end{places_[moved.front()].next()};
+      const StoreChange nothing{moved.front(), {TruncateSuffix{end}}};
+      if (Status written = append({&nothing, 1}); !written) return written;
+      if (Status synced = sync(); !synced) return synced;
+    }
+    return next_file(moved);
+  }
+
   /// Truncations that remove nothing. They show that damage in an earlier frame did not take the
   /// last records of a log that is rarely written.
   void state_log_ends(Writer& out) const {
@@ -154,9 +218,9 @@ class Journal final : public Store {
     return begin_file(number, instances);
   }
 
-  Status next_file() {
+  Status next_file(const std::vector<InstanceId>& moved) {
     LogFile full = std::move(file_);
-    if (Status begun = begin_file(full.last_frame() + 1, logs_to_move(full.number())); !begun) {
+    if (Status begun = begin_file(full.last_frame() + 1, moved); !begun) {
       return begun;
     }
     return full.shrink();
@@ -205,9 +269,11 @@ class Journal final : public Store {
   /// out of the way of the next sync.
   Status remove_obsolete_files() {
     removed_.clear();
+    const disk::Retry never;  // Keeping a file open is optional.
+    const disk::RetryScope scope{never};
     while (files_.begin()->first < mark_.oldest_file) {
       const fs::path path = path_of(directory_, files_.begin()->first);
-      if (opened_ && removed_.size() < removed_files_max) {
+      if (opened_ && removed_.size() < disk::open_files_allowed(removed_files_max)) {
         Result<disk::File> file = disk::File::open(path, disk::File::Mode::Read);
         if (file) removed_.push_back(std::move(*file));
       }
@@ -228,8 +294,10 @@ class Journal final : public Store {
     const std::uint64_t kept_max = 2 * needed + idle_files_max * segment_size_;
     // A move may read the damage, but a repair that never ends must not fill the disk.
     if (kept < (is_damaged_ ? 2 * kept_max : kept_max)) return {};
+    std::error_code unknown;
+    const std::uint64_t free = fs::space(directory_, unknown).available;
     for (const auto& [instance, places] : places_) {
-      if (places.oldest() == oldest) return {instance};
+      if (places.oldest() == oldest && places.bytes() < free) return {instance};
     }
     return {};
   }
@@ -244,6 +312,7 @@ class Journal final : public Store {
   std::map<InstanceId, Places> places_;
   std::vector<disk::File> removed_;  ///< Still open, so that their blocks are not freed yet.
   Bytes buffer_;
+  disk::Retry retry_;
   bool opened_ = false;
   bool is_damaged_ = false;
   std::optional<Error> failed_;

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "plugins/store/journal/change.h"
+#include "plugins/store/journal/frame.h"
 
 namespace parley::journal {
 
@@ -74,13 +75,19 @@ class Places {
   }
 
  private:
+  /// A run counts in bytes() until all of it is trimmed, so it does not grow long.
+  static bool ends_before(const Run& run, const Place& place) {
+    constexpr std::uint64_t run_bytes = std::uint64_t{256} << 10;
+    return run.start.file != place.file ||
+           (run.bytes >= run_bytes && place.offset == place.frame + frame_head_size);
+  }
   void append(std::uint64_t index, const Place& place, std::uint64_t bytes) {
     // A log that was moved to a newer file repeats its indices.
     if (index <= last_) truncate(index);
     if (index > last_ + 1) forget(records_.begin(), records_.end());
     last_ = index;
     if (std::exchange(run_ended_, false) || records_.empty() ||
-        records_.rbegin()->second.start.file != place.file) {
+        ends_before(records_.rbegin()->second, place)) {
       records_[index] = {place};
     }
     records_.rbegin()->second.bytes += bytes;

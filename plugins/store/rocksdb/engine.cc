@@ -2,11 +2,13 @@
 #include "plugins/store/rocksdb/engine.h"
 
 #include <rocksdb/cache.h>
+#include <rocksdb/sst_partitioner.h>
 #include <rocksdb/table.h>
 #include <rocksdb/wal_filter.h>
 #include <rocksdb/write_batch.h>
 
 #include "core/base/codec.h"
+#include "plugins/store/disk/shortage.h"
 
 namespace parley::rocksdb {
 namespace {
@@ -51,7 +53,7 @@ engine::Options engine_options(std::uint64_t segment_bytes) {
   options.stats_dump_period_sec = 0;
   options.stats_persist_period_sec = 0;
   options.max_background_jobs = 2;
-  options.max_open_files = 64;
+  options.max_open_files = static_cast<int>(disk::open_files_allowed(64));
   // An append stays in the process; sync is one write and one fdatasync.
   options.manual_wal_flush = true;
   options.wal_recovery_mode = engine::WALRecoveryMode::kPointInTimeRecovery;
@@ -61,6 +63,17 @@ engine::Options engine_options(std::uint64_t segment_bytes) {
   // Never full by itself: segments end where the store says (next_segment).
   options.write_buffer_size = 8 * segment_bytes;
   options.max_write_buffer_number = 4;
+  // Below level 0, a table holds a short run of one log's records, so that a trim frees whole
+  // tables and no compaction needs more than a few segments of space.
+  options.sst_partitioner_factory = engine::NewSstPartitionerFixedPrefixFactory(3);
+  options.target_file_size_base = segment_bytes;
+  options.max_bytes_for_level_base = 2 * segment_bytes;
+  options.max_compaction_bytes = 8 * segment_bytes;
+  // A single batch may be several times as large as a small segment.
+  const bool is_small = segment_bytes < (std::uint64_t{4} << 20);
+  options.level0_file_num_compaction_trigger = is_small ? 2 : 4;
+  options.level0_slowdown_writes_trigger = options.level0_stop_writes_trigger = is_small ? 4 : 12;
+  options.max_manifest_file_size = std::max<std::uint64_t>(segment_bytes, 512 << 10);
   options.compression = engine::kNoCompression;
   engine::BlockBasedTableOptions table;
   table.block_cache = engine::NewLRUCache(1 << 20);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plugins/store/rocksdb/rocksdb.h"
 
+#include <rocksdb/convenience.h>
 #include <rocksdb/write_batch.h>
 
 #include <map>
@@ -11,6 +12,7 @@
 #include "plugins/store/disk/sync_mark.h"
 #include "plugins/store/rocksdb/inspect.h"
 #include "plugins/store/rocksdb/remains.h"
+#include "plugins/store/rocksdb/retrying_files.h"
 #include "plugins/store/rocksdb/rows.h"
 #include "plugins/store/rocksdb/scrub.h"
 #include "plugins/store/rocksdb/wal_scan.h"
@@ -96,13 +98,15 @@ class RocksDb final : public Store {
   }
 
   /// The first call of all. `kept`: the directory's sync mark, if it has one that still applies.
-  Status open(const engine::Options& options, const std::optional<disk::SyncMark>& kept,
+  Status open(engine::Options options, const std::optional<disk::SyncMark>& kept,
               bool accept_damage) {
     if (kept) {
       // Opening replaces the log file and the manifest.
       mark_ = {.synced = kept->synced, .synced_before = kept->synced_before, .boot = kept->boot};
       if (Status done = mark_file_.open(directory_, current_format, mark_); !done) return done;
     }
+    options.env = env_.get();
+    defers_compactions_ = !std::exchange(options.disable_auto_compactions, true);
     database_ = open_database(options, directory_, /*read_only=*/false);
     if (!database_.db) return fail("open", database_.status);
     Survey survey = survey_rows(db());
@@ -150,6 +154,7 @@ class RocksDb final : public Store {
   Status sync() override {
     if (failed_) return *failed_;
     if (mark_.synced == sequence_) return {};
+    const disk::RetryScope scope{retry_};
     if (Status synced = sync_log(); !synced) return synced;
     if (Status here = remember_failure(log_file_.check_in_place()); !here) return here;
     return segment_used_ < segment_bytes_ ? Status{} : next_segment();
@@ -179,8 +184,55 @@ class RocksDb final : public Store {
     db().SetOptions({{"disable_auto_compactions", "true"}}).PermitUncheckedError();
   }
 
+  bool on_shortage(const disk::Retry& retry) override {
+    retry_ = retry;
+    files_->set_retry(retry);
+    begin_compactions();
+    return true;
+  }
+
+  Status reclaim(std::uint64_t /*room*/) override {
+    if (failed_) return *failed_;
+    const disk::RetryScope scope{retry_};
+    return drop_trimmed_tables();
+  }
+
  private:
   engine::DB& db() { return *database_.db; }
+
+  /// Opening starts no compaction, because the node cannot supply space for it yet.
+  void begin_compactions() {
+    if (std::exchange(defers_compactions_, false) && !compacts_from_)
+      db().SetOptions({{"disable_auto_compactions", "false"}}).PermitUncheckedError();
+  }
+
+  /// Removes the tables that hold only trimmed records. A compaction might never reach them.
+  Status drop_trimmed_tables() {
+    std::vector<engine::LiveFileMetaData> tables;
+    db().GetLiveFilesMetaData(&tables);
+    for (const auto& [instance, log] : logs_) {
+      const std::string first = key_of(instance, Part::Record, 0);
+      const std::string end = key_of(instance, Part::Record, log.head.trimmed + 1);
+      const auto is_trimmed = [&](const engine::LiveFileMetaData& table) {
+        return table.level > 0 && !table.being_compacted && table.smallestkey >= first &&
+               table.largestkey < end;
+      };
+      if (std::ranges::none_of(tables, is_trimmed)) continue;
+      // Those tables may hold the deletions of rows in other tables, so the range is deleted again.
+      begin_batch();
+      PARLEY_ASSERT(batch_.DeleteRange(first, end).ok());
+      Status done = write_batch();
+      if (done) done = sync_log();
+      if (done) done = record_log_file();  // No repair may drop that batch as a torn tail.
+      if (!done) return done;
+      const engine::Slice from{first};
+      const engine::Slice to{end};
+      const engine::Status status = engine::DeleteFilesInRange(&db(), db().DefaultColumnFamily(),
+                                                               &from, &to, /*include_end=*/false);
+      if (!status.ok()) return fail("trim", status);
+    }
+    return {};
+  }
 
   std::uint64_t live_bytes() {
     std::uint64_t bytes = 0;
@@ -241,10 +293,15 @@ class RocksDb final : public Store {
   /// Only here does a log file end, hence never with anything unsynced in it:
   /// a crash cannot take the end of one file and leave the beginning of the next.
   Status next_segment() {
+    begin_compactions();
+    if (Status dropped = drop_trimmed_tables(); !dropped) return dropped;
     engine::FlushOptions options;
     options.wait = false;
     options.allow_write_stall = true;
-    if (auto status = db().Flush(options); !status.ok()) return fail("flush", status);
+    const engine::Status status = db().Flush(options);
+    // Compactions lag behind. The next append waits for them, and its sync ends the segment.
+    if (status.IsTryAgain()) return {};
+    if (!status.ok()) return fail("flush", status);
     segment_used_ = 0;
     log_file_begin_ = mark_.synced;
     return record_log_file();
@@ -277,6 +334,9 @@ class RocksDb final : public Store {
 
   std::string directory_;
   disk::File lock_;
+  disk::Retry retry_;
+  std::shared_ptr<RetryingFiles> files_ = std::make_shared<RetryingFiles>();
+  std::unique_ptr<engine::Env> env_ = engine::NewCompositeEnv(files_);
   Database database_;
   std::uint64_t segment_bytes_;
   std::uint64_t segment_used_ = 0;
@@ -289,13 +349,15 @@ class RocksDb final : public Store {
   std::map<InstanceId, Log> logs_;
   engine::WriteBatch batch_;
   bool opened_ = false;
+  bool defers_compactions_ = false;
   std::optional<std::uint64_t> compacts_from_;  ///< The size that ends a pause of compactions.
   std::optional<Error> failed_;
 };
 
 Result<std::unique_ptr<Store>> open_store(const std::string& directory, const Config& config,
                                           bool accept_damage) {
-  const auto segment_bytes = static_cast<std::uint64_t>(config.integer("segment_size"));
+  const std::uint64_t segment_bytes =
+      disk::segment_size_for(directory, static_cast<std::uint64_t>(config.integer("segment_size")));
   engine::Options options = engine_options(segment_bytes);
   Result<disk::File> lock = disk::File::lock_directory(directory);
   if (!lock) return lock.error();

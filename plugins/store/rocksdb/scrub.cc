@@ -47,13 +47,14 @@ std::string scrub_manifest(const disk::File& file, std::uint64_t size, const Pac
   return scrub_log(file, scan, is_complete, pace);
 }
 
-std::string scrub_current(const disk::File& file) {
+std::string scrub_current(disk::File& file) {
   const Result<Bytes> content = file.read_all();
   if (!content) return content.error().message;
   const std::string_view line = text_of(*content);
   const std::filesystem::path named = file.path().parent_path() / line.substr(0, line.size() - 1);
   if (line.ends_with('\n') && is_manifest(named) && disk::describe_if_missing(named, 0).empty())
     return {};
+  if (!file.check_in_place()) return {};  // RocksDB has just begun a new manifest.
   return file.path().string() + ": expected the name of the manifest, found damage";
 }
 
@@ -71,7 +72,7 @@ std::string scrub_table(const std::filesystem::path& path) {
 
 std::string scrub_file(const ScrubbedFiles& files, const std::filesystem::path& path,
                        const Pace& pace) {
-  const Result<disk::File> file = disk::File::open(path, disk::File::Mode::Read);
+  Result<disk::File> file = disk::File::open(path, disk::File::Mode::Read);
   if (!file) return {};  // It has become obsolete, or find_missing_file reports it.
   if (const Result<std::uint64_t> size = file->size()) file->drop_cached_pages_before(*size);
   if (path == files.log) return scrub_batches(*file, files.log_synced, pace);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <sys/mount.h>
 
+#include <atomic>
 #include <cerrno>
 #include <cstring>
 #include <fstream>
@@ -113,6 +114,25 @@ TEST_P(FullDiskTest, AFullDiskIsAnErrorAndWhatWasSyncedIsRecovered) {
   auto store = open();
   ASSERT_TRUE(store.ok()) << store.error().message;
   expect_recovers(**store, synced);
+}
+
+TEST_P(FullDiskTest, AWriteIsRepeatedOnceTheNodeHasFreedSpace) {
+  constexpr std::size_t count = 600;
+  std::atomic<int> shortages = 0;
+  auto store = open().value();
+  ASSERT_TRUE(store->recover(instance).ok());
+  ASSERT_TRUE(store->on_shortage([&](std::uint64_t) {
+    if (++shortages == 3) free_space();
+    return true;
+  }));
+  take_space(0);
+  for (std::size_t i = 1; i <= count; ++i) {
+    const StoreChange change{instance, {Append{SharedBytes{record(i)}}}};
+    ASSERT_TRUE(store->append({&change, 1}).ok() && store->sync().ok());
+  }
+  EXPECT_GE(shortages, 3);
+  store.reset();
+  expect_recovers(*open().value(), count);
 }
 
 /// RocksDB has to write before it can be read.
