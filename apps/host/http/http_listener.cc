@@ -16,6 +16,7 @@ namespace {
 constexpr std::size_t connections_max = 256;
 /// Of the responses that clients have not read, without the latest and the largest.
 constexpr std::size_t unread_bytes_max = std::size_t{32} << 20;
+constexpr std::ptrdiff_t reserved_connections_max = 8;
 constexpr auto request_time_max = std::chrono::seconds{10};
 constexpr auto idle_time_max = std::chrono::seconds{60};
 
@@ -44,6 +45,7 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   bool busy() const { return answering_ || unstreamed_ > 0 || written_ < out_.size(); }
   std::size_t held_bytes() const { return out_.size(); }
   void make_way() { finish(); }
+  int fd() const { return socket_.fd(); }
 
  private:
   void on_readable() {
@@ -159,9 +161,14 @@ struct HttpListener::State {
 
   void on_connection(int fd, const SocketAddress& peer) {
     // Whoever is silent longest goes: strangers who say nothing must not hide a node's health.
-    if (connections.size() >= connections_max) {
-      const auto silent = std::find_if(connections.begin(), connections.end(),
-                                       [](const auto& connection) { return !connection->busy(); });
+    const auto is_reserved = [](const auto& each) { return is_reserved_descriptor(each->fd()); };
+    const bool is_scarce =
+        is_reserved_descriptor(fd) &&
+        std::ranges::count_if(connections, is_reserved) >= reserved_connections_max;
+    if (is_scarce || connections.size() >= connections_max) {
+      const auto silent = std::ranges::find_if(connections, [&](const auto& connection) {
+        return !connection->busy() && (!is_scarce || is_reserved(connection));
+      });
       if (silent == connections.end()) return Descriptor{loop, fd, [] {}, [] {}}.close();
       const std::shared_ptr<HttpConnection> gone = *silent;
       gone->make_way();

@@ -33,6 +33,8 @@ constexpr std::ptrdiff_t incoming_per_peer_max = 2;
 /// Connections whose other end has not said who it is, beside one of each peer: all may dial at
 /// once, when a node comes or another one goes.
 constexpr std::size_t strangers_max = 64;
+/// The same while descriptors are scarce.
+constexpr std::size_t reserved_strangers_max = 4;
 
 class TcpTransport final : public Transport {
  public:
@@ -121,7 +123,8 @@ class TcpTransport final : public Transport {
         },
         [this, place] { incoming_.erase(place); });
     // Who is honest greets at once, so the one that has waited longest goes.
-    make_room(std::nullopt, static_cast<std::ptrdiff_t>(strangers_max + outgoing_.size()));
+    const std::size_t allowed = is_reserved_descriptor(fd) ? reserved_strangers_max : strangers_max;
+    make_room(std::nullopt, static_cast<std::ptrdiff_t>(allowed + outgoing_.size()));
   }
 
   /// Of a peer, or of those that have not greeted.
@@ -133,10 +136,11 @@ class TcpTransport final : public Transport {
   /// Whoever has not proven who it is must not use up what the peers need. The oldest
   /// link is the likeliest to be dead.
   void make_room(std::optional<PrincipalId> from, std::ptrdiff_t links_max) {
-    if (incoming_count(from) <= links_max) return;
-    ++context_.statistics.refusals.crowded;
-    incoming_.erase(std::find_if(incoming_.begin(), incoming_.end(),
-                                 [&](const auto& link) { return link->from() == from; }));
+    while (incoming_count(from) > links_max) {
+      ++context_.statistics.refusals.crowded;
+      incoming_.erase(std::find_if(incoming_.begin(), incoming_.end(),
+                                   [&](const auto& link) { return link->from() == from; }));
+    }
   }
 
   LinkContext& context_;

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/os/acceptor.h"
 
+#include <sys/resource.h>
+
+#include <algorithm>
 #include <utility>
 
 #include "apps/host/os/log.h"
@@ -11,6 +14,15 @@ namespace {
 constexpr auto retry_delay = std::chrono::milliseconds{100};
 
 }  // namespace
+
+/// The system gives out the lowest free number, so the highest numbers are the reserve.
+bool is_reserved_descriptor(int fd) {
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return false;
+  const rlim_t kept =
+      std::min(std::clamp<rlim_t>(limit.rlim_cur / 4, 256, 1'024), limit.rlim_cur / 2);
+  return static_cast<rlim_t>(fd) >= limit.rlim_cur - kept;
+}
 
 Acceptor::Acceptor(EventLoop& loop, std::string who, Take take)
     : loop_(loop), who_(std::move(who)), take_(std::move(take)), retry_(loop, [this] {

@@ -13,6 +13,10 @@
 
 namespace parley {
 
+/// Whether a new connection has got one of the descriptors that the process keeps for its files and
+/// links. Each port may hold only a few of those.
+bool is_reserved_descriptor(int fd);
+
 class Acceptor {
  public:
   /// Takes over the descriptor of a new connection.

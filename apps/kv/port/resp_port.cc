@@ -29,17 +29,6 @@
 namespace parley::resp {
 namespace {
 
-/// Descriptors that clients leave to files and links, or a quarter of all there may be.
-constexpr rlim_t descriptors_kept = 1'024;
-
-/// Whether the process would soon have no descriptor left: the lowest free number is given out.
-bool is_one_too_many(int fd) {
-  rlimit limit{};
-  ::getrlimit(RLIMIT_NOFILE, &limit);
-  const rlim_t kept = std::min(descriptors_kept, limit.rlim_cur / 4);
-  return static_cast<rlim_t>(fd) >= limit.rlim_cur - kept;
-}
-
 std::uint64_t lowest_memory_limit() {
   const MemoryLimits found = read_memory_limits();
   return std::min({found.physical, found.cgroup.value_or(UINT64_MAX),
@@ -167,7 +156,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
   }
 
   void on_connection(int fd, const SocketAddress& peer) {
-    if (connections_.size() >= facts_.clients_max || is_one_too_many(fd)) {
+    if (connections_.size() >= facts_.clients_max || is_reserved_descriptor(fd)) {
       // Into the socket's empty buffer, so it is taken whole.
       if (!tls_) write_some(fd, view_of("-ERR max number of clients reached\r\n"));
       ::shutdown(fd, SHUT_WR);
