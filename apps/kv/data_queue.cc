@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "apps/kv/client_workarounds.h"
+#include "apps/service/disk/space_gate.h"
 #include "apps/service/reply_size.h"
 
 namespace parley::resp {
@@ -67,6 +68,8 @@ CommandReply reply_of(const PortFacts& facts, const std::optional<CallResult>& r
     case CallResultKind::Refused:
     case CallResultKind::NotSupported: {
       const std::string_view why = text_of(result->value);
+      if (why.starts_with(no_space_code))
+        return counted(failure(std::string{why}), ErrorKind::Object, host);
       if (why.starts_with("OOM ")) return count_refusal(why, host), failure(std::string{why});
       return counted(failure("ERR not supported by backend " + facts.backend +
                              (why.empty() ? "" : ": " + std::string{why})),
@@ -179,8 +182,10 @@ Words DataQueue::words_asked(std::size_t index) const {
 void DataQueue::answer(std::optional<ByteView> result, SessionHost& host, std::string& out,
                        Protocol protocol, Duration took) {
   // A backend that keeps keys apart cannot join commands, but may serve each.
-  if (asked_ > 1 && value_if(CallResultKind::NotSupported, result)) {
-    joins_ = false;
+  if (const auto why = value_if(CallResultKind::NotSupported, result); why && asked_ > 1) {
+    // A full disk concerns only some of these commands, and later ones may be joined again.
+    joins_ = text_of(*why).starts_with(no_space_code);
+    for (Entry& entry : std::span{entries_}.first(asked_)) entry.alone = true;
     return;
   }
   if (const std::optional<ByteView> value = value_if(CallResultKind::Ok, result)) {

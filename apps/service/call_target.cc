@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "apps/service/call_words.h"
+#include "apps/service/disk/space_gate.h"
 #include "apps/service/reply_size.h"
 #include "core/api/reply_syntax.h"
 #include "core/base/digest.h"
@@ -180,6 +181,7 @@ CommandReply CallTarget::reply_of(const std::optional<CallResult>& result, bool 
     case CallResultKind::AttemptNotApplied:
       return not_applied_reply(why, true);
     case CallResultKind::NotSupported:
+      if (why.starts_with(no_space_code)) return failure(std::string{why});
       return failure(with_reason("BADCALL the call is not supported",
                                  why.empty() ? "the backend cannot serve this method" : why));
     case CallResultKind::IdExpired:

@@ -50,14 +50,16 @@ std::unordered_map<std::string, CommandInfo> listed_commands(const Object& objec
                   "1");
     example.front() = lower_case(*name);
     const bool reads = object.reads_only(encode_words(0, example));
-    listed.try_emplace(example.front(),
-                       CommandInfo{.arity = *arity,
-                                   .reads = reads && lists_flag(*entry, "readonly"),
-                                   .writes = !reads && lists_flag(*entry, "write") &&
-                                             !example.front().starts_with("parley."),
-                                   .blocks = lists_flag(*entry, "blocking"),
-                                   .publishes = example.front() == "publish" && *arity == 3,
-                                   .reply = reply_class_of(example.front())});
+    listed.try_emplace(
+        example.front(),
+        CommandInfo{.arity = *arity,
+                    .reads = reads && lists_flag(*entry, "readonly"),
+                    .writes = !reads && lists_flag(*entry, "write") &&
+                              !example.front().starts_with("parley."),
+                    .adds_no_data = lists_flag(*entry, "write") && !lists_flag(*entry, "denyoom"),
+                    .blocks = lists_flag(*entry, "blocking"),
+                    .publishes = example.front() == "publish" && *arity == 3,
+                    .reply = reply_class_of(example.front())});
   }
   return listed;
 }

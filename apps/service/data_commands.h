@@ -68,11 +68,12 @@ void restamp(Bytes& method, std::uint64_t stamp_ms);
 
 /// What the object's table says of one command.
 struct CommandInfo {
-  std::size_t index = 0;    ///< Position in DataCommands::names().
-  std::int64_t arity = 0;   ///< With the name; negative: at least so many.
-  std::uint32_t since = 0;  ///< The cluster version that it needs; 0: any.
-  bool reads = false;       ///< It changes nothing, whatever its arguments are.
-  bool writes = false;      ///< It is logged. If neither is set, the arguments decide.
+  std::size_t index = 0;      ///< Position in DataCommands::names().
+  std::int64_t arity = 0;     ///< With the name; negative: at least so many.
+  std::uint32_t since = 0;    ///< The cluster version that it needs; 0: any.
+  bool reads = false;         ///< It changes nothing, whatever its arguments are.
+  bool writes = false;        ///< It is logged. If neither is set, the arguments decide.
+  bool adds_no_data = false;  ///< It has the flag `write`, and not `denyoom`.
   bool blocks = false;
   bool publishes = false;  ///< The port replaces its reply by the number of receivers.
   ReplyClass reply = ReplyClass::Any;

@@ -196,7 +196,7 @@ void ObjectService::advance(const SharedPending& pending, Duration now, bool has
   const ReplicaSupervisor* const supervisor = supervisor_of(request.instance);
   if (waits_for_time && supervisor != nullptr && !supervisor->takes_commands())
     return hold(pending);
-  if (admit(pending, now, has_queued)) send(pending, left);
+  if (claim_space(pending, now) && admit(pending, now, has_queued)) send(pending, left);
 }
 
 /// False: the call waits in a queue. A DApp's procedure never does, because it may wait for

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "apps/service/comparison/state_comparison.h"
+#include "apps/service/disk/space_gate.h"
 #include "apps/service/resp_settings.h"
 #include "apps/service/transfer/upload_sweeper.h"
 #include "core/objects/engine.h"
@@ -126,6 +127,12 @@ void ReplicaSupervisor::on_timer() {
   timer_->start_after(!is_settled ? poll_interval_ : compares ? comparison_poll_interval : 1s);
 }
 
+void ReplicaSupervisor::exchange_reports() {
+  const ClockReading now{parts_.driver.now(), parts_.driver.wall_clock()};
+  receive_reports(now);
+  send_reports(now, parts_.driver.membership(route_.id)->members);
+}
+
 void ReplicaSupervisor::supervise_byzantine(const ClockReading& now, const Membership& membership) {
   if (clock_) clock_->update(now, {parts_.self}, {});
   if (now.monotonic >= next_clock_at_) {
@@ -138,8 +145,8 @@ void ReplicaSupervisor::supervise_byzantine(const ClockReading& now, const Membe
 
 // Where hosts agree on the time, a report is a ClockReport and a QuotaOffer. Since cluster version
 // 4, the version that the host has seen and whether it is a founder follow. Under a Byzantine
-// backend a report has only the offer. The report of the StateComparison comes last, if there is
-// one. What a later release appends is ignored.
+// backend a report has only the offer. The reports of the StateComparison and the SpaceGate come
+// last, if there are any. What a later release appends is ignored.
 void ReplicaSupervisor::receive_reports(const ClockReading& now) {
   for (const auto& [peer, bytes] : engine().host_reports()) {
     Reader in{bytes};
@@ -149,7 +156,9 @@ void ReplicaSupervisor::receive_reports(const ClockReading& now) {
     } else if (clock_) {
       receive_clock_report(now, peer, in);
     }
-    if (comparison_ != nullptr) comparison_->receive(peer, in.bytes());
+    const ByteView compared = in.bytes();
+    if (comparison_ != nullptr) comparison_->receive(peer, compared);
+    if (space_ != nullptr) space_->receive(peer, in.bytes(), now.monotonic);
   }
 }
 
@@ -191,6 +200,8 @@ void ReplicaSupervisor::send_reports(const ClockReading& now, const PrincipalSet
   if (!is_byzantine() && !engine().settings()) return;  // The node takes no requests yet.
   PrincipalSet peers = periodic_recipients(now, members);
   if (comparison_ != nullptr) peers |= comparison_->take_recipients();
+  if (space_ != nullptr && space_->take_due_report())
+    peers |= route_.hosts - PrincipalSet{parts_.self};
   if (peers.empty()) return;
   const QuotaOffer& offer = offers_.of(parts_.self);
   const bool has_time = clock_ && !is_byzantine();
@@ -208,6 +219,10 @@ void ReplicaSupervisor::send_reports(const ClockReading& now, const PrincipalSet
       out.flag(founders_.contains(parts_.self));
     }
     if (comparison_ != nullptr) out.bytes(comparison_->report());
+    if (space_ != nullptr) {
+      if (comparison_ == nullptr) out.bytes({});
+      out.bytes(space_->report());
+    }
     append_host_report(reports, peer, report);
   });
   tell_engine(port_host_reports, reports);

@@ -271,6 +271,24 @@ groups:
           description: "There is no quorum, or the node is overloaded."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyrequestsexpire"
 
+      - alert: ParleyDiskLow
+        expr: parley_disk_free_bytes + parley_disk_reserve_bytes < 1.5 * parley_disk_needed_bytes
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is short of disk space"
+          description: "Writes will be refused if the data grows. Free or enlarge the disk."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleydisklow"
+
+      - alert: ParleyDiskFull
+        expr: parley_disk_full == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has no disk space for more data"
+          description: "All nodes refuse writes, and serve reads and deletes. Delete data, or free or enlarge the disk."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleydiskfull"
+
       - alert: ParleyDiskSlow
         expr: instance:parley_fsync_seconds:p99 > 0.25
         for: 10m
@@ -374,7 +392,7 @@ groups:
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleycomponentoutside"
 
       - alert: ParleyDescriptorsScarce
-        expr: process_open_fds{job="parley"} / process_max_fds{job="parley"} > 0.9
+        expr: process_open_fds{job="parley"} / process_max_fds{job="parley"} > 0.7
         for: 5m
         labels: { severity: warning }
         annotations:

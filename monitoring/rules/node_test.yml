@@ -163,6 +163,35 @@ tests:
               description: "Nothing was lost, but the disk may be failing. Its log names the file."
               runbook_url: "/user/runbooks/alerts.html#parleystorerepaired"
 
+  - name: one disk has room, and another is full
+    interval: 1m
+    input_series:
+      - { series: 'parley_disk_free_bytes{job="parley", instance="r1"}', values: "60x12" }
+      - { series: 'parley_disk_reserve_bytes{job="parley", instance="r1"}', values: "100x12" }
+      - { series: 'parley_disk_needed_bytes{job="parley", instance="r1"}', values: "100x12" }
+      - { series: 'parley_disk_full{job="parley", instance="r1"}', values: "0x12" }
+      - { series: 'parley_disk_free_bytes{job="parley", instance="r2"}', values: "0x12" }
+      - { series: 'parley_disk_reserve_bytes{job="parley", instance="r2"}', values: "100x12" }
+      - { series: 'parley_disk_needed_bytes{job="parley", instance="r2"}', values: "100x12" }
+      - { series: 'parley_disk_full{job="parley", instance="r2"}', values: "1x12" }
+    alert_rule_test:
+      - eval_time: 11m
+        alertname: ParleyDiskLow
+        exp_alerts:
+          - exp_labels: { severity: warning, job: parley, instance: r2 }
+            exp_annotations:
+              summary: "r2 is short of disk space"
+              description: "Writes will be refused if the data grows. Free or enlarge the disk."
+              runbook_url: "/user/runbooks/alerts.html#parleydisklow"
+      - eval_time: 11m
+        alertname: ParleyDiskFull
+        exp_alerts:
+          - exp_labels: { severity: critical, job: parley, instance: r2 }
+            exp_annotations:
+              summary: "r2 has no disk space for more data"
+              description: "All nodes refuse writes, and serve reads and deletes. Delete data, or free or enlarge the disk."
+              runbook_url: "/user/runbooks/alerts.html#parleydiskfull"
+
   - name: certificates that expire in a year, in ten days, and after eight minutes
     interval: 1m
     input_series:

@@ -280,13 +280,9 @@ void Cluster::resume(std::size_t node) {
   if (running(node)) nodes_[node].process.signal(SIGCONT);
 }
 
-void Cluster::expect_disk_failure(std::size_t node, const std::function<void()>& again) {
+void Cluster::expect_disk_failure(std::size_t node) {
   if (nodes_[node].retired) return;
-  std::optional<int> status;
-  for (int waited = 0; !status && waited < failure_patience_ms; waited += failure_interval_ms) {
-    again();
-    status = nodes_[node].process.wait(failure_interval_ms);
-  }
+  const std::optional<int> status = nodes_[node].process.wait(failure_patience_ms);
   const std::string& name = nodes_[node].name;
   if (!status) return note(name + ": the node did not exit after a disk failure");
   if (*status != disk_failed) {

@@ -49,8 +49,7 @@ class Cluster {
   void pause(std::size_t node);
   void resume(std::size_t node);
   /// Waits for an exit with 74 that says why in one message, and notes anything else.
-  /// Meanwhile `again` is called now and then.
-  void expect_disk_failure(std::size_t node, const std::function<void()>& again);
+  void expect_disk_failure(std::size_t node);
   /// Notes nodes that ended by themselves, and starts them again.
   void look_after();
 

@@ -199,7 +199,7 @@ Nemesis::Fault Nemesis::disk() {
   return {names[form],
           [this, node, faults] {
             cluster_.set_store_faults(node, faults);
-            cluster_.expect_disk_failure(node, [] {});
+            cluster_.expect_disk_failure(node);
           },
           [this, node] {
             cluster_.set_store_faults(node, "");
@@ -208,16 +208,8 @@ Nemesis::Fault Nemesis::disk() {
 }
 
 Nemesis::Fault Nemesis::small_disk() {
-  return {"full disk",
-          [this] {
-            cluster_.expect_disk_failure(cluster_.small_disk_node(),
-                                         [this] { cluster_.fill_small_disk(); });
-          },
-          [this] {
-            cluster_.empty_small_disk();
-            const std::size_t node = cluster_.small_disk_node();
-            if (!cluster_.running(node)) cluster_.start(node);
-          }};
+  return {"full disk", [this] { cluster_.fill_small_disk(); },
+          [this] { cluster_.empty_small_disk(); }};
 }
 
 Nemesis::Fault Nemesis::slow_disk() {

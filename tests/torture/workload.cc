@@ -84,7 +84,8 @@ void set_answer(const Operation& operation, const RespReply& reply, Event& event
 Outcome outcome_of(const RespReply& reply, Ledger& ledger) {
   if (reply.kind == RespReply::Kind::Broken) return Outcome::Info;
   if (reply.kind != RespReply::Kind::Failure) return Outcome::Ok;
-  if (reply.text.starts_with("CLUSTERDOWN")) return Outcome::Fail;
+  if (reply.text.starts_with("CLUSTERDOWN") || reply.text.starts_with("NOSPACE"))
+    return Outcome::Fail;
   // The command before it, which creates the consumer group, has failed.
   if (reply.text.starts_with("NOGROUP")) return Outcome::Fail;
   if (!reply.text.starts_with("UNKNOWN")) ledger.note_error(reply.text);

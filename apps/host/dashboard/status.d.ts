@@ -58,6 +58,7 @@ export interface NodeReport {
   disk_free_bytes: number;
   disk_total_bytes: number;
   store_damaged: boolean;
+  writes_refused_because: string;
   instances: InstanceView[];
   plugins: LoadedPlugin[];
   load: LoadSeries;

@@ -190,10 +190,13 @@ void assess_health(ClusterStatus& status) {
   std::vector<std::string> silent;
   std::vector<std::string> unready;
   std::vector<std::string> damaged;
+  std::string refusal;  // The longest one names the most nodes.
   for (const NodeStatus& node : status.nodes) {
     if (!node.answers()) silent.push_back(node.name);
     if (node.state == NodeState::Unready) unready.push_back(node.name);
     if (node.answers() && node.report->store_damaged) damaged.push_back(node.name);
+    if (node.answers() && node.report->writes_refused_because.size() > refusal.size())
+      refusal = node.report->writes_refused_because;
   }
   status.health = ClusterHealth::Unavailable;
   if (silent.size() == status.nodes.size()) {
@@ -214,6 +217,7 @@ void assess_health(ClusterStatus& status) {
   if (!silent.empty()) text += " No answer from " + listed(silent) + ".";
   if (!unready.empty()) text += " Not ready: " + listed(unready) + ".";
   if (!damaged.empty()) text += " A store is damaged on " + listed(damaged) + ".";
+  if (!refusal.empty()) text += " Out of space: " + refusal + ".";
   if (!unavailable.empty()) text += " No node that answers can serve " + listed(unavailable) + ".";
   if (!diverged.empty()) text += " The replicas of " + listed(diverged) + " differ.";
   const std::vector<std::string> frozen = frozen_objects(status);
@@ -223,11 +227,11 @@ void assess_health(ClusterStatus& status) {
         " Not checked: " + quantity(status.nodes_total - status.nodes.size(), "other node") + ".";
   }
   if (!unavailable.empty()) return;
-  status.health =
-      ready < status.nodes.size() || !damaged.empty() || !frozen.empty() || !diverged.empty()
-          ? ClusterHealth::Degraded
-      : partial ? ClusterHealth::Partial
-                : ClusterHealth::Healthy;
+  status.health = ready < status.nodes.size() || !damaged.empty() || !frozen.empty() ||
+                          !diverged.empty() || !refusal.empty()
+                      ? ClusterHealth::Degraded
+                  : partial ? ClusterHealth::Partial
+                            : ClusterHealth::Healthy;
 }
 
 }  // namespace

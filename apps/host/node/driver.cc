@@ -54,6 +54,24 @@ std::size_t size_of(const NodeOutput& output) {
   return size;
 }
 
+/// Charges the time of a step to each instance that applied entries in it.
+void count_work(const NodeOutput& output, Duration took, DriverStatistics& statistics) {
+  InstanceId last{};
+  for (const NodeOutput::Decided& decided : output.decides) {
+    if (std::exchange(last, decided.instance) != decided.instance)
+      statistics.logs[last].work += took;
+  }
+}
+
+void count_write(const StoreChange& change, LogGrowth& log) {
+  if (std::holds_alternative<Snapshot>(change.persist.change)) {
+    ++log.snapshots;
+    log.snapshot_bytes = size_of(change);
+  } else {
+    log.appended_bytes += size_of(change);
+  }
+}
+
 }  // namespace
 
 Driver::Driver(Parts parts)
@@ -81,6 +99,11 @@ void Driver::boot(const Boot& boot) {
   // Who takes part is known once the log has been read, and the boot may have effects.
   if (parts_.guard != nullptr) parts_.guard->on_boot(node_);
   meters_.watch(parts_.tables, node_);
+  for (const auto& [instance, recovered] : boot.recovered) {
+    LogGrowth& log = statistics_.logs[instance];
+    for (const Bytes& chunk : recovered.snapshot_chunks) log.snapshot_bytes += chunk.size();
+    for (const auto& record : recovered.records) log.appended_bytes += record.bytes.size();
+  }
   step(boot);
   if (parts_.guard != nullptr) parts_.guard->on_boot(node_);
   for (const InstanceRoute& instance : parts_.tables.instances) {
@@ -205,13 +228,10 @@ void Driver::step_now(const NodeInput& input) {
   Bytes recorded;
   if (parts_.trace != nullptr) recorded = encode_input(input);
   reporter_->lend();
-  if (number % steps_per_sample == 0) {
-    const auto start = SteadyClock::now();
-    node_.step(input, output_);
-    statistics_.step_seconds.observe(SteadyClock::now() - start);
-  } else {
-    node_.step(input, output_);
-  }
+  const auto start = SteadyClock::now();
+  node_.step(input, output_);
+  if (number % steps_per_sample == 0) statistics_.step_seconds.observe(SteadyClock::now() - start);
+  if (!output_.decides.empty()) count_work(output_, SteadyClock::now() - start, statistics_);
   reporter_->reclaim();
   if (failed_) return;
   if (parts_.trace != nullptr) record(recorded);
@@ -236,6 +256,7 @@ void Driver::take_writes() {
   for (StoreChange& change : output_.persists) {
     if (change.persist.mode == WriteMode::Reported) next_.reports.push_back(change.instance);
     next_.bytes += size_of(change);
+    count_write(change, statistics_.logs[change.instance]);
     next_.output.persists.push_back(std::move(change));
   }
 }

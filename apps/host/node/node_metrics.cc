@@ -10,6 +10,7 @@
 #include "apps/host/code/object_codes.h"
 #include "apps/host/guards/program_guard.h"
 #include "apps/host/languages/languages.h"
+#include "apps/host/node/disk_monitor.h"
 #include "apps/host/node/divergence_guard.h"
 #include "apps/host/node/node_health.h"
 #include "apps/host/node/node_service.h"
@@ -256,6 +257,7 @@ std::string NodeService::metrics() const {
   if (divergence_ != nullptr) divergence_->add_metrics(out);
   if (recovery_ != nullptr) recovery_->add_metrics(out);
   if (reloads_ != nullptr) reloads_->add_metrics(out);
+  if (disk_ != nullptr) disk_->add_metrics(out);
   if (scrubber_ != nullptr) scrubber_->add_metrics(out);
   if (proofs_ != nullptr) proofs_->add_metrics(out);
   out.process();

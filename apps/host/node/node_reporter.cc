@@ -9,6 +9,7 @@
 #include "apps/host/dashboard/resource_use.h"
 #include "apps/host/dashboard/status_json.h"
 #include "apps/host/dashboard/summary.h"
+#include "apps/host/node/disk_monitor.h"
 #include "apps/host/node/node_health.h"
 #include "apps/host/node/object_call.h"
 #include "apps/host/node/store_scrubber.h"
@@ -149,6 +150,8 @@ dashboard::NodeReport NodeReporter::report() const {
       .plugins = dashboard::describe_plugins(*tables.catalogue),
       .load = load_.series(now),
       .store_damaged = scrubber_ != nullptr && scrubber_->has_damage()};
+  if (const DiskMonitor* disk = parts_.service.disk())
+    made.writes_refused_because = disk->writes_refused_because();
   dashboard::read_resource_use(std::filesystem::path{tables.deployment.data_dir} / self, made);
   for (const InstanceRoute& route : tables.instances) {
     if (route.hosts.contains(parts_.self)) made.instances.push_back(view_of_instance(route));

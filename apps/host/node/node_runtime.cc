@@ -6,6 +6,7 @@
 #include "apps/host/code/object_codes.h"
 #include "apps/host/deployment/secret_file.h"
 #include "apps/host/keys/certificate_files.h"
+#include "apps/host/node/disk_monitor.h"
 #include "apps/host/node/divergence_guard.h"
 #include "apps/host/node/node_reporter.h"
 #include "apps/host/node/store_scrubber.h"
@@ -200,6 +201,8 @@ void NodeRuntime::boot(Boot boot) {
   recovery_->start();
   links_->dial(companions());
   objects_->start();
+  disk_ = std::make_shared<DiskMonitor>(objects_->service(), *driver_, *stores_);
+  service_->tell_of(*disk_);
   service_->set_running(true);
   health_->start();
   divergence_->start();
@@ -249,6 +252,7 @@ void NodeRuntime::begin_stop() {
   service_->set_running(false);
   health_->stop();
   divergence_->stop();
+  if (disk_ != nullptr) disk_->stop();
   http_->stop_listening();
   admin_->stop_listening();
   programs_->answer_all();
@@ -275,6 +279,7 @@ void NodeRuntime::continue_stop() {
 void NodeRuntime::finish(const Status& status) {
   if (std::exchange(finished_, true)) return;
   if (trace_ != nullptr) trace_->flush();
+  if (stores_->reserve() != nullptr) stores_->reserve()->stop_waiting();
   loop_.stop();
   setup_.stopped(status);
 }

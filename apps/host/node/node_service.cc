@@ -7,6 +7,7 @@
 #include "apps/host/admin/http_password.h"
 #include "apps/host/code/object_codes.h"
 #include "apps/host/dashboard/page_files.h"
+#include "apps/host/node/disk_monitor.h"
 #include "apps/host/node/divergence_guard.h"
 #include "apps/host/node/node_health.h"
 #include "apps/host/node/node_reporter.h"
@@ -91,11 +92,17 @@ HttpResponse NodeService::readiness(std::string_view query) const {
     only = route->id;
   }
   const std::string because = unready_because(only);
-  if (because.empty()) return {.body = "ready\n"};
-  return {.status = 503, .body = because + "\n"};
+  if (!because.empty()) return {.status = 503, .body = because + "\n"};
+  const std::string full = disk_ == nullptr ? "" : disk_->writes_refused_because(only);
+  if (full.empty()) return {.body = "ready\n"};
+  // A load balancer must still pass the deletes that end the shortage.
+  return {.status = query == "writes" ? 503 : 200,
+          .body = "ready for reads and deletes only: " + full + "\n"};
 }
 
 std::string NodeService::unready_because(std::optional<InstanceId> only) const {
+  if (std::string waits = disk_ == nullptr ? "" : disk_->unready_because(); !waits.empty())
+    return waits;
   const std::string conflict = recovery_ == nullptr ? "" : recovery_->unready_because(only);
   return conflict.empty() ? health_.unready_because(only) : conflict;
 }
@@ -155,6 +162,10 @@ void NodeService::serve_program(const HttpRequest& request, std::string_view res
     return respond(json_failure(404, "this node plays no role in the program"));
   }
   if (!running_) return respond(json_failure(503, "the node is stopping; nothing was done"));
+  if (submits && disk_->lacks_room_for(instance->id)) {
+    const std::string& node = tables_.deployment.principals[self_.value].name;
+    return respond(json_failure(507, no_space_error(node, request.body.size())));
+  }
   if (submits) return programs_->submit(*instance, request.body, std::move(respond));
   programs_->tell_events(*instance, request.query, std::move(respond));
 }

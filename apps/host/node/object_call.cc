@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "apps/service/disk/space_gate.h"
 #include "core/objects/session_object.h"
 #include "core/text/json_writer.h"
 #include "core/text/suggestion.h"
@@ -134,6 +135,8 @@ HttpResponse outcome_response(const Object& object, PortId port, bool answers_va
   const std::optional<Outcome> outcome = decode_outcome(*value);
   if (!outcome) return json_failure(500, "the backend's reply is malformed");
   const bool ok = outcome->kind == OutcomeKind::Ok;
+  if (!ok && text_of(outcome->value).starts_with(no_space_code))
+    return json_failure(507, text_of(outcome->value));
   std::string body = std::string{"{\"kind\":\""} + kind_word(outcome->kind) + '"';
   // Text, because many readers of JSON round numbers of more than 53 bits.
   if (ok && port == port_pull) body += ",\"branch\":\"" + std::to_string(outcome->branch) + '"';

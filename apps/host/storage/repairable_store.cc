@@ -13,12 +13,26 @@
 namespace parley {
 
 RepairableStore::RepairableStore(const StoreFactory& factory, std::filesystem::path place,
-                                 Config config, std::unique_ptr<Store> store)
+                                 Config config, std::unique_ptr<Store> store, DiskReserve& reserve)
     : factory_(factory),
       place_(std::move(place)),
       config_(std::move(config)),
+      reserve_(reserve),
       store_(std::move(store)) {
   hold_directory();
+  connect_reserve();
+}
+
+void RepairableStore::connect_reserve() {
+  reports_shortage_ = store_->on_shortage(
+      [&reserve = reserve_](std::uint64_t bytes) { return reserve.on_shortage(bytes); });
+  if (!reports_shortage_) reserve_.leave_room();
+}
+
+Status RepairableStore::reclaim(std::uint64_t room) {
+  const std::lock_guard lock{mutex_};
+  if (failed_ || !check_directory()) return *failed_;
+  return store_->reclaim(room);
 }
 
 RepairableStore::~RepairableStore() {
@@ -65,6 +79,7 @@ Result<Recovered> RepairableStore::recover_as_stream(InstanceId instance) {
 Status RepairableStore::append(std::span<const StoreChange> changes) {
   const std::lock_guard lock{mutex_};
   if (failed_) return *failed_;
+  if (!reports_shortage_) reserve_.make_room(reserve_.target());
   if (Status written = store_->append(changes); !written) return written;
   for (const StoreChange& change : changes) {
     if (const auto log = logs_.find(change.instance); log != logs_.end())
@@ -118,9 +133,12 @@ Result<std::vector<InstanceId>> RepairableStore::begin_repair() {
   const std::lock_guard lock{mutex_};
   if (failed_) return *failed_;
   // The snapshots go to both stores.
-  Result<std::unique_ptr<Store>> opened = open_replacement(factory_, place_, config_, 2);
+  reserve_.make_room(reserve_.target());
+  Result<std::unique_ptr<Store>> opened = open_replacement(factory_, place_, config_, 2, &reserve_);
   if (!opened) return opened.error();
   replacement_ = std::move(*opened);
+  replacement_->on_shortage(
+      [&reserve = reserve_](std::uint64_t bytes) { return bytes > 0 && reserve.release(bytes); });
   awaited_.clear();
   std::vector<InstanceId> instances;
   Status done = recover_all(*replacement_);
@@ -181,12 +199,14 @@ Result<std::optional<std::filesystem::path>> RepairableStore::finish_repair() {
 Result<std::filesystem::path> RepairableStore::switch_stores() {
   replacement_.reset();
   store_.reset();
+  reserve_.make_room(reserve_.target());
   Result<std::filesystem::path> aside = install_replacement(place_);
   if (!aside) return aside;
   hold_directory();
   Result<std::unique_ptr<Store>> opened = factory_.open(place_, config_);
   if (!opened) return opened.error();
   store_ = std::move(*opened);
+  connect_reserve();
   if (Status read = recover_all(*store_); !read) return read.error();
   return aside;
 }

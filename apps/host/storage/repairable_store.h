@@ -15,6 +15,7 @@
 #include <optional>
 #include <vector>
 
+#include "apps/host/storage/disk_reserve.h"
 #include "apps/host/storage/log_mirror.h"
 #include "core/api/store.h"
 
@@ -25,7 +26,7 @@ class RepairableStore final : public Store {
   /// `factory` opened `store` in `place`, and outlives this. A repair keeps only the logs that were
   /// recovered through this object.
   RepairableStore(const StoreFactory& factory, std::filesystem::path place, Config config,
-                  std::unique_ptr<Store> store);
+                  std::unique_ptr<Store> store, DiskReserve& reserve);
   ~RepairableStore() override;
 
   Result<Recovered> recover(InstanceId instance) override;
@@ -35,6 +36,7 @@ class RepairableStore final : public Store {
   std::shared_ptr<void> take_garbage() override;
   StoreScrub begin_scrub() override;
   Result<std::string> find_missing_file() override;
+  Status reclaim(std::uint64_t room) override;
 
   std::string name() const { return place_.filename(); }
 
@@ -47,6 +49,7 @@ class RepairableStore final : public Store {
  private:
   Result<Recovered> mirror(InstanceId instance, Result<Recovered> log);
   void hold_directory();
+  void connect_reserve();
   Status check_directory();
   Status recover_all(Store& store) const;
   Status append_to_replacement(std::span<const StoreChange> changes);
@@ -56,6 +59,8 @@ class RepairableStore final : public Store {
   const StoreFactory& factory_;
   const std::filesystem::path place_;
   const Config config_;
+  DiskReserve& reserve_;
+  bool reports_shortage_ = false;
   std::mutex mutex_;
   int directory_ = -1;  ///< Kept open, so that no other directory gets its inode.
   std::pair<std::uint64_t, std::uint64_t> identity_{};  ///< Its device and inode.

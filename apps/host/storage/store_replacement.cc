@@ -6,6 +6,7 @@
 
 #include "apps/host/os/replace_file.h"
 #include "apps/host/storage/data_loss.h"
+#include "apps/host/storage/disk_reserve.h"
 
 namespace parley {
 namespace {
@@ -24,7 +25,8 @@ Status rename_durably(const std::filesystem::path& from, const std::filesystem::
   return sync_directory(to.parent_path());
 }
 
-Status check_replaceable(const std::filesystem::path& place, unsigned copies) {
+Status check_replaceable(const std::filesystem::path& place, unsigned copies,
+                         DiskReserve* reserve) {
   struct stat own {};
   struct stat parent {};
   if (::lstat(place.c_str(), &own) != 0 || ::stat(place.parent_path().c_str(), &parent) != 0 ||
@@ -41,7 +43,12 @@ Status check_replaceable(const std::filesystem::path& place, unsigned copies) {
     const std::uintmax_t size = file->file_size(removed);
     if (!removed) needed += copies * size;
   }
-  const std::uintmax_t available = std::filesystem::space(place, error).available;
+  std::uintmax_t available = std::filesystem::space(place, error).available;
+  // A running node copies only snapshots, and its reserve is sized for one of each log.
+  if (reserve != nullptr && reserve->target() > 0) {
+    needed = std::min<std::uintmax_t>(needed, copies * reserve->target());
+    available += reserve->space().held;
+  }
   if (available >= needed) return {};
   return Error{ErrorCode::Io, fmt::format("{}: expected {} free bytes on its disk, found {}",
                                           place.string(), needed, available)};
@@ -62,9 +69,11 @@ Result<std::filesystem::path> move_into_place(const std::filesystem::path& place
 
 Result<std::unique_ptr<Store>> open_replacement(const StoreFactory& factory,
                                                 const std::filesystem::path& place,
-                                                const Config& config, unsigned copies) {
+                                                const Config& config, unsigned copies,
+                                                DiskReserve* reserve) {
   discard_replacement(place);
-  if (Status possible = check_replaceable(place, copies); !possible) return possible.error();
+  if (Status possible = check_replaceable(place, copies, reserve); !possible)
+    return possible.error();
   if (Status made = make_directory_durably(incomplete_replacement(place)); !made)
     return made.error();
   return factory.open(incomplete_replacement(place), config);

@@ -12,11 +12,14 @@
 
 namespace parley {
 
+class DiskReserve;
+
 /// Opens an empty store to replace the one in `place`. Fails if the disk lacks the space for
 /// `copies` more stores of that size.
 Result<std::unique_ptr<Store>> open_replacement(const StoreFactory& factory,
                                                 const std::filesystem::path& place,
-                                                const Config& config, unsigned copies);
+                                                const Config& config, unsigned copies,
+                                                DiskReserve* reserve = nullptr);
 /// Precondition: the replacement is closed.
 void discard_replacement(const std::filesystem::path& place);
 /// Returns where the old files are now. Precondition: the replacement is synced, and both stores

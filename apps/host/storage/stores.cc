@@ -15,6 +15,7 @@
 #include "apps/host/os/log.h"
 #include "apps/host/os/replace_file.h"
 #include "apps/host/storage/data_loss.h"
+#include "apps/host/storage/disk_reserve.h"
 #include "apps/host/storage/divergence_record.h"
 #include "apps/host/storage/repairable_store.h"
 #include "apps/host/storage/store_remains.h"
@@ -83,6 +84,9 @@ Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId s
   Result<int> lock = lock_directory(directory);
   if (!lock) return lock.error();
   stores->lock_ = *lock;
+  // The records below may need space that only the reserve has.
+  if (std::error_code none; std::filesystem::exists(directory / "reserve", none))
+    stores->reserve_ = std::make_shared<DiskReserve>(directory);
   const Result<ClusterRecord> record = claim_directory(directory, cluster_record(tables, self));
   if (!record) return record.error();
   if (Status kept = check_proof_keys(tables.deployment, self); !kept) return kept.error();
@@ -132,10 +136,11 @@ Result<std::size_t> Stores::open_store(const InstanceRoute& instance) {
 
 Result<std::unique_ptr<Store>> Stores::open_durable(const StoreFactory& factory,
                                                     const PluginUse& use) {
+  if (reserve_ == nullptr) reserve_ = std::make_shared<DiskReserve>(directory_);
   Result<std::unique_ptr<Store>> opened = open_checked(factory, use);
   if (!opened) return opened;
   auto store = std::make_unique<RepairableStore>(factory, directory_ / use.name, use.config,
-                                                 std::move(*opened));
+                                                 std::move(*opened), *reserve_);
   // A repair must also keep the logs that no machine recovers.
   std::vector<InstanceId> unused{host_instance};
   for (const auto& [name, object] : record_.objects) {
@@ -210,6 +215,7 @@ Result<std::unique_ptr<Store>> Stores::open_checked(const StoreFactory& factory,
   const bool repairs_tail =
       only_last_append_damaged(*report) && !manual_recovery_steps(tables_, self_);
   if (report->condition == StoreReport::Condition::Damaged && !repairs_tail) {
+    reserve_->make_room(2 * report->bytes);
     const Result<bool> kept = keep_remains(factory, use, report->detail);
     if (!kept) return Error{kept.error().code, report->detail + '\n' + kept.error().message};
     if (Status moved = *kept ? Status{} : give_up_store(use.name, report->detail); !moved)
@@ -291,6 +297,7 @@ Status Stores::give_up_store(const std::string& name, const std::string& why) {
 }
 
 Stores::~Stores() {
+  if (reserve_ != nullptr) reserve_->stop_waiting();
   reclaimer_ = {};
   stores_.clear();
   if (lock_ >= 0) ::close(lock_);

@@ -6,9 +6,9 @@
 #include <sys/mount.h>
 
 #include <cerrno>
+#include <csignal>
 #include <cstring>
 #include <fstream>
-#include <sstream>
 
 #include "tests/e2e/process.h"
 #include "tests/support/directories.h"
@@ -76,22 +76,19 @@ class FullDiskTest : public testing::Test {
   bool mounted_ = false;
 };
 
-TEST_F(FullDiskTest, AFullDiskEndsTheNodeWithOneMessage) {
+TEST_F(FullDiskTest, NodesThatShareAFullDiskWriteToTheirReserves) {
   Process nodes{{"run", file()}, directory_ / "log"};
   ASSERT_TRUE(eventually([&] { return nodes.output().find("r2 is up") != std::string::npos; }))
       << nodes.output();
+  ASSERT_TRUE(eventually([&] { return fs::space(disk_).free < (4U << 20); }));
   take_all_space();
-  // More than what is left of the log's last page.
-  write_once(std::string(6'000, 'v'));
-  EXPECT_EQ(nodes.wait(), 74) << nodes.output();
-  std::istringstream lines{nodes.output()};
-  std::vector<std::string> messages;
-  for (std::string line; std::getline(lines, line);) {
-    if (line.starts_with("parley: ")) messages.push_back(line);
-  }
-  ASSERT_EQ(messages.size(), 1u) << nodes.output();
-  EXPECT_NE(messages.front().find(disk_.string()), std::string::npos) << messages.front();
-  EXPECT_NE(messages.front().find("No space left on device"), std::string::npos);
+  // More than the store has allocated ahead.
+  write_once(std::string(60'000, 'v'));
+  EXPECT_TRUE(eventually([&] {
+    return http(metrics_, "POST", "/objects/register/pull").body.find("vvvv") != std::string::npos;
+  }));
+  nodes.signal(SIGTERM);
+  EXPECT_EQ(nodes.wait(), 0) << nodes.output();
 }
 
 }  // namespace

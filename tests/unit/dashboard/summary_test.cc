@@ -67,6 +67,13 @@ TEST(SummaryTest, ADamagedStoreIsNotHealthy) {
   EXPECT_EQ(summarized({damaged}).health, ClusterHealth::Degraded);
 }
 
+TEST(SummaryTest, AFullDiskIsNotHealthy) {
+  NodeStatus full = node("r1", NodeState::Ready, leading(1));
+  full.report->writes_refused_because = "the disk is full on r2";
+  EXPECT_EQ(summarized({full}).health, ClusterHealth::Degraded);
+  EXPECT_TRUE(summarized({full}).summary.ends_with("Out of space: the disk is full on r2."));
+}
+
 TEST(SummaryTest, ASecondObserverFillsTheGapsOfTheFirst) {
   ClusterStatus status = summarized({node("r1", NodeState::Ready), {.name = "r2"}});
   EXPECT_EQ(status.health, ClusterHealth::Degraded);

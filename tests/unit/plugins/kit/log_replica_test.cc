@@ -77,16 +77,30 @@ class Node {
       const auto* append = std::get_if<Append>(&persist->change);
       if (append != nullptr) written += append->record.size();
     }
+    written_total += written;
     written_most = std::max(written_most, written);
     if (changes.empty()) return;
     disk_.append(std::move(changes));
     disk_.sync(disk_.appended());
   }
 
+  CompactionStatus order(const CompactionOrder& given) {
+    CompactionStatus status;
+    step([&](Effects& effects) {
+      const SharedBytes value = encode(given);
+      replica_->take_checkpoint_input(
+          Submit{.request = {}, .port = port_compaction, .value = value}, effects);
+      status = decode<CompactionStatus>(std::get<Reply>(effects.back()).value).value();
+      replica_->compact(std::nullopt, effects);
+    });
+    return status;
+  }
+
   LogReplica& replica() { return *replica_; }
   Bytes answer() { return replica_->read({}); }
 
   std::size_t written_most = 0;
+  std::size_t written_total = 0;
   int snapshots = 0;
   std::vector<std::uint64_t> decided;  ///< By the last restart.
 
@@ -101,6 +115,43 @@ class Node {
   Disk disk_;
   std::optional<LogReplica> replica_;
 };
+
+TEST(LogReplicaTest, AnOrderedImageAdvancesWithoutWritesAndAcrossRestarts) {
+  constexpr std::size_t part = ImageParts::part_size;
+  // With the smaller limit, each start begins another image before its first order.
+  for (const std::size_t snapshot_after : {part, 100 * part}) {
+    Node node{snapshot_after, 12 * part};
+    node.write(1, "committed");
+    node.commit_all();
+    node.write(1, "uncommitted");
+    node.write(1, "also uncommitted");
+    for (int i = 0; i < 200; ++i) node.step([&](Effects&) { node.replica().probe_disk(); });
+    const Bytes answer = node.answer();
+    node.order({.begins = true});
+    for (std::size_t start = 0; start < 3; ++start) {
+      node.restart(members_of({0, 1}));
+      EXPECT_EQ(node.order({.bytes = 4 * part}).written, (1 + 4 * start) * part);
+    }
+    EXPECT_EQ(node.snapshots, 1);
+    EXPECT_LT(node.written_total, 16 * part);
+    node.restart(members_of({0, 1}));
+    EXPECT_EQ(node.answer(), answer);
+    EXPECT_EQ(node.replica().log().last(), 3U);
+  }
+}
+
+TEST(LogReplicaTest, NoImageBeginsForUncommittedEntriesOrWhileItIsHeld) {
+  Node node{1'000};
+  node.order({});
+  for (int i = 0; i < 20; ++i) node.write(1, std::string(6'000, 'x'));
+  EXPECT_GE(node.order({.begins = true}).tail, 120'000U);
+  node.order({.holds = true});
+  node.commit_all();
+  EXPECT_GE(node.order({.holds = true}).log, 120'000U);
+  EXPECT_EQ(node.snapshots, 0);
+  node.order({});
+  EXPECT_EQ(node.snapshots, 1);
+}
 
 TEST(LogReplicaTest, WhatWasDurableIsThereAfterACrashAtAnyStep) {
   for (const std::size_t ballast : {std::size_t{0}, 3 * ImageParts::part_size}) {

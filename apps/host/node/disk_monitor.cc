@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/node/disk_monitor.h"
+
+#include <pthread.h>
+
+#include "apps/host/os/log.h"
+#include "apps/host/storage/repairable_store.h"
+
+namespace parley {
+
+DiskMonitor::DiskMonitor(ObjectService& objects, const Driver& driver, const Stores& stores)
+    : objects_(objects), driver_(driver), stores_(stores), supervisor_(objects, *this) {
+  for (const InstanceRoute& route : objects.tables().instances) {
+    const bool is_durable =
+        std::ranges::count(stores.repairable(), route.store.name, &RepairableStore::name) > 0;
+    if (is_durable && route.hosts.contains(objects.self())) durable_.insert(route.id);
+  }
+  if (stores.reserve() != nullptr)
+    thread_ = std::jthread{[this](const std::stop_token& stop) { run(stop); }};
+  supervisor_.start();
+}
+
+std::optional<ManagedDisk::Space> DiskMonitor::space() {
+  if (stores_.reserve() != nullptr) space_ = stores_.reserve()->space();
+  if (space_.capacity == 0) return std::nullopt;
+  return Space{space_.capacity, space_.free + space_.held, driver_.unsynced_bytes()};
+}
+
+std::optional<ManagedDisk::Log> DiskMonitor::log_of(InstanceId instance) const {
+  const std::map<InstanceId, LogGrowth>& logs = driver_.statistics().logs;
+  const auto found = logs.find(instance);
+  if (found == logs.end() || !durable_.contains(instance)) return std::nullopt;
+  const LogGrowth& log = found->second;
+  return Log{log.appended_bytes, log.snapshots, log.snapshot_bytes, log.work};
+}
+
+void DiskMonitor::reserve(std::uint64_t bytes) {
+  if (space_.capacity == 0 ||
+      (space_.held >= bytes && space_.held <= bytes + bytes / 2 && stores_.reserve()->target() > 0))
+    return;
+  const std::lock_guard lock{mutex_};
+  work_.reserve_bytes = bytes;
+  wake_.notify_one();
+}
+
+void DiskMonitor::reclaim(std::uint64_t room) {
+  const std::lock_guard lock{mutex_};
+  work_.reclaim_room = room;
+  wake_.notify_one();
+}
+
+void DiskMonitor::run(const std::stop_token& stop) {
+  ::pthread_setname_np(::pthread_self(), "disk");
+  std::unique_lock lock{mutex_};
+  while (wake_.wait(lock, stop, [this] { return work_.reserve_bytes || work_.reclaim_room; })) {
+    const Work work = std::exchange(work_, {});
+    lock.unlock();
+    for (RepairableStore* const store : stores_.repairable()) {
+      // A store that has failed reports that again to the next write or check.
+      if (work.reclaim_room) static_cast<void>(store->reclaim(*work.reclaim_room).ok());
+    }
+    if (work.reserve_bytes) stores_.reserve()->resize(*work.reserve_bytes);
+    lock.lock();
+  }
+}
+
+std::string DiskMonitor::writes_refused_because(std::optional<InstanceId> only) const {
+  PrincipalSet full;
+  if (!only && is_full()) full.insert(objects_.self());
+  for (const auto& each : objects_.supervisors()) {
+    if (!only || each->route().id == *only) full |= each->space()->full_replicas();
+  }
+  std::string text;
+  full.for_each([&](PrincipalId node) {
+    text += text.empty() ? "the disk is full on " : ", ";
+    text += objects_.tables().deployment.principals[node.value].name;
+  });
+  return text;
+}
+
+std::string DiskMonitor::unready_because() const {
+  const char* const awaited = stores_.reserve() == nullptr ? nullptr : stores_.reserve()->awaited();
+  return awaited == nullptr ? "" : std::string{"the store is waiting for "} + awaited;
+}
+
+void DiskMonitor::on_managed() {
+  std::string state = unready_because();
+  if (const std::string why = writes_refused_because(); state.empty() && !why.empty())
+    state = why + "; writes that add data are refused";
+  if (std::exchange(logged_, state) == state) return;
+  const std::string& node = objects_.tables().deployment.principals[objects_.self().value].name;
+  if (state.empty()) return log_info(node, "writes are accepted again");
+  log_warning(node, state + " (this node has " + std::to_string(space_.free + space_.held) +
+                        " bytes free or reserved, and keeps " +
+                        std::to_string(supervisor_.needed_bytes()) + " for compaction)");
+}
+
+void DiskMonitor::add_metrics(MetricsText& out) const {
+  const auto gauge = [&](const char* name, const char* help, std::uint64_t value) {
+    if (space_.capacity > 0) out.gauge(name, help, {}, static_cast<double>(value));
+  };
+  gauge("parley_disk_size_bytes", "The size of the data directory's file system.", space_.capacity);
+  gauge("parley_disk_free_bytes", "Its free space, without the node's reserve.", space_.free);
+  gauge("parley_disk_reserve_bytes", "The space that the node holds in its reserve.", space_.held);
+  gauge("parley_disk_needed_bytes",
+        "The free or reserved space below which the node takes no more data.",
+        supervisor_.needed_bytes());
+  gauge("parley_disk_full", "1 while this node's disk has no room for more data.",
+        is_full() ? 1 : 0);
+  for (const auto& each : objects_.supervisors()) {
+    out.gauge("parley_disk_writes_refused",
+              "1 while this node refuses writes because a replica's disk is full.",
+              {{"object", each->route().name}}, each->space()->full_replicas().empty() ? 0 : 1);
+  }
+  for (const auto& each : objects_.supervisors()) {
+    out.counter("parley_disk_refusals_total", "Calls that were refused for lack of disk space.",
+                {{"object", each->route().name}}, static_cast<double>(each->space()->refusals()));
+  }
+}
+
+}  // namespace parley

@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/service/disk/disk_supervisor.h"
+
+#include "core/api/replica_status.h"
+#include "core/objects/engine.h"
+
+namespace parley {
+namespace {
+
+constexpr Duration idle_disk_round = 100ms;
+constexpr Duration busy_disk_round = 5ms;
+constexpr Duration compaction_reply_timeout = 30s;
+constexpr Duration declined_order_pause = 1s;
+/// A snapshot advances at this pace without new writes, and four times as fast if space is short.
+constexpr Duration snapshot_time_per_byte = 20ns;
+constexpr std::uint64_t ordered_bytes_max = std::uint64_t{1} << 20;
+constexpr std::uint64_t initial_reserve_margin = std::uint64_t{2} << 20;
+/// A store copies no more than this to free its files, unless space is short.
+constexpr std::uint64_t cheap_reclaim_room = std::uint64_t{4} << 20;
+constexpr std::size_t concurrent_writers_max = 8;
+
+std::optional<std::uint64_t> state_bytes_of(const ObjectEngine& engine) {
+  const std::optional<std::uint64_t> used = engine.memory_used();
+  const SessionObject* const state = engine.committed_state();
+  if (!used || state == nullptr) return used;
+  return *used + state->extra_bytes() + state->large_values().bytes();
+}
+
+}  // namespace
+
+DiskSupervisor::DiskSupervisor(ObjectService& service, ManagedDisk& disk)
+    : service_(service), disk_(disk), timer_(service.driver().make_timer([this] { on_timer(); })) {
+  for (const auto& supervisor : service.supervisors()) {
+    Replica& replica = replicas_.emplace_back(Replica{*supervisor, SpaceGate{service.self()}});
+    supervisor->attach(replica.gate);
+    const Machine* const backend = backend_in(service.driver().machine(supervisor->route().id));
+    if (dynamic_cast<const CheckpointBackend*>(backend) != nullptr)
+      replica.control = Control::Orders;
+  }
+}
+
+void DiskSupervisor::on_timer() {
+  constexpr ManagedDisk::Space unbounded{UINT64_MAX, UINT64_MAX};
+  const Duration now = service_.driver().now();
+  for (Replica& replica : replicas_) observe(replica, now);
+  decide(disk_.space().value_or(unbounded), now);
+  bool is_busy = is_compacting_;
+  for (Replica& replica : replicas_) {
+    publish(replica, now);
+    is_busy = is_busy || replica.gate.is_active();
+  }
+  disk_.on_managed();
+  timer_->start_after(is_busy ? busy_disk_round : idle_disk_round * (replicas_.empty() ? 10 : 1));
+}
+
+void DiskSupervisor::observe(Replica& replica, Duration now) {
+  const InstanceId id = replica.supervisor.route().id;
+  const std::uint64_t snapshots = replica.log ? replica.log->snapshots : 0;
+  replica.log = service_.driver().suspension(id) == nullptr ? disk_.log_of(id) : std::nullopt;
+  if (!replica.log) return;
+  const ManagedDisk::Log& log = *replica.log;
+  if (log.snapshots != snapshots) {
+    replica.appended_at_snapshot = log.appended_bytes;
+    replica.snapshot_at = now;
+  }
+  const bool takes_orders = replica.control == Control::Orders && !replica.has_declined;
+  const std::uint64_t appended = log.appended_bytes - replica.appended_at_snapshot;
+  if (!takes_orders) {
+    replica.status = {.snapshot = log.snapshot_bytes, .log = appended};
+  } else if (replica.status_as_of && replica.status_as_of->snapshots != log.snapshots) {
+    // A snapshot has ended since the backend's last reply.
+    replica.status = {std::max(replica.status.snapshot, replica.status.written), appended};
+  }
+  replica.schedule.observe({.stored = replica.status,
+                            .state = state_bytes_of(replica.supervisor.engine()),
+                            .stores_only_state = takes_orders,
+                            .snapshots = log.snapshots,
+                            .work = log.work});
+}
+
+void DiskSupervisor::decide(const ManagedDisk::Space& space, Duration now) {
+  SpacePolicy::Reading reading{space.capacity, minus_or_zero(space.available, space.unsynced)};
+  std::uint64_t written = 0;
+  for (const InstanceRoute& route : service_.tables().instances) {
+    const ManagedDisk::Log log = disk_.log_of(route.id).value_or(ManagedDisk::Log{});
+    written += log.appended_bytes;
+    if (service_.supervisor_of(route.id) == nullptr) reading.snapshots += log.snapshot_bytes;
+  }
+  std::uint64_t next = reading.snapshots;
+  std::uint64_t left = minus_or_zero(reading.room, SpacePolicy::working_bytes / 2);
+  for (const Replica& replica : replicas_) {
+    if (!replica.log) continue;
+    next += replica.schedule.next_bytes();
+    reading.snapshots += replica.schedule.remaining_bytes();
+    if (!replica.schedule.is_running()) continue;
+    reading.is_compacting = true;
+    left = minus_or_zero(left, replica.schedule.remaining_bytes());
+  }
+  std::vector<std::pair<Replica*, bool>> fitting;
+  for (Replica& replica : replicas_) {
+    if (!replica.log || replica.control == Control::None) continue;
+    const SnapshotSchedule& schedule = replica.schedule;
+    const bool fits = schedule.is_running() || schedule.next_bytes() <= left;
+    fitting.emplace_back(&replica, fits);
+    if (!fits || schedule.is_running()) continue;
+    left -= schedule.next_bytes();
+    reading.garbage += schedule.garbage_bytes();
+  }
+  plan_ = policy_.update(now, reading);
+  needed_bytes_ = SpacePolicy::working_bytes + next + plan_.margin;
+  is_compacting_ = reading.is_compacting;
+  const bool is_short = plan_.surplus < plan_.margin;
+  for (const auto& [replica, fits] : fitting) {
+    const auto paced =
+        static_cast<std::uint64_t>((now - replica->asked_at) / snapshot_time_per_byte);
+    // A slow disk sets the pace.
+    const std::uint64_t bytes =
+        std::min(is_short ? 4 * paced : paced, minus_or_zero(ordered_bytes_max, space.unsynced));
+    const bool begins = fits && wants_snapshot(*replica, reading.garbage, now);
+    if (begins || (reading.is_compacting && now < reclaims_until_)) reclaims_until_ = now + 1s;
+    order(*replica, {.holds = !fits, .begins = begins, .bytes = bytes}, now);
+  }
+  // A node that hardly writes needs little of the margin.
+  disk_.reserve(std::min(needed_bytes_, initial_reserve_margin + 2 * next + written));
+  if (!plan_.offer.is_ample() || plan_.surplus / 2 < next || now < reclaims_until_) {
+    const bool may_copy = is_short && !reading.is_compacting && !plan_.compacts;
+    disk_.reclaim(may_copy ? reading.room : std::min(reading.room, cheap_reclaim_room));
+  }
+}
+
+bool DiskSupervisor::wants_snapshot(const Replica& replica, std::uint64_t garbage,
+                                    Duration now) const {
+  const SnapshotSchedule& schedule = replica.schedule;
+  if (schedule.is_running()) return false;
+  if (plan_.compacts && schedule.garbage_bytes() >= garbage / replicas_.size()) return true;
+  // Only a snapshot shows whether deletes have made an object of unknown size smaller.
+  const auto size = static_cast<Duration::rep>(schedule.next_bytes());
+  const bool measures = plan_.offer.is_full() && !schedule.knows_size() &&
+                        replica.log->appended_bytes > replica.appended_at_snapshot &&
+                        now - replica.snapshot_at > 1s + 4 * size * snapshot_time_per_byte;
+  return measures || schedule.is_due();
+}
+
+void DiskSupervisor::order(Replica& replica, CompactionOrder order, Duration now) {
+  if (replica.is_asking) return;
+  if (replica.has_declined && now - replica.asked_at < declined_order_pause) return;
+  if (order.begins && (replica.control == Control::Checkpoints || replica.has_declined))
+    return request_checkpoint(replica, now);
+  const bool is_current = replica.status_as_of && replica.status_as_of->work == replica.log->work &&
+                          replica.status_as_of->appended_bytes == replica.log->appended_bytes;
+  const bool has_news =
+      order.begins || order.holds != replica.is_held || replica.schedule.is_running();
+  if (replica.control == Control::Checkpoints || (is_current && !has_news)) return;
+  replica.is_asking = true;
+  replica.asked_at = now;
+  replica.is_held = order.holds;
+  service_.driver().request(
+      replica.supervisor.route().id, port_compaction, encode(order), compaction_reply_timeout,
+      [&replica, as_of = replica.log](const std::optional<SharedBytes>& reply) {
+        const auto status = reply ? decode<CompactionStatus>(*reply) : std::nullopt;
+        if (reply && reply->empty()) replica.control = Control::Checkpoints;
+        replica.is_asking = false;
+        replica.has_declined = !status && replica.control == Control::Orders;
+        replica.status = status.value_or(replica.status);
+        replica.status_as_of = reply ? as_of : std::nullopt;
+      });
+}
+
+void DiskSupervisor::request_checkpoint(Replica& replica, Duration now) {
+  replica.is_asking = true;
+  replica.asked_at = now;
+  service_.driver().request(
+      replica.supervisor.route().id, port_checkpoint, view_of("in parts"), compaction_reply_timeout,
+      [&replica](const std::optional<SharedBytes>&) { replica.is_asking = false; });
+}
+
+void DiskSupervisor::publish(Replica& replica, Duration now) {
+  const InstanceRoute& route = replica.supervisor.route();
+  if (service_.driver().suspension(route.id) != nullptr) return replica.gate.update({.now = now});
+  const SharedMembership membership = service_.driver().membership(route.id);
+  const bool follows = service_.follows_log(route.id);
+  const bool is_byzantine = replica.supervisor.is_byzantine();
+  const auto* const reporter =
+      dynamic_cast<const ReplicaReporter*>(backend_in(service_.driver().machine(route.id)));
+  // A host outside the log may not know the current members, but only replicas limit their offers.
+  replica.gate.update(
+      {.now = now,
+       .offer = follows && replica.log ? plan_.offer : SpaceOffer{},
+       .position = follows && reporter != nullptr ? reporter->replica_status().committed : 0,
+       .replicas = follows ? membership->members | membership->learners : route.hosts,
+       .faulty = is_byzantine ? faulty_max(membership->members.size()) : 0,
+       .writers = std::min(route.hosts.size() * replicas_.size(), concurrent_writers_max)});
+  replica.supervisor.exchange_reports();
+}
+
+}  // namespace parley

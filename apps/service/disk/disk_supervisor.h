@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Manages one node's disk space above its backends and stores. In each round it measures the disk
+// and the logs, orders or holds back snapshots, sizes the reserve, and gives each object's
+// SpaceGate the node's offer. Pure: a ManagedDisk supplies the measurements.
+#pragma once
+
+#include <deque>
+
+#include "apps/service/disk/snapshot_schedule.h"
+#include "apps/service/disk/space_gate.h"
+#include "apps/service/object_service.h"
+
+namespace parley {
+
+class ManagedDisk {
+ public:
+  struct Space {
+    std::uint64_t capacity = 0;
+    std::uint64_t available = 0;  ///< Free, or in this node's reserve.
+    std::uint64_t unsynced = 0;   ///< Writes that may not have taken their space yet.
+  };
+  /// Totals since the node started, including what it recovered.
+  struct Log {
+    std::uint64_t appended_bytes = 0;
+    std::uint64_t snapshots = 0;
+    std::uint64_t snapshot_bytes = 0;  ///< Of the last one.
+    Duration work{};
+  };
+
+  virtual ~ManagedDisk() = default;
+  /// nullopt: the node has no durable store, or its file system reports no size.
+  virtual std::optional<Space> space() = 0;
+  /// nullopt: the instance stores nothing on the disk.
+  virtual std::optional<Log> log_of(InstanceId instance) const = 0;
+  virtual void reserve(std::uint64_t bytes) = 0;
+  /// Has the stores run Store::reclaim soon.
+  virtual void reclaim(std::uint64_t room) = 0;
+  /// Called after each round, for logs.
+  virtual void on_managed() = 0;
+};
+
+class DiskSupervisor {
+ public:
+  /// It lives as long as the service's driver runs tasks.
+  DiskSupervisor(ObjectService& service, ManagedDisk& disk);
+
+  /// Precondition: the service has started.
+  void start() { on_timer(); }
+  void stop() { timer_->cancel(); }
+  const SpacePolicy::Plan& plan() const { return plan_; }
+  /// The space that the node keeps from writes that add data.
+  std::uint64_t needed_bytes() const { return needed_bytes_; }
+
+ private:
+  /// How a backend can be made to write a snapshot.
+  enum class Control : std::uint8_t { None, Orders, Checkpoints };
+  struct Replica {
+    ReplicaSupervisor& supervisor;
+    SpaceGate gate;
+    Control control = Control::None;
+    SnapshotSchedule schedule{};
+    std::optional<ManagedDisk::Log> log{};  ///< nullopt: it is not managed in this round.
+    CompactionStatus status{};
+    std::optional<ManagedDisk::Log> status_as_of{};
+    std::uint64_t appended_at_snapshot = 0;
+    Duration snapshot_at{};
+    Duration asked_at{};
+    bool is_asking = false;
+    bool has_declined = false;  ///< The last order got no status.
+    bool is_held = false;
+  };
+
+  void on_timer();
+  void observe(Replica& replica, Duration now);
+  void decide(const ManagedDisk::Space& space, Duration now);
+  bool wants_snapshot(const Replica& replica, std::uint64_t garbage, Duration now) const;
+  void order(Replica& replica, CompactionOrder order, Duration now);
+  void request_checkpoint(Replica& replica, Duration now);
+  void publish(Replica& replica, Duration now);
+
+  ObjectService& service_;
+  ManagedDisk& disk_;
+  std::deque<Replica> replicas_;
+  SpacePolicy policy_;
+  SpacePolicy::Plan plan_;
+  std::uint64_t needed_bytes_ = 0;
+  bool is_compacting_ = false;
+  Duration reclaims_until_{};
+  std::unique_ptr<ServiceDriver::Timer> timer_;
+};
+
+}  // namespace parley
