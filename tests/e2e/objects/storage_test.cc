@@ -71,29 +71,22 @@ std::vector<std::string> messages_in(const std::string& log) {
   return messages;
 }
 
-TEST(StorageTest, AFullDiskEndsItsNodeAndTheOthersGoOn) {
+TEST(StorageTest, AFullDiskStopsWritesUntilItsNodeIsStopped) {
   ShippedCluster cluster{"kv.toml"};
   const SmallDisk disk{cluster.data_of("r3")};
   if (!disk.mounted()) GTEST_SKIP() << "a tmpfs cannot be mounted here: " << disk.why_not();
   cluster.start_all();
   Load load{cluster.folder(), cluster.addresses()};
   ASSERT_TRUE(load.goes_on());
-  // A store may have reserved some space, or free some later.
-  constexpr std::chrono::seconds patience{10};
-  torture::RespClient writer;
-  ASSERT_TRUE(writer.connect(cluster.resp("r1"), patience));
+  const std::string write =
+      "head -c 262144 /dev/zero | redis-cli -u redis://" + cluster.resp("r1") + " -x RPUSH ballast";
+  // The node has a reserve, and frees some space later.
   ASSERT_TRUE(eventually([&] {
     disk.fill();
-    if (writer.connected()) {
-      writer.commands({{"SET", "ballast", std::string(std::size_t{256} << 10, 'x')}}, patience);
-    }
-    return !messages_in(cluster.log_of("r3")).empty();
+    return run_shell(write).output.starts_with("NOSPACE the disk of r3");
   }));
-  EXPECT_EQ(cluster.status_of("r3"), 74);
-  const std::vector<std::string> messages = messages_in(cluster.log_of("r3"));
-  ASSERT_EQ(messages.size(), 1u) << cluster.log_of("r3");
-  EXPECT_NE(messages[0].find("No space left on device"), std::string::npos) << messages[0];
-  EXPECT_NE(messages[0].find(cluster.data_of("r3").string()), std::string::npos) << messages[0];
+  EXPECT_TRUE(messages_in(cluster.log_of("r3")).empty()) << cluster.log_of("r3");
+  cluster.stop("r3");
   EXPECT_TRUE(load.goes_on());
   disk.empty();
   cluster.start("r3");
