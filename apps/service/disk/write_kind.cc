@@ -83,6 +83,7 @@ WriteKind write_kind_of(const resp::CallTarget& target, PortId port, ByteView va
   const Bytes method = decode_invoke(value).value_or(InvokeCall{}).method;
   if (method.empty() || target.replicated()->reads_only(method)) return WriteKind::Read;
   if (!target.has_sessions()) return kind_of_method(target, method);
+  if (decode_mark(method)) return WriteKind::Cleanup;
   if (const std::optional<ByteView> inner = inner_method(method))
     return kind_of_method(target, *inner);
   // Of the engine's own methods, only a piece of an import carries data.
