@@ -200,7 +200,16 @@ void ClientServices::await_durable() {
   });
 }
 
+void ClientServices::renew_matching() {
+  const std::vector<std::uint64_t> affected = subscriptions.renew_matching();
+  if (affected.empty()) return;
+  log_warning("disconnecting all subscribers of patterns (" + std::to_string(affected.size()) +
+              "): matching the published channels exceeds its budget of work");
+  for (const std::uint64_t client : affected) disconnect(client);
+}
+
 void ClientServices::deliver() {
+  renew_matching();
   if (subscriptions.undelivered_bytes() > undelivered_bytes_max) {
     drop_subscribers("messages are published faster than this node can deliver them");
   }
@@ -246,6 +255,7 @@ void ClientServices::stop_services() {
 }
 
 void ClientServices::check_health() {
+  renew_matching();
   checks_health_ = has_listeners();
   if (!checks_health_) return;
   health_timer_->start_after(listeners_health_interval);

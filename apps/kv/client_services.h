@@ -79,6 +79,7 @@ class ClientServices : public SessionHost {
   void wake(std::vector<Waiters::Wake> wakes);
   void await_durable();
   void deliver();
+  void renew_matching();
   void drop_subscribers(const std::string& why);
   /// Answers all parked clients with an error, and disconnects all subscribers.
   void release_clients(const std::string& why);

@@ -53,16 +53,29 @@ std::optional<std::int64_t> integer_of(std::string_view word) {
 }
 
 bool matches(std::string_view pattern, std::string_view text) {
+  std::int64_t steps_left = INT64_MAX;
+  return matches(pattern, text, steps_left);
+}
+
+bool matches(std::string_view pattern, std::string_view text, std::int64_t& steps_left) {
   // After a mismatch, the last star takes one more character.
   std::size_t p = 0;
   std::size_t t = 0;
   std::size_t star = std::string_view::npos;
   std::size_t taken = 0;
+  const auto matches_next = [&] {
+    const std::size_t first = p;
+    const bool is_match = matches_element(pattern, p, text[t]);
+    steps_left -= static_cast<std::int64_t>(p - first);
+    return is_match;
+  };
   while (t < text.size()) {
+    if (--steps_left < 0) return false;
     if (p < pattern.size() && pattern[p] == '*') {
       star = p++;
+      if (p == pattern.size()) return true;
       taken = t;
-    } else if (p < pattern.size() && matches_element(pattern, p, text[t])) {
+    } else if (p < pattern.size() && matches_next()) {
       ++t;
     } else if (star != std::string_view::npos) {
       p = star + 1;
@@ -71,8 +84,8 @@ bool matches(std::string_view pattern, std::string_view text) {
       return false;
     }
   }
-  while (p < pattern.size() && pattern[p] == '*') ++p;
-  return p == pattern.size();
+  for (; p < pattern.size() && pattern[p] == '*'; ++p) --steps_left;
+  return p == pattern.size() && steps_left >= 0;
 }
 
 std::string quoted_word(std::string_view word) {

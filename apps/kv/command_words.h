@@ -19,6 +19,8 @@ std::optional<std::int64_t> integer_of(std::string_view word);
 /// Whether the text matches a glob pattern with `*`, `?`, `[a-c]`, `[^a]` and `\` escapes. It takes
 /// time proportional to the product of their sizes at most.
 bool matches(std::string_view pattern, std::string_view text);
+/// The same, but it subtracts its work from `steps_left`, and returns false once that is negative.
+bool matches(std::string_view pattern, std::string_view text, std::int64_t& steps_left);
 
 /// The start of a client's word, to be repeated in an error.
 std::string quoted_word(std::string_view word);

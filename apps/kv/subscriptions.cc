@@ -91,12 +91,30 @@ std::size_t Subscriptions::subscribers_of(std::string_view channel) const {
   return topic == topics_[channels].end() ? 0 : topic->second.size();
 }
 
-std::size_t Subscriptions::receivers_of(std::string_view channel) const {
-  std::size_t count = subscribers_of(channel);
+template <class Visit>
+void Subscriptions::for_each_match(std::string_view channel, Visit&& visit) {
+  constexpr std::int64_t steps_per_pattern = 16;
   for (const auto& [pattern, subscribers] : topics_[patterns]) {
-    if (matches(pattern, channel)) count += subscribers.size();
+    steps_left_ -= steps_per_pattern;
+    if (steps_left_ < 0) return;
+    if (matches(pattern, channel, steps_left_)) visit(pattern, subscribers);
   }
+}
+
+std::size_t Subscriptions::receivers_of(std::string_view channel) {
+  std::size_t count = subscribers_of(channel);
+  for_each_match(channel, [&](const std::string& /*pattern*/, const Subscribers& subscribers) {
+    count += subscribers.size();
+  });
   return count;
+}
+
+std::vector<Subscriptions::Client> Subscriptions::renew_matching() {
+  if (std::exchange(steps_left_, matching_steps_max) >= 0) return {};
+  std::vector<Client> affected = clients();
+  std::erase_if(affected, [&](Client client) { return count_of(client, patterns) == 0; });
+  for (const Client client : affected) leave(client);
+  return affected;
 }
 
 void Subscriptions::post(std::string_view channel, std::string_view payload, std::uint64_t audience,
@@ -110,6 +128,7 @@ void Subscriptions::post(std::string_view channel, std::string_view payload, std
 
 Subscriptions::Deliveries Subscriptions::take(std::uint64_t last, std::size_t deliveries_max) {
   Deliveries taken;
+  const std::int64_t steps_before = steps_left_;
   std::size_t count = 0;
   while (!undelivered_.empty() && undelivered_.front().number <= last && count < deliveries_max) {
     const Message& message = taken.messages.emplace_back(std::move(undelivered_.front()));
@@ -126,10 +145,11 @@ Subscriptions::Deliveries Subscriptions::take(std::uint64_t last, std::size_t de
     };
     const auto topic = topics_[channels].find(message.channel);
     if (topic != topics_[channels].end()) address(topic->second, nullptr);
-    for (const auto& [pattern, subscribers] : topics_[patterns]) {
-      if (!matches(pattern, message.channel)) continue;
-      address(subscribers, &*taken.patterns.insert(pattern).first);
-    }
+    for_each_match(message.channel,
+                   [&](const std::string& pattern, const Subscribers& subscribers) {
+                     address(subscribers, &*taken.patterns.insert(pattern).first);
+                   });
+    if (steps_before - steps_left_ > matching_steps_max / 16) break;
   }
   return taken;
 }

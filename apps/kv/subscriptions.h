@@ -7,6 +7,7 @@
 #pragma once
 
 #include <array>
+#include <cstdint>
 #include <deque>
 #include <map>
 #include <set>
@@ -26,6 +27,9 @@ class Subscriptions {
 
   /// Matching takes time proportional to the size of the pattern, for each message.
   static constexpr std::size_t pattern_size_max = 1'024;
+  /// The work of matching channels against patterns between two calls of renew_matching. Beyond
+  /// it, no pattern matches.
+  static constexpr std::int64_t matching_steps_max = std::int64_t{1} << 27;
   /// The memory for the subscriptions of one client, and of all.
   static constexpr std::size_t client_bytes_max = std::size_t{32} << 20;
   static constexpr std::size_t bytes_max = std::size_t{256} << 20;
@@ -67,7 +71,10 @@ class Subscriptions {
   std::vector<std::string> channels_matching(std::string_view pattern) const;
   std::size_t subscribers_of(std::string_view channel) const;
   /// The reply to PUBLISH: the subscriptions that a message on this channel reaches.
-  std::size_t receivers_of(std::string_view channel) const;
+  std::size_t receivers_of(std::string_view channel);
+  /// Starts a new budget of matching. Returns the clients that may have missed a message because
+  /// the last one ran out. They lose their subscriptions, and must be disconnected.
+  std::vector<Client> renew_matching();
 
   /// Stands for the subscriptions that exist now.
   std::uint64_t audience() { return ++posted_; }
@@ -78,7 +85,7 @@ class Subscriptions {
   std::uint64_t posted() const { return posted_; }
   std::size_t undelivered_bytes() const { return undelivered_bytes_; }
   /// Removes the oldest messages with numbers up to `last`, until they have `deliveries_max`
-  /// receivers or more.
+  /// receivers or more, or have used a good part of the budget of matching.
   Deliveries take(std::uint64_t last, std::size_t deliveries_max);
 
  private:
@@ -92,12 +99,16 @@ class Subscriptions {
     std::size_t bytes = 0;
   };
 
+  template <class Visit>
+  void for_each_match(std::string_view channel, Visit&& visit);
+
   std::array<std::map<std::string, Subscribers, std::less<>>, 2> topics_;
   std::map<Client, OfClient> clients_;
   std::size_t bytes_ = 0;
   std::deque<Message> undelivered_;
   std::size_t undelivered_bytes_ = 0;
   std::uint64_t posted_ = 0;
+  std::int64_t steps_left_ = matching_steps_max;
 };
 
 }  // namespace parley::resp
