@@ -297,7 +297,9 @@ std::optional<CallResult> ObjectEngine::refusal_of(const Call& call, Effects& ef
                          " bytes for one replicated method");
     }
     // Every replica holds a method several times before the object can refuse it.
-    const auto budget = std::max<std::uint64_t>(memory_quota(), large_method_size_max / 8);
+    const auto unused = memory_quota() - std::min(memory_quota(), memory_used().value_or(0));
+    const auto budget =
+        std::max({unused, transit_bytes(memory_quota()), large_method_size_max / 8});
     if (!call.id && call.method.size() > budget && cluster_version() >= cluster_version_waits) {
       effects.push_back(Note{&engine_notes::too_large, {call.method.size()}});
       return refusal(CallResultKind::NotSupported,

@@ -59,7 +59,8 @@ bool ObjectEngine::admit_upload(CallId id, ActiveCall& call, Effects& effects) {
   }
   if (upload_session_ == 0 || count > uploads_max || bytes > large_method_size_max) return false;
   // The quota follows the memory of the smallest member, which has to hold these uploads too.
-  if (count > 1 && bytes > memory_quota() && cluster_version() >= cluster_version_waits)
+  if (count > 1 && bytes > transit_bytes(memory_quota()) &&
+      cluster_version() >= cluster_version_waits)
     return false;
   effects.push_back(Note{&engine_notes::upload_begun, {id, call.method.size()}});
   call.needs_preparing = bare_object_->needs_preparing(call.method);
@@ -119,9 +120,8 @@ bool ObjectEngine::hold_result(const Asker& asker, ByteView value, Effects& effe
   });
   std::size_t bytes = value.size();
   for (const auto& [key, held] : held_results_) bytes += held.value.size();
-  const std::uint64_t bytes_max =
-      std::clamp<std::uint64_t>(std::max<std::uint64_t>(memory_quota(), value.size()),
-                                held_results_bytes_min, held_results_bytes_max);
+  const std::uint64_t room = std::max<std::uint64_t>(transit_bytes(memory_quota()), value.size());
+  const auto bytes_max = std::clamp(room, held_results_bytes_min, held_results_bytes_max);
   if (held_results_.size() >= held_results_max || bytes > bytes_max) return false;
   effects.push_back(Note{&engine_notes::result_split, {member.value, value.size()}});
   held_results_.insert({{member, asker.forward}, {SharedBytes{value}, held_result_ticks}});

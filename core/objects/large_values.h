@@ -8,7 +8,7 @@
 // decide what replicas drop: changing one needs a new cluster version.
 #pragma once
 
-#include <cstdint>
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <vector>
@@ -24,6 +24,11 @@ inline constexpr std::size_t large_method_size_max = std::size_t{128} << 20;
 inline constexpr std::size_t logged_method_size_max = std::size_t{1} << 20;
 /// Leaves room in an entry for the fields of a piece and for a change of settings.
 inline constexpr std::size_t method_piece_size = logged_method_size_max - 128;
+
+/// What each kind of large values in transit may take beside a full state. One of 64 MiB fits.
+constexpr std::uint64_t transit_bytes(std::uint64_t quota) {
+  return std::max(quota / 5, std::min(quota, std::uint64_t{65} << 20));
+}
 
 struct SessionCall {
   std::uint64_t session = 0;

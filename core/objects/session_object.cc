@@ -507,9 +507,10 @@ SessionObject::Session* SessionObject::Memory::admit(SessionCall call, std::uint
 void SessionObject::Memory::remember(Session& session, SessionCall call, Bytes result) {
   if (result.size() >= LargeValues::result_size_min &&
       settings.version() >= cluster_version_large_values) {
+    std::uint64_t room = settings.quota();
+    if (settings.version() >= cluster_version_waits) room = transit_bytes(room);
     large.add_result(call, std::exchange(result, {}),
-                     std::clamp<std::uint64_t>(settings.quota(), results_bytes_min,
-                                               LargeValues::results_bytes_max));
+                     std::clamp(room, results_bytes_min, LargeValues::results_bytes_max));
   }
   bytes += bytes_of(result);
   session.results.emplace_hint(session.results.end(), call.sequence, std::move(result));

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "plugins/kit/backend/log_replica.h"
+#include "plugins/kit/backend/log_retention.h"
 
 namespace parley {
 
@@ -128,8 +129,8 @@ inline void LogReplica::write_snapshot(LogIndex after, LogIndex replay_from, Wri
 /// Drops entries up to `through` from memory, except for those after `needed` within the limit.
 inline void LogReplica::drop_entries(EntryIndex through, std::optional<EntryIndex> needed) {
   if (needed && *needed < through && *needed >= log_.base()) {
-    const std::uint64_t limit =
-        std::max(intervals_kept * setting_.snapshot_after, 2 * image_bytes_);
+    const std::uint64_t limit = std::max(intervals_kept * setting_.snapshot_after,
+                                         catch_up_log_bytes(*state_, image_bytes_));
     if (log_.bytes_between(*needed, log_.last()) <= limit) through = *needed;
   }
   if (through <= log_.base()) return;
@@ -141,7 +142,8 @@ inline void LogReplica::drop_entries(EntryIndex through, std::optional<EntryInde
 /// are bounded by a fraction of that.
 inline void LogReplica::bound_memory(std::optional<EntryIndex> needed) {
   constexpr std::uint64_t bound_min = std::uint64_t{4} << 20;
-  const std::uint64_t bound = std::max({3 * setting_.snapshot_after, image_bytes_ / 8, bound_min});
+  const std::uint64_t bound =
+      std::max({3 * setting_.snapshot_after, applied_log_bytes(*state_, image_bytes_), bound_min});
   const EntryIndex applied = std::max(std::min(commit_, durable_), log_.base());
   if (log_.bytes_between(log_.base(), applied) <= bound) return;
   // A binary search, because entries that are needed keep the log over the bound for many steps.

@@ -51,7 +51,7 @@ class LogReplica {
     SharedMembership members{};
   };
   /// While a node catches up, the log in memory may grow to this many times `snapshot_after`,
-  /// or to twice the last image, so that the node finds the entries that follow its image.
+  /// or to catch_up_log_bytes, so that the node finds the entries that follow its image.
   static constexpr std::uint64_t intervals_kept = 4;
 
   /// `initial` outlives the replica.

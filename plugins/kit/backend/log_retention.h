@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// How many bytes of applied entries a replica keeps in memory for nodes that lag behind. The
+// amounts follow the size of the last snapshot, which such a node would need otherwise. A memory
+// quota lowers them for a large state, which leaves its node little spare memory.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "core/api/managed_object.h"
+
+namespace parley {
+
+/// No quota lowers the log in memory below this.
+inline constexpr std::uint64_t retained_log_bytes_min = std::uint64_t{16} << 20;
+
+inline std::uint64_t logged_quota_of(const Object& state) {
+  const auto* const bounded = dynamic_cast<const StateWithQuota*>(&state);
+  return bounded == nullptr ? no_memory_quota : bounded->logged_quota();
+}
+
+/// The amount that is always kept.
+inline std::uint64_t applied_log_bytes(const Object& state, std::uint64_t snapshot_bytes) {
+  const std::uint64_t wanted = snapshot_bytes / 8;
+  if (wanted <= retained_log_bytes_min) return wanted;
+  return std::clamp(logged_quota_of(state) / 16, retained_log_bytes_min, wanted);
+}
+
+/// The amount that is kept for a node that receives a snapshot.
+inline std::uint64_t catch_up_log_bytes(const Object& state, std::uint64_t snapshot_bytes) {
+  const std::uint64_t wanted = 2 * snapshot_bytes;
+  if (wanted <= retained_log_bytes_min) return wanted;
+  const std::uint64_t spare = std::max(logged_quota_of(state), snapshot_bytes) - snapshot_bytes / 2;
+  return std::clamp(spare, retained_log_bytes_min, wanted);
+}
+
+}  // namespace parley
