@@ -37,7 +37,9 @@ CommandReply run_observed(Call& call, const CommandSpec& spec) {
   const std::uint64_t after = call.state.memory_used();
   call.meter.record((std::max(before, after) - std::min(before, after)) /
                     (element_charge / cost::lookup));
-  call.moment.has_taken_job |= (spec.flags & takes_job) != 0 && call.state.version != version;
+  if ((spec.flags & takes_job) != 0 && call.state.version != version)
+    call.moment.reserve = Reserve::Whole;
+  call.moment.has_added |= after > before;
   call.moment.has_removed |= (spec.flags & grows) == 0 && after < before;
   return reply;
 }
@@ -47,10 +49,8 @@ CommandReply run_observed(Call& call, const CommandSpec& spec) {
 Meter meter_for(const State& state) {
   const std::size_t reply_size = state.limits().reply_size;
   if (state.cluster_version < version_with_budgets) return Meter{reply_size};
-  const std::uint64_t used = state.memory_used();
-  return Meter{reply_size,
-               std::clamp(std::max(state.quota, used), budget_memory_min, budget_memory_max),
-               budget_steps_min + used};
+  return Meter{reply_size, std::clamp(state.working_memory(), budget_memory_min, budget_memory_max),
+               budget_steps_min + state.memory_used()};
 }
 
 // The sizes of the words must not be charged, because a script has other words in the log than at

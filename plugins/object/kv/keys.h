@@ -62,14 +62,23 @@ struct State {
     for (const Tree& keys : more_databases) used += charge(keys);
     return used;
   }
+  /// What the budgets of commands, scripts and replies follow from. Three sevenths of a derived
+  /// quota are at least the whole quota that release 0.2.0 derived on the same node.
+  std::uint64_t working_memory() const {
+    constexpr std::uint64_t whole_quota_max = std::uint64_t{128} << 20;
+    if (cluster_version < version_with_budgets) return quota;
+    const std::uint64_t used = memory_used();
+    const std::uint64_t size = std::max(quota, used);
+    return std::max({size - used, size / 7 * 3, std::min(size, whole_quota_max)});
+  }
   /// A node holds several copies of a reply, so its limit follows the quota, which follows the
   /// memory of the smallest node. Every stored value stays readable.
   Limits limits() const {
     Limits limits = limits_of(cluster_version);
     const std::uint64_t one_value =
         std::min<std::uint64_t>(memory_used(), large_value_size_max + batch_reply_size);
-    limits.reply_size = std::clamp<std::uint64_t>(std::max(quota / 2, one_value), reply_size_max,
-                                                  limits.reply_size);
+    limits.reply_size = std::clamp<std::uint64_t>(std::max(working_memory() / 2, one_value),
+                                                  reply_size_max, limits.reply_size);
     return limits;
   }
   bool has_collections() const { return cluster_version >= version_with_collections; }
@@ -79,6 +88,9 @@ struct State {
   const Tree& database(std::size_t number) const;
   Tree& database_to_change(std::size_t number);
 };
+
+/// How much of the reserve for workers (quota.h) a command may use.
+enum class Reserve : std::uint8_t { None, Half, Whole };
 
 /// When one method happens, with all its commands, and what they took so far.
 struct Moment {
@@ -101,8 +113,9 @@ struct Moment {
   /// If it is not null, it collects the changed keys that have blocked clients.
   std::set<DatabaseKey>* changed_awaited_keys = nullptr;
   Meter meter = Meter{};
-  bool has_taken_job = false;  ///< The command or transaction may use the reserve of the quota.
-  bool has_removed = false;    ///< A command that cannot add data has removed some.
+  Reserve reserve = Reserve::None;  ///< Of the command or transaction.
+  bool has_added = false;           ///< A command has added data.
+  bool has_removed = false;         ///< A command that cannot add data has removed some.
 };
 
 /// A collection that a command reads.

@@ -26,9 +26,12 @@ std::uint64_t ceiling_of(const State& state, std::uint64_t used) {
   return allowed + std::min(overshoot_max, no_memory_quota - allowed);
 }
 
-bool keeps_quota(const State& state, std::uint64_t used, bool has_taken_job) {
-  return state.memory_used() <=
-         std::max(used, has_taken_job ? quota_with_reserve(state) : state.quota);
+bool keeps_quota(const State& state, std::uint64_t used, Reserve reserve) {
+  const std::uint64_t whole = quota_with_reserve(state) - state.quota;
+  const std::uint64_t opened = reserve == Reserve::Whole  ? whole
+                               : reserve == Reserve::Half ? whole / 2
+                                                          : 0;
+  return state.memory_used() <= std::max(used, state.quota + opened);
 }
 
 std::uint64_t growth_max_of(const State& state, const CommandSpec& spec, Words words) {
@@ -60,11 +63,11 @@ CommandReply run_within_quota(Call& call, std::uint64_t growth_max,
   const std::uint64_t used = state.memory_used();
   const std::size_t room_before = call.meter.reply_room();
   call.moment.memory_ceiling = ceiling_of(state, used);
-  call.moment.has_taken_job = false;
+  call.moment.reserve = Reserve::None;
   CommandReply reply = run();
   call.moment.memory_ceiling = no_memory_quota;
   if (!std::exchange(call.moment.over_ceiling, false) &&
-      keeps_quota(state, used, call.moment.has_taken_job)) {
+      keeps_quota(state, used, call.moment.reserve)) {
     return reply;
   }
   state = std::move(before);

@@ -28,7 +28,7 @@ std::uint64_t quota_with_reserve(const State& state);
 /// What the state may take while a command runs that found `used` bytes.
 std::uint64_t ceiling_of(const State& state, std::uint64_t used);
 /// Whether the state may stay as a command has left it that found `used` bytes.
-bool keeps_quota(const State& state, std::uint64_t used, bool has_taken_job);
+bool keeps_quota(const State& state, std::uint64_t used, Reserve reserve);
 
 CommandReply out_of_memory();
 

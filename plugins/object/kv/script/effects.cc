@@ -7,7 +7,8 @@ namespace parley::kv::script {
 namespace {
 
 /// `words` is scratch space.
-void apply_command_change(Call& call, Reader& in, std::vector<std::string_view>& words) {
+void apply_command_change(Call& call, Reader& in, std::vector<std::string_view>& words,
+                          ScriptReserve& reserve) {
   const std::uint64_t database = in.varint();
   words.clear();
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) words.push_back(in.text());
@@ -19,7 +20,7 @@ void apply_command_change(Call& call, Reader& in, std::vector<std::string_view>&
   // The leader has checked the memory and the work.
   moment.meter.set_reply_room(call.state.limits().reply_size);
   run_command(call.state, moment, words, Within::Transaction, database);
-  call.moment.has_taken_job |= opens_reserve(moment);
+  reserve.observe(moment);
 }
 
 }  // namespace
@@ -103,15 +104,17 @@ CommandReply apply_effects(Call& call, ByteView effects) {
   }
   begin_effects(call);
   std::vector<std::string_view> words;
+  ScriptReserve reserve;
   while (changes.ok() && changes.remaining() > 0) {
     const auto kind = static_cast<ChangeKind>(changes.u8());
     if (kind == ChangeKind::Command) {
-      apply_command_change(call, changes, words);
+      apply_command_change(call, changes, words, reserve);
       continue;
     }
     const StoreChange change{kind, changes.text(), changes.text(), changes.varint()};
     if (changes.ok()) apply_store_change(call.state, change);
   }
+  reserve.extend_to(call.moment);
   end_effects(call, over_quota, encoded_reply.size());
   return *std::move(reply);
 }

@@ -40,10 +40,26 @@ inline Moment moment_within(const Call& script) {
           .changed_awaited_keys = script.moment.changed_awaited_keys};
 }
 
-/// Whether a command of a script, which ran at this moment, opens the reserve of the quota for it.
-inline bool opens_reserve(const Moment& moment) {
-  return moment.has_taken_job || moment.has_removed;
-}
+/// How far the commands of one script open the reserve for workers. As in Redis, a removal counts
+/// only before the script has added anything. Producers may begin with one too, so it opens only
+/// half, and the rest stays for commands that take a job.
+class ScriptReserve {
+ public:
+  /// Takes the moment of the script's next command, after that has run.
+  void observe(const Moment& moment) {
+    const bool removes_first = moment.has_removed && !has_added_;
+    opened_ = std::max({opened_, moment.reserve, removes_first ? Reserve::Half : Reserve::None});
+    has_added_ |= moment.has_added;
+  }
+  Reserve opened() const { return opened_; }
+  void extend_to(Moment& transaction) const {
+    transaction.reserve = std::max(transaction.reserve, opened_);
+  }
+
+ private:
+  Reserve opened_ = Reserve::None;
+  bool has_added_ = false;
+};
 
 /// What the leader and the other replicas both do before the changes,
 void begin_effects(Call& call);

@@ -90,7 +90,7 @@ Execution::Outcome Execution::run_body(Body body, bool may_defer) {
   CommandReply reply = body(*this);
   prevent_retry(call_, reply);
   Bytes encoded = encode_command_reply(reply);
-  if (!keeps_quota(state, memory_found_, has_taken_job_)) budget_.exceed(Excess::Quota);
+  if (!keeps_quota(state, memory_found_, reserve_.opened())) budget_.exceed(Excess::Quota);
   if (changes_.size() + encoded.size() + room_min / 2 > room_) budget_.exceed(Excess::Effects);
   if (!budget_.is_exceeded() && encoded.size() > call_.meter.reply_room()) {
     budget_.exceed(Excess::Effects);
@@ -103,7 +103,7 @@ Execution::Outcome Execution::run_body(Body body, bool may_defer) {
     reply = defers ? call_.no_room() : refusal_of(budget_, room_);
     encoded = encode_command_reply(reply);
   }
-  call_.moment.has_taken_job |= has_taken_job_ && !budget_.is_exceeded();
+  if (!budget_.is_exceeded()) reserve_.extend_to(call_.moment);
   const bool over_quota = budget_.excess == Excess::Quota;
   end_effects(call_, over_quota, encoded.size());
   return {std::move(reply), encode_effects(version_read, over_quota, changes_, encoded)};
@@ -216,7 +216,7 @@ CommandReply Execution::run_data_command(const CommandSpec& spec, Words words) {
   random_reads_ = moment.random_reads;
   if (moment.over_ceiling) budget_.exceed(Excess::Quota);
   if (moment.meter.is_exceeded()) budget_.exceed(Excess::Command);
-  has_taken_job_ |= opens_reserve(moment);
+  reserve_.observe(moment);
   const std::uint64_t growth = state.memory_used() - std::min(used, state.memory_used());
   const std::uint64_t estimate =
       4 * moment.looked_at + moment.looks_again +

@@ -57,7 +57,7 @@ class Execution final : private CommandRunner {
   Bytes changes_{};
   std::size_t database_ = call_.keys.database();
   std::uint64_t memory_found_ = no_memory_quota;  ///< What the state took when the script began.
-  bool has_taken_job_ = false;
+  ScriptReserve reserve_;
   std::uint64_t held_ = 0;
   std::uint64_t random_reads_ = 0;
   bool read_only_ = false;

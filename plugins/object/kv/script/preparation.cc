@@ -73,7 +73,8 @@ CommandReply Preparation::run(Call& call, Execution::Body body) {
   if (batch_is_over || room < Execution::room_min) return apply_effects(call, effects);
 
   Budget own = Budget::starting_now(budget_.clock);
-  own.memory = budget_.memory = memory_budget(call.state.quota);
+  own.memory = budget_.memory =
+      memory_budget(std::min(call.state.quota, call.state.working_memory()));
   Execution::Outcome outcome =
       Execution{call, interpreter_, is_batch_ ? own : budget_, room}.run_body(body, follows_others);
   budget_.steps += own.is_exceeded() && own.excess != Excess::Quota ? steps_max : own.steps;

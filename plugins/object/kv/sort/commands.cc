@@ -18,9 +18,9 @@ namespace {
 /// Nullopt stands for a key or field that is absent.
 using Text = std::optional<StringValue>;
 
-// What the meter is charged for a Text, and for an element with its weight during a stable sort.
+// What the meter is charged for a Text, and for an element with its weight and position.
 constexpr std::uint64_t text_size = 32;
-constexpr std::uint64_t weighted_size = 60;
+constexpr std::uint64_t weighted_size = 48;
 
 /// The argument of BY or GET: `#`, `prefix*suffix` or `prefix*suffix->field`.
 class Pattern {
@@ -36,6 +36,7 @@ class Pattern {
     suffix_ = suffix_.substr(0, arrow);
   }
 
+  bool is_element() const { return is_element_; }
   bool names_keys() const { return prefix_.has_value(); }
   /// The cost of one look-up, in the unit of combined_elements_max.
   std::size_t steps() const {
@@ -148,17 +149,26 @@ template <class Weigh>
 void sort_by(Meter& meter, Elements& elements, bool descending, Weigh&& weigh) {
   const std::uint64_t held = meter.held();
   if (!meter.hold(weighted_size * elements.size())) return;
-  std::vector<std::pair<std::invoke_result_t<Weigh, std::string_view>, const Entry*>> items;
+  // The position breaks ties, because std::stable_sort would need half as much memory again.
+  struct Weighted {
+    std::invoke_result_t<Weigh, std::string_view> weight;
+    const Entry* element;
+    std::size_t position;
+  };
+  static_assert(sizeof(Weighted) <= weighted_size);
+  std::vector<Weighted> items;
   items.reserve(elements.size());
   std::uint64_t bytes = 0;
   for (const Entry* const element : elements) {
-    bytes += compared_size(items.emplace_back(weigh(element->key()), element).first);
+    items.push_back({weigh(element->key()), element, items.size()});
+    bytes += compared_size(items.back().weight);
   }
   if (!meter.spend(cost::of_sorting(items.size(), bytes))) return;
-  std::stable_sort(items.begin(), items.end(), [&](const auto& one, const auto& other) {
-    return descending ? other.first < one.first : one.first < other.first;
+  std::sort(items.begin(), items.end(), [&](const auto& one, const auto& other) {
+    const auto order = descending ? other.weight <=> one.weight : one.weight <=> other.weight;
+    return std::is_eq(order) ? one.position < other.position : std::is_lt(order);
   });
-  std::ranges::transform(items, elements.begin(), [](const auto& item) { return item.second; });
+  std::ranges::transform(items, elements.begin(), [](const auto& item) { return item.element; });
   meter.release_to(held);
 }
 
@@ -207,10 +217,36 @@ Refusal select_page(Call& call, const Entry& entry, SortOptions& options, Elemen
     sort_by(call.meter, all, options.descending,
             [](std::string_view element) { return Text{element}; });
   }
-  if (!call.meter.hold(cost::pointer * range.count)) return CommandReply{};
-  const auto kept = std::span{all}.subspan(range.first, range.count);
-  page.assign(kept.begin(), kept.end());
+  if (call.meter.is_exceeded()) return CommandReply{};
+  page = std::move(all);
+  page.resize(range.first + range.count);
+  page.erase(page.begin(), page.begin() + static_cast<std::ptrdiff_t>(range.first));
   return std::nullopt;
+}
+
+/// Stores or returns the `count` texts that `text_at` gives.
+template <class TextAt>
+CommandReply deliver_sorted(Call& call, const SortOptions& options, std::size_t count,
+                            TextAt text_at) {
+  std::size_t bytes = 0;
+  for (std::size_t i = 0; i < count; ++i) bytes += text_at(i).value_or(StringValue{}).size();
+  if (options.destination) {
+    return store_result(call, *options.destination, bytes + element_charge * count, [&] {
+      auto list = std::make_unique<List>();
+      std::string buffer;
+      for (std::size_t i = 0; i < count; ++i)
+        list->push_back(text_at(i).value_or(StringValue{}).joined(buffer));
+      return list;
+    });
+  }
+  if (!call.take_room(bytes + reply_item_charge * count, count)) return call.no_room();
+  CommandReply::Array items;
+  items.reserve(count);
+  for (std::size_t i = 0; i < count; ++i) {
+    const Text text = text_at(i);
+    items.push_back(text ? CommandReply{text->copy()} : CommandReply{});
+  }
+  return {std::move(items)};
 }
 
 }  // namespace
@@ -226,30 +262,18 @@ CommandReply run_sort(Call& call) {
     if (Refusal refusal = select_page(call, *entry, options, page)) return *refusal;
   }
   const std::size_t count = page.size() * options.gets.size();
-  if (!call.meter.hold(text_size * count) || !call.meter.spend(count)) return {};
+  const bool looks_up = options.gets.size() > 1 || !options.gets.front().is_element();
+  if (!call.meter.hold(looks_up ? text_size * count : 0) || !call.meter.spend(count)) return {};
+  if (!looks_up) {
+    return deliver_sorted(call, options, count,
+                          [&](std::size_t i) { return Text{page[i]->key()}; });
+  }
   std::vector<Text> results;
   results.reserve(count);
-  std::size_t bytes = 0;
   for (const Entry* const element : page) {
-    for (const Pattern& get : options.gets) {
-      bytes +=
-          results.emplace_back(get.look_up(call, element->key())).value_or(StringValue{}).size();
-    }
+    for (const Pattern& get : options.gets) results.push_back(get.look_up(call, element->key()));
   }
-  if (options.destination) {
-    return store_result(call, *options.destination, bytes + element_charge * results.size(), [&] {
-      auto list = std::make_unique<List>();
-      std::string buffer;
-      for (const Text& result : results) list->push_back(result ? result->joined(buffer) : "");
-      return list;
-    });
-  }
-  if (!call.take_room(bytes + reply_item_charge * count, count)) return call.no_room();
-  CommandReply::Array items;
-  items.reserve(results.size());
-  for (const Text& result : results)
-    items.push_back(result ? CommandReply{result->copy()} : CommandReply{});
-  return {std::move(items)};
+  return deliver_sorted(call, options, count, [&](std::size_t i) { return results[i]; });
 }
 
 }  // namespace parley::kv::sorting
