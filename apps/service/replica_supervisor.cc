@@ -77,6 +77,16 @@ std::uint64_t ReplicaSupervisor::memory_quota() const {
   return engine().memory_quota();
 }
 
+bool ReplicaSupervisor::shares_memory() const {
+  return managed_ != nullptr && managed_->shares_memory() && route_.streams_recovery;
+}
+
+const ManagedObject* ReplicaSupervisor::replica() const {
+  if (!has_quota() || parts_.driver.suspension(route_.id) != nullptr) return nullptr;
+  const SessionObject* const state = engine().committed_state();
+  return state == nullptr ? nullptr : state->managed();
+}
+
 void ReplicaSupervisor::tell_engine(PortId port, ByteView value) {
   parts_.driver.request(route_.id, port, value, supervisor_request_timeout,
                         [](const std::optional<SharedBytes>&) {});

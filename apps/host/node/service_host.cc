@@ -7,6 +7,7 @@
 #include <chrono>
 #include <utility>
 
+#include "apps/host/node/memory_reclaimer.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
 #include "apps/host/os/memory_limits.h"
@@ -46,6 +47,7 @@ class ServiceLoopTimer final : public ServiceDriver::Timer {
 
 void ServiceHost::start() {
   service_.start(derived_quota());
+  reclaimer_ = std::make_shared<MemoryReclaimer>(loop_, service_);
   driver_.attach_before_input([this](SteadyClock::time_point time) {
     for (const ServiceRequest& report : service_.overdue_reports(time.time_since_epoch())) {
       driver_.tell(report.instance, report.port, report.value);

@@ -21,9 +21,14 @@ extern "C" {
 
 namespace {
 
+// Without the first option, each allocation of 16 KiB or more takes an additional page.
+#define PARLEY_HEAP "cache_oblivious:false"
+#define PARLEY_LIMITED_HEAP PARLEY_HEAP ",narenas:1,oversize_threshold:0"
+
 /// By default jemalloc has several arenas and never unmaps what one of them has freed, which can
 /// double the address space in use. A large heap is still not unmapped, because the holes could
-/// exceed the kernel's limit on the number of mappings.
+/// exceed the kernel's limit on the number of mappings. For the same reason, a heap that is
+/// unmapped gets slabs of four pages where jemalloc would use one or two.
 void fit_allocator_to_address_space(int /*argc*/, char** /*argv*/, char** /*environment*/) {
   constexpr rlim_t unmapped_heap_max = rlim_t{2} << 30;
   rlimit space{RLIM_INFINITY, RLIM_INFINITY};
@@ -31,10 +36,13 @@ void fit_allocator_to_address_space(int /*argc*/, char** /*argv*/, char** /*envi
   ::getrlimit(RLIMIT_AS, &space);
   ::getrlimit(RLIMIT_DATA, &data);
   const rlim_t limit = space.rlim_cur < data.rlim_cur ? space.rlim_cur : data.rlim_cur;
-  if (limit == RLIM_INFINITY) return;
-  malloc_conf = limit > unmapped_heap_max
-                    ? "narenas:1,oversize_threshold:0"
-                    : "narenas:1,oversize_threshold:0,retain:false,dirty_decay_ms:0";
+  if (limit > unmapped_heap_max) {
+    malloc_conf = limit == RLIM_INFINITY ? PARLEY_HEAP : PARLEY_LIMITED_HEAP;
+    return;
+  }
+  malloc_conf = PARLEY_LIMITED_HEAP
+      ",retain:false,dirty_decay_ms:0,slab_sizes:32-32:4|64-64:4|128-128:4|256-256:4|"
+      "512-512:4|1024-1024:4|2048-2048:4|4096-4096:4|8192-8192:4";
 }
 
 // Runs before the constructors of shared libraries, which allocate.

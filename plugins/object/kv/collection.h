@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "core/api/part_reader.h"
+#include "plugins/object/kv/defragmentation.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/meter.h"
 #include "plugins/object/kv/tree.h"
@@ -47,6 +48,8 @@ class Collection {
   /// least `size` bytes are written. Returns the position of the next part, or 0 after the last.
   /// The parts, joined, do not depend on `size`.
   virtual std::uint64_t write(Writer& out, std::uint64_t position, std::size_t size) const = 0;
+  /// Passes its trees to Defragmentation::visit until that returns false, and returns the result.
+  virtual bool defragment(Defragmentation& run) = 0;
 
  protected:
   Collection() = default;

@@ -55,6 +55,15 @@ void Entry::destroy() const noexcept {
   ::operator delete(const_cast<Entry*>(this));
 }
 
+const Entry* Entry::reallocate() {
+  const std::size_t head_size = sizeof(Entry) + fields_size() + key_size_;
+  const std::size_t flat_size = has_pages_ != 0 ? 0 : value_size_;
+  void* const memory = ::operator new(head_size + value_capacity(flat_size));
+  std::memcpy(memory, static_cast<const void*>(this), head_size + flat_size);
+  ::operator delete(this);
+  return static_cast<const Entry*>(memory);
+}
+
 EntryPointer EntryPointer::allocate(std::string_view key, std::string_view value, std::size_t size,
                                     Held held, std::uint64_t version, std::int64_t deadline_ms) {
   static_assert(sizeof(Entry) == 20 && sizeof(void*) == Entry::field_size);

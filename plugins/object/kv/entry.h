@@ -22,6 +22,7 @@
 namespace parley::kv {
 
 class Collection;
+class Defragmentation;
 
 /// 48 bits, so that every client can hold a hash as a number.
 std::uint64_t hash_of(std::string_view key);
@@ -95,6 +96,10 @@ class Entry {
     if (--owners_ == 0) destroy();
   }
   void destroy() const noexcept;
+  /// Moves the entry to a new allocation, which every owner must use from now on.
+  const Entry* reallocate();
+  /// For a collection or pages. Returns false if the step ended within them.
+  bool defragment_value(Defragmentation& run);
 
   mutable std::uint32_t owners_ = 1;
   std::uint32_t key_size_ : 29 = 0;

@@ -65,6 +65,10 @@ class KeyValues final : public ManagedObject,
     return static_cast<std::uint64_t>(state_.now_ms);
   }
   Bytes tick_method(std::uint64_t stamp_ms) const override;
+  bool shares_memory() const override { return true; }
+  bool defragment(Bytes& cursor, const Defragmentation::Test& should_move) const override {
+    return Defragmentation::step(state_, cursor, should_move);
+  }
 
   EventCursor events_end() const override { return state_.events.end(); }
   bool read_events(const EventCursor& cursor,
@@ -93,7 +97,7 @@ class KeyValues final : public ManagedObject,
  private:
   Bytes run(const CommandView& command, script::Preparation* preparation);
 
-  State state_;
+  mutable State state_;  ///< Defragmentation changes its addresses, but not its value.
   ProcessorClock clock_ = nullptr;
 };
 

@@ -355,6 +355,10 @@ void Tree::release() const noexcept {
   Algorithms::release(root_.node);
 }
 
+void Tree::reallocate(Child& child) {
+  Algorithms::set_capacity(child, child.node->capacity);
+}
+
 Tree::Cursor Tree::at(std::size_t index) const {
   Cursor cursor;
   if (empty()) return cursor;

@@ -14,6 +14,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -141,6 +142,11 @@ class Tree {
     totals_.bytes += owned.bytes() - bytes_before;
   }
 
+  /// Finds an entry in a second tree that holds the same entries.
+  using Twin = std::function<Cursor(const Entry&)>;
+  /// Moves nodes and entries from the index on (defragmentation.h). Returns where to continue.
+  std::size_t defragment(std::size_t index, Defragmentation& run, const Twin& twin);
+
   /// The first entry whose deadline is not after `now_ms`; null if there is none.
   const Entry* first_expired(std::int64_t now_ms) const;
   std::size_t expired_count(std::int64_t now_ms) const;
@@ -156,6 +162,9 @@ class Tree {
   };
 
   void release() const noexcept;
+  /// Precondition: the node has one owner.
+  static void reallocate(Child& child);
+  static bool defragment_slot(Slot& slot, Defragmentation& run, const Twin& twin);
 
   Child root_{};
   Totals totals_{};

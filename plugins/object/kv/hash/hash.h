@@ -25,6 +25,7 @@ class Hash final : public Collection {
   std::uint64_t charged_bytes() const override { return collection_charge + charge_of(fields_); }
   std::string_view encoding() const override { return "btree"; }
   std::uint64_t write(Writer& out, std::uint64_t position, std::size_t size) const override;
+  bool defragment(Defragmentation& run) override { return run.visit(0, fields_); }
 
   /// The key of each entry is a field.
   const Tree& tree() const { return fields_; }

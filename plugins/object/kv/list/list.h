@@ -21,6 +21,7 @@ class List final : public Collection {
   std::uint64_t charged_bytes() const override { return collection_charge + charge_of(elements_); }
   std::string_view encoding() const override { return "btree"; }
   std::uint64_t write(Writer& out, std::uint64_t position, std::size_t size) const override;
+  bool defragment(Defragmentation& run) override { return run.visit(0, elements_); }
 
   const Tree& tree() const { return elements_; }
 

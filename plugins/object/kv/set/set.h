@@ -27,6 +27,7 @@ class Set final : public Collection {
   std::uint64_t charged_bytes() const override { return collection_charge + charge_of(members_); }
   std::string_view encoding() const override { return "btree"; }
   std::uint64_t write(Writer& out, std::uint64_t position, std::size_t size) const override;
+  bool defragment(Defragmentation& run) override { return run.visit(0, members_); }
 
   const Tree& tree() const { return members_; }
   bool contains(std::string_view member) const {

@@ -41,6 +41,13 @@ std::uint64_t SortedSet::write(Writer& out, std::uint64_t position, std::size_t 
   });
 }
 
+bool SortedSet::defragment(Defragmentation& run) {
+  const auto twin = [this](const Entry& member) {
+    return by_member_.lower_bound(hash_of(member.key()), member.key());
+  };
+  return run.visit(0, by_score_, twin) && run.visit(1, by_member_);
+}
+
 std::size_t SortedSet::rank_of(const Entry& member) const {
   return by_score_.lower_bound(sorted_sets::order_of(member.version()), member.key()).rank();
 }

@@ -31,6 +31,7 @@ class SortedSet final : public Collection {
   }
   std::string_view encoding() const override { return "btree"; }
   std::uint64_t write(Writer& out, std::uint64_t position, std::size_t size) const override;
+  bool defragment(Defragmentation& run) override;
 
   /// The members by rank.
   const Tree& tree() const { return by_score_; }

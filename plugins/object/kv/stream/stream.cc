@@ -226,6 +226,14 @@ void Stream::put_pending(std::uint64_t group, const Pending& pending) {
   pending_.put(group, std::move(entry));
 }
 
+bool Stream::defragment(Defragmentation& run) {
+  const auto twin = [this](const Entry& entry) {
+    return owned_.lower_bound(entry.version(), entry.key());
+  };
+  return run.visit(0, entries_) && run.visit(1, groups_) && run.visit(2, consumers_) &&
+         run.visit(3, names_) && run.visit(4, pending_, twin) && run.visit(5, owned_);
+}
+
 void Stream::shift_times(std::int64_t by_ms) {
   const auto shifted = [by_ms](std::int64_t time) {
     return std::clamp<std::int64_t>(std::min(time, stamp_ms_max) + by_ms, 0, stamp_ms_max);

@@ -115,6 +115,7 @@ class Stream final : public Collection {
   std::uint64_t charged_bytes() const override;
   std::string_view encoding() const override { return "stream"; }
   std::uint64_t write(Writer& out, std::uint64_t position, std::size_t size) const override;
+  bool defragment(Defragmentation& run) override;
   /// As read_collection.
   static std::unique_ptr<Stream> read(PartReader& in, std::uint64_t charge_max);
 

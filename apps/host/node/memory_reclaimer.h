@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Gives the memory of deleted data back to the operating system. It releases the allocator's free
+// pages, and lets the node's replicas move their data out of sparsely used ones, in short slices
+// between the other tasks of the node's thread.
+#pragma once
+
+#include "apps/host/os/event_loop.h"
+#include "apps/host/os/heap.h"
+#include "apps/service/object_service.h"
+
+namespace parley {
+
+class MemoryReclaimer {
+ public:
+  /// The references outlive it.
+  MemoryReclaimer(EventLoop& loop, ObjectService& service);
+
+ private:
+  /// One defragmentation of all replicas.
+  struct Pass {
+    std::size_t supervisor = 0;
+    Bytes cursor{};
+    Duration spent{};
+  };
+
+  void on_check();
+  bool is_pass_due(const HeapUse& heap) const;
+  void on_slice();
+  void end_pass();
+
+  ObjectService& service_;
+  LoopTimer check_timer_;
+  LoopTimer slice_timer_;
+  std::optional<Pass> pass_;
+  bool is_tight_ = false;  ///< The heap is larger than the quotas.
+  SteadyClock::time_point slice_ended_at_{};
+  SteadyClock::time_point released_at_{};
+  /// The fragmentation that the last pass left, such as that of data which a snapshot shared. It
+  /// causes no further pass before `retry_at_`.
+  std::uint64_t remainder_ = 0;
+  SteadyClock::time_point retry_at_{};
+  std::uint64_t stored_max_ = 0;  ///< Since the last release.
+};
+
+}  // namespace parley
