@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/limit_watchdog.h"
 
-#include <dlfcn.h>
 #include <fcntl.h>
-#include <malloc.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -13,6 +11,7 @@
 #include <fstream>
 #include <string>
 
+#include "apps/host/os/heap.h"
 #include "apps/host/os/memory_limits.h"
 #include "apps/startup/exit_codes.h"
 #include "core/base/assert.h"
@@ -57,16 +56,6 @@ std::size_t growth_the_machine_allows(std::size_t resident) {
   return bytes / 10 * 9;
 }
 
-/// Returns freed memory to the kernel, so that it does not count against the next piece of work.
-void release_freed_memory() {
-  using Control = int (*)(const char*, void*, std::size_t*, void*, std::size_t);
-  if (const auto jemalloc = reinterpret_cast<Control>(::dlsym(RTLD_DEFAULT, "mallctl"))) {
-    jemalloc("arena.4096.purge", nullptr, nullptr, nullptr, 0);  // 4096 stands for all arenas.
-  } else {
-    ::malloc_trim(0);
-  }
-}
-
 }  // namespace
 
 LimitWatchdog::LimitWatchdog(ResourceLimits limits, FinalReport final_report)
@@ -91,7 +80,7 @@ LimitWatchdog::~LimitWatchdog() {
 
 void LimitWatchdog::restart() {
   const std::lock_guard lock{mutex_};
-  release_freed_memory();
+  release_free_memory();  // It must not count against the next piece of work.
   begun_ = std::chrono::steady_clock::now();
   reached_ = "";
 }

@@ -8,9 +8,11 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <utility>
 #include <vector>
 
 #include "core/api/membership.h"
+#include "core/base/duration.h"
 #include "core/objects/cluster_settings.h"
 
 namespace parley {
@@ -18,11 +20,22 @@ namespace parley {
 struct QuotaOffer {
   std::uint64_t bytes = 0;
   bool configured = false;  ///< Set in the deployment, not derived from the host's limits.
+  Duration sent_at{};       ///< By the host's own clock. It tells a new report from the last one.
 };
 
 class QuotaOffers {
  public:
-  void set(PrincipalId host, const QuotaOffer& offer) { offers_[host] = offer; }
+  void set(PrincipalId host, const QuotaOffer& offer) {
+    if (std::exchange(offers_[host], offer).sent_at != offer.sent_at) outdated_.erase(host);
+  }
+  /// After the operator has configured another quota, the other hosts count only once they report
+  /// again, as after a restart. A member that is down would otherwise keep the old quota in effect.
+  void set_own(PrincipalId self, const QuotaOffer& offer) {
+    if (std::exchange(offers_[self], offer).bytes == offer.bytes || !offer.configured) return;
+    for (const auto& [host, earlier] : offers_) {
+      if (host != self) outdated_.insert(host);
+    }
+  }
   /// Precondition: it was set.
   const QuotaOffer& of(PrincipalId host) const { return offers_.at(host); }
 
@@ -31,6 +44,7 @@ class QuotaOffers {
     std::size_t members_heard = 0;
     bool all_configured = true;
     for (const auto& [host, offer] : offers_) {
+      if (outdated_.contains(host)) continue;
       const bool is_member = membership.members.contains(host);
       if (!is_member && !membership.learners.contains(host)) continue;
       lowest = std::min(lowest, offer.bytes);
@@ -59,6 +73,7 @@ class QuotaOffers {
 
  private:
   std::map<PrincipalId, QuotaOffer> offers_;
+  PrincipalSet outdated_;
 };
 
 }  // namespace parley

@@ -55,7 +55,7 @@ void ReplicaSupervisor::stop() {
 void ReplicaSupervisor::start(std::uint64_t derived_quota) {
   const RespSettings& resp = resp_of(parts_.tables.deployment);
   const bool configured = resp.object == route_.name && resp.memory_quota > 0;
-  offers_.set(parts_.self, {configured ? resp.memory_quota : derived_quota, configured});
+  offers_.set_own(parts_.self, {configured ? resp.memory_quota : derived_quota, configured});
   if (comparison_ == nullptr && parts_.options.compares_states && engine().marks() != nullptr) {
     comparison_ =
         std::make_unique<StateComparison>(parts_.driver, parts_.tables, parts_.self, route_.id);
@@ -175,7 +175,7 @@ void ReplicaSupervisor::receive_reports(const ClockReading& now) {
 void ReplicaSupervisor::receive_clock_report(const ClockReading& now, PrincipalId peer,
                                              Reader& in) {
   const ClockReport report = read_clock_report(in);
-  const QuotaOffer offer{in.varint(), in.flag()};
+  const QuotaOffer offer{in.varint(), in.flag(), report.reading.monotonic};
   if (!in.ok()) return;
   clock_->receive(peer, report, now.monotonic);
   offers_.set(peer, offer);

@@ -257,7 +257,7 @@ void NodeRuntime::begin_stop() {
   admin_->stop_listening();
   programs_->answer_all();
   programs_->leave();
-  objects_->service().stop();
+  objects_->stop();
   if (client_port_ != nullptr) client_port_->stop();
   continue_stop();
 }

@@ -75,14 +75,20 @@ std::uint64_t ServiceHost::derived_quota() const {
   const std::vector<PrincipalEntry>& principals = service_.tables().deployment.principals;
   const std::string own = machine_of(principals[service_.self().value].address);
   MemorySharing sharing{0, 0};
+  PrincipalSet neighbours;
   for (const auto& each : service_.supervisors()) {
     if (!each->has_quota()) continue;
+    sharing.copies_state |= !each->shares_memory();
     sharing.in_process += std::min(nodes_in_process_, each->route().hosts.size());
     each->route().hosts.for_each([&](PrincipalId host) {
-      if (machine_of(principals[host.value].address) == own) ++sharing.on_machine;
+      if (machine_of(principals[host.value].address) != own) return;
+      ++sharing.on_machine;
+      neighbours.insert(host);
     });
   }
   sharing.on_machine = std::max(sharing.on_machine, sharing.in_process);
+  sharing.nodes_in_process = std::min<std::uint64_t>(nodes_in_process_, sharing.in_process);
+  sharing.nodes_on_machine = std::max<std::uint64_t>(neighbours.size(), sharing.nodes_in_process);
   return sharing.in_process == 0 ? 0 : default_memory_quota(read_memory_limits(), sharing);
 }
 

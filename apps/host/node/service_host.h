@@ -29,6 +29,10 @@ class ServiceHost final : private ServiceDriver {
 
   ObjectService& service() { return service_; }
   void start();
+  void stop() {
+    reclaimer_.reset();
+    service_.stop();
+  }
   void reload() { service_.reload(derived_quota()); }
   void add_metrics(MetricsText& out) const;
 

@@ -21,12 +21,32 @@ constexpr std::size_t limited_stack_bytes = 2 * one_mib;
 /// For what does not grow with the state: the shortest log, requests, replies and link queues.
 constexpr std::uint64_t buffers_bytes_min = 24 * one_mib;
 constexpr std::uint64_t buffers_extra_bytes_max = 512 * one_mib;
-/// The state itself, the copy that a snapshot is written from, two snapshot intervals of log, the
-/// results of sessions or an incoming snapshot, and a quarter more for the allocator's rounding.
-constexpr std::uint64_t memory_per_state_byte = 7;
+/// Covers whole copies of the state, and the copies of a value that is as large as the quota.
+constexpr std::uint64_t memory_per_copied_byte = 7;
+// In sixteenths of the quota. The allocator rounds a size up by at most a quarter.
+constexpr std::uint64_t state_sixteenths = 20;
+constexpr std::uint64_t log_sixteenths = 1;
+/// Five copies of the largest value, while a command writes or returns it.
+constexpr std::uint64_t largest_command_bytes = 320 * one_mib;
+/// On a large node, the rest is for clients and commands while there are two versions of the state.
+constexpr std::uint64_t quota_percent_max = 34;
 
 std::uint64_t minus_or_zero(std::uint64_t from, std::uint64_t amount) {
   return from - std::min(from, amount);
+}
+
+/// The quotas of all replicas of a node that has `room` beyond what it takes when it is `idle`.
+std::uint64_t quota_of_node(std::uint64_t room, std::uint64_t idle, bool copies_state) {
+  const std::uint64_t usable = minus_or_zero(room, buffers_bytes_min);
+  const std::uint64_t beside_clients =
+      minus_or_zero(usable, std::min(room / 8, buffers_extra_bytes_max));
+  const std::uint64_t with_copies = beside_clients / memory_per_copied_byte;
+  if (copies_state) return with_copies;
+  const std::uint64_t with_two_versions = usable / (2 * state_sixteenths + log_sixteenths) * 16;
+  const std::uint64_t with_largest_command = minus_or_zero(beside_clients, largest_command_bytes) /
+                                             (state_sixteenths + log_sixteenths) * 16;
+  return std::max(with_copies, std::min({with_two_versions, with_largest_command,
+                                         (room + idle) / 100 * quota_percent_max}));
 }
 
 void lower_limit(std::optional<std::uint64_t>& limit, std::uint64_t to) {
@@ -93,17 +113,24 @@ MemoryLimits read_memory_limits() {
                                   static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)),
                       .cgroup = read_cgroup_memory_limit("/")};
   if (const std::optional<std::uint64_t> limit = address_space_limit()) {
-    limits.address_space = minus_or_zero(*limit, idle_address_space());
+    limits.idle_address_space = idle_address_space();
+    limits.address_space = minus_or_zero(*limit, limits.idle_address_space);
   }
   return limits;
 }
 
 std::uint64_t default_memory_quota(const MemoryLimits& limits, const MemorySharing& sharing) {
   const std::uint64_t resident = std::min(limits.physical, limits.cgroup.value_or(UINT64_MAX));
-  std::uint64_t room = minus_or_zero(resident / sharing.on_machine, idle_resident_bytes);
-  if (limits.address_space) room = std::min(room, *limits.address_space / sharing.in_process);
-  const std::uint64_t buffers = buffers_bytes_min + std::min(room / 8, buffers_extra_bytes_max);
-  const std::uint64_t quota = minus_or_zero(room, buffers) / memory_per_state_byte;
+  const std::uint64_t room =
+      minus_or_zero(resident / sharing.nodes_on_machine, idle_resident_bytes);
+  std::uint64_t quota = quota_of_node(room, idle_resident_bytes, sharing.copies_state) *
+                        sharing.nodes_on_machine / sharing.on_machine;
+  if (limits.address_space) {
+    const std::uint64_t nodes = sharing.nodes_in_process;
+    const std::uint64_t of_node = quota_of_node(
+        *limits.address_space / nodes, limits.idle_address_space / nodes, sharing.copies_state);
+    quota = std::min(quota, of_node * nodes / sharing.in_process);
+  }
   return std::max<std::uint64_t>(quota / one_mib, 1) * one_mib;
 }
 

@@ -2,7 +2,12 @@
 //
 // The budget, the reserve of the quota and strings with pages, at a leader and a follower whose
 // results and snapshots the fixture compares after every command.
+#include <set>
+
 #include "core/base/prng.h"
+#include "core/objects/session_object.h"
+#include "plugins/kit/backend/log_retention.h"
+#include "plugins/object/kv/budget.h"
 #include "plugins/object/kv/quota.h"
 #include "tests/unit/plugins/object/kv_script_fixture.h"
 
@@ -72,6 +77,93 @@ TEST_F(BudgetTest, AtTheQuotaWorkersTakeJobsAndProducersAreRefused) {
         together({"parley.batch"}, {{"rpoplpush", "wait", "mine"}, {"set", "k", "1"}})}) {
     EXPECT_MENTIONS(reply, "(error) OOM ");
   }
+}
+
+TEST_F(BudgetTest, AProducerThatAlsoDeletesLeavesRoomForWorkers) {
+  say("rpush old 1 2 3 4 5 6 7 8 9");
+  fill_quota_with_jobs();
+  const std::uint64_t quota = leader.memory_used();
+  const std::string add = " redis.call('rpush', 'more', string.rep('x', 40000)) ";
+  const std::string trim = " redis.call('ltrim', 'old', 1, -1) ";
+  EXPECT_MENTIONS(eval(add + trim), "(error) OOM ");
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(eval(trim + add), nil);
+  EXPECT_MENTIONS(eval(trim + add), "(error) OOM ");
+  EXPECT_MENTIONS(together({"parley.exec", "0"}, {{"eval", trim + add, "0"}}), "(error) OOM ");
+  EXPECT_LE(leader.memory_used(), quota + (128 << 10));
+  EXPECT_EQ(eval("redis.call('rpop', 'wait')" + add), nil);
+}
+
+TEST_F(BudgetTest, SortingAListTakesLessMemoryThanTheListIsCharged) {
+  Line push{"rpush", "list"};
+  push.resize(30'002, "1");
+  for (int i = 0; i < 9; ++i) call(push);
+  ASSERT_GT(leader.memory_used(), budget_memory_min);
+  set_quota(leader.memory_used());
+  const CommandReply reply =
+      decode_command_reply(leader.apply(encode_command({now_ms, {"sort_ro", "list"}}))).value();
+  ASSERT_FALSE(is_failure(reply));
+  EXPECT_EQ(std::get<CommandReply::Array>(reply.value).size(), 270'000U);
+}
+
+TEST(WorkingMemoryTest, BudgetsShrinkAsALargeQuotaFills) {
+  constexpr std::uint64_t mib = 1 << 20;
+  State state{.cluster_version = version_with_budgets, .quota = 350 * mib};
+  EXPECT_EQ(meter_for(state).memory_max(), 350 * mib);
+  const EntryPointer value = EntryPointer::make_sized({}, {}, mib, 1, no_deadline);
+  for (std::uint64_t order = 0; order < 340; ++order) state.tree.put(order, value);
+  EXPECT_EQ(meter_for(state).memory_max(), 150 * mib);
+  EXPECT_EQ(state.limits().reply_size, 75 * mib);
+  state.cluster_version = version_with_collections;
+  EXPECT_EQ(state.limits().reply_size, 128 * mib);
+}
+
+TEST(WorkingMemoryTest, TheQuotaBoundsTheLogThatALargeStateKeeps) {
+  constexpr std::uint64_t mib = 1 << 20;
+  SessionObject state{std::make_unique<KeyValues>()};
+  EXPECT_EQ(applied_log_bytes(state, 320 * mib), 40 * mib);
+  EXPECT_EQ(catch_up_log_bytes(state, 320 * mib), 640 * mib);
+  state.apply(
+      method_with_settings({2, {QuotaProposal::Kind::Set, 320 * mib}}, open_session_method()));
+  EXPECT_EQ(applied_log_bytes(state, 320 * mib), 20 * mib);
+  EXPECT_EQ(catch_up_log_bytes(state, 320 * mib), 160 * mib);
+  EXPECT_EQ(catch_up_log_bytes(state, 100 * mib), 200 * mib);
+}
+
+TEST_F(BudgetTest, DefragmentationReachesEveryElementAndChangesNoValue) {
+  eval(
+      "redis.call('xgroup', 'create', 'x', 'g', 0, 'mkstream') for i = 1, 700 do "
+      "redis.call('set', i, i, 'ex', 99) redis.call('hset', 'h', i, i) redis.call('sadd', 's', i) "
+      "redis.call('rpush', 'l', i) redis.call('zadd', 'z', i, i) "
+      "redis.call('xadd', 'x', i, 'f', i) end");
+  for (const char* line : {"xreadgroup group g c streams x >", "setrange pages 99999 x",
+                           "expire pages 99", "move s 3", "set \"\" v"})
+    say(line);
+  const auto count_blocks = [&] {
+    std::set<const void*> blocks;
+    const auto record = [&](const void* block) { return blocks.insert(block), false; };
+    for (Bytes cursor; leader.defragment(cursor, record);) {
+    }
+    return blocks.size();
+  };
+  EXPECT_GT(count_blocks(), 7 * 700U);
+  std::unique_ptr<Object> earlier = leader.clone();
+  const Bytes before = snapshot_of(leader);
+  EXPECT_EQ(count_blocks(), 0U) << "a clone shares everything";
+  int steps = 0;
+  for (const bool is_shared : {true, false}) {
+    if (!is_shared) earlier.reset();
+    for (Bytes cursor; leader.defragment(cursor, [](const void*) { return true; });) {
+      const std::string number = std::to_string(++steps);
+      together({"parley.batch"}, {{"zincrby", "z", "9", number},
+                                  {"del", number},
+                                  {"xack", "x", "g", number},
+                                  {"append", "pages", number}});
+    }
+    EXPECT_TRUE(!is_shared || snapshot_of(*earlier) == before);
+  }
+  EXPECT_GT(steps, 20);
+  EXPECT_EQ(say("zscore z 700"), text("700"));
+  EXPECT_MENTIONS(say("xpending x g 700 + 1 c"), "700-0");
 }
 
 TEST_F(BudgetTest, DeliveriesShrinkToTheReserveAndAnAcknowledgementFreesIt) {

@@ -142,6 +142,20 @@ TEST(QuotaOffersTest, TheSmallestReplicaDecidesAndAMissingOneBlocksARaise) {
   EXPECT_EQ(configured.proposal(membership), (QuotaProposal{Kind::Set, 900}));
 }
 
+TEST(QuotaOffersTest, AfterAReloadOnlyNewReportsHoldAConfiguredQuotaBack) {
+  const PrincipalId self{0};
+  const PrincipalId peer{1};
+  const Membership both{.members = {self, peer}};
+  QuotaOffers offers;
+  offers.set_own(self, {10, true});
+  offers.set(peer, {10, true, 1s});
+  offers.set_own(self, {50, true});
+  offers.set(peer, {10, true, 1s});
+  EXPECT_EQ(offers.proposal(both).applied_to(10), 50U);
+  offers.set(peer, {10, true, 2s});
+  EXPECT_EQ(offers.proposal(both).applied_to(50), 10U);
+}
+
 TEST(QuotaOffersTest, OneByzantineReplicaCannotChooseTheQuota) {
   const PrincipalId client{4};
   const PrincipalSet members{PrincipalId{0}, PrincipalId{1}, PrincipalId{2}, PrincipalId{3}};

@@ -41,13 +41,29 @@ TEST_F(CgroupTest, Version1IsFoundInAContainerThatSeesOnlyItsOwnGroup) {
 }
 
 TEST(DefaultQuotaTest, TheTightestLimitDecidesAndIsShared) {
-  EXPECT_EQ(default_memory_quota({.physical = 1024 * mib}, {}), 120 * mib);
-  EXPECT_EQ(default_memory_quota({.physical = 8192 * mib, .cgroup = 1024 * mib}, {}), 120 * mib);
-  EXPECT_EQ(default_memory_quota({.physical = 3072 * mib}, {.on_machine = 3}), 120 * mib);
   const MemoryLimits capped{.physical = 8192 * mib, .address_space = 300 * mib};
-  EXPECT_EQ(default_memory_quota(capped, {}), 34 * mib);
-  EXPECT_EQ(default_memory_quota(capped, {3, 3}), 9 * mib);
-  EXPECT_EQ(default_memory_quota({.physical = mib}, {}), mib);
+  const struct {
+    MemoryLimits limits;
+    MemorySharing sharing;
+    std::uint64_t quota_mib;
+  } cases[] = {
+      {{mib}, {}, 1},
+      {{256 * mib}, {}, 24},
+      {{512 * mib}, {}, 57},
+      {{768 * mib}, {}, 228},
+      {{1024 * mib}, {}, 348},
+      {{16384 * mib}, {}, 5570},
+      {{8192 * mib, 1024 * mib}, {}, 348},
+      {{8192 * mib, {}, 932 * mib, 92 * mib}, {}, 348},
+      {{3072 * mib}, {.on_machine = 3, .nodes_on_machine = 3}, 348},
+      {{1024 * mib}, {.in_process = 12, .on_machine = 12}, 348 / 12},
+      {{1024 * mib}, {.copies_state = true}, 120},
+      {capped, {}, 34},
+      {capped, {3, 3, 3, 3}, 9},
+  };
+  for (const auto& [limits, sharing, quota_mib] : cases) {
+    EXPECT_EQ(default_memory_quota(limits, sharing), quota_mib * mib);
+  }
 }
 
 }  // namespace
