@@ -25,17 +25,19 @@ log:
   level: info
   format: json
 
-# Further keys of the table [resp], such as { memory_quota: 512MiB, clients_max: 1000 }.
+# Further keys of the table [resp], such as { memory_quota: 256MiB, clients_max: 1000 }.
 resp: {}
 # TOML that is appended to the deployment file, such as a [limits] table.
 extraConfig: ""
 
 persistence:
+  # At least four times the memory quota, plus 256Mi.
   size: 10Gi
   # The default is the cluster's default class.
   storageClass: ""
 
-# Every member holds all data in memory, and derives its memory quota from this limit.
+# Every member holds all data in memory. From 1Gi on, its memory quota is a third of this limit.
+# See docs/operating/sizing.md.
 resources:
   requests: { cpu: 500m, memory: 1Gi }
   limits: { memory: 1Gi }
