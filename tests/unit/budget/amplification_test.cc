@@ -271,5 +271,22 @@ TEST(AmplificationTest, NoCommandOfThePortAllocatesMoreThanItIsCharged) {
   EXPECT_TRUE(client.say(resp::test::request(words)).starts_with("-OOM "));
 }
 
+TEST(AmplificationTest, SubscribersOfPatternsAreDroppedWhenMatchingExceedsItsBudget) {
+  using resp::Subscriptions;
+  const std::string channel(key_size_max, 'a');
+  Subscriptions all;
+  all.subscribe(1, Subscriptions::channels, channel);
+  all.subscribe(2, Subscriptions::patterns, "a*");
+  for (int i = 0; i < 5'000; ++i) ASSERT_EQ(all.receivers_of(channel), 2U);
+  EXPECT_TRUE(all.renew_matching().empty());
+  for (int i = 0; i < 5'000; ++i) {
+    all.subscribe(3, Subscriptions::patterns, '*' + std::string(1'000, 'a') + std::to_string(i));
+  }
+  all.post(channel, "message");
+  EXPECT_EQ(all.renew_matching(), (std::vector<Subscriptions::Client>{2, 3}));
+  EXPECT_EQ(all.take(all.posted(), SIZE_MAX).by_client.at(1).size(), 1U);
+  EXPECT_EQ(all.count(Subscriptions::patterns), 0U);
+}
+
 }  // namespace
 }  // namespace parley::kv::examples

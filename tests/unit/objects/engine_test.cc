@@ -938,6 +938,24 @@ TEST_F(LargeCallTest, AMethodIsLoggedInPiecesAndAppliedOnce) {
   EXPECT_EQ(engine.text(3), "not supported");
 }
 
+TEST_F(LargeCallTest, TheQuotaBoundsOneUploadAndThoseThatRunTogether) {
+  const Bytes settings = encode_engine_settings({QuotaProposal::Kind::Set, 4'000'000}, 5, 5);
+  engine.step_raw(Submit{RequestId{102}, port_engine_settings, settings});
+  engine.add(1, (16 << 20) + 1);
+  EXPECT_EQ(engine.text(1), "not supported");
+  EXPECT_TRUE(text_of(engine.results.at(1).value).starts_with("OOM a request of 16777217 bytes"));
+  // The first upload stalls after one piece, and the second must not begin.
+  engine.add(2, 2'500'000);
+  cluster.next[port_pull] = {Outcome{.branch = 900}, preempted()};
+  engine.tick();
+  engine.add(3, 2'500'000);
+  EXPECT_EQ(engine.text(3), "no answer");
+  EXPECT_EQ(cluster.object.large_values().bytes(), method_piece_size);
+  engine.tick(20);
+  EXPECT_EQ(engine.summary(2), "count 1, method 2500000, padding 0");
+  EXPECT_EQ(engine.summary(3), "count 2, method 2500000, padding 0");
+}
+
 TEST_F(LargeCallTest, AnUploadThatTimesOutWasNotAppliedAndIsCancelled) {
   // The session opens and one piece commits. The pushes of the second are lost.
   engine.add(1, 2'500'000);
