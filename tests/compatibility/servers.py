@@ -199,6 +199,14 @@ store = "journal"
         if keys.returncode != 0:
             raise RuntimeError(keys.stderr.decode())
 
+    def use_backend(self, backend: str) -> None:
+        """The backends other than multi_paxos get a configuration master."""
+        if backend != "multi_paxos":
+            text = self.deployment.read_text()
+            oracle = "[[object]]" + text.partition("[[object]]")[2].replace('"kv"', '"oracle"')
+            text = text.replace("multi_paxos", backend) + 'configuration = "oracle"\n' + oracle
+            self.deployment.write_text(text)
+
     def command(self, index: int) -> list[str]:
         return [self.program, "run", str(self.deployment), "--node", f"r{index}"]
 

@@ -22,10 +22,8 @@ class MixedCluster(Parley):
         self.builds = [build.resolve()] * len(self.ports)
         lines = self.deployment.read_text().splitlines(keepends=True)
         text = "".join(line for line in lines if not line.startswith("plugins"))
-        if backend != "multi_paxos":
-            oracle = "[[object]]" + text.partition("[[object]]")[2].replace('"kv"', '"oracle"')
-            text = text.replace("multi_paxos", backend) + 'configuration = "oracle"\n' + oracle
         self.deployment.write_text(text)
+        self.use_backend(backend)
 
     def command(self, index: int) -> list[str]:
         return [str(self.builds[index] / "bin" / "parley"), *super().command(index)[1:]]

@@ -8,7 +8,7 @@ readonly simulated=(
   tests/sim/kv_{collections,queues}.toml)
 
 verb_campaign() {
-  (($# == 1)) || [[ ${1:-} =~ ^(experiments|steady|storms|tlc)$ ]] ||
+  (($# == 1)) || [[ ${1:-} =~ ^(experiments|limits|steady|storms|tlc)$ ]] ||
     fail "campaign takes one name; see ./dev help"
   verb_setup
   case $1 in
@@ -21,6 +21,7 @@ verb_campaign() {
     fuzz) campaign_fuzz ;;
     programs) campaign_programs ;;
     models) campaign_models ;;
+    limits) campaign_limits "${@:2}" ;;
     steady) campaign_steady "${@:2}" ;;
     experiments) campaign_experiments "${@:2}" ;;
     storms) campaign_storms "${@:2}" ;;
@@ -165,6 +166,13 @@ campaign_steady() {
   configure_gcc
   compile build every_plugin bench_steady
   build/bin/bench_steady "$@"
+}
+
+campaign_limits() {
+  ensure_packages python3 mount
+  configure_gcc
+  compile build parley every_plugin
+  python3 -B tests/compatibility/limits.py "$@"
 }
 
 campaign_experiments() {
