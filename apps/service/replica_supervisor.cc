@@ -82,7 +82,9 @@ bool ReplicaSupervisor::shares_memory() const {
 }
 
 const ManagedObject* ReplicaSupervisor::replica() const {
-  if (!has_quota() || parts_.driver.suspension(route_.id) != nullptr) return nullptr;
+  if (!has_quota() || parts_.driver.machine(route_.id) == nullptr ||
+      parts_.driver.suspension(route_.id) != nullptr)
+    return nullptr;
   const SessionObject* const state = engine().committed_state();
   return state == nullptr ? nullptr : state->managed();
 }

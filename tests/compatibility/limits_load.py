@@ -143,7 +143,8 @@ class Load:
 
     def send_heavy_command(self) -> None:
         commands = [["eval", script, "0"] for script in HEAVY_SCRIPTS] + [
-            ["getset", "large", "x" * LARGE_VALUE_SIZE],
+            ["set", "large", "x" * LARGE_VALUE_SIZE],
+            ["getset", "large", "x" * self.random.randrange(LARGE_VALUE_SIZE)],
             ["bitop", "not", "large", "large"],
             ["mget", *["large"] * self.random.choice([1, 20])],
             ["sort", "list", "by", "nosort", *["get", "text*"] * 500, "store", "out"],

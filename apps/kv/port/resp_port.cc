@@ -19,6 +19,7 @@
 #include "apps/host/os/memory_limits.h"
 #include "apps/host/os/socket.h"
 #include "apps/kv/client_services.h"
+#include "apps/kv/port/client_memory.h"
 #include "apps/kv/port/cluster_view.h"
 #include "apps/kv/port/connection.h"
 #include "apps/kv/port/download_watch.h"
@@ -28,6 +29,8 @@
 
 namespace parley::resp {
 namespace {
+
+constexpr Duration stored_data_interval = 200ms;
 
 std::uint64_t lowest_memory_limit() {
   const MemoryLimits found = read_memory_limits();
@@ -82,7 +85,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
         stand_in_(std::move(stand_in)),
         metrics_(facts_.commands),
         buffers_(parts.loop, facts_.node,
-                 buffer_limits(resp_of(parts.tables.deployment), lowest_memory_limit()),
+                 buffer_limits(resp_of(parts.tables.deployment), memory_.limit),
                  resp_of(parts.tables.deployment).request_timeout),
         acceptor_(parts.loop, facts_.node,
                   [this](int fd, const SocketAddress& peer) { on_connection(fd, peer); }) {
@@ -102,11 +105,13 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
     const std::string& address = parts_.tables.deployment.principals[parts_.self.value].resp;
     if (Status listening = acceptor_.listen(address); !listening) return listening;
     facts_.address = acceptor_.address();
+    memory_timer_.start_after(stored_data_interval);
     return {};
   }
 
   void stop() override {
     acceptor_.close();
+    memory_timer_.cancel();
     stop_services();
   }
 
@@ -131,7 +136,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
       return valid.error();
     return Task{[this, resp = resp_of(next), read = *secrets] {
       configure(resp, read);
-      buffers_.set_limits(buffer_limits(resp, lowest_memory_limit()), resp.request_timeout);
+      fit_buffers(resp);
     }};
   }
 
@@ -143,7 +148,8 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
   /// Open connections stay logged in, and keep their certificate, timeouts and request size limit.
   void configure(const RespSettings& resp, const PortSecrets& secrets) {
     facts_.request_timeout = resp.request_timeout;
-    facts_.limits = request_limits(resp, lowest_memory_limit());
+    memory_.limit = lowest_memory_limit();
+    facts_.limits = request_limits(resp, memory_.limit);
     facts_.clients_max = resp.clients_max;
     facts_.idle_timeout = resp.idle_timeout;
     facts_.login_timeout = resp.login_timeout;
@@ -153,6 +159,22 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
     for (const auto& [name, served] : facts_.served) {
       if (served->elsewhere.empty()) metrics_.add_served(name);
     }
+  }
+
+  void fit_buffers(const RespSettings& resp) {
+    buffers_.set_limits(buffer_limits(resp, memory_.available()), resp.request_timeout);
+  }
+
+  void follow_stored_data() {
+    if (parts_.driver.has_failed()) return;
+    memory_timer_.start_after(stored_data_interval);
+    const std::uint64_t before = memory_.available();
+    memory_.stored = 0;
+    for (const auto& each : parts_.objects.supervisors()) {
+      if (const ManagedObject* const state = each->replica())
+        memory_.stored += state->memory_used();
+    }
+    if (memory_.available() != before) fit_buffers(resp_of(parts_.tables.deployment));
   }
 
   void on_connection(int fd, const SocketAddress& peer) {
@@ -172,7 +194,17 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
   }
 
   void submit(const std::shared_ptr<Connection>& connection, Ask ask) override {
-    router().submit(connection, std::move(ask));
+    const std::uint64_t size_max = memory_.call_size_max(!ask.scalar_replies);
+    if (ask.port != port_call || ask.value.size() <= size_max)
+      return router().submit(connection, std::move(ask));
+    const std::string why =
+        "OOM a request of " + std::to_string(ask.value.size()) + " bytes exceeds the " +
+        std::to_string(size_max) +
+        " bytes that this node has room for beside its data. Nothing was applied";
+    parts_.loop.post([caller = std::weak_ptr{connection},
+                      result = encode_result({CallResultKind::NotSupported, to_bytes(why)})] {
+      if (const std::shared_ptr<Connection> waiting = caller.lock()) waiting->answer(result);
+    });
   }
   void on_download(const std::shared_ptr<Connection>& connection) override {
     downloads_.add(connection, parts_.objects.status(facts_.instance));
@@ -229,6 +261,8 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
   std::shared_ptr<const TlsIdentity> tls_;
   PortMetrics metrics_;
   PortStatus counted_before_{};  ///< The last CONFIG RESETSTAT.
+  ClientMemory memory_{lowest_memory_limit()};
+  LoopTimer memory_timer_{parts_.loop, [this] { follow_stored_data(); }};
   ClientBuffers buffers_;
   DownloadWatch downloads_{parts_.loop, facts_.node};
   Acceptor acceptor_;

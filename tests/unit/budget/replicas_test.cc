@@ -4,6 +4,7 @@
 // results and snapshots the fixture compares after every command.
 #include <set>
 
+#include "apps/kv/port/client_memory.h"
 #include "core/base/prng.h"
 #include "core/objects/session_object.h"
 #include "plugins/kit/backend/log_retention.h"
@@ -127,6 +128,18 @@ TEST(WorkingMemoryTest, TheQuotaBoundsTheLogThatALargeStateKeeps) {
   EXPECT_EQ(applied_log_bytes(state, 320 * mib), 20 * mib);
   EXPECT_EQ(catch_up_log_bytes(state, 320 * mib), 160 * mib);
   EXPECT_EQ(catch_up_log_bytes(state, 100 * mib), 200 * mib);
+}
+
+TEST(WorkingMemoryTest, ClientsGetLessOnceTheDataExceedsASeventhOfTheNode) {
+  constexpr std::uint64_t mib = 1 << 20;
+  resp::ClientMemory memory{.limit = 1120 * mib, .stored = 160 * mib};
+  EXPECT_EQ(memory.available(), memory.limit);
+  EXPECT_EQ(memory.call_size_max(true), UINT64_MAX);
+  memory.stored = 260 * mib;
+  EXPECT_EQ(memory.available(), 820 * mib);
+  memory.stored = 2 * memory.limit;
+  EXPECT_EQ(memory.call_size_max(true), 28 * mib);
+  EXPECT_EQ(memory.call_size_max(false), 65 * mib);
 }
 
 TEST_F(BudgetTest, DefragmentationReachesEveryElementAndChangesNoValue) {
