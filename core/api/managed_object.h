@@ -53,12 +53,6 @@ class ManagedObject : public Object {
   virtual bool defragment(Bytes&, const std::function<bool(const void*)>&) const { return false; }
 };
 
-/// A second base class of the state that a backend is given, by which it can size its buffers.
-struct StateWithQuota {
-  virtual ~StateWithQuota() = default;
-  virtual std::uint64_t logged_quota() const = 0;  ///< In bytes, or no_memory_quota.
-};
-
 /// A second base class of a backend's Machine.
 class ObservableBackend {
  public:

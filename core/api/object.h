@@ -280,6 +280,8 @@ class Object : public CallSyntax {
   virtual void snapshot_to_describe(Bytes& out) const { snapshot(out); }
   /// Whether applying the method builds a whole new state. A backend should free its clones first.
   virtual bool replaces_state(ByteView /*method*/) const { return false; }
+  /// The agreed memory quota in bytes, by which a backend can size its buffers. UINT64_MAX: none.
+  virtual std::uint64_t logged_quota() const { return UINT64_MAX; }
 };
 
 /// The code with which an object plugin may share a log (docs/plugins/changing.md).

@@ -99,7 +99,7 @@ struct MemoResult {
 };
 std::optional<MemoResult> decode_memo_result(ByteView result);
 
-class SessionObject final : public Object, public PreparingObject, public StateWithQuota {
+class SessionObject final : public Object, public PreparingObject {
  public:
   static constexpr std::size_t sessions_max = 1'024;
   static constexpr std::size_t results_per_session_max = 8'192;

@@ -8,30 +8,25 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "core/api/managed_object.h"
+#include "core/api/object.h"
 
 namespace parley {
 
 /// No quota lowers the log in memory below this.
 inline constexpr std::uint64_t retained_log_bytes_min = std::uint64_t{16} << 20;
 
-inline std::uint64_t logged_quota_of(const Object& state) {
-  const auto* const bounded = dynamic_cast<const StateWithQuota*>(&state);
-  return bounded == nullptr ? no_memory_quota : bounded->logged_quota();
-}
-
 /// The amount that is always kept.
 inline std::uint64_t applied_log_bytes(const Object& state, std::uint64_t snapshot_bytes) {
   const std::uint64_t wanted = snapshot_bytes / 8;
   if (wanted <= retained_log_bytes_min) return wanted;
-  return std::clamp(logged_quota_of(state) / 16, retained_log_bytes_min, wanted);
+  return std::clamp(state.logged_quota() / 16, retained_log_bytes_min, wanted);
 }
 
 /// The amount that is kept for a node that receives a snapshot.
 inline std::uint64_t catch_up_log_bytes(const Object& state, std::uint64_t snapshot_bytes) {
   const std::uint64_t wanted = 2 * snapshot_bytes;
   if (wanted <= retained_log_bytes_min) return wanted;
-  const std::uint64_t spare = std::max(logged_quota_of(state), snapshot_bytes) - snapshot_bytes / 2;
+  const std::uint64_t spare = std::max(state.logged_quota(), snapshot_bytes) - snapshot_bytes / 2;
   return std::clamp(spare, retained_log_bytes_min, wanted);
 }
 

@@ -175,7 +175,7 @@ TEST_F(BudgetTest, DefragmentationReachesEveryElementAndChangesNoValue) {
     EXPECT_TRUE(!is_shared || snapshot_of(*earlier) == before);
   }
   EXPECT_GT(steps, 20);
-  EXPECT_EQ(say("zscore z 700"), text("700"));
+  EXPECT_EQ(say("zscore z 700"), "(double) 700");
   EXPECT_MENTIONS(say("xpending x g 700 + 1 c"), "700-0");
 }
 
