@@ -120,7 +120,8 @@ bool ObjectEngine::hold_result(const Asker& asker, ByteView value, Effects& effe
   });
   std::size_t bytes = value.size();
   for (const auto& [key, held] : held_results_) bytes += held.value.size();
-  const std::uint64_t room = std::max<std::uint64_t>(transit_bytes(memory_quota()), value.size());
+  const std::uint64_t room =
+      std::max(std::min(memory_quota(), 2 * transit_bytes(memory_quota())), value.size());
   const auto bytes_max = std::clamp(room, held_results_bytes_min, held_results_bytes_max);
   if (held_results_.size() >= held_results_max || bytes > bytes_max) return false;
   effects.push_back(Note{&engine_notes::result_split, {member.value, value.size()}});

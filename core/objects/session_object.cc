@@ -508,7 +508,7 @@ void SessionObject::Memory::remember(Session& session, SessionCall call, Bytes r
   if (result.size() >= LargeValues::result_size_min &&
       settings.version() >= cluster_version_large_values) {
     std::uint64_t room = settings.quota();
-    if (settings.version() >= cluster_version_waits) room = transit_bytes(room);
+    if (settings.version() >= cluster_version_waits) room = std::min(room, 2 * transit_bytes(room));
     large.add_result(call, std::exchange(result, {}),
                      std::clamp(room, results_bytes_min, LargeValues::results_bytes_max));
   }
