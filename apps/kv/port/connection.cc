@@ -264,8 +264,10 @@ void Connection::submit_if_room() {
     replies_.cancel();
     expected_ = expected;
   }
+  // The budget may have grown since the reservation. A client that then asked for more would wait
+  // behind others while it holds the space that they wait for.
   const std::size_t transferred =
-      is_large ? expected : std::min(expected, likely_reply_bytes_.value_or(first_reply_bytes));
+      is_large ? expected_ : std::min(expected, likely_reply_bytes_.value_or(first_reply_bytes));
   if (expected_ == 0 || !transfer_.acquire(charged(transferred))) {
     if (!ask_waits_since_) ask_waits_since_ = SteadyClock::now();
     return;
