@@ -234,7 +234,12 @@ void MultiPaxos::finish_recovery(Effects& effects) {
   if (!recovery_ || !recovery_->restored) return;
   // No leader sends its log to a node that is not a member, except to tell it of its removal. An
   // empty initial member must learn of that, or a later recovery would trust its outdated members.
-  if (!may_lead() && (is_member() || latest_answer().members.contains(self_))) return;
+  // Only a log that reaches the floor can tell, and after a restart no peer has described one yet.
+  if (!may_lead()) {
+    if (is_member()) return;
+    const RecoveryAnswer latest = latest_answer();
+    if (latest.members.contains(self_) || latest.last < restored_.floor) return;
+  }
   if (std::exchange(restored_.discarded_log, false)) remember_promise(promised_, owed_);
   effects.push_back(Note{&notes::recovery_finished, {log().last()}});
   effects.push_back(Reply{recovery_->request, {}});

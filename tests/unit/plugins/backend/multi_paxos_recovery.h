@@ -6,6 +6,7 @@
 
 #include <array>
 
+#include <algorithm>
 #include "tests/unit/plugins/backend/multi_paxos_cluster.h"
 
 namespace parley::multi_paxos {
@@ -19,10 +20,10 @@ class ScriptedMember {
     restart({});
   }
 
-  void restart(const Recovered& log) {
+  void restart(const Recovered& log,
+               const Membership& initial = testing::membership_of(1, {0, 1, 2})) {
     machine_ = options_.machine(initial_);
-    step(Start{PrincipalId{0},
-               std::make_shared<const Membership>(testing::membership_of(1, {0, 1, 2})), log});
+    step(Start{PrincipalId{0}, std::make_shared<const Membership>(initial), log});
   }
 
   static Ballot ballot(std::uint64_t round, std::uint32_t owner) {
@@ -46,6 +47,11 @@ class ScriptedMember {
       if (send != nullptr && send->type == Message::type) found = decode<Message>(send->record);
     }
     return found;
+  }
+
+  bool has_replied() const {
+    return std::ranges::any_of(
+        effects_, [](const Effect& each) { return std::holds_alternative<Reply>(each); });
   }
 
   void lose_data(bool last_append_only = false) {

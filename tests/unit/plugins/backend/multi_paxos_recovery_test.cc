@@ -23,6 +23,19 @@ TEST(MultiPaxosRecoveryTest, ALeaderThatHasCommittedSinceRestoresAMemberAlone) {
   EXPECT_TRUE(member.accepts(leader));
 }
 
+TEST(MultiPaxosRecoveryTest, AnEmptiedMemberThatWasAddedLaterIsNotRecoveredBeforeItHasTheLog) {
+  ScriptedMember member{cluster_of()};
+  const Ballot ballot = ScriptedMember::ballot(3, 1);
+  member.restart({}, testing::membership_of(1, {1}));
+  member.lose_data();
+  member.answer(1, {.promised = ballot, .last = {ballot, 5}, .committed_since = {ballot, 5}});
+  EXPECT_FALSE(member.has_replied());
+  // After a restart, the node repeats its request and the answers are gone.
+  member.step(
+      Submit{RequestId{2}, port_recovery, encode(RecoveryRequest{ScriptedMember::episode, false})});
+  EXPECT_FALSE(member.has_replied());
+}
+
 TEST(MultiPaxosRecoveryTest, AnswersToAnotherEpisodeRestoreNothing) {
   ScriptedMember member{cluster_of()};
   member.lose_data();
