@@ -164,17 +164,18 @@ Surroundings HistoryExchange::surroundings(const InstanceRoute& route,
   return made;
 }
 
-std::optional<PrincipalId> HistoryExchange::advance(std::span<const ObjectView> objects,
-                                                    const PrincipalSet& confirming, bool settled,
-                                                    Effects& effects) {
-  std::optional<PrincipalId> witness;
+std::map<InstanceId, PrincipalId> HistoryExchange::advance(std::span<const ObjectView> objects,
+                                                           const PrincipalSet& confirming,
+                                                           bool settled, Effects& effects) {
+  std::map<InstanceId, PrincipalId> witnesses;
   PrincipalSet awaited;
   find_foreign_peers();
   for (const ObjectView& view : objects) {
     const InstanceId instance = view.route->id;
     ObjectHistory& history = objects_.at(instance);
     const Surroundings peers = surroundings(*view.route, confirming, settled);
-    if (const std::optional<PrincipalId> found = history.advance(view, peers)) witness = found;
+    if (const std::optional<PrincipalId> found = history.advance(view, peers))
+      witnesses[instance] = *found;
     find_foreign_peers();  // The object may have an id now.
     awaited |= history.awaited(peers);
     // The next start would take the record that an empty backend has appended for older data.
@@ -186,7 +187,7 @@ std::optional<PrincipalId> HistoryExchange::advance(std::span<const ObjectView> 
   }
   for (const ObjectView& view : objects) close_peers(*view.route);
   send_reports(std::move(awaited), effects);
-  return witness;
+  return witnesses;
 }
 
 /// A peer that was empty when it last reported may have joined another history since.

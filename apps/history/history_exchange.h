@@ -31,9 +31,9 @@ class HistoryExchange final : public HistoryCheck {
               recovery::Finding finding) override;
   bool on_report(PrincipalId peer, ByteView record, Effects& effects) override;
   void on_timer() override;
-  std::optional<PrincipalId> advance(std::span<const ObjectView> objects,
-                                     const PrincipalSet& confirming, bool settled,
-                                     Effects& effects) override;
+  std::map<InstanceId, PrincipalId> advance(std::span<const ObjectView> objects,
+                                            const PrincipalSet& confirming, bool settled,
+                                            Effects& effects) override;
   SharedBytes durable_state() const override;
   bool serves(InstanceId instance) const override { return objects_.at(instance).serves(); }
   const PrincipalSet& closed_peers(InstanceId instance) const override {

@@ -139,9 +139,19 @@ std::vector<HistoryCheck::ObjectView> RecoveryGuard::object_views() const {
 
 void RecoveryGuard::advance_histories(Effects& effects) {
   if (own_.refused) return;
-  const auto witness = histories_->advance(object_views(), confirming_, settled_, effects);
-  if (witness && !loss_) {
-    on_objection(*witness,
+  for (const auto& [id, witness] :
+       histories_->advance(object_views(), confirming_, settled_, effects)) {
+    if (loss_) break;
+    // After an upgrade, peers count every initial member, also one that had written nothing. That
+    // is reason to recover this object, but not to refuse the node's other objects.
+    if (object(id).policy == OnDataLoss::Recover &&
+        recovery::first_unrecoverable(tables_, self_) != nullptr) {
+      own_.recoveries[id] = {own_.lineage.current().token + ++episodes_, false};
+      own_changed_ = true;
+      instruct_backends(effects);
+      continue;
+    }
+    on_objection(witness,
                  {.finding = static_cast<std::uint64_t>(recovery::Finding::OtherStore),
                   .remembered_start = own_.lineage.current().number},
                  effects);

@@ -36,6 +36,11 @@ void RecoveryGuard::on_announcement(PrincipalId peer, const recovery::Announceme
   const recovery::Finding finding =
       is_unknown ? recovery::Finding::Current : compare(known->second, lineage, message.at_start);
   if (histories_ && !histories_->admits(peer, message, finding)) return;
+  // This node may have been emptied, and then have met a stale copy of that directory first.
+  if (finding == recovery::Finding::OlderStart &&
+      std::ranges::none_of(objects_, &Guarded::has_history) &&
+      lineage.current().number > known->second.lineage.current().number)
+    return;
   if (finding != recovery::Finding::Current) {
     verdict.finding = static_cast<std::uint64_t>(finding);
     verdict.remembered_start = known->second.lineage.current().number;

@@ -41,11 +41,11 @@ class HistoryCheck {
   /// Returns true for the first report of a start of the peer.
   virtual bool on_report(PrincipalId peer, ByteView record, Effects& effects) = 0;
   virtual void on_timer() = 0;
-  /// Ends each step of the guard. `settled`: the peers have had time to answer. If the node has
-  /// just joined a history in which it had taken part before, returns the peer that knew this.
-  virtual std::optional<PrincipalId> advance(std::span<const ObjectView> objects,
-                                             const PrincipalSet& confirming, bool settled,
-                                             Effects& effects) = 0;
+  /// Ends each step of the guard. `settled`: the peers have had time to answer. For each history
+  /// that the node has just joined and may have taken part in before, returns a peer that says so.
+  virtual std::map<InstanceId, PrincipalId> advance(std::span<const ObjectView> objects,
+                                                    const PrincipalSet& confirming, bool settled,
+                                                    Effects& effects) = 0;
   /// What must be durable before the statements of this step leave. It may be empty.
   virtual SharedBytes durable_state() const = 0;
 

@@ -113,6 +113,22 @@ TEST(FoundingTest, APeerThatNeverMetAnEmptiedNodeStillKnowsThatItHadData) {
   EXPECT_EQ(cluster.voters(), "123");
 }
 
+TEST(FoundingTest, AnEmptiedNodeThatMetAStaleCopyDoesNotRejectTheRightDirectory) {
+  Cluster cluster{"operator/chain_3"};
+  cluster.start("123456");
+  const Disk stale = cluster.disk('1');
+  cluster.start("1");
+  cluster.start("1");
+  cluster.stop("123456");
+  const Disk right = std::exchange(cluster.disk('1'), stale);
+  cluster.disk('2') = Disk{};
+  cluster.start("12");
+  cluster.disk('1') = right;
+  cluster.start("1");
+  cluster.start("3456");
+  EXPECT_EQ(cluster.nodes_that_are(Participation::Refused), "2");
+}
+
 TEST(FoundingTest, AStrayDirectoryIsExcludedAndTheMajorityContinues) {
   for (const char* name : {"kv_multi_paxos_3", "kv_chain", "kv_caspaxos"}) {
     for (const auto release : {std::optional{Founding::ByMajority}, old_release}) {

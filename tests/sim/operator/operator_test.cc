@@ -38,6 +38,14 @@ TEST(OperatorTest, NoWriteIsLostAndTheStatesEndEqual) {
   EXPECT_FALSE(report.notes.contains("multi_paxos_conflict"));
 }
 
+TEST(OperatorTest, AnUpgradedFounderWhoseOracleLogIsEmptyKeepsItsChain) {
+  const SimulatedDeployment lab{"operator/chain_3.toml", {}, {.ideal = true}};
+  for (const std::uint64_t seed : {1275U, 1777U}) {
+    const RunReport run = lab.simulator->run(operator_plan(), seed);
+    EXPECT_FALSE(run.violation) << seed << ": " << run.violation->message;
+  }
+}
+
 TEST(OperatorTest, EachSeededBugIsFound) {
   const std::tuple<OperatorMutation, std::string, std::string> rows[] = {
       {OperatorMutation::OldFoundingRule, "multi_paxos_1", "agreement"},
