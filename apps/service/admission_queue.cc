@@ -57,7 +57,8 @@ void AdmissionQueue::extend(Waiter& waiter) const {
 }
 
 const char* AdmissionQueue::reason_for(const Waiter& waiter, Duration now) const {
-  const Duration recent = std::max(waiter.timeout / 2, 2 * latency_);
+  const Duration recent =
+      waiter.is_awaited ? waiter.timeout : std::max(waiter.timeout / 2, 2 * latency_);
   return succeeded_at_ && now - *succeeded_at_ < recent ? overloaded : "no quorum";
 }
 

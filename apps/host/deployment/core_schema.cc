@@ -255,7 +255,8 @@ constexpr parley_field resp_fields[] = {
     {"serve", type_instances, 0, "[]", 0, 0,
      "Further objects and DApps that clients can reach with PARLEY.CALL and PARLEY.USE."},
     {"request_timeout", PARLEY_FIELD_DURATION, 0, "5s", millisecond, hour,
-     "Every command gets a reply within this time, even if its outcome is unknown."},
+     "Every command gets a reply within this time, even if its outcome is unknown. Time in a queue "
+     "that advances does not count."},
     {"clients_max", PARLEY_FIELD_INT, 0, "10000", 1, 1'000'000,
      "Maximum number of client connections per node."},
     {"bulk_max", PARLEY_FIELD_SIZE, 0, "64MiB", 1024, std::int64_t{64} << 20,

@@ -115,6 +115,17 @@ TEST_F(CallBatcherTest, OneWakeUpMakesOneReadAndOneWrite) {
   EXPECT_EQ(elsewhere.said, "_\r\n:0\r\n");
 }
 
+TEST_F(CallBatcherTest, CommandsBeyondTheCallsInFlightFormOneBatch) {
+  for (std::size_t i = 0; i < CallBatcher::calls_max + 10; ++i) {
+    send("INCR n\r\n");
+    end_wake_up();
+  }
+  EXPECT_EQ(calls_.size(), CallBatcher::calls_max);
+  answer_all();
+  EXPECT_EQ(calls_.size(), CallBatcher::calls_max + 1);
+  EXPECT_EQ(peers_.back()->said, ":" + std::to_string(peers_.size()) + "\r\n");
+}
+
 TEST_F(CallBatcherTest, ACommandThatIsAloneIsNotWrapped) {
   send("SET k v\r\n");
   answer_all();

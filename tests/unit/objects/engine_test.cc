@@ -851,6 +851,7 @@ class DirectToy final : public Machine, public DirectBackend {
   void step_call(DirectCall call, Effects& effects) override {
     EXPECT_EQ(call.only_reads, cluster_.object.reads_only(call.method));
     EXPECT_TRUE(leads_ || (call.only_reads && call.life != 0));
+    if (cluster_.is_silent) return;
     std::vector<Outcome>& scripted = cluster_.next[port_push];
     const Outcome outcome =
         scripted.empty() ? Outcome{.value = cluster_.object.apply(call.method)} : scripted.back();
@@ -900,6 +901,33 @@ TEST(EngineTest, AReadThatAFollowerCannotAnswerIsForwarded) {
     engine.call(1, "get");
     if (failure.kind == OutcomeKind::Stale) engine.tick();
     EXPECT_EQ(engine.sent().value_or(Send{}).type, type_forward);
+  }
+}
+
+TEST(EngineTest, AForwardIsNotRepeatedWhileTheLeaderIsCommittingIt) {
+  for (const std::uint32_t version : {4U, 5U}) {
+    Cluster followers;
+    Cluster leaders;
+    DirectEngine follower{followers, false, version};
+    DirectEngine leader{leaders, true, version};
+    follower.tick(1'000);  // Its own calls end.
+    followers.next[port_pull].assign(10, preempted(other));
+    leaders.is_silent = true;
+    follower.call(1, {.mode = CallMode::AtLeastOnce, .timeout = 10s, .method = to_bytes("add")});
+    const Send forward = follower.sent().value();
+    leader.step(Deliver{other, forward.type, forward.record});
+    const auto repeats_within = [&](int ticks, bool is_leader_alive) {
+      for (; ticks > 0; --ticks) {
+        leader.tick();
+        if (const std::optional<Send> sent = leader.sent(); sent && is_leader_alive)
+          follower.step(Deliver{other, sent->type, sent->record});
+        follower.tick();
+        if (follower.sent()) return true;
+      }
+      return false;
+    };
+    EXPECT_EQ(repeats_within(300, true), version == 4);
+    EXPECT_TRUE(repeats_within(55, false));
   }
 }
 
