@@ -143,11 +143,11 @@ void RecoveryGuard::advance_histories(Effects& effects) {
        histories_->advance(object_views(), confirming_, settled_, effects)) {
     if (loss_) break;
     // After an upgrade, peers count every initial member, also one that had written nothing. That
-    // is reason to recover this object, but not to refuse the node's other objects.
+    // is reason to recover this object, and for the others to wait until all members confirm.
     if (object(id).policy == OnDataLoss::Recover &&
         recovery::first_unrecoverable(tables_, self_) != nullptr) {
       own_.recoveries[id] = {own_.lineage.current().token + ++episodes_, false};
-      own_changed_ = true;
+      own_changed_ = own_.torn = true;
       instruct_backends(effects);
       continue;
     }
