@@ -47,7 +47,9 @@ void encode_part(Bytes& out, ByteView replies, std::size_t count, bool is_array)
 void CallBatcher::add(std::weak_ptr<Caller> caller, Ask ask) {
   const Duration now = host_.now();
   const Duration deadline = now + parts_of_call(ask.value).timeout;
-  Lane& lane = ask.reads ? reads_ : writes_;
+  Lane& lane = ask.reads                                 ? reads_
+               : ask.value.size() > small_write_size_max ? large_writes_
+                                                         : writes_;
   lane.waiting.push_back({std::move(caller), std::move(ask), now, deadline});
   flush_soon();
 }
@@ -61,11 +63,28 @@ void CallBatcher::flush_soon() {
 }
 
 void CallBatcher::flush() {
-  if (reads_.waiting.empty() && writes_.waiting.empty()) return;
+  if (reads_.waiting.empty() && writes_.waiting.empty() && large_writes_.waiting.empty()) return;
   const Duration now = host_.now();
   // Reads come first, so that they do not wait for the sync of these writes.
   flush(reads_, now);
   flush(writes_, now);
+  flush(large_writes_, now);
+}
+
+/// Moves the member's deadline, or refuses the member.
+bool CallBatcher::keeps_waiting(const Lane& lane, Member& member, Duration now) {
+  bool has_left = false;
+  if (lane.succeeded_at > member.since) {
+    const Duration timeout = parts_of_call(member.ask.value).timeout;
+    member.deadline = lane.succeeded_at + timeout;
+    has_left = now - member.since > timeout && !is_connected(member.caller);
+  }
+  if (!has_left && member.deadline + call_timeout_min >= now) return true;
+  host_.post([caller = std::move(member.caller), has_left] {
+    if (const auto self = caller.lock())
+      self->refuse(has_left ? AdmissionQueue::overloaded : "no quorum");
+  });
+  return false;
 }
 
 void CallBatcher::flush(Lane& lane, Duration now) {
@@ -78,15 +97,7 @@ void CallBatcher::flush(Lane& lane, Duration now) {
     Member member = std::move(lane.waiting.front());
     lane.waiting.pop_front();
     const Ask& ask = member.ask;
-    if (lane.succeeded_at > member.since) {
-      member.deadline = lane.succeeded_at + parts_of_call(ask.value).timeout;
-    }
-    if (member.deadline + call_timeout_min < now) {
-      host_.post([caller = std::move(member.caller)] {
-        if (const auto self = caller.lock()) self->refuse("no quorum");
-      });
-      continue;
-    }
+    if (!keeps_waiting(lane, member, now)) continue;
     // A batch ends with its earliest deadline, which must not cut the others' time short.
     // What is left of a batch with large replies probably has more, so new commands do not join it.
     if (batch != nullptr &&
@@ -149,7 +160,10 @@ void CallBatcher::on_answer(const std::shared_ptr<Batch>& batch, std::optional<B
   const Duration now = host_.now();
   const bool combined = batch->members.size() > 1;
   const std::optional<ByteView> value = value_if(CallResultKind::Ok, result);
-  --batch->lane->calls;
+  if (batch->lane->calls-- >= calls_max) {
+    // The buffers of a connection that was reset no longer count against any budget.
+    std::erase_if(batch->lane->waiting, [](const Member& each) { return each.caller.expired(); });
+  }
   if (value) batch->lane->succeeded_at = now;
   if (batch->unbounded) --batch->lane->unbounded_calls;
   if (!batch->lane->waiting.empty()) flush_soon();

@@ -24,7 +24,7 @@ class CallBatcher {
  public:
   static constexpr std::size_t commands_max = 1'024;
   static constexpr std::size_t bytes_max = std::size_t{256} << 10;
-  /// Reads and writes each.
+  /// Reads, small writes and large writes each.
   static constexpr std::size_t unbounded_calls_max = 16;
   static constexpr std::size_t calls_max = 64;
 
@@ -88,6 +88,7 @@ class CallBatcher {
   };
 
   void flush_soon();
+  bool keeps_waiting(const Lane& lane, Member& member, Duration now);
   void flush(Lane& lane, Duration now);
   void send(const std::shared_ptr<Batch>& batch, Duration now);
   void on_answer(const std::shared_ptr<Batch>& batch, std::optional<ByteView> result);
@@ -97,6 +98,7 @@ class CallBatcher {
   Host& host_;
   Lane reads_;
   Lane writes_;
+  Lane large_writes_;
   bool flushing_soon_ = false;
 };
 

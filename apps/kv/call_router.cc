@@ -47,6 +47,7 @@ void CallRouter::call(Bytes value, std::size_t reply_limit, std::function<bool()
   if (reply_limit > 0) value = with_reply_limit(value, reply_limit, ++last_seed_);
   service_.submit({.instance = facts_.instance,
                    .value = std::move(value),
+                   .timeout = facts_.request_timeout,
                    .returns_deferral = true,
                    .is_awaited = std::move(is_awaited)},
                   std::move(done));

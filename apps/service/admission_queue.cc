@@ -10,7 +10,6 @@
 namespace parley {
 
 CallClass class_of_call(ByteView call) {
-  constexpr std::size_t small_write_size_max = std::size_t{16} << 10;
   const resp::CallParts parts = resp::parts_of_call(call);
   if (parts.method.size() > call_method_size_max) return CallClass::Upload;
   if (parts.mode == CallMode::AtLeastOnce) return CallClass::Read;

@@ -14,6 +14,7 @@ namespace parley {
 
 /// Each class has its own queue, so that reads and small writes do not wait behind bulk data.
 enum class CallClass : std::uint8_t { Read, SmallWrite, LargeWrite, Upload };
+inline constexpr std::size_t small_write_size_max = std::size_t{16} << 10;
 /// Precondition: `call` is an encoded Call.
 CallClass class_of_call(ByteView call);
 

@@ -6,6 +6,13 @@
 #include "core/objects/large_values.h"
 
 namespace parley {
+namespace {
+
+constexpr Duration first_latency_max = 150ms;
+/// Three hops at 100 Mbit/s.
+constexpr Duration slow_transfer_per_byte = 240ns;
+
+}  // namespace
 
 AdmissionWindow::Ticket AdmissionWindow::begin(std::size_t call_size, Duration now) {
   const std::size_t cost =
@@ -21,9 +28,11 @@ void AdmissionWindow::measure(const Ticket& ticket, std::size_t reply_size, Dura
   mean_reply_size_ = (7 * mean_reply_size_ + std::min(reply_size, logged_method_size_max)) / 8;
   const Duration latency =
       std::max<Duration>((now - ticket.sent_at) / static_cast<int>(ticket.round_trips), 1us);
-  // The first call may have waited for an election, and a large one measures the bandwidth.
-  Duration idle = std::min(idle_latency_.value_or(queueing_target / 2), latency);
-  if (ticket.in_flight == ticket.cost && ticket.cost < bytes_min) idle += (latency - idle) / 8;
+  // A large call also measures the bandwidth, and the first may have met the queue of other nodes.
+  const Duration transfer = static_cast<std::int64_t>(ticket.in_flight) * slow_transfer_per_byte;
+  const Duration sample = std::max(latency - transfer, Duration{});
+  Duration idle = std::min(idle_latency_.value_or(std::min(sample, first_latency_max)), latency);
+  if (ticket.in_flight == ticket.cost && sample > idle) idle += (sample - idle) / 8;
   idle_latency_ = idle;
 
   // Under load, a call waits for the round that is in progress and then for its own.

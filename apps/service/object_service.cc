@@ -111,9 +111,11 @@ void ObjectService::stop() {
 
 void ObjectService::submit(ServiceRequest request, Done done) {
   const Duration now = driver_.now();
-  if (request.port == port_call) request.timeout = resp::parts_of_call(request.value).timeout;
+  const Duration timeout =
+      request.port == port_call ? resp::parts_of_call(request.value).timeout : request.timeout;
+  request.timeout = request.is_awaited ? std::max(request.timeout, timeout) : timeout;
   if (request.port != port_await_version) request.cluster_version = version_needed(request);
-  const Duration deadline = now + request.timeout;
+  const Duration deadline = now + timeout;
   advance(std::make_shared<Pending>(Pending{std::move(request), std::move(done), now, deadline}),
           now);
 }
@@ -301,7 +303,7 @@ void ObjectService::send(const SharedPending& pending, Duration left) {
     resp::stamp_call(request.value, left, stamp);
   }
   // The engine extends the timeout of an upload with each piece that it commits.
-  const auto pieces = static_cast<int>(request.is_awaited ? pending->ticket.round_trips - 1 : 0);
+  const auto pieces = static_cast<int>(pending->ticket.round_trips - 1);
   const Duration extension = pieces * ObjectEngine::tick * ObjectEngine::piece_ticks;
   driver_.request(request.instance, request.port, request.value, left + extension + answer_grace,
                   [this, pending](std::optional<SharedBytes> value) {

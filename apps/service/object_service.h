@@ -34,7 +34,7 @@ struct ServiceRequest {
   InstanceId instance;
   PortId port = port_call;  ///< Or port_pull, port_invoke, port_push or port_await_version.
   Bytes value{};
-  Duration timeout{};  ///< Ignored for a Call, which has its own.
+  Duration timeout{};  ///< A Call has its own, and gets this one when its queue advances.
   std::uint32_t cluster_version = 0;
   /// If it is given and expires, a request that is waiting is dropped without an answer.
   std::optional<std::weak_ptr<const void>> caller{};

@@ -93,7 +93,10 @@ void ObjectEngine::continue_upload(CallId id, ActiveCall& call, ByteView progres
   }
   call.failures = 0;
   ++uploaded_pieces_;
-  if (follows_progress()) call.ticks_left = std::max(call.ticks_left, piece_ticks);
+  for (auto& [other_id, other] : calls_) {
+    const bool advances = other_id == id || (other.is_upload() && other.session == 0);
+    if (advances && follows_progress()) other.ticks_left = std::max(other.ticks_left, piece_ticks);
+  }
   attempt(id, call, effects);
 }
 

@@ -19,7 +19,7 @@ struct Bottleneck {
 
 TEST(AdmissionWindowTest, ThreeNodesShareABottleneckFullyAndFairlyWithAShortQueue) {
   const std::array<Bottleneck, 4> paths{
-      {{400'000, 32ms, 1ms}, {10'000, 800us, 1ms}, {100, 2ms, 1ms}, {100'000, 1ms, 150ms}}};
+      {{400'000, 32ms, 1ms}, {10'000, 800us, 1ms}, {100, 2ms, 1ms}, {100'000, 1ms, 300ms}}};
   for (const Bottleneck& path : paths) {
     SCOPED_TRACE(path.call_size);
     struct Sent {
@@ -32,9 +32,13 @@ TEST(AdmissionWindowTest, ThreeNodesShareABottleneckFullyAndFairlyWithAShortQueu
     std::deque<Sent> sent;
     Duration busy_until{};
     Duration latency_max{};
+    for (AdmissionWindow& window : windows) {
+      const AdmissionWindow::Ticket first = window.begin(path.call_size, {});
+      window.measure(first, 0, {}, path.service_time + path.round_trip);
+      window.end(first);
+    }
     for (Duration now{}; now < 40s; sent.pop_front()) {
-      // The nodes begin a second apart.
-      for (std::size_t node = 0; node < 3 && now >= static_cast<int>(node) * 1s; ++node) {
+      for (std::size_t node = 0; node < 3; ++node) {
         while (windows[node].has_room()) {
           busy_until = std::max(busy_until, now) + path.service_time;
           sent.push_back(
