@@ -32,7 +32,8 @@ CallOutcome outcome_of_reply(const CommandReply& reply) {
   if (failed == nullptr) return CallOutcome::Ok;
   const std::string_view code = std::string_view{failed->text}.substr(0, failed->text.find(' '));
   if (code == "UNKNOWN" || code == "UNDEFINED") return CallOutcome::Unknown;
-  if (code == "CLUSTERDOWN" || code == "TRYAGAIN") return CallOutcome::NotApplied;
+  if (code == "CLUSTERDOWN" || code == "TRYAGAIN" || code == "NOSPACE")
+    return CallOutcome::NotApplied;
   const bool rejected =
       code == "BADCALL" || code == "NOID" || code == "EXPIRED" || code == "IDREUSED";
   return rejected ? CallOutcome::Rejected : CallOutcome::Refused;

@@ -88,11 +88,12 @@ ReplyScanner::Progress ReplyScanner::scan(std::string_view bytes) {
 }
 
 Verdict verdict_of(std::string_view resp) {
-  static constexpr std::array<std::pair<std::string_view, Verdict>, 14> errors{{
+  static constexpr std::array<std::pair<std::string_view, Verdict>, 15> errors{{
       {"UNKNOWN", Verdict::InDoubt},
       {"UNDEFINED", Verdict::Undefined},
       {"CLUSTERDOWN", Verdict::TryAgain},
       {"TRYAGAIN", Verdict::TryAgain},
+      {"NOSPACE", Verdict::TryAgain},
       {"NOTSERVED", Verdict::WrongNode},
       {"NOAUTH", Verdict::WrongNode},
       {"WRONGPASS", Verdict::WrongNode},

@@ -75,7 +75,25 @@ void DiskSupervisor::observe(Replica& replica, Duration now) {
                             .state = state_bytes_of(replica.supervisor.engine()),
                             .stores_only_state = takes_orders,
                             .snapshots = log.snapshots,
-                            .work = log.work});
+                            .work = log.work,
+                            .measured_bound = measured_bound(replica, log.appended_bytes, now)});
+}
+
+/// Deletes lengthen the log of an object that keeps no count of its size. If its snapshot seems
+/// not to fit, only encoding the state shows that it does.
+std::uint64_t DiskSupervisor::measured_bound(Replica& replica, std::uint64_t appended,
+                                             Duration now) {
+  std::optional<Measurement>& last = replica.measurement;
+  const bool is_due = !last || (now >= last->valid_until && appended > last->appended_bytes);
+  if (replica.is_held && !replica.schedule.knows_size() && is_due) {
+    if (const SessionObject* const state = replica.supervisor.engine().committed_state()) {
+      Bytes encoded;
+      state->snapshot(encoded);
+      const auto size = static_cast<Duration::rep>(encoded.size());
+      last = {encoded.size(), appended, now + 1s + 4 * size * snapshot_time_per_byte};
+    }
+  }
+  return last ? last->state_bytes + (appended - last->appended_bytes) : UINT64_MAX;
 }
 
 void DiskSupervisor::decide(const ManagedDisk::Space& space, Duration now) {
@@ -124,7 +142,8 @@ void DiskSupervisor::decide(const ManagedDisk::Space& space, Duration now) {
   disk_.reserve(std::min(needed_bytes_, initial_reserve_margin + 2 * next + written));
   if (!plan_.offer.is_ample() || plan_.surplus / 2 < next || now < reclaims_until_) {
     const bool may_copy = is_short && !reading.is_compacting && !plan_.compacts;
-    disk_.reclaim(may_copy ? reading.room : std::min(reading.room, cheap_reclaim_room));
+    // Another process may take any space outside the reserve in the middle of a copy.
+    disk_.reclaim(std::min(reading.room, may_copy ? needed_bytes_ : cheap_reclaim_room));
   }
 }
 
@@ -187,7 +206,8 @@ void DiskSupervisor::publish(Replica& replica, Duration now) {
       {.now = now,
        .offer = follows && replica.log ? plan_.offer : SpaceOffer{},
        .position = follows && reporter != nullptr ? reporter->replica_status().committed : 0,
-       .replicas = follows ? membership->members | membership->learners : route.hosts,
+       .replicas =
+           follows || is_byzantine ? membership->members | membership->learners : route.hosts,
        .faulty = is_byzantine ? faulty_max(membership->members.size()) : 0,
        .writers = std::min(route.hosts.size() * replicas_.size(), concurrent_writers_max)});
   replica.supervisor.exchange_reports();

@@ -55,6 +55,11 @@ class DiskSupervisor {
  private:
   /// How a backend can be made to write a snapshot.
   enum class Control : std::uint8_t { None, Orders, Checkpoints };
+  struct Measurement {
+    std::uint64_t state_bytes;
+    std::uint64_t appended_bytes;
+    Duration valid_until;
+  };
   struct Replica {
     ReplicaSupervisor& supervisor;
     SpaceGate gate;
@@ -69,10 +74,12 @@ class DiskSupervisor {
     bool is_asking = false;
     bool has_declined = false;  ///< The last order got no status.
     bool is_held = false;
+    std::optional<Measurement> measurement{};
   };
 
   void on_timer();
   void observe(Replica& replica, Duration now);
+  static std::uint64_t measured_bound(Replica& replica, std::uint64_t appended, Duration now);
   void decide(const ManagedDisk::Space& space, Duration now);
   bool wants_snapshot(const Replica& replica, std::uint64_t garbage, Duration now) const;
   void order(Replica& replica, CompactionOrder order, Duration now);

@@ -29,6 +29,7 @@ class SnapshotSchedule {
     bool stores_only_state = true;         ///< False: a snapshot may be larger than `state`.
     std::uint64_t snapshots = 0;           ///< Completed since the node started.
     Duration work{};                       ///< Spent on applying entries since the node started.
+    std::uint64_t measured_bound = UINT64_MAX;  ///< Of a state that keeps no count.
   };
 
   void observe(const Reading& reading) {
@@ -49,7 +50,7 @@ class SnapshotSchedule {
   bool knows_size() const { return last_.state && last_.stores_only_state; }
   /// A state of unknown size is assumed to grow no faster than its log.
   std::uint64_t next_bytes() const {
-    const std::uint64_t bound = knows_size() ? 0 : stored_bytes();
+    const std::uint64_t bound = knows_size() ? 0 : std::min(stored_bytes(), last_.measured_bound);
     const std::uint64_t begun = is_running() ? before_snapshot_.state.value_or(0) : 0;
     return std::max({last_.state.value_or(0), bound, begun}) + last_.stored.tail;
   }

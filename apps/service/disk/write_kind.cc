@@ -29,6 +29,9 @@ std::size_t leading_count(WordViews words) {
 bool command_adds_data(const resp::CallTarget& target, WordViews words, int depth) {
   if (words.empty()) return false;
   if (depth > nesting_depth_max) return true;
+  // A negative lease cancels a wait, and does not run its command.
+  if (words.size() > 2 && resp::equal_words(words[0], "PARLEY.WAIT") && words[2] == "-1")
+    return false;
   constexpr std::pair<std::string_view, std::size_t> prefixes[] = {
       {"PARLEY.TICK", 1}, {"PARLEY.DB", 2}, {"PARLEY.WITH", 3}, {"PARLEY.WAIT", 5}};
   for (const auto& [name, size] : prefixes) {
