@@ -95,6 +95,8 @@ UploadAnswer StateUpload::take(const StatePiece& piece, Object& object,
     return over_quota;
   }
   if (piece.upload != upload_) {
+    // A late piece or cancellation must not displace the next import.
+    if (piece.offset > 0 && settings.version() >= cluster_version_waits) return {Kind::More, 0};
     *this = StateUpload{};
     upload_ = piece.upload;
   }

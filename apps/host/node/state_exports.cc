@@ -99,10 +99,10 @@ void StateExports::poll() {
 }
 
 void StateExports::review_running() {
-  const bool is_exceeded = guard_ && guard_->is_exceeded();
   std::erase_if(running_, [&](const std::shared_ptr<Export>& each) {
     // The connection is the only other owner.
     if (!each->is_measuring() && each.use_count() == 1) return true;
+    const bool is_exceeded = guards_.at(each->object()).is_exceeded();
     if (!is_exceeded && objects_.driver().suspension(each->object()) == nullptr) return false;
     const char* const why =
         is_exceeded ? "an export was ended, because the data that clients have changed since it "
@@ -112,7 +112,9 @@ void StateExports::review_running() {
     each->cancel(why);
     return true;
   });
-  if (running_.empty()) guard_.reset();
+  std::erase_if(guards_, [&](const auto& guard) {
+    return std::ranges::count(running_, guard.first, &Export::object) == 0;
+  });
 }
 
 /// Only an object that has a clone for exports is known to share its memory with that clone.
@@ -145,7 +147,7 @@ bool StateExports::advance(const Request& request) {
   capture_.reset();
   running_.back()->measure();
   const ObjectStatus status = objects_.status(request.object);
-  if (!guard_) guard_.emplace(status.memory_quota, status.memory_used.value_or(0));
+  guards_.try_emplace(request.object, status.memory_quota, status.memory_used.value_or(0));
   return true;
 }
 

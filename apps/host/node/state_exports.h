@@ -11,6 +11,7 @@
 #include <optional>
 #include <vector>
 
+#include <map>
 #include "apps/host/http/http_listener.h"
 #include "apps/host/os/copy_guard.h"
 #include "apps/service/transfer/state_capture.h"
@@ -42,7 +43,7 @@ class StateExports {
   std::deque<Request> waiting_;
   std::optional<StateCapture> capture_;  ///< For the first request.
   std::vector<std::shared_ptr<Export>> running_;
-  std::optional<CopyGuard> guard_;  ///< Since the oldest running export began.
+  std::map<InstanceId, CopyGuard> guards_;  ///< Since the object's oldest running export began.
   std::unique_ptr<ServiceDriver::Timer> timer_;
 };
 

@@ -22,15 +22,20 @@ Result<std::uint64_t> receive_export(const Served& served, HttpBodyStream& strea
     start += part;
   }
   std::uint64_t received = 0;
+  bool is_cut = false;
   const NextPart next = [&] {
     const ByteView part = received == 0 ? view_of(start) : view_of(stream.next_part());
     received += part.size();
+    is_cut = part.empty() && received < stream.size();
     progress.update(fmt::format("exported {} of {} MiB", received >> 20, stream.size() >> 20));
     return part;
   };
   // A node of release 0.2.0 ignores the format, and sends its state.
-  if (converter != nullptr && !rdb_magic.starts_with(start.substr(0, rdb_magic.size())))
-    return converter->write(next, out);
+  if (converter != nullptr && !rdb_magic.starts_with(start.substr(0, rdb_magic.size()))) {
+    Result<std::uint64_t> written = converter->write(next, out);
+    if (!written && is_cut) return Error{ErrorCode::Unavailable, "the connection was lost"};
+    return written;
+  }
   const StateFileHead head{served.object().object.name, served.object().name,
                            served.deployment().name, stream.size()};
   const Status copied = converter != nullptr ? copy_export(next, stream.size(), out)

@@ -4,7 +4,9 @@
 #include <chrono>
 #include <thread>
 
+#include <cstdio>
 #include "apps/lang/ado/object.h"
+#include "apps/parley/objects/interruption.h"
 #include "apps/parley/objects/served_object.h"
 #include "apps/parley/objects/state_file.h"
 #include "apps/parley/objects/state_uploader.h"
@@ -71,6 +73,8 @@ Status check_intact(ImportedState& state) {
 Result<Imported> open_rdb_file(Served& served, ImportInput& input) {
   const Result<RdbConverter> converter = served.rdb_converter();
   if (!converter) return converter.error();
+  // The conversion depends on the cluster version, which only running nodes know.
+  if (const Status started = served.start_unless_running(); !started) return started.error();
   auto parts = std::make_unique<SortedParts>(input.path());
   const Result<std::string> summary = converter->read(input, await_cluster_version(served), *parts);
   if (!summary) return summary.error();
@@ -112,7 +116,8 @@ int require_empty(Served& served) {
         exit_code::configuration,
         object + ": only its application knows whether it is empty; use --replace to overwrite it");
   }
-  const HttpAnswer now = served.client().download("state");
+  const HttpAnswer now = with_progress("checking that the object is empty",
+                                       [&] { return served.client().download("state"); });
   if (now.status != 200) return served.fail_with(now, "cannot read its state");
   Bytes initial;
   served.create()->snapshot(initial);
@@ -144,6 +149,8 @@ int import_object(const ObjectRequest& request, const std::string& file, bool re
   const bool has_versions = !served.is_of_application() &&
                             dynamic_cast<const ManagedObject*>(served.create().get()) != nullptr;
   const std::uint32_t reached = has_versions ? await_cluster_version(served) : version_of_exports;
+  // A signal ends the command only after it has said whether the data was replaced.
+  const Interruption interruption;
   Result<HttpAnswer> done = upload_state(served.client(), *from->state);
   if (!done) return fail(done.error());
   if (done->status == 400 && reached < version_of_exports) {
@@ -156,6 +163,7 @@ int import_object(const ObjectRequest& request, const std::string& file, bool re
   if (done->status != 200) return served.fail_with(*done, "the import failed");
   fmt::print("object {} of deployment '{}' now has the {}\n", request.object,
              served.deployment().name, from->description);
+  static_cast<void>(std::fflush(stdout));
   return exit_code::ok;
 }
 

@@ -76,7 +76,6 @@ std::optional<Result<HttpAnswer>> upload_once(HttpObjectClient& client, Imported
 }  // namespace
 
 Result<HttpAnswer> upload_state(HttpObjectClient& client, ImportedState& state) {
-  const Interruption interruption;
   for (int attempt = 1;; ++attempt) {
     if (std::optional<Result<HttpAnswer>> ended = upload_once(client, state))
       return *std::move(ended);
