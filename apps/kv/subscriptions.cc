@@ -119,7 +119,8 @@ std::vector<Subscriptions::Client> Subscriptions::renew_matching() {
 
 void Subscriptions::post(std::string_view channel, std::string_view payload, std::uint64_t audience,
                          std::uint64_t revision) {
-  if (receivers_of(channel) == 0) return;
+  // In a burst, the matching is left to `take`, which spreads it over several budgets.
+  if (steps_left_ > matching_steps_max / 8 * 7 && receivers_of(channel) == 0) return;
   ++posted_;
   undelivered_.push_back(
       {posted_, std::min(audience, posted_), std::string{channel}, std::string{payload}, revision});

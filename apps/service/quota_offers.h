@@ -28,10 +28,10 @@ class QuotaOffers {
   void set(PrincipalId host, const QuotaOffer& offer) {
     if (std::exchange(offers_[host], offer).sent_at != offer.sent_at) outdated_.erase(host);
   }
-  /// After the operator has configured another quota, the other hosts count only once they report
+  /// After the operator has configured a higher quota, the other hosts count only once they report
   /// again, as after a restart. A member that is down would otherwise keep the old quota in effect.
   void set_own(PrincipalId self, const QuotaOffer& offer) {
-    if (std::exchange(offers_[self], offer).bytes == offer.bytes || !offer.configured) return;
+    if (std::exchange(offers_[self], offer).bytes >= offer.bytes || !offer.configured) return;
     for (const auto& [host, earlier] : offers_) {
       if (host != self) outdated_.insert(host);
     }

@@ -78,7 +78,10 @@ std::uint64_t ReplicaSupervisor::memory_quota() const {
 }
 
 bool ReplicaSupervisor::shares_memory() const {
-  return managed_ != nullptr && managed_->shares_memory() && route_.streams_recovery;
+  // A volatile store holds its snapshots in memory, and a trace begins with the whole log.
+  const StoreFactory* const store = parts_.tables.catalogue->store(route_.store.name);
+  return managed_ != nullptr && managed_->shares_memory() && route_.streams_recovery &&
+         store != nullptr && store->durable() && parts_.tables.deployment.trace.file.empty();
 }
 
 const ManagedObject* ReplicaSupervisor::replica() const {
@@ -286,6 +289,12 @@ void ReplicaSupervisor::submit_settings(const Membership& membership) {
   if (has_quota()) {
     quota = engine().is_byzantine() ? offers_.byzantine_proposal(parts_.self, membership.members)
                                     : offers_.proposal(membership);
+    // A derived quota relies on the budgets of commands, which an upgrade enables only at its end.
+    const bool awaits_budgets = engine().offered_version() >= cluster_version_waits &&
+                                engine().cluster_version() < cluster_version_waits;
+    if (awaits_budgets && quota.kind == QuotaProposal::Kind::Set &&
+        !offers_.of(parts_.self).configured)
+      quota.kind = QuotaProposal::Kind::Lower;
   }
   const std::optional<SettingsChange>& given = engine().settings();
   const std::uint32_t version = version_to_offer();

@@ -26,7 +26,8 @@ inline std::uint64_t applied_log_bytes(const Object& state, std::uint64_t snapsh
 inline std::uint64_t catch_up_log_bytes(const Object& state, std::uint64_t snapshot_bytes) {
   const std::uint64_t wanted = 2 * snapshot_bytes;
   if (wanted <= retained_log_bytes_min) return wanted;
-  const std::uint64_t spare = std::max(state.logged_quota(), snapshot_bytes) - snapshot_bytes / 2;
+  const std::uint64_t spare =
+      std::max(state.logged_quota(), snapshot_bytes) - snapshot_bytes / 4 * 3;
   return std::clamp(spare, retained_log_bytes_min, wanted);
 }
 

@@ -62,8 +62,8 @@ struct State {
     for (const Tree& keys : more_databases) used += charge(keys);
     return used;
   }
-  /// What the budgets of commands, scripts and replies follow from. Three sevenths of a derived
-  /// quota are at least the whole quota that release 0.2.0 derived on the same node.
+  /// What the budgets of commands, scripts and replies follow from. Three sevenths of a third
+  /// of a node's memory are at least the whole quota that release 0.2.0 derived for that node.
   std::uint64_t working_memory() const {
     constexpr std::uint64_t whole_quota_max = std::uint64_t{128} << 20;
     if (cluster_version < version_with_budgets) return quota;
