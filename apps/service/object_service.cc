@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "apps/service/comparison/state_comparison.h"
+#include "apps/service/disk/space_claim.h"
 #include "apps/service/encoded_call.h"
 #include "core/objects/engine.h"
 
@@ -21,6 +22,7 @@ constexpr Duration deferral_pause_max = 50ms;
 /// object waits for one client, so that the object gets to drop a client whose node is down.
 constexpr Duration deferral_max = 1'200ms;
 constexpr Duration queue_review_interval = 20ms;
+constexpr Duration space_poll_interval = 10ms;
 constexpr Duration pull_wait_max = 1s;
 constexpr const char* node_is_stopping = "the node is stopping";
 
@@ -198,18 +200,20 @@ void ObjectService::advance(const SharedPending& pending, Duration now, bool has
   const ReplicaSupervisor* const supervisor = supervisor_of(request.instance);
   if (waits_for_time && supervisor != nullptr && !supervisor->takes_commands())
     return hold(pending);
-  if (claim_space(pending, now) && admit(pending, now, has_queued)) send(pending, left);
+  if (admit(pending, now, has_queued)) send(pending, left);
 }
 
-/// False: the call waits in a queue. A DApp's procedure never does, because it may wait for
-/// another.
+/// False: the request waits, or was refused. A DApp's procedure is never queued, because it may
+/// wait for another.
 bool ObjectService::admit(const SharedPending& pending, Duration now, bool has_queued) {
   const ServiceRequest& request = pending->request;
   if (request.port != port_call || dapp_of(tables_.deployment, request.instance) != nullptr)
-    return true;
+    return has_space(pending, now);
   const std::pair key{request.instance, class_of_call(request.value)};
   AdmissionQueue& queue = queues_.try_emplace(key, options_.admitted_calls_max).first->second;
   if (has_queued || queue.admits()) {
+    // Only now, or a long queue would look like a full disk.
+    if (!has_space(pending, now)) return false;
     pending->queue = &queue;
     pending->ticket = queue.begin(request.value.size(), now);
     return true;
@@ -225,6 +229,21 @@ bool ObjectService::admit(const SharedPending& pending, Duration now, bool has_q
   queue.wait({pending->deadline, request.timeout, request.is_awaited, resume, refuse});
   if (!std::exchange(reviews_queues_, true)) review_timer_->start_after(queue_review_interval);
   return false;
+}
+
+/// False: the request is held, or was refused.
+bool ObjectService::has_space(const SharedPending& pending, Duration now) {
+  if (!pending->disk_shares.empty()) return true;
+  // A write that is sent just before its deadline would end with an unknown outcome.
+  const bool may_wait = pending->deadline - now > pending->request.timeout / 4;
+  SpaceClaim claim = claim_space(*this, pending->request, may_wait);
+  pending->disk_shares = std::move(claim.shares);
+  if (claim.refusal) answer_soon(pending, *claim.refusal);
+  if (claim.must_wait) {
+    pending->deferred_until = now + space_poll_interval;
+    hold(pending);
+  }
+  return !claim.refusal && !claim.must_wait;
 }
 
 void ObjectService::review_queues() {

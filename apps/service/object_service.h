@@ -123,8 +123,8 @@ class ObjectService {
     std::optional<Duration> deferred_since{};
     Duration deferred_until{};
     bool was_deferred_with_id = false;
-    bool has_space = false;
-    AdmissionQueue* queue = nullptr;  ///< That admitted the attempt in flight.
+    std::vector<std::shared_ptr<void>> disk_shares{};  ///< Of its SpaceClaim.
+    AdmissionQueue* queue = nullptr;                   ///< That admitted the attempt in flight.
     AdmissionWindow::Ticket ticket{};
 
     void finish(const ServiceAnswer& answer) const;
@@ -137,7 +137,7 @@ class ObjectService {
   std::uint32_t version_needed(const ServiceRequest& request);
 
   const char* outage_of(const ServiceRequest& request) const;
-  bool claim_space(const SharedPending& pending, Duration now);
+  bool has_space(const SharedPending& pending, Duration now);
   void advance(const SharedPending& pending, Duration now, bool has_queued = false);
   bool admit(const SharedPending& pending, Duration now, bool has_queued);
   void review_queues();

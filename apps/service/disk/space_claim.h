@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Takes a request through the SpaceGate of each object that it may write to. Pure.
+#pragma once
+
+#include "apps/service/object_service.h"
+
+namespace parley {
+
+struct SpaceClaim {
+  bool must_wait = false;
+  std::optional<ServiceAnswer> refusal{};
+  /// The request counts against the replicas' offers until these are destroyed.
+  std::vector<std::shared_ptr<void>> shares{};
+};
+
+/// `may_wait`: the request has time to wait for a compaction.
+SpaceClaim claim_space(ObjectService& service, const ServiceRequest& request, bool may_wait);
+
+}  // namespace parley
