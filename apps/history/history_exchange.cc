@@ -174,9 +174,10 @@ std::map<InstanceId, PrincipalId> HistoryExchange::advance(std::span<const Objec
     const InstanceId instance = view.route->id;
     ObjectHistory& history = objects_.at(instance);
     const Surroundings peers = surroundings(*view.route, confirming, settled);
+    const Stage before = history.state().stage;
     if (const std::optional<PrincipalId> found = history.advance(view, peers))
       witnesses[instance] = *found;
-    find_foreign_peers();  // The object may have an id now.
+    if (history.state().stage != before) find_foreign_peers();
     awaited |= history.awaited(peers);
     // The next start would take the record that an empty backend has appended for older data.
     const HistoryState& state = history.state();

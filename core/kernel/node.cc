@@ -297,6 +297,7 @@ void Node::State::request(const Request& request) {
   PARLEY_ASSERT(!local_request_of(request.request));
   if (request.port == port_suspend) {
     if (!target->suspension) target->suspension = text_of(request.value);
+    may_release = true;
     return out->replies.push_back({target->id, request.request, {}});
   }
   if (is_held(*target)) {
@@ -380,6 +381,7 @@ void Node::State::drain_locals() {
 void Node::State::step_machine(Hosted& hosted, const Input& input) {
   if (hosted.suspension) return;
   const WatchedCall call{{observer, hosted.id}, PluginEvent::Step};
+  may_release = may_release || hosted.id == guard_instance;
   effects.clear();
   hosted.machine->step(input, effects);
   answer_draws(hosted, 0);

@@ -74,6 +74,7 @@ void Node::State::release_held() {
     }
   });
   drain_locals();
+  if (!std::exchange(may_release, false)) return;
   // One by one, because a timer's step may cancel the next.
   const auto is_free = [&](const TimerKey& key) { return !is_held(*hosted(key.instance)); };
   while (std::any_of(held_timers.begin(), held_timers.end(), is_free)) {

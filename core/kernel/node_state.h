@@ -230,6 +230,7 @@ struct Node::State {
   RecoveryGuard* guard = nullptr;  ///< The machine of guard_instance; null: there is none.
   std::vector<PendingLocal> held_inputs;
   std::vector<TimerKey> held_timers;
+  bool may_release = false;  ///< Only a step of the guard or a suspension ends a hold.
   void hold(PendingLocal input);
 
   /// A body whose evidence a mechanism's Machine part is still working on.

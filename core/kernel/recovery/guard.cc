@@ -381,9 +381,9 @@ bool RecoveryGuard::is_untrusted(PrincipalId peer) const {
 }
 
 const RecoveryGuard::Guarded* RecoveryGuard::find(InstanceId instance) const {
-  const auto found = std::find_if(objects_.begin(), objects_.end(),
-                                  [&](const Guarded& each) { return each.route->id == instance; });
-  return found == objects_.end() ? nullptr : &*found;
+  const auto id_of = [](const Guarded& each) { return each.route->id; };  // In ascending order.
+  const auto found = std::ranges::lower_bound(objects_, instance, {}, id_of);
+  return found == objects_.end() || id_of(*found) != instance ? nullptr : &*found;
 }
 
 RecoveryGuard::Guarded& RecoveryGuard::object(InstanceId instance) {
