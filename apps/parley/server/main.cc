@@ -21,9 +21,7 @@ extern "C" {
 
 namespace {
 
-// Without the first option, each allocation of 16 KiB or more takes an additional page.
-#define PARLEY_HEAP "cache_oblivious:false"
-#define PARLEY_LIMITED_HEAP PARLEY_HEAP ",narenas:1,oversize_threshold:0"
+#define PARLEY_LIMITED_HEAP "narenas:1,oversize_threshold:0"
 
 /// By default jemalloc has several arenas and never unmaps what one of them has freed, which can
 /// double the address space in use. A large heap is still not unmapped, because the holes could
@@ -37,7 +35,7 @@ void fit_allocator_to_address_space(int /*argc*/, char** /*argv*/, char** /*envi
   ::getrlimit(RLIMIT_DATA, &data);
   const rlim_t limit = space.rlim_cur < data.rlim_cur ? space.rlim_cur : data.rlim_cur;
   if (limit > unmapped_heap_max) {
-    malloc_conf = limit == RLIM_INFINITY ? PARLEY_HEAP : PARLEY_LIMITED_HEAP;
+    malloc_conf = limit == RLIM_INFINITY ? nullptr : PARLEY_LIMITED_HEAP;
     return;
   }
   malloc_conf = PARLEY_LIMITED_HEAP
