@@ -27,6 +27,7 @@
 #include "core/api/state_writer.h"
 #include "plugins/kit/backend/image_transfer.h"
 #include "plugins/kit/backend/log_records.h"
+#include "plugins/kit/backend/log_retention.h"
 
 namespace parley {
 
@@ -152,7 +153,8 @@ class LogReplica {
     EntryIndex index = 0;
     LogicalTime time = 0;
     LogIndex after{};  ///< The record before its first part.
-    std::deque<SharedBytes> parts{};
+    /// With the header of SharedBytes, the allocator would round each up by a quarter.
+    std::deque<Bytes> parts{};
   };
   /// An image on its way to the store.
   struct Compaction {
@@ -431,24 +433,33 @@ inline bool LogReplica::take_part(const ImagePart& part, Effects& effects) {
     incoming_ = Incoming{part.index, part.time, last_record_};
   }
   write(encode_record(ImageRecord{incoming_->after, part.bytes}), WriteMode::Blocking, effects);
-  incoming_->parts.push_back(part.bytes);
+  incoming_->parts.push_back(to_bytes(part.bytes.view()));
   if (!part.last) return true;
   Incoming whole = *std::move(incoming_);
   incoming_.reset();
   // Each part is freed as the state grows by it.
-  SharedBytes current;
+  Bytes current;
   std::uint64_t size = 0;
+  bool has_old_state = true;
   const auto next_part = [&]() -> ByteView {
     if (whole.parts.empty()) return {};
     current = std::move(whole.parts.front());
     whole.parts.pop_front();
     size += current.size();
+    if (has_old_state && !keeps_state_during_install(*state_, size)) {
+      has_old_state = false;
+      compaction_.reset();
+      state_ = OwnObject{initial_};
+    }
     return current;
   };
   OwnObject state{initial_};
   const std::optional<ImagePlace> place = restore_image(next_part, setting_.times, *state);
   const bool sound = place && place->index == part.index && place->position.time == part.time;
-  if (!sound || !take_image(*place, std::move(state))) return false;
+  if (!sound || !take_image(*place, std::move(state))) {
+    PARLEY_ASSERT(has_old_state && "a peer's snapshot is malformed; a restart loads the old state");
+    return false;
+  }
   compaction_.reset();
   record_bytes_ = 0;
   image_bytes_ = size;
@@ -514,7 +525,7 @@ inline void LogReplica::encode(StateWriter& out) const {
     out.varint(incoming_->time);
     out.varint(incoming_->after.value);
     out.varint(incoming_->parts.size());
-    for (const SharedBytes& part : incoming_->parts) out.bytes(part);
+    for (const Bytes& part : incoming_->parts) out.bytes(part);
   }
   out.flag(compaction_.has_value());
   if (!compaction_) return;

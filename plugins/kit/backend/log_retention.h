@@ -31,4 +31,11 @@ inline std::uint64_t catch_up_log_bytes(const Object& state, std::uint64_t snaps
   return std::clamp(spare, retained_log_bytes_min, wanted);
 }
 
+/// Two states of a whole quota may not fit in memory. The old one is freed once the object has read
+/// so much of a peer's snapshot that the snapshot is large, and evidently in a format that it
+/// knows.
+inline bool keeps_state_during_install(const Object& state, std::uint64_t read_bytes) {
+  return read_bytes <= std::max(state.logged_quota() / 8, 2 * retained_log_bytes_min);
+}
+
 }  // namespace parley

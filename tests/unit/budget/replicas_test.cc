@@ -127,6 +127,8 @@ TEST(WorkingMemoryTest, TheQuotaBoundsTheLogThatALargeStateKeeps) {
       method_with_settings({2, {QuotaProposal::Kind::Set, 320 * mib}}, open_session_method()));
   EXPECT_EQ(applied_log_bytes(state, 320 * mib), 20 * mib);
   EXPECT_EQ(catch_up_log_bytes(state, 320 * mib), 80 * mib);
+  EXPECT_TRUE(keeps_state_during_install(state, 40 * mib));
+  EXPECT_FALSE(keeps_state_during_install(state, 41 * mib));
   EXPECT_EQ(catch_up_log_bytes(state, 100 * mib), 200 * mib);
 }
 
