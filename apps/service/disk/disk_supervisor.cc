@@ -154,7 +154,7 @@ bool DiskSupervisor::wants_snapshot(const Replica& replica, std::uint64_t garbag
   if (plan_.compacts && schedule.garbage_bytes() >= garbage / replicas_.size()) return true;
   // Only a snapshot shows whether deletes have made an object of unknown size smaller.
   const auto size = static_cast<Duration::rep>(schedule.next_bytes());
-  const bool measures = plan_.offer.is_full() && !schedule.knows_size() &&
+  const bool measures = plan_.surplus < plan_.margin && !schedule.knows_size() &&
                         replica.log->appended_bytes > replica.appended_at_snapshot &&
                         now - replica.snapshot_at > 1s + 4 * size * snapshot_time_per_byte;
   return measures || schedule.is_due();
