@@ -4,7 +4,9 @@
 #include <memory>
 #include <utility>
 
+#include <algorithm>
 #include "apps/host/node/object_call.h"
+#include "apps/host/os/copy_guard.h"
 #include "apps/service/transfer/branch_call.h"
 #include "apps/service/transfer/upload_sweeper.h"
 #include "core/objects/session_object.h"
@@ -25,6 +27,14 @@ bool is_known_to_exceed(const SessionObject& initial, const ObjectStatus& status
   return managed.import_sized(single_part(piece.bytes), piece.size) == ImportResult::OverQuota;
 }
 
+/// Every replica holds the old state until the new one is complete.
+bool fits_beside_old_state(const ObjectStatus& status, const StatePiece& piece) {
+  const std::uint64_t used = status.memory_used.value_or(0);
+  if (piece.offset > 0 || used <= status.memory_quota / 4 || status.memory_quota == 0) return true;
+  // Small keys take up to twice their size in an export.
+  return has_memory_for(used + 2 * std::min(piece.size, status.memory_quota / 2));
+}
+
 HttpResponse upload_response(const UploadAnswer& answer) {
   return {.content_type = "application/octet-stream", .body = std::string{text_of(encode(answer))}};
 }
@@ -41,6 +51,12 @@ void write_object_state(ObjectService& objects, const InstanceRoute& instance,
   if (const ObjectStatus status = objects.status(id);
       is_known_to_exceed(initial, status, *decoded)) {
     return respond(upload_response({UploadAnswer::Kind::OverQuota, status.memory_quota}));
+  }
+  if (!fits_beside_old_state(objects.status(id), *decoded)) {
+    return respond(
+        json_failure(413,
+                     "the node's memory cannot hold it beside the present data, and nothing was "
+                     "changed; export and delete that data first, or add memory"));
   }
   const auto answered = [&objects, id, upload = decoded->upload,
                          done = std::move(respond)](const ServiceAnswer& answer) {

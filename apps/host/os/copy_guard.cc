@@ -40,6 +40,11 @@ std::uint64_t ceiling_below(std::uint64_t limit, std::uint64_t start) {
 
 }  // namespace
 
+bool has_memory_for(std::uint64_t state_bytes) {
+  const ProcessMemory limit = read_process_limits();
+  return state_bytes <= std::min(limit.resident, limit.mapped) / 5 * 3;
+}
+
 CopyGuard::CopyGuard(std::uint64_t quota, std::uint64_t used)
     : CopyGuard(quota, used, read_process_memory(), read_process_limits()) {}
 

@@ -16,6 +16,9 @@ struct ProcessMemory {
   std::uint64_t mapped = 0;
 };
 
+/// Whether states that are charged so many bytes fit into this process, with room for its buffers.
+bool has_memory_for(std::uint64_t state_bytes);
+
 class CopyGuard {
  public:
   static constexpr std::chrono::milliseconds poll_interval{10};

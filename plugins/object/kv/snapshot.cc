@@ -5,6 +5,7 @@
 
 #include "core/base/codec.h"
 #include "plugins/object/kv/limits.h"
+#include "plugins/object/kv/quota.h"
 
 namespace parley::kv {
 namespace {
@@ -271,11 +272,14 @@ ImportResult read_export(const NextPart& next, State& state, std::uint64_t size)
     size -= std::min<std::uint64_t>(size, part.size());
     return part;
   };
-  State read{.cluster_version = state.cluster_version, .quota = state.quota};
+  // The store may have been exported while workers used their reserve.
+  const std::uint64_t reserve = std::min(quota_with_reserve(state) - state.quota, state.quota / 16);
+  State read{.cluster_version = state.cluster_version, .quota = state.quota + reserve};
   // A store that has never had a key keeps the versions of the export.
   const std::uint64_t offset = state.version == 0 ? 0 : state.version + 1;
   const ImportResult result = StateReader{counted, read, offset, state.cluster_version}.read(size);
   if (result != ImportResult::Done) return result;
+  read.quota = state.quota;
   read.deletions = Deletions{read.version};
   read.provisional.reset();
   read.swap_version = 0;
