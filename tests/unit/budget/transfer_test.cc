@@ -66,7 +66,8 @@ TEST(TransferMemoryTest, AnImportOfAFullQuotaTakesOneCopy) {
   EXPECT_LT(peak_of([&] { EXPECT_EQ(upload(*target, state), UploadAnswer::Kind::Done); }),
             used * 11 / 10);
   EXPECT_TRUE(target->apply(read_state_method()) == state);
-  EXPECT_EQ(upload(*store_with(0, 0, used - 1), state), UploadAnswer::Kind::OverQuota);
+  // The workers' reserve adds a sixteenth.
+  EXPECT_EQ(upload(*store_with(0, 0, used / 17 * 16 - 1), state), UploadAnswer::Kind::OverQuota);
 }
 
 TEST(TransferMemoryTest, TheFirstPieceShowsThatManySmallKeysExceedTheQuota) {
