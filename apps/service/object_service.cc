@@ -219,6 +219,10 @@ bool ObjectService::admit(const SharedPending& pending, Duration now, bool has_q
     return true;
   }
   const auto resume = [this, pending](Duration deadline) {
+    // A client that gave up an attempt with an id has sent another, which would wait behind it.
+    const ServiceRequest& queued = pending->request;
+    if (resp::parts_of_call(queued.value).has_id && queued.is_awaited && !queued.is_awaited())
+      return answer_soon(pending, refusal_of(queued, AdmissionQueue::overloaded));
     pending->deadline = deadline;
     advance(pending, driver_.now(), true);
   };
