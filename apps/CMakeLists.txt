@@ -2,6 +2,8 @@
 #
 # Folders select the sources. A folder belongs to the first target that names it or a parent of it.
 
+parley_add_library(parley_text text PURE LIBRARIES parley_core_text)
+
 # The translations to C++, to TLA+ and to the checker's model, which no node needs.
 parley_add_library(parley_emitters lang/cpp lang/tla lang/*/cpp lang/*/tla lang/ado/model PURE
   LIBRARIES parley_lang)
@@ -12,7 +14,7 @@ parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" lang/*/front)
 parley_add_library(parley_trace trace PURE LIBRARIES parley_kernel)
 parley_add_library(parley_history history PURE LIBRARIES parley_kernel)
 parley_set_optimization(parley_history ${PARLEY_LESS_OPTIMIZED})
-parley_add_library(parley_service service PURE LIBRARIES parley_kernel parley_objects)
+parley_add_library(parley_service service PURE LIBRARIES parley_kernel parley_objects parley_text)
 parley_add_library(parley_program_checkers checkers/program PURE LIBRARIES parley_trace parley_pool)
 parley_add_library(parley_checkers checkers PURE LIBRARIES parley_trace parley_objects)
 parley_add_library(parley_assembly assembly PURE
@@ -28,7 +30,7 @@ parley_add_library(parley_management host/admin host/dashboard host/deployment h
   LIBRARIES parley_driver)
 parley_set_optimization(parley_management ${PARLEY_LESS_OPTIMIZED})
 parley_add_library(parley_driver host
-  LIBRARIES parley_assembly parley_checkers parley_loader parley_management)
+  LIBRARIES parley_assembly parley_checkers parley_loader parley_management parley_text)
 foreach(target parley_driver parley_management)
   target_link_libraries(${target}
     PRIVATE Boost::headers PkgConfig::botan tomlplusplus::tomlplusplus prometheus-cpp::core fmt::fmt

@@ -5,7 +5,7 @@
 #include <array>
 #include <utility>
 
-#include "core/text/quantity.h"
+#include "apps/text/quantity.h"
 
 namespace parley {
 

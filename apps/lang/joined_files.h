@@ -11,8 +11,8 @@
 #include <string_view>
 #include <vector>
 
+#include "apps/text/diagnostics.h"
 #include "core/base/result.h"
-#include "core/text/diagnostics.h"
 
 namespace parley {
 

@@ -5,7 +5,7 @@
 
 #include <cstdint>
 
-#include "core/text/diagnostics.h"
+#include "apps/text/diagnostics.h"
 
 namespace parley {
 

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "core/text/diagnostics.h"
-#include "core/text/source_limit.h"
+#include "apps/text/diagnostics.h"
+#include "apps/text/source_limit.h"
 
 namespace parley {
 

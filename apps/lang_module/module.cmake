@@ -15,7 +15,7 @@ set_target_properties(parley_language_module PROPERTIES PREFIX "" OUTPUT_NAME la
   LINK_DEPENDS ${exports} LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/lib/parley)
 
 # A node refuses a module that was built with other headers for the types that the two share.
-parley_glob(shared_headers RECURSE ${PROJECT_SOURCE_DIR}/core/*.h trace/*.h service/*.h
+parley_glob(shared_headers RECURSE ${PROJECT_SOURCE_DIR}/core/*.h text/*.h trace/*.h service/*.h
   host/deployment/*.h host/languages/*.h)
 set(digest_header ${PROJECT_BINARY_DIR}/generated/parley_module_digest.h)
 add_custom_command(OUTPUT ${digest_header} VERBATIM

@@ -8,8 +8,8 @@
 #include "apps/lang/mommie/played_roles.h"
 #include "apps/lang/mommie/words.h"
 #include "apps/lang_module/syntaxes.h"
-#include "core/text/quantity.h"
-#include "core/text/suggestion.h"
+#include "apps/text/quantity.h"
+#include "apps/text/suggestion.h"
 
 namespace parley {
 namespace {

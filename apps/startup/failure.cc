@@ -4,7 +4,7 @@
 #include <fmt/core.h>
 
 #include "apps/host/os/log.h"
-#include "core/text/diagnostics.h"
+#include "apps/text/diagnostics.h"
 
 namespace parley {
 

@@ -15,10 +15,10 @@
 
 #include "apps/host/deployment/application_objects.h"
 #include "apps/host/deployment/read_deployment.h"
+#include "apps/text/diagnostics.h"
 #include "core/kernel/catalogue.h"
 #include "core/kernel/tables.h"
 #include "core/loader/loader.h"
-#include "core/text/diagnostics.h"
 
 namespace parley {
 

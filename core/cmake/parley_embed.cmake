@@ -13,7 +13,7 @@ endforeach()
 file(WRITE ${OUTPUT}
 "// Generated from the files that it quotes.
 #pragma once
-#include \"core/text/embedded_file.h\"
+#include \"apps/text/embedded_file.h\"
 namespace parley {
 // The suffix spares the compiler from counting the characters of a long file.
 using namespace std::string_view_literals;

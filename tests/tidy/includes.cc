@@ -65,6 +65,7 @@ const std::vector<Room>& rooms() {
       {"plugins", {"core/api", "plugins/kit"}},
       {"oracle/hierarchy", {"core/api", "core/kernel"}},
       {"oracle", {"core/api"}},
+      {"apps/text", {"core/text"}},
       {"apps/lang", {"core/api", "core/text", "plugins/kit"}},
       {"apps/trace", {"core/api", "core/kernel"}},
       {"apps/history", {"core/api", "core/kernel"}},
@@ -123,6 +124,8 @@ const std::vector<Room>& rooms() {
 
 bool may_include(const Source& source, const Room& room, std::string_view target) {
   if (within(target, "core/base") || is_generated(target)) return true;
+  // An application that may use the text functions of the core may also use apps/text.
+  if (within(target, "apps/text") && source.in("apps")) target = "core/text/text.h";
   // Entry points reach an object only through apps/service.
   if (target == "core/objects/engine.h" &&
       (source.in("apps/kv") || source.in("apps/host") || source.in("apps/libraries"))) {

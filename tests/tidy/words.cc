@@ -19,16 +19,16 @@ const std::vector<const char*> product = {
     "tests/models", "tests/experiments", "tests/storms"};
 /// Stores and components make system calls, but have no clock, thread or console either.
 const std::vector<const char*> pure = {
-    "core/base", "core/api",     "core/kernel",       "core/objects",  "core/pool",     "core/text",
-    "oracle",    "plugins",      "apps/lang",         "apps/checkers", "apps/assembly", "apps/lab",
-    "apps/kv",   "tests/models", "tests/experiments", "tests/storms"};
+    "core/base", "core/api",  "core/kernel",  "core/objects",      "core/pool",     "core/text",
+    "oracle",    "plugins",   "apps/lang",    "apps/checkers",     "apps/assembly", "apps/lab",
+    "apps/kv",   "apps/text", "tests/models", "tests/experiments", "tests/storms"};
 const std::vector<const char*> not_pure = {"plugins/store", "plugins/component"};
 
 const std::vector<BannedWord>& banned_words() {
   static const std::vector<BannedWord> table = {
       {R"(\bstd::unordered_)",
        {"core/base", "core/api", "core/kernel", "core/objects", "core/pool", "core/text", "oracle",
-        "plugins", "apps/lang", "apps/checkers", "apps/assembly"},
+        "plugins", "apps/text", "apps/lang", "apps/checkers", "apps/assembly"},
        not_pure,
        "its order differs between builds; use std::map, std::set or a sorted vector"},
       {R"(\b(float|double)\b)",

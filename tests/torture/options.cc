@@ -7,7 +7,7 @@
 #include <charconv>
 #include <filesystem>
 
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 #include "core/text/text.h"
 
 namespace parley::torture {

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <array>
 
+#include "apps/text/units.h"
 #include "core/kernel/dapp_factory.h"
-#include "core/text/units.h"
 
 namespace parley::dashboard {
 namespace {

@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "core/text/quantity.h"
+#include "apps/text/quantity.h"
 
 namespace parley::dashboard {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "apps/host/deployment/reading.h"
 #include "apps/host/deployment/rule_match.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 
 namespace parley {
 namespace {

@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "apps/host/deployment/reading.h"
+#include "apps/text/quantity.h"
 #include "core/kernel/assistants.h"
-#include "core/text/quantity.h"
 
 namespace parley {
 namespace {

@@ -3,8 +3,8 @@
 // The keys of a [[dissemination]] rule beside its scope: stages, collect, batch, compress and
 // references. check_dissemination.cc checks them against the rest of the file.
 #include "apps/host/deployment/reading.h"
-#include "core/text/suggestion.h"
-#include "core/text/units.h"
+#include "apps/text/suggestion.h"
+#include "apps/text/units.h"
 
 namespace parley {
 namespace {

@@ -5,14 +5,14 @@
 #include <tuple>
 
 #include "apps/host/deployment/rule_match.h"
+#include "apps/text/json_writer.h"
+#include "apps/text/quantity.h"
+#include "apps/text/units.h"
 #include "core/api/configuration.h"
 #include "core/base/overloaded.h"
 #include "core/kernel/clock_drift.h"
 #include "core/kernel/dapp_factory.h"
 #include "core/kernel/wires.h"
-#include "core/text/json_writer.h"
-#include "core/text/quantity.h"
-#include "core/text/units.h"
 
 namespace parley {
 namespace {

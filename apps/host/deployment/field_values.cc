@@ -8,8 +8,8 @@
 #include "apps/host/deployment/expand_variables.h"
 #include "apps/host/deployment/reading.h"
 #include "apps/host/deployment/secret_file.h"
-#include "core/text/suggestion.h"
-#include "core/text/units.h"
+#include "apps/text/suggestion.h"
+#include "apps/text/units.h"
 
 namespace parley {
 namespace {

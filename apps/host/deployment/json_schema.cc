@@ -2,7 +2,7 @@
 #include "apps/host/deployment/json_schema.h"
 
 #include "apps/host/deployment/core_schema.h"
-#include "core/text/json_writer.h"
+#include "apps/text/json_writer.h"
 
 namespace parley {
 namespace {

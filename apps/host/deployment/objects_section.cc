@@ -6,11 +6,11 @@
 
 #include "apps/host/deployment/reading.h"
 #include "apps/host/languages/languages.h"
+#include "apps/text/units.h"
 #include "core/api/call.h"
 #include "core/api/configuration.h"
 #include "core/api/presence.h"
 #include "core/base/limits.h"
-#include "core/text/units.h"
 
 namespace parley {
 namespace {

@@ -14,9 +14,9 @@
 #include <utility>
 #include <vector>
 
+#include "apps/text/diagnostics.h"
 #include "core/api/plugin.h"
 #include "core/kernel/catalogue.h"
-#include "core/text/diagnostics.h"
 
 namespace parley {
 

@@ -2,7 +2,7 @@
 //
 // `use = "name"` and the plugin's own keys beside it.
 #include "apps/host/deployment/reading.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 
 namespace parley {
 namespace {

@@ -8,8 +8,8 @@
 #include "apps/host/deployment/address.h"
 #include "apps/host/deployment/address_book.h"
 #include "apps/host/deployment/reading.h"
+#include "apps/text/suggestion.h"
 #include "core/base/limits.h"
-#include "core/text/suggestion.h"
 
 namespace parley {
 namespace {

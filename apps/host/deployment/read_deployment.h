@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "apps/host/deployment/plugin_schemas.h"
+#include "apps/text/diagnostics.h"
 #include "core/kernel/catalogue.h"
 #include "core/kernel/deployment.h"
-#include "core/text/diagnostics.h"
 
 namespace parley {
 

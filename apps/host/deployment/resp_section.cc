@@ -3,7 +3,7 @@
 // [resp]: the objects and DApps that nodes serve over the Redis protocol, and how.
 #include "apps/host/deployment/reading.h"
 #include "apps/service/resp_settings.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 
 namespace parley {
 namespace {

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "apps/host/deployment/reading.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 
 namespace parley {
 namespace {

@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "apps/host/deployment/reading.h"
+#include "apps/text/suggestion.h"
 #include "core/base/assert.h"
-#include "core/text/suggestion.h"
 
 namespace parley {
 namespace {

@@ -5,7 +5,7 @@
 #include <cstring>
 #include <fstream>
 
-#include "core/text/source_limit.h"
+#include "apps/text/source_limit.h"
 
 namespace parley {
 

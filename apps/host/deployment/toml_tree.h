@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/text/diagnostics.h"
+#include "apps/text/diagnostics.h"
 
 namespace parley {
 

@@ -4,9 +4,9 @@
 #include <algorithm>
 
 #include "apps/host/deployment/reading.h"
+#include "apps/text/suggestion.h"
 #include "core/api/call.h"
 #include "core/api/oracle.h"
-#include "core/text/suggestion.h"
 
 namespace parley {
 namespace {

@@ -10,7 +10,7 @@
 #include "apps/host/os/log.h"
 #include "apps/host/os/recent_events.h"
 #include "apps/host/os/socket.h"
-#include "core/text/units.h"
+#include "apps/text/units.h"
 
 namespace parley {
 namespace {

@@ -4,7 +4,7 @@
 #include "apps/host/languages/languages.h"
 #include "apps/host/os/log.h"
 #include "apps/host/os/metrics.h"
-#include "core/text/quantity.h"
+#include "apps/text/quantity.h"
 
 namespace parley {
 namespace {

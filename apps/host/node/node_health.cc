@@ -6,8 +6,8 @@
 
 #include "apps/host/os/log.h"
 #include "apps/service/object_status.h"
+#include "apps/text/quantity.h"
 #include "core/kernel/dapp_factory.h"
-#include "core/text/quantity.h"
 #include "oracle/hierarchy/hierarchy_health.h"
 #include "oracle/hierarchy/hierarchy_route.h"
 

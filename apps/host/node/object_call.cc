@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "apps/service/disk/space_gate.h"
+#include "apps/text/json_writer.h"
+#include "apps/text/suggestion.h"
 #include "core/objects/session_object.h"
-#include "core/text/json_writer.h"
-#include "core/text/suggestion.h"
 
 namespace parley {
 namespace {

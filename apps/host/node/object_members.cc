@@ -5,8 +5,8 @@
 
 #include "apps/host/node/node_health.h"
 #include "apps/host/node/object_call.h"
+#include "apps/text/json_writer.h"
 #include "core/api/reconfigure.h"
-#include "core/text/json_writer.h"
 
 namespace parley {
 namespace {

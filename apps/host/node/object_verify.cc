@@ -5,7 +5,7 @@
 
 #include "apps/host/node/object_call.h"
 #include "apps/service/comparison/state_comparison.h"
-#include "core/text/json_writer.h"
+#include "apps/text/json_writer.h"
 
 namespace parley {
 namespace {

@@ -4,9 +4,9 @@
 #include <algorithm>
 
 #include "apps/host/node/program_ports.h"
+#include "apps/text/quantity.h"
 #include "core/base/digest.h"
 #include "core/kernel/loss_ports.h"
-#include "core/text/quantity.h"
 #include "oracle/hierarchy/state_loss.h"
 
 namespace parley {

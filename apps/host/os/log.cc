@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "apps/host/os/recent_events.h"
-#include "core/text/json_writer.h"
+#include "apps/text/json_writer.h"
 
 namespace parley {
 namespace {

@@ -7,7 +7,7 @@
 #include "apps/lab/check/values_of.h"
 #include "apps/lang/mommie/front/analyze.h"
 #include "apps/lang/mommie/walk.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 
 namespace parley::mommie::check {
 namespace {

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <span>
 
-#include "core/text/json_writer.h"
+#include "apps/text/json_writer.h"
 
 namespace parley::mommie::check {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <charconv>
 
-#include "core/text/units.h"
+#include "apps/text/units.h"
 
 namespace parley {
 namespace {

@@ -8,9 +8,9 @@
 #include "apps/lab/conformance/default_config.h"
 #include "apps/lab/example_methods.h"
 #include "apps/lang/ado/object.h"
+#include "apps/text/suggestion.h"
 #include "core/base/digest.h"
 #include "core/base/prng.h"
-#include "core/text/suggestion.h"
 
 namespace parley {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <sstream>
 
+#include "apps/text/quantity.h"
 #include "core/base/digest.h"
-#include "core/text/quantity.h"
 
 namespace parley {
 namespace {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/history/event.h"
 
+#include "apps/text/json_writer.h"
 #include "core/base/overloaded.h"
-#include "core/text/json_writer.h"
 
 namespace parley::history {
 std::string_view name_of(EventType type) {

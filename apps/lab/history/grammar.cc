@@ -5,8 +5,8 @@
 #include <numeric>
 
 #include "apps/lab/history/model.h"
-#include "core/text/quantity.h"
-#include "core/text/suggestion.h"
+#include "apps/text/quantity.h"
+#include "apps/text/suggestion.h"
 
 namespace parley::history {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "apps/lab/history/jepsen.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 
 namespace parley::history {
 namespace {

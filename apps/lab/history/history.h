@@ -14,7 +14,7 @@
 
 #include "apps/lab/history/event.h"
 #include "apps/lab/history/record_parser.h"
-#include "core/text/diagnostics.h"
+#include "apps/text/diagnostics.h"
 
 namespace parley::history {
 

@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/text/diagnostics.h"
+#include "apps/text/diagnostics.h"
 
 namespace parley::history {
 

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "apps/lab/replay/recorded_components.h"
+#include "apps/text/quantity.h"
 #include "apps/trace/settings.h"
 #include "core/base/overloaded.h"
-#include "core/text/quantity.h"
 
 namespace parley {
 namespace {

@@ -5,9 +5,9 @@
 #include <map>
 #include <span>
 
-#include "core/text/json_writer.h"
-#include "core/text/suggestion.h"
-#include "core/text/units.h"
+#include "apps/text/json_writer.h"
+#include "apps/text/suggestion.h"
+#include "apps/text/units.h"
 
 namespace parley::tune {
 namespace {

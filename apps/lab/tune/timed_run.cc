@@ -8,10 +8,10 @@
 #include "apps/lab/tune/metered_mechanisms.h"
 #include "apps/lab/tune/timed_node.h"
 #include "apps/lab/world/keys.h"
+#include "apps/text/quantity.h"
 #include "core/api/call.h"
 #include "core/kernel/upcall.h"
 #include "core/objects/engine.h"
-#include "core/text/quantity.h"
 
 namespace parley::tune {
 namespace {

@@ -8,8 +8,8 @@
 #include "apps/lang/mommie/encode.h"
 #include "apps/lang/mommie/front/analyze.h"
 #include "apps/lang/mommie/words.h"
-#include "core/text/quantity.h"
-#include "core/text/suggestion.h"
+#include "apps/text/quantity.h"
+#include "apps/text/suggestion.h"
 #include "core/text/text.h"
 
 namespace parley::ado {

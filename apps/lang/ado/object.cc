@@ -7,7 +7,7 @@
 #include "apps/lang/ado/meaning.h"
 #include "apps/lang/mommie/encode.h"
 #include "apps/lang/mommie/interpreted_program.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 #include "core/text/text.h"
 
 namespace parley::ado {

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "apps/lang/cpp/cpp_text.h"
-#include "core/text/diagnostics.h"
+#include "apps/text/diagnostics.h"
 
 namespace parley {
 

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "apps/lang/mommie/interpreter.h"
+#include "apps/text/diagnostics.h"
 #include "core/api/program.h"
-#include "core/text/diagnostics.h"
 
 namespace parley::mommie {
 

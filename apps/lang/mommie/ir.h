@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "apps/lang/mommie/value.h"
-#include "core/text/diagnostics.h"
+#include "apps/text/diagnostics.h"
 
 namespace parley::mommie {
 

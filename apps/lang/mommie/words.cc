@@ -7,8 +7,8 @@
 #include "apps/lang/mommie/evaluate.h"
 #include "apps/lang/mommie/front/analyze.h"
 #include "apps/lang/mommie/front/token.h"
+#include "apps/text/suggestion.h"
 #include "core/base/digest.h"
-#include "core/text/suggestion.h"
 #include "core/text/text.h"
 
 namespace parley::mommie {

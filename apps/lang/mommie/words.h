@@ -12,9 +12,9 @@
 #include <string>
 
 #include "apps/lang/mommie/ir.h"
+#include "apps/text/diagnostics.h"
 #include "core/base/bytes.h"
 #include "core/base/ids.h"
-#include "core/text/diagnostics.h"
 
 namespace parley::mommie {
 

@@ -5,8 +5,8 @@
 #include <array>
 #include <charconv>
 
-#include "core/text/suggestion.h"
-#include "core/text/units.h"
+#include "apps/text/suggestion.h"
+#include "apps/text/units.h"
 
 namespace parley::properties {
 namespace {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "apps/lang/joined_files.h"
+#include "apps/text/diagnostics.h"
 #include "core/base/result.h"
-#include "core/text/diagnostics.h"
 
 namespace parley::properties {
 

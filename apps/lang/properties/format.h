@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "core/text/diagnostics.h"
+#include "apps/text/diagnostics.h"
 
 namespace parley::properties {
 

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 
 namespace parley::properties {
 namespace {

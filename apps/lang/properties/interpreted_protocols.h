@@ -7,8 +7,8 @@
 #include <string>
 
 #include "apps/lang/properties/interpreter.h"
+#include "apps/text/diagnostics.h"
 #include "core/api/agents_program.h"
-#include "core/text/diagnostics.h"
 
 namespace parley::properties {
 

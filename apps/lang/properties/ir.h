@@ -21,9 +21,9 @@
 #include <string>
 #include <vector>
 
+#include "apps/text/diagnostics.h"
 #include "core/api/agent.h"
 #include "core/base/duration.h"
-#include "core/text/diagnostics.h"
 #include "plugins/kit/agent/agent_values.h"
 
 namespace parley::checks {

@@ -5,8 +5,8 @@
 #include <charconv>
 
 #include "apps/lang/properties/compile.h"
+#include "apps/text/suggestion.h"
 #include "core/base/digest.h"
-#include "core/text/suggestion.h"
 #include "plugins/kit/agent/agent_values.h"
 
 namespace parley::properties {

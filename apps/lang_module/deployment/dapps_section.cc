@@ -7,8 +7,8 @@
 #include "apps/dapp/code.h"
 #include "apps/lang/ado/meaning.h"
 #include "apps/lang_module/deployment/read_ado.h"
+#include "apps/text/suggestion.h"
 #include "core/base/digest.h"
-#include "core/text/suggestion.h"
 #include "core/text/text.h"
 
 namespace parley {

@@ -8,8 +8,8 @@
 #include "apps/lang/mommie/interpreted_program.h"
 #include "apps/lang/properties/interpreted_protocols.h"
 #include "apps/lang_module/deployment/source_reading.h"
+#include "apps/text/suggestion.h"
 #include "core/kernel/loss_ports.h"
-#include "core/text/suggestion.h"
 
 namespace parley {
 namespace {

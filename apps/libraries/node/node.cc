@@ -19,8 +19,8 @@
 #include "apps/startup/exit_codes.h"
 #include "apps/startup/host_setup.h"
 #include "apps/startup/local_nodes.h"
+#include "apps/text/suggestion.h"
 #include "core/kernel/dapp_factory.h"
-#include "core/text/suggestion.h"
 
 namespace parley::node {
 namespace {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "apps/lab/check_tally.h"
-#include "core/text/json_writer.h"
+#include "apps/text/json_writer.h"
 
 namespace parley {
 

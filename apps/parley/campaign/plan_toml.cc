@@ -8,9 +8,9 @@
 
 #include "apps/host/deployment/codes.h"
 #include "apps/host/deployment/toml_tree.h"
+#include "apps/text/suggestion.h"
+#include "apps/text/units.h"
 #include "core/base/limits.h"
-#include "core/text/suggestion.h"
-#include "core/text/units.h"
 
 namespace parley {
 namespace {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "apps/lab/plan.h"
-#include "core/text/diagnostics.h"
+#include "apps/text/diagnostics.h"
 
 namespace parley {
 

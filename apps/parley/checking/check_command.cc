@@ -19,7 +19,7 @@
 #include "apps/parley/limit_watchdog.h"
 #include "apps/startup/failure.h"
 #include "apps/startup/opened_deployment.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 
 namespace parley {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "apps/lab/check/values_of.h"
 #include "apps/lang/joined_files.h"
-#include "core/text/json_writer.h"
+#include "apps/text/json_writer.h"
 
 namespace parley {
 namespace {

@@ -10,7 +10,7 @@
 #include "apps/parley/language/source_file.h"
 #include "apps/startup/failure.h"
 #include "apps/startup/opened_deployment.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 
 namespace parley {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "apps/parley/traces/traced_invariants.h"
 #include "apps/startup/opened_deployment.h"
-#include "core/text/json_writer.h"
+#include "apps/text/json_writer.h"
 
 namespace parley {
 

@@ -15,9 +15,9 @@
 #include "apps/parley/limit_watchdog.h"
 #include "apps/startup/failure.h"
 #include "apps/startup/opened_deployment.h"
+#include "apps/text/quantity.h"
 #include "core/kernel/dapp_factory.h"
 #include "core/loader/sha256.h"
-#include "core/text/quantity.h"
 #include "core/text/text.h"
 
 namespace parley {

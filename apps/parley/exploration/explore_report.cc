@@ -3,8 +3,8 @@
 
 #include <fmt/core.h>
 
-#include "core/text/json_writer.h"
-#include "core/text/quantity.h"
+#include "apps/text/json_writer.h"
+#include "apps/text/quantity.h"
 
 namespace parley {
 namespace {

@@ -2,7 +2,7 @@
 #include "apps/parley/exploration/program_inputs.h"
 
 #include "apps/lab/world/invented_inputs.h"
-#include "core/text/quantity.h"
+#include "apps/text/quantity.h"
 
 namespace parley {
 namespace {

@@ -9,8 +9,8 @@
 
 #include "apps/parley/history/verify_report.h"
 #include "apps/parley/script_data.h"
-#include "core/text/json_writer.h"
-#include "core/text/quantity.h"
+#include "apps/text/json_writer.h"
+#include "apps/text/quantity.h"
 
 namespace parley {
 namespace {

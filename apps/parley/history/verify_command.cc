@@ -16,7 +16,7 @@
 #include "apps/parley/limit_watchdog.h"
 #include "apps/parley/progress_line.h"
 #include "apps/startup/failure.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 
 namespace parley {
 namespace {

@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <set>
 
-#include "core/text/json_writer.h"
-#include "core/text/quantity.h"
+#include "apps/text/json_writer.h"
+#include "apps/text/quantity.h"
 
 namespace parley {
 namespace {

@@ -16,8 +16,8 @@
 #include "apps/parley/progress_line.h"
 #include "apps/parley/traces/trace_check.h"
 #include "apps/startup/exit_codes.h"
-#include "core/text/json_writer.h"
-#include "core/text/quantity.h"
+#include "apps/text/json_writer.h"
+#include "apps/text/quantity.h"
 #include "core/text/text.h"
 
 namespace parley {

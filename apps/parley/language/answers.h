@@ -4,7 +4,7 @@
 #pragma once
 
 #include "apps/parley/language/document.h"
-#include "core/text/json_writer.h"
+#include "apps/text/json_writer.h"
 
 namespace parley::language {
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "apps/parley/language/document.h"
-#include "core/text/json_writer.h"
+#include "apps/text/json_writer.h"
 
 namespace parley::language {
 

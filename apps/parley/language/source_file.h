@@ -5,8 +5,8 @@
 
 #include <string>
 
+#include "apps/text/diagnostics.h"
 #include "core/base/result.h"
-#include "core/text/diagnostics.h"
 
 namespace parley::language {
 

@@ -12,7 +12,7 @@
 #include "apps/parley/monitor/embedded_sources.h"
 #include "apps/parley/monitor/replace_each.h"
 #include "apps/parley/monitor/web_pages.h"
-#include "core/text/json_writer.h"
+#include "apps/text/json_writer.h"
 #include "core/text/text.h"
 
 namespace parley {

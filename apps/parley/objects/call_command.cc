@@ -12,9 +12,9 @@
 #include "apps/libraries/parley/client.h"
 #include "apps/service/resp_settings.h"
 #include "apps/startup/failure.h"
+#include "apps/text/json_writer.h"
+#include "apps/text/units.h"
 #include "core/api/call.h"
-#include "core/text/json_writer.h"
-#include "core/text/units.h"
 
 namespace parley {
 namespace {

@@ -4,7 +4,7 @@
 #include "apps/parley/objects/served_object.h"
 #include "apps/parley/objects/state_file.h"
 #include "apps/parley/progress_line.h"
-#include "core/text/quantity.h"
+#include "apps/text/quantity.h"
 
 namespace parley {
 namespace {

@@ -12,8 +12,8 @@
 #include "apps/parley/objects/state_uploader.h"
 #include "apps/parley/progress_line.h"
 #include "apps/service/resp_settings.h"
+#include "apps/text/quantity.h"
 #include "core/objects/cluster_settings.h"
-#include "core/text/quantity.h"
 
 namespace parley {
 namespace {

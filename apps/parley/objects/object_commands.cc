@@ -10,7 +10,7 @@
 
 #include "apps/parley/objects/served_object.h"
 #include "apps/parley/server/status_query.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 
 namespace parley {
 namespace {

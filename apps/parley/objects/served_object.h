@@ -15,7 +15,7 @@
 #include "apps/parley/stores/node_directory.h"
 #include "apps/startup/failure.h"
 #include "apps/startup/local_nodes.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 
 namespace parley {
 

@@ -9,7 +9,7 @@
 #include "apps/parley/objects/interruption.h"
 #include "apps/parley/progress_line.h"
 #include "apps/service/transfer/upload_sweeper.h"
-#include "core/text/quantity.h"
+#include "apps/text/quantity.h"
 
 namespace parley {
 namespace {

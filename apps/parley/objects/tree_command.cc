@@ -10,7 +10,7 @@
 #include "apps/parley/deployment/replayed_trace.h"
 #include "apps/startup/failure.h"
 #include "apps/startup/opened_deployment.h"
-#include "core/text/quantity.h"
+#include "apps/text/quantity.h"
 
 namespace parley {
 namespace {

@@ -4,7 +4,7 @@
 // data in it, a few lines of script replay them up to the chosen one and draw the tree.
 #include "apps/parley/objects/tree_command.h"
 #include "apps/parley/script_data.h"
-#include "core/text/json_writer.h"
+#include "apps/text/json_writer.h"
 
 namespace parley {
 namespace {

@@ -11,9 +11,9 @@
 #include "apps/parley/oracle/map_drawing.h"
 #include "apps/startup/failure.h"
 #include "apps/startup/opened_deployment.h"
+#include "apps/text/quantity.h"
+#include "apps/text/suggestion.h"
 #include "core/api/agents_program.h"
-#include "core/text/quantity.h"
-#include "core/text/suggestion.h"
 #include "oracle/hierarchy/state_loss.h"
 #include "oracle/oracle.h"
 

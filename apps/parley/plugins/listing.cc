@@ -7,11 +7,11 @@
 #include <array>
 
 #include "apps/startup/exit_codes.h"
+#include "apps/text/json_writer.h"
 #include "core/base/digest.h"
 #include "core/loader/loader.h"
 #include "core/loader/plugin_file.h"
 #include "core/loader/sha256.h"
-#include "core/text/json_writer.h"
 #include "core/text/text.h"
 
 namespace parley {

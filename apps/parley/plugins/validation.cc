@@ -15,10 +15,10 @@
 #include "apps/lab/conformance/conformance.h"
 #include "apps/parley/plugins/child.h"
 #include "apps/startup/exit_codes.h"
+#include "apps/text/json_writer.h"
 #include "core/base/codec.h"
 #include "core/base/digest.h"
 #include "core/loader/loader.h"
-#include "core/text/json_writer.h"
 #include "core/text/text.h"
 
 namespace parley {

@@ -18,8 +18,8 @@
 #include "apps/lang/mommie/words.h"
 #include "apps/startup/failure.h"
 #include "apps/startup/opened_deployment.h"
+#include "apps/text/json_writer.h"
 #include "core/kernel/evidence.h"
-#include "core/text/json_writer.h"
 
 namespace parley {
 namespace {

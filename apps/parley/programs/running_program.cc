@@ -14,10 +14,10 @@
 #include "apps/parley/objects/object_client.h"
 #include "apps/startup/failure.h"
 #include "apps/startup/opened_deployment.h"
+#include "apps/text/json_writer.h"
+#include "apps/text/suggestion.h"
 #include "core/base/digest.h"
 #include "core/loader/loader.h"
-#include "core/text/json_writer.h"
-#include "core/text/suggestion.h"
 
 namespace parley {
 namespace {

@@ -14,10 +14,10 @@
 #include "apps/startup/failure.h"
 #include "apps/startup/local_nodes.h"
 #include "apps/startup/opened_deployment.h"
+#include "apps/text/json_writer.h"
+#include "apps/text/quantity.h"
+#include "apps/text/suggestion.h"
 #include "core/loader/loader.h"
-#include "core/text/json_writer.h"
-#include "core/text/quantity.h"
-#include "core/text/suggestion.h"
 
 namespace parley::verbs {
 namespace {

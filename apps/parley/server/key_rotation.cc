@@ -18,7 +18,7 @@
 #include "apps/host/keys/set_key_epoch.h"
 #include "apps/parley/server/reload_client.h"
 #include "apps/startup/failure.h"
-#include "core/text/quantity.h"
+#include "apps/text/quantity.h"
 #include "core/text/text.h"
 
 namespace parley {

@@ -17,9 +17,9 @@
 #include "apps/parley/verbs/verb.h"
 #include "apps/startup/failure.h"
 #include "apps/startup/opened_deployment.h"
+#include "apps/text/json_writer.h"
+#include "apps/text/quantity.h"
 #include "core/loader/loader.h"
-#include "core/text/json_writer.h"
-#include "core/text/quantity.h"
 
 namespace parley::verbs {
 namespace {

@@ -11,7 +11,7 @@
 
 #include "apps/parley/verbs/verb.h"
 #include "apps/startup/exit_codes.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 #include "parley_version.h"
 
 /// The options of jemalloc, which it reads at the first allocation.

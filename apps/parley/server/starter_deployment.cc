@@ -9,7 +9,7 @@
 
 #include "apps/host/deployment/address.h"
 #include "apps/host/deployment/read_deployment.h"
-#include "core/text/json_writer.h"
+#include "apps/text/json_writer.h"
 #include "core/text/text.h"
 
 namespace parley {

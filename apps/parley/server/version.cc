@@ -3,11 +3,11 @@
 
 #include "apps/parley/verbs/verb.h"
 #include "apps/startup/exit_codes.h"
+#include "apps/text/json_writer.h"
 #include "core/api/parley_c_plugin.h"
 #include "core/api/plugin.h"
 #include "core/api/toolchain.h"
 #include "core/loader/facts.h"
-#include "core/text/json_writer.h"
 #include "parley_api_digest.h"
 #include "parley_commit.h"
 #include "parley_version.h"

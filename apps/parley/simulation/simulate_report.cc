@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "apps/parley/campaign/checks_report.h"
-#include "core/text/json_writer.h"
+#include "apps/text/json_writer.h"
 #include "core/text/text.h"
 
 namespace parley {

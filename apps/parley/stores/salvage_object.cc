@@ -14,10 +14,10 @@
 #include "apps/service/transfer/export_parts.h"
 #include "apps/startup/failure.h"
 #include "apps/startup/opened_deployment.h"
+#include "apps/text/quantity.h"
+#include "apps/text/suggestion.h"
 #include "core/api/recovered_records.h"
 #include "core/kernel/log_entry.h"
-#include "core/text/quantity.h"
-#include "core/text/suggestion.h"
 
 namespace parley {
 namespace {

@@ -5,9 +5,9 @@
 
 #include <map>
 
+#include "apps/text/quantity.h"
 #include "core/api/command.h"
 #include "core/objects/session_object.h"
-#include "core/text/quantity.h"
 #include "plugins/kit/backend/log_replica.h"
 
 namespace parley {

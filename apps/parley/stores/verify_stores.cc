@@ -10,8 +10,8 @@
 #include "apps/parley/progress_line.h"
 #include "apps/parley/stores/node_directory.h"
 #include "apps/startup/failure.h"
+#include "apps/text/quantity.h"
 #include "core/loader/loader.h"
-#include "core/text/quantity.h"
 
 namespace parley {
 namespace {

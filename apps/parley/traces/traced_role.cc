@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/text/quantity.h"
 #include "core/base/digest.h"
 #include "core/kernel/log_entry.h"
-#include "core/text/quantity.h"
 
 namespace parley {
 namespace {

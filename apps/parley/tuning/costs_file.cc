@@ -4,7 +4,7 @@
 #include <fmt/core.h>
 
 #include "apps/parley/tuning/settings_file.h"
-#include "core/text/json_writer.h"
+#include "apps/text/json_writer.h"
 
 namespace parley::tune {
 namespace {

@@ -6,7 +6,7 @@
 #include <regex>
 
 #include "apps/parley/tuning/settings_file.h"
-#include "core/text/units.h"
+#include "apps/text/units.h"
 
 namespace parley::tune {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "apps/host/deployment/reading.h"
 #include "apps/host/deployment/text_file.h"
+#include "apps/text/suggestion.h"
 #include "core/base/limits.h"
-#include "core/text/suggestion.h"
 #include "core/text/text.h"
 
 namespace parley::tune {

@@ -10,12 +10,12 @@
 #include "apps/parley/tuning/network_file.h"
 #include "apps/service/data_commands.h"
 #include "apps/service/resp_settings.h"
+#include "apps/text/quantity.h"
+#include "apps/text/suggestion.h"
 #include "core/api/call.h"
 #include "core/base/prng.h"
 #include "core/kernel/dapp_factory.h"
 #include "core/objects/engine.h"
-#include "core/text/quantity.h"
-#include "core/text/suggestion.h"
 
 namespace parley::tune {
 namespace {

@@ -8,8 +8,8 @@
 #include "apps/parley/language/explanation.h"
 #include "apps/parley/verbs/verb.h"
 #include "apps/startup/failure.h"
-#include "core/text/json_writer.h"
-#include "core/text/suggestion.h"
+#include "apps/text/json_writer.h"
+#include "apps/text/suggestion.h"
 #include "parley_codes.h"
 
 namespace parley::verbs {

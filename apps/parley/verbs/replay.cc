@@ -9,8 +9,8 @@
 #include "apps/parley/verbs/verb.h"
 #include "apps/startup/failure.h"
 #include "apps/startup/opened_deployment.h"
-#include "core/text/json_writer.h"
-#include "core/text/quantity.h"
+#include "apps/text/json_writer.h"
+#include "apps/text/quantity.h"
 
 namespace parley::verbs {
 namespace {

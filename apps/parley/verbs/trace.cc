@@ -7,8 +7,8 @@
 #include "apps/lab/replay/replay.h"
 #include "apps/parley/verbs/verb.h"
 #include "apps/startup/failure.h"
+#include "apps/text/json_writer.h"
 #include "core/base/limits.h"
-#include "core/text/json_writer.h"
 #include "core/text/text.h"
 
 namespace parley::verbs {

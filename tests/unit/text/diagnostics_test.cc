@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/text/diagnostics.h"
+#include "apps/text/diagnostics.h"
 
 #include <nlohmann/json.hpp>
 
-#include "core/text/json_writer.h"
-#include "core/text/suggestion.h"
+#include "apps/text/json_writer.h"
+#include "apps/text/suggestion.h"
 
 namespace parley {
 namespace {

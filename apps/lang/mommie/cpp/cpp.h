@@ -10,7 +10,7 @@
 #include <string>
 
 #include "apps/lang/mommie/ir.h"
-#include "core/text/diagnostics.h"
+#include "apps/text/diagnostics.h"
 
 namespace parley::mommie {
 

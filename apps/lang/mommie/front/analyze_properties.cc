@@ -5,7 +5,7 @@
 
 #include "apps/lang/mommie/front/analyzer.h"
 #include "apps/lang/mommie/walk.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 
 namespace parley::mommie {
 namespace {

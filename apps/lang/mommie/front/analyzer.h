@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "apps/lang/mommie/front/analyze.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 
 namespace parley::mommie {
 

@@ -4,7 +4,7 @@
 
 #include "apps/lang/mommie/front/token.h"
 #include "apps/lang/scanner.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 #include "core/text/text.h"
 
 namespace parley::mommie {

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "apps/lang/mommie/front/parser_state.h"
-#include "core/text/units.h"
+#include "apps/text/units.h"
 
 namespace parley::mommie::syntax {
 

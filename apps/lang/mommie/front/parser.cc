@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "apps/lang/mommie/front/parser_state.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 
 namespace parley::mommie::syntax {
 namespace {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "core/text/diagnostics.h"
+#include "apps/text/diagnostics.h"
 
 namespace parley::mommie::syntax {
 

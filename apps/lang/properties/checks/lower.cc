@@ -7,7 +7,7 @@
 #include "apps/lang/mommie/walk.h"
 #include "apps/lang/properties/checks/cells.h"
 #include "apps/lang/properties/checks/prelude.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 
 namespace parley::checks {
 namespace {

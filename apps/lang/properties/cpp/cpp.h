@@ -10,7 +10,7 @@
 #include <string>
 
 #include "apps/lang/properties/ir.h"
-#include "core/text/diagnostics.h"
+#include "apps/text/diagnostics.h"
 
 namespace parley::properties {
 

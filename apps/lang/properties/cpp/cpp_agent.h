@@ -7,7 +7,7 @@
 #include "apps/lang/cpp/cpp_text.h"
 #include "apps/lang/properties/cpp/cpp_block.h"
 #include "apps/lang/properties/files.h"
-#include "core/text/diagnostics.h"
+#include "apps/text/diagnostics.h"
 
 namespace parley::properties {
 

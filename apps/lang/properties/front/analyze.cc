@@ -9,7 +9,7 @@
 #include "apps/lang/properties/dataflow.h"
 #include "apps/lang/properties/front/analyzer.h"
 #include "apps/lang/properties/lints.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 
 namespace parley::properties {
 

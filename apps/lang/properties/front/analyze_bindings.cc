@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "apps/lang/properties/front/analyzer.h"
-#include "core/text/quantity.h"
-#include "core/text/suggestion.h"
+#include "apps/text/quantity.h"
+#include "apps/text/suggestion.h"
 
 namespace parley::properties {
 

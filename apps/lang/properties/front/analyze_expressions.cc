@@ -6,8 +6,8 @@
 
 #include "apps/lang/properties/front/analyzer.h"
 #include "apps/lang/properties/front/token.h"
-#include "core/text/quantity.h"
-#include "core/text/suggestion.h"
+#include "apps/text/quantity.h"
+#include "apps/text/suggestion.h"
 
 namespace parley::properties {
 namespace {

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "apps/lang/properties/front/analyzer.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 
 namespace parley::properties {
 namespace {

@@ -4,7 +4,7 @@
 #include "apps/lang/properties/front/parser.h"
 
 #include "apps/lang/properties/front/parser_state.h"
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 
 namespace parley::properties {
 

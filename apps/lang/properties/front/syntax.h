@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "apps/lang/properties/checks/section.h"
-#include "core/text/diagnostics.h"
+#include "apps/text/diagnostics.h"
 
 namespace parley::properties::syntax {
 

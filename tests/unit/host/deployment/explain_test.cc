@@ -7,8 +7,8 @@
 #include <regex>
 
 #include "apps/host/deployment/json_schema.h"
+#include "apps/text/units.h"
 #include "core/kernel/clock_drift.h"
-#include "core/text/units.h"
 #include "tests/unit/host/deployment/deployment_fixture.h"
 
 namespace parley {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/text/json_writer.h"
+#include "apps/text/json_writer.h"
 
 #include "core/base/assert.h"
 #include "core/text/text.h"

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/text/diagnostics.h"
+#include "apps/text/diagnostics.h"
 
 #include <algorithm>
 
-#include "core/text/json_writer.h"
+#include "apps/text/json_writer.h"
 
 namespace parley {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/text/suggestion.h"
+#include "apps/text/suggestion.h"
 
 #include <algorithm>
 #include <vector>

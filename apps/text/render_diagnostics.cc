@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <map>
 
-#include "core/text/diagnostics.h"
-#include "core/text/quantity.h"
+#include "apps/text/diagnostics.h"
+#include "apps/text/quantity.h"
 #include "core/text/text.h"
 
 namespace parley {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "core/text/units.h"
+#include "apps/text/units.h"
 
 #include <algorithm>
 #include <charconv>
