@@ -193,8 +193,7 @@ class TablesBuilder {
     if (tables_->catalogue->store(entry.store.name) == nullptr) {
       return missing("store", entry.store.name, user);
     }
-    const std::uint64_t promises =
-        tables_->catalogue->find(PARLEY_KIND_BACKEND, entry.backend.name)->descriptor->guarantees;
+    const std::uint64_t promises = tables_->backend_guarantees(entry);
     const std::uint64_t needs =
         tables_->catalogue->find(PARLEY_KIND_OBJECT, entry.object.name)->descriptor->guarantees;
     const bool keeps_log = (promises & PARLEY_GUARANTEE_LOG) != 0;

@@ -40,14 +40,13 @@ std::shared_ptr<const Served> resolve_served(ObjectService& service, const std::
   const std::size_t position = route->id.value - 1U;
   if (position >= deployment.objects.size()) return nullptr;
   const ObjectEntry& entry = deployment.objects[position];
-  return std::make_shared<Served>(
-      Served{.name = name,
-             .instance = route->id,
-             .target = service.target(route->id),
-             .type = entry.object.name,
-             .backend = backend_name_of(entry),
-             .is_client = entry.is_byzantine(),
-             .elsewhere = elsewhere(entry.is_byzantine() ? entry.clients : entry.hosts())});
+  return std::make_shared<Served>(Served{.name = name,
+                                         .instance = route->id,
+                                         .target = service.target(route->id),
+                                         .type = entry.object.name,
+                                         .backend = backend_name_of(entry),
+                                         .is_client = entry.is_byzantine(),
+                                         .elsewhere = elsewhere(entry.callers())});
 }
 
 }  // namespace

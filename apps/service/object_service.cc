@@ -415,7 +415,8 @@ const ObjectEngine* ObjectService::engine_of(InstanceId object) const {
 VersionGate& ObjectService::gate_of(InstanceId object) {
   if (const auto known = gates_.find(object); known != gates_.end()) return known->second;
   const ObjectEntry& entry = tables_.deployment.objects[object.value - 1U];
-  return gates_.try_emplace(object, supervisor_of(object), backend_name_of(entry)).first->second;
+  return gates_.try_emplace(object, supervisor_of(object), Capabilities{tables_, entry})
+      .first->second;
 }
 
 ObjectStatus ObjectService::status(InstanceId object) const {

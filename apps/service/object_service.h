@@ -20,6 +20,7 @@
 
 #include "apps/service/admission_queue.h"
 #include "apps/service/call_targets.h"
+#include "apps/service/capabilities.h"
 #include "apps/service/object_status.h"
 #include "apps/service/replica_supervisor.h"
 #include "apps/service/version_gate.h"
@@ -164,10 +165,5 @@ class ObjectService {
   bool reviews_queues_ = false;
   bool running_ = false;
 };
-
-/// The backend's name in messages: of a source, without its directory.
-inline std::string backend_name_of(const ObjectEntry& object) {
-  return object.backend.name.substr(object.backend.name.rfind('/') + 1);
-}
 
 }  // namespace parley

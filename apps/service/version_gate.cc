@@ -22,10 +22,9 @@ std::uint32_t VersionGate::current() {
 
 std::optional<CallResult> VersionGate::verdict(std::uint32_t needed, Duration now, Duration left) {
   if (current() >= needed) return CallResult{};
-  if (supervisor_ == nullptr || !supervisor_->engine().supports_ids()) {
+  if (supervisor_ == nullptr) {
     return CallResult{CallResultKind::NotSupported,
-                      to_bytes("backend " + backend_ + " stays at version " +
-                               std::to_string(cluster_version_baseline))};
+                      to_bytes(capabilities_.refusal(Capability::Log))};
   }
   // Before the log has answered, this replica may only be behind.
   if (!supervisor_->engine().has_announced()) return std::nullopt;

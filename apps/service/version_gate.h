@@ -6,8 +6,8 @@
 #pragma once
 
 #include <optional>
-#include <string>
 
+#include "apps/service/capabilities.h"
 #include "core/api/call.h"
 
 namespace parley {
@@ -17,8 +17,8 @@ class ReplicaSupervisor;
 class VersionGate {
  public:
   /// `supervisor` is null if the backend keeps no log.
-  VersionGate(const ReplicaSupervisor* supervisor, std::string backend)
-      : supervisor_(supervisor), backend_(std::move(backend)) {}
+  VersionGate(const ReplicaSupervisor* supervisor, Capabilities capabilities)
+      : supervisor_(supervisor), capabilities_(std::move(capabilities)) {}
 
   std::uint32_t current();
   /// Ok, or NotSupported with the reason; nullopt: the command waits. It has the time `left`.
@@ -26,7 +26,7 @@ class VersionGate {
 
  private:
   const ReplicaSupervisor* supervisor_;
-  std::string backend_;
+  Capabilities capabilities_;
   std::uint32_t version_ = 0;  ///< It never goes down.
   /// When a command first found the version too low, although the log had answered this node.
   std::optional<Duration> low_since_;

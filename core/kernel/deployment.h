@@ -136,6 +136,8 @@ struct ObjectEntry {
     return membership.members | membership.learners | standby | clients;
   }
   bool is_byzantine() const { return !clients.empty(); }
+  /// The nodes that take calls, and whose answers clients may trust.
+  PrincipalSet callers() const { return is_byzantine() ? clients : hosts(); }
 };
 
 /// How values travel inside every entity of a hierarchy.

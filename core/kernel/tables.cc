@@ -38,6 +38,11 @@ const InstanceRoute* Tables::instance(std::string_view name) const {
   return found == instances.end() ? nullptr : &*found;
 }
 
+std::uint64_t Tables::backend_guarantees(const ObjectEntry& object) const {
+  const Plugin* backend = catalogue->find(PARLEY_KIND_BACKEND, object.backend.name);
+  return backend == nullptr ? 0 : backend->descriptor->guarantees;
+}
+
 std::vector<Feed> Tables::feeds_into(InstanceId id) const {
   std::vector<Feed> found;
   for (const InstanceRoute& route : instances) {

@@ -157,6 +157,8 @@ struct Tables {
 
   const InstanceRoute* instance(InstanceId id) const;
   const InstanceRoute* instance(std::string_view name) const;
+  /// The parley_guarantee bits of the object's backend.
+  std::uint64_t backend_guarantees(const ObjectEntry& object) const;
   /// What other programs give the instance.
   std::vector<Feed> feeds_into(InstanceId id) const;
   /// First matching rule; null when no rule covers the pair.

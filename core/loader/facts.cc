@@ -183,16 +183,33 @@ const char* field_type_word(parley_field_type type) {
 }
 
 std::vector<std::string> guarantee_words(std::uint64_t guarantees) {
-  constexpr std::array<const char*, 18> words = {
-      "authenticates", "convinces auditors", "needs a private link", "exploration only",
-      "durable",       "folds once",         "linearizable",         "interactive",
-      "log",           "partitions",         "needs a log",          "needs a configuration",
-      "reconfigures",  "recovers lost data", "streams recovery",     "takes delay reports",
-      "byzantine",     "canonical"};
+  constexpr std::array<const char*, 22> words = {"authenticates",
+                                                 "convinces auditors",
+                                                 "needs a private link",
+                                                 "exploration only",
+                                                 "durable",
+                                                 "folds once",
+                                                 "linearizable",
+                                                 "interactive",
+                                                 "log",
+                                                 "partitions",
+                                                 "needs a log",
+                                                 "needs a configuration",
+                                                 "reconfigures",
+                                                 "recovers lost data",
+                                                 "streams recovery",
+                                                 "takes delay reports",
+                                                 "byzantine",
+                                                 "canonical",
+                                                 nullptr,
+                                                 nullptr,
+                                                 "relays",
+                                                 "takes a target"};
   std::vector<std::string> list;
   for (std::uint32_t bit = 0; bit < 64; ++bit) {
     if (((guarantees >> bit) & 1) == 0) continue;
-    list.push_back(bit < words.size() ? words[bit] : "bit " + std::to_string(bit));
+    const bool is_known = bit < words.size() && words[bit] != nullptr;
+    list.push_back(is_known ? words[bit] : "bit " + std::to_string(bit));
   }
   return list;
 }

@@ -76,7 +76,7 @@ Status check_recorded_code(const std::filesystem::path& directory, const Tables&
                            const ObjectEntry& object) {
   const Result<CodeRecord> record = read_code_record(directory);
   if (!record || !record->contains(object.name) ||
-      (backend_guarantees_of(tables, object) & PARLEY_GUARANTEE_PARTITIONS) != 0) {
+      (tables.backend_guarantees(object) & PARLEY_GUARANTEE_PARTITIONS) != 0) {
     return {};
   }
   const ObjectCode& written = record->at(object.name);

@@ -78,12 +78,8 @@ std::string describe_code(const ObjectCode& code) {
   return printable(code.plugin + version + settings + (settings.empty() ? "" : ")"));
 }
 
-std::uint64_t backend_guarantees_of(const Tables& tables, const ObjectEntry& object) {
-  return tables.catalogue->find(PARLEY_KIND_BACKEND, object.backend.name)->descriptor->guarantees;
-}
-
 std::string how_to_change_code(const Tables& tables, const ObjectEntry& object) {
-  const std::uint64_t guarantees = backend_guarantees_of(tables, object);
+  const std::uint64_t guarantees = tables.backend_guarantees(object);
   if ((guarantees & PARLEY_GUARANTEE_PARTITIONS) != 0) {
     return "To upgrade, restart every node with the new plugin and settings";
   }

@@ -36,9 +36,6 @@ std::string describe_code(const ObjectCode& code);
 /// The steps that change the code of the object, for messages.
 std::string how_to_change_code(const Tables& tables, const ObjectEntry& object);
 
-/// The parley_guarantee bits of the object's backend.
-std::uint64_t backend_guarantees_of(const Tables& tables, const ObjectEntry& object);
-
 void write_code(Writer& out, const ObjectCode& code);
 /// Malformed bytes fail the reader.
 ObjectCode read_code(Reader& in);

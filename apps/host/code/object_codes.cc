@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "apps/host/node/object_call.h"
-#include "apps/host/node/object_state.h"
 #include "apps/host/os/log.h"
 #include "apps/host/os/replace_file.h"
 #include "apps/host/storage/frozen_marker.h"
+#include "apps/service/capabilities.h"
 #include "apps/service/freeze.h"
 #include "core/api/checkpoint.h"
 #include "core/kernel/log_entry.h"
@@ -51,7 +51,7 @@ Status ObjectCodes::open(const Boot& boot) {
 
 Status ObjectCodes::claim(Replica& replica, bool has_data) {
   const ObjectEntry& object = entry_of(replica);
-  const std::uint64_t guarantees = backend_guarantees_of(tables_, object);
+  const std::uint64_t guarantees = tables_.backend_guarantees(object);
   const bool is_observed = tables_.observer != nullptr && (guarantees & PARLEY_GUARANTEE_LOG) != 0;
   // A backend that keeps partitions apart stores their states, and never applies a method again.
   if (!has_data || (guarantees & PARLEY_GUARANTEE_PARTITIONS) != 0) record_.erase(object.name);
@@ -250,11 +250,11 @@ void ObjectCodes::serve(InstanceId object, std::string_view body, HttpListener::
   const bool freezes = body == "freeze";
   if (!freezes && body != "unfreeze")
     return respond(json_failure(400, "expected freeze or unfreeze"));
-  if (!has_whole_state(tables_, *tables_.instance(object))) {
+  if (!Capabilities{tables_, entry}.has(Capability::WholeState)) {
     return respond(
         json_failure(501, "it has no single log. " + how_to_change_code(tables_, entry)));
   }
-  if (entry.is_byzantine() && !entry.clients.contains(self_)) {
+  if (!entry.callers().contains(self_)) {
     return respond(json_failure(503, "only the object's `clients` take this request"));
   }
   if (const std::string obstacle = freezes ? freeze_obstacle(replica) : ""; !obstacle.empty()) {

@@ -18,7 +18,7 @@ const std::string& first_name_in(const Deployment& deployment, const PrincipalSe
 void warn_of_shared_replicas(Reading& reading, const ObjectEntry& object, SourceSpan place) {
   const Deployment& deployment = reading.deployment;
   for (const ObjectEntry& other : deployment.objects) {
-    const PrincipalSet trusted = other.is_byzantine() ? other.clients : other.hosts();
+    const PrincipalSet trusted = other.callers();
     const PrincipalSet shared = object.membership.members & trusted;
     if (shared.empty() || other.hosts().size() == 1) continue;
     reading.diagnostics

@@ -75,7 +75,7 @@ void check_object(Reading& reading, TableReader& table, const std::string& name)
 /// The nodes that take calls of the object or DApp; nullopt if there is none of that name.
 std::optional<PrincipalSet> callable_at(const Deployment& deployment, std::string_view name) {
   if (const ObjectEntry* object = find_object(deployment, name)) {
-    return object->is_byzantine() ? object->clients : object->hosts();
+    return object->callers();
   }
   for (const DAppEntry& dapp : deployment.dapps) {
     if (dapp.name == name) return dapp.hosts;

@@ -23,9 +23,8 @@ DelayReporter::DelayReporter(const Tables& tables, PrincipalId self, const Keys&
     : tables_(tables), self_(self), keys_(keys), committer_(committer) {
   takes_reports_.push_back(false);  // Objects are the instances from 1 on.
   for (const ObjectEntry& object : tables.deployment.objects) {
-    const Plugin* plugin = tables.catalogue->find(PARLEY_KIND_BACKEND, object.backend.name);
-    takes_reports_.push_back(plugin != nullptr &&
-                             (plugin->descriptor->guarantees & guarantee_takes_delay_reports) != 0);
+    takes_reports_.push_back((tables.backend_guarantees(object) & guarantee_takes_delay_reports) !=
+                             0);
   }
 }
 

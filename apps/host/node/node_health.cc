@@ -42,9 +42,8 @@ bool is_byzantine_object(const Tables& tables, const InstanceRoute& route) {
 
 bool has_configuration_master(const Tables& tables, const InstanceRoute& route) {
   if (!route.roles.empty() || route.id.value > tables.deployment.objects.size()) return false;
-  const Plugin* backend = tables.catalogue->find(
-      PARLEY_KIND_BACKEND, tables.deployment.objects[route.id.value - 1u].backend.name);
-  return (backend->descriptor->guarantees & PARLEY_GUARANTEE_NEEDS_CONFIGURATION) != 0;
+  const ObjectEntry& object = tables.deployment.objects[route.id.value - 1U];
+  return (tables.backend_guarantees(object) & PARLEY_GUARANTEE_NEEDS_CONFIGURATION) != 0;
 }
 
 }  // namespace

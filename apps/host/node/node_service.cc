@@ -200,9 +200,9 @@ void NodeService::serve_members(const InstanceRoute& instance, const HttpRequest
 
 void NodeService::serve_state(const InstanceRoute& instance, const HttpRequest& request,
                               HttpListener::Respond respond) {
-  if (!has_whole_state(tables_, instance)) {
-    return respond(json_failure(501, "the backend of object " + instance.name +
-                                         " does not keep a single log for the whole object"));
+  const Capabilities backend{tables_, tables_.deployment.objects[instance.id.value - 1U]};
+  if (!backend.has(Capability::Export)) {
+    return respond(json_failure(501, backend.refusal(Capability::Export)));
   }
   if (request.method == "GET") {
     if (exports_ == nullptr) exports_ = std::make_shared<StateExports>(objects_.service());

@@ -76,11 +76,4 @@ void write_object_state(ObjectService& objects, const InstanceRoute& instance,
   call_on_branch(objects, id, replace_state_method(*decoded), answered);
 }
 
-bool has_whole_state(const Tables& tables, const InstanceRoute& instance) {
-  const std::string& backend = tables.deployment.objects[instance.id.value - 1u].backend.name;
-  const std::uint64_t promises =
-      tables.catalogue->find(PARLEY_KIND_BACKEND, backend)->descriptor->guarantees;
-  return (promises & PARLEY_GUARANTEE_LOG) != 0 && (promises & PARLEY_GUARANTEE_PARTITIONS) == 0;
-}
-
 }  // namespace parley

@@ -22,7 +22,4 @@ namespace parley {
 void write_object_state(ObjectService& objects, const InstanceRoute& instance,
                         std::string_view piece, std::function<void(HttpResponse response)> respond);
 
-/// Whether the backend keeps a log of the whole object, so that it has one state.
-bool has_whole_state(const Tables& tables, const InstanceRoute& instance);
-
 }  // namespace parley

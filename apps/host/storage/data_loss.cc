@@ -6,9 +6,8 @@
 #include <fstream>
 
 #include "apps/host/os/replace_file.h"
-#include "core/api/configuration.h"
+#include "apps/service/capabilities.h"
 #include "core/kernel/recovery/policy.h"
-#include "core/kernel/wires.h"
 
 namespace parley {
 namespace {
@@ -114,11 +113,9 @@ std::optional<std::string> manual_recovery_steps(const Tables& tables, Principal
     return text("program " + route->name + " cannot restore it from its peers",
                 steps_to_restart_program(route->name, node));
   }
-  const std::string& backend = deployment.objects[route->id.value - 1U].backend.name;
-  const std::uint64_t guarantees =
-      tables.catalogue->find(PARLEY_KIND_BACKEND, backend)->descriptor->guarantees;
-  const bool reconfigures = (guarantees & PARLEY_GUARANTEE_RECONFIGURES) != 0 ||
-                            wire_from(port_configuration, route->wires) != nullptr;
+  const ObjectEntry& object = deployment.objects[route->id.value - 1U];
+  const std::string& backend = object.backend.name;
+  const bool reconfigures = Capabilities{tables, object}.has(Capability::MembershipChange);
   return text(
       "backend " + backend + " of object " + route->name + " cannot restore it from its peers",
       reconfigures ? steps_to_replace_member(route->name, node)

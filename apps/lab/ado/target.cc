@@ -74,7 +74,7 @@ std::vector<AdoTarget> find_ado_targets(const Tables& tables) {
                        .module = &definition->module(),
                        .constants = &definition->constants(),
                        .codec = &definition->codec(),
-                       .hosts = entry.is_byzantine() ? entry.clients : entry.hosts(),
+                       .hosts = entry.callers(),
                        .objects = {{object_instance(i)}},
                        .specification = &definition->type()});
   }

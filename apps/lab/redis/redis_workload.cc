@@ -94,7 +94,7 @@ void RedisWorkload::begin(const Plan& plan) {
 }
 
 void RedisWorkload::on_booted(PrincipalId node) {
-  if (!(object_.is_byzantine() ? object_.clients : object_.hosts()).contains(node)) return;
+  if (!object_.callers().contains(node)) return;
   const auto check = [this, node](const Words& command, bool is_overlooked) {
     expect(RedisCheck::WakeUp, !is_overlooked, [&] {
       return command[0] + " " + command[1] + " stays parked, although the replica of " +

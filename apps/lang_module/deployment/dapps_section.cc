@@ -256,7 +256,7 @@ class DAppBinder {
     for (const std::vector<InstanceId>& objects : binding_.objects) {
       for (const InstanceId id : objects) {
         const ObjectEntry& object = object_at(id);
-        entry_.hosts = entry_.hosts & (object.is_byzantine() ? object.clients : object.hosts());
+        entry_.hosts = entry_.hosts & object.callers();
       }
     }
     if (!entry_.hosts.empty()) return true;

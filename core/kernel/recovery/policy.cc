@@ -17,9 +17,8 @@ bool is_durable(const Tables& tables, const InstanceRoute& route) {
 /// Whether the node is a learner or standby of an object whose members are fixed.
 bool never_votes(const Tables& tables, const InstanceRoute& route, PrincipalId self) {
   const ObjectEntry& object = tables.deployment.objects[route.id.value - 1U];
-  const Plugin* backend = tables.catalogue->find(PARLEY_KIND_BACKEND, object.backend.name);
   const bool reconfigures =
-      (backend->descriptor->guarantees & PARLEY_GUARANTEE_RECONFIGURES) != 0 ||
+      (tables.backend_guarantees(object) & PARLEY_GUARANTEE_RECONFIGURES) != 0 ||
       wire_from(port_configuration, route.wires) != nullptr;
   return !reconfigures && !route.membership->members.contains(self);
 }
