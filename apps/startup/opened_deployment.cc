@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "apps/assembly/make_tables.h"
+#include "apps/host/deployment/setting_warnings.h"
 #include "apps/startup/failure.h"
 #include "core/loader/sha256.h"
 #include "core/text/text.h"
@@ -71,6 +72,20 @@ Result<std::unique_ptr<const Catalogue>> add_application(Deployment& deployment,
     with_stand_ins->add(application_plugin(std::move(wanted)));
   }
   return {std::move(with_stand_ins)};
+}
+
+/// Reports the warnings that need the plugins. Returns them as JSON, after those of the reading.
+std::string review_settings(const DeploymentReading& reading, const Catalogue& catalogue,
+                            const OpenOptions& options) {
+  if (!options.reviews_settings && options.warnings == nullptr) return {};
+  std::vector<Diagnostic> found = setting_warnings(reading, catalogue);
+  if (options.warnings != nullptr) {
+    *options.warnings += render_diagnostics(found, reading.sources);
+  } else if (!options.json) {
+    say_what_is_wrong(found, reading.sources, false);
+  }
+  found.insert(found.begin(), reading.diagnostics.begin(), reading.diagnostics.end());
+  return diagnostics_json(found, reading.sources);
 }
 
 }  // namespace
@@ -175,6 +190,7 @@ std::variant<OpenedDeployment, int> open_deployment(const std::filesystem::path&
     return exit_code::configuration;
   }
 
+  std::string warnings = review_settings(reading, plugins.catalogue, options);
   const Digest digest = sha256(view_of(reading.sources.front().text));
   return OpenedDeployment{
       .catalogue = std::make_unique<const Catalogue>(std::move(plugins.catalogue)),
@@ -182,7 +198,8 @@ std::variant<OpenedDeployment, int> open_deployment(const std::filesystem::path&
       .config_hash = to_hex(ByteView{digest.bytes}.first(8)),
       .exploration = options.exploration,
       .backend_sources = std::move(backend_sources),
-      .with_stand_ins = std::move(*stand_ins)};
+      .with_stand_ins = std::move(*stand_ins),
+      .warnings_json = std::move(warnings)};
 }
 
 }  // namespace parley

@@ -37,6 +37,8 @@ struct OpenOptions {
   std::string* warnings = nullptr;
   /// The classes of a program that links parley::node. It requires `problems`.
   const ApplicationObjects* application = nullptr;
+  /// Also warn of settings that have no effect or are unsafe. `warnings` implies it.
+  bool reviews_settings = false;
 };
 
 /// For people on stderr; with `json` on stdout as JSON, as `config check` has it.
@@ -62,6 +64,7 @@ struct OpenedDeployment {
   std::map<std::string, std::string> backend_sources{};
   /// `catalogue` with stand-ins for an application's classes. Null if it lacks none.
   std::unique_ptr<const Catalogue> with_stand_ins{};
+  std::string warnings_json{};  ///< All warnings about the file, if its settings were reviewed.
 
   Result<std::shared_ptr<const Tables>> tables(ProcessorClock clock = nullptr,
                                                PluginObserver observer = nullptr) const;

@@ -26,6 +26,7 @@ std::variant<OpenedDeployment, int> ReloadableDeployment::open(std::string* prob
   options.problems = problems;
   options.warnings = warnings;
   options.application = application_;
+  options.reviews_settings = problems == nullptr;
   options.load = [this](const PluginScan& scan, const std::vector<PluginKey>& wanted) {
     return load(scan, wanted);
   };

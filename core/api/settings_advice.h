@@ -15,7 +15,7 @@ namespace parley {
 struct SettingWarning {
   enum class Kind : std::uint8_t { NoEffect, Misspelt, Dangerous };
   Kind kind = Kind::NoEffect;
-  std::string key;     ///< One of the plugin's fields.
+  std::string key;     ///< One of the plugin's fields, or the key that selects the plugin.
   std::string reason;  ///< A clause: "a write is acknowledged when one disk has it".
 };
 
@@ -31,6 +31,16 @@ struct FaultTolerance {
 struct SettingsAdvice {
   std::vector<SettingWarning> warnings{};
   std::optional<FaultTolerance> tolerance{};  ///< Only a backend states it.
+
+  /// Warns if the duration `timeout` passes before the next `heartbeat`, so a healthy peer is
+  /// suspected. Both are keys of the plugin.
+  void check_timeout(const Config& config, const std::string& timeout,
+                     const std::string& heartbeat) {
+    if (config.duration(timeout) > config.duration(heartbeat)) return;
+    warnings.push_back(
+        {SettingWarning::Kind::Dangerous, timeout,
+         "it is not longer than `" + heartbeat + "`, so healthy members are suspected"});
+  }
 };
 
 class SettingsAdvisor {

@@ -68,7 +68,12 @@ inline constexpr std::string_view trusted_replica = "D0081";
 
 inline constexpr std::string_view bad_part = "D0090";
 
-/// All of them, for the test that wants an example of each.
+// The warnings of setting_warnings.h.
+inline constexpr std::string_view setting_without_effect = "D0110";
+inline constexpr std::string_view misspelt_setting = "D0111";
+inline constexpr std::string_view dangerous_setting = "D0112";
+
+/// All that reading a file can report, for the test that wants an example of each.
 inline constexpr std::string_view all[] = {unreadable,
                                            file_too_large,
                                            syntax,

@@ -8,6 +8,7 @@
 
 #include "apps/host/deployment/explain.h"
 #include "apps/host/deployment/json_schema.h"
+#include "apps/host/deployment/object_profile.h"
 #include "apps/host/deployment/read_deployment.h"
 #include "apps/parley/server/startup_check.h"
 #include "apps/parley/verbs/verb.h"
@@ -69,7 +70,8 @@ int check_as_run(const ConfigOptions& options) {
   const auto opening = open_deployment(
       options.file, {.directories = {options.directories.begin(), options.directories.end()},
                      .exploration = options.exploration,
-                     .json = options.json});
+                     .json = options.json,
+                     .reviews_settings = true});
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   const auto& opened = std::get<OpenedDeployment>(opening);
   const Result<std::vector<PrincipalId>> nodes = chosen_nodes(opened.deployment, options.nodes);
@@ -81,8 +83,10 @@ int check_as_run(const ConfigOptions& options) {
   if (const Status runs = check_startup(opened, startup); !runs) {
     return fail(exit_code::configuration, runs.error().message, options.json);
   }
-  // The JSON result lists the warnings, which an OpenedDeployment does not keep.
-  if (options.json) return check_file(options);
+  if (options.json) {
+    fmt::print("{}", opened.warnings_json);
+    return exit_code::ok;
+  }
   for (const std::string& warning : startup_warnings(opened.deployment, startup.local_nodes)) {
     fmt::print(stderr, "warning: {}\n", warning);
   }
@@ -92,6 +96,7 @@ int check_as_run(const ConfigOptions& options) {
                "add --node NAME on its machine\n");
   }
   print_valid(options.file, opened.deployment);
+  fmt::print("{}", profiles_text(opened.deployment, *opened.catalogue));
   return exit_code::ok;
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/api/plugin_export.h"
+#include "core/api/settings_advice.h"
 #include "parley_version.h"
 #include "plugins/backend/multi_paxos/multi_paxos.h"
 #include "plugins/backend/multi_paxos/notes.h"
@@ -7,8 +8,13 @@
 namespace parley::multi_paxos {
 namespace {
 
-class Factory final : public BackendFactory {
+class Factory final : public BackendFactory, public SettingsAdvisor {
  public:
+  SettingsAdvice advise(const Config& config, std::size_t members) const override {
+    SettingsAdvice advice{.tolerance = FaultTolerance::of_majority(members)};
+    advice.check_timeout(config, "election_timeout", "heartbeat");
+    return advice;
+  }
   std::uint32_t invokes_per_pull_max() const override { return 0; }
   bool repairs_gaps() const override { return true; }
   std::unique_ptr<Machine> create(const BackendSpec& spec) const override {

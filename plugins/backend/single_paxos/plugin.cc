@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/api/backend.h"
 #include "core/api/plugin_export.h"
+#include "core/api/settings_advice.h"
 #include "parley_version.h"
 #include "plugins/backend/single_paxos/notes.h"
 #include "plugins/backend/single_paxos/single_paxos.h"
@@ -8,8 +9,11 @@
 namespace parley::single_paxos {
 namespace {
 
-class Factory final : public BackendFactory {
+class Factory final : public BackendFactory, public SettingsAdvisor {
  public:
+  SettingsAdvice advise(const Config& /*config*/, std::size_t members) const override {
+    return {.tolerance = FaultTolerance::of_majority(members)};
+  }
   std::uint32_t invokes_per_pull_max() const override { return 1; }
   std::unique_ptr<Machine> create(const BackendSpec& spec) const override {
     return std::make_unique<SinglePaxos>(spec.initial, spec.config.duration("call_timeout"));

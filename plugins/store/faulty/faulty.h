@@ -5,12 +5,17 @@
 // It keeps all of its content in memory, so it is not for large data.
 #pragma once
 
+#include "core/api/settings_advice.h"
 #include "core/api/store.h"
 
 namespace parley::faulty {
 
-class Factory final : public StoreFactory {
+class Factory final : public StoreFactory, public SettingsAdvisor {
  public:
+  SettingsAdvice advise(const Config& /*config*/, std::size_t /*members*/) const override {
+    return {
+        {{SettingWarning::Kind::Dangerous, "store", "store 'faulty' injects faults, for tests"}}};
+  }
   bool durable() const override { return true; }
   Result<std::unique_ptr<Store>> open(const std::filesystem::path& directory,
                                       const Config& config) const override;

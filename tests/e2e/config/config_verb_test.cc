@@ -70,7 +70,10 @@ TEST(ConfigVerbTest, AcceptsEveryShippedDeployment) {
     const Finished run = run_parley("config check " + entry.path().string());
     EXPECT_EQ(run.status, 0) << run.output;
     const Finished json = run_parley("config check --json " + entry.path().string());
-    EXPECT_EQ(Json::parse(json.output), Json::array());
+    // Some examples keep their data in memory on purpose.
+    for (const Json& warning : Json::parse(json.output)) {
+      EXPECT_TRUE(contains(warning["message"], "store 'memory' is not durable")) << warning;
+    }
   }
   EXPECT_GE(count, 3u);
 }
@@ -87,6 +90,67 @@ TEST_F(DeploymentCopyTest, CheckReportsEveryErrorAndExits78) {
   const Finished json = run_parley("config check --json " + file);
   EXPECT_EQ(json.status, 78);
   EXPECT_EQ(Json::parse(json.output).size(), 2u);
+}
+
+TEST_F(DeploymentCopyTest, CheckStatesToleranceAndLimitsAndWarnsOfSettings) {
+  struct Case {
+    std::string backend;
+    std::string rest;
+    std::string code;  ///< Of the only warning; empty if there is none.
+    std::string text;
+    std::string store = "journal";
+  };
+  const std::string paxos = "use = 'multi_paxos'";
+  const std::string program =
+      "source = '" + (source_directory / "apps/examples/multi_paxos/multi_paxos.mommie").string() +
+      "'";
+  const std::vector<Case> cases = {
+      {paxos, "", "", "1 failed member\n  acknowledges a write that is on at least 2 disks"},
+      {"use = 'chain'", "", "", "tolerates 1 failed member, while object 'oracle' serves"},
+      {"use = 'caspaxos'", "", "", "does not support commands on several keys"},
+      {program, "", "", "the backend does not state its quorums"},
+      {program, "standby = 'd'", "D0110", "does not support membership changes"},
+      {"use = 'vertical_paxos', write_quorum = 'majorty'", "", "D0111", "`write_quorum`"},
+      {"use = 'vertical_paxos', write_quorum = 'one'", "", "D0112", "at least 1 disk\n"},
+      {"use = 'primary_backup', members_min = 1", "", "D0112", "`members_min`"},
+      {"use = 'chain'", "[oracle]\nmembers = 'a'", "D0112", "cannot fail over without it"},
+      {paxos + ", heartbeat = '1s'", "", "D0112", "`election_timeout`"},
+      {paxos, "", "D0112", "in the memory of at least 2 members", "memory"},
+      {paxos, "", "D0112", "injects faults", "faulty"},
+      {paxos, "[check]\nscrub_rate = '0B'", "D0112", "`scrub_rate`"},
+      {paxos, "[check]\ncompare_every = '0s'", "D0112", "`compare_every`"},
+      {paxos, "[[link]]\nclock_drift_max = '0ppm'", "D0112", "stale read"},
+      {paxos, "[check]\nprograms = true", "D0110", "`programs`"},
+      {paxos, "[[topology]]\nname = 't'\nuse = 'tree'", "D0110", "no [[program]] names it"},
+      {paxos, "[[non_repudiation]]\nmechanism = 'ed25519'", "D0110", "[[non_repudiation]]"},
+      {paxos, "[resp]\nobject = 'kv'\nlogin_timeout = '1s'", "D0110", "`login_timeout`"},
+  };
+  for (const Case& each : cases) {
+    SCOPED_TRACE(each.backend + '\n' + each.rest);
+    const std::string file = write(
+        "schema = 1\n[deployment]\nname = 'x'\ndata_dir = 'v'\n[principals]\n"
+        "a.address = '127.0.0.1:7001'\nb.address = '127.0.0.1:7002'\n"
+        "c.address = '127.0.0.1:7003'\nd.address = '127.0.0.1:7004'\n"
+        "[[authentication]]\nmechanisms = ['hmac_sha256']\n"
+        "[[object]]\nname = 'kv'\ntype = 'kv'\nmembers = ['a', 'b', 'c']\nstore = '" +
+        each.store + "'\nbackend = { " + each.backend + " }\n" + each.rest + '\n');
+    const Finished run = run_parley("config check " + file);
+    EXPECT_EQ(run.status, 0);
+    EXPECT_TRUE(contains(run.output, each.text)) << run.output;
+    std::string codes;
+    for (const Json& warning : Json::parse(run_parley("config check --json " + file).output)) {
+      codes += warning["code"].get<std::string>();
+    }
+    EXPECT_EQ(codes, each.code) << run.output;
+  }
+}
+
+TEST(ConfigVerbTest, EveryGuaranteeOfAShippedPluginHasAName) {
+  const Json listed = Json::parse(run_parley("plugins list --json").output);
+  ASSERT_FALSE(listed["plugins"].empty());
+  for (const Json& plugin : listed["plugins"]) {
+    EXPECT_FALSE(contains(plugin["guarantees"].dump(), "bit ")) << plugin;
+  }
 }
 
 TEST(ConfigVerbTest, WrongUsageExits2) {

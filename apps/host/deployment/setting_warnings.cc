@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/deployment/setting_warnings.h"
+
+#include <algorithm>
+
+#include "apps/host/deployment/codes.h"
+#include "apps/host/deployment/object_profile.h"
+#include "apps/service/resp_settings.h"
+#include "apps/text/quantity.h"
+#include "core/kernel/clock_drift.h"
+#include "core/objects/large_values.h"
+#include "core/text/text.h"
+
+namespace parley {
+namespace {
+
+class SettingsReview {
+ public:
+  SettingsReview(const Deployment& deployment, std::span<const EffectiveValue> values,
+                 const Catalogue& catalogue)
+      : deployment_(deployment), values_(values), catalogue_(catalogue) {}
+
+  std::vector<Diagnostic> run() {
+    for (std::size_t i = 0; i < deployment_.objects.size(); ++i) review_object(i);
+    review_programs();
+    review_rules();
+    review_checks();
+    if (resp_of(deployment_).auth_file.empty()) {
+      warn_if_set(Kind::NoEffect, "resp.login_timeout", "no `auth_file` asks for a password");
+    }
+    return found_.sorted();
+  }
+
+ private:
+  using Kind = SettingWarning::Kind;
+
+  /// 0 if the file does not set the key.
+  std::uint32_t line_of(std::string_view path) const {
+    const auto value = std::ranges::find(values_, path, &EffectiveValue::path);
+    return value == values_.end() ? 0 : value->line;
+  }
+
+  void warn(Kind kind, std::uint32_t line, const std::string& subject, const std::string& reason) {
+    const SourceSpan place{0, {line, 1}, {line + 1, 1}};
+    if (kind == Kind::NoEffect) {
+      found_.warning(codes::setting_without_effect, place, subject + " has no effect: " + reason);
+    } else if (kind == Kind::Misspelt) {
+      found_.warning(codes::misspelt_setting, place, subject + " has an unknown value: " + reason);
+    } else {
+      found_.warning(codes::dangerous_setting, place, subject + " is unsafe: " + reason);
+    }
+  }
+
+  void warn_if_set(Kind kind, const std::string& path, const std::string& reason) {
+    const std::uint32_t line = line_of(path);
+    if (line != 0) warn(kind, line, '`' + path.substr(path.rfind('.') + 1) + '`', reason);
+  }
+
+  void pass_on(const ObjectEntry& object, const std::string& plugin, const SettingsAdvice& advice) {
+    for (const SettingWarning& each : advice.warnings) {
+      const std::uint32_t line =
+          std::max({object.line.line, line_of(plugin), line_of(plugin + '.' + each.key)});
+      warn(each.kind, line, "object '" + object.name + "': `" + printable(each.key) + '`',
+           printable(each.reason));
+    }
+  }
+
+  void review_object(std::size_t position) {
+    const ObjectEntry& object = deployment_.objects[position];
+    const std::string path = "object[" + std::to_string(position) + "].";
+    const ObjectProfile profile = profile_of(deployment_, catalogue_, object);
+    const Capabilities& backend = profile.capabilities;
+    pass_on(object, path + "backend", profile.backend);
+    pass_on(object, path + "store", profile.store);
+    has_durable_store_ = has_durable_store_ || profile.is_durable;
+    has_compared_object_ = has_compared_object_ || backend.has(Capability::WholeState);
+    if (!profile.is_durable) {
+      warn_if_set(Kind::Dangerous, path + "store",
+                  "store '" + object.store.name + "' is not durable, so object '" + object.name +
+                      (backend.has(Capability::Repair)
+                           ? "' loses its data when most members restart together"
+                           : "' may lose its data when members restart, even one at a time"));
+    }
+    if (!object.standby.empty() && !object.has_implied_standbys &&
+        !backend.has(Capability::MembershipChange)) {
+      warn_if_set(Kind::NoEffect, path + "standby",
+                  "these nodes only forward calls, because " +
+                      backend.refusal(Capability::MembershipChange));
+    }
+    const RespSettings& resp = resp_of(deployment_);
+    if (resp.object == object.name && !backend.has(Capability::LargeValues) &&
+        resp.bulk_bytes_max > logged_method_size_max) {
+      warn_if_set(Kind::NoEffect, "resp.bulk_max", backend.refusal(Capability::LargeValues));
+    }
+    if (profile.master != nullptr) review_master(object, profile);
+  }
+
+  void review_master(const ObjectEntry& object, const ObjectProfile& profile) {
+    const ObjectEntry& master = *profile.master;
+    const auto& own = profile.backend.tolerance;
+    const auto theirs = profile_of(deployment_, catalogue_, master).backend.tolerance;
+    const std::size_t minority =
+        FaultTolerance::of_majority(object.membership.members.size()).failures;
+    if (!own || !theirs || theirs->failures >= std::min(own->failures, minority)) return;
+    warn(Kind::Dangerous, master.line.line, "object '" + master.name + "': `members`",
+         "it tolerates " + quantity(theirs->failures, "failure") + ", and object '" + object.name +
+             "' cannot fail over without it");
+  }
+
+  void review_programs() {
+    for (std::size_t i = 0; i < deployment_.programs.size(); ++i) {
+      const ProgramEntry& program = deployment_.programs[i];
+      const StoreFactory* const store = catalogue_.store(program.store.name);
+      if (store == nullptr) continue;
+      has_durable_store_ = has_durable_store_ || store->durable();
+      if (store->durable()) continue;
+      warn_if_set(Kind::Dangerous, "program[" + std::to_string(i) + "].store",
+                  "store '" + program.store.name + "' is not durable, so a node that restarts " +
+                      "forgets what program '" + program.name + "' has stored");
+    }
+    for (const TopologyEntry& topology : deployment_.topologies) {
+      if (std::ranges::count(deployment_.programs, topology.name, &ProgramEntry::topology) == 0) {
+        warn(Kind::NoEffect, topology.line.line, "[[topology]] '" + topology.name + '\'',
+             "no [[program]] names it");
+      }
+    }
+  }
+
+  bool runs_a_program() const {
+    return !deployment_.programs.empty() ||
+           std::ranges::any_of(deployment_.objects, [](const ObjectEntry& object) {
+             return object.layout != nullptr || object.is_byzantine();
+           });
+  }
+
+  void review_rules() {
+    if (!deployment_.non_repudiation.empty() && !runs_a_program()) {
+      warn(Kind::NoEffect, deployment_.non_repudiation.front().scope.line.line,
+           "[[non_repudiation]]",
+           "no program or Byzantine backend shows statements to third parties; keep the rule only "
+           "if a backend of your own names auditors");
+    }
+    if (clock_drift_max_ppm(deployment_) > 0) return;
+    for (std::size_t i = 0; i < deployment_.links.size(); ++i) {
+      warn_if_set(Kind::Dangerous, "link[" + std::to_string(i) + "].clock_drift_max",
+                  "the clocks of different machines drift, so a lease can allow a stale read");
+    }
+  }
+
+  void review_checks() {
+    const Deployment::Check& check = deployment_.check;
+    if (check.programs && !runs_a_program()) {
+      warn_if_set(Kind::NoEffect, "check.programs", "the deployment runs no program");
+    }
+    if (check.refinement && deployment_.objects.empty()) {
+      warn_if_set(Kind::NoEffect, "check.refinement", "the deployment has no object");
+    }
+    if (!has_compared_object_) {
+      warn_if_set(Kind::NoEffect, "check.compare_every", "no object has a single log");
+    } else if (check.compare_every == Duration{}) {
+      warn_if_set(Kind::Dangerous, "check.compare_every", "replicas can differ unnoticed");
+    }
+    if (!has_durable_store_) {
+      warn_if_set(Kind::NoEffect, "check.scrub_rate", "no store is durable");
+    } else if (check.scrub_rate == 0) {
+      warn_if_set(Kind::Dangerous, "check.scrub_rate",
+                  "damaged files stay unnoticed until their node restarts");
+    }
+  }
+
+  const Deployment& deployment_;
+  std::span<const EffectiveValue> values_;
+  const Catalogue& catalogue_;
+  Diagnostics found_;
+  bool has_durable_store_ = false;
+  bool has_compared_object_ = false;
+};
+
+}  // namespace
+
+std::vector<Diagnostic> setting_warnings(const DeploymentReading& reading,
+                                         const Catalogue& catalogue) {
+  return SettingsReview{reading.deployment.value(), reading.values, catalogue}.run();
+}
+
+}  // namespace parley
