@@ -57,7 +57,7 @@ PrincipalSet StorageFaults::candidates(const Tables& tables) {
 bool StorageFaults::inject(FaultClass fault, PrincipalId node, Prng& prng) {
   if (!candidates_.contains(node) || damaged_.contains(node) || !is_minority(node)) return false;
   const std::uint64_t batches = world_.disk(node).synced();
-  if (batches == 0) return false;
+  if (batches == 0 || exceeds_byzantine_bound(node)) return false;
   if (fault == FaultClass::BitRot) {
     const std::uint64_t kind = prng.below(4);
     if (kind == 0) {
@@ -92,6 +92,7 @@ bool StorageFaults::inject(FaultClass fault, PrincipalId node, Prng& prng) {
   }
   if (only_peers_know && !peers_would_notice(node, after)) return false;
   world_.crash(node, false);
+  ever_damaged_.insert(node);
   damaged_.emplace(node, world_.disk(node));
   world_.disk(node) = std::move(after);
   return true;
@@ -99,6 +100,8 @@ bool StorageFaults::inject(FaultClass fault, PrincipalId node, Prng& prng) {
 
 bool StorageFaults::wipe(PrincipalId node) {
   if (!candidates_.contains(node) || damaged_.contains(node)) return false;
+  if (exceeds_byzantine_bound(node)) return false;
+  ever_damaged_.insert(node);
   if (world_.alive(node)) world_.crash(node, false);
   damaged_.emplace(node, std::exchange(world_.disk(node), Disk{true}));
   return true;
@@ -161,6 +164,14 @@ bool StorageFaults::is_minority(PrincipalId node) const {
   const auto objects = recovery::guarded_objects(tables_, node);
   return std::all_of(objects.begin(), objects.end(), [&](const InstanceRoute* route) {
     return damaged_.size() + 1 < majority(route->membership->members.size());
+  });
+}
+
+bool StorageFaults::exceeds_byzantine_bound(PrincipalId node) const {
+  const PrincipalSet faulty = ever_damaged_ | PrincipalSet{node};
+  return std::ranges::any_of(tables_.deployment.objects, [&](const ObjectEntry& object) {
+    const PrincipalSet& replicas = object.membership.members;
+    return object.is_byzantine() && (faulty & replicas).size() > faulty_max(replicas.size());
   });
 }
 

@@ -4,6 +4,9 @@
 // minority of an object's members at a time, and a loss that the store cannot see only when every
 // peer durably remembers the newer directory.
 //
+// A replica of a Byzantine backend votes again after it has lost its disk, and may contradict the
+// votes that it forgot. It is one of the f faulty replicas for the rest of the run.
+//
 // A node that refuses to go on gets its latest directory back, as the first step of its procedure
 // tells an operator to do.
 //
@@ -53,6 +56,7 @@ class StorageFaults {
   void lose_records(PrincipalId node, Prng& prng);
   void put_records_back();
   bool is_minority(PrincipalId node) const;
+  bool exceeds_byzantine_bound(PrincipalId node) const;
   bool peers_would_notice(PrincipalId node, const Disk& older) const;
   bool votes(PrincipalId node) const;
   bool is_checked(PrincipalId node) const;
@@ -60,6 +64,7 @@ class StorageFaults {
   World& world_;
   const Tables& tables_;
   PrincipalSet candidates_;
+  PrincipalSet ever_damaged_;
   bool members_change_;
   std::function<bool(PrincipalId)> may_lose_;
   bool has_shrunk_ = false;  ///< To fewer than three members, of which one is no minority.
