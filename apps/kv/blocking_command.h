@@ -38,6 +38,11 @@ struct BlockingCommand {
   }
   /// Whether serving the command takes something away from other clients.
   bool consumes() const { return form.kind != BlockingForm::Kind::Stream; }
+  /// Whether the command has a destination key.
+  bool moves() const {
+    return form.kind == BlockingForm::Kind::List && form.count_at == 0 &&
+           words.size() > form.keys_count + 2;
+  }
   /// What TYPE answers for a key that the command can read.
   std::string_view key_type() const;
   /// Commands that wait for one key compete for its elements if they have the same pool.

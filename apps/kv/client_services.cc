@@ -50,7 +50,11 @@ bool ClientServices::is_outside_members() {
 }
 
 const EventSource* ClientServices::event_source() {
-  return dynamic_cast<const EventSource*>(replica());
+  if (const Object* const object = replica()) return dynamic_cast<const EventSource*>(object);
+  if (!facts_.has_object() || service_.driver().suspension(facts_.instance) != nullptr)
+    return nullptr;
+  // A backend may supply the events on a node without a replica.
+  return dynamic_cast<const EventSource*>(backend_in(service_.driver().machine(facts_.instance)));
 }
 
 std::vector<ClientInfo> ClientServices::clients() {
@@ -136,6 +140,8 @@ void ClientServices::review() {
   read_events();
   if (const Object* const object = replica()) {
     wake(waiters.take_ready(*object));
+  } else if (follows_events()) {
+    wake(waiters.take_signalled());
   } else {
     // Without a replica nobody can be examined, and the review would repeat for ever.
     for (const std::uint64_t client : waiters.parked_clients()) {
@@ -143,7 +149,7 @@ void ClientServices::review() {
     }
   }
   wake(waiters.take_expired(steady_time()));
-  if (replica() != nullptr) review_waiters();
+  if (follows_events()) review_waiters();
   await_durable();
   deliver();
 }
@@ -263,7 +269,7 @@ void ClientServices::check_health() {
   if (facts_.has_object() && service_.driver().suspension(facts_.instance) != nullptr) {
     return release_clients("the object is suspended on this node");
   }
-  if (replica() == nullptr && cluster_version() >= 4) {
+  if (!follows_events() && cluster_version() >= 4) {
     return release_clients("this node is no longer a member");
   }
   const ClusterView view = cluster_view();

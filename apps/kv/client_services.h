@@ -31,6 +31,7 @@ class ClientServices : public SessionHost {
   }
   Duration steady_time() override { return service_.driver().now(); }
   const Object* replica() override;
+  bool follows_events() override { return replica() != nullptr || event_source() != nullptr; }
   bool is_outside_members() override;
   bool records_waits() override {
     return facts_.has_object() && service_.records_waits(facts_.instance);

@@ -118,23 +118,28 @@ void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value)
   const bool is_behind = ticket_ && failed != nullptr && failed->text.starts_with("BEHIND ");
   if (is_behind || std::holds_alternative<CommandReply::Nil>(answer.value) ||
       (has_wrong_type && asked.outlasts_type)) {
-    if (host_.replica() == nullptr) {
+    if (!host_.follows_events()) {
       // A configuration master removes a slow node for a while, so the client should try another.
       return unblock(host_.is_outside_members() ? not_a_member : cannot_block);
     }
     ensure_ticket();
     if (ticket_ && !ticket_->is_used()) return attempt(std::move(asked));
-    if (is_behind && !asked.is_retry) host_.waiters.forget_attempt(id_);
+    // Only a replica shows whether the earlier clients will leave an element.
+    const bool polls = is_behind && (asked.is_retry || host_.replica() == nullptr);
+    if (is_behind && !polls) host_.waiters.forget_attempt(id_);
+    if (!is_behind) host_.waiters.note_empty(id_);
     const Duration renewal =
-        host_.steady_time() +
-        (is_behind && asked.is_retry ? WaitTicket::behind_interval : WaitTicket::renewal_interval);
+        host_.steady_time() + (polls ? WaitTicket::behind_interval : WaitTicket::renewal_interval);
     host_.waiters.park(id_, ticket_ ? std::optional{renewal} : std::nullopt);
     asked_ = Parked{};
     return host_.review_waiters();
   }
   if (failed != nullptr && asked.is_retry) {
     const bool lacks_group = failed->text.starts_with("NOGROUP");
-    if (asked.lost_key && (lacks_group || has_wrong_type)) {
+    const bool reads_group =
+        host_.waiters.command_of(id_).form.kind == BlockingForm::Kind::ConsumerGroup;
+    if ((asked.lost_key && lacks_group) ||
+        (has_wrong_type && (asked.lost_key || (reads_group && host_.replica() == nullptr)))) {
       failed->text = "UNBLOCKED the stream key no longer exists";
     } else if (lacks_group) {
       failed->text = "NOGROUP the consumer group this client was blocked on no longer exists";
@@ -178,7 +183,7 @@ void Session::wake(Waiters::Wake wake) {
   ensure_ticket();
   attempt({.words = std::move(wake.words),
            .is_retry = true,
-           .outlasts_type = wake.renews,
+           .outlasts_type = wake.renews || wake.outlasts_type,
            .lost_key = wake.lost_key});
 }
 

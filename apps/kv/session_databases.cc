@@ -74,7 +74,7 @@ void Session::check_version(Judged& command, WordViews words) {
     // A node that does not know the version yet may still have old messages to apply.
     if (facts_.commands.has_wait() && !subscribes_to_sentinel(words))
       command.version = cluster_version_waits;
-    command.runs_anyway = true;
+    command.runs_anyway = !facts_.is_client;  // A gateway receives no messages below that version.
   } else if (command.own != nullptr && command.own->id == OwnCommandId::Exec) {
     bytes =
         transaction_.items().size() > early_version_commands_max ? SIZE_MAX : transaction_.bytes();

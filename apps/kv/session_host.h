@@ -126,6 +126,8 @@ class SessionHost {
   /// The object after all methods that this node knows to be committed, valid until the node's next
   /// step. Null if the node has no replica that follows the log.
   virtual const Object* replica() { return nullptr; }
+  /// Whether the node learns of the object's events, from its replica or from its backend.
+  virtual bool follows_events() { return replica() != nullptr; }
   /// Whether `replica` is null only because this node is not among the members at present.
   virtual bool is_outside_members() { return false; }
   /// Whether the object records blocked clients, and numbers its messages.

@@ -46,7 +46,7 @@ void Session::confirm_subscription(std::string_view verb, const std::string* nam
 
 void Session::subscribe(Subscriptions::Kind kind, const Words& words) {
   // Below version 4 nothing can be published, but the port still announces +switch-master.
-  if (host_.replica() == nullptr && host_.cluster_version() >= 4) {
+  if (!host_.follows_events() && host_.cluster_version() >= 4) {
     // A configuration master removes a slow node for a while, so the client should try another.
     if (host_.is_outside_members()) {
       return refuse_command(ErrorKind::NotApplied,

@@ -33,7 +33,7 @@ WaitTicket::WaitTicket(const PortFacts& facts, std::uint64_t client, const Block
 Words WaitTicket::wrap(const Words& words, SessionHost& host) {
   const Object* const replica = host.replica();
   // This attempt records no wait otherwise, and the node may be a member when it is answered.
-  is_used_ = replica != nullptr;
+  is_used_ = host.follows_events();
   bool expects_element = late_attempts_ > 0;
   if (replica != nullptr && consumes_) {
     revision_ = std::max(revision_, revision_of(*replica));
@@ -47,8 +47,8 @@ Words WaitTicket::wrap(const Words& words, SessionHost& host) {
   std::int64_t fresh_until_ms =
       expects_element ? object_time_ms(host, replica) + fresh_time / 1ms : 0;
   if (facts_.mutation == ServiceMutation::PopOutlivesClient) fresh_until_ms = INT64_MAX;
-  // A node without a replica cannot park its client.
-  const Duration longest = replica == nullptr ? Duration{} : lease_max;
+  // A node that learns of no events cannot park its client.
+  const Duration longest = is_used_ ? lease_max : Duration{};
   const Duration lease =
       deadline_ ? std::clamp(*deadline_ - host.steady_time(), {}, longest) : longest;
   return prefixed(std::chrono::ceil<std::chrono::milliseconds>(lease).count(), fresh_until_ms,

@@ -58,6 +58,7 @@ Waiters::Joined Waiters::join(Client client, BlockingCommand command, Duration n
 void Waiters::park(Client client, std::optional<Duration> renewal) {
   const Arrival arrival = arrivals_.at(client);
   Waiter& waiter = waiters_.at(arrival);
+  waiter.probing = nullptr;
   waiter.wakes_at =
       renewal ? std::min(*renewal, waiter.deadline.value_or(*renewal)) : waiter.deadline;
   set_parked(arrival, waiter, true);
@@ -73,6 +74,7 @@ void Waiters::leave(Client client) {
   const Arrival arrival = found->second;
   Waiter& waiter = waiters_.at(arrival);
   set_parked(arrival, waiter, false);
+  if (waiter.probing != nullptr) ++waiter.probing->probes_max;
   for (const Queues::iterator& queue : waiter.queues) {
     queue->second.arrivals.erase(arrival);
     // What was set aside for this client may be left for the next one.
@@ -186,6 +188,60 @@ bool Waiters::examine(Arrival arrival, Object& copy, std::vector<Wake>& wakes) {
     wakes.push_back(std::move(wake));
   }
   return true;
+}
+
+std::vector<Waiters::Wake> Waiters::take_signalled() {
+  std::vector<Wake> wakes;
+  // In the order of their signals, and not of their addresses.
+  std::map<std::uint64_t, Queue*> signalled;
+  for (Queue* queue : std::exchange(changed_, {})) {
+    if (queue->signalled_at > queue->empty_at) signalled.emplace(queue->signalled_at, queue);
+  }
+  for (const auto& [at, queue] : signalled) {
+    std::size_t attempts = 0;
+    for (const Arrival arrival : queue->arrivals) {
+      probe(arrival, *queue, wakes);
+      const Waiter& waiter = waiters_.at(arrival);
+      const bool may_take = waiter.command.consumes() && waiter.has_parked && !waiter.parked;
+      if (may_take && ++attempts == queue->probes_max) break;
+    }
+  }
+  for (const Arrival arrival : std::exchange(unexamined_, {})) {
+    const Waiter& waiter = waiters_.at(arrival);
+    if (waiter.command.consumes()) continue;
+    for (const Queues::iterator& queue : waiter.queues) probe(arrival, queue->second, wakes);
+  }
+  return wakes;
+}
+
+/// Wakes a parked waiter for this key, if the key was signalled since the waiter last tried it.
+void Waiters::probe(Arrival arrival, Queue& queue, std::vector<Wake>& wakes) {
+  Waiter& waiter = waiters_.at(arrival);
+  if (!waiter.parked || queue.signalled_at <= waiter.tried_at) return;
+  std::uint64_t& probed_at = waiter.probed_at[&queue];
+  if (queue.signalled_at <= probed_at) return;
+  probed_at = clock_;
+  waiter.probing = &queue;
+  set_parked(arrival, waiter, false);
+  const BlockingCommand& command = waiter.command;
+  const auto named = std::ranges::find(waiter.queues, &queue, [](auto at) { return &at->second; });
+  std::vector<std::size_t> kept;
+  for (std::size_t i = 0; i < command.keys().size(); ++i) {
+    if (command.keys()[i] == std::get<1>((*named)->first)) kept.push_back(i);
+  }
+  // The wrong type of a move may be that of its destination, which the client must be told.
+  const bool outlasts_type =
+      !command.moves() && command.form.kind != BlockingForm::Kind::ConsumerGroup;
+  wakes.push_back(
+      {.client = waiter.client, .words = command.words_for(kept), .outlasts_type = outlasts_type});
+}
+
+void Waiters::note_empty(Client client) {
+  Waiter& waiter = waiters_.at(arrivals_.at(client));
+  if (waiter.probing == nullptr || !waiter.command.consumes()) return;
+  Queue& queue = *waiter.probing;
+  queue.empty_at = std::max(queue.empty_at, waiter.probed_at.at(&queue));
+  queue.probes_max = 1;
 }
 
 std::vector<Waiters::Wake> Waiters::take_expired(Duration now) {

@@ -6,7 +6,8 @@
 // parked client tries again if a commit has signalled one of its keys since its last attempt began,
 // and if a copy of the local replica has something left for it after serving the clients that
 // arrived earlier. The replica can only be behind an attempt that begins, so no signal is missed.
-// Pure: time is an argument.
+// A node without a replica cannot tell what a key has, so its clients probe a signalled key in the
+// order of their arrival, until one finds it empty. Pure: time is an argument.
 #pragma once
 
 #include <map>
@@ -35,9 +36,10 @@ class Waiters {
   /// The client is to make an attempt with these words, and then to park or leave.
   struct Wake {
     Client client;
-    Words words;            ///< Empty: the client has timed out, and makes no attempt.
-    bool lost_key = false;  ///< A stream whose consumer group it waited for is gone.
-    bool renews = false;    ///< The attempt only renews the lease of the wait.
+    Words words;                 ///< Empty: the client has timed out, and makes no attempt.
+    bool lost_key = false;       ///< A stream whose consumer group it waited for is gone.
+    bool renews = false;         ///< The attempt only renews the lease of the wait.
+    bool outlasts_type = false;  ///< The client stays blocked if its key has another type.
   };
 
   /// Precondition: the client is not here. `is_recorded`: its first attempt tells the object that
@@ -47,6 +49,8 @@ class Waiters {
   void park(Client client, std::optional<Duration> renewal = {});
   /// The attempt left the elements to earlier clients, so the client needs no signal to try again.
   void forget_attempt(Client client) { waiters_.at(arrivals_.at(client)).tried_at = 0; }
+  /// To be called before `park` if the attempt showed that its keys have no elements.
+  void note_empty(Client client);
   /// Has no effect if the client is not here.
   void leave(Client client);
 
@@ -57,6 +61,8 @@ class Waiters {
   bool has_work() const { return !changed_.empty() || !unexamined_.empty(); }
   /// The clients that the replica can serve, in the order of their arrival.
   std::vector<Wake> take_ready(const Object& replica);
+  /// The same without a replica: the clients that are to probe one signalled key each.
+  std::vector<Wake> take_signalled();
   /// The parked clients whose time is up. A client that has made no attempt yet gets one, because
   /// only the log can confirm that its keys are empty.
   std::vector<Wake> take_expired(Duration now);
@@ -84,6 +90,8 @@ class Waiters {
     std::set<Arrival> arrivals{};
     std::size_t parked = 0;
     std::uint64_t signalled_at = 0;
+    std::uint64_t empty_at = 0;  ///< When the latest probe began that found no element.
+    std::size_t probes_max = 1;  ///< At a time. It grows with each probe that finds an element.
   };
   using Queues = std::map<std::tuple<std::uint32_t, std::string, std::string>, Queue, std::less<>>;
   struct Waiter {
@@ -95,6 +103,8 @@ class Waiters {
     std::optional<Duration> wakes_at{};  ///< The deadline, or an earlier renewal.
     std::vector<Queues::iterator> queues{};
     std::uint64_t tried_at = 0;  ///< `clock_` when its last attempt began; 0: it has made none.
+    std::map<const Queue*, std::uint64_t> probed_at{};  ///< Likewise, of probes.
+    Queue* probing = nullptr;
     bool parked = false;
     bool has_parked = false;
   };
@@ -103,6 +113,7 @@ class Waiters {
   void note_change(Queue& queue);
   static bool may_retry(const Waiter& waiter);
   bool examine(Arrival arrival, Object& copy, std::vector<Wake>& wakes);
+  void probe(Arrival arrival, Queue& queue, std::vector<Wake>& wakes);
   void begin_attempt(Arrival arrival, Waiter& waiter);
 
   std::map<Arrival, Waiter> waiters_;

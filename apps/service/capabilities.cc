@@ -41,6 +41,9 @@ std::string_view Capabilities::reason_against(Capability capability) const {
     case Capability::LargeValues:
     case Capability::RequestIds:
       if (declares(PARLEY_GUARANTEE_PARTITIONS)) return "it keeps one register for each key";
+      if (capability == Capability::Scripts && declares(PARLEY_GUARANTEE_BYZANTINE)) {
+        return "one replica would run the script, and no single replica is trusted";
+      }
       break;
     case Capability::MembershipChange:
       if (declares(PARLEY_GUARANTEE_RECONFIGURES | PARLEY_GUARANTEE_NEEDS_CONFIGURATION)) break;

@@ -440,7 +440,7 @@ bool ObjectService::follows_log(InstanceId object) const {
 
 bool ObjectService::has_single_log(InstanceId object) const {
   const ObjectEngine* const engine = engine_of(object);
-  return engine != nullptr && (engine->supports_ids() || engine->is_byzantine());
+  return engine != nullptr && engine->supports_ids();
 }
 
 std::uint32_t ObjectService::cluster_version(InstanceId object) {

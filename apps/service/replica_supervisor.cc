@@ -6,8 +6,10 @@
 
 #include "apps/service/comparison/state_comparison.h"
 #include "apps/service/disk/space_gate.h"
+#include "apps/service/gateway_rules.h"
 #include "apps/service/resp_settings.h"
 #include "apps/service/transfer/upload_sweeper.h"
+#include "apps/service/version_census.h"
 #include "core/objects/engine.h"
 
 namespace parley {
@@ -62,6 +64,10 @@ void ReplicaSupervisor::start(std::uint64_t derived_quota) {
   }
   if (sweeper_ == nullptr && engine().marks() != nullptr)
     sweeper_ = std::make_shared<UploadSweeper>();
+  if (census_ == nullptr && is_byzantine()) {
+    const PrincipalSet& replicas = route_.membership->members;
+    census_ = std::make_unique<VersionCensus>(parts_.self, replicas, route_.hosts - replicas);
+  }
   on_timer();
 }
 
@@ -152,16 +158,28 @@ void ReplicaSupervisor::supervise_byzantine(const ClockReading& now, const Membe
   if (clock_) clock_->update(now, {parts_.self}, {});
   if (now.monotonic >= next_clock_at_) {
     next_clock_at_ = now.monotonic + host_clock_interval;
-    tell_engine(port_host_clock,
-                encode_host_clock(whole_milliseconds(now.wall), parts_.options.probes_replicas));
+    const bool is_mutant = parts_.options.mutation == ServiceMutation::TrustsOneReplica;
+    Bytes value = encode_host_clock(whole_milliseconds(now.wall), parts_.options.probes_replicas);
+    value.push_back(static_cast<std::uint8_t>(is_mutant ? GatewayRules::TrustsOneReplica
+                                                        : GatewayRules::FollowsProgress));
+    tell_engine(port_host_clock, value);
+  }
+  // The gateways that did not raise the version learn of it at once.
+  if (!engine().takes_calls() && engine().cluster_version() > reported_version_) {
+    reported_version_ = engine().cluster_version();
+    next_reports_at_ = {};
+  }
+  census_->observe(engine().message_counts(), now.monotonic);
+  if (const std::uint64_t reached = census_->reached_version(); reached <= version_to_offer()) {
+    reported_version_ = std::max(reported_version_, static_cast<std::uint32_t>(reached));
   }
   if (engine().takes_calls()) submit_settings(membership);
 }
 
 // Where hosts agree on the time, a report is a ClockReport and a QuotaOffer. Since cluster version
 // 4, the version that the host has seen and whether it is a founder follow. Under a Byzantine
-// backend a report has only the offer. The reports of the StateComparison and the SpaceGate come
-// last, if there are any. What a later release appends is ignored.
+// backend a report has only the offer. The reports of the StateComparison, the SpaceGate and the
+// VersionCensus come last, if there are any. What a later release appends is ignored.
 void ReplicaSupervisor::receive_reports(const ClockReading& now) {
   for (const auto& [peer, bytes] : engine().host_reports()) {
     Reader in{bytes};
@@ -173,7 +191,9 @@ void ReplicaSupervisor::receive_reports(const ClockReading& now) {
     }
     const ByteView compared = in.bytes();
     if (comparison_ != nullptr) comparison_->receive(peer, compared);
-    if (space_ != nullptr) space_->receive(peer, in.bytes(), now.monotonic);
+    const ByteView space = in.bytes();
+    if (space_ != nullptr) space_->receive(peer, space, now.monotonic);
+    if (census_ != nullptr) census_->receive(peer, in.bytes(), now.monotonic);
   }
 }
 
@@ -199,8 +219,11 @@ void ReplicaSupervisor::receive_clock_report(const ClockReading& now, PrincipalI
 /// The hosts that are due a report of the clock or the quota.
 PrincipalSet ReplicaSupervisor::periodic_recipients(const ClockReading& now,
                                                     const PrincipalSet& members) {
-  if (is_byzantine() ? engine().takes_calls() || !has_quota() : !clock_) return {};
-  const bool is_starting = !is_byzantine() && clock_->is_starting(now.monotonic);
+  if (is_byzantine() ? engine().takes_calls() : !clock_) return {};
+  // A gateway's commands wait for the version, and so for these reports.
+  const bool is_starting =
+      is_byzantine() ? parts_.options.proposes_settings && reported_version_ < version_to_offer()
+                     : clock_->is_starting(now.monotonic);
   if (now.monotonic < next_reports_at_ && !is_starting) return {};
   next_reports_at_ = now.monotonic + AgreedClock::report_interval;
   if (is_byzantine()) return route_.hosts - members;
@@ -237,6 +260,13 @@ void ReplicaSupervisor::send_reports(const ClockReading& now, const PrincipalSet
     if (space_ != nullptr) {
       if (comparison_ == nullptr) out.bytes({});
       out.bytes(space_->report());
+    }
+    if (census_ != nullptr) {
+      if (comparison_ == nullptr && space_ == nullptr) out.bytes({});
+      if (space_ == nullptr) out.bytes({});
+      out.bytes(census_->report(
+          {version_to_offer(), engine().cluster_version(), !engine().started_with_data()},
+          now.monotonic));
     }
     append_host_report(reports, peer, report);
   });
@@ -298,7 +328,9 @@ void ReplicaSupervisor::submit_settings(const Membership& membership) {
   }
   const std::optional<SettingsChange>& given = engine().settings();
   const std::uint32_t version = version_to_offer();
-  const PrincipalSet absent = members_never_started(membership.members);
+  const PrincipalSet absent = census_ != nullptr && engine().cluster_version() < version
+                                  ? census_->excused(version, parts_.driver.now())
+                                  : members_never_started(membership.members);
   const bool current = given && given->quota == quota && engine().offered_version() == version &&
                        given->version >= reported_version_ && engine().absent_members() == absent &&
                        !engine().has_to_announce();

@@ -25,6 +25,7 @@ class SessionObject;
 class SpaceGate;
 class StateComparison;
 class UploadSweeper;
+class VersionCensus;
 
 class ReplicaSupervisor {
  public:
@@ -100,6 +101,7 @@ class ReplicaSupervisor {
   QuotaOffers offers_;
   std::unique_ptr<StateComparison> comparison_;
   std::shared_ptr<UploadSweeper> sweeper_;
+  std::unique_ptr<VersionCensus> census_;  ///< Only under a Byzantine backend.
   SpaceGate* space_ = nullptr;
   Duration next_reports_at_{};
   Duration next_clock_at_{};

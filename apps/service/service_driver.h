@@ -66,6 +66,7 @@ enum class ServiceMutation : std::uint8_t {
   OvertakesParkedClient,
   DeliversEarlierMessages,
   StampSurvivesPause,
+  TrustsOneReplica,
 };
 
 /// Production uses the defaults.

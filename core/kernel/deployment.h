@@ -131,6 +131,8 @@ struct ObjectEntry {
   /// Identifies the program of a backend that transfers state; empty for any other backend.
   std::string program_digest{};
   bool has_implied_standbys = false;  ///< Parley chose `standby`, and the file does not list it.
+  /// The earlier programs whose directories this backend opens; null if there are none.
+  std::shared_ptr<const struct ProgramLineage> lineage{};
 
   PrincipalSet hosts() const {
     return membership.members | membership.learners | standby | clients;

@@ -69,6 +69,7 @@ void ObjectEngine::step(const Input& input, Effects& effects) {
   }
   if (const Deliver* deliver = std::get_if<Deliver>(&input)) {
     const bool forwards = is_about_forward(deliver->type);
+    if (is_byzantine()) ++message_counts_[deliver->issuer];
     if (forwards && is_byzantine()) {
       return effects.push_back(Note{&engine_notes::malformed, {deliver->issuer.value}});
     }

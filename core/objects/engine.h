@@ -141,7 +141,7 @@ class ObjectEngine final : public Machine {
   /// False on a replica of a Byzantine backend, whose answers alone prove nothing.
   bool takes_calls() const { return !is_byzantine() || spec_.clients.contains(self_); }
   /// Whether the backend has the one log and the announcing members that a ClientCallId needs.
-  bool supports_ids() const { return spec_.memoises && !spec_.partitions && !is_byzantine(); }
+  bool supports_ids() const { return spec_.memoises && !spec_.partitions; }
   std::uint32_t version_supported() const { return spec_.version_supported; }
   std::uint32_t offered_version() const { return offered_version_; }
   const PrincipalSet& absent_members() const { return absent_; }
@@ -154,6 +154,8 @@ class ObjectEngine final : public Machine {
   bool has_announced() const { return announced_epoch_.has_value(); }
   /// The latest report of each other host.
   const std::map<PrincipalId, SharedBytes>& host_reports() const { return reports_; }
+  /// Under a Byzantine backend: how many messages each other host has sent to this one.
+  const std::map<PrincipalId, std::uint64_t>& message_counts() const { return message_counts_; }
   /// This node's replica, valid until the next step; null if the backend does not show one.
   const SessionObject* committed_state() const;
   /// Null unless the backend keeps one log for the whole object.
@@ -380,9 +382,10 @@ class ObjectEngine final : public Machine {
   bool drawing_ = false;      ///< A Draw waits for its Drawn.
   Effects from_backend_;      ///< Of one pass; kept for its room, empty between them.
   Standing standing_;         ///< Told, never acted on, and so no part of the encoding.
-  std::map<PrincipalId, SharedBytes> reports_;  ///< Likewise.
-  std::uint64_t uploaded_pieces_ = 0;           ///< Likewise.
-  bool started_with_data_ = false;              ///< Likewise.
+  std::map<PrincipalId, SharedBytes> reports_;           ///< Likewise.
+  std::map<PrincipalId, std::uint64_t> message_counts_;  ///< Likewise.
+  std::uint64_t uploaded_pieces_ = 0;                    ///< Likewise.
+  bool started_with_data_ = false;                       ///< Likewise.
 };
 
 }  // namespace parley

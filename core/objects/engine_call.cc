@@ -108,8 +108,10 @@ void ObjectEngine::open_session(Effects& effects) {
 }
 
 Bytes ObjectEngine::announcement_method() const {
-  return announce_method(
-      {self_, offered_version_, opening_epoch_.value, members_->members - absent_});
+  // Byzantine replicas announce nothing. The host lists them as absent once they are ready.
+  PrincipalSet awaited = members_->members;
+  if (offered_version_ > cluster_version_baseline) awaited |= spec_.clients;
+  return announce_method({self_, offered_version_, opening_epoch_.value, awaited - absent_});
 }
 
 void ObjectEngine::after_pull(CallId id, ActiveCall& call, const Outcome& outcome,

@@ -22,7 +22,9 @@ CallResult ids_unsupported(std::string_view why) {
 }  // namespace
 
 std::optional<CallResult> ObjectEngine::refusal_of_id(const Call& call) const {
-  if (is_byzantine()) return ids_unsupported("a Byzantine backend does not support request ids");
+  // Release 0.2.0 offered no later version, and its traces have this answer.
+  if (is_byzantine() && settings_ && offered_version_ == cluster_version_baseline)
+    return ids_unsupported("a Byzantine backend does not support request ids");
   if (!supports_ids()) {
     return ids_unsupported("request ids need a backend that keeps one log for the whole object");
   }

@@ -567,8 +567,9 @@ bool SessionObject::replaces_state(ByteView method) const {
 std::uint64_t SessionObject::stamp_of(ByteView method) const {
   method = without_settings(method);
   if (managed() == nullptr || decode_announce_method(method)) return 0;
-  const std::optional<ByteView> inner = kind_of(method) ? inner_of(method) : method;
-  return inner ? Reader{*inner}.varint() & ~stamp_provisional_bit : 0;
+  const std::optional<ByteView> inner =
+      kind_of(method) || decode_identified_method(method) ? inner_method(method) : method;
+  return inner ? Reader{*inner}.varint() & ~(stamp_provisional_bit | stamp_deferrable_bit) : 0;
 }
 
 std::optional<Bytes> SessionObject::partition(ByteView method) const {

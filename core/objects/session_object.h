@@ -137,7 +137,7 @@ class SessionObject final : public Object, public PreparingObject {
   Prepared prepare(ByteView method, std::size_t size_max, PreparationCache& cache) override;
   void use_clock(ProcessorClock clock) override;
 
-  /// The Command::stamp_ms of a method of a ManagedObject, without its flag; otherwise 0.
+  /// The Command::stamp_ms of a method of a ManagedObject, without its flags; otherwise 0.
   std::uint64_t stamp_of(ByteView method) const;
 
   const Object& inner() const { return *inner_; }

@@ -16,6 +16,8 @@ constexpr std::uint32_t call_ticks_min = 8;
 /// exceed theirs.
 constexpr std::uint32_t call_ticks_max = 512;
 constexpr std::uint32_t method_ticks_max = 64;
+/// A call gets one more tick for so many bytes, which every replica must receive and store.
+constexpr std::size_t call_bytes_per_tick = std::size_t{128} << 10;
 constexpr std::uint64_t probe_interval_ms = 500;
 constexpr std::size_t client_queue_bytes_max = std::size_t{64} << 20;
 constexpr std::size_t client_queue_count_max = 16'384;
@@ -32,11 +34,14 @@ struct MethodAnswer {
   ByteView value;
 };
 
-/// Nullopt unless these are the results of the call with this fingerprint.
-std::optional<std::vector<MethodAnswer>> decode_results(ByteView results, std::uint64_t call,
-                                                        std::size_t count) {
-  Reader in{results};
-  if (in.u64() != call) return std::nullopt;
+struct ReturnedResults {
+  std::optional<std::uint64_t> position{};
+  bool is_held = false;
+  ByteView content{};  ///< The answers, or their manifest.
+};
+
+std::optional<std::vector<MethodAnswer>> decode_answers(ByteView bytes, std::size_t count) {
+  Reader in{bytes};
   std::vector<MethodAnswer> answers;
   answers.reserve(count);
   for (std::size_t i = 0; i < count; ++i) {
@@ -44,6 +49,21 @@ std::optional<std::vector<MethodAnswer>> decode_results(ByteView results, std::u
     if (answers.back().status > MethodStatus::TooLarge) return std::nullopt;
   }
   return in.finished(std::move(answers));
+}
+
+/// Nullopt unless these are the results of the call with this fingerprint and number of methods.
+std::optional<ReturnedResults> decode_results(ByteView bytes, std::uint64_t call,
+                                              std::size_t count) {
+  Reader in{bytes};
+  if (in.u64() != call) return std::nullopt;
+  ReturnedResults results;
+  if (Reader ahead = in; ahead.u8() >= static_cast<std::uint8_t>(ResultsForm::Inline)) {
+    results.is_held = in.u8() == static_cast<std::uint8_t>(ResultsForm::Held);
+    results.position = in.varint();
+  }
+  results.content = in.rest();
+  if (!results.is_held && !decode_answers(results.content, count)) return std::nullopt;
+  return in.finished(results);
 }
 
 }  // namespace
@@ -74,22 +94,27 @@ bool ByzantineClient::Durable::restore(ByteView snapshot) {
 ByzantineClient::ByzantineClient(std::unique_ptr<Role> role, const BackendSpec& spec)
     : RoleRunner({.role = std::move(role), .hash = spec.hash}),
       initial_(spec.initial),
+      replicas_(spec.members),
       ports_{.call = find_role_port(spec.role_inputs, "call"),
              .finished = find_role_port(spec.role_inputs, "finished"),
              .returned = find_role_port(spec.role_outputs, "returned"),
              .view = find_role_port(spec.role_outputs, "view")},
-      fetcher_(spec.members, faulty_max(spec.members.size()) + 1, spec.hash) {
+      fetcher_(spec.members, faulty_max(spec.members.size()) + 1, spec.hash),
+      downloads_(spec.members, spec.hash) {
   now_.timeout_ticks = call_ticks_min;
   machine().attach(&durable_);
 }
 
 ByzantineClient::ByzantineClient(const ByzantineClient& other)
     : RoleRunner(other),
+      EventSource(other),
       initial_(other.initial_),
+      replicas_(other.replicas_),
       ports_(other.ports_),
       durable_(other.durable_),
       now_(other.now_),
-      fetcher_(other.fetcher_) {
+      fetcher_(other.fetcher_),
+      downloads_(other.downloads_) {
   machine().attach(&durable_);
 }
 
@@ -102,6 +127,16 @@ void ByzantineClient::step(const Input& input, Effects& effects) {
     now_.may_overlap = true;
     if (may_send_methods()) send_soon(effects);
     return;
+  }
+  if (fired != nullptr && fired->timer == feed::timer_poll) return now_.events->on_timer(effects);
+  const Deliver* deliver = std::get_if<Deliver>(&input);
+  if (deliver != nullptr && deliver->type == feed::type_batch) {
+    if (now_.events) now_.events->on_batch(*deliver, effects);
+    return;
+  }
+  if (deliver != nullptr && deliver->type == HeldResults::type_chunk) {
+    downloads_.on_chunk(*deliver, effects);
+    return finish_downloads(effects);
   }
   if (transfer::is_for_fetcher(input)) {
     std::optional<transfer::FetchedState> state = fetcher_.step(input, effects);
@@ -175,6 +210,7 @@ void ByzantineClient::on_push(const Submit& submit, Effects& effects) {
 void ByzantineClient::on_clock(Reader in, Effects& effects) {
   now_.clock_ms = std::min(in.varint(), clock_ms_max);
   const bool probes = in.flag();
+  if (in.remaining() > 0) now_.rules = static_cast<GatewayRules>(in.u8());
   // The difference is also large if the clock went back.
   const bool is_due = now_.clock_ms - now_.called_at_ms >= probe_interval_ms;
   if (!probes || !is_due || (!now_.open.empty() && !now_.is_stalled)) return;
@@ -193,8 +229,18 @@ void ByzantineClient::reserve_ids(Effects& effects) {
   machine().write_snapshot(effects);
 }
 
+/// If this node has lost its directory, the replicas may have seen later ids than its first ones.
+/// Open calls would hold back those with new ids, so they are given up.
+void ByzantineClient::renew_ids(Effects& effects) {
+  for (auto& [id, call] : std::exchange(now_.open, {}))
+    conclude_all(std::move(call.pushes), {}, effects);
+  now_.next_id = 0;
+  reserve_ids(effects);
+}
+
 bool ByzantineClient::may_send_methods() const {
-  if (now_.queue.empty() || now_.open.size() >= open_calls_max) return false;
+  if (now_.queue.empty() || now_.open.size() + now_.downloading.size() >= open_calls_max)
+    return false;
   return now_.open.empty() || now_.may_overlap || now_.queue_bytes >= call_bytes_max;
 }
 
@@ -286,22 +332,84 @@ bool ByzantineClient::hear(const Output& output, Effects& effects) {
 void ByzantineClient::on_returned(std::uint64_t id, ByteView results, Effects& effects) {
   const auto found = now_.open.find(id);
   if (found == now_.open.end()) return;
-  const auto answers =
+  const auto decoded =
       decode_results(results, found->second.fingerprint, found->second.pushes.size());
-  if (!answers) return effects.push_back(Note{&runner_notes::foreign_results, {id}});
+  if (!decoded) return effects.push_back(Note{&runner_notes::foreign_results, {id}});
   OpenCall call = std::move(now_.open.extract(found).mapped());
   now_.latest_returned = std::max(now_.latest_returned, id);
   now_.is_stalled = false;
   // Earlier probes have nothing left to show, and must not hold up other calls.
   std::erase_if(now_.open,
                 [&](const auto& each) { return each.first < id && each.second.pushes.empty(); });
-  if (call.age_ticks < now_.timeout_ticks / 4) {
-    now_.timeout_ticks = std::max(now_.timeout_ticks / 2, call_ticks_min);
-  }
-  for (std::size_t i = 0; i < call.pushes.size(); ++i) {
-    conclude(std::move(call.pushes[i]), (*answers)[i].status, (*answers)[i].value, effects);
+  adapt_timeout(id, call);
+  if (decoded->position) follow_events(*decoded->position, effects);
+  if (decoded->is_held) {
+    now_.downloading.emplace(id, std::move(call.pushes));
+    downloads_.begin(id, decoded->content, effects);
+  } else {
+    conclude_all(std::move(call.pushes), decoded->content, effects);
   }
   send_soon(effects);
+}
+
+/// Sending a call again would only add to the load of replicas that are slow.
+void ByzantineClient::adapt_timeout(std::uint64_t id, const OpenCall& returned) {
+  if (returned.age_ticks < now_.timeout_ticks / 4) {
+    now_.timeout_ticks = std::max(now_.timeout_ticks / 2, call_ticks_min);
+  }
+  if (now_.rules == GatewayRules::FixedTimeouts) return;
+  now_.timeout_ticks =
+      std::min(std::max(now_.timeout_ticks, 2 * returned.age_ticks), call_ticks_max);
+  // Later calls have been waiting behind this one.
+  for (auto at = now_.open.upper_bound(id); at != now_.open.end(); ++at) at->second.age_ticks = 0;
+}
+
+std::uint32_t ByzantineClient::timeout_of(const OpenCall& call) const {
+  // Nobody waits for a probe. A method is retried soon, also after a long outage.
+  if (call.pushes.empty()) return now_.timeout_ticks;
+  const std::uint32_t ticks = std::min(now_.timeout_ticks, method_ticks_max);
+  if (now_.rules == GatewayRules::FixedTimeouts) return ticks;
+  std::size_t bytes = 0;
+  for (const auto& [id, other] : now_.open) {
+    for (const Push& push : other.pushes) bytes += push.method.size();
+  }
+  return ticks + static_cast<std::uint32_t>(bytes / call_bytes_per_tick);
+}
+
+/// The feed begins before the first caller is answered, so that no caller misses a later event.
+void ByzantineClient::follow_events(std::uint64_t position, Effects& effects) {
+  if (now_.events || feed::source_in(initial_) == nullptr) return;
+  const std::size_t distrusted =
+      now_.rules == GatewayRules::TrustsOneReplica ? 0 : faulty_max(replicas_.size());
+  now_.events.emplace(replicas_, distrusted + 1, position).on_timer(effects);
+}
+
+EventCursor ByzantineClient::events_end() const {
+  return {.sequence = now_.events ? now_.events->journal().end() : 0};
+}
+
+bool ByzantineClient::read_events(const EventCursor& cursor,
+                                  const std::function<void(const ObjectEvent&)>& visit) const {
+  return !now_.events || now_.events->journal().read(cursor.sequence, visit);
+}
+
+void ByzantineClient::finish_downloads(Effects& effects) {
+  for (const ResultDownloads::Ended& ended : downloads_.take_ended(effects)) {
+    conclude_all(std::move(now_.downloading.extract(ended.id).mapped()), ended.results, effects);
+    send_soon(effects);
+  }
+}
+
+/// Without answers the engine tries again, and gets the result of a write from its session.
+void ByzantineClient::conclude_all(std::vector<Push> pushes, ByteView answers, Effects& effects) {
+  const auto decoded = decode_answers(answers, pushes.size());
+  for (std::size_t i = 0; i < pushes.size(); ++i) {
+    if (decoded) {
+      conclude(std::move(pushes[i]), (*decoded)[i].status, (*decoded)[i].value, effects);
+    } else {
+      effects.push_back(answer_to(pushes[i].request, {.kind = OutcomeKind::Unknown}));
+    }
+  }
 }
 
 void ByzantineClient::conclude(Push push, MethodStatus status, ByteView value, Effects& effects) {
@@ -344,19 +452,19 @@ void ByzantineClient::on_fetched(transfer::FetchedState& state, Effects& effects
 }
 
 void ByzantineClient::keep_ticking(Effects& effects) {
-  if (now_.open.empty() || std::exchange(now_.tick_timer_runs, true)) return;
+  if (now_.open.empty() && now_.downloading.empty()) return;
+  if (std::exchange(now_.tick_timer_runs, true)) return;
   effects.push_back(SetTimer{timer_tick, tick, tick});
 }
 
 void ByzantineClient::on_tick(Effects& effects) {
   now_.tick_timer_runs = false;
+  downloads_.on_tick(effects);
+  finish_downloads(effects);
   bool is_latest = false;
   for (auto at = now_.open.begin(); at != now_.open.end();) {
     auto& [id, call] = *at;
-    // Nobody waits for a probe. A method is retried soon, also after a long outage.
-    const std::uint32_t limit =
-        call.pushes.empty() ? now_.timeout_ticks : std::min(now_.timeout_ticks, method_ticks_max);
-    if (++call.age_ticks <= limit) {
+    if (++call.age_ticks <= timeout_of(call)) {
       ++at;
       continue;
     }
@@ -375,6 +483,7 @@ void ByzantineClient::on_tick(Effects& effects) {
       effects.push_back(answer_to(push.request, {.kind = OutcomeKind::Stale}));
     }
     now_.queue_bytes = 0;
+    if (now_.latest_returned == 0 && now_.rules != GatewayRules::FixedTimeouts) renew_ids(effects);
   }
   keep_ticking(effects);
 }
@@ -423,6 +532,14 @@ void ByzantineClient::encode(StateWriter& out) const {
                           now_.tick_timer_runs}) {
     out.flag(flag);
   }
+  if (now_.rules == GatewayRules::FixedTimeouts) return;
+  downloads_.encode(out);
+  for (const auto& [id, pushes] : now_.downloading) {
+    out.varint(pushes.size());
+    for (const Push& push : pushes) write_push(push);
+  }
+  out.flag(now_.events.has_value());
+  if (now_.events) now_.events->encode(out);
 }
 
 }  // namespace parley

@@ -13,12 +13,15 @@
 #include <map>
 
 #include "apps/assembly/runners/call_results.h"
+#include "apps/assembly/runners/event_follower.h"
+#include "apps/assembly/runners/result_downloads.h"
 #include "apps/assembly/runners/role_runner.h"
 #include "apps/assembly/runners/state_fetcher.h"
+#include "apps/service/gateway_rules.h"
 
 namespace parley {
 
-class ByzantineClient final : public RoleRunner {
+class ByzantineClient final : public RoleRunner, public EventSource {
  public:
   static constexpr TimerId timer_send{0xFFFFFFFE};
   static constexpr TimerId timer_tick{0xFFFFFFFD};
@@ -39,6 +42,10 @@ class ByzantineClient final : public RoleRunner {
     return std::make_unique<ByzantineClient>(*this);
   }
   ReplicaStatus replica_status() const override;
+  /// The events that f + 1 replicas have reported, from cluster version 5 on.
+  EventCursor events_end() const override;
+  bool read_events(const EventCursor& cursor,
+                   const std::function<void(const ObjectEvent&)>& visit) const override;
 
  private:
   /// What is stored with the role's snapshots.
@@ -79,7 +86,10 @@ class ByzantineClient final : public RoleRunner {
     std::uint64_t branches_opened = 0;
     std::deque<Push> queue{};
     std::size_t queue_bytes = 0;
-    std::map<std::uint64_t, OpenCall> open{};  ///< By id.
+    std::map<std::uint64_t, OpenCall> open{};                  ///< By id.
+    std::map<std::uint64_t, std::vector<Push>> downloading{};  ///< By the id of their call.
+    std::optional<feed::Follower> events{};
+    GatewayRules rules = GatewayRules::FixedTimeouts;
     std::vector<LargeRead> large_reads{};
     std::uint64_t next_id = 0;         ///< 0: no ids are reserved in this life yet.
     std::uint64_t finished_below = 0;  ///< As the role was last told.
@@ -106,9 +116,15 @@ class ByzantineClient final : public RoleRunner {
 
   bool hear(const Output& output, Effects& effects) override;
   void on_returned(std::uint64_t id, ByteView results, Effects& effects);
+  void adapt_timeout(std::uint64_t id, const OpenCall& returned);
+  std::uint32_t timeout_of(const OpenCall& call) const;
+  void follow_events(std::uint64_t position, Effects& effects);
+  void finish_downloads(Effects& effects);
+  void conclude_all(std::vector<Push> pushes, ByteView answers, Effects& effects);
   void conclude(Push push, MethodStatus status, ByteView value, Effects& effects);
 
   void reserve_ids(Effects& effects);
+  void renew_ids(Effects& effects);
   bool may_send_methods() const;
   void send_soon(Effects& effects);
   void send(Effects& effects);
@@ -117,10 +133,12 @@ class ByzantineClient final : public RoleRunner {
   void keep_ticking(Effects& effects);
 
   const Object& initial_;
+  PrincipalSet replicas_;
   Ports ports_;
   Durable durable_{};
   Volatile now_{};
   transfer::StateFetcher fetcher_;
+  ResultDownloads downloads_;
 };
 
 }  // namespace parley

@@ -75,6 +75,7 @@ bool ByzantineReplica::Executor::restore(ByteView snapshot) {
   if (!head || !in.ok() || !state.object->restore(in.rest())) return false;
   state = {std::move(state.object), *std::move(head), in_slot, marks, view};
   if (leader > 0) state.leader = PrincipalId{static_cast<std::uint32_t>(leader - 1)};
+  replica_.events_.skip_to(state.head.methods);
   return true;
 }
 
@@ -88,7 +89,8 @@ ByzantineReplica::ByzantineReplica(std::unique_ptr<Role> role, const BackendSpec
              .executed = find_role_port(spec.role_outputs, "executed"),
              .checkpoint = find_role_port(spec.role_outputs, "checkpoint"),
              .view = find_role_port(spec.role_outputs, "view")},
-      state_{OwnObject{spec.initial}} {
+      state_{OwnObject{spec.initial}},
+      held_(spec.hash) {
   machine().attach(&executor_);
 }
 
@@ -99,6 +101,8 @@ ByzantineReplica::ByzantineReplica(const ByzantineReplica& other)
       clients_(other.clients_),
       ports_(other.ports_),
       state_(other.state_),
+      held_(other.held_),
+      events_(other.events_),
       slots_since_start_(other.slots_since_start_) {
   machine().attach(&executor_);
 }
@@ -108,13 +112,29 @@ void ByzantineReplica::step(const Input& input, Effects& effects) {
   effects_seen_ = 0;
   if (const Submit* submit = std::get_if<Submit>(&input)) {
     on_submit(*submit, effects);
-  } else if (!step_transfer(input, effects)) {
+  } else if (!step_transfer(input, effects) && !held_.step(input, effects) &&
+             !take_poll(input, effects)) {
     run(input, effects);
   }
   if (starts) slots_since_start_ = 0;
   follow_role(starts, effects);
   std::move(from_execute_.begin(), from_execute_.end(), std::back_inserter(effects));
   from_execute_.clear();
+  if (!is_drawing()) events_.answer(state_.head.methods, effects);
+}
+
+/// Returns false if the input is not a poll for events.
+bool ByzantineReplica::take_poll(const Input& input, Effects& effects) {
+  const auto* const deliver = std::get_if<Deliver>(&input);
+  if (deliver == nullptr || deliver->type != feed::type_poll) return false;
+  const std::optional<feed::Poll> poll = feed::decode_poll(deliver->record);
+  if (poll && clients_.contains(deliver->issuer)) {
+    events_.take(deliver->issuer, *poll);
+  } else {
+    effects.push_back(
+        Note{&runner_notes::transfer_malformed, {deliver->issuer.value, deliver->type.value}});
+  }
+  return true;
 }
 
 void ByzantineReplica::on_submit(const Submit& submit, Effects& effects) {
@@ -175,6 +195,7 @@ Bytes ByzantineReplica::execute(ByteView arguments) {
     for (std::uint64_t left = list.varint(); left > 0 && list.ok(); --left) {
       apply(call, list.bytes(), out);
     }
+    if (serves_whole_store()) results = with_position(call, results);
   } else {
     from_execute_.push_back(Note{&runner_notes::repeated, {call.client.value, call.id}});
   }
@@ -182,6 +203,37 @@ Bytes ByzantineReplica::execute(ByteView arguments) {
   Bytes value;
   Writer{value}.bytes(results);
   return value;
+}
+
+/// Below this version, results must equal those of release 0.2.0.
+bool ByzantineReplica::serves_whole_store() const {
+  const auto* const sessions = dynamic_cast<const SessionObject*>(&*state_.object);
+  return sessions != nullptr && sessions->settings().version() >= cluster_version_waits;
+}
+
+Bytes ByzantineReplica::with_position(const OrderedCall& call, ByteView results) {
+  Reader in{results};
+  Bytes framed;
+  Writer out{framed};
+  out.u64(in.u64());
+  const bool is_large = in.remaining() > inline_answers_size_max;
+  out.u8(static_cast<std::uint8_t>(is_large ? ResultsForm::Held : ResultsForm::Inline));
+  out.varint(state_.head.methods);
+  if (is_large) {
+    out.raw(held_.hold(call.client, call.id, in.rest(), from_execute_));
+  } else {
+    out.raw(in.rest());
+  }
+  return framed;
+}
+
+Bytes ByzantineReplica::apply_and_publish(ByteView method) {
+  const EventSource* const source = feed::source_in(*state_.object);
+  const EventCursor before = source == nullptr ? EventCursor{} : source->events_end();
+  Bytes result = state_.object->apply(method);
+  from_execute_.push_back(Decide{++state_.head.methods, SharedBytes{method}});
+  if (source != nullptr) events_.record(state_.head.methods, *source, before);
+  return result;
 }
 
 void ByzantineReplica::apply(const OrderedCall& call, ByteView method, Writer& results) {
@@ -201,9 +253,10 @@ void ByzantineReplica::apply(const OrderedCall& call, ByteView method, Writer& r
     const ByteView bare = without_settings(method);
     if (bare.size() == 1 && equal(bare, read_state_method())) return leave_to_client();
   }
-  const Bytes result = state_.object->apply(method);
-  from_execute_.push_back(Decide{++state_.head.methods, SharedBytes{method}});
-  if (result.size() <= method_result_size_max) return answer(MethodStatus::Applied, result);
+  const Bytes result = apply_and_publish(method);
+  if (result.size() <= method_result_size_max || serves_whole_store()) {
+    return answer(MethodStatus::Applied, result);
+  }
   state_.object->reads_only(method) ? leave_to_client() : answer(MethodStatus::TooLarge);
 }
 
@@ -220,6 +273,7 @@ bool ByzantineReplica::install(transfer::FetchedState& state, Effects& /*effects
   state_.object = std::move(object);
   state_.head = *std::move(head);
   state_.in_slot = false;
+  events_.skip_to(state_.head.methods);
   keep_checkpoint({state.slot, state_.head.encode(), state_.object});
   return true;
 }
@@ -238,6 +292,9 @@ ReplicaStatus ByzantineReplica::replica_status() const {
 void ByzantineReplica::encode(StateWriter& out) const {
   role_machine().encode(out);
   encode_transfer(out);
+  if (!serves_whole_store()) return;
+  held_.encode(out);
+  events_.encode(out);
 }
 
 }  // namespace parley

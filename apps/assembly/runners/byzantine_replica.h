@@ -9,6 +9,8 @@
 #include <set>
 
 #include "apps/assembly/runners/call_results.h"
+#include "apps/assembly/runners/event_publisher.h"
+#include "apps/assembly/runners/held_results.h"
 #include "apps/assembly/runners/replica_runner.h"
 #include "core/api/managed_object.h"
 
@@ -86,6 +88,10 @@ class ByzantineReplica final : public ReplicaRunner, public ObservableBackend {
   bool hear_progress(const Output& output);
   Bytes execute(ByteView arguments);
   void apply(const OrderedCall& call, ByteView method, Writer& results);
+  Bytes apply_and_publish(ByteView method);
+  Bytes with_position(const OrderedCall& call, ByteView results);
+  bool serves_whole_store() const;
+  bool take_poll(const Input& input, Effects& effects);
 
   TransferMarks& transfer_marks() override { return state_.marks; }
   std::uint64_t slots_covered() const override { return state_.head.slots; }
@@ -96,6 +102,8 @@ class ByzantineReplica final : public ReplicaRunner, public ObservableBackend {
   PrincipalSet clients_;
   Ports ports_;
   State state_;
+  HeldResults held_;
+  feed::Publisher events_{};
   Executor executor_{*this};
   std::uint64_t slots_since_start_ = 0;  ///< For readiness; neither replayed nor fetched.
 

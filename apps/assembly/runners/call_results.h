@@ -3,8 +3,12 @@
 // The bytes that `execute` returns on a replica of a Byzantine backend, and that the client's role
 // outputs as `returned`. The program treats them as opaque. They are never empty.
 //
-//   results = call:u64 { status:u8 value:bytes }      one entry for each method
+//   results = call:u64 answers                            below cluster version 5
+//           | call:u64 0xFE position:varint answers
+//           | call:u64 0xFF position:varint manifest      of large answers (held_results.h)
+//   answers = { status:u8 value:bytes }                   one entry for each method
 //
+// `position` counts the methods that the replica has applied, including those of the call.
 // `call` is a fingerprint of the call's arguments. It keeps a client that has lost its data
 // directory from taking the answer to an earlier call with the same id.
 #pragma once
@@ -26,6 +30,10 @@ enum class MethodStatus : std::uint8_t {
   TooLarge = 4,  ///< A write that was applied, and whose result does not fit a frame.
 };
 
+enum class ResultsForm : std::uint8_t { Inline = 0xFE, Held = 0xFF };
+
+/// From cluster version 5 on, larger answers are held, and method_result_size_max does not apply.
+inline constexpr std::size_t inline_answers_size_max = std::size_t{64} << 10;
 /// Once a reply has so many bytes, the remaining methods are deferred.
 inline constexpr std::size_t call_results_size_wanted = std::size_t{1} << 20;
 inline constexpr std::size_t method_result_size_max = std::size_t{9} << 20;

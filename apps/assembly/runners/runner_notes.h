@@ -13,7 +13,8 @@ inline constexpr NoteDeclaration transfer_attested{
     "transfer_attested", "Enough replicas attested one state, and its download began.",
     "slot chunks"};
 inline constexpr NoteDeclaration transfer_bad_chunk{
-    "transfer_bad_chunk", "A chunk of a state did not match the attested digest.", "from index"};
+    "transfer_bad_chunk", "A chunk of a state or a result did not match the attested digest.",
+    "from index"};
 inline constexpr NoteDeclaration transfer_source_silent{
     "transfer_source_silent", "A replica stopped sending chunks, and another one is asked.",
     "from index"};
@@ -39,6 +40,12 @@ inline constexpr NoteDeclaration abandoned{
     "byzantine_abandoned", "Too few replicas answered a call in time.", "id methods"};
 inline constexpr NoteDeclaration foreign_results{
     "byzantine_foreign_results", "The role returned results that do not belong to the call.", "id"};
+inline constexpr NoteDeclaration download_begun{
+    "byzantine_download_begun", "This client began to download the large results of a call.",
+    "id chunks"};
+inline constexpr NoteDeclaration events_lost{
+    "byzantine_events_lost", "The replicas no longer had events that this client had not read.",
+    "after through"};
 
 inline constexpr const NoteDeclaration* byzantine[] = {
     &transfer_begun,
@@ -54,6 +61,8 @@ inline constexpr const NoteDeclaration* byzantine[] = {
     &called,
     &abandoned,
     &foreign_results,
+    &download_begun,
+    &events_lost,
 };
 
 }  // namespace parley::runner_notes

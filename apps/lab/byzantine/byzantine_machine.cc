@@ -3,6 +3,9 @@
 
 #include <utility>
 
+#include "apps/lab/byzantine/gateway_lies.h"
+#include "core/objects/engine.h"
+
 namespace parley {
 namespace {
 
@@ -31,6 +34,7 @@ void ByzantineMachine::step(const Input& input, Effects& effects) {
     honest_->step(input, effects);
     for (std::size_t i = first; i < effects.size(); ++i) {
       if (auto* publish = std::get_if<Publish>(&effects[i])) on_publish(*publish);
+      if (auto* send = std::get_if<Send>(&effects[i])) on_send(*send);
     }
   }
   for (Publish& lie : lies_) effects.emplace_back(std::move(lie));
@@ -65,6 +69,16 @@ void ByzantineMachine::on_publish(Publish& publish) {
   const bool is_true = coalition_.prng(Behaviour::ForgeCertificates).below(3) == 0;
   say(is_true ? *truth : known_.records.falsify(*truth, 1), deceived, Behaviour::ForgeCertificates);
   publish.verifiers -= deceived;
+}
+
+void ByzantineMachine::on_send(Send& send) {
+  const auto* const engine = dynamic_cast<const ObjectEngine*>(&honest());
+  if (engine == nullptr || !engine->is_byzantine() || !coalition_.does(Behaviour::Equivocate))
+    return;
+  // With a generator of its own, the lies of the program do not depend on these.
+  Prng prng{coalition_.shared_number(send.type.value, fingerprint(send.record))};
+  if (prng.below(2) == 0 && falsify_for_gateway(send, prng))
+    coalition_.count(Behaviour::Equivocate);
 }
 
 void ByzantineMachine::equivocate(Publish& publish, const TypedRecord& truth) {

@@ -35,6 +35,7 @@ class ByzantineMachine final : public Machine {
 
  private:
   void on_deliver(const Deliver& delivered);
+  void on_send(Send& send);
   void on_publish(Publish& publish);
   void equivocate(Publish& publish, const TypedRecord& truth);
   void invent();

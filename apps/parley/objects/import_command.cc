@@ -31,8 +31,7 @@ struct Imported {
 
 /// The cluster version that the object gets to, as far as it matters for exports.
 std::uint32_t reachable_version(const Served& served) {
-  const bool advances =
-      is_callable(served.deployment(), served.object().name) && !served.object().is_byzantine();
+  const bool advances = is_callable(served.deployment(), served.object().name);
   return advances ? version_of_exports : cluster_version_baseline;
 }
 

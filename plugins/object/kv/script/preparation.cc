@@ -104,6 +104,12 @@ std::optional<Bytes> Preparation::prepared_method() const {
 CommandReply run_prepared(Call& call, Execution::Body body) {
   if (call.moment.is_prepared) return apply_effects(call, view_of(call.words[1]));
   if (call.moment.preparation == nullptr) {
+    // Sessions remember this reply, so its text depends on the cluster version.
+    if (call.state.cluster_version >= version_with_waits) {
+      return error(
+          "scripts are not supported by this backend: scripts need a backend whose leader is "
+          "trusted to run them, such as multi_paxos. Nothing was applied");
+    }
     return error(
         "scripts need a backend whose leader prepares methods, such as multi_paxos, chain, "
         "primary_backup or vertical_paxos. Nothing was applied");
