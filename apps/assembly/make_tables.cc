@@ -7,7 +7,7 @@
 #include "apps/assembly/compression.h"
 #include "apps/assembly/node_roles.h"
 #include "apps/assembly/role_engines.h"
-#include "apps/assembly/runners/role_runner.h"
+#include "apps/assembly/runners/object_role.h"
 #include "apps/history/history_exchange.h"
 #include "apps/trace/config_codec.h"
 #include "core/api/configuration.h"
@@ -50,6 +50,11 @@ EngineSpec with_marks(EngineSpec spec, bool is_canonical) {
       dynamic_cast<const SessionObject&>(spec.object)
           .reporting_to(std::make_shared<StateMarks>(StateMarks{.is_canonical = is_canonical}));
   return spec;
+}
+
+std::unique_ptr<Machine> with_frame_limit(std::size_t bytes, std::unique_ptr<Machine> backend) {
+  if (auto* const runner = dynamic_cast<ObjectRole*>(backend.get())) runner->limit_frames(bytes);
+  return backend;
 }
 
 /// nullopt: there is no port of that name.
@@ -244,20 +249,21 @@ class TablesBuilder {
             [backend, engine, serve, is_canonical, id = object_instance(tables_->instances.size()),
              config = entry.backend.config, drift = clock_drift_max_ppm(tables_->deployment),
              hash = tables_->hash, members = entry.membership.members,
+             frame_bytes = tables_->deployment.limits.frame_bytes,
              checks = checks_bodies_](PrincipalId self, Component*) {
               const EngineSpec own = with_marks(engine, is_canonical);
               const Object& initial = own.marked == nullptr ? own.object : *own.marked;
-              return std::make_unique<ObjectEngine>(own,
-                                                    backend->create({.initial = initial,
-                                                                     .config = config,
-                                                                     .clock_drift_max_ppm = drift,
-                                                                     .hash = hash,
-                                                                     .instance = id,
-                                                                     .self = self,
-                                                                     .members = members,
-                                                                     .role_backend = serve,
-                                                                     .checks_bodies = checks,
-                                                                     .clients = engine.clients}));
+              return std::make_unique<ObjectEngine>(
+                  own, with_frame_limit(frame_bytes, backend->create({.initial = initial,
+                                                                      .config = config,
+                                                                      .clock_drift_max_ppm = drift,
+                                                                      .hash = hash,
+                                                                      .instance = id,
+                                                                      .self = self,
+                                                                      .members = members,
+                                                                      .role_backend = serve,
+                                                                      .checks_bodies = checks,
+                                                                      .clients = engine.clients})));
             },
         .store = entry.store,
         .wires = entry.wires};

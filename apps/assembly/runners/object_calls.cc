@@ -30,14 +30,16 @@ void ObjectRole::on_pull(const Submit& submit, Effects& effects) {
     effects.push_back(answer_to(submit.request, {.kind = OutcomeKind::Preempted}));
     return;
   }
-  if (!leader_ && other_ && !call->moves_owner) {
-    effects.push_back(answer_to(submit.request, {.kind = OutcomeKind::Preempted, .owner = other_}));
+  if (const std::optional<PrincipalId> other = other_leader(); other && !call->moves_owner) {
+    effects.push_back(answer_to(submit.request, {.kind = OutcomeKind::Preempted, .owner = other}));
     return;
   }
-  pulls_.push_back({{submit.request}, call->with_state});
+  pulls_.push_back({{submit.request}, call->with_state, call->moves_owner});
   if (leader_) {
     serve_pulls(effects);
-  } else {
+  } else if (call->moves_owner || !watch_) {
+    // Other pulls leave it to the watch, or each of many callers would begin a ballot.
+    if (watch_) watch_->on_campaign();
     ask(input_lead, {}, effects);
   }
   if (!pulls_.empty()) expect_calls(effects);
@@ -45,7 +47,7 @@ void ObjectRole::on_pull(const Submit& submit, Effects& effects) {
 
 /// Effect: pulls have their branches, if this member can give any.
 void ObjectRole::serve_pulls(Effects& effects) {
-  if (!leader_ || replica_->slots < leader_->first) return;
+  if (!is_serving() || replica_->slots < leader_->first) return;
   for (const Pull& pull : std::exchange(pulls_, {})) open_branch(pull, effects);
 }
 
@@ -76,7 +78,7 @@ void ObjectRole::on_push(const Submit& submit, Effects& effects) {
 }
 
 bool ObjectRole::takes_calls() const {
-  return leader_ && replica_->slots >= leader_->first && leader_->term < terms_max &&
+  return is_serving() && replica_->slots >= leader_->first && leader_->term < terms_max &&
          pulls_.empty();
 }
 
@@ -88,50 +90,15 @@ void ObjectRole::step_call(DirectCall call, Effects& effects) {
   follow_role(false, effects);
 }
 
-void ObjectRole::add_to_batch(RequestId request, Branches::Pushed& pushed, Effects& effects) {
-  Batch& batch = leader_->next;
-  if (batch.empty()) expect_batch(effects);
-  if (pushed.only_reads) {
-    batch.reads.push_back({{request}, pushed.methods.back()});
-  } else {
-    // The methods of a slot travel in one frame.
-    const bool prepared = branches_.prepare(pushed.methods, *replica_, Branches::branch_bytes_max);
-    if (std::exchange(leader_->branch_prepared, false) || prepared) batch.prepared = true;
-    Writer out{batch.methods};
-    for (const SharedBytes& method : pushed.methods) {
-      out.bytes(method);
-      replica_->append(batch.slot, method);
-    }
-    batch.methods_count += pushed.methods.size();
-    batch.pushes.push_back({{request}, replica_->log().last()});
-  }
-  expect_calls(effects);
-}
-
-/// Effect: the next slot is proposed when all that came together is there.
-void ObjectRole::expect_batch(Effects& effects) {
-  effects.push_back(SetTimer{timer_batch, Duration{0}, Duration{0}});
-}
-
-/// Effect: all that came together is one slot, if there is room for one.
-void ObjectRole::propose_batch(Effects& effects) {
-  if (!leader_ || leader_->next.empty() || leader_->proposed.size() >= proposed_max) return;
-  if (leader_->next.prepared && !leader_->proposed.empty()) return;
-  Batch batch = std::exchange(leader_->next, {});
-  Bytes methods;
-  methods.reserve(batch.methods.size() + 4);
-  Writer out{methods};
-  out.varint(batch.methods_count);
-  out.raw(batch.methods);
-  batch.methods = methods;
-  leader_->next.slot = batch.slot + 1;
-  const std::uint64_t term = leader_->term;
-  // It may be decided at once, and is expected by then.
-  leader_->proposed.push_back(std::move(batch));
-  if (ask(input_propose, methods, effects) || !leader_ || leader_->term != term) return;
-  refuse(leader_->proposed.back(), OutcomeKind::Stale, effects);
-  leader_->proposed.pop_back();
-  stop_leading(effects);
+/// Answers the pulls that waited for any leader, if another member is one now.
+void ObjectRole::redirect_pulls(Effects& effects) {
+  const std::optional<PrincipalId> other = other_leader();
+  if (!other) return;
+  std::erase_if(pulls_, [&](const Pull& pull) {
+    if (pull.moves_owner) return false;
+    effects.push_back(answer_to(pull.request, {.kind = OutcomeKind::Preempted, .owner = other}));
+    return true;
+  });
 }
 
 void ObjectRole::answer_pulls(const Outcome& outcome, Effects& effects) {
@@ -165,10 +132,12 @@ void ObjectRole::on_calls_timer(Effects& effects) {
     expire(batch.reads, port_push, OutcomeKind::Stale);
   };
   if (leader_ && leader_->slots_seen &&
-      std::exchange(leader_->slots_seen, replica_->slots) < replica_->slots) {
+      (std::exchange(leader_->slots_seen, replica_->slots) < replica_->slots ||
+       (watch_ && is_serving() && log_state().has_proposals))) {
     ++left;  // Slots are being decided, and a retry would only queue behind its first attempt.
   } else if (leader_) {
     for (Batch& batch : leader_->proposed) expire_batch(batch);
+    for (Batch& batch : leader_->full) expire_batch(batch);
     expire_batch(leader_->next);  // What it has is proposed nevertheless.
   }
   if (left > 0) expect_calls(effects);
@@ -178,6 +147,8 @@ void ObjectRole::encode(StateWriter& out) const {
   role_machine().encode(out);
   if (transfers_state()) encode_transfer(out);
   branches_.encode(out);
+  if (watch_) watch_->encode(out);
+  parts_.encode(out);
   const auto write_calls = [&](const auto& calls, const auto& write) {
     out.varint(calls.size());
     for (const auto& call : calls) {
@@ -189,10 +160,16 @@ void ObjectRole::encode(StateWriter& out) const {
   const auto write_batch = [&](const Batch& batch) {
     out.varint(batch.slot);
     out.bytes(batch.methods);
+    out.bytes(batch.proposal);
+    out.varint(batch.round);
+    out.flag(batch.prepared);
     write_calls(batch.pushes, [&](const Push& push) { out.varint(push.last); });
     write_calls(batch.reads, [&](const Read& read) { out.bytes(read.method); });
   };
-  write_calls(pulls_, [&](const Pull& pull) { out.flag(pull.with_state); });
+  write_calls(pulls_, [&](const Pull& pull) {
+    out.flag(pull.with_state);
+    out.flag(pull.moves_owner);
+  });
   out.varint(other_ ? std::uint64_t{other_->value} + 1 : 0);
   out.flag(calls_timer_runs_);
   out.flag(leader_.has_value());
@@ -202,10 +179,10 @@ void ObjectRole::encode(StateWriter& out) const {
   }
   out.varint(leader_->proposed.size());
   for (const Batch& batch : leader_->proposed) write_batch(batch);
+  out.varint(leader_->full.size());
+  for (const Batch& batch : leader_->full) write_batch(batch);
   write_batch(leader_->next);
   out.varint(leader_->slots_seen ? *leader_->slots_seen + 1 : 0);
-  if (!leader_->next.prepared && !leader_->branch_prepared) return;
-  out.flag(leader_->next.prepared);
   out.flag(leader_->branch_prepared);
 }
 

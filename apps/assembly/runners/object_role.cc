@@ -3,6 +3,8 @@
 // What the role says, and what is decided.
 #include "apps/assembly/runners/object_role.h"
 
+#include <algorithm>
+
 #include "core/base/overloaded.h"
 #include "core/pool/notes.h"
 
@@ -65,7 +67,10 @@ bool ObjectRole::Replica::install(transfer::FetchedState& state) {
 
 ObjectRole::ObjectRole(std::unique_ptr<Role> role, const BackendSpec& spec,
                        std::uint64_t snapshot_after)
-    : ReplicaRunner({.role = std::move(role), .hash = spec.hash, .snapshot_after = snapshot_after},
+    : ReplicaRunner({.role = std::move(role),
+                     .hash = spec.hash,
+                     .snapshot_after = snapshot_after,
+                     .issuer_bytes_max = issuer_bytes_max},
                     spec, 1),
       replica_(std::make_unique<Replica>(spec.initial)),
       branches_({.stale_call = &object_role_notes::stale_call,
@@ -73,28 +78,42 @@ ObjectRole::ObjectRole(std::unique_ptr<Role> role, const BackendSpec& spec,
                  .dropped = &object_role_notes::branch_dropped,
                  .too_large = &object_role_notes::method_too_large}) {
   if (transfers_state()) replica_->marks.emplace();
+  if (spec.members.contains(spec.self)) watch_.emplace(spec.self, spec.members);
   machine().attach(replica_.get());
 }
 
 ObjectRole::ObjectRole(const ObjectRole& other)
     : ReplicaRunner(other),
+      ObservableBackend(other),
       replica_(std::make_unique<Replica>(*other.replica_)),
       branches_(other.branches_),
       leader_(other.leader_),
       other_(other.other_),
       pulls_(other.pulls_),
+      watch_(other.watch_),
+      parts_(other.parts_),
+      is_legacy_(other.is_legacy_),
       starting_(other.starting_),
       calls_timer_runs_(other.calls_timer_runs_) {
   machine().attach(replica_.get());
 }
 
+void ObjectRole::act_as_earlier_release() {
+  is_legacy_ = true;
+  watch_.reset();
+}
+
 void ObjectRole::step(const Input& input, Effects& effects) {
-  if (transfers_state() && step_transfer(input, effects)) return;
-  dispatch(input, effects);
-  const bool starts = std::holds_alternative<Start>(input);
-  // A role that lost decisions in a crash may ask for a state that this replica has already.
-  if (is_behind_own_state() && !starts) restore_role(effects);
-  follow_role(starts, effects);
+  const std::size_t first = effects.size();
+  if (!transfers_state() || !step_transfer(input, effects)) {
+    dispatch(input, effects);
+    const bool starts = std::holds_alternative<Start>(input);
+    // A role that lost decisions in a crash may ask for a state that this replica has already.
+    if (is_behind_own_state() && !starts) restore_role(effects);
+    follow_role(starts, effects);
+    if (starts && watch_) watch_->start(log_state(), effects);
+  }
+  if (!is_legacy_) parts_.split(effects, first);
 }
 
 void ObjectRole::dispatch(const Input& input, Effects& effects) {
@@ -102,17 +121,67 @@ void ObjectRole::dispatch(const Input& input, Effects& effects) {
   const TimerFired* fired = std::get_if<TimerFired>(&input);
   if (fired != nullptr && fired->timer == timer_batch) return propose_batch(effects);
   if (fired != nullptr && fired->timer == timer_calls) return on_calls_timer(effects);
+  if (watch_) {
+    if (fired != nullptr && fired->timer == LeaderWatch::timer) return on_watch_timer(effects);
+    if (const auto* deliver = std::get_if<Deliver>(&input)) return on_deliver(*deliver, effects);
+  }
   starting_ = std::holds_alternative<Start>(input);
   run(input, effects);
   starting_ = false;
 }
 
+/// A malformed heartbeat or part reaches the role, which notes it as a statement of no known type.
+void ObjectRole::on_deliver(const Deliver& deliver, Effects& effects) {
+  if (deliver.type == MemberBeat::type && watch_->on_beat(deliver.issuer, deliver.record)) {
+    parts_.on_heartbeat(deliver.issuer);
+    serve_pulls(effects);
+    return redirect_pulls(effects);
+  }
+  watch_->on_statement();
+  const std::optional<StatementPart> part =
+      deliver.type == StatementPart::type ? decode<StatementPart>(deliver.record) : std::nullopt;
+  if (!part) return run(deliver, effects);
+  if (const std::optional<Bytes> record = parts_.take(deliver.issuer, *part)) {
+    const StatementType type{static_cast<std::uint16_t>(part->record_type)};
+    run(Deliver{deliver.issuer, type, *record}, effects);
+  }
+}
+
+void ObjectRole::on_watch_timer(Effects& effects) {
+  if (can_tag_slots()) watch_->assume_all_upgraded();
+  const LeaderWatch::Action action = watch_->on_tick(log_state(), effects);
+  if (action == LeaderWatch::Action::Campaign) ask(input_lead, {}, effects);
+  if (action != LeaderWatch::Action::Probe || offer_slot(effects)) return;
+  // A role may refuse slots while it recovers those of earlier leaders.
+  if (replica_->slots >= leader_->first) stop_leading(effects);
+}
+
+LeaderWatch::LogState ObjectRole::log_state() const {
+  return {replica_->slots, replica_->commit(),
+          leader_ && (!leader_->proposed.empty() || leader_->has_queued())};
+}
+
+std::optional<PrincipalId> ObjectRole::other_leader() const {
+  if (is_serving()) return std::nullopt;
+  return watch_ ? watch_->leader() : other_;
+}
+
 ReplicaStatus ObjectRole::replica_status() const {
-  return {.leads = leader_.has_value(),
-          .follows = leader_ ? std::nullopt : other_,
-          .term = leader_ ? leader_->term : 0,
-          .committed = replica_->commit(),
-          .last = replica_->log().last()};
+  ReplicaStatus status{.follows = other_leader(),
+                       .committed = replica_->commit(),
+                       .last = replica_->log().last(),
+                       .heartbeat = LeaderWatch::tick};
+  if (!leader_ || status.follows) return status;
+  status.leads = true;
+  status.term = leader_->term;
+  if (!watch_) return status;
+  status.round = watch_->round();
+  status.round_confirmed = watch_->round_confirmed();
+  // Heartbeats prove nothing while an earlier slot is undecided, even one without methods.
+  if (!leader_->proposed.empty()) {
+    status.round_confirmed = std::min(status.round_confirmed, leader_->proposed.front().round);
+  }
+  return status;
 }
 
 std::optional<transfer::KeptState> ObjectRole::current_state() const {
@@ -144,6 +213,7 @@ void ObjectRole::on_leads(Reader in, Effects& effects) {
   leader_->term = in.varint();
   leader_->first = in.varint();
   leader_->next.slot = leader_->first;
+  if (watch_) watch_->on_leads(leader_->term);
   effects.push_back(Note{&object_role_notes::leads, {leader_->term, leader_->first}});
   serve_pulls(effects);
 }
@@ -151,6 +221,7 @@ void ObjectRole::on_leads(Reader in, Effects& effects) {
 void ObjectRole::on_follows(Reader in, Effects& effects) {
   stop_leading(effects);
   other_ = PrincipalId{static_cast<std::uint32_t>(in.varint())};
+  if (watch_) watch_->on_follows(*other_);
   effects.push_back(Note{&object_role_notes::follows, {other_->value}});
   answer_pulls({.kind = OutcomeKind::Preempted, .owner = other_}, effects);
 }
@@ -165,9 +236,10 @@ void ObjectRole::on_decided(Reader in, Effects& effects) {
     return;
   }
   const Batch batch = take_batch(slot, methods, effects);
+  if (watch_) watch_->on_decided(batch.round);
   auto waiting = batch.pushes.begin();
   Reader list{methods};
-  for (std::uint64_t left = list.varint(); left > 0 && list.ok(); --left) {
+  for (std::uint64_t left = skip_to_methods(list); left > 0 && list.ok(); --left) {
     Bytes result = replica_->decide(slot, SharedBytes{list.bytes()}, effects);
     if (waiting == batch.pushes.end() || waiting->last != replica_->commit()) continue;
     const Position position = replica_->log().position_at(replica_->commit());
@@ -181,7 +253,7 @@ void ObjectRole::on_decided(Reader in, Effects& effects) {
         answer_to(read.request, {.position = replica_->log().position_at(replica_->commit()),
                                  .value = replica_->read(read.method)}));
   }
-  if (leader_ && !leader_->next.empty()) expect_batch(effects);
+  if (leader_ && leader_->has_queued()) expect_batch(effects);
   serve_pulls(effects);
 }
 
@@ -195,7 +267,7 @@ ObjectRole::Batch ObjectRole::take_batch(std::uint64_t slot, ByteView methods, E
   if (!leader_->proposed.empty()) {
     Batch batch = std::move(leader_->proposed.front());
     leader_->proposed.pop_front();
-    if (equal(batch.methods, methods)) return batch;
+    if (equal(batch.proposal, methods)) return batch;
     refuse(batch, OutcomeKind::Unknown, effects);
   }
   stop_leading(effects);
@@ -204,12 +276,14 @@ ObjectRole::Batch ObjectRole::take_batch(std::uint64_t slot, ByteView methods, E
 
 void ObjectRole::stop_leading(Effects& effects) {
   if (!leader_) return;
-  if (!leader_->proposed.empty() || !leader_->next.empty()) {
+  if (log_state().has_proposals) {
     effects.push_back(Note{&object_role_notes::lost, {leader_->term}});
   }
   for (const Batch& batch : leader_->proposed) refuse(batch, OutcomeKind::Unknown, effects);
+  for (const Batch& batch : leader_->full) refuse(batch, OutcomeKind::Stale, effects);
   refuse(leader_->next, OutcomeKind::Stale, effects);
   leader_.reset();
+  if (watch_) watch_->on_deposed();
   replica_->give_up();
   branches_.clear();
 }

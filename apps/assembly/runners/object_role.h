@@ -12,12 +12,15 @@
 #include <optional>
 #include <vector>
 
+#include "apps/assembly/runners/leader_watch.h"
 #include "apps/assembly/runners/replica_runner.h"
+#include "apps/assembly/runners/statement_parts.h"
+#include "core/api/managed_object.h"
 #include "plugins/kit/backend/branches.h"
 
 namespace parley {
 
-class ObjectRole final : public ReplicaRunner, public DirectBackend {
+class ObjectRole final : public ReplicaRunner, public DirectBackend, public ObservableBackend {
  public:
   /// `snapshot_after` as RoleSpec's.
   ObjectRole(std::unique_ptr<Role> role, const BackendSpec& spec,
@@ -30,6 +33,13 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend {
   ReplicaStatus replica_status() const override;
   bool takes_calls() const override;
   void step_call(DirectCall call, Effects& effects) override;
+  const Object* committed_state() const override { return watch_ ? &replica_->state() : nullptr; }
+
+  /// Statements that exceed a frame of this size are sent in parts.
+  void limit_frames(std::size_t bytes) { parts_.limit_frames(bytes); }
+  /// Only to replay a trace of release 0.2.0 or earlier, which had no heartbeats, no tags and no
+  /// bounds on slots. Precondition: the machine has not started.
+  void act_as_earlier_release();
 
   // The first inputs and outputs of the role.
   static constexpr PortId input_lead{0};
@@ -45,6 +55,13 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend {
   /// Slots that are under way at a time. What comes meanwhile shares the next one, so that the
   /// more callers there are, the less each of them pays for messages and syncs.
   static constexpr std::size_t proposed_max = 4;
+  /// A slot takes no further push that would make its methods larger than this.
+  static constexpr std::size_t slot_bytes_max = std::size_t{512} << 10;
+  /// Of the methods that wait to be proposed.
+  static constexpr std::size_t queued_bytes_max = std::size_t{32} << 20;
+  /// As RoleSpec's. A dropped statement is not sent again, and a role may have to hold those of
+  /// hundreds of full slots to catch up.
+  static constexpr std::uint64_t issuer_bytes_max = std::uint64_t{512} << 20;
 
  private:
   /// The object as far as it is decided, and what this member proposed after that. Kept with
@@ -98,6 +115,7 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend {
   };
   struct Pull : Waiting {
     bool with_state = false;
+    bool moves_owner = false;
   };
   struct Push : Waiting {
     EntryIndex last = 0;  ///< Of its methods.
@@ -108,7 +126,9 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend {
   /// What one slot is for.
   struct Batch {
     std::uint64_t slot = 0;
-    Bytes methods{};  ///< As they are proposed, without their count.
+    Bytes methods{};  ///< Until they are proposed; without their count and the tag.
+    SharedBytes proposal{};
+    std::uint64_t round = 0;  ///< Of the LeaderWatch, when it was proposed.
     std::uint64_t methods_count = 0;
     std::vector<Push> pushes{};  ///< Ascending.
     std::vector<Read> reads{};   ///< Answered from the state after it.
@@ -124,13 +144,17 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend {
     /// An invoke may have prepared a method of an open branch. The next write ends all of those.
     bool branch_prepared = false;
     std::deque<Batch> proposed{};
-    Batch next{};  ///< Grows until all that came together is there.
+    std::deque<Batch> full{};  ///< Not proposed yet.
+    Batch next{};              ///< Grows until all that came together is there.
     /// If timeouts follow progress: the decided slots at the last firing of the call timer.
     std::optional<std::uint64_t> slots_seen{};
+
+    bool has_queued() const { return !full.empty() || !next.empty(); }
   };
 
   // The role.
   void dispatch(const Input& input, Effects& effects);
+  void on_deliver(const Deliver& deliver, Effects& effects);
   bool hear(const Output& output, Effects& effects) override;
   void on_leads(Reader in, Effects& effects);
   void on_follows(Reader in, Effects& effects);
@@ -138,6 +162,24 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend {
   Batch take_batch(std::uint64_t slot, ByteView methods, Effects& effects);
   void stop_leading(Effects& effects);
   static void refuse(const Batch& batch, OutcomeKind kind, Effects& effects);
+
+  // Failure detection.
+  void on_watch_timer(Effects& effects);
+  LeaderWatch::LogState log_state() const;
+  /// Whether this member leads and is not stalled.
+  bool is_serving() const { return leader_ && !(watch_ && watch_->is_stalled()); }
+  /// The member to which calls go, unless this one serves them.
+  std::optional<PrincipalId> other_leader() const;
+
+  // Slots (object_slots.cc).
+  void add_to_batch(RequestId request, Branches::Pushed& pushed, Effects& effects);
+  bool make_room_for(const std::vector<SharedBytes>& methods);
+  static void expect_batch(Effects& effects);
+  void propose_batch(Effects& effects);
+  bool offer_slot(Effects& effects);
+  bool can_tag_slots() const;
+  /// Reads a slot's count and its tag, if it has one. Returns how many methods follow.
+  static std::uint64_t skip_to_methods(Reader& list);
 
   // State transfer.
   TransferMarks& transfer_marks() override { return replica_->marks.value(); }
@@ -150,11 +192,9 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend {
   void on_pull(const Submit& submit, Effects& effects);
   void on_invoke(const Submit& submit, Effects& effects);
   void on_push(const Submit& submit, Effects& effects);
-  void add_to_batch(RequestId request, Branches::Pushed& pushed, Effects& effects);
-  static void expect_batch(Effects& effects);
-  void propose_batch(Effects& effects);
   void open_branch(const Pull& pull, Effects& effects);
   void serve_pulls(Effects& effects);
+  void redirect_pulls(Effects& effects);
   void answer_pulls(const Outcome& outcome, Effects& effects);
   void expect_calls(Effects& effects);
   void on_calls_timer(Effects& effects);
@@ -164,7 +204,10 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend {
   std::optional<Leader> leader_{};      ///< This member leads.
   std::optional<PrincipalId> other_{};  ///< Who else does.
   std::vector<Pull> pulls_{};
-  bool starting_ = false;  ///< Whatever the role tells may be of an earlier life.
+  std::optional<LeaderWatch> watch_{};  ///< Only on a member.
+  StatementParts parts_{};
+  bool is_legacy_ = false;  ///< See act_as_earlier_release.
+  bool starting_ = false;   ///< Whatever the role tells may be of an earlier life.
   bool calls_timer_runs_ = false;
 };
 

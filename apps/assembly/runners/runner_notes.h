@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The notes of state transfer, and of the replicas and clients of a Byzantine backend.
+// The notes of state transfer, and of the runners of crash-tolerant and Byzantine backends.
 #pragma once
 
 #include "core/api/note.h"
@@ -25,6 +25,24 @@ inline constexpr NoteDeclaration transfer_installed{
     "transfer_installed", "This replica installed a state that it fetched from its peers.", "slot"};
 inline constexpr NoteDeclaration transfer_unusable{
     "transfer_unusable", "The object could not restore an attested state.", "slot"};
+
+inline constexpr NoteDeclaration watch_started{
+    "object_role_watch_started", "This member began to exchange heartbeats.", "members"};
+inline constexpr NoteDeclaration campaign{
+    "object_role_campaign", "The failure detector asked this member's role to lead.", "number"};
+inline constexpr NoteDeclaration stalled{
+    "object_role_stalled", "This leader lost its quorum, or its role stopped deciding slots.",
+    "term slot"};
+inline constexpr NoteDeclaration queue_full{
+    "object_role_queue_full", "A push was refused because too many bytes wait for a slot.",
+    "slots"};
+inline constexpr NoteDeclaration statement_split{
+    "object_role_statement_split", "A statement exceeded one frame, and was sent in parts.",
+    "type bytes"};
+
+inline constexpr const NoteDeclaration* crash_tolerant[] = {
+    &watch_started, &campaign, &stalled, &queue_full, &statement_split,
+};
 
 inline constexpr NoteDeclaration view{"byzantine_view", "The role reported a new view.",
                                       "number leader"};

@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 
+#include "apps/assembly/runners/runner_notes.h"
 #include "apps/lab/assumed_evidence.h"
 #include "apps/lab/conformance/effect_text.h"
 #include "apps/lab/conformance/equal_states.h"
@@ -152,6 +153,7 @@ class Rehearsal {
     // Those of the engine that runs roles.
     for (const NoteDeclaration* note : program_notes::all) notes_.insert(note->name);
     for (const NoteDeclaration* note : object_role_notes::all) notes_.insert(note->name);
+    for (const NoteDeclaration* note : runner_notes::crash_tolerant) notes_.insert(note->name);
     for (std::uint32_t i = 0; i < members_count; ++i) members_[i].self = PrincipalId{i};
   }
 

@@ -4,10 +4,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/assembly/runners/object_role.h"
+#include "apps/assembly/runners/runner_notes.h"
 #include "apps/lab/replay/recorded_components.h"
 #include "apps/text/quantity.h"
 #include "apps/trace/settings.h"
 #include "core/base/overloaded.h"
+#include "core/objects/engine.h"
 
 namespace parley {
 namespace {
@@ -69,6 +72,21 @@ bool fits(const Tables& tables, const Node& node, const NodeInput& input) {
     if (tables.instance(instance) == nullptr && !is_kernels) return false;
   }
   return true;
+}
+
+/// A program backend that started without heartbeats was recorded by release 0.2.0 or earlier.
+void match_recorded_runners(Node& node, const TraceEvent& boot) {
+  for (const InstanceRoute& route : node.tables().instances) {
+    const auto* engine = dynamic_cast<const ObjectEngine*>(node.machine(route.id));
+    const auto* runner =
+        engine == nullptr ? nullptr : dynamic_cast<const ObjectRole*>(&engine->backend());
+    const bool had_heartbeats = std::ranges::any_of(boot.notes, [&](const NamedNote& note) {
+      return note.instance == route.id && note.name == runner_notes::watch_started.name;
+    });
+    // The replay owns the node, which has not started yet.
+    if (runner != nullptr && !had_heartbeats)
+      const_cast<ObjectRole*>(runner)->act_as_earlier_release();
+  }
 }
 
 }  // namespace
@@ -210,6 +228,7 @@ Result<bool> ReplayedLife::look() {
     // A trace of release 0.1.0 has no settings.
     bool& legacy = boot->legacy_dissemination;
     if (!with_settings({}, header().settings, &legacy)) legacy = true;
+    match_recorded_runners(node_, event_);
   }
   if (Reload* reload = std::get_if<Reload>(&*input_)) {
     if (!resolve_) return unfit_trace(step, "it is a reload, which this command cannot replay");

@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What the runner gives to every crash-tolerant program: failover, bounds and exact slots.
+#include <gtest/gtest.h>
+
+#include <fstream>
+#include <set>
+
+#include "apps/assembly/runners/object_role.h"
+#include "apps/lab/conformance/hand_caller.h"
+#include "apps/lab/conformance/stand_in_hash.h"
+#include "apps/lang/mommie/compile.h"
+#include "apps/lang/mommie/interpreted_backend.h"
+#include "core/objects/session_object.h"
+#include "tests/fixtures/counter_object.h"
+#include "tests/support/directories.h"
+
+namespace parley::program_backend_test {
+namespace {
+
+constexpr const char* paxos = "/apps/examples/multi_paxos/multi_paxos.mommie";
+constexpr const char* raft = "/tests/sim/raft.mommie";
+constexpr PrincipalId r0{0};
+constexpr PrincipalId r1{1};
+constexpr PrincipalId r2{2};
+constexpr std::size_t frame_bytes = std::size_t{3} << 19;
+
+using Packet = MachineNetwork::Message;
+
+mommie::Program program_at(const char* path) {
+  std::ifstream file{source_root() + path};
+  const SourceText source{path, {std::istreambuf_iterator<char>{file}, {}}};
+  Diagnostics diagnostics;
+  return std::move(mommie::compile(source, diagnostics).analysis.program);
+}
+
+/// Counts every method but `get`, so that a write may have any size.
+class PaddedCounter final : public parley::testing::CounterObject {
+ public:
+  Bytes apply(ByteView method) override {
+    return CounterObject::apply(reads_only(method) ? method : view_of("add"));
+  }
+  bool reads_only(ByteView method) const override { return text_of(method) == "get"; }
+  std::unique_ptr<Object> clone() const override { return std::make_unique<PaddedCounter>(*this); }
+};
+
+class Replicas {
+ public:
+  /// `older`: the members that act as release 0.2.0.
+  explicit Replicas(const char* path, PrincipalSet older = {}, Config config = {})
+      : backend_(program_at(path)), older_(std::move(older)), config_(std::move(config)) {}
+
+  void deliver() {
+    for (network.deliver_all(0); network.in_flight() > 0; network.deliver_all(0)) {
+      EXPECT_LE(network.message(0).record.size(), frame_bytes);
+      loses&& loses(network.message(0)) ? network.lose(0) : network.deliver(0);
+    }
+  }
+  void run_ticks(int ticks) {
+    for (int tick = 0; tick < ticks; ++tick) {
+      for (const PrincipalId member : {r0, r1, r2}) {
+        if (!network.up(member)) continue;
+        network.fire_all_timers(member);
+        network.repeat_publications(member);
+        deliver();
+      }
+    }
+    EXPECT_EQ(network.disagreement(), "");
+  }
+  /// Pulls, invokes and pushes, and delivers nothing.
+  RequestId push(PrincipalId at, std::string_view method) {
+    const auto submit = [&](PortId port, const Bytes& value) {
+      const RequestId request = network.new_request();
+      network.submit(at, request, port, value);
+      return request;
+    };
+    const Branch branch = outcome(submit(port_pull, encode_call(PullCall{}))).value().branch;
+    submit(port_invoke, encode_call(InvokeCall{branch, plain_method(view_of(method)), false}));
+    return submit(port_push, encode_call(PushCall{branch}));
+  }
+  std::optional<Outcome> outcome(RequestId request) {
+    const auto reply = network.replies().find(request);
+    return reply == network.replies().end() ? std::nullopt : decode_outcome(reply->second);
+  }
+  /// Makes the member the leader if it is not.
+  std::string call(PrincipalId at, std::string_view method) {
+    HandCaller caller{network, at, [this](MachineNetwork&) { deliver(); }};
+    const std::optional<Outcome> pushed = caller.run(plain_method(view_of(method)));
+    return is_ok(pushed) ? std::string{text_of(pushed->value)} : "failed";
+  }
+  const ObjectRole& runner(PrincipalId member) const {
+    return dynamic_cast<const ObjectRole&>(network.machine(member));
+  }
+  ReplicaStatus status(PrincipalId member) const { return runner(member).replica_status(); }
+  /// The member whose status would make it ready.
+  std::optional<PrincipalId> leader() const {
+    for (const PrincipalId member : {r0, r1, r2}) {
+      const ReplicaStatus own = network.up(member) ? status(member) : ReplicaStatus{};
+      if (own.round_confirmed > 0 && own.round < own.round_confirmed + 8) return member;
+    }
+    return std::nullopt;
+  }
+  void isolate(PrincipalId member) {
+    loses = [member](const Packet& packet) { return packet.from == member || packet.to == member; };
+  }
+
+ private:
+  std::unique_ptr<Machine> make(PrincipalId self) const {
+    std::unique_ptr<Machine> machine = backend_.create({.initial = initial_,
+                                                        .config = config_,
+                                                        .hash = stand_in_hash,
+                                                        .self = self,
+                                                        .members = {r0, r1, r2},
+                                                        .role_backend = &serve_object});
+    auto& made = dynamic_cast<ObjectRole&>(*machine);
+    made.limit_frames(frame_bytes);
+    if (older_.contains(self)) made.act_as_earlier_release();
+    return machine;
+  }
+
+  SessionObject initial_{std::make_unique<PaddedCounter>()};
+  mommie::InterpretedBackend backend_;
+  PrincipalSet older_;
+  Config config_;
+
+ public:
+  std::function<bool(const Packet&)> loses{};
+  MachineNetwork network{[this](PrincipalId self) { return make(self); }, 3};
+};
+
+class ProgramBackendTest : public ::testing::TestWithParam<const char*> {
+ protected:
+  void SetUp() override {
+    replicas_.run_ticks(10);
+    ASSERT_EQ(replicas_.leader(), r0);
+    ASSERT_EQ(replicas_.call(r0, "add"), "1");
+  }
+
+  Replicas replicas_{GetParam()};
+  const std::string large_ = std::string(400'000, 'x');
+};
+
+TEST_P(ProgramBackendTest, ADeadLeaderIsReplacedWithoutACallAndCatchesUpWithoutOne) {
+  replicas_.network.crash(r0);
+  replicas_.run_ticks(20);
+  const PrincipalId next = replicas_.leader().value();
+  EXPECT_EQ(replicas_.call(next, "add"), "2");
+  replicas_.network.restart(r0);
+  replicas_.run_ticks(10);
+  EXPECT_EQ(replicas_.status(r0).follows, next);
+  const std::unique_ptr<Object> state = replicas_.runner(r0).committed_state()->clone();
+  EXPECT_EQ(text_of(state->apply(plain_method(view_of("get")))), "2");
+}
+
+TEST_P(ProgramBackendTest, AnIdleClusterDecidesNoSlots) {
+  replicas_.run_ticks(10);
+  std::set<std::uint64_t> slots;
+  replicas_.loses = [&](const Packet& packet) {
+    if (packet.type == MemberBeat::type && packet.from == r0) {
+      slots.insert(decode<MemberBeat>(packet.record).value().slots);
+    }
+    return false;
+  };
+  replicas_.run_ticks(100);
+  EXPECT_EQ(slots.size(), 1U);
+  EXPECT_EQ(replicas_.leader(), r0);
+}
+
+TEST_P(ProgramBackendTest, AMemberThatIsCutOffDoesNotDeposeTheLeader) {
+  const std::uint64_t term = replicas_.status(r0).term;
+  replicas_.isolate(r2);
+  replicas_.run_ticks(40);
+  replicas_.loses = [](const Packet& packet) { return packet.from == r0 && packet.to == r2; };
+  replicas_.run_ticks(40);
+  replicas_.loses = {};
+  replicas_.run_ticks(10);
+  EXPECT_EQ(replicas_.status(r0).term, term);
+}
+
+TEST_P(ProgramBackendTest, ALeaderThatOnlySendsHeartbeatsIsNotReadyAndIsReplaced) {
+  replicas_.loses = [](const Packet& packet) {
+    return packet.from == r0 && packet.type != MemberBeat::type;
+  };
+  replicas_.push(r0, "get");
+  replicas_.run_ticks(12);
+  EXPECT_EQ(replicas_.leader(), std::nullopt);
+  replicas_.run_ticks(60);
+  EXPECT_EQ(replicas_.call(replicas_.leader().value(), "add"), "2");
+}
+
+TEST_P(ProgramBackendTest, ABurstIsSpreadOverSlotsAndRecoveredInParts) {
+  replicas_.network.crash(r2);
+  for (int i = 0; i < 8; ++i) replicas_.push(r0, large_);
+  const RequestId last = replicas_.push(r0, large_);
+  replicas_.deliver();
+  EXPECT_EQ(replicas_.outcome(last).value().position.version, 1U) << "it is first in its slot";
+  replicas_.network.crash(r0);
+  replicas_.network.restart(r2);
+  std::size_t parts = 0;
+  replicas_.loses = [&](const Packet& packet) {
+    return packet.type == StatementPart::type && ++parts == 2;
+  };
+  replicas_.call(r2, "get");  // The member that lacks the burst runs for leader.
+  replicas_.run_ticks(60);
+  EXPECT_GT(parts, 3U);
+  EXPECT_EQ(replicas_.call(replicas_.leader().value(), "get"), "10");
+}
+
+TEST_P(ProgramBackendTest, AMemberServesAmongOlderOnesWithTheSamePositions) {
+  Replicas mixed{GetParam(), {r0, r1}};
+  EXPECT_EQ(mixed.call(r0, "add"), "1");
+  mixed.run_ticks(60);
+  ASSERT_EQ(mixed.leader(), r2);
+  EXPECT_EQ(mixed.call(r2, "get"), "1");
+  EXPECT_EQ(mixed.call(r2, "add"), "2");
+  mixed.run_ticks(10);
+  EXPECT_EQ(mixed.status(r0).committed, mixed.status(r2).committed);
+}
+
+INSTANTIATE_TEST_SUITE_P(Programs, ProgramBackendTest,
+                         ::testing::Values(paxos, raft,
+                                           "/tests/fixtures/release_0_1_0/multi_paxos.mommie"));
+
+TEST(ProgramSlotsTest, TheQueueOfALeaderIsBounded) {
+  Replicas replicas{paxos};
+  replicas.run_ticks(10);
+  const std::string method(1'000'000, 'x');
+  for (std::size_t i = 0; i < ObjectRole::queued_bytes_max / method.size(); ++i) {
+    ASSERT_EQ(replicas.outcome(replicas.push(r0, method)), std::nullopt);
+  }
+  EXPECT_TRUE(is_stale(replicas.outcome(replicas.push(r0, method))));
+}
+
+TEST(ProgramSlotsTest, ARoleMayLimitItsSlotsInFlight) {
+  Replicas replicas{raft, {}, Config{{{"WINDOW", std::int64_t{1}}}}};
+  replicas.run_ticks(10);
+  replicas.push(r0, "add");
+  replicas.network.deliver_all(0);
+  const RequestId second = replicas.push(r0, "add");
+  replicas.deliver();
+  EXPECT_EQ(text_of(replicas.outcome(second).value().value), "2");
+}
+
+/// The new leader r1 commits the method and a write. Then r0 proposes the same method, and learns
+/// what was decided in its slot without any statement that deposes it.
+bool deposed_leader_answers(std::string_view method, const PrincipalSet& older) {
+  constexpr StatementType prepare{1};
+  constexpr StatementType accept{3};
+  Replicas replicas{paxos, older};
+  EXPECT_EQ(replicas.call(r0, "add"), "1");
+  replicas.isolate(r0);
+  EXPECT_NE(replicas.call(r1, method), "failed");
+  EXPECT_NE(replicas.call(r1, "add"), "failed");
+  const RequestId request = replicas.push(r0, method);
+  replicas.deliver();
+  replicas.loses = [&](const Packet& packet) {
+    return packet.type == prepare || packet.type == accept;
+  };
+  replicas.network.repeat_publications(r1);
+  replicas.deliver();
+  return replicas.outcome(request).value().kind == OutcomeKind::Ok;
+}
+
+TEST(ProgramSlotsTest, ADeposedLeaderDoesNotTakeEqualMethodsForItsOwn) {
+  for (const char* method : {"get", "add"}) {
+    EXPECT_TRUE(deposed_leader_answers(method, {r0, r1, r2})) << "the bug of release 0.2.0";
+    EXPECT_FALSE(deposed_leader_answers(method, {}));
+    EXPECT_FALSE(deposed_leader_answers(method, {r1}));
+    EXPECT_FALSE(deposed_leader_answers(method, {r2}));
+  }
+}
+
+TEST(ProgramSlotsTest, MalformedHeartbeatsAndPartsChangeNothing) {
+  Replicas replicas{paxos};
+  replicas.run_ticks(10);
+  const StatementPart wrong{.checksum = 1, .count = 1, .bytes = SharedBytes{view_of("part")}};
+  EXPECT_EQ(StatementParts{}.take(r1, wrong), std::nullopt);
+  for (const auto& [type, record] : {std::pair{StatementPart::type, encode(wrong)},
+                                     std::pair{MemberBeat::type, encode(MemberBeat{.term = 99})}}) {
+    for (std::size_t size = 0; size < record.size(); ++size) {
+      replicas.network.inject(r1, r2, type, record.view().first(size));
+      ASSERT_EQ(replicas.network.last_effects().size(), 1U);
+      EXPECT_STREQ(std::get<Note>(replicas.network.last_effects()[0]).declaration->name,
+                   "program_malformed");
+    }
+  }
+  EXPECT_EQ(replicas.status(r2).follows, r0);
+}
+
+}  // namespace
+}  // namespace parley::program_backend_test
