@@ -62,7 +62,7 @@ parley_add_library(parley_lab lab PURE
 # Each suite has its own numbers of members, seeds and steps, and is compiled alone.
 parley_glob(suites lab/conformance/*.cc)
 set_source_files_properties(${suites} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" lab/conformance lab/conformance/disk)
+parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" lab/conformance lab/conformance/disk lab/matrix)
 
 # Files that the command carries as strings: the templates of `parley plugins new`, and what
 # `parley explain` prints.

@@ -118,7 +118,7 @@ class Simulator {
   }
   /// As `drawn`, and also draws the behaviours of Byzantine nodes.
   Plan plan_of_run(const Plan& plan, std::uint64_t seed) const;
-  /// Faults and behaviours of the plan that are not injected, and why.
+  /// Faults, behaviours and Redis scenarios of the plan that no run has, and why.
   std::vector<std::string> left_out(const Plan& plan) const;
 
  private:

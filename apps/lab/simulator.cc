@@ -260,6 +260,10 @@ Plan Simulator::plan_of_run(const Plan& plan, std::uint64_t seed) const {
 
 std::vector<std::string> Simulator::left_out(const Plan& plan) const {
   std::vector<std::string> reasons = targets_->left_out(plan);
+  for (const WorkloadPlan& workload : plan.workloads) {
+    std::ranges::move(resp::RedisWorkload::skipped(workload, *tables_),
+                      std::back_inserter(reasons));
+  }
   const bool crashes =
       std::any_of(plan.faults.begin(), plan.faults.end(),
                   [](const FaultPlan& fault) { return fault.fault == FaultClass::CrashRestart; });

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The scenarios that need only strings, and so run on every backend.
+// The scenarios that need only strings.
 #include <algorithm>
 #include <set>
 
@@ -150,9 +150,11 @@ std::vector<Words> in_some_form(RedisWorkload& workload, Words command) {
   Words prefix;
   const std::uint64_t form = workload.below(8);
   if (form == 0) return {{"MULTI"}, std::move(command), {"EXEC"}};
-  if (form == 1) prefix = {"EVAL", "return redis.call(unpack(ARGV))", "0"};
+  if (form == 1 && workload.has(Capability::Scripts))
+    prefix = {"EVAL", "return redis.call(unpack(ARGV))", "0"};
   if (form == 2) prefix = {"PARLEY.CALL", workload.object_name()};
-  if (form == 3) prefix = {"PARLEY.CALL", "ID", workload.unique("c"), "1", workload.object_name()};
+  if (form == 3 && workload.has(Capability::RequestIds))
+    prefix = {"PARLEY.CALL", "ID", workload.unique("c"), "1", workload.object_name()};
   command.insert(command.begin(), prefix.begin(), prefix.end());
   return {std::move(command)};
 }

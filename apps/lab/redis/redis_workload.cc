@@ -54,6 +54,23 @@ Result<std::size_t> RedisWorkload::object_of(const WorkloadPlan& workload, const
                    (name.empty() ? "none" : "'" + name + "'")};
 }
 
+std::vector<std::string> RedisWorkload::skipped(const WorkloadPlan& workload,
+                                                const Tables& tables) {
+  std::vector<std::string> lines;
+  const Result<std::size_t> position = object_of(workload, tables);
+  if (workload.asking != Asking::Redis || !position) return lines;
+  const Capabilities capabilities{tables, tables.deployment.objects[*position]};
+  const auto add = [&](const std::string& what, Capability needed) {
+    if (!capabilities.has(needed))
+      lines.push_back("redis: skipped " + what + ": " + capabilities.refusal(needed));
+  };
+  for (const NamedScenario& scenario : all_scenarios)
+    add(std::string{"the scenario "} + scenario.name, scenario.needs);
+  add("EVAL", Capability::Scripts);
+  add("PARLEY.CALL ID", Capability::RequestIds);
+  return lines;
+}
+
 std::uint64_t RedisWorkload::quota_of(std::uint64_t seed) {
   return Prng{seed ^ 0x71756F7461}.below(4) == 0 ? small_quota : ample_quota;
 }
@@ -73,7 +90,10 @@ RedisWorkload::RedisWorkload(World& world, SimulatedHosts& hosts, const Tables& 
 
 /// Each run has its own mix and number of scenarios.
 void RedisWorkload::begin(const Plan& plan) {
-  std::vector<Scenario> mix = all_scenarios();
+  std::vector<Scenario> mix;
+  for (const NamedScenario& scenario : all_scenarios) {
+    if (has(scenario.needs)) mix.push_back(scenario.run);
+  }
   const std::size_t kept = 1 + below(mix.size());
   while (mix.size() > kept) mix.erase(mix.begin() + static_cast<std::ptrdiff_t>(below(mix.size())));
   const Duration healed = plan.tick * plan.hurt_ticks;
@@ -181,9 +201,8 @@ void RedisWorkload::read_audits() {
   }
   send(reads, [this](const Exchange& exchange) {
     for (const FlatReply& reply : exchange.replies) {
-      if (reply.is_cluster_failure()) return;
-      // Any other error means that the backend does not have the command.
-      if (reply.succeeded()) audits_.front().second(reply);
+      if (!reply.succeeded()) return;
+      audits_.front().second(reply);
       audits_.pop_front();
     }
     if (!audits_.empty()) read_audits();

@@ -13,6 +13,7 @@
 #include "apps/lab/plan.h"
 #include "apps/lab/redis/simulated_client.h"
 #include "apps/lab/world/simulated_hosts.h"
+#include "apps/service/capabilities.h"
 #include "core/base/result.h"
 
 namespace parley::resp {
@@ -36,6 +37,8 @@ class RedisWorkload {
 
   /// The position of the object that the workload uses, or why there is none.
   static Result<std::size_t> object_of(const WorkloadPlan& workload, const Tables& tables);
+  /// One line for each scenario or form of command that the backend lacks a capability for.
+  static std::vector<std::string> skipped(const WorkloadPlan& workload, const Tables& tables);
   /// What the nodes of that run offer: in some runs so little that the store fills up.
   static std::uint64_t quota_of(std::uint64_t seed);
 
@@ -57,6 +60,7 @@ class RedisWorkload {
   Duration now() const { return world_.now(); }
   SimulatedHosts& hosts() { return hosts_; }
   const std::string& object_name() const { return object_.name; }
+  bool has(Capability capability) const { return capabilities_.has(capability); }
   Duration request_timeout() const;
   Duration clock_skew_max() const;
   std::uint64_t quota() const { return quota_; }
@@ -90,6 +94,7 @@ class RedisWorkload {
   const WorkloadPlan& plan_;
   std::size_t position_;
   const ObjectEntry& object_ = tables_.deployment.objects[position_];
+  Capabilities capabilities_{tables_, object_};
   std::uint64_t quota_;
   Prng prng_;
   std::map<PrincipalId, SimulatedPort> ports_;

@@ -28,13 +28,24 @@ void run_signal(RedisWorkload& workload);
 /// A subscriber gets committed messages in their order, and none from before its subscription.
 void run_subscriber(RedisWorkload& workload);
 
-inline std::vector<Scenario> all_scenarios() {
-  return {run_pipeline, run_optimistic_updates, run_lock, run_large_writes, run_workers,
-          run_signal,   run_subscriber};
-}
+struct NamedScenario {
+  const char* name;
+  Scenario run;
+  Capability needs;
+};
 
-/// The command in a form that is drawn at random: as it is, in a script, in a transaction, or by
-/// PARLEY.CALL. The last reply has the command's own texts.
+inline constexpr auto all_scenarios = std::to_array<NamedScenario>({
+    {"pipeline", run_pipeline, Capability::Log},
+    {"optimistic_updates", run_optimistic_updates, Capability::Log},
+    {"lock", run_lock, Capability::Log},
+    {"large_writes", run_large_writes, Capability::WholeState},
+    {"workers", run_workers, Capability::Events},
+    {"signal", run_signal, Capability::Events},
+    {"subscriber", run_subscriber, Capability::Events},
+});
+
+/// The command in a random form that the backend supports: as it is, in a script, in a transaction,
+/// or by PARLEY.CALL. The last reply has the command's own texts.
 std::vector<Words> in_some_form(RedisWorkload& workload, Words command);
 
 inline std::string milliseconds_text(Duration time) {

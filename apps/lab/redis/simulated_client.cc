@@ -3,37 +3,9 @@
 
 #include <utility>
 
-#include "apps/kv/command_words.h"
 #include "apps/lab/redis/redis_workload.h"
 
 namespace parley::resp {
-namespace {
-
-/// Takes one reply from the front of `bytes`. A session writes only whole replies.
-FlatReply take_flat_reply(std::string_view& bytes) {
-  FlatReply reply;
-  for (std::int64_t missing = 1; missing > 0; --missing) {
-    const std::size_t end = bytes.find("\r\n");
-    PARLEY_ASSERT(end != std::string_view::npos && end > 0);
-    const char type = bytes.front();
-    const std::string_view line = bytes.substr(1, end - 1);
-    bytes.remove_prefix(end + 2);
-    const std::int64_t size = type == '*' || type == '$' ? integer_of(line).value_or(0) : 0;
-    if (reply.type == 0) reply.type = size < 0 ? '_' : type;
-    if (size < 0) continue;
-    if (type == '*') {
-      missing += size;
-    } else if (type == '$') {
-      reply.texts.emplace_back(bytes.substr(0, static_cast<std::size_t>(size)));
-      bytes = bytes.substr(reply.texts.back().size() + 2);
-    } else {
-      reply.texts.emplace_back(line);
-    }
-  }
-  return reply;
-}
-
-}  // namespace
 
 void SimulatedClient::connect(SimulatedPort& port) {
   is_open_ = true;
@@ -47,13 +19,8 @@ void SimulatedClient::send(const std::vector<Words>& commands, Duration timeout,
   answered_ = 0;
   done_ = std::move(done);
   workload_.on_exchange_begun();
-  std::string bytes;
-  for (const Words& words : commands) {
-    append_array_header(bytes, words.size());
-    for (const std::string& word : words) append_reply(bytes, {word}, Protocol::Resp2);
-  }
   const std::shared_ptr<SimulatedLink> link = link_.lock();
-  if (link != nullptr) link->write(bytes);
+  if (link != nullptr) link->write(encode_pipeline(commands));
   workload_.hosts().schedule(link == nullptr ? Duration{} : timeout, [this, number = ++exchanges_] {
     if (number == exchanges_ && is_waiting()) close();
   });
@@ -63,7 +30,9 @@ void SimulatedClient::receive(const std::string& bytes) {
   if (!is_open_) return;
   if (bytes.empty()) return close();
   for (std::string_view rest = bytes; !rest.empty();) {
-    FlatReply reply = take_flat_reply(rest);
+    std::optional<FlatReply> taken = take_flat_reply(rest);
+    PARLEY_ASSERT(taken && "a session writes only whole replies");
+    FlatReply& reply = *taken;
     if (reply.type == '*' && (reply.text() == "message" || reply.text() == "pmessage")) {
       messages_.push_back(reply.texts.back());
       continue;

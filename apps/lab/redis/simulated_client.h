@@ -4,28 +4,12 @@
 // in RESP2, and closes the connection if they take longer than its timeout.
 #pragma once
 
+#include "apps/lab/redis/flat_reply.h"
 #include "apps/lab/redis/simulated_port.h"
 
 namespace parley::resp {
 
 class RedisWorkload;
-
-/// A reply without its nesting.
-struct FlatReply {
-  char type = 0;  ///< Its first byte in RESP, or '_' for nil. 0: no reply came.
-  Words texts{};  ///< Of the reply itself, or of all its items. Nil has none.
-
-  std::string_view text() const { return texts.empty() ? std::string_view{} : texts.front(); }
-  bool is_error(std::string_view code = {}) const {
-    return type == '-' && text().starts_with(code);
-  }
-  bool succeeded() const { return type != 0 && type != '-'; }
-  bool is_unknown() const { return type == 0 || is_error("UNKNOWN"); }
-  /// The command failed for a reason that Redis does not have.
-  bool is_cluster_failure() const {
-    return is_unknown() || is_error("CLUSTERDOWN") || is_error("TRYAGAIN");
-  }
-};
 
 /// A pipeline and what became of it, in the world's time.
 struct Exchange {

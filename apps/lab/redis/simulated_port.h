@@ -64,6 +64,7 @@ class SimulatedPort final : public ClientServices {
 
   std::shared_ptr<SimulatedLink> accept(SimulatedLink::Output output);
   void on_crashed();
+  void set_limits(const RequestLimits& limits) { facts_.limits = limits; }
 
   PortStatus status() override { return {}; }
   void count_command(bool /*own*/, std::size_t /*index*/) override {}

@@ -13,6 +13,7 @@
 
 #include "apps/host/keys/system_entropy.h"
 #include "apps/lab/conformance/conformance.h"
+#include "apps/parley/matrix/suite_report.h"
 #include "apps/parley/plugins/child.h"
 #include "apps/startup/exit_codes.h"
 #include "apps/text/json_writer.h"
@@ -27,6 +28,7 @@ namespace {
 constexpr const char* rule_static = "the file is a plugin that this Parley may load";
 constexpr const char* rule_load = "the plugin loads and agrees with its note";
 constexpr const char* rule_ends = "the plugin's process ends by itself";
+constexpr const char* rule_deploys = "the file can be deployed as the backend of a key-value store";
 
 /// The child's report: findings one after the other, each `1 passed rule detail`, and last
 /// `0 nonce`. Between them, `2 rule` announces the rule that runs next. A plugin that ends the
@@ -89,10 +91,11 @@ std::string how_it_ended(const ChildReport& child, bool complete) {
   return complete ? "" : "ended before its suite did";
 }
 
-Findings validate_file(const PluginFile& file, std::chrono::seconds time_limit) {
+Findings validate_file(const PluginFile& file, const ValidationOptions& options) {
   Findings findings;
   const std::string reason = file.usable() ? "" : PluginRefusal{file.path, *file.refusal}.reason();
   if (!expect(findings, rule_static, file.usable(), reason)) return findings;
+  if (!options.suite.scenarios.empty()) return findings;
   const Result<Bytes> nonce = system_entropy(16);
   if (!nonce) {
     expect(findings, rule_ends, false, nonce.error().message);
@@ -101,7 +104,7 @@ Findings validate_file(const PluginFile& file, std::chrono::seconds time_limit) 
 
   const std::string word = to_hex(*nonce);
   const ChildReport child =
-      run_self({"plugins", "validate", "--child", word, file.path.string()}, time_limit);
+      run_self({"plugins", "validate", "--child", word, file.path.string()}, options.time_limit);
   ChildFindings read = read_findings(child.output, word);
   std::move(read.findings.begin(), read.findings.end(), std::back_inserter(findings));
   std::string how = how_it_ended(child, read.complete);
@@ -134,9 +137,10 @@ void print_tap(const PluginFile& file, const Findings& findings, std::size_t& nu
   std::fflush(stdout);
 }
 
-void write_report(JsonWriter& json, const PluginFile& file, const Findings& findings) {
+void write_report(JsonWriter& json, const PluginFile& file, const Findings& findings,
+                  const matrix::Cells& cells) {
   json.begin_object().key("file").text(file.path.string());
-  json.key("valid").boolean(all_passed(findings));
+  json.key("valid").boolean(all_passed(findings) && matrix::all_pass(cells));
   if (file.facts) {
     json.key("kind").text(kind_words(file.facts->kind)).key("name").text(file.facts->name);
   }
@@ -145,7 +149,20 @@ void write_report(JsonWriter& json, const PluginFile& file, const Findings& find
     json.begin_object().key("rule").text(finding.rule).key("passed").boolean(finding.passed);
     json.key("detail").text(finding.detail).end_object();
   }
-  json.end_array().end_object();
+  json.end_array();
+  matrix::write_cells(json, cells);
+  json.end_object();
+}
+
+/// Runs the cluster scenarios if the options or the kind of the file call for them.
+matrix::Cells validate_in_cluster(const PluginFile& file, const ValidationOptions& options,
+                                  Findings& findings) {
+  const bool is_source = matrix::is_source(file.path);
+  if (!is_source && (options.suite.cluster.empty() || !file.usable())) return {};
+  const Result<matrix::Cells> cells =
+      matrix::run_suite(file.path, options.suite, options.time_limit);
+  expect(findings, rule_deploys, cells.ok(), cells ? "" : cells.error().message);
+  return cells ? *cells : matrix::Cells{};
 }
 
 }  // namespace
@@ -158,12 +175,17 @@ int validate_plugins(const ValidationOptions& options) {
   if (!options.json) fmt::print("TAP version 13\n");
   for (const std::filesystem::path& path : options.files) {
     const PluginFile file = scan_plugin(path);
-    const Findings findings = validate_file(file, options.time_limit);
-    valid = valid && all_passed(findings);
+    Findings findings = matrix::is_source(file.path) ? Findings{} : validate_file(file, options);
+    const matrix::Cells cells = validate_in_cluster(file, options, findings);
+    valid = valid && all_passed(findings) && matrix::all_pass(cells);
     if (options.json) {
-      write_report(reports, file, findings);
+      write_report(reports, file, findings, cells);
     } else {
       print_tap(file, findings, number);
+      matrix::print_cells(cells, number);
+      if (options.suite.cluster.empty() && file.facts && file.facts->kind == PARLEY_KIND_BACKEND) {
+        fmt::print("# The cluster scenarios were not run; add `--cluster simulated`.\n");
+      }
     }
   }
   if (options.json) {

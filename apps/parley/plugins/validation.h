@@ -10,15 +10,18 @@
 #include <string>
 #include <vector>
 
+#include "apps/parley/matrix/suite.h"
+
 namespace parley {
 
 struct ValidationOptions {
   std::vector<std::filesystem::path> files;
   bool json = false;  ///< JSON instead of TAP.
   std::chrono::seconds time_limit{120};
+  matrix::SuiteOptions suite{};
 };
 
-/// Returns the exit code: 0 when every rule of every file holds, otherwise 1.
+/// Returns the exit code: 0 when every rule holds and no scenario fails or is wrong, otherwise 1.
 int validate_plugins(const ValidationOptions& options);
 
 /// The child's part: loads one file, writes every finding to what was its standard

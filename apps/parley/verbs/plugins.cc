@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/lab/matrix/scenarios.h"
 #include "apps/parley/plugins/listing.h"
 #include "apps/parley/plugins/validation.h"
 #include "apps/parley/template/plugin_template.h"
@@ -39,32 +40,70 @@ void add_inspect(CLI::App& plugins, Action& action) {
       [&action, file, json] { action = [file, json] { return inspect_plugin(*file, *json); }; });
 }
 
+void add_suite_options(CLI::App& verb, matrix::SuiteOptions& suite) {
+  std::vector<std::string> names;
+  for (const matrix::Scenario& scenario : matrix::scenarios()) names.emplace_back(scenario.name);
+  CLI::Option* cluster = verb.add_option("--cluster", suite.cluster,
+                                         "Also run a backend as a Redis store through the cluster "
+                                         "scenarios (default for a source: simulated)")
+                             ->check(CLI::IsMember({"simulated", "processes"}));
+  verb.add_option("--scenario", suite.scenarios, "Run only this cluster scenario (repeatable)")
+      ->check(CLI::IsMember(names).description(""))
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->needs(cluster);
+  verb.add_option("--set", suite.settings,
+                  "A setting of the backend in the scenarios, as KEY=VALUE in TOML (repeatable)")
+      ->allow_extra_args(false)
+      ->needs(cluster);
+  verb.add_option("--seed", suite.seed, "Seed of a simulated cluster")
+      ->capture_default_str()
+      ->needs(cluster);
+  verb.add_option("-j,--jobs", suite.jobs, "Scenarios that run at the same time")
+      ->check(CLI::Range(1, 64))
+      ->capture_default_str()
+      ->needs(cluster);
+  verb.add_flag("--keep", suite.keeps_failures,
+                "Keep the deployment, logs and data of each scenario that does not pass")
+      ->needs(cluster);
+}
+
 void add_validate(CLI::App& plugins, Action& action) {
   CLI::App* verb = plugins.add_subcommand(
       "validate", "Load plugin files and run the conformance suite of their kind");
-  verb->footer("Example:\n  parley plugins validate build/plugins/store/memory.so");
+  verb->footer(
+      "Example:\n  parley plugins validate build/plugins/store/memory.so\n"
+      "  parley plugins validate --cluster processes my_backend.so");
   struct Options {
     std::vector<std::string> files;
     bool json = false;
     unsigned time_limit = 120;
     std::string child;
+    matrix::SuiteOptions suite;
   };
   auto options = std::make_shared<Options>();
-  verb->add_option("file", options->files, "Plugin files")->required();
+  verb->add_option("file", options->files, "Plugin files, or .mommie sources of backends")
+      ->required();
   verb->add_flag("--json", options->json, "Print JSON instead of TAP");
-  verb->add_option("--time-limit", options->time_limit, "Timeout per file, in seconds")
+  verb->add_option("--time-limit", options->time_limit,
+                   "Timeout per file and per scenario, in seconds")
       ->check(CLI::Range(1, 86'400))
       ->capture_default_str();
+  add_suite_options(*verb, options->suite);
   // How this command calls itself: one file, in this process.
   verb->add_option("--child", options->child)->group("");
   verb->callback([&action, options] {
     action = [options] {
+      if (!options->child.empty() && !options->suite.scenarios.empty()) {
+        return matrix::run_in_child(options->files.front(), options->suite, options->child);
+      }
       if (!options->child.empty()) {
         return validate_in_child(options->files.front(), options->child);
       }
       return validate_plugins({{options->files.begin(), options->files.end()},
                                options->json,
-                               std::chrono::seconds{options->time_limit}});
+                               std::chrono::seconds{options->time_limit},
+                               options->suite});
     };
   });
 }

@@ -1,0 +1,275 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/parley/matrix/simulated_cluster.h"
+
+#include "apps/assembly/make_tables.h"
+#include "apps/assembly/reload_rules.h"
+#include "apps/host/storage/data_loss.h"
+#include "apps/kv/port/client_buffers.h"
+#include "apps/lab/matrix/scenario_run.h"
+#include "apps/lab/redis/simulated_port.h"
+#include "apps/lab/world/lost_records.h"
+#include "apps/lab/world/rollout.h"
+#include "apps/parley/matrix/simulated_commands.h"
+#include "apps/parley/matrix/simulated_health.h"
+#include "apps/service/resp_settings.h"
+#include "apps/startup/opened_deployment.h"
+#include "core/kernel/recovery/guard.h"
+#include "core/loader/sha256.h"
+
+namespace parley::matrix {
+namespace {
+
+Result<OpenedDeployment> open_store(const StoreDeployment& store) {
+  std::string problems;
+  auto opening = open_deployment(store.write(), {.problems = &problems});
+  if (auto* opened = std::get_if<OpenedDeployment>(&opening)) return std::move(*opened);
+  return Error{ErrorCode::Configuration, problems};
+}
+
+}  // namespace
+
+class SimulatedCluster final : public Cluster, private WorldObserver {
+ public:
+  SimulatedCluster(StoreDeployment store, std::unique_ptr<const Catalogue> catalogue,
+                   const std::shared_ptr<const Tables>& tables, std::uint64_t seed)
+      : store_(std::move(store)),
+        catalogue_(std::move(catalogue)),
+        versions_{{tables, std::make_shared<const SimulatedKeys>(*tables)}},
+        prng_(seed),
+        world_(
+            {.nodes_count = static_cast<std::uint32_t>(store_.layout.nodes().size()),
+             .seed = seed,
+             .digest = false,
+             .observe_steps = true,
+             .reports_loss = true,
+             .keeps_disk_history = true},
+            [this](PrincipalId self, Chooser& chooser) {
+              const DeploymentVersion& latest = versions_.back();
+              return std::make_unique<KernelNode>(*latest.tables, self, latest.keys->of(self),
+                                                  chooser);
+            },
+            *this) {}
+
+  Duration now() const override { return world_.now(); }
+  void start(NodeIndex node) override { world_.restart(PrincipalId{node}); }
+
+  void stop(NodeIndex node, Stop how) override {
+    const PrincipalId id{node};
+    if (how == Stop::Terminate) {
+      hosts_.service(id).stop();
+      await(
+          1s, [&] { return world_.disk(id).synced() == world_.disk(id).appended(); }, 1ms);
+    }
+    world_.crash(id, true);
+  }
+
+  /// A kernel that has refused stays silent, so it need not be stopped as a real node would be.
+  std::optional<Error> exit_of(NodeIndex node) override {
+    const Node* kernel = world_.kernel(PrincipalId{node});
+    if (kernel == nullptr || kernel->participation(guard_instance) != Participation::Refused)
+      return std::nullopt;
+    return Error{
+        ErrorCode::Io,
+        manual_recovery_steps(tables_, PrincipalId{node}).value_or("the node refuses its data")};
+  }
+
+  std::string unready_reason(NodeIndex node) override {
+    return health_.unready_reason(PrincipalId{node});
+  }
+  bool leads(NodeIndex node) override { return health_.leads(PrincipalId{node}, object_); }
+
+  std::shared_ptr<Stream> connect(NodeIndex node) override {
+    auto stream = std::make_shared<Stream>();
+    const auto receive = [this, weak = std::weak_ptr{stream}](const std::string& bytes) {
+      const std::shared_ptr<Stream> open = weak.lock();
+      if (open == nullptr) return;
+      open->received += bytes;
+      open->is_closed = bytes.empty();
+      world_.stop();
+    };
+    connections_.push_back({stream, ports_.at(PrincipalId{node}).accept(receive)});
+    return stream;
+  }
+
+  void cut_link() override {
+    const auto [one, other] = Layout::cuttable_link;
+    world_.network().block(PrincipalId{one}, PrincipalId{other}, true);
+    world_.network().block(PrincipalId{other}, PrincipalId{one}, true);
+  }
+
+  std::string stored_bytes(NodeIndex node) override {
+    std::string bytes;
+    for (const auto& [instance, log] : world_.disk(PrincipalId{node}).recover()) {
+      for (const Bytes& chunk : log.snapshot_chunks) bytes += text_of(chunk);
+      for (const Recovered::Record& record : log.records) bytes += text_of(record.bytes);
+    }
+    return bytes;
+  }
+
+  void wipe_disk(NodeIndex node) override { world_.disk(PrincipalId{node}) = Disk{true}; }
+
+  /// Leaves what the host would make of a store with a bad checksum in some record.
+  bool damage_record(NodeIndex node, std::string_view /*value*/) override {
+    const PrincipalId id{node};
+    if (LostRecords::are_repairable(tables_, id)) {
+      return LostRecords{world_.disk(id), tables_, id, prng_}.remain_on(world_.disk(id));
+    }
+    wipe_disk(node);
+    world_.disk(id).report(DataLoss::Unbounded);
+    return true;
+  }
+
+  Result<Words> members(const std::string& object, const Words& change) override {
+    Words names;
+    const Status done = at_some_node(
+        object, [&](const SimulatedCommands& node) { return node.members(change, names); });
+    if (!done) return done.error();
+    return names;
+  }
+
+  Status export_state() override {
+    return at_some_node(
+        store_object, [&](const SimulatedCommands& node) { return node.export_state(exported_); });
+  }
+
+  Status import_state() override {
+    return at_some_node(
+        store_object, [&](const SimulatedCommands& node) { return node.import_state(exported_); });
+  }
+
+  Status reload_mechanisms(const Words& mechanisms) override {
+    store_.mechanisms = mechanisms;
+    Result<OpenedDeployment> next = open_store(store_);
+    if (!next) return next.error();
+    for (const Plugin* plugin : next->catalogue->of_kind(PARLEY_KIND_AUTHENTICATOR))
+      reload_catalogue_.add(*plugin);
+    keep_outgoing_mechanisms(deployment(), next->deployment);
+    return roll_out(next->deployment, {});
+  }
+
+  Status rotate_keys() override {
+    Deployment next = deployment();
+    const std::uint64_t old_epoch = next.key_epoch++;
+    if (Status accepted = roll_out(deployment(), {next.key_epoch}); !accepted) return accepted;
+    Status switched = roll_out(next, {old_epoch});
+    return switched && next.non_repudiation.empty() ? retire_keys() : switched;
+  }
+
+  Status retire_keys() override { return roll_out(deployment(), {}); }
+
+ private:
+  static constexpr std::uint64_t node_memory = std::uint64_t{1} << 30;
+  static constexpr Duration operator_pause = 50ms;
+
+  struct Connection {
+    std::weak_ptr<Stream> stream;
+    std::weak_ptr<resp::SimulatedLink> link;
+  };
+
+  void advance(Duration most) override {
+    std::erase_if(connections_, [](const Connection& connection) {
+      const std::shared_ptr<Stream> stream = connection.stream.lock();
+      const std::shared_ptr<resp::SimulatedLink> link = connection.link.lock();
+      if (link && !stream) link->close_from_client();
+      if (link && stream && !stream->unsent.empty()) link->write(std::exchange(stream->unsent, {}));
+      return !link || !stream;
+    });
+    world_.run(world_.now() + most);
+  }
+
+  const Deployment& deployment() const { return versions_.back().tables->deployment; }
+
+  /// Reloads the nodes one at a time. They also accept the keys of `other_epochs`.
+  Status roll_out(const Deployment& next, const std::set<std::uint64_t>& other_epochs) {
+    const auto tables = make_tables(next, reload_catalogue_, &sha256);
+    if (!tables) return tables.error();
+    const Tables& running = *versions_.back().tables;
+    versions_.push_back({*tables, std::make_shared<const SimulatedKeys>(
+                                      **tables, simulated_keys_seed, other_epochs)});
+    for (const NodeIndex node : store_.layout.nodes()) {
+      const PrincipalId id{node};
+      if (Status fits = check_reload(running, **tables, id); !fits) return fits;
+      world_.reload(id, versions_.back().reload_of(id));
+      sleep(operator_pause);
+    }
+    return {};
+  }
+
+  /// Tries the running nodes in turn, as the `parley` command does.
+  Status at_some_node(const std::string& object,
+                      const std::function<Status(const SimulatedCommands&)>& attempt) {
+    const InstanceRoute& route = *tables_.instance(object);
+    const Nodes nodes = store_.layout.has_gateway ? store_.layout.ports() : store_.layout.nodes();
+    Status status = Error{ErrorCode::Unavailable, "no node is running"};
+    const Duration end = now() + patience;
+    for (std::size_t turn = 0; now() < end; ++turn, sleep(operator_pause)) {
+      const PrincipalId id{nodes[turn % nodes.size()]};
+      if (!world_.alive(id) || !route.hosts.contains(id)) continue;
+      status = attempt({*this, hosts_.service(id), changers_.at(id), route});
+      if (status || status.error().code != ErrorCode::Unavailable) break;
+    }
+    return status;
+  }
+
+  std::optional<Founding> founding_of(PrincipalId /*node*/) override {
+    return Founding::ByMajority;
+  }
+
+  void on_booted(PrincipalId node) override {
+    hosts_.on_booted(node);
+    health_.on_booted(node);
+    ObjectService& service = hosts_.service(node);
+    changers_.try_emplace(node, service.driver(), tables_, health_.progress_seen_by(node));
+    if (std::ranges::count(store_.layout.ports(), node.value) == 0) return;
+    const RespSettings& settings = resp_of(tables_.deployment);
+    ports_.try_emplace(node, service, object_, settings.request_timeout, prng_.next(),
+                       [](const Words&, bool) {});
+    ports_.at(node).set_limits(resp::request_limits(settings, node_memory));
+  }
+
+  void on_crashed(PrincipalId node) override {
+    if (const auto port = ports_.extract(node)) port.mapped().on_crashed();
+    changers_.erase(node);
+    health_.on_crashed(node);
+    hosts_.on_crashed(node);
+  }
+
+  void on_step(PrincipalId node, const NodeInput& /*input*/,
+               const std::vector<std::uint64_t>& /*chosen*/,
+               const NodeOutput& /*output*/) override {
+    if (const auto port = ports_.find(node); port != ports_.end()) port->second.on_settled();
+  }
+
+  void on_released(PrincipalId node, const NodeOutput& output) override {
+    for (const NodeOutput::Replied& reply : output.replies) hosts_.on_reply(node, reply);
+  }
+
+  void on_alarm(std::uint64_t token) override { hosts_.on_alarm(Alarm::of(token)); }
+
+  StoreDeployment store_;
+  std::unique_ptr<const Catalogue> catalogue_;
+  Catalogue reload_catalogue_ = *catalogue_;  ///< With the mechanisms of later versions.
+  std::vector<DeploymentVersion> versions_;   ///< Machines refer to the one that they started with.
+  const Tables& tables_ = *versions_.front().tables;
+  InstanceId object_ = tables_.instance(store_object)->id;
+  Prng prng_;
+  World world_;
+  SimulatedHosts hosts_{world_, tables_, {}, node_memory / 4};
+  SimulatedHealth health_{world_, hosts_, tables_};
+  std::map<PrincipalId, MemberChanger> changers_;
+  std::map<PrincipalId, resp::SimulatedPort> ports_;
+  std::vector<Connection> connections_;
+  Bytes exported_;
+};
+
+Result<std::unique_ptr<Cluster>> make_simulated_cluster(const StoreDeployment& store,
+                                                        std::uint64_t seed) {
+  Result<OpenedDeployment> opened = open_store(store);
+  if (!opened) return opened.error();
+  const Result<std::shared_ptr<const Tables>> tables = opened->tables();
+  if (!tables) return tables.error();
+  return std::unique_ptr<Cluster>{
+      std::make_unique<SimulatedCluster>(store, std::move(opened->catalogue), *tables, seed)};
+}
+
+}  // namespace parley::matrix
