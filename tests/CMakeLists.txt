@@ -75,7 +75,8 @@ add_library(parley_processes STATIC e2e/process.cc e2e/process_cluster.cc)
 parley_set_optimization(parley_processes ${PARLEY_UNOPTIMIZED})
 target_link_libraries(parley_processes PUBLIC parley_support parley_directories GTest::gtest)
 parley_add_test(e2e plugins parley_processes nlohmann_json::nlohmann_json)
-add_dependencies(e2e_plugins_test parley plugin_fixtures ${plugins})
+add_dependencies(e2e_plugins_test parley plugin_fixtures ${plugins}
+  backend_multi_paxos_ForgetsEntries backend_multi_paxos_SmallerQuorum)
 parley_add_test(e2e config parley_processes nlohmann_json::nlohmann_json)
 add_dependencies(e2e_config_test parley authenticator_interactive ${plugins})
 parley_add_test(e2e programs parley_processes nlohmann_json::nlohmann_json)
@@ -275,6 +276,15 @@ parley_add_test(sim operator parley_simulation)
 add_dependencies(sim_operator_test ${plugins})
 parley_add_test(sim redis parley_simulation)
 add_dependencies(sim_redis_test ${plugins})
+
+# The cluster scenarios on every backend, and a few seeds of every example deployment.
+parley_add_command_test(sim_backends sim 1200
+  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/backends.py
+          --build ${CMAKE_BINARY_DIR} --cluster simulated --jobs 1
+  NEEDS parley every_plugin)
+parley_add_command_test(sim_configs sim 600
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sim/configs.sh $<TARGET_FILE:parley> 3
+  NEEDS parley every_plugin)
 
 # Multicast with payloads, on the shipped deployments.
 parley_add_test(sim multicast parley_simulation program_carrier_objects)
@@ -476,7 +486,7 @@ foreach(entry sim_smoke_test=180 e2e_objects_test=160 explore_models_test=140 e2
     e2e_stores_test=130 templates_out_of_tree_plugins=120 sim_mutations_test=110
     e2e_kv_test=150 e2e_mommie_test=45 e2e_monitor_test=45 e2e_reload_test=45 unit_lang_test=30
     sim_hierarchies_test=80 conformance_plugins_test=75 sim_experiments_test=70
-    e2e_oracle_test=60 e2e_health_test=60 unit_lab_test=55
+    e2e_oracle_test=60 e2e_health_test=60 unit_lab_test=55 sim_backends=60
     templates_source_compatibility=50 e2e_compile_test=50 unit_oracle_test=45
     unit_plugins_store_test=40 fuzz_mutated_test=40 unit_plugins_backend_test=30 e2e_run_test=30)
   string(REPLACE "=" ";" entry ${entry})

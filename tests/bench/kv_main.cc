@@ -26,9 +26,10 @@ constexpr const char* usage =
     "                [--store NAME] [--seconds S] [--rounds N] [--keys N]\n"
     "                [--build FOLDER] [--out FOLDER] [--data FOLDER]\n"
     "parts:   targets throughput overhead idle memory recovery failover catch_up byzantine ado\n"
-    "         backup\n"
+    "         backup backends\n"
     "systems: etcd redis multi_paxos chain primary_backup vertical_paxos caspaxos\n"
-    "         pbft hotstuff (in the part byzantine only)\n";
+    "         pbft hotstuff (in the parts byzantine and backends) multi_paxos.mommie (in "
+    "backends)\n";
 
 struct Part {
   const char* name;
@@ -39,7 +40,7 @@ constexpr Part parts[] = {{"targets", measure_targets},     {"throughput", measu
                           {"memory", measure_memory},       {"recovery", measure_recovery},
                           {"failover", measure_failover},   {"catch_up", measure_catch_up},
                           {"byzantine", measure_byzantine}, {"ado", measure_ado},
-                          {"backup", measure_backup}};
+                          {"backup", measure_backup},       {"backends", measure_backends}};
 
 std::vector<std::string> split(const std::string& text) {
   std::vector<std::string> words;
@@ -54,9 +55,9 @@ bool known_part(const std::string& name) {
 }
 
 bool known_system(const std::string& name) {
-  static const std::set<std::string> names = {"etcd",     "redis",          "multi_paxos",
-                                              "chain",    "primary_backup", "vertical_paxos",
-                                              "caspaxos", "pbft",           "hotstuff"};
+  static const std::set<std::string> names = {
+      "etcd",           "redis",    "multi_paxos", "chain",    "primary_backup",
+      "vertical_paxos", "caspaxos", "pbft",        "hotstuff", "multi_paxos.mommie"};
   return names.contains(name);
 }
 
@@ -150,9 +151,11 @@ int run(Setting setting) {
 
   const std::string text = result.dump(2) + '\n';
   bool written = write_file(setting.out / "kv.json", text);
-  if (result.contains("throughput")) {
-    const std::string picture = plot_throughput(result.at("throughput"), result.at("machine"));
-    written = write_file(setting.out / "kv.svg", picture) && written;
+  for (const auto& [part, file] :
+       {std::pair{"throughput", "kv.svg"}, {"backends", "backends.svg"}}) {
+    if (!result.contains(part)) continue;
+    const std::string picture = plot_throughput(result.at(part), result.at("machine"));
+    written = write_file(setting.out / file, picture) && written;
   }
   const bool whole = text.find("\"not_measured\"") == std::string::npos;
   if (!whole) fmt::print(stderr, "bench_kv: some measurements failed; see above\n");

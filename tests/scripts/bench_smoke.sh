@@ -48,6 +48,7 @@ smoke_kv() {
     --out "$smoke_folder" &&
     expect_values kv '.throughput.rows[].per_second.median' '.idle[].seconds' \
       '.targets.rows[].parley[]' '.overhead[].ratio' '.ado[].ratio' \
+      '.backends.rows[].per_second.median' \
       '.memory[].keys_written' '.recovery[].seconds' '.failover[].median' \
       '.byzantine.puts[].ratio' '.byzantine.memory[].samples[].replica_bytes' \
       '.catch_up | .seconds, .puts_per_second_after'

@@ -50,10 +50,15 @@ campaign_simulate() {
 
 # Passing seeds count only if the same plan finds the seeded bugs.
 campaign_redis() {
-  local status=0
+  local seeds=${PARLEY_SIMULATE_SEEDS:-2000} plan=build/redis.toml name status=0
   compile build sim_redis_test
-  build/bin/parley simulate tests/sim/kv_redis.toml --seeds "${PARLEY_SIMULATE_SEEDS:-5000}" \
-    --jobs "$(nproc)" || status=1
+  for name in kv_{redis_store,chain,primary_backup,vertical_paxos,caspaxos,program} \
+    byzantine/{pbft,hotstuff}; do
+    say "$seeds seeds of Redis clients: $name"
+    sed "s|^deployment = .*|deployment = \"../tests/sim/$name.toml\"|" \
+      tests/sim/kv_redis.toml >"$plan"
+    build/bin/parley simulate "$plan" --seeds "$seeds" --jobs "$(nproc)" || status=1
+  done
   build/bin/sim_redis_test --gtest_filter='*Found' || status=1
   return "$status"
 }

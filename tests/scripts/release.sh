@@ -3,7 +3,7 @@
 #
 # `./dev check-release`: the checks that a release needs in addition to CI. Sourced by `dev`.
 
-readonly release_stages=(packages benchmarks upgrade distribution)
+readonly release_stages=(packages benchmarks backends upgrade distribution)
 readonly previous_release=e11019e1
 
 # The tests in tests/packaging would skip themselves, which must not pass for a release check.
@@ -36,6 +36,11 @@ verb_check_release() {
     case $name in
       packages) stage ./dev package test ;;
       benchmarks) stage ./dev bench smoke ;;
+      backends)
+        ensure_packages python3
+        verb_build parley every_plugin
+        stage python3 -B tests/compatibility/backends.py --write
+        ;;
       upgrade)
         build_for_upgrade
         stage python3 -B tests/compatibility/upgrade.py \

@@ -48,7 +48,10 @@ Cell read_cell(const fs::path& directory, const ChildReport& child) {
 
 Cell run_cell(const fs::path& file, const SuiteOptions& options, const std::string& scenario,
               std::chrono::seconds time_limit) {
-  if (!options.scenarios.empty() && std::ranges::count(options.scenarios, scenario) == 0) {
+  const auto selects = [&](const std::string& name) {
+    return name == scenario || name == every_scenario;
+  };
+  if (!options.scenarios.empty() && std::ranges::none_of(options.scenarios, selects)) {
     return {Verdict::NotRun, "--scenario does not name it"};
   }
   const Result<fs::path> directory = make_temporary_directory();
@@ -73,8 +76,10 @@ Cell run_cell(const fs::path& file, const SuiteOptions& options, const std::stri
 Result<Cell> run_here(const fs::path& file, const SuiteOptions& options,
                       const fs::path& directory) {
   const std::vector<Scenario> all = scenarios();
-  const Scenario& scenario = *std::ranges::find_if(
+  const auto found = std::ranges::find_if(
       all, [&](const Scenario& each) { return options.scenarios.front() == each.name; });
+  if (found == all.end()) return Error{ErrorCode::Configuration, "expected one scenario"};
+  const Scenario& scenario = *found;
   Result<StoreDeployment> store = StoreDeployment::prepare(file, options.settings, directory);
   if (!store) return store.error();
   store->layout.extra = scenario.extra;

@@ -12,6 +12,8 @@
 
 namespace parley::matrix {
 
+inline constexpr const char* every_scenario = "all";
+
 struct SuiteOptions {
   std::string cluster{};  ///< "simulated", "processes", or empty if the user named none.
   Words scenarios{};      ///< Empty: all.

@@ -41,13 +41,13 @@ void add_inspect(CLI::App& plugins, Action& action) {
 }
 
 void add_suite_options(CLI::App& verb, matrix::SuiteOptions& suite) {
-  std::vector<std::string> names;
+  std::vector<std::string> names{matrix::every_scenario};
   for (const matrix::Scenario& scenario : matrix::scenarios()) names.emplace_back(scenario.name);
   CLI::Option* cluster = verb.add_option("--cluster", suite.cluster,
                                          "Also run a backend as a Redis store through the cluster "
                                          "scenarios (default for a source: simulated)")
                              ->check(CLI::IsMember({"simulated", "processes"}));
-  verb.add_option("--scenario", suite.scenarios, "Run only this cluster scenario (repeatable)")
+  verb.add_option("--scenario", suite.scenarios, "Run only these cluster scenarios, or `all`")
       ->check(CLI::IsMember(names).description(""))
       ->delimiter(',')
       ->allow_extra_args(false)

@@ -52,9 +52,10 @@ nlohmann::json measure_recovery(const Setting& setting);
 nlohmann::json measure_failover(const Setting& setting);
 nlohmann::json measure_catch_up(const Setting& setting);
 nlohmann::json measure_byzantine(const Setting& setting);
+nlohmann::json measure_backends(const Setting& setting);
 nlohmann::json measure_ado(const Setting& setting);
 
-/// A picture of measure_throughput's answer.
+/// A picture of the rows of measure_throughput or measure_backends.
 std::string plot_throughput(const nlohmann::json& throughput, const nlohmann::json& machine);
 
 }  // namespace parley::bench

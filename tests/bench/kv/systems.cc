@@ -140,6 +140,8 @@ Parley::Parley(const ParleyOptions& options, const std::filesystem::path& direct
   const std::string store = fmt::format("store = {{ use = \"{}\"{}{} }}\n", options.store,
                                         options.store_keys.empty() ? "" : ", ", options.store_keys);
   std::string backend = "backend = { use = \"" + options.backend + '"';
+  if (!options.backend_source.empty())
+    backend = "backend = { source = '" + options.backend_source + "'";
   if (!options.backend_keys.empty()) backend += ", " + options.backend_keys;
   backend += " }\n";
   // Whoever decides about the members of a chain or a primary is added by itself.

@@ -81,6 +81,7 @@ struct ParleyOptions {
   std::string store_keys{};                  ///< Like `backend_keys`.
   std::filesystem::path plugin_directory{};  ///< Of plugins beside those of the build.
   std::string resp_keys{};                   ///< Further lines of [resp].
+  std::string backend_source{};              ///< A .mommie file. `backend` is then only a label.
 };
 
 class Parley final : public System {

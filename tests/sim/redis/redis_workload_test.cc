@@ -38,15 +38,38 @@ std::string first_violation(const CampaignReport& report) {
          run.violation.value().message;
 }
 
-TEST(RedisWorkloadTest, EveryCheckIsMadeAndHoldsOnEveryBackendWithALog) {
-  for (const char* deployment : {"kv_redis_store.toml", "kv_chain.toml", "kv_primary_backup.toml",
-                                 "kv_vertical_paxos.toml"}) {
-    const CampaignReport report = run_seeds(deployment, redis_plan(), campaign_seeds(90));
+struct SimulatedBackend {
+  const char* deployment;
+  std::uint32_t seeds;
+  int checks_made;
+  std::size_t skipped = 0;
+};
+
+constexpr SimulatedBackend backends[] = {
+    {"kv_redis_store.toml", 90, 9},    {"kv_chain.toml", 90, 9},
+    {"kv_primary_backup.toml", 90, 9}, {"kv_vertical_paxos.toml", 90, 9},
+    {"kv_caspaxos.toml", 30, 3, 6},    {"kv_program.toml", 12, 9},
+    {"byzantine/pbft.toml", 12, 8},    {"byzantine/hotstuff.toml", 12, 8}};
+
+TEST(RedisWorkloadTest, EveryBackendPassesTheChecksThatItHasTheCapabilitiesFor) {
+  for (const auto& [deployment, seeds, checks_made, skipped] : backends) {
+    const CampaignReport report = run_seeds(deployment, redis_plan(), campaign_seeds(seeds));
     EXPECT_EQ(first_violation(report), "") << deployment;
     const auto made = std::ranges::count_if(report.checks, [](const CheckTally& check) {
       return check.name.starts_with("redis_") && check.evaluations > 0;
     });
-    EXPECT_EQ(made, 9) << deployment;
+    EXPECT_GE(made, checks_made) << deployment;
+    EXPECT_EQ(SimulatedDeployment{deployment}.simulator->left_out(redis_plan()).size(), skipped)
+        << deployment;
+  }
+}
+
+TEST(RedisWorkloadTest, OnEveryBackendASeededBugIsFound) {
+  for (const SimulatedBackend& backend : backends) {
+    const std::string found = first_violation(
+        run_seeds(backend.deployment, redis_plan(), 2'000, ServiceMutation::PipelineContinues));
+    EXPECT_TRUE(found.starts_with("redis_pipeline_prefix")) << backend.deployment << ": " << found;
+    std::cout << backend.deployment << ": " << found << '\n';
   }
 }
 

@@ -1,0 +1,95 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs the cluster scenarios of `parley plugins validate` on the included backends.
+
+It prints one table, and fails unless every cell is `works` or `refused`.
+"""
+
+import argparse
+import json
+import re
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+SOURCE = Path(__file__).resolve().parents[2]
+PAGE = SOURCE / "docs/operating/backends.md"
+# The scenarios that must work, so that a backend cannot pass by declaring fewer guarantees.
+WORKING_MIN = {
+    "multi_paxos": 25,
+    "chain": 25,
+    "primary_backup": 25,
+    "vertical_paxos": 25,
+    "caspaxos": 20,
+    "multi_paxos.mommie": 20,
+    "pbft": 20,
+    "hotstuff": 20,
+}
+
+Verdicts = dict[str, str]
+
+
+def validate(backend: str, options: argparse.Namespace) -> tuple[Verdicts, list[str]]:
+    """Returns the verdict of each scenario, and a description of each problem."""
+    if backend.endswith(".mommie"):
+        file = SOURCE / "apps/examples" / Path(backend).stem / backend
+    else:
+        file = options.build / "plugins/backend" / f"{backend}.so"
+    command = [options.build / "bin/parley", "plugins", "validate", file, "--json", "--keep"]
+    command += [f"--cluster={options.cluster}", "--scenario=all", "--time-limit=300"]
+    output = subprocess.run(command, stdout=subprocess.PIPE, check=False).stdout
+    report = json.loads(output)["files"][0]
+    cells = report.get("scenarios", [])
+    problems = [finding["detail"] for finding in report["findings"] if not finding["passed"]]
+    problems += [
+        f"{cell['name']}: {cell['verdict']}: {cell['detail']}"
+        for cell in cells
+        if cell["verdict"] not in ("works", "refused")
+    ]
+    working = sum(cell["verdict"] == "works" for cell in cells)
+    if working < WORKING_MIN[backend]:
+        problems.append(f"expected {WORKING_MIN[backend]} scenarios to work")
+    print(f"{backend}: {working} of {len(cells)} work", *problems, sep="\n  ", flush=True)
+    return {cell["name"]: cell["verdict"] for cell in cells}, problems
+
+
+def markdown_table(columns: dict[str, Verdicts]) -> str:
+    """Has a row for each scenario, and emphasizes every cell that is not `works`."""
+    rows = [["Scenario", *(f"`{backend}`" for backend in columns)], ["---"] * (len(columns) + 1)]
+    for name in max(columns.values(), key=len):
+        cells = (column.get(name, "not run") for column in columns.values())
+        rows.append([f"`{name}`", *(cell if cell == "works" else f"**{cell}**" for cell in cells)])
+    totals = (list(column.values()).count("works") for column in columns.values())
+    rows.append(["Scenarios that work", *map(str, totals)])
+    return "".join(f"| {' | '.join(row)} |\n" for row in rows)
+
+
+def main() -> int:
+    """Returns the exit status."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("backends", nargs="*", help=f"default: {' '.join(WORKING_MIN)}")
+    parser.add_argument("--build", type=Path, default=SOURCE / "build")
+    parser.add_argument("--cluster", choices=("simulated", "processes"), default="processes")
+    parser.add_argument("--jobs", type=int, default=3, help="backends that run at the same time")
+    parser.add_argument("--write", action="store_true", help=f"replace the table in {PAGE.name}")
+    options = parser.parse_args()
+    if unknown := set(options.backends) - set(WORKING_MIN):
+        parser.error(f"expected backends among {list(WORKING_MIN)}, found {sorted(unknown)}")
+    if options.write and (options.backends or options.cluster != "processes"):
+        parser.error("--write needs a run of all backends on real processes")
+
+    backends = options.backends or list(WORKING_MIN)
+    with ThreadPoolExecutor(options.jobs) as pool:
+        runs = {backend: pool.submit(validate, backend, options) for backend in backends}
+    table = markdown_table({backend: run.result()[0] for backend, run in runs.items()})
+    print(table, end="")
+    if options.write:
+        text, count = re.subn(r"(?m)^\| Scenario \|.*\n(\|.*\n)*", table, PAGE.read_text())
+        if count != 1:
+            sys.exit(f"{PAGE}: expected one table of scenarios, found {count}")
+        PAGE.write_text(text)
+    return int(any(run.result()[1] for run in runs.values()))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
