@@ -7,6 +7,7 @@
 #include "apps/assembly/compression.h"
 #include "apps/assembly/node_roles.h"
 #include "apps/assembly/role_engines.h"
+#include "apps/assembly/routing/stage_router.h"
 #include "apps/assembly/runners/object_role.h"
 #include "apps/history/history_exchange.h"
 #include "apps/trace/config_codec.h"
@@ -73,6 +74,7 @@ class TablesBuilder {
     tables_->observer = hooks.observer;
     tables_->compression = zstd_compression();
     tables_->make_history_check = histories::make_history_exchange;
+    tables_->make_router = routing::make_stage_router;
     tables_->seal_domain = SealDomain{deployment.name, deployment.key_epoch};
   }
 

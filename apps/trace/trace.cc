@@ -31,6 +31,8 @@ constexpr std::uint8_t boot_background_bit = 0x80;
 constexpr std::uint8_t boot_suspension_mark = 0x40;
 /// In front of those, if the Boot has `founding`, which follows.
 constexpr std::uint8_t boot_founding_mark = 0x41;
+/// In front of that, if the Boot has `uses_router`.
+constexpr std::uint8_t boot_router_mark = 0x48;
 constexpr std::size_t part_size_max = limits::frame_size_max * 4;
 
 // Tags of inputs in the order of the variant; numbers are for ever.
@@ -146,6 +148,8 @@ std::optional<NodeInput> read_input(Tag tag, Reader& in, std::uint32_t principal
         const InstanceId instance{in.u16()};
         boot.recovered.emplace(instance, read_recovered(in));
       }
+      boot.uses_router = Reader{in}.u8() == boot_router_mark;
+      if (boot.uses_router) in.u8();
       boot.founding = read_founding(in);
       while (Reader{in}.u8() == boot_suspension_mark && in.ok()) {
         in.u8();
@@ -268,6 +272,7 @@ Bytes encode_input(const NodeInput& input) {
                      out.u16(instance.value);
                      write_recovered(out, recovered);
                    }
+                   if (boot.uses_router) out.u8(boot_router_mark);
                    if (boot.founding) {
                      out.u8(boot_founding_mark);
                      out.u8(static_cast<std::uint8_t>(*boot.founding));

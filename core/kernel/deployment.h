@@ -74,6 +74,9 @@ struct AuthenticationRule {
   std::vector<PluginUse> mechanisms;
 };
 
+/// Why a setting has no effect, by the name of the instance. Only reports use it.
+using IdleReasons = std::map<std::string, std::string>;
+
 struct DisseminationStage {
   PluginUse disseminator;
   Duration escalate_after{};
@@ -83,6 +86,7 @@ struct DisseminationStage {
   bool collects = false;
   Duration gather_wait{};    ///< How long a node waits for equal statements.
   std::uint32_t quorum = 0;  ///< So many equal statements end the wait; 0: all that can come.
+  IdleReasons idle_for{};
 };
 
 inline parley_kind kind_of(const DisseminationStage& stage) {
@@ -106,6 +110,7 @@ struct DisseminationRule {
   std::size_t nested_below = always_nested;  ///< Larger ones go by digest.
   std::optional<BatchLimits> batch{};
   bool compress = false;
+  IdleReasons references_idle_for{};
 };
 
 /// Where the Local effects that an instance emits on a port go.

@@ -208,6 +208,8 @@ void Node::State::boot(const Boot& boot) {
   // mechanisms, which all publications of the others may need.
   std::vector<PublicationKey> resumed;
   legacy_dissemination = boot.legacy_dissemination;
+  uses_router = boot.uses_router && tables->make_router != nullptr;
+  if (uses_router) router = tables->make_router(*tables, self, *this);
   add_guard(boot);
   for (Hosted& hosted : instances) {
     if (is_mechanism_instance(hosted.id)) start(hosted, boot, resumed);
@@ -262,6 +264,7 @@ void Node::State::arrived(const Arrived& arrived, const SharedBytes& unpacked) {
   if (!frame.auditors.empty()) audit(target->route, arrived);
   if (!frame.verifiers.contains(self)) return;
   dissemination.heard(frame.instance, frame.issuer);
+  if (router) router->on_heard(frame.instance, frame.issuer);
   if (frame.type == type_acknowledgement) return take_acknowledgement(frame);
   if (frame.type == type_demand) return take_demand(frame);
   if (frame.type == type_abridged) return take_abridged(arrived);
@@ -326,6 +329,10 @@ void Node::State::timer_fired(const NodeTimerFired& fired) {
   const Spread next = dissemination.escalate(key);
   if (publication->stage != stage) {
     note(kernel_notes::stage_escalated, {key.id.value, stage});
+    if (router && dissemination.route(*publication).stages[stage].relays) {
+      router->on_escalated(key.instance,
+                           publication->until_progress ? PrincipalSet{} : publication->owed);
+    }
   } else {
     note(kernel_notes::retransmitted, {key.id.value});
   }

@@ -75,6 +75,7 @@ struct Boot {
   std::map<InstanceId, std::string> suspended{};
   /// Without it the node neither identifies nor compares histories, like release 0.2.0.
   std::optional<Founding> founding{};
+  bool uses_router = true;  ///< False only to replay a trace from before router.h.
 };
 
 /// A frame whose evidence was checked with Node::inspect and convinced this node.

@@ -5,6 +5,7 @@
 
 #include "core/kernel/kernel_notes.h"
 #include "core/kernel/node_state.h"
+#include "core/kernel/recovery/guard.h"
 
 namespace parley {
 namespace {
@@ -73,6 +74,7 @@ std::uint64_t Node::State::set_bundle_timer(InstanceId instance, Duration delay)
 }
 
 void Node::State::bundle_timer_fired(std::uint64_t timer) {
+  if (router) router->on_timer(timer);
   const auto has_it = [&](const auto& entry) { return entry.second.timer == timer; };
   if (const auto batch = std::ranges::find_if(batches, has_it); batch != batches.end()) {
     return send_batch(batch);
@@ -91,6 +93,9 @@ void Node::State::take_bundle(const FrameView& bundle) {
     if (!frame || frame->type == type_bundle) {
       return note(kernel_notes::frame_malformed, {bundle.issuer.value});
     }
+    // A link carries nothing from before its peer's restart, and recovery relies on that.
+    const bool is_checked = item.stage && uses_router && guard != nullptr;
+    if (is_checked && guard->is_of_other_start(frame->issuer, frame->records)) continue;
     if (item.stage && (!relay(item, *frame, bundle.issuer) || !frame->verifiers.contains(self))) {
       continue;
     }

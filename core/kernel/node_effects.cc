@@ -108,6 +108,7 @@ void Node::State::perform(Hosted& hosted, std::vector<Effect>& list) {
                },
                list[i]);
   }
+  if (router) router->end_step(hosted.id, *hosted.machine, *hosted.membership);
 }
 
 void Node::State::persist(Hosted& hosted, Persist& persist, bool last_append) {
@@ -325,6 +326,7 @@ void Node::State::take_acknowledgement(const FrameView& frame) {
   const PublicationKey key{frame.instance, PublicationId{reader.varint()}};
   const std::uint64_t record = reader.u64();
   if (!reader.finished()) return note(kernel_notes::frame_malformed, {frame.issuer.value});
+  if (router) router->on_acknowledged(frame.instance, frame.issuer, key.id);
   const Publication* publication = dissemination.find(key);
   // A late acknowledgement of what had this id before says nothing of its successor.
   if (publication == nullptr) return;
@@ -335,12 +337,8 @@ void Node::State::take_acknowledgement(const FrameView& frame) {
 
 void Node::State::send(Hosted& hosted, Send& effect) {
   PARLEY_ASSERT(effect.to != self);
-  seal_and_send({.instance = hosted.id,
-                 .type = effect.type,
-                 .issuer = self,
-                 .verifiers = {effect.to},
-                 .auditors = {},
-                 .record = std::move(effect.record)},
+  if (router && (!may_exchange(hosted.id, effect.to) || router->take(hosted.id, effect))) return;
+  seal_and_send({hosted.id, effect.type, self, {effect.to}, {}, std::move(effect.record)},
                 effect.to, {}, bundling_rule(self, hosted.id, {effect.to}, effect.type));
 }
 
@@ -351,14 +349,15 @@ const DisseminationRoute* Node::State::bundling_rule(PrincipalId issuer, Instanc
 }
 
 void Node::State::seal_and_send(const Statement& statement, PrincipalId to, FrameHeader header,
-                                const DisseminationRoute* rule) {
+                                const DisseminationRoute* rule, bool bundled) {
   if (!may_exchange(statement.instance, to)) return;
   if (guard != nullptr) header.records = guard->stamp(statement.instance);
   const auto mechanism = sealer->mechanism_for(to, statement.instance, false, statement.type);
   if (!mechanism) return note(kernel_notes::no_route, {to.value});
   header.mechanism = *mechanism;
   SharedBytes body = encode_body(statement, header);
-  if (rule != nullptr && rule->bundles() && fits_bundle(statement.instance, body.size())) {
+  bundled = bundled || (rule != nullptr && rule->bundles());
+  if (bundled && fits_bundle(statement.instance, body.size())) {
     return post({statement.instance, to, rule}, {std::move(body)}, statement.type);
   }
   send_body(*mechanism, std::move(body), to);
@@ -406,7 +405,7 @@ void Node::State::evidence_ready(const Reply& reply) {
   for (SealedBody& sealed : publication->sealed) {
     if (sealed.mechanism == ready.mechanism && sealed.body == ready.body) {
       sealed.evidence = evidence;
-      spread(*ready.key, dissemination.begin(*ready.key));
+      return spread(*ready.key, dissemination.begin(*ready.key));  // It may end the publication.
     }
   }
 }

@@ -68,7 +68,7 @@ PrincipalSet Node::State::relays_of(const Publication& publication) {
   return nodes - PrincipalSet{self};
 }
 
-bool Node::State::start_relay(const Publication& publication) {
+bool Node::State::start_relay(Publication& publication) {
   const Statement& statement = publication.statement;
   const DisseminationRoute& rule = dissemination.route(publication);
   const PrincipalSet issuers = rule.issuers & tables->instance(statement.instance)->hosts;
@@ -104,7 +104,30 @@ bool Node::State::start_relay(const Publication& publication) {
     }
   }
   forward(path, item);
+  if (router && (!publication.once || publication.confirms)) {
+    const PrincipalSet cut_off = router->cut_off(path.instance, path.plugin, path.statement);
+    send_publication(publication, cut_off & publication.targeted);
+  }
   return true;
+}
+
+void Node::State::send_directly(InstanceId instance, const Send& send, bool bundled) {
+  if (hosted(instance)->suspension) return;
+  // A frame of its own would overtake the bundle that is being filled.
+  for (const auto& [key, batch] : batches) bundled = bundled || key.to == send.to;
+  seal_and_send({instance, send.type, self, {send.to}, {}, send.record}, send.to, {},
+                &tables->dissemination(self, instance, {send.to}, send.type), bundled);
+}
+
+PublicationId Node::State::send_relayed(const Statement& statement, std::size_t stage) {
+  // These ids count down from the top, away from those of machines.
+  const PublicationKey key{statement.instance, PublicationId{~++serials}};
+  const bool is_full = dissemination.size() >= tables->deployment.limits.publications;
+  if (is_full || hosted(key.instance)->suspension || dissemination.find(key)) return key.id;
+  dissemination.add(key, {.statement = statement, .stage = stage, .ended = true, .once = true});
+  begin(key);
+  progress(key);
+  return key.id;
 }
 
 bool Node::State::relay(const BundleItem& item, const FrameView& frame, PrincipalId from) {

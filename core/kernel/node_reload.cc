@@ -11,6 +11,7 @@ namespace parley {
 void Node::State::reload(const Reload& reload) {
   PARLEY_ASSERT(reload.tables != nullptr && reload.keys != nullptr);
   // What waits in batches refers to the previous rules.
+  if (router) std::exchange(router, nullptr)->stop();
   while (!gatherings.empty()) release(gatherings.begin());
   while (!batches.empty()) send_batch(batches.begin());
   // The previous tables and their plugins stay alive until nothing refers to them.
@@ -23,6 +24,7 @@ void Node::State::reload(const Reload& reload) {
   }
   if (guard != nullptr) guard->on_reload(*tables);
   renew_machine_parts();
+  if (uses_router) router = tables->make_router(*tables, self, *this);
   // An unfinished publication is repeated until it is acknowledged. Under a seal that its
   // verifiers stop accepting, it would never finish.
   for (const PublicationKey& key : dissemination.reload(*tables)) begin(key);

@@ -19,6 +19,7 @@
 #include "core/kernel/node.h"
 #include "core/kernel/references.h"
 #include "core/kernel/replay_window.h"
+#include "core/kernel/router.h"
 #include "core/kernel/sealer.h"
 #include "core/kernel/witness.h"
 
@@ -28,7 +29,7 @@ namespace parley {
 /// which the object engine knows its requests.
 inline constexpr InstanceId guard_asker{0x7FFF};
 
-struct Node::State {
+struct Node::State final : RouterOutlet {
   State(const Tables& deployment_tables, PrincipalId principal, const Keys& keys,
         Chooser& draw_chooser);
 
@@ -122,7 +123,7 @@ struct Node::State {
   void send_batch(Batches::iterator found);
   /// Sends the batches that have no timer. Returns whether there were any.
   bool send_due_batches();
-  std::uint64_t set_bundle_timer(InstanceId instance, Duration delay);
+  std::uint64_t set_bundle_timer(InstanceId instance, Duration delay) override;
   void bundle_timer_fired(std::uint64_t timer);
   void take_bundle(const FrameView& bundle);
 
@@ -149,11 +150,16 @@ struct Node::State {
   /// All nodes on the paths of the publication's stages.
   PrincipalSet relays_of(const Publication& publication);
   /// Returns false if the statement must go directly, for lack of a path or of a seal.
-  bool start_relay(const Publication& publication);
+  bool start_relay(Publication& publication);
   /// Returns false if the statement is a duplicate.
   bool relay(const BundleItem& item, const FrameView& frame, PrincipalId from);
   void forward(const Path& path, const BundleItem& item);
   void release(Gatherings::iterator found);
+  void send_directly(InstanceId instance, const Send& send, bool bundled) override;
+  PublicationId send_relayed(const Statement& statement, std::size_t stage) override;
+  void submit(InstanceId instance, PortId port, SharedBytes value) override {
+    locals.push_back({instance, RequestId{}, port, std::move(value)});
+  }
 
   // Certificates (node_certificates.cc).
   struct AwaitedEvidence;
@@ -183,7 +189,7 @@ struct Node::State {
 
   // Sealing.
   void seal_and_send(const Statement& statement, PrincipalId to, FrameHeader header = {},
-                     const DisseminationRoute* rule = nullptr);
+                     const DisseminationRoute* rule = nullptr, bool bundled = false);
   /// The rule for a statement, if some rule batches or compresses; else null.
   const DisseminationRoute* bundling_rule(PrincipalId issuer, InstanceId instance,
                                           const PrincipalSet& verifiers, StatementType type) const;
@@ -193,7 +199,8 @@ struct Node::State {
   void evidence_ready(const Reply& reply);
 
   Hosted* hosted(InstanceId id);
-  void note(const NoteDeclaration& declaration, std::initializer_list<std::uint64_t> values);
+  void note(const NoteDeclaration& declaration,
+            std::initializer_list<std::uint64_t> values) override;
 
   const Tables* tables;  ///< After a Reload, `sealer` owns them.
   PluginObserver observer = tables->observer;
@@ -210,6 +217,8 @@ struct Node::State {
   bool legacy_dissemination = false;  ///< As in Boot.
   std::vector<Hosted> instances;      ///< Sorted by id.
 
+  bool uses_router = false;
+  std::unique_ptr<Router> router;  ///< Null: no rule has a stage.
   Batches batches;
   Gatherings gatherings;
   std::size_t gathered_bytes = 0;

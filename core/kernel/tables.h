@@ -136,6 +136,8 @@ struct InstanceRoute {
 };
 
 class HistoryCheck;
+class Router;
+class RouterOutlet;
 enum class Founding : std::uint8_t;
 
 struct Tables {
@@ -148,6 +150,7 @@ struct Tables {
   /// For the recovery guard of a node that boots with Boot::founding.
   std::unique_ptr<HistoryCheck> (*make_history_check)(const Tables& tables, PrincipalId self,
                                                       Founding founding) = nullptr;
+  std::unique_ptr<Router> (*make_router)(const Tables&, PrincipalId, RouterOutlet&) = nullptr;
   SealDomain seal_domain{"", 0};
   std::vector<Mechanism> mechanisms;
   std::vector<InstanceRoute> instances;  ///< Sorted by id.

@@ -79,9 +79,15 @@ std::vector<std::string> mechanism_names(const Tables& tables, const Authenticat
   return names;
 }
 
-std::vector<RouteStage> stages_of(const Tables& tables, const DisseminationRoute& route) {
+std::vector<RouteStage> stages_of(const Tables& tables, const DisseminationRoute& route,
+                                  const std::string& instance) {
+  const auto& rules = tables.dissemination_rules;
+  std::size_t rule = 0;
+  while (rule < rules.size() && &rules[rule].route != &route) ++rule;
   std::vector<RouteStage> stages;
-  for (const StageRoute& stage : route.stages) {
+  for (std::size_t i = 0; i < route.stages.size(); ++i) {
+    if (tables.deployment.dissemination[rule].stages[i].idle_for.contains(instance)) continue;
+    const StageRoute& stage = route.stages[i];
     stages.push_back({.escalate_after = duration_text(stage.escalate_after)});
     if (stage.owned_factory != nullptr) stages.back().disseminator = "collect";
     for (const Plugin* plugin : tables.catalogue->of_kind(PARLEY_KIND_DISSEMINATOR)) {
@@ -145,13 +151,14 @@ std::vector<Route> describe_routes(const Tables& tables, const PrincipalSet& sho
   std::vector<Route> routes;
   for (const InstanceRoute& instance : tables.instances) {
     for (const RouteBlock& block : blocks_of(tables, instance.id, instance.hosts & shown)) {
-      routes.push_back({.instance = instance.name,
-                        .from = node_names(tables, block.from),
-                        .to = node_names(tables, block.to),
-                        .link = link_words.at(static_cast<std::size_t>(block.rules.link)),
-                        .mechanisms = mechanism_names(tables, block.rules.authentication),
-                        .non_repudiation = mechanism_names(tables, block.rules.non_repudiation),
-                        .dissemination = stages_of(tables, *block.rules.dissemination)});
+      routes.push_back(
+          {.instance = instance.name,
+           .from = node_names(tables, block.from),
+           .to = node_names(tables, block.to),
+           .link = link_words.at(static_cast<std::size_t>(block.rules.link)),
+           .mechanisms = mechanism_names(tables, block.rules.authentication),
+           .non_repudiation = mechanism_names(tables, block.rules.non_repudiation),
+           .dissemination = stages_of(tables, *block.rules.dissemination, instance.name)});
     }
   }
   return routes;

@@ -195,6 +195,7 @@ void check_dissemination(Reading& reading) {
   if (std::ranges::any_of(reading.deployment.dissemination, has_stages)) {
     DisseminationCheck{reading}.run();
   }
+  if (!reading.diagnostics.has_errors()) find_idle_dissemination(reading);
 }
 
 }  // namespace parley

@@ -23,6 +23,7 @@ inline constexpr std::string_view bad_choice = "D0015";
 inline constexpr std::string_view bad_combination = "D0016";
 inline constexpr std::string_view bad_plugin_use = "D0017";
 inline constexpr std::string_view empty_list = "D0018";
+inline constexpr std::string_view idle_dissemination = "D0019";
 
 inline constexpr std::string_view bad_name = "D0020";
 inline constexpr std::string_view name_taken = "D0021";
@@ -88,6 +89,7 @@ inline constexpr std::string_view all[] = {unreadable,
                                            bad_combination,
                                            bad_plugin_use,
                                            empty_list,
+                                           idle_dissemination,
                                            bad_name,
                                            name_taken,
                                            bad_address,

@@ -107,7 +107,10 @@ class Explainer {
     if (audited != nullptr) {
       explained.non_repudiation = {mechanisms_text(*audited), audited->scope.line};
     }
-    if (spread != nullptr) explained.dissemination = {stages_text(*spread), spread->scope.line};
+    if (spread != nullptr) {
+      explained.dissemination = {stages_text(*spread, instance) + idle_text(*spread, instance),
+                                 spread->scope.line};
+    }
     return explained;
   }
 
@@ -128,9 +131,23 @@ class Explainer {
     return text;
   }
 
-  std::string stages_text(const DisseminationRule& rule) const {
+  static std::string idle_text(const DisseminationRule& rule, const std::string& instance) {
+    std::string text;
+    const auto add = [&](const std::string& setting, const IdleReasons& reasons) {
+      if (!reasons.contains(instance)) return;
+      text += "; " + setting + " has no effect (" + reasons.at(instance) + ')';
+    };
+    for (const DisseminationStage& stage : rule.stages) {
+      add(stage.collects ? "collect" : stage.disseminator.name, stage.idle_for);
+    }
+    add("references", rule.references_idle_for);
+    return text;
+  }
+
+  std::string stages_text(const DisseminationRule& rule, const std::string& instance) const {
     std::string text;
     for (const DisseminationStage& stage : rule.stages) {
+      if (stage.idle_for.contains(instance)) continue;
       text += stage_text(stage) + ", after " + duration_text(stage.escalate_after) + ' ';
     }
     text += "to all verifiers";
@@ -140,7 +157,9 @@ class Explainer {
               duration_text(rule.batch->delay);
     }
     if (rule.compress) text += "; compressed";
-    if (rule.nested_below == always_nested) return text;
+    if (rule.nested_below == always_nested || rule.references_idle_for.contains(instance)) {
+      return text;
+    }
     if (rule.nested_below == 0) return text + "; referenced records are sent by digest";
     return text + "; referenced records are sent by digest if they are " +
            size_text(static_cast<std::int64_t>(rule.nested_below)) + " or larger";

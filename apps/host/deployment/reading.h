@@ -241,6 +241,8 @@ void claim_instance_name(TableReader& table);
 void read_dissemination_keys(TableReader& table, DisseminationRule& rule);
 /// Reports relaying stages whose target or whose path cannot work.
 void check_dissemination(Reading& reading);
+/// Marks the dissemination settings that cannot act, and warns about them.
+void find_idle_dissemination(Reading& reading);
 
 /// A mechanism to propose; empty when no plugin authenticates.
 std::string authenticating_mechanism(const PluginSchemas& plugins);

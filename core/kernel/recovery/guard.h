@@ -79,6 +79,7 @@ class RecoveryGuard final : public Machine {
   /// For FrameHeader::records: that count, and the low bits of this start's token. A peer must not
   /// take the count for that of another start, which may be all that it remembers.
   std::uint64_t stamp(InstanceId instance) const;
+  bool is_of_other_start(PrincipalId peer, std::uint64_t stamp) const;
   /// The peers for which is_open has turned true since the last call.
   PrincipalSet take_opened() { return std::exchange(opened_, {}); }
 

@@ -112,6 +112,11 @@ std::uint64_t RecoveryGuard::stamp(InstanceId instance) const {
   return count << stamp_token_bits | (own_.lineage.current().token & stamp_token_mask);
 }
 
+bool RecoveryGuard::is_of_other_start(PrincipalId peer, std::uint64_t stamp) const {
+  const recovery::PeerMemory* memory = stamp == 0 ? nullptr : memory_of(peer);
+  return memory != nullptr && ((memory->lineage.current().token ^ stamp) & stamp_token_mask) != 0;
+}
+
 bool RecoveryGuard::on_peer_stamp(InstanceId instance, PrincipalId peer, std::uint64_t stamp) {
   const recovery::PeerMemory* memory = memory_of(peer);
   const bool is_of_that_start =

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/api/backend.h"
+#include "core/api/broadcast.h"
 #include "core/api/plugin_export.h"
 #include "parley_version.h"
 #include "plugins/backend/caspaxos/caspaxos.h"
@@ -39,8 +40,8 @@ constexpr PluginDescription description = with_notes(
          .version = PARLEY_VERSION,
          .maturity = PARLEY_MATURITY_BETA,
          .fault_model = PARLEY_FAULT_MODEL_CRASH,
-         .guarantees =
-             PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG | PARLEY_GUARANTEE_PARTITIONS,
+         .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |
+                       PARLEY_GUARANTEE_PARTITIONS | guarantee_publishes,
          .summary =
              "CASPaxos: one independently replicated register per partition, without a log."},
         fields),

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "core/api/broadcast.h"
 #include "core/api/plugin_export.h"
 #include "parley_version.h"
 #include "plugins/backend/chain/chain.h"
@@ -15,16 +16,17 @@ class Factory final : public BackendFactory {
 };
 
 constexpr PluginDescription description = with_notes(
-    with_fields({.kind = PARLEY_KIND_BACKEND,
-                 .name = "chain",
-                 .version = PARLEY_VERSION,
-                 .maturity = PARLEY_MATURITY_EXPERIMENTAL,
-                 .fault_model = PARLEY_FAULT_MODEL_CRASH,
-                 .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |
-                               PARLEY_GUARANTEE_NEEDS_CONFIGURATION |
-                               PARLEY_GUARANTEE_STREAMS_RECOVERY | guarantee_takes_delay_reports,
-                 .summary = "Chain replication: written at the head, committed at the tail."},
-                fields),
+    with_fields(
+        {.kind = PARLEY_KIND_BACKEND,
+         .name = "chain",
+         .version = PARLEY_VERSION,
+         .maturity = PARLEY_MATURITY_EXPERIMENTAL,
+         .fault_model = PARLEY_FAULT_MODEL_CRASH,
+         .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |
+                       PARLEY_GUARANTEE_NEEDS_CONFIGURATION | PARLEY_GUARANTEE_STREAMS_RECOVERY |
+                       guarantee_takes_delay_reports | guarantee_no_broadcasts,
+         .summary = "Chain replication: written at the head, committed at the tail."},
+        fields),
     all_notes<chain_notes>);
 
 }  // namespace

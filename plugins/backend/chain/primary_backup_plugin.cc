@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // primary_backup: the machine of chain with the head at the centre of a star.
+#include "core/api/broadcast.h"
 #include "core/api/plugin_export.h"
 #include "parley_version.h"
 #include "plugins/backend/chain/chain.h"
@@ -25,7 +26,7 @@ constexpr PluginDescription description = with_notes(
          .fault_model = PARLEY_FAULT_MODEL_CRASH,
          .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |
                        PARLEY_GUARANTEE_NEEDS_CONFIGURATION | PARLEY_GUARANTEE_STREAMS_RECOVERY |
-                       guarantee_takes_delay_reports,
+                       guarantee_takes_delay_reports | guarantee_waits_for_all,
          .summary = "Primary-backup replication: a write commits once all members have it."},
         fields),
     all_notes<primary_backup_notes>);

@@ -3,6 +3,7 @@
 // Pull, invoke and push, and direct calls.
 #include <algorithm>
 
+#include "core/api/broadcast.h"
 #include "core/api/reconfigure.h"
 #include "plugins/backend/multi_paxos/multi_paxos.h"
 
@@ -33,6 +34,10 @@ void MultiPaxos::on_submit(const Submit& submit, Effects& effects) {
     if (!recovery_) return;
     recovery_->peers |= as_principals.read(in);
     recovery_->hosts = as_principals.read(in);
+    return;
+  }
+  if (submit.port == port_align_sends) {
+    aligns_sends_ = Reader{submit.value}.flag();
     return;
   }
   if (submit.port == port_suspect_fork) return on_suspect_fork(submit);

@@ -204,6 +204,7 @@ void MultiPaxos::on_heartbeat_timer(Effects& effects) {
   }
   if (make_way(effects)) return;
   dismiss_informed();
+  if (aligns_sends_) serve_all(effects);
   // A follower that lacks what it was sent says so when it answers the heartbeat; one
   // that is silent costs no more than that.
   for (auto& [id, peer] : role->peers) {
@@ -226,7 +227,24 @@ void MultiPaxos::on_heartbeat_timer(Effects& effects) {
 /// must not be left with the only copy of an entry that an election or a recovery needs.
 Index MultiPaxos::last_to_send(PrincipalId to) const {
   const Index change = replica_.members().back().index;
-  return change > commit() && !membership().members.contains(to) ? change - 1 : log().last();
+  const Index last = aligns_sends_ ? replica_.durable() : log().last();
+  return change > commit() && !membership().members.contains(to) ? std::min(change - 1, last)
+                                                                 : last;
+}
+
+/// With a window for each follower, each gets the log in different pieces, which no relay can
+/// share. While sends are aligned, entries are instead written and released to all followers
+/// together, when a quorum has room for them or they fill a message.
+bool MultiPaxos::may_release_entries() const {
+  if (replica_.durable() == log().last()) return false;
+  const PrincipalSet& members = membership().members;
+  std::size_t ready = members.contains(self_) ? 1 : 0;
+  for (const auto& [id, peer] : std::get<Leader>(role_).peers) {
+    const std::size_t window = peer.probing ? 1 : window_messages;
+    if (members.contains(id) && peer.in_flight.size() < window) ++ready;
+  }
+  return ready >= commit_quorum(members.size()) ||
+         log().bytes_between(replica_.durable(), log().last()) >= message_bytes_max;
 }
 
 /// Where a message that begins at `first` ends, for its bytes to be bounded.
@@ -278,14 +296,17 @@ bool MultiPaxos::may_send_entries(const Peer& peer, Index end) const {
   if (peer.next > end) return false;
   if (peer.probing) return peer.in_flight.empty();
   if (peer.in_flight.size() < window_messages) return true;
-  return log().bytes_between(peer.next - 1, log().last()) >= message_bytes_max &&
+  const bool is_due = aligns_sends_
+                          ? peer.in_flight.size() < aligned_window_messages
+                          : log().bytes_between(peer.next - 1, log().last()) >= message_bytes_max;
+  return is_due &&
          log().bytes_between(std::max(peer.match, log().base()), peer.next - 1) < window_bytes;
 }
 
 /// Effect: entries go out while the window has room.
 void MultiPaxos::send_entries(PrincipalId to, Peer& peer, Effects& effects) {
   const Index end = last_to_send(to);
-  if (may_send_entries(peer, end)) write_own(effects);
+  if (!aligns_sends_ && may_send_entries(peer, end)) write_own(effects);
   while (may_send_entries(peer, end)) {
     const Index last = std::min(end_of_message(peer.next), end);
     send_accept(to, peer, peer.next - 1, last, effects);
@@ -305,6 +326,7 @@ void MultiPaxos::serve(PrincipalId to, Peer& peer, Effects& effects) {
 }
 
 void MultiPaxos::serve_all(Effects& effects) {
+  if (aligns_sends_ && may_release_entries()) write_own(effects);
   for (auto& [id, peer] : std::get<Leader>(role_).peers) serve(id, peer, effects);
 }
 

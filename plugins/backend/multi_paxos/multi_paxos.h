@@ -48,6 +48,8 @@ inline constexpr TimerId timer_offers{13};
 
 /// Messages with entries that a follower may owe an answer to.
 inline constexpr std::size_t window_messages = 4;
+/// While sends are aligned, that window binds a quorum, and this one each follower.
+inline constexpr std::size_t aligned_window_messages = 256;
 /// Beyond that number, full messages are sent until this many bytes are unanswered.
 inline constexpr std::uint64_t window_bytes = std::uint64_t{4} << 20;
 /// Entries that are not committed, beyond which pushes are refused.
@@ -272,6 +274,7 @@ class MultiPaxos final : public Machine,
   void probe(PrincipalId to, Peer& peer, Effects& effects);
   void send_heartbeat(PrincipalId to, Peer& peer, Effects& effects);
   Index last_to_send(PrincipalId to) const;
+  bool may_release_entries() const;
   bool may_send_entries(const Peer& peer, Index end) const;
   void send_entries(PrincipalId to, Peer& peer, Effects& effects);
   void send_accept(PrincipalId to, Peer& peer, Index previous, Index last, Effects& effects);
@@ -413,6 +416,7 @@ class MultiPaxos final : public Machine,
   Epoch told_epoch_{};       ///< and the epoch they had, which only grows.
   std::vector<Pull> pulls_;  ///< Waiting for an election.
   NodeDelays delays_;
+  bool aligns_sends_ = false;  ///< As port_align_sends says.
   Extension election_extension_;
   Branches branches_;
   FollowerReads follower_reads_;

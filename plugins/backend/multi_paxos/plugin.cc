@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "core/api/broadcast.h"
 #include "core/api/plugin_export.h"
 #include "core/api/settings_advice.h"
 #include "parley_version.h"
@@ -49,7 +50,8 @@ constexpr PluginDescription description = with_notes(
          .fault_model = PARLEY_FAULT_MODEL_CRASH,
          .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |
                        PARLEY_GUARANTEE_RECONFIGURES | PARLEY_GUARANTEE_RECOVERS |
-                       PARLEY_GUARANTEE_STREAMS_RECOVERY | guarantee_takes_delay_reports,
+                       PARLEY_GUARANTEE_STREAMS_RECOVERY | guarantee_takes_delay_reports |
+                       guarantee_aligns_sends,
          .summary = "Multi-Paxos with a stable leader: pipelined log, lease reads, snapshots."},
         fields),
     notes::all);

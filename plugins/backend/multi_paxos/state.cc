@@ -40,6 +40,7 @@ void MultiPaxos::encode(StateWriter& out) const {
                                      (pull.moves_owner ? 4 : 0)));
   }
   delays_.encode(out);
+  out.flag(aligns_sends_);
   election_extension_.encode(out);
   branches_.encode(out);
   out.u8(calls_timer_runs_ ? 1 : 0);

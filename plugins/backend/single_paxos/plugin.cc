@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/api/backend.h"
+#include "core/api/broadcast.h"
 #include "core/api/plugin_export.h"
 #include "core/api/settings_advice.h"
 #include "parley_version.h"
@@ -31,7 +32,7 @@ constexpr PluginDescription description =
                             .version = PARLEY_VERSION,
                             .maturity = PARLEY_MATURITY_BETA,
                             .fault_model = PARLEY_FAULT_MODEL_CRASH,
-                            .guarantees = PARLEY_GUARANTEE_LINEARIZABLE,
+                            .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | guarantee_publishes,
                             .summary = "Single-decree Paxos: decides exactly one method."},
                            fields),
                notes::all);

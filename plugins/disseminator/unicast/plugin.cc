@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "core/api/broadcast.h"
 #include "core/api/plugin_export.h"
 #include "parley_version.h"
 #include "plugins/disseminator/unicast/unicast.h"
@@ -19,6 +20,7 @@ constexpr PluginDescription description{
     .version = PARLEY_VERSION,
     .maturity = PARLEY_MATURITY_BETA,
     .fault_model = PARLEY_FAULT_MODEL_ANY,
+    .guarantees = guarantee_targets_all,
     .summary = "Sends to every verifier at once.",
 };
 

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "apps/host/deployment/read_deployment.h"
+#include "core/api/broadcast.h"
 
 namespace parley {
 
@@ -41,7 +42,8 @@ inline PluginSchemas schemas_for_tests() {
   schemas.add(PARLEY_KIND_DISSEMINATOR, "optimistic_quorum", 0, quorum);
   const parley_field paxos[] = {{"call_timeout", PARLEY_FIELD_DURATION, 0, "500ms", 1'000'000,
                                  60'000'000'000, "How long a call waits."}};
-  schemas.add(PARLEY_KIND_BACKEND, "single_paxos", PARLEY_GUARANTEE_LINEARIZABLE, paxos);
+  schemas.add(PARLEY_KIND_BACKEND, "single_paxos",
+              PARLEY_GUARANTEE_LINEARIZABLE | guarantee_publishes, paxos);
   schemas.add(PARLEY_KIND_BACKEND, "multi_paxos",
               PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG | PARLEY_GUARANTEE_RECONFIGURES,
               {});
