@@ -251,21 +251,24 @@ class TablesBuilder {
             [backend, engine, serve, is_canonical, id = object_instance(tables_->instances.size()),
              config = entry.backend.config, drift = clock_drift_max_ppm(tables_->deployment),
              hash = tables_->hash, members = entry.membership.members,
-             frame_bytes = tables_->deployment.limits.frame_bytes,
+             frame_bytes = tables_->deployment.limits.frame_bytes, lineage = entry.lineage,
              checks = checks_bodies_](PrincipalId self, Component*) {
               const EngineSpec own = with_marks(engine, is_canonical);
               const Object& initial = own.marked == nullptr ? own.object : *own.marked;
-              return std::make_unique<ObjectEngine>(
-                  own, with_frame_limit(frame_bytes, backend->create({.initial = initial,
-                                                                      .config = config,
-                                                                      .clock_drift_max_ppm = drift,
-                                                                      .hash = hash,
-                                                                      .instance = id,
-                                                                      .self = self,
-                                                                      .members = members,
-                                                                      .role_backend = serve,
-                                                                      .checks_bodies = checks,
-                                                                      .clients = engine.clients})));
+              const BackendSpec spec{.initial = initial,
+                                     .config = config,
+                                     .clock_drift_max_ppm = drift,
+                                     .hash = hash,
+                                     .instance = id,
+                                     .self = self,
+                                     .members = members,
+                                     .role_backend = serve,
+                                     .checks_bodies = checks,
+                                     .clients = engine.clients};
+              std::unique_ptr<Machine> machine =
+                  with_frame_limit(frame_bytes, backend->create(spec));
+              if (lineage != nullptr) dynamic_cast<RoleRunner&>(*machine).succeed(lineage, spec);
+              return std::make_unique<ObjectEngine>(own, std::move(machine));
             },
         .store = entry.store,
         .wires = entry.wires};

@@ -96,7 +96,7 @@ void RoleMachine::log_firing() {
 
 void RoleMachine::log_volatile_state() {
   if (std::exchange(volatile_logged_, true)) return;
-  encoded_.clear();
+  encoded_ = tag_;
   Writer state{encoded_};
   role_->encode_volatile(state);
   endorsements_.make_durable_within(encoded_);
@@ -190,6 +190,7 @@ void RoleMachine::replay(const Endorsed& item, Replay& replay, Effects& /*effect
 
 void RoleMachine::replay(const VolatileState& item, Replay& /*replay*/, Effects& /*effects*/) {
   Reader in{item.variables};
+  in.raw(tag_.size());
   role_->restore_volatile(in);
   PARLEY_ASSERT(in.finished() && "the log is of another program");
 }

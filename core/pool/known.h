@@ -113,6 +113,11 @@ class Known final : public Pool, public UndefinedListener {
   std::vector<FactId> forgettable(StatementType type, ByteView prefix, std::uint64_t below) const;
   /// Effect: as Actions::forget.
   void forget(const Role& role, StatementType type, ByteView prefix, std::uint64_t below);
+  /// Forgets everything that `other` has forgotten.
+  void forget_like(const Role& role, const Known& other) {
+    for (const auto& [key, shelf] : other.shelves_)
+      forget(role, key.first, key.second, shelf.below);
+  }
 
   /// Effect: something happened that bindings may begin with.
   MatchId add_event(PrincipalId self, SharedRecord arguments);

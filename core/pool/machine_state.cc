@@ -33,6 +33,7 @@ class BindingWriter {
 }  // namespace
 
 void RoleMachine::encode_lasting(StateWriter& out) const {
+  out.raw(tag_);
   role_->encode(out);
   out.bytes(component_ == nullptr ? Bytes{} : component_->snapshot());
   out.varint(numbers_);
@@ -82,6 +83,7 @@ void RoleMachine::encode(StateWriter& out) const {
 /// Effect: goes on from what encode_lasting wrote, with nothing that a crash ends.
 void RoleMachine::restore(ByteView image, Replay& replay) {
   Reader in{image};
+  in.raw(tag_.size());
   role_->restore(in);
   const ByteView component = in.bytes();
   if (component_ != nullptr) {

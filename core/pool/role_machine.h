@@ -76,6 +76,8 @@ class RoleMachine final : public Machine {
   static constexpr std::uint64_t passing_first = std::uint64_t{1} << 40;
 
  private:
+  friend class RoleSuccession;
+
   class OwnRole {
    public:
     explicit OwnRole(std::unique_ptr<Role> role) : role_(std::move(role)) {}
@@ -171,6 +173,7 @@ class RoleMachine final : public Machine {
   std::uint64_t snapshot_after_;
   std::uint64_t issuer_bytes_max_;
   PrincipalId self_{};
+  Bytes tag_;  ///< As in ProgramLineage. It precedes the variables in snapshots and records.
 
   Known known_;
   Agenda agenda_;

@@ -27,10 +27,26 @@ std::optional<PortId> find_role_port(const std::vector<std::string_view>& names,
 void RoleRunner::run(const Input& input, Effects& effects) {
   Effects own;
   so_far_ = &own;
-  machine_.step(input, own);
+  const Start* const start = succession_ == nullptr ? nullptr : std::get_if<Start>(&input);
+  std::size_t replayed = 0;
+  if (start == nullptr) {
+    machine_.step(input, own);
+  } else if (std::optional<RoleMachine> earlier = succession_->replay(*start, machine_, own)) {
+    // The outputs change the component, whose state is part of the snapshot.
+    sort_out(own, 0, effects);
+    replayed = own.size();
+    const Recovered log = succession_->carry_over(*earlier, machine_, own);
+    machine_.step(Start{start->self, start->membership, log, start->background_writes}, own);
+  } else {
+    machine_.step(*start, own);
+  }
   so_far_ = nullptr;
   drawing_ = !own.empty() && std::holds_alternative<Draw>(own.back());
-  for (Effect& effect : own) {
+  sort_out(own, replayed, effects);
+}
+
+void RoleRunner::sort_out(Effects& own, std::size_t first, Effects& effects) {
+  for (Effect& effect : std::span{own}.subspan(first)) {
     const Output* output = std::get_if<Output>(&effect);
     if (output != nullptr && hear(*output, effects)) continue;
     if (const Reply* reply = std::get_if<Reply>(&effect)) {

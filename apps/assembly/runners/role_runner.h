@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "apps/assembly/runners/role_succession.h"
 #include "core/api/backend.h"
 #include "core/api/checkpoint.h"
 #include "core/api/replica_status.h"
@@ -28,6 +29,10 @@ class RoleRunner : public Machine, public ReplicaReporter, public CheckpointBack
   const RoleMachine& role_machine() const { return machine_; }
   std::optional<PrincipalId> principal_named(std::string_view name) const override {
     return machine_.principal_named(name);
+  }
+  /// Lets the runner start from the logs of these programs too. Precondition: it has not started.
+  void succeed(std::shared_ptr<const ProgramLineage> lineage, const BackendSpec& spec) {
+    succession_ = std::make_shared<const RoleSuccession>(std::move(lineage), spec, machine_);
   }
 
  protected:
@@ -52,7 +57,11 @@ class RoleRunner : public Machine, public ReplicaReporter, public CheckpointBack
   virtual bool hear(const Output& output, Effects& effects) = 0;
 
  private:
+  /// Passes on the role's effects from position `first` on.
+  void sort_out(Effects& own, std::size_t first, Effects& effects);
+
   RoleMachine machine_;
+  std::shared_ptr<const RoleSuccession> succession_{};
   const Effects* so_far_ = nullptr;
   bool taken_ = false;
   bool drawing_ = false;

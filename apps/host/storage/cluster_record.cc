@@ -11,6 +11,7 @@
 #include "apps/host/os/log.h"
 #include "apps/host/os/replace_file.h"
 #include "apps/host/storage/frozen_marker.h"
+#include "core/kernel/program_lineage.h"
 #include "core/text/text.h"
 #include "oracle/hierarchy/hierarchy_route.h"
 
@@ -73,7 +74,8 @@ std::string another_program(const std::string& object, const ClusterRecord::Writ
                             const ClusterRecord::Written& written) {
   return "object " + object + ": expected data of its backend, " + wanted.backend +
          ", found data of " + written.backend +
-         ". Only the source and the constants that wrote a log can read it, so restore them";
+         ". Only the source and the constants that wrote a log can read it, so restore them, or "
+         "name that source in the new one with SUCCEEDS";
 }
 
 bool is_ado(const ClusterRecord::Written& object) {
@@ -116,6 +118,17 @@ std::string backend_identity(const ObjectEntry& object) {
 /// Whether the first list is the second, or begins with it.
 bool continues(const std::string& names, const std::string& earlier) {
   return (names + ' ').starts_with(earlier + ' ');
+}
+
+/// Whether the object's backend is the program that wrote its data, or succeeds that program.
+bool reads_program(const ClusterRecord& wanted, const std::string& object,
+                   const std::string& written) {
+  // A record may have a program's digest without its constants.
+  const auto matches = [&](const std::string& backend) { return continues(backend, written); };
+  const auto earlier = wanted.earlier_backends.find(object);
+  return written.starts_with("program ") && (matches(wanted.objects.at(object).backend) ||
+                                             (earlier != wanted.earlier_backends.end() &&
+                                              std::ranges::any_of(earlier->second, matches)));
 }
 
 std::string encode_stores(const std::map<std::string, std::string>& stores) {
@@ -274,9 +287,7 @@ Result<ClusterRecord> merged_record(const std::filesystem::path& directory,
   for (auto [name, written] : found->objects) {
     const auto object = wanted.objects.find(name);
     kept.objects.emplace(name, written);
-    // A record may have a program's digest without its constants.
-    if (object != wanted.objects.end() && written.backend.starts_with("program ") &&
-        continues(object->second.backend, written.backend)) {
+    if (object != wanted.objects.end() && reads_program(wanted, name, written.backend)) {
       written.backend = object->second.backend;
     }
     // Another version of an ADO may start from a frozen snapshot.
@@ -334,6 +345,11 @@ ClusterRecord cluster_record(const Tables& tables, PrincipalId self) {
                                    .type = object.object.name,
                                    .backend = backend_identity(object),
                                    .store = object.store.name};
+    if (object.lineage != nullptr) {
+      for (const ProgramLineage::Earlier& program : object.lineage->earlier) {
+        record.earlier_backends[object.name].push_back("program " + program.digest);
+      }
+    }
     if (object.is_byzantine() && !object.clients.contains(self)) {
       add_signatures(tables, *tables.instance(object_instance(i)), self, record);
     }

@@ -42,6 +42,8 @@ struct ClusterRecord {
   /// The mechanisms that sign the proofs which this node's Byzantine replicas store.
   std::set<std::string> signatures{};
   std::set<std::string> accepted_signatures{};  ///< Those that it can verify. Not stored.
+  /// By object: the backends whose data its program takes over. Not stored.
+  std::map<std::string, std::vector<std::string>> earlier_backends{};
   friend bool operator==(const ClusterRecord&, const ClusterRecord&) = default;
 };
 

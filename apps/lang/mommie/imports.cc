@@ -21,12 +21,13 @@ std::uint32_t first_file_with(const std::vector<SourceText>& files, std::string 
   return static_cast<std::uint32_t>(found - files.begin());
 }
 
-std::vector<Token> imported_names(const SourceText& file, std::uint32_t number) {
+std::vector<Token> names_after(std::string_view word, const SourceText& file,
+                               std::uint32_t number) {
   Diagnostics unsaid;
   const std::vector<Token> tokens = tokenize(file, unsaid, number).tokens;
   std::vector<Token> names;
   for (std::size_t i = 1; i < tokens.size(); ++i) {
-    const bool imports = tokens[i - 1].kind == TokenKind::Name && tokens[i - 1].text == "IMPORT";
+    const bool imports = tokens[i - 1].kind == TokenKind::Name && tokens[i - 1].text == word;
     if (imports && tokens[i].kind == TokenKind::Text) names.push_back(tokens[i]);
   }
   return names;
@@ -105,14 +106,19 @@ class ImportingParser {
   ParsedFiles result_;
 };
 
-}  // namespace
-
-SourceText with_imports(SourceText source, const ReadSourceFile& read, Diagnostics& diagnostics) {
+SourceText with_named_files(SourceText source, bool adds_earlier, const ReadSourceFile& read,
+                            Diagnostics& diagnostics) {
   std::vector<SourceText> files = files_by_relative_name(source);
   std::size_t reads = 0;
   for (std::uint32_t number = 0; number < files.size(); ++number) {
-    if (first_file_with(files, &SourceText::text, files[number].text) != number) continue;
-    for (const Token& file : imported_names(files[number], number)) {
+    // An earlier program may have an equal file, whose imports differ.
+    if (!adds_earlier && first_file_with(files, &SourceText::text, files[number].text) != number)
+      continue;
+    std::vector<Token> names = names_after("IMPORT", files[number], number);
+    if (adds_earlier) {
+      std::ranges::copy(names_after("SUCCEEDS", files[number], number), std::back_inserter(names));
+    }
+    for (const Token& file : names) {
       const std::string name = path_beside(files[number].name, file.text);
       if (first_file_with(files, &SourceText::name, name) != files.size()) continue;
       if (reads++ == used_files_max) {
@@ -141,6 +147,42 @@ SourceText with_imports(SourceText source, const ReadSourceFile& read, Diagnosti
     }
   }
   return source;
+}
+
+/// The file that the text's own program succeeds, as it is written; empty if there is none.
+std::vector<Token> earlier_names(const SourceText& joined) {
+  return names_after("SUCCEEDS", split_files(joined).front(), 0);
+}
+
+}  // namespace
+
+SourceText with_imports(SourceText source, const ReadSourceFile& read, Diagnostics& diagnostics) {
+  // The program's own imports come first, because the parser takes the first of equal files.
+  source = with_named_files(std::move(source), false, read, diagnostics);
+  if (diagnostics.has_errors() || earlier_names(source).empty()) return source;
+  return with_named_files(std::move(source), true, read, diagnostics);
+}
+
+std::vector<SourceText> programs_in(const SourceText& joined, Diagnostics& diagnostics) {
+  const std::vector<Token> first = earlier_names(joined);
+  if (first.empty()) return {joined};
+  const std::vector<SourceText> files = files_by_relative_name(joined);
+  const ReadSourceFile read = [&](const std::string& name) -> Result<std::string> {
+    const std::uint32_t number = first_file_with(files, &SourceText::name, name);
+    if (number == files.size()) return Error{ErrorCode::Io, "the program does not contain it"};
+    return files[number].text;
+  };
+  std::vector<SourceText> programs;
+  for (std::uint32_t number = 0; number < files.size() && programs.size() < files.size();) {
+    programs.push_back(with_named_files(files[number], false, read, diagnostics));
+    const std::vector<Token> names = earlier_names(files[number]);
+    if (names.empty()) return programs;
+    number =
+        first_file_with(files, &SourceText::name, path_beside(files[number].name, names[0].text));
+  }
+  diagnostics.error("M0031", first[0].span,
+                    "expected the earlier programs to end with one that succeeds no other");
+  return programs;
 }
 
 ParsedFiles parse_files(const SourceText& joined, bool needs_header, Diagnostics& diagnostics) {

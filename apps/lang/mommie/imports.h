@@ -13,9 +13,13 @@
 
 namespace parley::mommie {
 
-/// The source and all that it imports, directly or not. Reports what cannot be read. Files that
-/// the text already contains are not read again.
+/// The source and all that it imports or succeeds, directly or not. Reports what cannot be read.
+/// Files that the text already contains are not read again.
 SourceText with_imports(SourceText source, const ReadSourceFile& read, Diagnostics& diagnostics);
+
+/// Each program of a joined text with only its own imports: the source's, then the one that it
+/// names in `SUCCEEDS "file";`, and so on. Reports missing files and cycles.
+std::vector<SourceText> programs_in(const SourceText& joined, Diagnostics& diagnostics);
 
 struct ParsedFiles {
   TokenList tokens{};                  ///< Of the source's own file.

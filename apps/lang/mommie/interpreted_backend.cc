@@ -23,26 +23,33 @@ InterpretedBackend::InterpretedBackend(Program program, std::string source)
 }
 
 std::unique_ptr<Machine> InterpretedBackend::create(const BackendSpec& spec) const {
-  const Program& program = planned_->program();
-  const auto replica = std::ranges::find_if(program.roles, &Role::implements_object);
-  const auto client = std::ranges::find_if(program.roles, &Role::calls_object);
-  auto values = spec.config.values();
-  const auto give = [&](const Role& role, const PrincipalSet& members) {
-    if (role.members.op != Op::Constant) return;
-    values.insert_or_assign(program.constants[role.members.index].name, members);
-  };
-  give(*replica, spec.members);
-  if (client != program.roles.end()) give(*client, spec.clients);
-  const auto role =
-      client != program.roles.end() && spec.clients.contains(spec.self) ? client : replica;
+  const Role& role = program().roles[role_of_backend(program(), spec.clients.contains(spec.self))];
   BackendSpec named = spec;
-  for (const Signature& input : role->inputs) named.role_inputs.emplace_back(input.name);
-  for (const Signature& output : role->outputs) named.role_outputs.emplace_back(output.name);
+  for (const Signature& input : role.inputs) named.role_inputs.emplace_back(input.name);
+  for (const Signature& output : role.outputs) named.role_outputs.emplace_back(output.name);
+  return spec.role_backend(create_role(spec), named);
+}
+
+std::unique_ptr<parley::Role> InterpretedBackend::create_role(const BackendSpec& spec) const {
+  auto values = spec.config.values();
+  for (const bool is_client : {false, true}) {
+    const Role& role = program().roles[role_of_backend(program(), is_client)];
+    if (role.members.op != Op::Constant) continue;
+    values.insert_or_assign(program().constants[role.members.index].name,
+                            role.calls_object ? spec.clients : spec.members);
+  }
   auto constants =
-      std::make_shared<const Constants>(constants_of(program, Config{std::move(values)}));
-  const auto number = static_cast<std::uint32_t>(role - program.roles.begin());
-  return spec.role_backend(interpret(planned_, std::move(constants), number, spec.self, spec.hash),
-                           named);
+      std::make_shared<const Constants>(constants_of(program(), Config{std::move(values)}));
+  const std::uint32_t number = role_of_backend(program(), spec.clients.contains(spec.self));
+  return interpret(planned_, std::move(constants), number, spec.self, spec.hash);
+}
+
+std::uint32_t role_of_backend(const Program& program, bool is_client) {
+  auto role = std::ranges::find_if(program.roles, &Role::calls_object);
+  if (!is_client || role == program.roles.end()) {
+    role = std::ranges::find_if(program.roles, &Role::implements_object);
+  }
+  return static_cast<std::uint32_t>(role - program.roles.begin());
 }
 
 }  // namespace parley::mommie

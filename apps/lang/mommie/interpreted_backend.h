@@ -14,6 +14,8 @@ namespace parley::mommie {
 
 /// The parley_guarantee bits of a program that has such a role.
 std::uint64_t backend_guarantees(const Program& program);
+/// The position of the role that a member or a client of the object plays.
+std::uint32_t role_of_backend(const Program& program, bool is_client);
 
 class InterpretedBackend final : public BackendFactory {
  public:
@@ -26,6 +28,9 @@ class InterpretedBackend final : public BackendFactory {
   /// The configuration has the program's constants, but for whom the role is played by: these
   /// are the object's members. Its clients play the role that CALLS OBJECT.
   std::unique_ptr<Machine> create(const BackendSpec& spec) const override;
+  /// The role that `create` would run.
+  std::unique_ptr<parley::Role> create_role(const BackendSpec& spec) const;
+  const Program& program() const { return planned_->program(); }
   std::string_view source() const override { return source_; }
 
  private:

@@ -4,12 +4,15 @@
 #include <algorithm>
 
 #include "apps/lang/joined_files.h"
+#include "apps/lang/mommie/compile.h"
 #include "apps/lang/mommie/front/token.h"
 #include "apps/lang/mommie/interpreted_backend.h"
 #include "apps/lang/mommie/interpreted_program.h"
 #include "apps/lang/mommie/logged_constants.h"
+#include "apps/lang/mommie/succession.h"
 #include "apps/lang_module/deployment/source_file.h"
 #include "apps/lang_module/deployment/source_reading.h"
+#include "core/kernel/program_lineage.h"
 #include "core/loader/sha256.h"
 
 namespace parley {
@@ -29,7 +32,8 @@ TokenIterator end_of_declaration(TokenIterator at, TokenIterator end) {
 }
 
 /// A node recovers by running the program's transitions again, so only the program that wrote a
-/// log can read it. Its name, comments, layout, tests and properties do not count.
+/// log can read it. Its name, comments, layout, tests and properties do not count, and
+/// neither does the path of the program that it succeeds.
 std::string digest_of_program(const SourceText& joined) {
   Bytes words;
   Writer out{words};
@@ -39,7 +43,8 @@ std::string digest_of_program(const SourceText& joined) {
     for (auto at = tokens.begin(); at != tokens.end(); ++at) {
       if (at->is("PROGRAM") || at->is("TEST") || at->is("INVARIANT") || at->is("PROPERTY")) {
         at = end_of_declaration(at, tokens.end());
-      } else {
+      } else if (at == tokens.begin() || at->kind != TokenKind::Text ||
+                 (at - 1)->kind != TokenKind::Name || (at - 1)->text != "SUCCEEDS") {
         out.text(at->text);
       }
     }
@@ -73,6 +78,73 @@ bool needs_program_digest(const mommie::Program& program) {
     return role.calls_object ||
            (role.implements_object && has(role.outputs, "behind") && has(role.inputs, "restored"));
   });
+}
+
+Bytes tag_of_program(const SourceText& source) {
+  return to_bytes(view_of("program " + digest_of_program(source)));
+}
+
+/// Why the deployment's constants do not suffice for the program; empty if they do.
+std::string unknown_constant(mommie::Program program, const Config& config) {
+  std::erase_if(program.constants, [&](const mommie::Constant& constant) {
+    return constant.value && !config.values().contains(constant.name);
+  });
+  const mommie::Constant* const missing = mommie::missing_constant(program, config);
+  return missing == nullptr ? ""
+                            : "expected constant '" + missing->name + "' to stay, with its type";
+}
+
+Result<ProgramLineage::Earlier> read_earlier_program(const SourceText& source,
+                                                     const ReadProgram& present) {
+  Diagnostics faults;
+  mommie::CompiledSource compiled = mommie::compile(source, faults);
+  mommie::Program& program = compiled.analysis.program;
+  std::string why = compiled.ok ? mommie::Succession{program, present.text->program()}.obstacle()
+                                : "it has errors, which `parley check` shows";
+  if (why.empty()) why = unknown_constant(program, present.constants);
+  if (why.empty() &&
+      !(needs_program_digest(program) && needs_program_digest(present.text->program()))) {
+    why =
+        "expected both programs to be Byzantine or to transfer state, so that a directory names "
+        "its program";
+  }
+  if (!why.empty())
+    return Error{ErrorCode::Configuration, "cannot succeed '" + source.name + "': " + why};
+  const auto backend = std::make_shared<const mommie::InterpretedBackend>(std::move(program));
+  const auto role = [&](bool is_client) -> ProgramLineage::EarlierRole {
+    return {
+        [backend](const BackendSpec& spec) { return backend->create_role(spec); },
+        [backend, text = present.text, is_client](ByteView stored, ByteView initial) {
+          return mommie::Succession{backend->program(), text->program()}.carry_variables(
+              is_client, stored, initial);
+        },
+        mommie::Succession{backend->program(), present.text->program()}.equal_indexes(is_client)};
+  };
+  return ProgramLineage::Earlier{
+      digest_of_program(source) + logged_values(backend->program(), present.constants),
+      tag_of_program(source), role(false), role(true)};
+}
+
+/// Sets the object's `program_digest` and `lineage`.
+Status identify_program(const ReadProgram& read, ObjectEntry& object) {
+  Diagnostics faults;
+  const std::vector<SourceText> programs =
+      mommie::programs_in({object.backend.name, std::string{read.text->source()}}, faults);
+  if (faults.has_errors()) return Error{ErrorCode::Configuration, faults.sorted().front().message};
+  if (needs_program_digest(read.text->program())) {
+    object.program_digest =
+        digest_of_program(programs.front()) + logged_values(read.text->program(), read.constants);
+  }
+  if (programs.size() == 1) return {};
+  ProgramLineage lineage{tag_of_program(programs.front())};
+  for (const SourceText& source : std::span{programs}.subspan(1)) {
+    Result<ProgramLineage::Earlier> earlier = read_earlier_program(source, read);
+    if (!earlier) return earlier.error();
+    lineage.earlier.push_back(std::move(*earlier));
+  }
+  lineage.earlier.back().tag.clear();
+  object.lineage = std::make_shared<const ProgramLineage>(std::move(lineage));
+  return {};
 }
 
 }  // namespace
@@ -112,9 +184,10 @@ std::optional<std::uint64_t> read_backend_program(TableReader& table, ObjectEntr
   }
   object.backend = {name, read.constants};
   object.layout = program_layout(program);
-  if (needs_program_digest(program)) {
-    object.program_digest = digest_of_program({name, std::string{read.text->source()}}) +
-                            logged_values(program, read.constants);
+  if (const Status identified = identify_program(read, object); !identified) {
+    reading.diagnostics.error(codes::bad_plugin_use, constants.span,
+                              given.title + ": " + identified.error().message);
+    return std::nullopt;
   }
   const std::uint64_t guarantees =
       plugin != nullptr ? plugin->guarantees : mommie::backend_guarantees(program);

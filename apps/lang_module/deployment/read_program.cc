@@ -280,6 +280,11 @@ bool read_program(Reading& reading, const SourceText& source, const GivenConstan
     reading.source_is_bad = true;
     return false;
   }
+  if (given.members == nullptr && mommie::programs_in(whole, faults).size() > 1) {
+    reading.diagnostics.error(codes::bad_plugin_use, read.place,
+                              read.user + ": only the backend of an [[object]] can use SUCCEEDS");
+    return false;
+  }
   read.text = std::make_shared<const mommie::InterpretedProgram>(
       whole, std::move(compiled.analysis.program));
   ConstantsReader constants{reading, read.text->program(), given};

@@ -22,6 +22,55 @@ TEST(Objects020Test, ByzantineStoresOpenAndKeepWriting) {
   }
 }
 
+void replace_in_file(const std::filesystem::path& file, const std::string& pattern,
+                     const std::string& replacement) {
+  const std::string before = text_of_file(file);
+  const std::string after = std::regex_replace(before, std::regex{pattern}, replacement);
+  EXPECT_NE(after, before) << pattern;
+  std::ofstream{file} << after;
+}
+
+// Goal: each change moves every variable, pattern and transition of the replica to another
+// position.
+TEST(Objects020Test, ByzantineStoresOpenUnderProgramsThatSucceedTheirs) {
+  for (const std::string backend : {"pbft", "hotstuff"}) {
+    SCOPED_TRACE(backend);
+    RecordedCluster cluster{backend, "objects_0_2_0"};
+    for (const std::string example : {"pbft", "hotstuff"}) {
+      std::filesystem::copy(source_root() + "/apps/examples/" + example, cluster.folder() / example,
+                            std::filesystem::copy_options::recursive);
+    }
+    std::filesystem::path source = cluster.folder() / backend / (backend + ".mommie");
+    int value = 203;
+    for (const std::string name : {"second", "third"}) {
+      const std::filesystem::path earlier = source;
+      std::filesystem::copy(earlier, source.replace_filename(name + ".mommie"));
+      replace_in_file(source, R"((PROGRAM \w+;)(\s*SUCCEEDS [^;]*;)?)",
+                      "$1 SUCCEEDS \"" + earlier.filename().string() + "\";");
+      replace_in_file(source, "INPUT restored\\(Nat slot\\);",
+                      "$& VAR Nat " + name + " = 7; TRANSITION Keep" + name +
+                          " WHEN [ME, ME, NOONE] Checkpoint c @@{ " + name + " <- c.slot; @@}");
+      replace_in_file(cluster.file(), "backend = .*",
+                      "backend = { source = \"" + source.string() + "\" }");
+      for (int run = 0; run < (name == "second" ? 1 : 2); ++run) {
+        ASSERT_TRUE(cluster.start()) << text_of_file(cluster.folder() / "all.log");
+        EXPECT_EQ(cluster.ask("g1", "GET n"), std::to_string(value));
+        EXPECT_EQ(cluster.ask("g1", "SET n " + std::to_string(++value)), "OK");
+        cluster.stop(SIGKILL);
+      }
+    }
+    for (const auto& [pattern, replacement, error] :
+         {std::tuple{"Nat second = 7", "Int second = 7", "variable 'second' to keep its type"},
+          std::tuple{"RECORD Place", "RECORD Early { } $&", "record 'Place' unchanged"},
+          std::tuple{"second.mommie", "third.mommie", "one that succeeds no other"}}) {
+      replace_in_file(source, pattern, replacement);
+      const Finished refused = run_parley("config check " + cluster.file());
+      EXPECT_EQ(refused.status, 78);
+      EXPECT_NE(refused.output.find(error), std::string::npos) << refused.output;
+    }
+  }
+}
+
 TEST(Objects020Test, AdoAndCObjectsOpenAndKeepWriting) {
   struct Row {
     std::string archive, method;

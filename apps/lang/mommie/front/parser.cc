@@ -176,6 +176,12 @@ void Parser::program(Program& program, const ParseOptions& options) {
     const Name given = name("the program's name");
     if (given.span.source == 0) program.name = given;
     expect(";", "after the program's name");
+    // with_imports() and the reader of a backend take the file's name from the tokens.
+    if (at_word("SUCCEEDS") && peek(1).kind == TokenKind::Text) {
+      take();
+      take();
+      expect(";", "after the file's name");
+    }
   }
   recover();
   while (peek().kind != TokenKind::End) {
