@@ -58,13 +58,9 @@ std::vector<Wire> Code::wires() const {
 
 std::string Code::find_why_no_id(const ado::Procedure& procedure) const {
   for (const ado::Step& step : procedure.steps) {
-    if (step.part == ado::nowhere) continue;
-    const char* reason = step.kind != ado::StepKind::ExactlyOnce ? "is not exactly-once"
-                         : binding_.lacks_ids[step.part]         ? "goes to a backend without ids"
-                                                                 : nullptr;
-    if (reason == nullptr) continue;
+    if (step.part == ado::nowhere || step.kind == ado::StepKind::ExactlyOnce) continue;
     return "procedure '" + procedure.signature.name + "' takes no id, because its step " +
-           step.text + ' ' + reason;
+           step.text + " is not exactly-once";
   }
   return {};
 }

@@ -19,8 +19,6 @@ struct Binding {
   std::string file{};      ///< For messages.
   std::vector<mommie::Value> constants{};
   std::vector<std::vector<InstanceId>> objects{};  ///< By part.
-  /// By part: its backends cannot remember calls by a client's id.
-  std::vector<bool> lacks_ids{};
   /// A constant that has different values in different objects, or empty.
   std::string ambiguous_constant{};
   std::uint64_t digest = 0;  ///< As DAppFactory::code_digest.

@@ -272,7 +272,7 @@ std::size_t ObjectService::queued_calls(InstanceId object) const {
 }
 
 /// A procedure with an id would stop half way at a part whose cluster version is too low. A node
-/// without a replica of a part does not know its version.
+/// that is neither a member nor a gateway of a part does not know its version.
 const ReplicaSupervisor* ObjectService::part_without_ids(const ServiceRequest& request) const {
   const DAppEntry* const dapp = dapp_of(tables_.deployment, request.instance);
   if (dapp == nullptr || !resp::parts_of_call(request.value).has_id) return nullptr;
@@ -282,9 +282,11 @@ const ReplicaSupervisor* ObjectService::part_without_ids(const ServiceRequest& r
       const ReplicaSupervisor* const supervisor = supervisor_of(object);
       if (supervisor == nullptr) continue;
       const ObjectEngine& engine = supervisor->engine();
-      if (engine.supports_ids() && engine.committed_state() != nullptr &&
-          engine.cluster_version() < cluster_version_client_ids &&
-          driver_.membership(object)->members.contains(self_)) {
+      const bool knows_version =
+          engine.is_byzantine() || (engine.committed_state() != nullptr &&
+                                    driver_.membership(object)->members.contains(self_));
+      if (engine.supports_ids() && knows_version &&
+          engine.cluster_version() < cluster_version_client_ids) {
         return supervisor;
       }
     }

@@ -58,6 +58,10 @@ campaign_redis() {
     sed "s|^deployment = .*|deployment = \"../tests/sim/$name.toml\"|" \
       tests/sim/kv_redis.toml >"$plan"
     build/bin/parley simulate "$plan" --seeds "$seeds" --jobs "$(nproc)" || status=1
+    if [[ $name == byzantine/* ]]; then
+      say "the same with one Byzantine replica"
+      build/bin/parley simulate "$plan" --byzantine 1 --seeds "$seeds" --jobs "$(nproc)" || status=1
+    fi
   done
   build/bin/sim_redis_test --gtest_filter='*Found' || status=1
   return "$status"

@@ -138,7 +138,6 @@ class DAppBinder {
     const ado::Part& part = dapp_.parts[index];
     entry_.parts.push_back({.name = part.name, .objects = {}});
     binding_.objects.emplace_back();
-    binding_.lacks_ids.push_back(false);
     const TomlEntry* given = parts.find(part.name);
     if (given == nullptr) {
       report(parts.span, "no object is given for part '" + part.name + '\'')
@@ -184,7 +183,6 @@ class DAppBinder {
     entry_.parts[part].objects.push_back(name.text);
     binding_.objects[part].push_back(
         object_instance(static_cast<std::size_t>(object - objects.begin())));
-    if (object->is_byzantine()) binding_.lacks_ids[part] = true;
     return has_type(dapp_.parts[part], *object, name.span) &&
            has_branches(part, *object, name.span);
   }

@@ -3,6 +3,7 @@
 // The key-value store under the Byzantine backends, with late, dead and faulty replicas.
 #include <gmock/gmock.h>
 
+#include <future>
 #include <nlohmann/json.hpp>
 #include <regex>
 
@@ -65,6 +66,29 @@ TEST_P(ByzantineBackendTest, ServesAfterALateStartALeadersDeathAndARestartOfAll)
   for (const std::string& node : ByzantineCluster::names) {
     EXPECT_TRUE(cluster.is_ready(node)) << node;
   }
+}
+
+TEST_P(ByzantineBackendTest, ServesTheWholeStoreAlthoughOneReplicaNeverStarts) {
+  ByzantineCluster cluster{"use = \"" + GetParam() + '"'};
+  for (const char* node : {"r1", "r2", "r3", "g1"}) cluster.start(node);
+  ASSERT_TRUE(eventually([&] { return cluster.cli("HLEN hash") == "0\n"; }));
+  for (int i = 0; i < 2; ++i) {
+    EXPECT_EQ(cluster.answer("PARLEY.CALL ID client 1 kv HINCRBY hash field 5"), "5\n");
+  }
+  EXPECT_THAT(cluster.answer("EVAL 'return 1' 0"), StartsWith("ERR scripts are not supported"));
+
+  const std::string value(2'000'000, 'v');
+  std::ofstream{cluster.path("value")} << value;
+  ASSERT_EQ(cluster.answer("-x SET large <" + cluster.path("value")), "OK\n");
+  EXPECT_TRUE(cluster.answer("GET large") == value + '\n');
+  EXPECT_GT(cluster.metric("g1", "parley_byzantine_download_begun_total"), 0);
+
+  auto popped = std::async(std::launch::async, [&] { return cluster.cli("BLPOP other queue 50"); });
+  EXPECT_TRUE(eventually(
+      [&] { return cluster.cli("INFO clients").find("blocked_clients:1") != std::string::npos; }));
+  EXPECT_EQ(cluster.cli("SADD other member"), "1\n");
+  EXPECT_EQ(cluster.cli("RPUSH queue job"), "1\n");
+  EXPECT_EQ(popped.get(), "queue\njob\n");
 }
 
 INSTANTIATE_TEST_SUITE_P(Shipped, ByzantineBackendTest, ::testing::Values("pbft", "hotstuff"),

@@ -129,6 +129,22 @@ TEST(RedisWorkloadTest, AWriteThatIsStampedWithTheTimeBeforeAPauseIsFound) {
   EXPECT_EQ(first_violation(run_seeds("kv_redis_patient.toml", plan, mutant.runs)), "");
 }
 
+TEST(RedisWorkloadTest, AGatewayThatBelievesTheEventsOfOneReplicaIsFound) {
+  Plan plan = redis_plan();
+  plan.faults.clear();
+  plan.hurt_ticks = 2'000;
+  plan.byzantine.count = 1;
+  plan.byzantine.behaviours = {{Behaviour::Equivocate}};
+  for (const char* deployment : {"byzantine/pbft.toml", "byzantine/hotstuff.toml"}) {
+    const CampaignReport mutant =
+        run_seeds(deployment, plan, 100, ServiceMutation::TrustsOneReplica);
+    EXPECT_TRUE(first_violation(mutant).starts_with("redis_message_order"))
+        << first_violation(mutant);
+    std::cout << first_violation(mutant) << '\n';
+    EXPECT_EQ(first_violation(run_seeds(deployment, plan, mutant.runs)), "") << deployment;
+  }
+}
+
 TEST(RedisWorkloadTest, APlanThatCannotRunIsRefused) {
   Plan plan = redis_plan();
   EXPECT_FALSE(SimulatedDeployment{"register.toml"}.simulator->check(plan).ok());

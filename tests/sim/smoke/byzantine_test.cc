@@ -305,6 +305,14 @@ TEST_P(ByzantineBackendTest, LosesSafetyWithTwoByzantineReplicasOfFour) {
   EXPECT_NE(violated(campaign(lab_, plan_, 300)), "");
 }
 
+TEST_P(ByzantineBackendTest, StorageFaultsMakeAtMostOneReplicaOfFourForgetItsVotes) {
+  plan_.byzantine = {};
+  plan_.swarm = false;
+  plan_.hurt_ticks = 750;
+  plan_.faults = {{.fault = FaultClass::BitRot, .every_ticks = 50}};
+  EXPECT_EQ(violated(campaign(lab_, plan_, 4)), "");
+}
+
 INSTANTIATE_TEST_SUITE_P(Backends, ByzantineBackendTest, ::testing::Values("pbft", "hotstuff"),
                          [](const auto& each) { return each.param; });
 

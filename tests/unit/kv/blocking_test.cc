@@ -22,6 +22,37 @@ TEST_F(BlockingTest, OnlyAsManyClientsAreWokenAsThereAreElements) {
   EXPECT_EQ(waiters.blocked_count(), 1U);
 }
 
+TEST(WaitersTest, WithoutAReplicaClientsProbeASignalledKeyInTurnUntilItIsEmpty) {
+  Waiters waiters;
+  for (Waiters::Client client = 1; client <= 5; ++client) {
+    waiters.join(client, {{.first_key = 1, .keys_count = 2}, {"BLPOP", "p", "q", "0"}}, {}, true);
+    waiters.park(client);
+  }
+  const auto woken = [&] {
+    std::string clients;
+    for (const Waiters::Wake& wake : waiters.take_signalled()) {
+      EXPECT_EQ(wake.words, (Words{"BLPOP", "q", "0"}));
+      clients += std::to_string(wake.client);
+    }
+    return clients;
+  };
+  const auto find_nothing = [&](Waiters::Client client) {
+    waiters.note_empty(client);
+    waiters.park(client);
+  };
+  EXPECT_EQ(woken(), "");
+  waiters.signal(0, "q");
+  EXPECT_EQ(woken(), "1");
+  waiters.leave(1);
+  EXPECT_EQ(woken(), "23");
+  waiters.leave(2);
+  waiters.signal(0, "q");
+  find_nothing(3);
+  EXPECT_EQ(woken(), "3") << "the signal came after its probe began";
+  find_nothing(3);
+  EXPECT_EQ(woken(), "");
+}
+
 TEST_F(BlockingTest, EveryBlockingCommandIsWoken) {
   const std::pair<const char*, const char*> cases[] = {
       {"BRPOP x k 0", "RPUSH k element"},
