@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "core/api/roster.h"
 #include "core/base/limits.h"
 
 namespace parley::oracle {
@@ -221,8 +222,9 @@ std::string ConfigurationMaster::describe_snapshot(ByteView snapshot) const {
   if (!master.restore(snapshot)) return "(not understood)";
   std::string text;
   for (const auto& [instance, decided] : master.instances_) {
-    text += (text.empty() ? "instance " : "\ninstance ") + std::to_string(instance.value) + ": " +
-            words_of(*decided);
+    text += text.empty() ? "" : "\n";
+    text += instance.value >= Roster::instance_bit ? "roster of instance " : "instance ";
+    text += std::to_string(instance.value % Roster::instance_bit) + ": " + words_of(*decided);
   }
   return text.empty() ? "(nothing decided)" : text;
 }

@@ -65,14 +65,14 @@ parley_add_plugin(backend chain
   backend/chain/plugin.cc
   backend/chain/chain.cc backend/chain/roles.cc backend/chain/epochs.cc backend/chain/head.cc
   backend/chain/feeds.cc backend/chain/durability.cc backend/chain/follower.cc backend/chain/transfer.cc
-  backend/chain/calls.cc backend/chain/state.cc backend/chain/facts.cc
+  backend/chain/holders.cc backend/chain/detours.cc backend/chain/state.cc backend/chain/facts.cc
   backend/chain/suspicion.cc)
 parley_add_plugin(backend primary_backup
   backend/chain/primary_backup_plugin.cc LIBRARIES backend_chain_objects)
 
 parley_add_plugin(backend vertical_paxos
   backend/vertical_paxos/plugin.cc backend/vertical_paxos/vertical_paxos.cc
-  backend/vertical_paxos/calls.cc backend/vertical_paxos/epochs.cc
+  backend/vertical_paxos/epochs.cc
   backend/vertical_paxos/follower.cc backend/vertical_paxos/gathering.cc
   backend/vertical_paxos/leader.cc backend/vertical_paxos/messages.cc
   backend/vertical_paxos/fetch.cc backend/vertical_paxos/durability.cc backend/vertical_paxos/state.cc

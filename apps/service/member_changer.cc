@@ -64,6 +64,35 @@ Result<Membership> members_after(const Deployment& deployment, const InstanceRou
   return next;
 }
 
+/// A member that stands in for a failed one first takes its place in the roster, so that the
+/// removal of the failed node leaves the size as it is.
+Roster roster_after(const Roster& before, const PrincipalSet& members, const MemberChange& change) {
+  Roster after{members - before.removed, before.removed};
+  before.wanted.for_each([&](PrincipalId node) {
+    if (after.wanted.size() < before.wanted.size()) after.wanted.insert(node);
+  });
+  (change.adds ? after.wanted : after.removed).insert(change.who);
+  (change.adds ? after.removed : after.wanted).erase(change.who);
+  return after;
+}
+
+/// A backend without the key `members_min` keeps no floor.
+std::size_t floor_of(const Tables& tables, const InstanceRoute& instance, const Roster& roster) {
+  const auto& keys = tables.deployment.objects[instance.id.value - 1U].backend.config.values();
+  const auto key = keys.find("members_min");
+  const auto* least = key == keys.end() ? nullptr : std::get_if<std::int64_t>(&key->second);
+  return least == nullptr ? 1
+                          : members_floor(roster.wanted.size(), static_cast<std::size_t>(*least));
+}
+
+MembersAnswer master_is_silent() {
+  return {MembersKind::Unavailable, "the configuration master did not reply; nothing was changed"};
+}
+
+MembersAnswer change_timed_out() {
+  return {MembersKind::Unknown, "the request timed out; the outcome is unknown"};
+}
+
 bool is_ok_outcome(const std::optional<SharedBytes>& value) {
   const auto outcome = value ? decode_outcome(*value) : std::nullopt;
   return outcome && outcome->kind == OutcomeKind::Ok;
@@ -135,9 +164,12 @@ void MemberChanger::change(const InstanceRoute& instance, const MemberChange& ch
   }
   ask_master(instance, {.instance = instance.id},
              [this, &instance, change, done](const auto& answer) {
-               if (answer) return change_at_master(instance, change, *answer, done);
-               done({MembersKind::Unavailable,
-                     "the configuration master did not reply; nothing was changed"});
+               if (!answer) return done(master_is_silent());
+               ask_master(instance, {.instance = Roster::instance_of(instance.id)},
+                          [this, &instance, change, done, latest = *answer](const auto& rosters) {
+                            if (!rosters) return done(master_is_silent());
+                            change_at_master(instance, change, latest, *rosters, done);
+                          });
              });
 }
 
@@ -171,17 +203,61 @@ void MemberChanger::change_in_log(const InstanceRoute& instance, const MemberCha
 }
 
 void MemberChanger::change_at_master(const InstanceRoute& instance, const MemberChange& change,
-                                     const ConfigurationAnswer& latest, const Done& done) {
+                                     const ConfigurationAnswer& latest,
+                                     const ConfigurationAnswer& rosters, const Done& done) {
   const Membership now = latest_members(instance, latest);
-  const Result<Membership> after = members_after(tables_.deployment, instance, now, change);
+  Result<Membership> after = members_after(tables_.deployment, instance, now, change);
   if (!after) return done({MembersKind::Invalid, after.error().message});
-  if (after->epoch == now.epoch) return done({.members = now});
-  // Until it is completed, not every member has what earlier ones committed.
-  if (latest.completed != now.epoch) {
+  const Roster before = Roster::from(rosters, instance.membership->members);
+  const Epoch version = rosters.epochs.empty() ? rosters.completed : rosters.epochs.back().epoch;
+  const bool is_recorded = (change.adds ? before.wanted : before.removed).contains(change.who);
+  if (after->epoch == now.epoch && is_recorded && rosters.completed == version)
+    return done({.members = now});
+  const Roster roster = roster_after(before, now.members, change);
+  const std::string name = member_name(tables_, change.who);
+  if (roster.wanted.empty())
+    return done({MembersKind::Invalid, no_change(name + " is the last wanted member").message});
+  const bool shrinks = after->members.size() < now.members.size();
+  // Until the epoch is completed, not every member has what earlier ones committed. A failed member
+  // may be what keeps it from completing.
+  if (shrinks && latest.completed != now.epoch &&
+      (change.who == now.order.front() ||
+       progress_(instance.id, change.who, driver_.now() - removal_wait_max))) {
     return done({MembersKind::Busy, "the previous membership change is still in progress"});
   }
+  if (const std::size_t floor = floor_of(tables_, instance, roster);
+      shrinks && after->members.size() < floor) {
+    return done({MembersKind::Unavailable,
+                 "too few of its members respond: writes need " + std::to_string(floor) +
+                     " members without " + name +
+                     ", so start or remove the failed ones first; nothing was changed"});
+  }
+  after->epoch = Epoch{now.epoch.value + 1};
   when_quorum_remains(instance.id, now, change, done,
-                      [this, &instance, next = *after, done] { propose(instance, next, done); });
+                      [this, &instance, roster, version, next = *after, done] {
+                        store_roster(instance, roster, version, next, done);
+                      });
+}
+
+/// The roster comes first, because the backend reads it when it enters the epoch `next`. It is
+/// marked as completed last, so that a repeated command finishes an interrupted one.
+void MemberChanger::store_roster(const InstanceRoute& instance, const Roster& roster, Epoch after,
+                                 const Membership& next, const Done& done) {
+  const InstanceId id = Roster::instance_of(instance.id);
+  const Done complete = [this, &instance, id, after, done](const MembersAnswer& answer) {
+    if (answer.kind != MembersKind::Done) return done(answer);
+    ask_master(instance, {ConfigurationCallKind::Complete, id, Epoch{after.value + 1}},
+               [answer, done](const auto&) { done(answer); });
+  };
+  const ConfigurationCall call{ConfigurationCallKind::Propose, id, after, roster.wanted.members(),
+                               roster.removed.members()};
+  ask_master(instance, call, [this, &instance, roster, next, complete](const auto& answer) {
+    if (!answer) return complete(change_timed_out());
+    const Roster stored = Roster::from(*answer, {});
+    if (stored.wanted != roster.wanted || stored.removed != roster.removed)
+      return complete(lost_to_other_change());
+    propose(instance, next, complete);
+  });
 }
 
 void MemberChanger::propose(const InstanceRoute& instance, const Membership& next,
@@ -192,8 +268,7 @@ void MemberChanger::propose(const InstanceRoute& instance, const Membership& nex
                                .order = next.order,
                                .learners = next.learners.members()};
   ask_master(instance, call, [&instance, next, done](const auto& answer) {
-    if (!answer)
-      return done({MembersKind::Unknown, "the request timed out; the outcome is unknown"});
+    if (!answer) return done(change_timed_out());
     const Membership decided = latest_members(instance, *answer);
     if (decided.epoch != next.epoch || decided.order != next.order)
       return done(lost_to_other_change());

@@ -2,7 +2,8 @@
 //
 // Reads and changes the members of an object while it serves: one member more, or one less. A
 // backend that keeps its members in its own log changes them there (core/api/reconfigure.h).
-// Otherwise the configuration master decides.
+// Otherwise the configuration master decides, and keeps the change in its roster
+// (core/api/roster.h).
 //
 // On every backend, a removal waits until a majority of the remaining members votes and has caught
 // up. Pure: the HTTP route and the simulator's operator both run it.
@@ -12,7 +13,7 @@
 #include <vector>
 
 #include "apps/service/service_driver.h"
-#include "core/api/configuration.h"
+#include "core/api/roster.h"
 #include "core/kernel/tables.h"
 
 namespace parley {
@@ -82,7 +83,10 @@ class MemberChanger {
   void at_leader(const InstanceRoute& instance, const Done& done, Task then);
   void change_in_log(const InstanceRoute& instance, const MemberChange& change, const Done& done);
   void change_at_master(const InstanceRoute& instance, const MemberChange& change,
-                        const ConfigurationAnswer& latest, const Done& done);
+                        const ConfigurationAnswer& latest, const ConfigurationAnswer& rosters,
+                        const Done& done);
+  void store_roster(const InstanceRoute& instance, const Roster& roster, Epoch after,
+                    const Membership& next, const Done& done);
   void propose(const InstanceRoute& instance, const Membership& next, const Done& done);
   void ask_master(const InstanceRoute& instance, const ConfigurationCall& call, Decided decided);
   void when_quorum_remains(InstanceId instance, const Membership& now, const MemberChange& change,

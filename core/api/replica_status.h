@@ -10,6 +10,7 @@
 
 #include "core/base/duration.h"
 #include "core/base/ids.h"
+#include "core/base/principal_set.h"
 
 namespace parley {
 
@@ -34,6 +35,9 @@ struct ReplicaStatus {
   // A Byzantine backend has no heartbeats. On its clients, `round` is the latest call and
   // `round_confirmed` the latest that enough replicas answered. On its replicas, both count the
   // slots that this node has executed since it started.
+
+  /// Under a configuration master: the wanted members (roster.h). Empty if they are not known.
+  PrincipalSet wanted{};
 };
 
 class ReplicaReporter {

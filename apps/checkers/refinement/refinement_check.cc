@@ -38,6 +38,7 @@ void RefinementCheck::begin_late(Configuration now) {
 bool RefinementCheck::ready(const RefinementEvent& event) const {
   switch (event.kind) {
     case Kind::Elected: {
+      if (replicas_.contains(event.node) && replicas_.at(event.node).repeats_start) return true;
       const Configuration& latest = tree_.configuration(tree_.latest_committed());
       if (rule_->electors(event.time, event.place, latest).empty()) return false;
       if (event.time <= votes_forgotten_ || tree_.term(event.time) != nullptr) return true;
@@ -81,7 +82,27 @@ std::optional<Violation> RefinementCheck::refute(const RefinementEvent& event) c
   return on_commit_claim(event);
 }
 
+/// The leader of a first epoch needs no votes, so it takes over again on an emptied disk, before
+/// its node can know of the loss. That reproduces its first entry. All that follows is checked.
+bool RefinementCheck::skips_repeated_start(const RefinementEvent& event) {
+  const auto known = replicas_.find(event.node);
+  if (known == replicas_.end()) return false;
+  Replica& replica = known->second;
+  if (event.kind == Kind::Promise) {
+    replica.repeats_start =
+        event.time <= replica.time && event.place == Position{} && event.candidate == event.node &&
+        rule_->electing(event.time, {}, tree_.configuration(tree_.latest_committed())).empty();
+    return replica.repeats_start;
+  }
+  if (!replica.repeats_start) return false;
+  const bool is_first_entry = event.place.version == 1 && event.detail.empty();
+  replica.repeats_start =
+      event.kind == Kind::Elected || (event.kind == Kind::Append && is_first_entry);
+  return replica.repeats_start || (event.kind == Kind::Accept && is_first_entry);
+}
+
 std::optional<Violation> RefinementCheck::on_event(const RefinementEvent& event) {
+  if (skips_repeated_start(event)) return std::nullopt;
   switch (event.kind) {
     case Kind::Promise:
       return on_promise(event);

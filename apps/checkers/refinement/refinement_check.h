@@ -79,6 +79,7 @@ class RefinementCheck {
     Position log{};              ///< Where its log ends.
     Position committed{};        ///< The latest commit that it is one of the makers of.
     std::uint64_t restored = 0;  ///< Its promise after its latest loss of data.
+    bool repeats_start = false;  ///< See skips_repeated_start.
   };
   struct Vote {
     PrincipalId candidate;
@@ -89,6 +90,7 @@ class RefinementCheck {
     std::string found;
   };
 
+  bool skips_repeated_start(const RefinementEvent& event);
   std::optional<Violation> on_promise(const RefinementEvent& event);
   std::optional<Violation> on_elected(const RefinementEvent& event);
   std::optional<Violation> on_append(const RefinementEvent& event);

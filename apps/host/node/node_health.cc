@@ -317,8 +317,10 @@ void NodeHealth::add_metrics(MetricsText& out) {
         [](const Watched&, const Verdict& verdict) { return verdict.available.size(); });
   gauge("parley_members_expected", "Members that the instance has when none has failed.", false,
         [](const Watched& watched, const Verdict&) {
-          return std::max(watched.health.view().membership->members.size(),
-                          watched.has_master ? watched.route->membership->members.size() : 0);
+          const InstanceHealth::View& view = watched.health.view();
+          std::size_t wanted = view.replica ? view.replica->wanted.size() : 0;
+          if (wanted == 0 && watched.has_master) wanted = watched.route->membership->members.size();
+          return std::max(view.membership->members.size(), wanted);
         });
   gauge("parley_has_leader", "1 while this node knows a leader that recently had a quorum.", true,
         [](const Watched&, const Verdict& verdict) { return verdict.leader.has_value(); });

@@ -91,7 +91,9 @@ std::optional<PrincipalSet> MemberCommands::proposed_members(const Request& requ
     return std::nullopt;
   const std::optional<Call> call = decode_call(request.value);
   const auto asked = call ? decode_configuration_call(call->method) : std::nullopt;
-  if (!asked || asked->kind != ConfigurationCallKind::Propose) return std::nullopt;
+  if (!asked || asked->kind != ConfigurationCallKind::Propose ||
+      asked->instance != command_->object->id)
+    return std::nullopt;
   PrincipalSet next;
   for (const PrincipalId member : asked->order) next.insert(member);
   return next;

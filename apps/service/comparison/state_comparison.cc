@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/api/configuration.h"
+#include "core/api/replica_status.h"
 #include "core/kernel/wires.h"
 #include "core/objects/engine.h"
 
@@ -183,7 +184,9 @@ void StateComparison::collect_digests() {
 void StateComparison::conclude(ComparisonResult result) {
   result.position = round_.position;
   // A configuration master removes a member that is down or suspended, until that member returns.
-  const PrincipalSet& wanted = entry().membership.members;
+  const auto* reporter = dynamic_cast<const ReplicaReporter*>(&engine().backend());
+  PrincipalSet wanted = reporter == nullptr ? PrincipalSet{} : reporter->replica_status().wanted;
+  if (wanted.empty()) wanted = entry().membership.members;
   if (wire_from(port_configuration, entry().wires) != nullptr &&
       driver_.membership(object_)->members.size() < wanted.size()) {
     result.missing |= wanted - replicas();

@@ -4,75 +4,87 @@
 #include "plugins/backend/chain/chain.h"
 
 #include "core/base/assert.h"
-#include "core/base/overloaded.h"
 
 namespace parley::chain {
+namespace {
 
-Chain::Chain(const Object& initial, const Options& options)
-    : options_(options),
-      replica_(initial, {.times = epochs,
-                         .snapshot_after = options.snapshot_after,
-                         .suffix_dropped = &options.notes->suffix_dropped,
-                         .compacted = &options.notes->compacted,
-                         .forgets_entries = mutated(Mutation::ForgetsEntries),
-                         .trims_without_snapshot = mutated(Mutation::TrimsWithoutSnapshot),
-                         .snapshots_without_tail = mutated(Mutation::SnapshotWithoutTail)}),
-      delays_(options.suspect_after / 2),
-      branches_({.stale_call = &options.notes->stale_call,
-                 .stale_base = &options.notes->stale_base,
-                 .dropped = &options.notes->branch_dropped,
-                 .too_large = &options.notes->method_too_large},
-                mutated(Mutation::PushesOnMovedBase)) {}
-
-void Chain::step(const Input& input, Effects& effects) {
-  const bool checkpoints = replica_.take_checkpoint_input(input, effects);
-  // What a snapshot stands for was decided in earlier steps, so that a crash after
-  // this one seldom finds decisions that nobody has seen.
-  if (!std::holds_alternative<Start>(input)) {
-    replica_.compact(needed_to_catch_up(feeds_, log().base()), effects);
-  }
-  if (checkpoints) return;
-  std::visit(overloaded{
-                 [&](const Start& start) { on_start(start, effects); },
-                 [&](const Deliver& deliver) { on_deliver(deliver, effects); },
-                 [&](const Submit& submit) { on_submit(submit, effects); },
-                 [&](const Answered& answered) { on_answered(answered, effects); },
-                 [&](const TimerFired& fired) { on_timer(fired.timer, effects); },
-                 [](const Drawn&) { PARLEY_ASSERT(false && "this machine draws nothing"); },
-                 [&](const MembershipChanged& change) {
-                   effects.push_back(
-                       Note{&options_.notes->membership_fixed, {change.membership->epoch.value}});
-                 },
-             },
-             input);
-  replica_.persist(effects);
+mastered::EpochNotes shared_notes(const Notes& own) {
+  return {.epoch_adopted = &own.epoch_adopted,
+          .proposed = &own.proposed,
+          .suspected = &own.suspected,
+          .slow_disk = &own.slow_disk,
+          .asked_master = &own.asked_master,
+          .master_unavailable = &own.master_unavailable,
+          .preempted = &own.preempted,
+          .not_ready = &own.not_ready,
+          .stale_call = &own.stale_call,
+          .stale_base = &own.stale_base,
+          .branch_dropped = &own.branch_dropped,
+          .method_too_large = &own.method_too_large,
+          .overloaded = &own.overloaded,
+          .exhausted = &own.exhausted,
+          .below_floor = &own.below_floor,
+          .timed_out = &own.timed_out,
+          .push_unknown = &own.push_unknown,
+          .confirmed_read = &own.confirmed_read,
+          .suffix_dropped = &own.suffix_dropped,
+          .conflict = &own.conflict,
+          .compacted = &own.compacted,
+          .recovery_begun = &own.recovery_begun,
+          .recovery_finished = &own.recovery_finished,
+          .membership_fixed = &own.membership_fixed,
+          .late = &own.late,
+          .malformed = &own.malformed};
 }
 
-void Chain::on_start(const Start& start, Effects& effects) {
-  self_ = start.self;
-  const Bytes kept = replica_.recover(start.recovered, start.membership, effects);
-  options_.early_send = options_.early_send && start.background_writes;
-  if (options_.early_send) replica_.allow_background_writes();
-  first_ = replica_.members().front().members;
+mastered::EpochBugs seeded_bugs() {
+  return {.forgets_entries = mutated(Mutation::ForgetsEntries),
+          .forgets_epoch = mutated(Mutation::ForgetsEpoch),
+          .trims_without_snapshot = mutated(Mutation::TrimsWithoutSnapshot),
+          .snapshot_without_tail = mutated(Mutation::SnapshotWithoutTail),
+          .pushes_on_moved_base = mutated(Mutation::PushesOnMovedBase),
+          .shares_branch = mutated(Mutation::SharesBranch),
+          .reads_unconfirmed = mutated(Mutation::ReadsUnconfirmed),
+          .counts_unsynced = mutated(Mutation::CountsUnsynced),
+          .recovery_counts_lost_log = mutated(Mutation::RecoveryCountsLostLog)};
+}
+
+}  // namespace
+
+Chain::Chain(const Object& initial, const Options& options)
+    : EpochBackend(initial, options, shared_notes(*options.notes), seeded_bugs()),
+      shape_(options.shape),
+      own_notes_(options.notes) {}
+
+void Chain::step(const Input& input, Effects& effects) {
+  const std::size_t first = effects.size();
+  EpochBackend::step(input, effects);
+  if (!paths_.detoured.empty()) take_detours(first, effects);
+}
+
+void Chain::on_start(ByteView kept, Effects& effects) {
   facts_.epoch = {*first_, first_->epoch.value, first_->members};
   if (!kept.empty()) {
     std::optional<Facts> facts = decode_facts(kept);
     PARLEY_ASSERT(facts.has_value() && "our own facts do not decode");
     facts_ = *std::move(facts);
+    life_ = facts_.life;
   }
   if (epoch() != first_->epoch.value) announce_members(effects);
   const Position tip = log().tip();
   const bool in_epoch = tip.time == epoch();
-  verified_ = in_epoch || head_id() == self_ ? log().last() : commit();
-  if (head_id() != self_) {
+  // A head without its barrier has not taken over, because it may lack committed entries.
+  if (leader_id() == self_ && !in_epoch && epoch() != first_->epoch.value) return follow(effects);
+  verified_ = in_epoch || leader_id() == self_ ? log().last() : commit();
+  if (leader_id() != self_) {
     watch(effects);
   } else if (replica_.is_new()) {
-    replica_.remember(encode_facts(facts_));
+    remember();
     note_promise(effects);
     take_over(effects);
   } else {
-    head_ = Head{.first = in_epoch ? log().last() - tip.version + 1 : log().last() + 1,
-                 .closed = facts_.epoch.early && !mutated(Mutation::ResumesEarlyEpoch)};
+    head_ = Head{{.first = in_epoch ? log().last() - tip.version + 1 : log().last() + 1,
+                  .closed = facts_.epoch.early && !mutated(Mutation::ResumesEarlyEpoch)}};
     if (membership().members.size() == 1) note_recovered_vote(effects);
     effects.push_back(SetTimer{timer_heartbeat, options_.heartbeat, options_.heartbeat});
   }
@@ -82,14 +94,17 @@ void Chain::on_start(const Start& start, Effects& effects) {
   advance(facts_.epoch.early ? stable() : 0, effects);
 }
 
-void Chain::on_deliver(const Deliver& deliver, Effects& effects) {
-  if (deliver.issuer == self_) return malformed(deliver.issuer, deliver.type, effects);
+void Chain::on_message(const Deliver& deliver, Effects& effects) {
+  note_path(deliver, /*is_detour=*/false, effects);
+  dispatch(deliver, effects);
+}
+
+void Chain::dispatch(const Deliver& deliver, Effects& effects) {
   const auto handle = [&]<class Message>(void (Chain::*handler)(PrincipalId, Message, Effects&)) {
     std::optional<Message> message = decode<Message>(deliver.record);
     if (!message) return malformed(deliver.issuer, deliver.type, effects);
     (this->*handler)(deliver.issuer, *std::move(message), effects);
   };
-  note_recovered_vote(effects);
   switch (deliver.type.value) {
     case type_early_entries.value:
       return handle(&Chain::on_early_entries);
@@ -107,8 +122,12 @@ void Chain::on_deliver(const Deliver& deliver, Effects& effects) {
       return handle(&Chain::on_send_part);
     case TookPart::type.value:
       return handle(&Chain::on_took_part);
-    case type_delay.value:
-      return on_delay(deliver.issuer, deliver.record, effects);
+    case AskLogEnd::type.value:
+      return handle(&Chain::on_ask_log_end);
+    case LogEnd::type.value:
+      return handle(&Chain::on_log_end);
+    case Detour::type.value:
+      return handle(&Chain::on_detour);
     default:
       return malformed(deliver.issuer, deliver.type, effects);
   }
@@ -117,25 +136,12 @@ void Chain::on_deliver(const Deliver& deliver, Effects& effects) {
 void Chain::on_timer(TimerId timer, Effects& effects) {
   if (timer == timer_durable) return on_durable(effects);
   if (timer == timer_heartbeat) return on_heartbeat_timer(effects);
-  if (timer == timer_watch) return on_watch_timer(effects);
-  if (timer == NodeDelays::timer) return delays_.on_timer(effects);
-  if (timer == timer_reads) {
-    if (head_) answer_reads(effects);
-    return;
-  }
-  on_calls_timer(effects);
+  on_watch_timer(effects);
 }
 
-/// Effect: everything up to `index` is applied, and who pushed it has an answer.
-/// Precondition: the log has it.
-void Chain::commit_to(Index index, Effects& effects) {
-  replica_.commit_to(index, effects, [&](Index applied, Bytes result) {
-    if (!head_ || head_->pushes.empty() || head_->pushes.front().index != applied) return;
-    effects.push_back(
-        answer_to(head_->pushes.front().request,
-                  {.position = log().position_at(applied), .value = std::move(result)}));
-    head_->pushes.pop_front();
-  });
+void Chain::remember() {
+  facts_.life = life_;
+  replica_.remember(encode_facts(facts_));
 }
 
 /// Whether the message is of this node's epoch. Those of others have no effect: an
@@ -143,21 +149,13 @@ void Chain::commit_to(Index index, Effects& effects) {
 bool Chain::current(PrincipalId issuer, Time said, Effects& effects) {
   if (said == epoch() || mutated(Mutation::UncheckedEpoch)) return true;
   if (said < epoch()) {
-    effects.push_back(Note{&options_.notes->fenced, {issuer.value, said}});
+    effects.push_back(Note{&own_notes_->fenced, {issuer.value, said}});
     effects.push_back(message_to(issuer, Hello{epoch()}));
   } else {
-    effects.push_back(Note{&options_.notes->behind, {issuer.value, said}});
+    effects.push_back(Note{&own_notes_->behind, {issuer.value, said}});
     look_for_epoch(effects);
   }
   return false;
-}
-
-void Chain::malformed(PrincipalId issuer, StatementType type, Effects& effects) const {
-  effects.push_back(Note{&options_.notes->malformed, {issuer.value, type.value}});
-}
-
-void Chain::late(PrincipalId issuer, StatementType type, Effects& effects) const {
-  effects.push_back(Note{&options_.notes->late, {issuer.value, type.value}});
 }
 
 }  // namespace parley::chain

@@ -14,49 +14,26 @@
 // trusted: a read asks every member whether the epoch is still theirs.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
 #include <vector>
 
-#include "core/api/configuration.h"
-#include "core/api/machine.h"
-#include "core/api/managed_object.h"
-#include "core/api/node_delays.h"
-#include "core/api/replica_status.h"
 #include "plugins/backend/chain/facts.h"
 #include "plugins/backend/chain/messages.h"
 #include "plugins/backend/chain/mutation.h"
 #include "plugins/backend/chain/options.h"
-#include "plugins/kit/backend/branches.h"
-#include "plugins/kit/backend/log_replica.h"
-#include "plugins/kit/backend/master_client.h"
-#include "plugins/kit/backend/pending_calls.h"
+#include "plugins/kit/backend/epoch_backend.h"
 
 namespace parley::chain {
 
-inline constexpr TimerId timer_heartbeat{1};  ///< The head's.
-inline constexpr TimerId timer_watch{2};      ///< Everybody else's.
-inline constexpr TimerId timer_calls{3};
-inline constexpr TimerId timer_reads{4};
+using mastered::beats_per_look;
+using mastered::Loss;
+using mastered::timer_heartbeat;
+using mastered::timer_watch;
+using mastered::window_bytes;
 
-/// Bytes on their way to one node, beyond which it is sent no more entries.
-inline constexpr std::uint64_t window_bytes = std::uint64_t{1} << 20;
-/// A joiner may become a member once it lacks no more than this of what is committed.
-inline constexpr std::uint64_t join_lag_bytes_max = std::uint64_t{256} << 10;
-/// Entries that are not committed, beyond which pushes are refused.
-inline constexpr std::uint64_t uncommitted_bytes_max = std::uint64_t{64} << 20;
-/// An epoch this far in its versions is followed by one of the same members.
-inline constexpr std::uint32_t version_max = 0xF000'0000;
-/// Heartbeats after which the head asks the master whether anybody else proposed an epoch.
-inline constexpr std::uint32_t beats_per_look = 64;
-
-class Chain final : public Machine,
-                    public ReplicaReporter,
-                    public CheckpointBackend,
-                    public ObservableBackend,
-                    public DirectBackend {
+class Chain final : public mastered::EpochBackend {
  public:
   /// `initial` outlives the machine.
   Chain(const Object& initial, const Options& options);
@@ -65,16 +42,9 @@ class Chain final : public Machine,
   /// The order of members decides who does what, so members are not
   /// interchangeable under a renaming.
   void encode(StateWriter& out) const override;
-  const Object* committed_state() const override { return &replica_.state(); }
   std::unique_ptr<Machine> clone() const override { return std::make_unique<Chain>(*this); }
-  ReplicaStatus replica_status() const override;
-  bool takes_calls() const override;
-  void step_call(DirectCall call, Effects& effects) override;
 
  private:
-  /// A call that waits, and whether timer_calls saw it before.
-  using Push = PendingPush;
-  using Read = PendingRead;
   /// A node that this one sends its log to.
   struct Feed {
     Index match = 0;       ///< The logs agree up to here.
@@ -91,36 +61,35 @@ class Chain final : public Machine,
     std::uint64_t round = 0;   ///< The latest that it confirmed.
     std::uint32_t silent = 0;  ///< Heartbeats since it was heard of.
   };
-  struct Head {
-    Index first = 0;                            ///< Of its own epoch.
+  struct Head : mastered::Leadership {
     std::map<PrincipalId, Listener> members{};  ///< The others.
     std::map<PrincipalId, Listener> joiners{};  ///< No members yet; being caught up.
-    std::uint64_t round = 0;                    ///< Of heartbeats, the latest begun.
-    std::uint64_t confirmed = 0;
-    std::uint32_t beats = 0;    ///< Since the master was asked for news.
-    bool closed = false;        ///< It has restarted in an early epoch, and appends nothing.
-    std::deque<Push> pushes{};  ///< Ascending indices.
-    std::deque<Read> reads{};   ///< Neither indices nor rounds fall.
   };
+  /// How a member of a chain reaches its neighbours.
+  struct Paths {
+    PrincipalSet detoured{};     ///< Messages to these travel through the head.
+    bool awaits_answer = false;  ///< The successor has owed one since the watch timer last fired.
+  };
+
   // Dispatch and start (chain.cc).
-  void on_start(const Start& start, Effects& effects);
-  void on_deliver(const Deliver& deliver, Effects& effects);
-  void on_timer(TimerId timer, Effects& effects);
-  void malformed(PrincipalId issuer, StatementType type, Effects& effects) const;
-  void late(PrincipalId issuer, StatementType type, Effects& effects) const;
+  void on_start(ByteView kept, Effects& effects) override;
+  void on_message(const Deliver& deliver, Effects& effects) override;
+  void dispatch(const Deliver& deliver, Effects& effects);
+  void on_timer(TimerId timer, Effects& effects) override;
   bool current(PrincipalId issuer, Time epoch, Effects& effects);
 
   // What is durable, beside the log and the state (chain.cc).
-  const ReplicatedLog& log() const { return replica_.log(); }
-  Index commit() const { return replica_.commit(); }
-  void commit_to(Index index, Effects& effects);
+  void remember() override;
+  std::optional<Index> needed_entries() const override {
+    return needed_to_catch_up(feeds_, log().base());
+  }
 
   // Who is who in the epoch (roles.cc).
-  Time epoch() const { return facts_.epoch.membership.epoch.value; }
-  const Membership& membership() const { return facts_.epoch.membership; }
-  PrincipalId head_id() const { return membership().order.front(); }
-  bool is_member() const { return membership().members.contains(self_); }
-  bool links_members() const { return options_.shape == Shape::Chain; }
+  const Membership& membership() const override { return facts_.epoch.membership; }
+  Time completed() const override { return facts_.epoch.completed; }
+  Head* leadership() override { return head_ ? &*head_ : nullptr; }
+  const Head* leadership() const override { return head_ ? &*head_ : nullptr; }
+  bool links_members() const { return shape_ == Shape::Chain; }
   /// Whether members conclude from their place in the chain that an entry is committed.
   bool infers_commit() const { return links_members() && !facts_.epoch.early; }
   PrincipalId upstream() const;
@@ -129,39 +98,49 @@ class Chain final : public Machine,
   Index stable() const;
 
   // Epochs (epochs.cc).
-  void ask_master(ConfigurationCall call, Effects& effects);
-  void look_for_epoch(Effects& effects);
-  bool propose(std::vector<PrincipalId> order, Effects& effects);
+  void propose_order(std::vector<PrincipalId> order, const PrincipalSet& suspects,
+                     Effects& effects);
   void propose_without(const PrincipalSet& suspects, Effects& effects);
-  void on_answered(const Answered& answered, Effects& effects);
+  void on_decided(const std::vector<Membership>& decided, Effects& effects) override;
   void adopt(EpochFacts facts, Effects& effects);
+  void lead(Effects& effects);
+  void stand_down() override;
   void take_over(Effects& effects);
-  void note_promise(Effects& effects) const;
-  void give_up_calls(bool still_head, Effects& effects);
-  void announce_members(Effects& effects) const;
   void on_hello(PrincipalId issuer, Hello message, Effects& effects);
 
+  // Which members have every committed entry (holders.cc).
+  bool was_sent_all() const;
+  bool holds_state() const { return loss() == Loss::None && !abstains() && was_sent_all(); }
+  PrincipalSet known_holders() const;
+  void ask_log_ends(const PrincipalSet& members, Effects& effects) const;
+  void on_ask_log_end(PrincipalId issuer, AskLogEnd message, Effects& effects);
+  void on_log_end(PrincipalId issuer, LogEnd message, Effects& effects);
+  void check_last_append(Effects& effects);
+
+  // Bypassing a cut link between neighbours (detours.cc).
+  Send through_head(const Send& send) const;
+  void check_path(Effects& effects);
+  void note_path(const Deliver& deliver, bool is_detour, Effects& effects);
+  void on_detour(PrincipalId issuer, Detour message, Effects& effects);
+  void take_detours(std::size_t first, Effects& effects) const;
+
   // Failure detection (suspicion.cc).
-  void watch(Effects& effects);
   void on_watch_timer(Effects& effects);
-  void on_delay(PrincipalId node, ByteView record, Effects& effects);
-  void suspect(Effects& effects);
   void act_on_suspicion(Effects& effects);
   bool is_silent(PrincipalId node, const Listener& listener) const;
   PrincipalSet silent_members() const;
-  bool is_isolated() const;
+  bool is_isolated() const override;
   void count_silence(Effects& effects);
 
   // The head (head.cc).
   void on_heartbeat_timer(Effects& effects);
-  void begin_round(Effects& effects);
+  void replicate(Effects& effects) override;
+  std::uint64_t acknowledged_round() const override;
+  void begin_round(Effects& effects) override;
   void send_heartbeats(Effects& effects);
   void on_heartbeat_answer(PrincipalId issuer, HeartbeatAnswer message, Effects& effects);
-  void confirm_rounds(Effects& effects);
-  bool may_join(PrincipalId joiner, const Listener& listener) const;
-  bool is_exhausted() const { return log().tip().version > version_max || head_->closed; }
+  void add_ready_joiners(std::vector<PrincipalId>& order) const;
   void improve_epoch(Effects& effects);
-  Index append_own(EntryKind kind, const std::vector<SharedBytes>& methods, Effects& effects);
 
   // Sending the log on (feeds.cc).
   void serve(PrincipalId to, Feed& feed, Effects& effects);
@@ -176,17 +155,12 @@ class Chain final : public Machine,
   // Receiving it (follower.cc).
   void on_early_entries(PrincipalId issuer, Entries message, Effects& effects);
   void on_entries(PrincipalId issuer, Entries message, Effects& effects);
-  bool take_entries(PrincipalId issuer, Entries& message, Effects& effects);
   void on_heartbeat(PrincipalId issuer, Heartbeat message, Effects& effects);
-  void note_place(Time voted, Effects& effects) const;
 
   // Writes and votes (durability.cc).
   void begin_early();
-  void write_log(Time voted, Effects& effects);
-  Index held() const;
+  bool writes_in_background() const override { return facts_.epoch.early; }
   void on_durable(Effects& effects);
-  void await_writes(Effects& effects);
-  void note_recovered_vote(Effects& effects);
 
   // Images on their way (transfer.cc).
   void begin_transfer(PrincipalId to, Feed& feed, Effects& effects);
@@ -196,46 +170,21 @@ class Chain final : public Machine,
   void on_send_part(PrincipalId issuer, SendPart message, Effects& effects);
   void take_part(PrincipalId issuer, const SendPart& message, Effects& effects);
 
-  // Calls (calls.cc).
-  void on_submit(const Submit& submit, Effects& effects);
-  void on_pull(const Submit& submit, Effects& effects);
-  void on_push(const Submit& submit, Effects& effects);
-  Branch open_branch(Effects& effects);
-  void push_methods(RequestId request, Branches::Pushed& pushed, Effects& effects);
-  void push_read(RequestId request, const Branches::Pushed& pushed, Effects& effects);
-  void answer_reads(Effects& effects);
-  void expect_calls(Effects& effects);
-  void on_calls_timer(Effects& effects);
-  static void reply(RequestId request, const Outcome& outcome, Effects& effects);
-
   // The state as bytes (state.cc).
   void encode_feeds(StateWriter& out) const;
   void encode_head(StateWriter& out) const;
 
-  Options options_;
-  PrincipalId self_{};
-  SharedMembership first_;  ///< Those that the deployment named at first, which is epoch 1.
+  Shape shape_;
+  const Notes* own_notes_;
   Facts facts_;
-  LogReplica replica_;
 
   // Volatile.
-  Index verified_ = 0;  ///< The log agrees with the head's up to here.
   std::map<PrincipalId, Feed> feeds_;
   std::optional<Head> head_;
-  bool head_heard_ = false;  ///< Since the watch timer was set.
-  bool suspecting_ = false;  ///< A removal waits for the master's next answer.
-  NodeDelays delays_;
-  Extension watch_extension_;
-  MasterClient master_;
-  Branches branches_;
-  std::uint64_t branches_opened_ = 0;  ///< In this life.
-  bool calls_timer_runs_ = false;
+  /// The last epoch without this node since the completed one. 0: none, or it is not known.
+  Time absent_in_ = 0;
+  std::map<PrincipalId, LogEnd> log_ends_;  ///< The answers in this epoch.
+  Paths paths_;
 };
-
-/// A message to one node.
-template <class Message>
-Send message_to(PrincipalId to, const Message& message) {
-  return {to, Message::type, encode(message)};
-}
 
 }  // namespace parley::chain

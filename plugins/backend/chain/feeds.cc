@@ -15,12 +15,7 @@ void Chain::serve(PrincipalId to, Feed& feed, Effects& effects) {
   while (feed.next <= verified_) {
     const Index sent = std::max(feed.match, log().base());
     if (log().bytes_between(sent, feed.next - 1) >= window_bytes) break;
-    Index last = feed.next;
-    while (last < verified_ && last - feed.next + 1 < entries_per_message_max &&
-           log().bytes_between(feed.next - 1, last + 1) <= message_bytes_max) {
-      ++last;
-    }
-    send_entries(to, feed, last, effects);
+    send_entries(to, feed, end_of_message(feed.next - 1, verified_), effects);
   }
   // Members of a chain know from each other; the rest is told.
   const bool told = feed.commit_told >= commit() || (infers_commit() && successor() == to);
@@ -31,6 +26,11 @@ void Chain::serve_all(Effects& effects) {
   for (auto& [id, feed] : feeds_) {
     if (!feed.probing || feed.transfer || feed.answered) serve(id, feed, effects);
   }
+}
+
+void Chain::replicate(Effects& effects) {
+  serve_all(effects);
+  advance(0, effects);
 }
 
 /// Effect: entries from the next one up to `last` are on their way; none is a question.
@@ -68,13 +68,13 @@ void Chain::on_mismatch(PrincipalId issuer, Feed& feed, Index hint, Effects& eff
   if (feed.transfer) return;
   // One such answer may be an old one. A second shows that the node's log went backwards.
   if (hint < feed.match && feed.probing && feed.next == feed.match + 1) {
-    effects.push_back(Note{&options_.notes->log_went_back, {issuer.value, feed.match, hint}});
+    effects.push_back(Note{&own_notes_->log_went_back, {issuer.value, feed.match, hint}});
     feed.match = feed.stable = 0;
   }
   const Index next = std::max(hint, feed.match) + 1;
   const bool news = next < feed.next || !feed.probing;
   if (!news && feed.next > log().base()) return;
-  if (!feed.probing) effects.push_back(Note{&options_.notes->resent, {issuer.value, next}});
+  if (!feed.probing) effects.push_back(Note{&own_notes_->resent, {issuer.value, next}});
   feed.next = std::min(feed.next, next);
   feed.probing = true;
   serve(issuer, feed, effects);
@@ -114,7 +114,7 @@ void Chain::advance(Index stable_before, Effects& effects) {
                     mutated(Mutation::AcknowledgesInherited) || mutated(Mutation::NoBarrier));
   if (knows && own && index > commit()) {
     commit_to(index, effects);
-    if (head_) answer_reads(effects);
+    answer_reads(effects);
     serve_all(effects);
   }
   if (!head_ && is_member() && index > stable_before) {

@@ -6,26 +6,14 @@
 
 namespace parley::chain {
 
-/// Effect: the log goes on with these, in this epoch. Returns the last one's index.
-Index Chain::append_own(EntryKind kind, const std::vector<SharedBytes>& methods, Effects& effects) {
-  for (const SharedBytes& method : methods) {
-    replica_.append({epoch(), kind, method});
-    const Position place = log().tip();
-    effects.push_back(Note{&ado_notes::append, {place.time, place.version, 0}, method});
-  }
-  verified_ = log().last();
-  write_log(epoch(), effects);
-  return log().last();
-}
-
 void Chain::on_heartbeat_timer(Effects& effects) {
   if (!head_) return;
   effects.push_back(SetTimer{timer_heartbeat, options_.heartbeat, options_.heartbeat});
   master_.tick();
   count_silence(effects);
   // Its own reception may be what failed. Without heartbeats the members replace it.
-  if (is_isolated()) {
-    effects.push_back(Note{&options_.notes->isolated, {epoch()}});
+  if (is_isolated() && head_->joiners.empty()) {
+    effects.push_back(Note{&own_notes_->isolated, {epoch()}});
     return suspect(effects);
   }
   tick_transfers(effects);
@@ -33,6 +21,7 @@ void Chain::on_heartbeat_timer(Effects& effects) {
   const PrincipalSet silent = silent_members();
   if (!silent.empty()) {
     propose_without(silent, effects);
+    look_for_epoch(effects);
   } else {
     improve_epoch(effects);
   }
@@ -74,47 +63,20 @@ void Chain::on_heartbeat_answer(PrincipalId issuer, HeartbeatAnswer message, Eff
   confirm_rounds(effects);
 }
 
-/// A round that all members confirmed shows that until it began no later epoch had
-/// a head: whoever it is was one of them.
-void Chain::confirm_rounds(Effects& effects) {
+std::uint64_t Chain::acknowledged_round() const {
   std::uint64_t round = head_->round;
   for (const auto& [id, member] : head_->members) round = std::min(round, member.round);
-  if (round <= head_->confirmed) return;
-  head_->confirmed = round;
-  answer_reads(effects);
-  // Reads that came during this round need one that begins after them.
-  const bool wanted = !head_->reads.empty() && head_->reads.back().round > head_->round;
-  if (wanted && round == head_->round) begin_round(effects);
+  return round;
 }
 
-ReplicaStatus Chain::replica_status() const {
-  ReplicaStatus status{.leads = head_.has_value(),
-                       .term = epoch(),
-                       .committed = commit(),
-                       .last = log().last(),
-                       .heartbeat = options_.heartbeat};
-  if (!head_) {
-    status.follows = head_id();
-    return status;
+/// Appends the joiners that would not stall the chain, up to the wanted size.
+void Chain::add_ready_joiners(std::vector<PrincipalId>& order) const {
+  for (const auto& [id, joiner] : head_->joiners) {
+    const Feed& feed = feeds_.at(id);
+    if (joiner.silent > options_.silent_heartbeats_max || delays_.lags(id, self_)) continue;
+    if (has_vacancy_for(id, order.size()) && is_caught_up(feed.match, feed.probing))
+      order.push_back(id);
   }
-  // Not head_->confirmed, which the first branch raises without an acknowledgement.
-  status.round = status.round_confirmed = head_->round;
-  for (const auto& [id, member] : head_->members) {
-    status.round_confirmed = std::min(status.round_confirmed, member.round);
-  }
-  return status;
-}
-
-/// While writes go on, a joiner behind a long link never has all that is committed. It must be
-/// close enough not to stall the chain, and so must its disk.
-bool Chain::may_join(PrincipalId joiner, const Listener& listener) const {
-  const auto found = feeds_.find(joiner);
-  if (found == feeds_.end() || delays_.lags(joiner, self_)) return false;
-  const Feed& feed = found->second;
-  if (listener.silent > options_.silent_heartbeats_max) return false;
-  if (feed.match >= commit()) return true;
-  return !feed.probing && feed.match >= log().base() &&
-         log().bytes_between(feed.match, commit()) <= join_lag_bytes_max;
 }
 
 /// Effect: tells the master that all members have the state; once it knows, asks
@@ -123,15 +85,13 @@ void Chain::improve_epoch(Effects& effects) {
   if (master_.busy() || commit() < head_->first) return;
   if (facts_.epoch.completed < epoch()) {
     // The members of epoch 1 were given, and had nothing to take over.
-    effects.push_back(Note{&options_.notes->epoch_completed, {epoch()}});
+    effects.push_back(Note{&own_notes_->epoch_completed, {epoch()}});
     return ask_master({.kind = ConfigurationCallKind::Complete, .epoch = Epoch{epoch()}}, effects);
   }
   std::vector<PrincipalId> order = membership().order;
-  for (const auto& [id, joiner] : head_->joiners) {
-    if (may_join(id, joiner)) order.push_back(id);
-  }
+  add_ready_joiners(order);
   if (order.size() > membership().order.size() || is_exhausted()) {
-    propose(std::move(order), effects);
+    propose_order(std::move(order), {}, effects);
   }
 }
 

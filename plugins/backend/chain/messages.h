@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/base/ids.h"
-#include "plugins/kit/backend/log_message.h"
+#include "plugins/kit/backend/epoch_options.h"
 
 namespace parley::chain {
 
@@ -16,9 +16,8 @@ using Index = EntryIndex;
 inline constexpr LogicalTimes epochs{};
 inline constexpr NumberForm as_epoch = as_time_of(epochs);
 
-/// Entries of one message, unless a single one is larger. A slow link delivers nothing else
-/// while it carries a message, so it must be small compared with `suspect_after`.
-inline constexpr std::size_t message_bytes_max = std::size_t{128} << 10;
+using mastered::Hello;
+using mastered::message_to;
 
 /// "Your log, where it agrees with mine at `previous`, goes on with `entries`."
 struct Entries {
@@ -87,14 +86,6 @@ struct HeartbeatAnswer {
   }
 };
 
-/// "I am here, and in this epoch": to its head, and to whoever speaks in an older one.
-struct Hello {
-  static constexpr StatementType type{5};
-  Time epoch = 0;
-
-  static void fields(auto& message, auto&& field) { field(message.epoch, as_epoch); }
-};
-
 /// To a node that lacks entries which are gone.
 struct SendPart {
   static constexpr StatementType type{6};
@@ -117,6 +108,44 @@ struct TookPart {
   static void fields(auto& message, auto&& field) {
     field(message.epoch, as_epoch);
     field(message.taken, as_parts_taken);
+  }
+};
+
+/// Asks a member for its LogEnd.
+struct AskLogEnd {
+  static constexpr StatementType type{9};
+  Time epoch = 0;
+
+  static void fields(auto& message, auto&& field) { field(message.epoch, as_epoch); }
+};
+
+struct LogEnd {
+  static constexpr StatementType type{10};
+  Time epoch = 0;
+  bool holds = false;  ///< The issuer has every committed entry.
+  /// Where its log ends. Zero if it could not become the head even with the longest log.
+  Position last{};
+
+  static void fields(auto& message, auto&& field) {
+    field(message.epoch, as_epoch);
+    field(message.holds, as_flag);
+    field(message.last, PositionForm{epochs});
+  }
+};
+
+/// A message between two neighbours that travels through the head.
+struct Detour {
+  static constexpr StatementType type{11};
+  Time epoch = 0;
+  std::uint64_t peer = 0;  ///< The recipient on the way to the head, and the sender after it.
+  std::uint64_t inner_type = 0;
+  SharedBytes record{};
+
+  static void fields(auto& message, auto&& field) {
+    field(message.epoch, as_epoch);
+    field(message.peer, NumberForm{.most = limits::principals_count_max - 1});
+    field(message.inner_type, NumberForm{.least = 1, .most = LogEnd::type.value});
+    field(message.record, BytesForm{limits::frame_size_max});
   }
 };
 

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 
+#include "core/api/recovery.h"
 #include "core/api/refinement.h"
 
 namespace parley::chain {
@@ -48,6 +49,17 @@ namespace parley::chain {
   note(image_offered, "A node behind the retained log is sent a state snapshot.", "to index") \
   note(image_installed, "A state snapshot was installed.", "from index") \
   note(compacted, "The log was replaced by a snapshot.", "index record") \
+  note(below_floor, \
+       "A write or a removal was refused because too few members would hold the state.", \
+       "epoch floor") \
+  note(recovery_begun, \
+       "This node may have lost data, and does not count as holding the state.", \
+       "last_append_only") \
+  note(recovery_finished, \
+       "This node has recovered from a loss of data.", \
+       "index") \
+  note(not_ready, "A pull was refused: this head may lack committed entries.", "epoch") \
+  note(detoured, "This member reaches its successor only through the head.", "successor") \
   note(membership_fixed, \
        "A membership change that did not come from the master was ignored.", "epoch") \
   note(late, "A reply arrived that nothing is waiting for.", "from type") \
@@ -71,13 +83,11 @@ inline constexpr Notes primary_backup_notes{PARLEY_CHAIN_NOTES(PARLEY_CHAIN_OF_S
 /// For a descriptor: all of them, beside those of refinement.
 #define PARLEY_CHAIN_POINTER(name, help, fields) &own.name,
 template <const Notes& own>
-inline constexpr const NoteDeclaration* all_notes[] = {&ado_notes::promise,
-                                                       &ado_notes::elected,
-                                                       &ado_notes::append,
-                                                       &ado_notes::accept,
-                                                       &ado_notes::install,
-                                                       &ado_notes::commit_claim,
-                                                       PARLEY_CHAIN_NOTES(PARLEY_CHAIN_POINTER)};
+inline constexpr const NoteDeclaration* all_notes[] = {
+    &ado_notes::promise,  &ado_notes::elected,
+    &ado_notes::append,   &ado_notes::accept,
+    &ado_notes::install,  &ado_notes::commit_claim,
+    &ado_notes::restored, PARLEY_CHAIN_NOTES(PARLEY_CHAIN_POINTER)};
 #undef PARLEY_CHAIN_POINTER
 
 }  // namespace parley::chain

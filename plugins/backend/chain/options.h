@@ -6,6 +6,7 @@
 #include "core/api/backend.h"
 #include "core/api/plugin.h"
 #include "plugins/backend/chain/notes.h"
+#include "plugins/kit/backend/epoch_options.h"
 
 namespace parley::chain {
 
@@ -15,35 +16,14 @@ enum class Shape : std::uint8_t {
   Star    ///< From the first to each other; what all have is committed.
 };
 
-struct Options {
+struct Options : mastered::EpochOptions {
   Shape shape = Shape::Chain;
   const Notes* notes = &chain_notes;
-  InstanceId instance{};  ///< That the master is asked about.
-  Duration call_timeout{};
-  Duration heartbeat{};
-  Duration suspect_after{};
-  std::uint64_t snapshot_after = 0;
-  std::uint32_t members_min = 1;
-  /// Heartbeats without an answer after which a head suspects a member.
-  std::uint32_t silent_heartbeats_max = 0;
-  bool early_send = false;
 };
 
 inline Options options_of(const BackendSpec& spec, Shape shape) {
-  const Config& config = spec.config;
-  Options options;
-  options.shape = shape;
-  options.notes = shape == Shape::Chain ? &chain_notes : &primary_backup_notes;
-  options.instance = spec.instance;
-  options.call_timeout = config.duration("call_timeout");
-  options.heartbeat = config.duration("heartbeat");
-  options.suspect_after = config.duration("suspect_after");
-  options.snapshot_after = static_cast<std::uint64_t>(config.integer("snapshot_after"));
-  options.members_min = static_cast<std::uint32_t>(config.integer("members_min"));
-  options.early_send = config.boolean("early_send");
-  const std::int64_t beats = options.suspect_after / options.heartbeat;
-  options.silent_heartbeats_max = static_cast<std::uint32_t>(beats < 2 ? 2 : beats);
-  return options;
+  return {mastered::epoch_options_of(spec), shape,
+          shape == Shape::Chain ? &chain_notes : &primary_backup_notes};
 }
 
 inline constexpr std::int64_t hour = 3'600'000'000'000;
@@ -59,8 +39,7 @@ inline constexpr parley_field fields[] = {
     {"snapshot_after", PARLEY_FIELD_SIZE, 0, "4MiB", 1, std::int64_t{1} << 40,
      "Replace the log with a snapshot after this many bytes, or after the size of the last "
      "snapshot if that is larger."},
-    {"members_min", PARLEY_FIELD_INT, 0, "1", 1, 65'536,
-     "Never propose an epoch with fewer members than this; commits stall instead."},
+    mastered::members_min_field,
     {"early_send", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
      "Send entries while they are being synced, so that a write takes one sync. A head that "
      "restarts then needs a new epoch from the master."},

@@ -7,8 +7,11 @@
 namespace parley::chain {
 namespace {
 
-class Factory final : public BackendFactory {
+class Factory final : public BackendFactory, public SettingsAdvisor {
  public:
+  SettingsAdvice advise(const Config& config, std::size_t members) const override {
+    return mastered::advise_on_epochs(config, members);
+  }
   std::uint32_t invokes_per_pull_max() const override { return 0; }
   std::unique_ptr<Machine> create(const BackendSpec& spec) const override {
     return std::make_unique<Chain>(spec.initial, options_of(spec, Shape::Chain));
@@ -16,17 +19,17 @@ class Factory final : public BackendFactory {
 };
 
 constexpr PluginDescription description = with_notes(
-    with_fields(
-        {.kind = PARLEY_KIND_BACKEND,
-         .name = "chain",
-         .version = PARLEY_VERSION,
-         .maturity = PARLEY_MATURITY_EXPERIMENTAL,
-         .fault_model = PARLEY_FAULT_MODEL_CRASH,
-         .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |
-                       PARLEY_GUARANTEE_NEEDS_CONFIGURATION | PARLEY_GUARANTEE_STREAMS_RECOVERY |
-                       guarantee_takes_delay_reports | guarantee_no_broadcasts,
-         .summary = "Chain replication: written at the head, committed at the tail."},
-        fields),
+    with_fields({.kind = PARLEY_KIND_BACKEND,
+                 .name = "chain",
+                 .version = PARLEY_VERSION,
+                 .maturity = PARLEY_MATURITY_BETA,
+                 .fault_model = PARLEY_FAULT_MODEL_CRASH,
+                 .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |
+                               PARLEY_GUARANTEE_NEEDS_CONFIGURATION | PARLEY_GUARANTEE_RECOVERS |
+                               PARLEY_GUARANTEE_STREAMS_RECOVERY | guarantee_takes_delay_reports |
+                               guarantee_no_broadcasts,
+                 .summary = "Chain replication: written at the head, committed at the tail."},
+                fields),
     all_notes<chain_notes>);
 
 }  // namespace

@@ -9,8 +9,11 @@
 namespace parley::chain {
 namespace {
 
-class Factory final : public BackendFactory {
+class Factory final : public BackendFactory, public SettingsAdvisor {
  public:
+  SettingsAdvice advise(const Config& config, std::size_t members) const override {
+    return mastered::advise_on_epochs(config, members);
+  }
   std::uint32_t invokes_per_pull_max() const override { return 0; }
   std::unique_ptr<Machine> create(const BackendSpec& spec) const override {
     return std::make_unique<Chain>(spec.initial, options_of(spec, Shape::Star));
@@ -22,11 +25,12 @@ constexpr PluginDescription description = with_notes(
         {.kind = PARLEY_KIND_BACKEND,
          .name = "primary_backup",
          .version = PARLEY_VERSION,
-         .maturity = PARLEY_MATURITY_EXPERIMENTAL,
+         .maturity = PARLEY_MATURITY_BETA,
          .fault_model = PARLEY_FAULT_MODEL_CRASH,
          .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |
-                       PARLEY_GUARANTEE_NEEDS_CONFIGURATION | PARLEY_GUARANTEE_STREAMS_RECOVERY |
-                       guarantee_takes_delay_reports | guarantee_waits_for_all,
+                       PARLEY_GUARANTEE_NEEDS_CONFIGURATION | PARLEY_GUARANTEE_RECOVERS |
+                       PARLEY_GUARANTEE_STREAMS_RECOVERY | guarantee_takes_delay_reports |
+                       guarantee_waits_for_all,
          .summary = "Primary-backup replication: a write commits once all members have it."},
         fields),
     all_notes<primary_backup_notes>);

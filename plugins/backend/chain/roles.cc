@@ -8,10 +8,10 @@
 
 namespace parley::chain {
 
-/// Whose log this node's follows. Precondition: it is not the head.
+/// Whose log this node's follows. The head follows itself.
 PrincipalId Chain::upstream() const {
   const auto& order = membership().order;
-  if (!links_members() || !is_member()) return order.front();
+  if (!links_members() || !is_member() || order.front() == self_) return order.front();
   return *std::prev(std::find(order.begin(), order.end(), self_));
 }
 
@@ -37,7 +37,8 @@ void Chain::begin_feeds() {
   head_->members.clear();
   head_->joiners.clear();
   for (const PrincipalId member : membership().order) {
-    if (member != self_) head_->members.emplace(member, Listener{});
+    if (member != self_)
+      head_->members.emplace(member, Listener{.silent = initial_silence(member)});
   }
 }
 

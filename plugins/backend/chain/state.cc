@@ -6,19 +6,18 @@
 namespace parley::chain {
 
 void Chain::encode(StateWriter& out) const {
-  out.principal(self_);
+  encode_shared(out);
   out.bytes(encode_facts(facts_));
-  replica_.encode(out);
-  out.varint(verified_);
   encode_feeds(out);
   encode_head(out);
-  out.u8(static_cast<std::uint8_t>((head_heard_ ? 1 : 0) | (calls_timer_runs_ ? 2 : 0)));
-  out.flag(suspecting_);
-  delays_.encode(out);
-  watch_extension_.encode(out);
-  master_.encode(out);
-  out.varint(branches_opened_);
-  branches_.encode(out);
+  out.varint(absent_in_);
+  out.varint(log_ends_.size());
+  for (const auto& [member, end] : log_ends_) {
+    out.principal(member);
+    write_message(out, end);
+  }
+  out.principals(paths_.detoured);
+  out.flag(paths_.awaits_answer);
 }
 
 void Chain::encode_feeds(StateWriter& out) const {
@@ -38,11 +37,7 @@ void Chain::encode_feeds(StateWriter& out) const {
 void Chain::encode_head(StateWriter& out) const {
   out.u8(head_ ? 1 : 0);
   if (!head_) return;
-  out.varint(head_->first);
-  out.varint(head_->round);
-  out.varint(head_->confirmed);
-  out.varint(head_->beats);
-  out.flag(head_->closed);
+  head_->encode(out);
   for (const auto* listeners : {&head_->members, &head_->joiners}) {
     out.varint(listeners->size());
     for (const auto& [id, listener] : *listeners) {
@@ -51,8 +46,6 @@ void Chain::encode_head(StateWriter& out) const {
       out.varint(listener.silent);
     }
   }
-  encode_pending(out, head_->pushes);
-  encode_pending(out, head_->reads);
 }
 
 }  // namespace parley::chain

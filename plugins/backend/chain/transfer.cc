@@ -21,7 +21,7 @@ void Chain::begin_transfer(PrincipalId to, Feed& feed, Effects& effects) {
     if (!feed.answered) return;
     feed.probing = feed.had_image = true;
     feed.transfer.emplace(ImageParts{replica_.place(), replica_.state()});
-    effects.push_back(Note{&options_.notes->image_offered, {to.value, commit()}});
+    effects.push_back(Note{&own_notes_->image_offered, {to.value, commit()}});
   }
   feed.transfer->send_next(parts_to(to, effects));
 }
@@ -50,7 +50,8 @@ void Chain::on_took_part(PrincipalId issuer, TookPart message, Effects& effects)
 void Chain::on_send_part(PrincipalId issuer, SendPart message, Effects& effects) {
   if (!current(issuer, message.epoch, effects)) return;
   if (head_ || issuer != upstream()) return late(issuer, SendPart::type, effects);
-  if (issuer == head_id()) head_heard_ = true;
+  if (issuer == leader_id()) leader_heard_ = true;
+  if (refuses_image(issuer, message.part, effects)) return;
   await_writes(effects);
   const ImagePart& part = message.part;
   if (part.index > commit()) take_part(issuer, message, effects);
@@ -71,7 +72,7 @@ void Chain::take_part(PrincipalId issuer, const SendPart& message, Effects& effe
   if (part.number != replica_.parts_of(part.index, part.time)) return;
   if (!replica_.take_part(part, effects)) return malformed(issuer, SendPart::type, effects);
   if (!part.last) return;
-  effects.push_back(Note{&options_.notes->image_installed, {issuer.value, part.index}});
+  effects.push_back(Note{&own_notes_->image_installed, {issuer.value, part.index}});
   const Position tip = log().tip();
   effects.push_back(Note{&ado_notes::install, {epoch(), tip.time, tip.version, 0}});
   replica_.note_commit(effects);

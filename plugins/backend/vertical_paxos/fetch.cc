@@ -107,7 +107,8 @@ void VerticalPaxos::install_suffix(Gathering& gathering, Effects& effects) {
   Suffix suffix = *std::exchange(gathering.suffix, std::nullopt);
   // Entries of this node's own epoch may be lost here: who waits for them learns nothing.
   give_up_pushes(effects);
-  if (!take_entries(source, suffix.after, suffix.entries, effects)) gathering.votes.erase(source);
+  if (!take_entries(source, suffix.after, suffix.entries, epoch(), effects))
+    gathering.votes.erase(source);
   try_to_lead(effects);
 }
 

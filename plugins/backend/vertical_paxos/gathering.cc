@@ -11,8 +11,10 @@
 namespace parley::vertical_paxos {
 
 void VerticalPaxos::begin_gathering(Effects& effects) {
-  role_ = Gathering{.votes = {{self_, log().tip()}}};
-  effects.push_back(SetTimer{timer_beat, options_.heartbeat, options_.heartbeat});
+  role_ = Gathering{.votes = {{self_, log().tip()}},
+                    .damaged = loss() == Loss::None ? PrincipalSet{} : PrincipalSet{self_},
+                    .lost = loss() == Loss::Unbounded ? PrincipalSet{self_} : PrincipalSet{}};
+  effects.push_back(SetTimer{timer_heartbeat, options_.heartbeat, options_.heartbeat});
   try_to_lead(effects);
   if (const auto* gathering = std::get_if<Gathering>(&role_)) ask_promises(*gathering, effects);
 }
@@ -27,7 +29,7 @@ void VerticalPaxos::ask_promises(const Gathering& gathering, Effects& effects) c
 
 void VerticalPaxos::on_promise(PrincipalId issuer, Promise message, Effects& effects) {
   if (!current(issuer, message.epoch, effects)) return;
-  if (Leader* leader = leading(); leader != nullptr && leader->peers.contains(issuer)) {
+  if (Leader* leader = leadership(); leader != nullptr && leader->peers.contains(issuer)) {
     // Too late for a vote; it can follow from here.
     Peer& peer = leader->peers.at(issuer);
     peer.silent = 0;
@@ -42,10 +44,39 @@ void VerticalPaxos::on_promise(PrincipalId issuer, Promise message, Effects& eff
   try_to_lead(effects);
 }
 
+void VerticalPaxos::on_promise_after_loss(PrincipalId issuer, PromiseAfterLoss message,
+                                          Effects& effects) {
+  auto* gathering = std::get_if<Gathering>(&role_);
+  if (gathering != nullptr && message.promise.epoch == epoch()) {
+    gathering->damaged.insert(issuer);
+    if (!message.last_append_only) gathering->lost.insert(issuer);
+  }
+  on_promise(issuer, message.promise, effects);
+}
+
+/// Whether the voters' logs have every commit of the earlier epochs although some are damaged.
+bool VerticalPaxos::covers_losses(const Gathering& gathering, const PrincipalSet& voters) const {
+  if (gathering.damaged.empty()) return true;
+  const PrincipalSet intact = voters - gathering.damaged;
+  const bool leaders_sync_first = !options_.early_send || write_quorum_ == WriteQuorum::One;
+  return std::all_of(
+      history_.epochs.begin(), history_.epochs.end() - 1, [&](const Membership& each) {
+        const std::size_t size = each.members.size();
+        const PrincipalId leader = each.order.front();
+        if ((intact & each.members).size() >= read_size(write_quorum_, size)) return true;
+        if (leaders_sync_first && intact.contains(leader)) return true;
+        // A power failure may tear the last append of every member. No other copy exists once all
+        // have answered, so the leader goes on unless a whole write quorum has lost more than that.
+        return voters.includes(each.members) &&
+               (!gathering.lost.contains(leader) ||
+                (gathering.lost & each.members).size() < write_size(write_quorum_, size));
+      });
+}
+
 /// Effect: leads, or fetches what it lacks, if enough have promised.
 void VerticalPaxos::try_to_lead(Effects& effects) {
   auto* gathering = std::get_if<Gathering>(&role_);
-  if (gathering == nullptr || gathering->source) return;
+  if (gathering == nullptr || gathering->source || abstains()) return;
   PrincipalSet voters;
   PrincipalId greatest = self_;
   for (const auto& [voter, last] : gathering->votes) {
@@ -53,7 +84,7 @@ void VerticalPaxos::try_to_lead(Effects& effects) {
     if (last > gathering->votes.at(greatest)) greatest = voter;
   }
   // Vertical Paxos I: phase 1 reads every configuration that may have chosen something.
-  if (!reads_all(voters, history_.epochs.size() - 1)) return;
+  if (!reads_all(voters, history_.epochs.size() - 1) || !covers_losses(*gathering, voters)) return;
   const Position last = gathering->votes.at(greatest);
   if (last > log().tip() && !mutated(Mutation::AdoptsOwnLog)) {
     effects.push_back(Note{&notes::fetching, {greatest.value, last.time, last.version}});
@@ -66,8 +97,9 @@ void VerticalPaxos::try_to_lead(Effects& effects) {
 }
 
 void VerticalPaxos::on_gathering_beat(Effects& effects) {
+  if (abstains()) return follow(effects);
   auto& gathering = std::get<Gathering>(role_);
-  effects.push_back(SetTimer{timer_beat, options_.heartbeat, options_.heartbeat});
+  effects.push_back(SetTimer{timer_heartbeat, options_.heartbeat, options_.heartbeat});
   look_for_epoch(effects);
   if (gathering.source) {
     ask_promises(gathering, effects);
@@ -77,6 +109,7 @@ void VerticalPaxos::on_gathering_beat(Effects& effects) {
   const std::uint32_t spell = 4 * options_.silent_heartbeats_max;
   gathering.stalled = (gathering.stalled + 1) % (2 * spell);
   if (gathering.stalled < spell) ask_promises(gathering, effects);
+  try_to_lead(effects);
 }
 
 /// Effect: owns its epoch, on the log it has. Precondition: that is no less than
@@ -114,12 +147,14 @@ void VerticalPaxos::take_over(const Gathering& gathering, Effects& effects) {
 /// Effect: leads this epoch, in which its log has entries from `first` on.
 VerticalPaxos::Leader& VerticalPaxos::lead(Index first, Effects& effects) {
   verified_ = log().last();
-  Leader leader{.first = first};
+  Leader leader{{.first = first}};
   PrincipalSet fed = membership().members | membership().learners;
   fed.erase(self_);
-  fed.for_each([&](PrincipalId to) { leader.peers.emplace(to, Peer{.next = verified_ + 1}); });
+  fed.for_each([&](PrincipalId to) {
+    leader.peers.emplace(to, Peer{.next = verified_ + 1, .silent = initial_silence(to)});
+  });
   role_ = std::move(leader);
-  effects.push_back(SetTimer{timer_beat, options_.heartbeat, options_.heartbeat});
+  effects.push_back(SetTimer{timer_heartbeat, options_.heartbeat, options_.heartbeat});
   return std::get<Leader>(role_);
 }
 

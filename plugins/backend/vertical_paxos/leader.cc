@@ -11,27 +11,14 @@
 
 namespace parley::vertical_paxos {
 
-/// Effect: the log goes on with these, in this epoch. Returns the last one's index.
-Index VerticalPaxos::append_own(EntryKind kind, const std::vector<SharedBytes>& methods,
-                                Effects& effects) {
-  for (const SharedBytes& method : methods) {
-    replica_.append({epoch(), kind, method});
-    const Position place = log().tip();
-    effects.push_back(Note{&ado_notes::append, {place.time, place.version, 0}, method});
-  }
-  verified_ = log().last();
-  write_log(effects);
-  return log().last();
-}
-
 void VerticalPaxos::on_beat_timer(Effects& effects) {
   if (std::holds_alternative<Gathering>(role_)) return on_gathering_beat(effects);
-  Leader* leader = leading();
+  Leader* leader = leadership();
   if (leader == nullptr) return;
-  effects.push_back(SetTimer{timer_beat, options_.heartbeat, options_.heartbeat});
+  effects.push_back(SetTimer{timer_heartbeat, options_.heartbeat, options_.heartbeat});
   count_silence(effects);
   // Its own reception may be what failed. Without heartbeats the members replace it.
-  if (is_isolated()) {
+  if (is_isolated() && (joiners().empty() || !can_begin_without(silent_members()))) {
     effects.push_back(Note{&notes::isolated, {epoch()}});
     return suspect(effects);
   }
@@ -45,13 +32,13 @@ void VerticalPaxos::on_beat_timer(Effects& effects) {
 }
 
 void VerticalPaxos::begin_round(Effects& effects) {
-  ++leading()->round;
+  ++leadership()->round;
   heartbeats(effects);
   confirm_rounds(effects);
 }
 
 void VerticalPaxos::heartbeats(Effects& effects) {
-  for (auto& [id, peer] : leading()->peers) heartbeat(id, peer, effects);
+  for (auto& [id, peer] : leadership()->peers) heartbeat(id, peer, effects);
 }
 
 /// The answer tells whether the node has all that it was sent. Entries that are only slow to
@@ -59,7 +46,7 @@ void VerticalPaxos::heartbeats(Effects& effects) {
 void VerticalPaxos::heartbeat(PrincipalId to, Peer& peer, Effects& effects) {
   const Index previous = std::max(peer.next - 1, log().base());
   effects.push_back(message_to(
-      to, Accept{epoch(), leading()->round, previous, log().time_at(previous), commit(), {}}));
+      to, Accept{epoch(), leadership()->round, previous, log().time_at(previous), commit(), {}}));
   if (peer.match >= commit()) peer.commit_told = commit();
 }
 
@@ -73,17 +60,12 @@ void VerticalPaxos::serve(PrincipalId to, Peer& peer, Effects& effects) {
 }
 
 void VerticalPaxos::serve_all(Effects& effects) {
-  for (auto& [id, peer] : leading()->peers) serve(id, peer, effects);
+  for (auto& [id, peer] : leadership()->peers) serve(id, peer, effects);
 }
 
-/// Where a message of the entries after `previous` ends. Precondition: base <= previous < last.
-Index VerticalPaxos::end_of_message(Index previous, Index last) const {
-  Index end = previous + 1;
-  while (end < last && end - previous < entries_per_message_max &&
-         log().bytes_between(previous, end + 1) <= message_bytes_max) {
-    ++end;
-  }
-  return end;
+void VerticalPaxos::replicate(Effects& effects) {
+  serve_all(effects);
+  advance_commit(effects);
 }
 
 /// Effect: one message of entries from the next one on. Precondition: base < next <= last.
@@ -93,13 +75,13 @@ void VerticalPaxos::send_entries(PrincipalId to, Peer& peer, Effects& effects) {
   peer.next = end + 1;
   if (peer.next > commit()) peer.commit_told = commit();
   effects.push_back(
-      message_to(to, Accept{epoch(), leading()->round, previous, log().time_at(previous), commit(),
-                            log().entries_between(previous, end)}));
+      message_to(to, Accept{epoch(), leadership()->round, previous, log().time_at(previous),
+                            commit(), log().entries_between(previous, end)}));
 }
 
 void VerticalPaxos::on_accepted(PrincipalId issuer, Accepted message, Effects& effects) {
   if (!current(issuer, message.epoch, effects)) return;
-  Leader* leader = leading();
+  Leader* leader = leadership();
   // The node may hold entries that this leader has lost in a crash.
   if (leader != nullptr && leader->closed) message.index = std::min(message.index, verified_);
   // Beyond what this life knows: a lie, or an answer to an earlier life.
@@ -143,6 +125,17 @@ void VerticalPaxos::on_mismatch(PrincipalId issuer, Peer& peer, Effects& effects
   }
 }
 
+/// A majority of an epoch that has shrunk may be fewer members than the floor. Until the wanted
+/// size is known, it may be any.
+std::size_t VerticalPaxos::copies_needed() const {
+  const std::size_t members = membership().members.size();
+  if (write_quorum_ != WriteQuorum::Majority) return write_size(write_quorum_, members);
+  std::size_t copies =
+      roster_.is_current(epoch()) ? majority(roster_.latest().wanted.size()) : members;
+  if (options_.members_min > 0) copies = std::min<std::size_t>(copies, options_.members_min);
+  return std::clamp(copies, majority(members), members);
+}
+
 /// The greatest value that a write quorum of the members has reached.
 template <class Value>
 Value VerticalPaxos::held_by_write_quorum(Value own, Value Peer::*field) const {
@@ -150,60 +143,43 @@ Value VerticalPaxos::held_by_write_quorum(Value own, Value Peer::*field) const {
   for (const auto& [id, peer] : std::get<Leader>(role_).peers) {
     if (membership().members.contains(id)) values.push_back(peer.*field);
   }
-  std::size_t needed = write_size(options_.write_quorum, values.size());
+  std::size_t needed = copies_needed();
   if (mutated(Mutation::SmallerWriteQuorum) && needed > 1) --needed;
   std::sort(values.begin(), values.end(), std::greater<>{});
   return values[needed - 1];
 }
 
-/// A round that a write quorum confirmed shows that until it began no later epoch
-/// had a leader: that one's read quorum of this epoch has one of them in it.
-void VerticalPaxos::confirm_rounds(Effects& effects) {
-  Leader& leader = *leading();
-  const std::uint64_t round = held_by_write_quorum(leader.round, &Peer::round);
-  if (round <= leader.confirmed) return;
-  leader.confirmed = round;
-  answer_reads(leader, effects);
-  // Reads that came during this round need one that begins after them.
-  const bool wanted = !leader.reads.empty() && leader.reads.back().round > leader.round;
-  if (wanted && round == leader.round) begin_round(effects);
-}
-
-ReplicaStatus VerticalPaxos::replica_status() const {
-  ReplicaStatus status{.term = epoch(),
-                       .committed = commit(),
-                       .last = log().last(),
-                       .heartbeat = options_.heartbeat};
-  if (const Leader* leader = std::get_if<Leader>(&role_)) {
-    status.leads = true;
-    status.round = leader->round;
-    // Not leader->confirmed, which the first branch raises without an acknowledgement.
-    status.round_confirmed = held_by_write_quorum(leader->round, &Peer::round);
-  } else {
-    status.follows = leader_id();
-  }
-  return status;
+std::uint64_t VerticalPaxos::acknowledged_round() const {
+  return held_by_write_quorum(leadership()->round, &Peer::round);
 }
 
 /// Effect: what a write quorum has is committed. Entries of earlier epochs commit
 /// with one of this epoch after them.
 void VerticalPaxos::advance_commit(Effects& effects) {
-  Leader& leader = *leading();
+  const Leader& leader = *leadership();
   // The quorum includes the leader, which answers reads from its own log after a restart.
   const Index index = std::min(held(), held_by_write_quorum(held(), &Peer::match));
   if (index <= commit() || (index < leader.first && !mutated(Mutation::NoBarrier))) return;
   commit_to(index, effects);
-  answer_reads(leader, effects);
+  answer_reads(effects);
   serve_all(effects);
 }
 
-/// While writes go on, a joiner behind a long link never has all that is committed. It must be
-/// close enough not to stall a write quorum, and so must its disk.
-bool VerticalPaxos::may_join(PrincipalId joiner, const Peer& peer) const {
-  if (peer.silent > options_.silent_heartbeats_max || delays_.lags(joiner, self_)) return false;
-  if (peer.match >= commit()) return true;
-  return !peer.probing && peer.match >= log().base() &&
-         log().bytes_between(peer.match, commit()) <= join_lag_bytes_max;
+/// The nodes that catch up in order to become members.
+PrincipalSet VerticalPaxos::joiners() const {
+  PrincipalSet fed;
+  for (const auto& [id, peer] : leadership()->peers) fed.insert(id);
+  return fed - membership().members - membership().learners;
+}
+
+/// Appends the joiners that would not stall a write quorum, up to the wanted size.
+void VerticalPaxos::add_ready_joiners(std::vector<PrincipalId>& order) const {
+  joiners().for_each([&](PrincipalId id) {
+    const Peer& peer = leadership()->peers.at(id);
+    if (peer.silent > options_.silent_heartbeats_max || delays_.lags(id, self_)) return;
+    if (has_vacancy_for(id, order.size()) && is_caught_up(peer.match, peer.probing))
+      order.push_back(id);
+  });
 }
 
 /// Effect: tells the master that a write quorum has the state; once it knows, asks
@@ -211,24 +187,20 @@ bool VerticalPaxos::may_join(PrincipalId joiner, const Peer& peer) const {
 void VerticalPaxos::improve_epoch(const PrincipalSet& silent, Effects& effects) {
   if (master_.busy()) return;
   const bool transferred =
-      commit() >= leading()->first || mutated(Mutation::CompletesBeforeTransfer);
+      commit() >= leadership()->first || mutated(Mutation::CompletesBeforeTransfer);
   if (transferred && history_.completed() < epoch()) {
     effects.push_back(Note{&notes::epoch_transferred, {epoch()}});
     return ask_master({.kind = ConfigurationCallKind::Complete, .epoch = Epoch{epoch()}}, effects);
   }
-  std::vector<PrincipalId> order;
-  for (const PrincipalId member : membership().order) {
-    if (!silent.contains(member)) order.push_back(member);
+  if (silent.empty() && !transferred) return;
+  std::vector<PrincipalId> order = members_without(silent);
+  if (silent.empty() || order.size() < floor()) add_ready_joiners(order);
+  if (!silent.empty() && order.size() < floor()) {
+    effects.push_back(Note{&notes::below_floor, {epoch(), floor()}});
+    order = membership().order;
   }
-  if (!silent.empty()) return propose(silent, std::move(order), effects);
-  if (!transferred) return;
-  for (const auto& [id, peer] : leading()->peers) {
-    const bool joins = !membership().members.contains(id) && !membership().learners.contains(id);
-    if (joins && may_join(id, peer)) order.push_back(id);
-  }
-  if (order.size() > membership().order.size() || is_exhausted()) {
-    propose({}, std::move(order), effects);
-  }
+  if (order != membership().order || is_exhausted())
+    propose_if_viable(silent, std::move(order), effects);
 }
 
 }  // namespace parley::vertical_paxos

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/api/configuration.h"
-#include "plugins/kit/backend/log_message.h"
+#include "plugins/kit/backend/epoch_options.h"
 
 namespace parley::vertical_paxos {
 
@@ -17,9 +17,8 @@ using Index = EntryIndex;
 inline constexpr LogicalTimes epochs{};
 inline constexpr NumberForm as_epoch = as_time_of(epochs);
 
-/// Entries of one message, unless a single one is larger. A slow link delivers nothing else
-/// while it carries a message, so it must be small compared with `suspect_after`.
-inline constexpr std::size_t message_bytes_max = std::size_t{128} << 10;
+using mastered::Hello;
+using mastered::message_to;
 
 /// The epochs from the last completed one on, oldest first, as the master decided
 /// them. Never empty, without gaps; epoch 1 is the deployment's.
@@ -67,6 +66,18 @@ struct Promise {
   }
 };
 
+/// The promise of a node whose log may lack entries that it has acknowledged.
+struct PromiseAfterLoss {
+  static constexpr StatementType type{10};
+  Promise promise{};
+  bool last_append_only = false;
+
+  static void fields(auto& message, auto&& field) {
+    field(message.promise, MessageForm<Promise>{});
+    field(message.last_append_only, as_flag);
+  }
+};
+
 /// "Your log, where it agrees with mine at `previous`, goes on with `entries`."
 /// Without entries a heartbeat.
 struct Accept {
@@ -104,14 +115,6 @@ struct Accepted {
     field(message.matched, as_flag);
     field(message.index, as_entry_index);
   }
-};
-
-/// "I am here, and in this epoch."
-struct Hello {
-  static constexpr StatementType type{5};
-  Time epoch = 0;
-
-  static void fields(auto& message, auto&& field) { field(message.epoch, as_epoch); }
 };
 
 /// From a new leader to the voter with the greatest log: "I have committed up to `commit`. Send

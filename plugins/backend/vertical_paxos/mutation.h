@@ -27,6 +27,7 @@ enum class Mutation {
   SnapshotWithoutTail,      ///< A snapshot leaves out the entries after it.
   PushesOnMovedBase,        ///< A push goes on although the log moved since the pull.
   SharesBranch,             ///< Two pulls open one branch.
+  RecoveryCountsLostLog,    ///< A node that has lost data counts as holding the state.
 };
 
 }  // namespace parley::vertical_paxos

@@ -3,6 +3,7 @@
 // The notes of vertical_paxos beside those of core/api/refinement.h.
 #pragma once
 
+#include "core/api/recovery.h"
 #include "core/api/refinement.h"
 
 namespace parley::vertical_paxos::notes {
@@ -101,6 +102,15 @@ inline constexpr NoteDeclaration image_installed{"vertical_paxos_image_installed
                                                  "A state snapshot was installed.", "from index"};
 inline constexpr NoteDeclaration compacted{"vertical_paxos_compacted",
                                            "The log was replaced by a snapshot.", "index record"};
+inline constexpr NoteDeclaration below_floor{
+    "vertical_paxos_below_floor",
+    "A write or a removal was refused because too few members would hold the state.",
+    "epoch floor"};
+inline constexpr NoteDeclaration recovery_begun{
+    "vertical_paxos_recovery_begun",
+    "This node may have lost data, and does not count as holding the state.", "last_append_only"};
+inline constexpr NoteDeclaration recovery_finished{
+    "vertical_paxos_recovery_finished", "This node has recovered from a loss of data.", "index"};
 inline constexpr NoteDeclaration membership_fixed{
     "vertical_paxos_membership_fixed",
     "A membership change that did not come from the master was ignored.", "epoch"};
@@ -119,6 +129,7 @@ inline constexpr const NoteDeclaration* all[] = {&ado_notes::promise,
                                                  &ado_notes::accept,
                                                  &ado_notes::install,
                                                  &ado_notes::commit_claim,
+                                                 &ado_notes::restored,
                                                  &epoch_adopted,
                                                  &fetching,
                                                  &fetch_given_up,
@@ -155,6 +166,9 @@ inline constexpr const NoteDeclaration* all[] = {&ado_notes::promise,
                                                  &portion_offered,
                                                  &image_installed,
                                                  &compacted,
+                                                 &below_floor,
+                                                 &recovery_begun,
+                                                 &recovery_finished,
                                                  &membership_fixed,
                                                  &unknown_write_quorum,
                                                  &late,

@@ -5,39 +5,18 @@
 
 #include "core/api/backend.h"
 #include "plugins/backend/vertical_paxos/quorums.h"
+#include "plugins/kit/backend/epoch_options.h"
 
 namespace parley::vertical_paxos {
 
-struct Options {
+struct Options : mastered::EpochOptions {
   WriteQuorum write_quorum = WriteQuorum::All;
   bool write_quorum_known = true;  ///< The key had one of its words.
-  InstanceId instance{};           ///< That the master is asked about.
-  Duration call_timeout{};
-  Duration heartbeat{};
-  Duration suspect_after{};
-  std::uint64_t snapshot_after = 0;
-  std::uint32_t members_min = 1;
-  /// Heartbeats without an answer after which a leader suspects a member.
-  std::uint32_t silent_heartbeats_max = 0;
-  bool early_send = false;
 };
 
 inline Options options_of(const BackendSpec& spec) {
-  const Config& config = spec.config;
-  Options options;
-  const std::optional<WriteQuorum> quorum = write_quorum_of(config.text("write_quorum"));
-  options.write_quorum = quorum.value_or(WriteQuorum::All);
-  options.write_quorum_known = quorum.has_value();
-  options.instance = spec.instance;
-  options.call_timeout = config.duration("call_timeout");
-  options.heartbeat = config.duration("heartbeat");
-  options.suspect_after = config.duration("suspect_after");
-  options.snapshot_after = static_cast<std::uint64_t>(config.integer("snapshot_after"));
-  options.members_min = static_cast<std::uint32_t>(config.integer("members_min"));
-  options.early_send = config.boolean("early_send");
-  const std::int64_t beats = options.suspect_after / options.heartbeat;
-  options.silent_heartbeats_max = static_cast<std::uint32_t>(beats < 2 ? 2 : beats);
-  return options;
+  const std::optional<WriteQuorum> quorum = write_quorum_of(spec.config.text("write_quorum"));
+  return {mastered::epoch_options_of(spec), quorum.value_or(WriteQuorum::All), quorum.has_value()};
 }
 
 }  // namespace parley::vertical_paxos

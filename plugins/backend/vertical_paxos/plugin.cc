@@ -7,8 +7,26 @@
 namespace parley::vertical_paxos {
 namespace {
 
-class Factory final : public BackendFactory {
+class Factory final : public BackendFactory, public SettingsAdvisor {
  public:
+  SettingsAdvice advise(const Config& config, std::size_t members) const override {
+    SettingsAdvice advice = mastered::advise_on_epochs(config, members);
+    const std::string& word = config.text("write_quorum");
+    const std::optional<WriteQuorum> quorum = write_quorum_of(word);
+    if (!quorum) {
+      advice.warnings.push_back(
+          {SettingWarning::Kind::Misspelt, "write_quorum",
+           "expected all, majority or one, found '" + word + "', which counts as all"});
+    } else if (quorum == WriteQuorum::Majority) {
+      advice.tolerance = {members - majority(members),
+                          std::min(advice.tolerance->copies, majority(members))};
+    } else if (quorum == WriteQuorum::One) {
+      advice.tolerance = {.failures = 0, .copies = 1};
+      advice.warnings.push_back({SettingWarning::Kind::Dangerous, "write_quorum",
+                                 "a write is acknowledged when only the leader's disk has it"});
+    }
+    return advice;
+  }
   std::uint32_t invokes_per_pull_max() const override { return 0; }
   std::unique_ptr<Machine> create(const BackendSpec& spec) const override {
     return std::make_unique<VerticalPaxos>(spec.initial, options_of(spec));
@@ -31,8 +49,7 @@ constexpr parley_field fields[] = {
     {"snapshot_after", PARLEY_FIELD_SIZE, 0, "4MiB", 1, std::int64_t{1} << 40,
      "Replace the log with a snapshot after this many bytes, or after the size of the last "
      "snapshot if that is larger."},
-    {"members_min", PARLEY_FIELD_INT, 0, "1", 1, 65'536,
-     "Never propose an epoch with fewer members than this."},
+    mastered::members_min_field,
     {"early_send", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
      "Send entries while they are being synced, so that a write takes one sync. A leader that "
      "restarts then needs a new epoch from the master."},
@@ -42,10 +59,10 @@ constexpr PluginDescription description = with_notes(
     with_fields({.kind = PARLEY_KIND_BACKEND,
                  .name = "vertical_paxos",
                  .version = PARLEY_VERSION,
-                 .maturity = PARLEY_MATURITY_EXPERIMENTAL,
+                 .maturity = PARLEY_MATURITY_BETA,
                  .fault_model = PARLEY_FAULT_MODEL_CRASH,
                  .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |
-                               PARLEY_GUARANTEE_NEEDS_CONFIGURATION |
+                               PARLEY_GUARANTEE_NEEDS_CONFIGURATION | PARLEY_GUARANTEE_RECOVERS |
                                PARLEY_GUARANTEE_STREAMS_RECOVERY | guarantee_takes_delay_reports,
                  .summary = "Vertical Paxos: epochs from a configuration master, with configurable "
                             "read and write quorums."},

@@ -15,30 +15,14 @@ void write_transfer(StateWriter& out, const std::optional<ImageTransfer>& transf
 }  // namespace
 
 void VerticalPaxos::encode(StateWriter& out) const {
-  out.principal(self_);
-  out.varint(life_);
+  encode_shared(out);
   out.flag(early_);
   out.bytes(encode_history(history_));
-  replica_.encode(out);
-  out.varint(verified_);
-  master_.encode(out);
-  out.flag(suspecting_);
-  delays_.encode(out);
-  watch_extension_.encode(out);
-  encode_calls(out);
   out.u8(static_cast<std::uint8_t>(role_.index()));
-  out.u8(leader_heard_ ? 1 : 0);
   std::visit(overloaded{[&](const Follower& role) { write_transfer(out, role.transfer); },
                         [&](const Gathering& role) { encode_role(out, role); },
                         [&](const Leader& role) { encode_role(out, role); }},
              role_);
-}
-
-void VerticalPaxos::encode_calls(StateWriter& out) const {
-  out.varint(branches_opened_);
-  branches_.encode(out);
-  encode_pending(out, pushes_);
-  out.u8(calls_timer_runs_ ? 1 : 0);
 }
 
 void VerticalPaxos::encode_role(StateWriter& out, const Gathering& role) {
@@ -48,6 +32,8 @@ void VerticalPaxos::encode_role(StateWriter& out, const Gathering& role) {
     write_position(out, last);
   }
   out.varint(role.source ? std::uint64_t{role.source->value} + 1 : 0);
+  out.principals(role.damaged);
+  out.principals(role.lost);
   out.varint(role.stalled);
   out.flag(role.suffix.has_value());
   if (!role.suffix) return;
@@ -58,7 +44,7 @@ void VerticalPaxos::encode_role(StateWriter& out, const Gathering& role) {
 }
 
 void VerticalPaxos::encode_role(StateWriter& out, const Leader& role) {
-  out.varint(role.first);
+  role.encode(out);
   out.varint(role.peers.size());
   for (const auto& [id, peer] : role.peers) {
     out.principal(id);
@@ -71,11 +57,6 @@ void VerticalPaxos::encode_role(StateWriter& out, const Leader& role) {
     out.varint(peer.round);
     out.varint(peer.silent);
   }
-  out.varint(role.round);
-  out.varint(role.confirmed);
-  out.varint(role.beats);
-  out.flag(role.closed);
-  encode_pending(out, role.reads);
 }
 
 }  // namespace parley::vertical_paxos

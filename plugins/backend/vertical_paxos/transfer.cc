@@ -36,7 +36,7 @@ void VerticalPaxos::tick_transfer(PrincipalId to, std::optional<ImageTransfer>& 
 void VerticalPaxos::on_took_part(PrincipalId issuer, TookPart message, Effects& effects) {
   if (!current(issuer, message.epoch, effects)) return;
   std::optional<ImageTransfer>* transfer = nullptr;
-  if (Leader* leader = leading(); leader != nullptr && leader->peers.contains(issuer)) {
+  if (Leader* leader = leadership(); leader != nullptr && leader->peers.contains(issuer)) {
     Peer& peer = leader->peers.at(issuer);
     peer.silent = 0;
     transfer = &peer.transfer;
@@ -53,6 +53,7 @@ void VerticalPaxos::on_took_part(PrincipalId issuer, TookPart message, Effects& 
 void VerticalPaxos::on_send_part(PrincipalId issuer, SendPart message, Effects& effects) {
   if (!current(issuer, message.epoch, effects)) return;
   const ImagePart& part = message.part;
+  if (refuses_image(issuer, part, effects)) return;
   if (std::holds_alternative<Gathering>(role_)) return on_fetched_part(issuer, part, effects);
   if (!follows() || issuer != leader_id()) return late(issuer, SendPart::type, effects);
   leader_heard_ = true;

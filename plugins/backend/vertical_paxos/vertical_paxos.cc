@@ -4,7 +4,6 @@
 #include "plugins/backend/vertical_paxos/vertical_paxos.h"
 
 #include "core/base/assert.h"
-#include "core/base/overloaded.h"
 #include "plugins/backend/vertical_paxos/notes.h"
 
 namespace parley::vertical_paxos {
@@ -13,58 +12,59 @@ namespace {
 /// The facts hold `early_` as this bit of the life.
 constexpr std::uint64_t early_bit = std::uint64_t{1} << 62;
 
+constexpr mastered::EpochNotes shared_notes{.epoch_adopted = &notes::epoch_adopted,
+                                            .proposed = &notes::proposed,
+                                            .suspected = &notes::suspected,
+                                            .slow_disk = &notes::slow_disk,
+                                            .asked_master = &notes::asked_master,
+                                            .master_unavailable = &notes::master_unavailable,
+                                            .preempted = &notes::preempted,
+                                            .not_ready = &notes::not_ready,
+                                            .stale_call = &notes::stale_call,
+                                            .stale_base = &notes::stale_base,
+                                            .branch_dropped = &notes::branch_dropped,
+                                            .method_too_large = &notes::method_too_large,
+                                            .overloaded = &notes::overloaded,
+                                            .exhausted = &notes::exhausted,
+                                            .below_floor = &notes::below_floor,
+                                            .timed_out = &notes::timed_out,
+                                            .push_unknown = &notes::push_unknown,
+                                            .confirmed_read = &notes::confirmed_read,
+                                            .suffix_dropped = &notes::suffix_dropped,
+                                            .conflict = &notes::conflict,
+                                            .compacted = &notes::compacted,
+                                            .recovery_begun = &notes::recovery_begun,
+                                            .recovery_finished = &notes::recovery_finished,
+                                            .membership_fixed = &notes::membership_fixed,
+                                            .late = &notes::late,
+                                            .malformed = &notes::malformed};
+
+mastered::EpochBugs seeded_bugs() {
+  return {.forgets_entries = mutated(Mutation::ForgetsEntries),
+          .forgets_epoch = mutated(Mutation::ForgetsEpoch),
+          .trims_without_snapshot = mutated(Mutation::TrimsWithoutSnapshot),
+          .snapshot_without_tail = mutated(Mutation::SnapshotWithoutTail),
+          .pushes_on_moved_base = mutated(Mutation::PushesOnMovedBase),
+          .shares_branch = mutated(Mutation::SharesBranch),
+          .reads_unconfirmed = mutated(Mutation::ReadsUnconfirmed),
+          .counts_unsynced = mutated(Mutation::CountsUnsynced),
+          .recovery_counts_lost_log = mutated(Mutation::RecoveryCountsLostLog)};
+}
+
 }  // namespace
 
 VerticalPaxos::VerticalPaxos(const Object& initial, const Options& options)
-    : options_(options),
-      replica_(initial, {.times = epochs,
-                         .snapshot_after = options.snapshot_after,
-                         .suffix_dropped = &notes::suffix_dropped,
-                         .compacted = &notes::compacted,
-                         .forgets_entries = mutated(Mutation::ForgetsEntries),
-                         .trims_without_snapshot = mutated(Mutation::TrimsWithoutSnapshot),
-                         .snapshots_without_tail = mutated(Mutation::SnapshotWithoutTail)}),
-      delays_(options.suspect_after / 2),
-      branches_({.stale_call = &notes::stale_call,
-                 .stale_base = &notes::stale_base,
-                 .dropped = &notes::branch_dropped,
-                 .too_large = &notes::method_too_large},
-                mutated(Mutation::PushesOnMovedBase)) {}
+    : EpochBackend(initial, options, shared_notes, seeded_bugs()),
+      write_quorum_(options.write_quorum),
+      write_quorum_known_(options.write_quorum_known) {}
 
-void VerticalPaxos::step(const Input& input, Effects& effects) {
-  const bool checkpoints = replica_.take_checkpoint_input(input, effects);
-  // What a snapshot stands for was decided in earlier steps, so that a crash after
-  // this one seldom finds decisions that nobody has seen.
-  if (!std::holds_alternative<Start>(input)) {
-    const Leader* leader = leading();
-    replica_.compact(
-        leader != nullptr ? needed_to_catch_up(leader->peers, log().base()) : std::nullopt,
-        effects);
-  }
-  if (checkpoints) return;
-  std::visit(
-      overloaded{
-          [&](const Start& start) { on_start(start, effects); },
-          [&](const Deliver& deliver) { on_deliver(deliver, effects); },
-          [&](const Submit& submit) { on_submit(submit, effects); },
-          [&](const Answered& answered) { on_answered(answered, effects); },
-          [&](const TimerFired& fired) { on_timer(fired.timer, effects); },
-          [](const Drawn&) { PARLEY_ASSERT(false && "this machine draws nothing"); },
-          [&](const MembershipChanged& change) {
-            effects.push_back(Note{&notes::membership_fixed, {change.membership->epoch.value}});
-          },
-      },
-      input);
-  replica_.persist(effects);
+std::optional<Index> VerticalPaxos::needed_entries() const {
+  const Leader* leader = leadership();
+  return leader != nullptr ? needed_to_catch_up(leader->peers, log().base()) : std::nullopt;
 }
 
-void VerticalPaxos::on_start(const Start& start, Effects& effects) {
-  self_ = start.self;
-  if (!options_.write_quorum_known) effects.push_back(Note{&notes::unknown_write_quorum});
-  const Bytes kept = replica_.recover(start.recovered, start.membership, effects);
-  options_.early_send = options_.early_send && start.background_writes;
-  if (options_.early_send) replica_.allow_background_writes();
-  first_ = replica_.members().front().members;
+void VerticalPaxos::on_start(ByteView kept, Effects& effects) {
+  if (!write_quorum_known_) effects.push_back(Note{&notes::unknown_write_quorum});
   history_ = {{*first_}};
   if (!kept.empty()) {
     Reader facts{kept};
@@ -92,19 +92,21 @@ void VerticalPaxos::on_start(const Start& start, Effects& effects) {
   if (replica_.is_new()) {
     remember();
     note_promise(effects);
+    return begin_gathering(effects);
   }
-  begin_gathering(effects);
+  // Its own vote counts only in a later step, when the node has said whether data was lost.
+  role_ = Gathering{.votes = {{self_, tip}}};
+  effects.push_back(SetTimer{timer_heartbeat, options_.heartbeat, options_.heartbeat});
+  ask_promises(std::get<Gathering>(role_), effects);
 }
 
-void VerticalPaxos::on_deliver(const Deliver& deliver, Effects& effects) {
-  if (deliver.issuer == self_) return malformed(deliver.issuer, deliver.type, effects);
+void VerticalPaxos::on_message(const Deliver& deliver, Effects& effects) {
   const auto handle =
       [&]<class Message>(void (VerticalPaxos::*handler)(PrincipalId, Message, Effects&)) {
         std::optional<Message> message = decode<Message>(deliver.record);
         if (!message) return malformed(deliver.issuer, deliver.type, effects);
         (this->*handler)(deliver.issuer, *std::move(message), effects);
       };
-  note_recovered_vote(effects);
   switch (deliver.type.value) {
     case Epochs::type.value:
       return handle(&VerticalPaxos::on_epochs);
@@ -124,8 +126,8 @@ void VerticalPaxos::on_deliver(const Deliver& deliver, Effects& effects) {
       return handle(&VerticalPaxos::on_send_part);
     case TookPart::type.value:
       return handle(&VerticalPaxos::on_took_part);
-    case type_delay.value:
-      return on_delay(deliver.issuer, deliver.record, effects);
+    case PromiseAfterLoss::type.value:
+      return handle(&VerticalPaxos::on_promise_after_loss);
     default:
       return malformed(deliver.issuer, deliver.type, effects);
   }
@@ -133,12 +135,6 @@ void VerticalPaxos::on_deliver(const Deliver& deliver, Effects& effects) {
 
 void VerticalPaxos::on_timer(TimerId timer, Effects& effects) {
   if (timer == timer_durable) return on_durable(effects);
-  if (timer == timer_calls) return on_calls_timer(effects);
-  if (timer == NodeDelays::timer) return delays_.on_timer(effects);
-  if (timer == timer_reads) {
-    if (Leader* leader = leading()) answer_reads(*leader, effects);
-    return;
-  }
   master_.tick();
   timer == timer_watch ? on_watch_timer(effects) : on_beat_timer(effects);
 }
@@ -150,17 +146,6 @@ void VerticalPaxos::remember() {
   out.varint(early_ ? life_ | early_bit : life_);
   out.raw(encode_history(history_));
   replica_.remember(std::move(facts));
-}
-
-/// Effect: everything up to `index` is applied, and who pushed it has an answer.
-/// Precondition: the log has it.
-void VerticalPaxos::commit_to(Index index, Effects& effects) {
-  replica_.commit_to(index, effects, [&](Index applied, Bytes result) {
-    if (pushes_.empty() || pushes_.front().index != applied) return;
-    effects.push_back(answer_to(pushes_.front().request, {.position = log().position_at(applied),
-                                                          .value = std::move(result)}));
-    pushes_.pop_front();
-  });
 }
 
 /// Whether the message is of this node's epoch. Those of others have no effect: who
@@ -176,14 +161,6 @@ bool VerticalPaxos::current(PrincipalId issuer, Time said, Effects& effects) {
     effects.push_back(message_to(issuer, Hello{epoch()}));
   }
   return false;
-}
-
-void VerticalPaxos::malformed(PrincipalId issuer, StatementType type, Effects& effects) const {
-  effects.push_back(Note{&notes::malformed, {issuer.value, type.value}});
-}
-
-void VerticalPaxos::late(PrincipalId issuer, StatementType type, Effects& effects) const {
-  effects.push_back(Note{&notes::late, {issuer.value, type.value}});
 }
 
 }  // namespace parley::vertical_paxos

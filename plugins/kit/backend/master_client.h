@@ -32,12 +32,15 @@ class MasterClient {
 
   /// Sends a call. Every call is idempotent, so the engine may retry it.
   void ask(const ConfigurationCall& call, Duration timeout, Effects& effects) {
+    ask_as(RequestId{++calls_}, call, timeout, effects);
+  }
+  /// Like ask, for a caller that recognises the answer by its request.
+  void ask_as(RequestId id, const ConfigurationCall& call, Duration timeout, Effects& effects) {
     ticks_left_ = patience;
     const Call request{.mode = CallMode::AtLeastOnce,
                        .timeout = std::clamp(timeout, call_timeout_min, call_timeout_max),
                        .method = encode_configuration(call)};
-    effects.push_back(
-        Local{port_configuration, RequestId{++calls_}, SharedBytes{encode_call(request)}});
+    effects.push_back(Local{port_configuration, id, SharedBytes{encode_call(request)}});
   }
 
   /// To be called whenever the backend's periodic timer fires.

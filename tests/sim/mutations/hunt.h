@@ -111,6 +111,9 @@ inline Run runs_of_vertical_paxos(const Module& module) {
         {.write_quorum = quorum, .factory = factory, .early_send = true});
     auto caught = caught_in(*replaced_leader(options, seed), seed);
     if (!caught) caught = caught_in(*restarts_during_syncs(early, seed), seed);
+    const ClusterOptions floored =
+        vertical_paxos::cluster_of({.members_min = 0, .factory = factory});
+    if (!caught) caught = caught_in(*lost_disks(floored, seed), seed);
     return caught ? caught : caught_in_storm(options, seed, propose_any);
   };
 }
@@ -122,6 +125,8 @@ inline Run runs_of_chain(chain::Shape shape, const Module& module) {
     const ClusterOptions early = chain::cluster_of(shape, 512, factory, true);
     auto caught = caught_in(*replaced_leader(options, seed), seed);
     if (!caught) caught = caught_in(*restarts_during_syncs(early, seed), seed);
+    const ClusterOptions floored = chain::cluster_of(shape, 512, factory, false, 0);
+    if (!caught) caught = caught_in(*lost_disks(floored, seed), seed);
     options.hosts = 4;
     return caught ? caught : caught_in_storm(options, seed);
   };

@@ -10,14 +10,14 @@ namespace parley::chain {
 /// instead of the machine as linked.
 inline testing::ClusterOptions cluster_of(Shape shape, std::uint64_t snapshot_after = 4'096,
                                           const BackendFactory* factory = nullptr,
-                                          bool early_send = false) {
+                                          bool early_send = false, std::int64_t members_min = 1) {
   const auto make = [=](const Object& initial) -> std::unique_ptr<Machine> {
     const Config config{{
         {"call_timeout", Duration{200ms}},
         {"heartbeat", Duration{20ms}},
         {"suspect_after", Duration{120ms}},
         {"snapshot_after", static_cast<std::int64_t>(snapshot_after)},
-        {"members_min", std::int64_t{1}},
+        {"members_min", members_min},
         {"early_send", early_send},
     }};
     const BackendSpec spec{

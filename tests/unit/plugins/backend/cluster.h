@@ -22,6 +22,8 @@
 #include "core/api/call.h"
 #include "core/api/machine.h"
 #include "core/api/reconfigure.h"
+#include "core/api/recovery.h"
+#include "core/api/roster.h"
 #include "core/base/prng.h"
 #include "oracle/oracle.h"
 #include "tests/unit/plugins/backend/journal.h"
@@ -110,6 +112,25 @@ class Cluster {
     const Recovered nothing;
     step(id, Start{PrincipalId{id}, first_, found == recovered.end() ? nothing : found->second,
                    options_.background_writes});
+    if (recovers(id)) step(id, Submit{recovery_request, port_recovery, encode(*nodes_[id].loss)});
+  }
+  /// Crashes the node. Each start reports the loss until the backend has recovered.
+  void lose_data(std::uint32_t id, bool last_append_only = false) {
+    crash(id);
+    Node& node = nodes_[id];
+    if (!last_append_only) node.disk = Disk{};
+    node.loss = {node.life, last_append_only && (!node.loss || node.loss->last_append_only)};
+  }
+  bool recovers(std::uint32_t id) const { return nodes_[id].loss.has_value(); }
+  /// These links, each from one node to another, deliver nothing.
+  void cut_links(std::set<std::pair<std::uint32_t, std::uint32_t>> links) {
+    cut_links_ = std::move(links);
+  }
+  /// Stores the operator's first change of the roster.
+  void store_roster(const Roster& roster) {
+    master_.apply(
+        encode_configuration({ConfigurationCallKind::Propose, Roster::instance_of(cluster_instance),
+                              Epoch{1}, roster.wanted.members(), roster.removed.members()}));
   }
   /// Effect: a node that is down has the data of the same node elsewhere.
   void take_disk(std::uint32_t id, const Cluster& other) {
@@ -230,7 +251,9 @@ class Cluster {
   std::size_t written_most() const { return written_most_; }
 
  private:
+  static constexpr RequestId recovery_request{UINT32_MAX};
   struct Node {
+    std::optional<RecoveryRequest> loss{};
     std::unique_ptr<Machine> machine{};
     Disk disk{};
     std::int64_t drift_ppm = 0;
@@ -349,7 +372,8 @@ class Cluster {
     const std::optional<Call> call = decode_call(event.record);
     if (!call) return say("a question that is no Call");
     CallResult result{CallResultKind::Ok, master_.apply(call->method)};
-    learn(result.value);
+    if (decode_configuration_call(call->method).value().instance == cluster_instance)
+      learn(result.value);
     if (random_.chance(100'000)) result = {CallResultKind::Unknown, {}};
     Event answer{.kind = Event::Kind::Answer, .to = event.to, .life = event.life};
     answer.request = event.request;
@@ -446,6 +470,7 @@ class Cluster {
     } else if (const auto* decide = std::get_if<Decide>(&effect)) {
       on_decide(id, *decide);
     } else if (const auto* replied = std::get_if<Reply>(&effect)) {
+      if (replied->request == recovery_request) return nodes_[id].loss.reset();
       on_reply(*replied);
     }
   }
@@ -474,6 +499,7 @@ class Cluster {
   void deliver(std::uint32_t from, const Send& send) {
     constexpr std::uint32_t ppm = 100'000;  // Lost, and as many repeated.
     if (send.to.value >= nodes_.size()) return say("a message to nobody");
+    if (cut_links_.contains({from, send.to.value})) return;
     if (loses_ && random_.chance(ppm)) return;
     Event event{.kind = Event::Kind::Message, .from = from, .to = send.to.value};
     event.type = send.type;
@@ -608,6 +634,7 @@ class Cluster {
   ConfigurationAnswer epochs_;
   Nodes apart_;
   Nodes deaf_;
+  std::set<std::pair<std::uint32_t, std::uint32_t>> cut_links_;
   std::map<std::pair<std::uint32_t, std::uint32_t>, SlowLink> slow_links_;
   Nodes reaches_master_;
   bool loses_ = false;

@@ -145,6 +145,35 @@ inline std::unique_ptr<Cluster> restarts_during_syncs(const ClusterOptions& opti
   return cluster;
 }
 
+/// One node at a time loses its disk, among crashes with torn appends and partitions. Afterwards
+/// all nodes run. The backend must keep two copies.
+inline std::unique_ptr<Cluster> lost_disks(const ClusterOptions& options, std::uint64_t seed) {
+  auto cluster = std::make_unique<Cluster>(options, seed);
+  Prng random{seed};
+  cluster->add_caller(0);
+  cluster->add_caller(1);
+  std::uint32_t emptied = 0;
+  for (int round = 0; round < 16 && cluster->fault().empty(); ++round) {
+    cluster->run_for(1ms * static_cast<std::int64_t>(random.below(round % 2 == 0 ? 600 : 30)));
+    const auto node = static_cast<std::uint32_t>(random.below(cluster->size()));
+    const std::uint64_t kind = random.below(4);
+    if (kind == 0) {
+      cluster->cut(random.chance(500'000) ? Cluster::Nodes{node} : Cluster::Nodes{});
+    } else if (kind == 1) {
+      cluster->lose_data(node, /*last_append_only=*/true);
+    } else if (kind == 2 && !cluster->recovers(emptied)) {
+      emptied = node;
+      cluster->lose_data(node);
+    }
+    if (random.chance(800'000)) cluster->start(node);
+  }
+  cluster->cut({});
+  for (std::uint32_t node = 0; node < cluster->size(); ++node) cluster->start(node);
+  cluster->stop_callers();
+  cluster->run_for(4s);
+  return cluster;
+}
+
 /// Any members of the first epoch, in any order, by the master's word.
 inline void propose_any(Cluster& cluster, Prng& random) {
   std::vector<PrincipalId> order;

@@ -35,6 +35,7 @@ class Trio {
     options_.suspect_after = 100ms;
     options_.snapshot_after = 1 << 20;
     options_.silent_heartbeats_max = 3;
+    options_.members_min = 1;
     for (const PrincipalId id : {n0, n1, n2}) start(id);
   }
 
@@ -119,7 +120,8 @@ class Trio {
     EXPECT_EQ(local.port, port_configuration);
     const auto call = decode_call(local.value);
     ASSERT_TRUE(call);
-    asked_ = decode_configuration_call(call->method);
+    const auto question = decode_configuration_call(call->method);
+    if (question.value().instance == options_.instance) asked_ = question;
   }
 
   Journal initial_;
@@ -142,10 +144,10 @@ TEST(VerticalPaxosTest, AsManyCommitAsTheKeySays) {
     EXPECT_EQ(trio.done(push), needed == 1);
     trio.deliver({n1, n2});
     EXPECT_EQ(trio.done(push), needed == 1);
-    trio.fire(n0, timer_beat, 2);
+    trio.fire(n0, timer_heartbeat, 2);
     trio.deliver({n2});
     EXPECT_EQ(trio.done(push), needed <= 2);
-    trio.fire(n0, timer_beat, 2);
+    trio.fire(n0, timer_heartbeat, 2);
     trio.deliver();
     EXPECT_TRUE(trio.done(push));
   }
@@ -183,10 +185,10 @@ TEST(VerticalPaxosTest, ANewLeaderServesOnlyAfterAReadQuorumOfEveryEpochSinceThe
   trio.answer(n2, decided);
   trio.deliver({n0, n1});
   EXPECT_FALSE(trio.leads(n2));
-  trio.fire(n2, timer_beat);
+  trio.fire(n2, timer_heartbeat);
   trio.deliver({n1});
   EXPECT_FALSE(trio.leads(n2)) << "two of epoch 1, none of epoch 2";
-  trio.fire(n2, timer_beat);
+  trio.fire(n2, timer_heartbeat);
   trio.deliver();
   EXPECT_TRUE(trio.leads(n2));
 }
@@ -238,12 +240,12 @@ TEST(VerticalPaxosTest, AVoterWithTheGreatestLogThatFallsSilentIsForgotten) {
   trio.deliver({n1}, Fetch::type);
   EXPECT_EQ(trio.notes("fetching"), 1u);
   for (int beats = 0; beats < 3; ++beats) {
-    trio.fire(n2, timer_beat);
+    trio.fire(n2, timer_heartbeat);
     trio.deliver({n0});
   }
   EXPECT_FALSE(trio.leads(n2)) << "n0 may be back";
   for (int beats = 0; beats < 3; ++beats) {
-    trio.fire(n2, timer_beat);
+    trio.fire(n2, timer_heartbeat);
     trio.deliver({n0});
   }
   EXPECT_EQ(trio.notes("fetch_given_up"), 1u);
@@ -254,10 +256,10 @@ TEST(VerticalPaxosTest, TheMasterHearsOfAnEpochOnlyAfterAWriteQuorumHasTheState)
   Trio trio{WriteQuorum::All};
   trio.deliver();
   trio.answer(n1, {Epoch{1}, {epoch_of(2, {n1, n2})}});
-  trio.fire(n1, timer_beat);
+  trio.fire(n1, timer_heartbeat);
   EXPECT_FALSE(trio.asked());
   trio.deliver();
-  trio.fire(n1, timer_beat);
+  trio.fire(n1, timer_heartbeat);
   ASSERT_TRUE(trio.asked());
   EXPECT_EQ(trio.asked()->kind, ConfigurationCallKind::Complete);
   EXPECT_EQ(trio.asked()->epoch, Epoch{2});

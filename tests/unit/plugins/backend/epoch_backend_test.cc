@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The floor, the roster and recovery, on every backend that derives from EpochBackend.
+#include <gtest/gtest.h>
+
+#include "tests/unit/plugins/backend/chain_cluster.h"
+#include "tests/unit/plugins/backend/vertical_paxos_cluster.h"
+
+namespace parley::epoch_backend_test {
+
+using parley::testing::Cluster;
+using parley::testing::ClusterOptions;
+
+constexpr PrincipalId n0{0}, n1{1}, n2{2}, n3{3};
+
+class EpochBackendTest : public ::testing::TestWithParam<std::string> {
+ protected:
+  static ClusterOptions options(std::uint32_t members, std::uint32_t hosts, bool early = false) {
+    using vertical_paxos::WriteQuorum;
+    const auto shape = GetParam() == "chain" ? chain::Shape::Chain : chain::Shape::Star;
+    const auto quorum = GetParam().ends_with("all") ? WriteQuorum::All : WriteQuorum::Majority;
+    ClusterOptions made = GetParam().starts_with("vertical_paxos")
+                              ? vertical_paxos::cluster_of(
+                                    {.write_quorum = quorum, .members_min = 0, .early_send = early})
+                              : chain::cluster_of(shape, 4'096, nullptr, early, 0);
+    made.members = members;
+    made.hosts = hosts;
+    return made;
+  }
+  Cluster& start(std::uint32_t members = 3, std::uint32_t hosts = 3) {
+    TearDown();
+    cluster_.emplace(options(members, hosts), 1);
+    EXPECT_TRUE(writes());
+    return *cluster_;
+  }
+  /// Lets the cluster settle, and tries a write.
+  bool writes() {
+    cluster_->run_for(3s);
+    return cluster_->run(cluster_->leader(), "write " + std::to_string(++writes_), 1);
+  }
+  PrincipalSet members() const { return cluster_->told(cluster_->leader()).members; }
+  void TearDown() override { EXPECT_EQ(cluster_ ? cluster_->fault() : "", ""); }
+
+  std::optional<Cluster> cluster_;
+  int writes_ = 0;
+};
+
+TEST_P(EpochBackendTest, AnyMajorityOfTheWantedMembersWritesAndNoMinorityDoes) {
+  for (const std::uint32_t size : {3U, 5U}) {
+    for (const std::uint32_t last_failure : {0U, 1U}) {
+      Cluster& cluster = start(size, size);
+      for (std::uint32_t node = size - 1; node > size / 2; --node) {
+        cluster.crash(node);
+        EXPECT_TRUE(writes());
+      }
+      cluster.crash(last_failure);
+      EXPECT_FALSE(writes());
+      cluster.start(size - 1);
+      EXPECT_TRUE(writes());
+      cluster.lose_data(cluster.leader());
+      cluster.start(last_failure);
+      EXPECT_TRUE(writes());
+    }
+  }
+}
+
+TEST_P(EpochBackendTest, AnEpochBelowTheFloorTakesNoWrites) {
+  Cluster& cluster = start();
+  cluster.cut({0});
+  cluster.propose({n0});
+  EXPECT_FALSE(writes());
+  cluster.cut({});
+  EXPECT_TRUE(writes());
+}
+
+TEST_P(EpochBackendTest, ARemovedMemberStaysOutEvenIfAnotherFails) {
+  Cluster& cluster = start();
+  cluster.store_roster({.wanted = {n0, n1}, .removed = {n2}});
+  cluster.propose({n0, n1});
+  EXPECT_TRUE(writes());
+  cluster.crash(1);
+  EXPECT_FALSE(writes());
+  EXPECT_EQ(members(), (PrincipalSet{n0, n1}));
+}
+
+TEST_P(EpochBackendTest, AGrownClusterKeepsItsSize) {
+  Cluster& cluster = start(3, 4);
+  cluster.store_roster({.wanted = {n0, n1, n2, n3}});
+  cluster.propose({n0, n1, n2, n3});
+  EXPECT_TRUE(writes());
+  cluster.crash(0);
+  EXPECT_TRUE(writes());
+  cluster.start(0);
+  EXPECT_TRUE(writes());
+  EXPECT_EQ(members().size(), 4U);
+}
+
+TEST_P(EpochBackendTest, AnEmptiedMemberWaitsForOneThatHoldsTheState) {
+  for (const std::uint32_t emptied : {0U, 1U}) {
+    Cluster& cluster = start();
+    cluster.crash(2);
+    EXPECT_TRUE(writes());
+    cluster.crash(1 - emptied);
+    cluster.lose_data(emptied);
+    cluster.start(emptied);
+    cluster.start(2);
+    EXPECT_FALSE(writes());
+    EXPECT_TRUE(cluster.recovers(emptied));
+    cluster.start(1 - emptied);
+    EXPECT_TRUE(writes());
+    EXPECT_FALSE(cluster.recovers(emptied));
+  }
+}
+
+TEST_P(EpochBackendTest, AllMembersRecoverFromATornLastAppend) {
+  for (const std::uint32_t size : {1U, 3U}) {
+    Cluster& cluster = start(size, size);
+    for (std::uint32_t node = 0; node < size; ++node) cluster.lose_data(node, true);
+    for (std::uint32_t node = 0; node < size; ++node) cluster.start(node);
+    EXPECT_TRUE(writes());
+    for (std::uint32_t node = 0; node < size; ++node) EXPECT_FALSE(cluster.recovers(node));
+  }
+}
+
+TEST_P(EpochBackendTest, LostDisksLoseNoWriteAndEveryNodeRecovers) {
+  for (std::uint32_t seed = 1; seed <= 24; ++seed) {
+    SCOPED_TRACE(seed);
+    const std::uint32_t size = 2 + (seed % 4);
+    const auto cluster = lost_disks(options(size, size + (seed / 4 % 2), seed % 3 == 0), seed);
+    EXPECT_TRUE(cluster->run(0, "last"));
+    ASSERT_EQ(cluster->fault(), "");
+    for (std::uint32_t node = 0; node < cluster->size(); ++node)
+      ASSERT_FALSE(cluster->recovers(node));
+  }
+}
+
+TEST_P(EpochBackendTest, WritesSurviveAnyOneCutLink) {
+  for (const auto& [a, b] : {std::pair{0U, 1U}, {1, 0}, {0, 2}, {2, 0}, {1, 2}, {2, 1}}) {
+    for (const bool both_ways : {false, true}) {
+      SCOPED_TRACE(::testing::Message() << a << " to " << b << ", both ways: " << both_ways);
+      Cluster& cluster = start();
+      cluster.cut_links({{a, b}, both_ways ? std::pair{b, a} : std::pair{a, b}});
+      writes();  // Only traffic reveals the cut.
+      EXPECT_TRUE(writes());
+      EXPECT_EQ(members().size(), a == 0 || b == 0 ? 2U : 3U);
+      cluster.cut_links({});
+      EXPECT_TRUE(writes());
+    }
+  }
+}
+
+// Goal: the master keeps at most 256 epochs that are not completed.
+TEST_P(EpochBackendTest, TwoMembersThatCannotReachEachOtherDoNotExhaustTheMaster) {
+  Cluster& cluster = start(2, 2);
+  cluster.cut({0});
+  cluster.run_for(300s);
+  EXPECT_LT(cluster.decided_epochs().epochs.size(), 100U);
+  cluster.cut({});
+  EXPECT_TRUE(writes());
+}
+
+INSTANTIATE_TEST_SUITE_P(Backends, EpochBackendTest,
+                         ::testing::Values("chain", "primary_backup", "vertical_paxos",
+                                           "vertical_paxos_all"),
+                         [](const auto& row) { return row.param; });
+
+}  // namespace parley::epoch_backend_test
