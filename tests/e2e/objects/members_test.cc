@@ -64,6 +64,23 @@ TEST_P(MembersTest, AFourthTakesTheSeatOfOneThatDied) {
   cluster.stop_all();
 }
 
+TEST_P(MembersTest, ARemovalLowersTheExpectedSizeAcrossARestart) {
+  ShippedCluster cluster{"kv.toml", edits(), {"r4"}};
+  cluster.start_all();
+  // The standby goes first, because it may have replaced a member that started late.
+  for (const char* words : {"remove r4", "add r1", "add r2", "remove r3", "remove r3"}) {
+    const Finished changed = run_parley("objects members " + cluster.file() + " kv " + words);
+    ASSERT_EQ(changed.status, 0) << words << ": " << changed.output;
+  }
+  cluster.stop_all();
+  cluster.start_all();
+  EXPECT_TRUE(eventually([&] {
+    const std::string metrics = cluster.get("r1", "/metrics").body;
+    return metrics.find("parley_members_expected{instance=\"kv\"} 2") != std::string::npos;
+  }));
+  EXPECT_TRUE(std::ranges::is_permutation(cluster.members(), Names{"r1", "r2"}));
+}
+
 INSTANTIATE_TEST_SUITE_P(Backends, MembersTest,
                          testing::Values("multi_paxos", "chain", "primary_backup",
                                          "vertical_paxos"),
