@@ -50,6 +50,9 @@ std::string_view Capabilities::reason_against(Capability capability) const {
       return "its members are fixed";
     case Capability::Repair:
       if (declares(PARLEY_GUARANTEE_RECOVERS)) break;
+      if (declares(PARLEY_GUARANTEE_BYZANTINE))
+        return "such a member fetches the state, but counts as faulty because it has forgotten its "
+               "votes";
       return "it cannot restore the votes that a member has forgotten";
   }
   return {};

@@ -25,8 +25,9 @@ std::string tolerance_text(const ObjectEntry& object, const ObjectProfile& profi
                        quantity(faulty_max(members), "failed or lying member"));
   }
   if (!profile.backend.tolerance) {
-    return fmt::format("  tolerates at most {}; the backend does not state its quorums\n",
-                       quantity(FaultTolerance::of_majority(members).failures, "failed member"));
+    return fmt::format(
+        "  tolerates {} if it uses majorities; the backend does not state its quorums\n",
+        quantity(FaultTolerance::of_majority(members).failures, "failed member"));
   }
   const FaultTolerance& stated = *profile.backend.tolerance;
   return fmt::format(

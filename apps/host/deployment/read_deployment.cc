@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/deployment/read_deployment.h"
 
+#include <algorithm>
 #include "apps/host/deployment/reading.h"
 #include "apps/host/deployment/text_file.h"
 #include "apps/host/languages/languages.h"
@@ -156,6 +157,12 @@ DeploymentReading read_deployment(SourceText source, const PluginSchemas& plugin
   result.sources.push_back(std::move(source));
   std::move(reading.program_sources.begin(), reading.program_sources.end(),
             std::back_inserter(result.sources));
+  const auto may_audit = [](const ReadProgram& program) {
+    return program.text == nullptr ||
+           std::ranges::any_of(program.traffic, &RecordTraffic::auditable);
+  };
+  result.may_have_auditors = std::ranges::any_of(reading.programs, may_audit) ||
+                             std::ranges::any_of(reading.backends, may_audit);
   if (reading.languages != nullptr) reading.languages->add_interpreters(reading, result);
   result.ado_objects = std::move(reading.ado_objects);
   result.source_is_bad = reading.source_is_bad;

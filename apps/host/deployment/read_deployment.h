@@ -54,6 +54,7 @@ struct DeploymentReading {
   std::vector<Diagnostic> diagnostics;  ///< Sorted by place.
   std::vector<SourceText> sources;      ///< What the diagnostics point into.
   std::vector<EffectiveValue> values;   ///< In the order of the schema.
+  bool may_have_auditors = false;       ///< Some program may show statements to third parties.
 
   bool ok() const { return deployment.has_value(); }
   /// For the terminal; empty when there is nothing to say.

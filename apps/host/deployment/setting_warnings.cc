@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <set>
 #include "apps/host/deployment/codes.h"
 #include "apps/host/deployment/object_profile.h"
 #include "apps/service/resp_settings.h"
@@ -16,18 +17,20 @@ namespace {
 
 class SettingsReview {
  public:
-  SettingsReview(const Deployment& deployment, std::span<const EffectiveValue> values,
-                 const Catalogue& catalogue)
-      : deployment_(deployment), values_(values), catalogue_(catalogue) {}
+  SettingsReview(const DeploymentReading& reading, const Catalogue& catalogue)
+      : deployment_(reading.deployment.value()),
+        values_(reading.values),
+        has_auditors_(reading.may_have_auditors),
+        catalogue_(catalogue) {}
 
   std::vector<Diagnostic> run() {
     for (std::size_t i = 0; i < deployment_.objects.size(); ++i) review_object(i);
     review_programs();
     review_rules();
     review_checks();
-    if (resp_of(deployment_).auth_file.empty()) {
-      warn_if_set(Kind::NoEffect, "resp.login_timeout", "no `auth_file` asks for a password");
-    }
+    review_port();
+    for (const std::ptrdiff_t master : masters_)
+      review_detector("object[" + std::to_string(master) + "].type");
     return found_.sorted();
   }
 
@@ -73,13 +76,18 @@ class SettingsReview {
     pass_on(object, path + "backend", profile.backend);
     pass_on(object, path + "store", profile.store);
     has_durable_store_ = has_durable_store_ || profile.is_durable;
-    has_compared_object_ = has_compared_object_ || backend.has(Capability::WholeState);
-    if (!profile.is_durable) {
+    has_compared_object_ =
+        has_compared_object_ || (backend.has(Capability::WholeState) && object.hosts().size() > 1);
+    // An implied Oracle shares the `store` line of its object.
+    if (!profile.is_durable && store_lines_.insert(line_of(path + "store")).second) {
       warn_if_set(Kind::Dangerous, path + "store",
-                  "store '" + object.store.name + "' is not durable, so object '" + object.name +
-                      (backend.has(Capability::Repair)
-                           ? "' loses its data when most members restart together"
-                           : "' may lose its data when members restart, even one at a time"));
+                  "store '" + object.store.name +
+                      "' is not durable, so restarts can lose the data of object '" + object.name +
+                      '\'');
+    }
+    if (object.layout != nullptr && !object.membership.learners.empty()) {
+      warn_if_set(Kind::NoEffect, path + "learners",
+                  "a program replicates only to its members, so these nodes only forward calls");
     }
     if (!object.standby.empty() && !object.has_implied_standbys &&
         !backend.has(Capability::MembershipChange)) {
@@ -88,33 +96,63 @@ class SettingsReview {
                       backend.refusal(Capability::MembershipChange));
     }
     const RespSettings& resp = resp_of(deployment_);
-    if (resp.object == object.name && !backend.has(Capability::LargeValues) &&
+    if (resp.object == object.name && resp.serve.empty() && !backend.has(Capability::LargeValues) &&
         resp.bulk_bytes_max > logged_method_size_max) {
       warn_if_set(Kind::NoEffect, "resp.bulk_max", backend.refusal(Capability::LargeValues));
     }
-    if (profile.master != nullptr) review_master(object, profile);
+    if (profile.master == nullptr) return;
+    review_master(object, *profile.master);
+    masters_.insert(profile.master - deployment_.objects.data());
   }
 
-  void review_master(const ObjectEntry& object, const ObjectProfile& profile) {
-    const ObjectEntry& master = *profile.master;
-    const auto& own = profile.backend.tolerance;
-    const auto theirs = profile_of(deployment_, catalogue_, master).backend.tolerance;
-    const std::size_t minority =
-        FaultTolerance::of_majority(object.membership.members.size()).failures;
-    if (!own || !theirs || theirs->failures >= std::min(own->failures, minority)) return;
+  /// At most a minority, which is also assumed of a backend that does not state its quorums.
+  std::size_t failures_tolerated_by(const ObjectEntry& object) const {
+    const auto usual = FaultTolerance::of_majority(object.membership.members.size());
+    const auto stated = profile_of(deployment_, catalogue_, object).backend.tolerance;
+    return std::min(usual.failures, stated.value_or(usual).failures);
+  }
+
+  void review_master(const ObjectEntry& object, const ObjectEntry& master) {
+    const std::size_t failures = failures_tolerated_by(master);
+    if (failures >= failures_tolerated_by(object)) return;
     warn(Kind::Dangerous, master.line.line, "object '" + master.name + "': `members`",
-         "it tolerates " + quantity(theirs->failures, "failure") + ", and object '" + object.name +
+         "it tolerates " + quantity(failures, "failure") + ", and object '" + object.name +
              "' cannot fail over without it");
+  }
+
+  /// `path` is that of a configuration master's `type`.
+  void review_detector(const std::string& path) {
+    if (!deployment_.topologies.empty()) return;
+    for (const char* key : {".lease", ".heartbeat", ".silence_min", ".replace_after"}) {
+      warn_if_set(
+          Kind::NoEffect, path + key,
+          "the Oracle's failure detector runs only in a hierarchy; a backend has its own timeouts");
+    }
+  }
+
+  void review_port() {
+    if (resp_of(deployment_).auth_file.empty()) {
+      warn_if_set(Kind::NoEffect, "resp.login_timeout", "no `auth_file` asks for a password");
+    }
+    if (!std::ranges::all_of(deployment_.principals, &std::string::empty, &PrincipalEntry::resp))
+      return;
+    for (const char* key : {"resp.clients_max", "resp.idle_timeout", "resp.tls_certificate_file"}) {
+      warn_if_set(Kind::NoEffect, key, "no principal has a `resp` address");
+    }
   }
 
   void review_programs() {
     for (std::size_t i = 0; i < deployment_.programs.size(); ++i) {
       const ProgramEntry& program = deployment_.programs[i];
       const StoreFactory* const store = catalogue_.store(program.store.name);
-      if (store == nullptr) continue;
+      const std::string path = "program[" + std::to_string(i) + "].store";
+      if (store == nullptr) {
+        warn_if_set(Kind::NoEffect, path, "program '" + program.name + "' stores nothing");
+        continue;
+      }
       has_durable_store_ = has_durable_store_ || store->durable();
       if (store->durable()) continue;
-      warn_if_set(Kind::Dangerous, "program[" + std::to_string(i) + "].store",
+      warn_if_set(Kind::Dangerous, path,
                   "store '" + program.store.name + "' is not durable, so a node that restarts " +
                       "forgets what program '" + program.name + "' has stored");
     }
@@ -128,22 +166,27 @@ class SettingsReview {
 
   bool runs_a_program() const {
     return !deployment_.programs.empty() ||
-           std::ranges::any_of(deployment_.objects, [](const ObjectEntry& object) {
-             return object.layout != nullptr || object.is_byzantine();
-           });
+           std::ranges::any_of(deployment_.objects,
+                               [](const ObjectEntry& object) { return object.layout != nullptr; });
   }
 
   void review_rules() {
-    if (!deployment_.non_repudiation.empty() && !runs_a_program()) {
+    if (!deployment_.non_repudiation.empty() && !has_auditors_ &&
+        std::ranges::none_of(deployment_.objects, &ObjectEntry::is_byzantine)) {
       warn(Kind::NoEffect, deployment_.non_repudiation.front().scope.line.line,
            "[[non_repudiation]]",
            "no program or Byzantine backend shows statements to third parties; keep the rule only "
            "if a backend of your own names auditors");
     }
-    if (clock_drift_max_ppm(deployment_) > 0) return;
+    if (deployment_.tls.accept_both) {
+      warn_if_set(Kind::Dangerous, "tls.accept_both",
+                  "links accept connections without TLS; remove it once every node uses TLS");
+    }
+    constexpr std::uint32_t quartz_drift_ppm = 100;
+    if (clock_drift_max_ppm(deployment_) >= quartz_drift_ppm) return;
     for (std::size_t i = 0; i < deployment_.links.size(); ++i) {
       warn_if_set(Kind::Dangerous, "link[" + std::to_string(i) + "].clock_drift_max",
-                  "the clocks of different machines drift, so a lease can allow a stale read");
+                  "the clocks of different machines drift more, so a lease can allow a stale read");
     }
   }
 
@@ -155,8 +198,13 @@ class SettingsReview {
     if (check.refinement && deployment_.objects.empty()) {
       warn_if_set(Kind::NoEffect, "check.refinement", "the deployment has no object");
     }
+    if (deployment_.plugin_call_limit == Duration{}) {
+      warn_if_set(Kind::Dangerous, "plugins.call_limit",
+                  "a plugin that hangs stops every object of its node");
+    }
     if (!has_compared_object_) {
-      warn_if_set(Kind::NoEffect, "check.compare_every", "no object has a single log");
+      warn_if_set(Kind::NoEffect, "check.compare_every",
+                  "no object has several replicas of a single log");
     } else if (check.compare_every == Duration{}) {
       warn_if_set(Kind::Dangerous, "check.compare_every", "replicas can differ unnoticed");
     }
@@ -170,8 +218,11 @@ class SettingsReview {
 
   const Deployment& deployment_;
   std::span<const EffectiveValue> values_;
+  bool has_auditors_;
   const Catalogue& catalogue_;
   Diagnostics found_;
+  std::set<std::ptrdiff_t> masters_;  ///< Positions among the objects.
+  std::set<std::uint32_t> store_lines_;
   bool has_durable_store_ = false;
   bool has_compared_object_ = false;
 };
@@ -180,7 +231,7 @@ class SettingsReview {
 
 std::vector<Diagnostic> setting_warnings(const DeploymentReading& reading,
                                          const Catalogue& catalogue) {
-  return SettingsReview{reading.deployment.value(), reading.values, catalogue}.run();
+  return SettingsReview{reading, catalogue}.run();
 }
 
 }  // namespace parley
