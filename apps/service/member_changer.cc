@@ -35,6 +35,14 @@ Membership latest_members(const InstanceRoute& instance, const ConfigurationAnsw
   return answer.epochs.empty() ? *instance.membership : answer.epochs.back();
 }
 
+/// Whether the node is a member of every epoch from the last completed one on.
+bool was_always_member(const InstanceRoute& instance, const ConfigurationAnswer& answer,
+                       PrincipalId node) {
+  const auto has_node = [&](const Membership& each) { return each.members.contains(node); };
+  return std::ranges::all_of(answer.epochs, has_node) &&
+         (answer.completed != instance.membership->epoch || has_node(*instance.membership));
+}
+
 Error no_change(const std::string& why) {
   return {ErrorCode::Configuration, why + "; nothing was changed"};
 }
@@ -219,10 +227,13 @@ void MemberChanger::change_at_master(const InstanceRoute& instance, const Member
     return done({MembersKind::Invalid, no_change(name + " is the last wanted member").message});
   const bool shrinks = after->members.size() < now.members.size();
   // Until the epoch is completed, not every member has what earlier ones committed. A failed member
-  // may be what keeps it from completing.
+  // may be what keeps it from completing, so it can leave if the leader has the state.
+  const auto responds = [&](PrincipalId node) {
+    return progress_(instance.id, node, driver_.now() - removal_wait_max).has_value();
+  };
+  const PrincipalId leader = now.order.front();
   if (shrinks && latest.completed != now.epoch &&
-      (change.who == now.order.front() ||
-       progress_(instance.id, change.who, driver_.now() - removal_wait_max))) {
+      (responds(change.who) || !responds(leader) || !was_always_member(instance, latest, leader))) {
     return done({MembersKind::Busy, "the previous membership change is still in progress"});
   }
   if (const std::size_t floor = floor_of(tables_, instance, roster);
@@ -270,8 +281,11 @@ void MemberChanger::propose(const InstanceRoute& instance, const Membership& nex
   ask_master(instance, call, [&instance, next, done](const auto& answer) {
     if (!answer) return done(change_timed_out());
     const Membership decided = latest_members(instance, *answer);
-    if (decided.epoch != next.epoch || decided.order != next.order)
-      return done(lost_to_other_change());
+    if (decided.epoch != next.epoch || decided.order != next.order) {
+      return done({MembersKind::Busy,
+                   "the wanted members were changed, but a concurrent membership change was "
+                   "committed first; repeat the command to finish"});
+    }
     done({.members = decided});
   });
 }

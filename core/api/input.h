@@ -64,6 +64,7 @@ struct Start {
   /// Whether the machine may write in the background (WriteMode). If not, every write must block,
   /// as in the replay of a trace that an earlier release recorded.
   bool background_writes = false;
+  bool replays_old_trace = false;  ///< One of release 0.2.0 or earlier, whose rules then apply.
 };
 
 /// A statement whose evidence convinced this node. May be a duplicate, may be

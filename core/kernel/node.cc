@@ -240,7 +240,8 @@ void Node::State::start(Hosted& hosted, const Boot& boot, std::vector<Publicatio
     dissemination.add(key, std::move(publication));
     resumed.push_back(key);
   }
-  step_machine(hosted, Start{self, hosted.membership, unwrapped.recovered, boot.background_writes});
+  step_machine(hosted, Start{self, hosted.membership, unwrapped.recovered, boot.background_writes,
+                             !boot.uses_router});
 }
 
 void Node::State::arrived(const Arrived& arrived, const SharedBytes& unpacked) {

@@ -49,6 +49,7 @@ std::uint32_t ticks_of(Duration timeout) {
 void ObjectEngine::step(const Input& input, Effects& effects) {
   if (const Start* start = std::get_if<Start>(&input)) {
     self_ = start->self;
+    replays_old_trace_ = start->replays_old_trace;
     members_ = start->membership;
     const Recovered& log = start->recovered;
     const LogIndex last = log.stream != nullptr ? log.stream->last() : log.snapshot_index;

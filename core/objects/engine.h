@@ -385,7 +385,8 @@ class ObjectEngine final : public Machine {
   std::map<PrincipalId, SharedBytes> reports_;           ///< Likewise.
   std::map<PrincipalId, std::uint64_t> message_counts_;  ///< Likewise.
   std::uint64_t uploaded_pieces_ = 0;                    ///< Likewise.
-  bool started_with_data_ = false;                       ///< Likewise.
+  bool replays_old_trace_ = false;
+  bool started_with_data_ = false;  ///< Likewise.
 };
 
 }  // namespace parley

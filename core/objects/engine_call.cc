@@ -220,7 +220,7 @@ void ObjectEngine::on_tick(Effects& effects) {
     if (call.asker.member && call.stage == Stage::Pushing) report_pending(call, effects);
     if (--call.ticks_left == 0) {
       effects.push_back(Note{&engine_notes::timed_out, {id, call.pushed ? 1u : 0u}});
-      if (call.stage == Stage::Forwarded) ask_another_than(*call.owner);
+      if (call.stage == Stage::Forwarded && !replays_old_trace_) ask_another_than(*call.owner);
       end(id, failure_of(call), effects);
       continue;
     }

@@ -100,11 +100,12 @@ class Chain final : public mastered::EpochBackend {
   // Epochs (epochs.cc).
   void propose_order(std::vector<PrincipalId> order, const PrincipalSet& suspects,
                      Effects& effects);
+  void propose_as_in_old_trace(const PrincipalSet& suspects, Effects& effects);
   void propose_without(const PrincipalSet& suspects, Effects& effects);
   void on_decided(const std::vector<Membership>& decided, Effects& effects) override;
   void adopt(EpochFacts facts, Effects& effects);
   void lead(Effects& effects);
-  void stand_down() override;
+  void stand_down(Effects& effects) override;
   void take_over(Effects& effects);
   void on_hello(PrincipalId issuer, Hello message, Effects& effects);
 
@@ -128,7 +129,7 @@ class Chain final : public mastered::EpochBackend {
   void on_watch_timer(Effects& effects);
   void act_on_suspicion(Effects& effects);
   bool is_silent(PrincipalId node, const Listener& listener) const;
-  PrincipalSet silent_members() const;
+  PrincipalSet silent_members() const override;
   bool is_isolated() const override;
   void count_silence(Effects& effects);
 

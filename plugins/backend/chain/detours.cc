@@ -18,7 +18,7 @@ Send Chain::through_head(const Send& send) const {
 
 /// Tests the direct link during a detour, and the detour if the successor is unresponsive.
 void Chain::check_path(Effects& effects) {
-  if (feeds_.empty()) return;
+  if (feeds_.empty() || replays_old_trace_) return;
   const auto& [next, feed] = *feeds_.begin();
   const Send test = message_to(next, AskLogEnd{epoch()});
   if (paths_.detoured.contains(next)) return effects.push_back(test);

@@ -18,6 +18,7 @@ void Chain::propose_order(std::vector<PrincipalId> order, const PrincipalSet& su
 /// order, where they block commits but not the way of the log to the members that replace them.
 void Chain::propose_without(const PrincipalSet& suspects, Effects& effects) {
   if (master_.busy()) return;
+  if (replays_old_trace_) return propose_as_in_old_trace(suspects, effects);
   const PrincipalSet holders = known_holders() - suspects;
   if (!holders.contains(self_)) {
     return effects.push_back(Note{&own_notes_->no_successor, {epoch()}});
@@ -40,6 +41,19 @@ void Chain::propose_without(const PrincipalSet& suspects, Effects& effects) {
   }
   effects.push_back(Note{&own_notes_->below_floor, {epoch(), floor()}});
   ask_log_ends(membership().members - suspects - holders, effects);
+}
+
+/// Release 0.2.0 proposed the survivors in their order, or nothing.
+void Chain::propose_as_in_old_trace(const PrincipalSet& suspects, Effects& effects) {
+  std::vector<PrincipalId> order = members_without(suspects);
+  if (order.size() >= options_.members_min && facts_.epoch.eligible.contains(order.front())) {
+    return propose(std::move(order), suspects, effects);
+  }
+  suspects.for_each([&](PrincipalId member) {
+    effects.push_back(Note{&own_notes_->suspected, {epoch(), member.value}});
+  });
+  effects.push_back(Note{&own_notes_->no_successor, {epoch()}});
+  look_for_epoch(effects);
 }
 
 void Chain::on_decided(const std::vector<Membership>& decided, Effects& effects) {
@@ -91,7 +105,8 @@ void Chain::lead(Effects& effects) {
   advance(0, effects);
 }
 
-void Chain::stand_down() {
+void Chain::stand_down(Effects& effects) {
+  if (head_) effects.push_back(CancelTimer{timer_heartbeat});
   head_.reset();
   feeds_.clear();
 }
@@ -123,8 +138,7 @@ void Chain::on_hello(PrincipalId issuer, Hello message, Effects& effects) {
     joiner->second.silent = 0;
     return;
   }
-  const std::size_t responding = membership().order.size() - silent_members().size();
-  if (!has_vacancy_for(issuer, responding + head_->joiners.size())) return;
+  if (!has_vacancy_for(issuer, responding_members() + head_->joiners.size())) return;
   effects.push_back(Note{&own_notes_->joiner, {issuer.value}});
   head_->joiners.emplace(issuer, Listener{});
   Feed& feed = feeds_.insert_or_assign(issuer, Feed{.next = verified_ + 1}).first->second;

@@ -12,7 +12,7 @@ void Chain::on_heartbeat_timer(Effects& effects) {
   master_.tick();
   count_silence(effects);
   // Its own reception may be what failed. Without heartbeats the members replace it.
-  if (is_isolated() && head_->joiners.empty()) {
+  if (is_isolated() && (head_->joiners.empty() || replays_old_trace_)) {
     effects.push_back(Note{&own_notes_->isolated, {epoch()}});
     return suspect(effects);
   }
@@ -90,7 +90,12 @@ void Chain::improve_epoch(Effects& effects) {
   }
   std::vector<PrincipalId> order = membership().order;
   add_ready_joiners(order);
-  if (order.size() > membership().order.size() || is_exhausted()) {
+  // A suspect may have returned after a joiner took its place.
+  kept_suspects().for_each([&](PrincipalId member) {
+    if (roster_.is_current(epoch()) && order.size() > roster_.latest().wanted.size())
+      std::erase(order, member);
+  });
+  if (order != membership().order || is_exhausted()) {
     propose_order(std::move(order), {}, effects);
   }
 }

@@ -49,10 +49,10 @@ bool Chain::is_isolated() const {
 /// not needed because a suspected member has returned.
 void Chain::count_silence(Effects& effects) {
   for (auto& [id, member] : head_->members) ++member.silent;
-  const std::size_t responding = membership().order.size() - silent_members().size();
   for (auto joiner = head_->joiners.begin(); joiner != head_->joiners.end();) {
     ++joiner->second.silent;
-    if (!is_silent(joiner->first, joiner->second) && has_vacancy_for(joiner->first, responding)) {
+    if (!is_silent(joiner->first, joiner->second) &&
+        has_vacancy_for(joiner->first, responding_members())) {
       ++joiner;
       continue;
     }

@@ -39,7 +39,9 @@ bool VerticalPaxos::can_begin_without(const PrincipalSet& suspects) const {
 void VerticalPaxos::propose_if_viable(const PrincipalSet& suspects, std::vector<PrincipalId> order,
                                       Effects& effects) {
   if (master_.busy()) return;
-  if (can_begin_without(suspects)) return propose(std::move(order), suspects, effects);
+  const bool was_too_small = replays_old_trace_ && order.size() < options_.members_min;
+  if (can_begin_without(suspects) && !was_too_small)
+    return propose(std::move(order), suspects, effects);
   effects.push_back(Note{&notes::no_read_quorum, {epoch()}});
   look_for_epoch(effects);
 }
@@ -78,6 +80,11 @@ void VerticalPaxos::adopt(History history, Effects& effects) {
   if (!abstains()) send_promise(effects);
 }
 
+void VerticalPaxos::stand_down(Effects& effects) {
+  effects.push_back(CancelTimer{timer_heartbeat});
+  role_ = Follower{};
+}
+
 void VerticalPaxos::send_promise(Effects& effects) const {
   const Promise promise{epoch(), log().tip()};
   effects.push_back(
@@ -113,8 +120,7 @@ void VerticalPaxos::on_hello(PrincipalId issuer, Hello message, Effects& effects
     peer->second.silent = 0;
     return;
   }
-  const std::size_t responding = membership().order.size() - silent_members().size();
-  if (!has_vacancy_for(issuer, responding + joiners().size())) return;
+  if (!has_vacancy_for(issuer, responding_members() + joiners().size())) return;
   effects.push_back(Note{&notes::joiner, {issuer.value}});
   Peer& joiner = leader->peers.emplace(issuer, Peer{.next = log().last() + 1}).first->second;
   heartbeat(issuer, joiner, effects);

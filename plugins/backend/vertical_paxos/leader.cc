@@ -18,7 +18,8 @@ void VerticalPaxos::on_beat_timer(Effects& effects) {
   effects.push_back(SetTimer{timer_heartbeat, options_.heartbeat, options_.heartbeat});
   count_silence(effects);
   // Its own reception may be what failed. Without heartbeats the members replace it.
-  if (is_isolated() && (joiners().empty() || !can_begin_without(silent_members()))) {
+  if (is_isolated() &&
+      (joiners().empty() || replays_old_trace_ || !can_begin_without(silent_members()))) {
     effects.push_back(Note{&notes::isolated, {epoch()}});
     return suspect(effects);
   }
@@ -194,6 +195,7 @@ void VerticalPaxos::improve_epoch(const PrincipalSet& silent, Effects& effects) 
   }
   if (silent.empty() && !transferred) return;
   std::vector<PrincipalId> order = members_without(silent);
+  if (replays_old_trace_ && !silent.empty()) return propose_if_viable(silent, order, effects);
   if (silent.empty() || order.size() < floor()) add_ready_joiners(order);
   if (!silent.empty() && order.size() < floor()) {
     effects.push_back(Note{&notes::below_floor, {epoch(), floor()}});

@@ -26,7 +26,7 @@ void VerticalPaxos::act_on_suspicion(Effects& effects) {
   std::vector<PrincipalId> order = members_without(PrincipalSet{self_, leader_id()});
   order.insert(order.begin(), self_);
   // The old leader fills the floor until the new one has a node to replace it with.
-  if (order.size() < floor()) order.push_back(leader_id());
+  if (order.size() < floor() && !replays_old_trace_) order.push_back(leader_id());
   propose_if_viable(PrincipalSet{leader_id()}, std::move(order), effects);
 }
 
@@ -58,9 +58,8 @@ bool VerticalPaxos::is_isolated() const {
 void VerticalPaxos::count_silence(Effects& effects) {
   auto& peers = leadership()->peers;
   for (auto& [id, peer] : peers) ++peer.silent;
-  const std::size_t responding = membership().order.size() - silent_members().size();
   joiners().for_each([&](PrincipalId id) {
-    if (!is_silent(id, peers.at(id)) && has_vacancy_for(id, responding)) return;
+    if (!is_silent(id, peers.at(id)) && has_vacancy_for(id, responding_members())) return;
     effects.push_back(Note{&notes::joiner_dropped, {id.value}});
     peers.erase(id);
   });

@@ -92,8 +92,8 @@ void VerticalPaxos::on_start(ByteView kept, Effects& effects) {
   if (replica_.is_new()) {
     remember();
     note_promise(effects);
-    return begin_gathering(effects);
   }
+  if (replica_.is_new() || replays_old_trace_) return begin_gathering(effects);
   // Its own vote counts only in a later step, when the node has said whether data was lost.
   role_ = Gathering{.votes = {{self_, tip}}};
   effects.push_back(SetTimer{timer_heartbeat, options_.heartbeat, options_.heartbeat});

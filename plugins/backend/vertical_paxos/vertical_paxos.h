@@ -96,7 +96,7 @@ class VerticalPaxos final : public mastered::EpochBackend {
   Time completed() const override { return history_.completed(); }
   Leader* leadership() override { return std::get_if<Leader>(&role_); }
   const Leader* leadership() const override { return std::get_if<Leader>(&role_); }
-  void stand_down() override { role_ = Follower{}; }
+  void stand_down(Effects& effects) override;
   PrincipalSet joiners() const;
   bool can_begin_without(const PrincipalSet& suspects) const;
   PrincipalSet members_since(Time epoch) const;
@@ -116,7 +116,7 @@ class VerticalPaxos final : public mastered::EpochBackend {
   void on_watch_timer(Effects& effects);
   void act_on_suspicion(Effects& effects);
   bool is_silent(PrincipalId node, const Peer& peer) const;
-  PrincipalSet silent_members() const;
+  PrincipalSet silent_members() const override;
   bool is_isolated() const override;
   void count_silence(Effects& effects);
 

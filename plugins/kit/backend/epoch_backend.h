@@ -32,7 +32,7 @@ struct Leadership {
   std::uint64_t round = 0;  ///< Of heartbeats, the latest begun.
   std::uint64_t confirmed = 0;
   std::uint32_t beats = 0;          ///< Since the master was asked.
-  bool closed = false;              ///< It has restarted after sending early, and appends nothing.
+  bool closed = false;              ///< It may have lost entries that it sent, and appends nothing.
   std::deque<PendingRead> reads{};  ///< Neither indices nor rounds fall.
 
   void encode(StateWriter& out) const {
@@ -70,8 +70,8 @@ class EpochBackend : public Machine,
   virtual void on_decided(const std::vector<Membership>& decided, Effects& effects) = 0;
   /// Gives the replica the facts to persist, which include the epoch and life_.
   virtual void remember() = 0;
-  /// Discards the state of a leader, and of a node that is becoming one.
-  virtual void stand_down() = 0;
+  /// Discards the state and the timer of a leader, and of a node that is becoming one.
+  virtual void stand_down(Effects& effects) = 0;
   /// Sends the entries that the leader has appended, and commits what it can.
   virtual void replicate(Effects& effects) = 0;
   virtual void begin_round(Effects& effects) = 0;
@@ -82,6 +82,7 @@ class EpochBackend : public Machine,
   virtual const Leadership* leadership() const = 0;
   /// On a leader: whether it hears too few members to go on.
   virtual bool is_isolated() const = 0;
+  virtual PrincipalSet silent_members() const = 0;
   /// On a leader: the latest round that enough members to commit have acknowledged.
   virtual std::uint64_t acknowledged_round() const = 0;
   virtual bool writes_in_background() const = 0;
@@ -120,6 +121,7 @@ class EpochBackend : public Machine,
     return members_floor(roster_.latest().wanted.size(), options_.members_min);
   }
   bool has_vacancy_for(PrincipalId node, std::size_t taken) const;
+  std::size_t responding_members() const;
   bool is_caught_up(EntryIndex match, bool probing) const;
   std::vector<PrincipalId> members_without(const PrincipalSet& suspects) const;
   void ask_master(ConfigurationCall call, Effects& effects);
@@ -135,6 +137,9 @@ class EpochBackend : public Machine,
   void suspect(Effects& effects);
   bool suspects_leader() const;
   bool is_overdue(PrincipalId node, std::uint32_t silent, bool is_newcomer) const;
+  PrincipalSet kept_suspects() const {
+    return kept_in_ == epoch() ? kept_suspects_ : PrincipalSet{};
+  }
   std::uint32_t initial_silence(PrincipalId member) const;
 
   // Lost data (epoch_recovery.h).
@@ -144,6 +149,7 @@ class EpochBackend : public Machine,
   bool refuses_image(PrincipalId issuer, const ImagePart& part, Effects& effects);
 
   EpochOptions options_;
+  bool replays_old_trace_ = false;  ///< Start::replays_old_trace.
   PrincipalId self_{};
   SharedMembership first_;  ///< The deployment's members, which are the first epoch.
   std::uint64_t life_ = 0;  ///< Counts the starts that opened branches. Durable.
@@ -162,6 +168,7 @@ class EpochBackend : public Machine,
     RecoveryRequest loss{};
     /// The latest epoch in which the node may have taken part before. 0: it is not known yet.
     LogicalTime fence = 0;
+    bool has_left = false;  ///< No leader consults an epoch of which it was a member.
   };
   struct SuspectedFork {
     RequestId request{};
@@ -191,6 +198,7 @@ class EpochBackend : public Machine,
   void on_delay(PrincipalId node, ByteView record, Effects& effects);
 
   void on_recovery_request(const Submit& submit, Effects& effects);
+  void on_partly_confirmed();
   void on_recovery_timer(Effects& effects);
   void recover_with(const std::vector<Membership>& decided, Effects& effects);
   void leave_fenced_epoch(const PrincipalSet& always_members, Effects& effects);
@@ -201,6 +209,7 @@ class EpochBackend : public Machine,
   EpochBugs bugs_;
   std::deque<PendingPush> pushes_;     ///< Ascending indices.
   std::uint64_t branches_opened_ = 0;  ///< Since the start.
+  bool has_restarted_ = false;
   bool calls_timer_runs_ = false;
   Extension watch_extension_;
   std::uint64_t deferrals_ = 0;  ///< Of proposals in this epoch.

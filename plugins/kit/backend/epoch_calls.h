@@ -21,8 +21,8 @@ inline void EpochBackend::on_submit(const Submit& submit, Effects& effects) {
   if (port == port_abandon) return branches_.abandon(submit, effects);
   if (port == port_delay) return on_delay(self_, submit.value, effects);
   if (port == port_recovery) return on_recovery_request(submit, effects);
-  // The master knows the members, and never decides an epoch twice.
-  if (port == port_recovery_peers || port == port_partly_confirmed) return;
+  if (port == port_partly_confirmed) return on_partly_confirmed();
+  if (port == port_recovery_peers) return;  // The master knows the members.
   if (port != port_suspect_fork) return branches_.refuse(submit, 0, effects);
   if (!fork_) fork_ = SuspectedFork{submit.request, log().last()};
 }

@@ -32,6 +32,10 @@ inline bool EpochBackend::has_vacancy_for(PrincipalId node, std::size_t taken) c
          !roster.removed.contains(node) && !membership().learners.contains(node);
 }
 
+inline std::size_t EpochBackend::responding_members() const {
+  return membership().members.size() - (replays_old_trace_ ? 0 : silent_members().size());
+}
+
 /// While writes go on, a joiner behind a long link never has all that is committed. It must be
 /// close enough not to stall the members.
 inline bool EpochBackend::is_caught_up(EntryIndex match, bool probing) const {
@@ -73,7 +77,7 @@ inline void EpochBackend::propose(std::vector<PrincipalId> order, const Principa
   for (const PrincipalId member : order) next.insert(member);
   const bool knows_floor = roster_.is_current(epoch()) ||
                            (options_.members_min > 0 && next.size() >= options_.members_min);
-  if (next.includes(membership().members) ? defers_proposal() : !knows_floor) return;
+  if (next == membership().members ? defers_proposal() : !knows_floor) return;
   kept_suspects_ = suspects & next;
   kept_in_ = kept_suspects_.empty() ? 0 : epoch() + 1;
   suspects.for_each([&](PrincipalId member) {
@@ -118,8 +122,7 @@ inline void EpochBackend::follow(Effects& effects) {
   give_up_reads(effects);
   give_up_pushes(effects);
   branches_.clear();
-  stand_down();
-  effects.push_back(CancelTimer{timer_heartbeat});
+  stand_down(effects);
   verified_ = commit();  // Every later leader has what is committed.
   leader_heard_ = suspecting_ = false;
   watch(effects);
@@ -191,7 +194,7 @@ inline bool EpochBackend::is_overdue(PrincipalId node, std::uint32_t silent,
 
 /// A suspect that only fills the floor stays suspected in the new epoch until it answers.
 inline std::uint32_t EpochBackend::initial_silence(PrincipalId member) const {
-  const bool is_kept = kept_in_ == epoch() && kept_suspects_.contains(member);
+  const bool is_kept = kept_suspects().contains(member);
   return is_kept ? options_.silent_heartbeats_max * newcomer_patience : 0;
 }
 

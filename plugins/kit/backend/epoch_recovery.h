@@ -6,8 +6,9 @@
 //   happened up to that epoch, so it takes part only in later ones, and proposes the next.
 // - There it acknowledges entries like any node, but loss() tells the derived class that its log
 //   proves nothing about earlier commits.
-// - It has recovered when it has an entry from after the fence, which follows all earlier commits,
-//   or when it is no member of any epoch that a new leader has to consult.
+// - It has recovered when it has an entry from after the fence, which follows all earlier commits.
+//   Once it is in no epoch that a new leader has to consult, its loss is harmless, and it has also
+//   recovered if the members have no vacancy for it.
 //
 // None of this is stored. A node that restarts is asked again, and begins with a new fence.
 #pragma once
@@ -20,14 +21,15 @@
 namespace parley::mastered {
 
 inline Loss EpochBackend::loss() const {
-  if (!recovery_ || bugs_.recovery_counts_lost_log) return Loss::None;
+  if (!recovery_ || recovery_->has_left || bugs_.recovery_counts_lost_log) return Loss::None;
   return recovery_->loss.last_append_only ? Loss::LastAppend : Loss::Unbounded;
 }
 
 /// Whether the node must neither lead nor exchange messages in its epoch.
 inline bool EpochBackend::abstains() const {
   if (fork_ && fork_->is_evident) return true;
-  return recovery_ && (recovery_->fence == 0 || epoch() <= recovery_->fence);
+  return recovery_ && !recovery_->has_left &&
+         (recovery_->fence == 0 || epoch() <= recovery_->fence);
 }
 
 inline void EpochBackend::on_recovery_request(const Submit& submit, Effects& effects) {
@@ -39,6 +41,12 @@ inline void EpochBackend::on_recovery_request(const Submit& submit, Effects& eff
   replica_.await_background_writes();
   follow(effects);
   on_recovery_timer(effects);
+}
+
+/// The store may be an old copy. If the leader went on in its epoch, new entries could not be told
+/// from those that an absent member holds at the same positions.
+inline void EpochBackend::on_partly_confirmed() {
+  if (has_restarted_ && leadership() != nullptr && !replays_old_trace_) leadership()->closed = true;
 }
 
 inline void EpochBackend::on_recovery_timer(Effects& effects) {
@@ -61,8 +69,15 @@ inline void EpochBackend::recover_with(const std::vector<Membership>& decided, E
     ever_members |= each.members;
     always_members = always_members & each.members;
   }
-  if (!ever_members.contains(self_)) return finish_recovery(effects);
-  if (epoch() == recovery_->fence) leave_fenced_epoch(always_members, effects);
+  if (!ever_members.contains(self_)) {
+    recovery_->has_left = true;
+    const bool rejoins =
+        !roster_.is_current(epoch()) || has_vacancy_for(self_, membership().members.size());
+    if (!rejoins) finish_recovery(effects);
+    return;
+  }
+  if (epoch() == recovery_->fence && !recovery_->has_left)
+    leave_fenced_epoch(always_members, effects);
 }
 
 /// A member that may need the whole state leaves if the floor allows it, so that no write waits

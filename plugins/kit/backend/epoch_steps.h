@@ -57,7 +57,10 @@ inline void EpochBackend::start(const Start& input, Effects& effects) {
   options_.early_send = options_.early_send && input.background_writes;
   if (options_.early_send) replica_.allow_background_writes();
   first_ = replica_.members().front().members;
-  roster_ = {options_.instance, *first_};
+  has_restarted_ = !replica_.is_new();
+  replays_old_trace_ = input.replays_old_trace;
+  if (replays_old_trace_) options_.members_min = std::max(options_.members_min, 1U);
+  roster_ = {options_.instance, *first_, replays_old_trace_};
   on_start(facts, effects);
 }
 
@@ -201,6 +204,7 @@ inline void EpochBackend::encode_shared(StateWriter& out) const {
   if (recovery_) {
     write_message(out, recovery_->loss);
     out.varint(recovery_->fence);
+    out.flag(recovery_->has_left);
   }
   if (fork_) {
     out.varint(fork_->last);

@@ -13,12 +13,16 @@ namespace parley::mastered {
 class RosterClient {
  public:
   RosterClient() = default;
-  RosterClient(InstanceId object, const Membership& first)
-      : object_(object), roster_{first.members}, known_in_(first.epoch.value) {}
+  /// With `is_fixed`, the master is never asked.
+  RosterClient(InstanceId object, const Membership& first, bool is_fixed)
+      : object_(object),
+        is_fixed_(is_fixed),
+        roster_{first.members},
+        known_in_(first.epoch.value) {}
 
   /// The latest copy, which may be outdated.
   const Roster& latest() const { return roster_; }
-  bool is_current(std::uint64_t epoch) const { return known_in_ == epoch; }
+  bool is_current(std::uint64_t epoch) const { return is_fixed_ || known_in_ == epoch; }
 
   /// Asks the master unless the copy is current or a request is in flight. Call it periodically.
   void refresh(std::uint64_t epoch, Duration timeout, Effects& effects) {
@@ -54,6 +58,7 @@ class RosterClient {
   }
 
   InstanceId object_{};
+  bool is_fixed_ = false;
   Roster roster_{};
   std::uint64_t known_in_ = 0;
   std::uint64_t asked_in_ = 0;

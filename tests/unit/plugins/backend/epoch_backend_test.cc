@@ -122,6 +122,31 @@ TEST_P(EpochBackendTest, AllMembersRecoverFromATornLastAppend) {
   }
 }
 
+TEST_P(EpochBackendTest, ALastAppendThatWasAcknowledgedSurvivesOnAnotherTornMember) {
+  for (const std::uint32_t damaged : {0U, 1U}) {
+    Cluster& cluster = start(2, 2);
+    const Disk before = cluster.disk(damaged);
+    EXPECT_TRUE(writes());
+    for (const std::uint32_t node : {0U, 1U}) cluster.lose_data(node, true);
+    cluster.disk(damaged) = before;
+    for (const std::uint32_t node : {0U, 1U}) cluster.start(node);
+    EXPECT_TRUE(writes());
+    EXPECT_EQ(cluster.decided().size(), 3U);
+  }
+}
+
+// Goal: the store may be an old copy, so the positions after its log may have been used.
+TEST_P(EpochBackendTest, ALeaderWhoseStartIsPartlyConfirmedWritesOnlyInANewEpoch) {
+  Cluster& cluster = start();
+  cluster.crash(0);
+  cluster.start(0);
+  cluster.master_reached_by({});
+  cluster.call(0, port_partly_confirmed, {}, 0s);
+  EXPECT_FALSE(writes());
+  cluster.master_reached_by_all();
+  EXPECT_TRUE(writes());
+}
+
 TEST_P(EpochBackendTest, LostDisksLoseNoWriteAndEveryNodeRecovers) {
   for (std::uint32_t seed = 1; seed <= 24; ++seed) {
     SCOPED_TRACE(seed);
