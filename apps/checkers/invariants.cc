@@ -37,6 +37,11 @@ std::optional<Violation> Invariants::on_decide(PrincipalId node,
                                                const NodeOutput::Decided& decided) {
   const auto& [instance, position, value, shared_partition] = decided;
   const std::string partition{text_of(shared_partition.view())};
+  if (value.empty() && !partition.empty()) {
+    removed_.insert({instance, partition, position});
+    latest_.erase({node, instance, partition});
+    return std::nullopt;
+  }
   const auto [decision, is_first] =
       decisions_.try_emplace({instance, partition, position}, Decision{value, node});
   if (!is_first && decision->second.value != value) {
@@ -49,7 +54,11 @@ std::optional<Violation> Invariants::on_decide(PrincipalId node,
   // A node that has restarted may begin where its snapshot ends, and one that was
   // away may go on where a state that it took over ends.
   std::uint64_t next = is_start ? position : latest->second + 1;
-  while (next < position && decisions_.contains({instance, partition, next})) ++next;
+  for (; next < position; ++next) {
+    if (removed_.contains({instance, partition, next - 1}))
+      next = decisions_.lower_bound({instance, partition, next})->first.position;
+    if (next == position || !decisions_.contains({instance, partition, next})) break;
+  }
   if (position != next) {
     return Violation{"decide_order", place(instance, position) + ": expected " + node_name(node) +
                                          " to decide position " + std::to_string(next) + " next"};

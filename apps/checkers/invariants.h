@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "core/api/object.h"
@@ -69,6 +70,7 @@ class Invariants {
   };
 
   std::map<Place, Decision> decisions_;
+  std::set<Place> removed_;  ///< A node removed the partition there, so any position may follow.
   std::map<Follower, std::uint64_t> latest_;  ///< Absent: nothing since its start.
 };
 

@@ -196,7 +196,9 @@ class Run final : public WorldObserver {
       if (refinement_.of(noted.instance) != nullptr) ++covered_.backend_events;
     }
     refinement_.on_decides(output.decides);
-    violate(refinement_.on_notes(node, output.notes));
+    violate(storage_.is_damaged(node)
+                ? refinement_.on_notes(node, storage_.without_unsent_promises(node, output.notes))
+                : refinement_.on_notes(node, output.notes));
   }
 
   void on_released(PrincipalId node, const NodeOutput& output) override {

@@ -40,6 +40,13 @@ inline constexpr NoteDeclaration install{
 inline constexpr NoteDeclaration commit_claim{
     "ado_commit_claim", "This node reported that everything up to a position is committed.",
     "time version partition"};
+// The next two are only for backends with partitions, and are not in `all`.
+inline constexpr NoteDeclaration removed{
+    "ado_removed", "This node removed a partition whose committed state holds no data.",
+    "time version partition"};
+inline constexpr NoteDeclaration era{
+    "ado_era", "This node refuses times up to this one; the members in the detail decide the rest.",
+    "time era epoch"};
 
 inline constexpr const NoteDeclaration* all[] = {
     &promise, &elected, &append, &reconfigure, &accept, &install, &commit_claim,

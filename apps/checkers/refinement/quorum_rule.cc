@@ -89,6 +89,13 @@ void TimedRule::encode(Writer& out) const {
   }
 }
 
+Quorum EraRule::committing(std::uint64_t time, const Configuration& configuration) const {
+  const auto later = eras_.lower_bound(time);
+  const PrincipalSet& members =
+      later == eras_.begin() ? configuration.members : std::prev(later)->second;
+  return {members, majority(members.size())};
+}
+
 std::string in_words(const PrincipalSet& set) {
   std::string text = "{";
   set.for_each([&](PrincipalId member) {

@@ -117,6 +117,29 @@ class TimedRule final : public QuorumRule {
   std::uint64_t completed_ = 0;
 };
 
+/// A majority of the members of a time's era elects and commits. Before the first era, they are
+/// those of the configuration.
+class EraRule final : public QuorumRule {
+ public:
+  /// By the last time before each era, its members.
+  explicit EraRule(std::map<std::uint64_t, PrincipalSet> eras) : eras_(std::move(eras)) {}
+
+  std::vector<Quorum> electing(std::uint64_t time, Position /*base*/,
+                               const Configuration& configuration) const override {
+    return {committing(time, configuration)};
+  }
+  Quorum committing(std::uint64_t time, const Configuration& configuration) const override;
+  PrincipalSet electors(std::uint64_t time, Position /*base*/,
+                        const Configuration& configuration) const override {
+    return committing(time, configuration).among;
+  }
+  /// No method changes the members.
+  bool may_follow(const Configuration&, const Configuration&) const override { return false; }
+
+ private:
+  std::map<std::uint64_t, PrincipalSet> eras_;
+};
+
 std::string in_words(const PrincipalSet& set);
 std::string in_words(const Quorum& quorum);
 

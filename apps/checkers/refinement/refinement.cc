@@ -20,7 +20,31 @@ std::optional<Violation> Refinement::on_note(PrincipalId node, const Note& note)
 }
 
 std::optional<Violation> Refinement::on_event(const RefinementEvent& event) {
-  Partition& in = partition(event.partition);
+  if (event.kind == RefinementEvent::Kind::Era) return on_era(event);
+  Partition& named = partition(event.partition);
+  if (event.kind != RefinementEvent::Kind::Restored) return offer(named, event);
+  // A loss of data concerns every partition.
+  for (auto& [id, in] : partitions_) {
+    if (auto violation = offer(in, event)) return violation;
+  }
+  return std::nullopt;
+}
+
+std::optional<Violation> Refinement::on_era(const RefinementEvent& event) {
+  const auto [era, is_new] = eras_.emplace(event.time, event.principals);
+  if (era->second != event.principals) {
+    return Violation{"agreement",
+                     event.in_words() + ": expected the members " + in_words(era->second)};
+  }
+  if (is_new) use(std::make_shared<const EraRule>(eras_));
+  RefinementEvent& latest = latest_eras_[event.node];
+  if (event.time > latest.time) latest = event;
+  for (auto& [id, in] : partitions_) in.check.on_event(event);
+  return std::nullopt;
+}
+
+/// Takes the event, or lets it wait for its cause.
+std::optional<Violation> Refinement::offer(Partition& in, const RefinementEvent& event) {
   if (setting_.causal) return take(in, event);
   const auto queue = in.waiting.find(event.node);
   if (queue == in.waiting.end() && in.check.ready(event)) {
@@ -126,6 +150,7 @@ Refinement::Partition& Refinement::partition(std::uint64_t id) {
   if (found != partitions_.end()) return found->second;
   RefinementCheck check{*setting_.rule, {setting_.members, setting_.epoch}, setting_.keep};
   if (late_) check.begin_late({setting_.members, setting_.epoch});
+  for (const auto& [node, era] : latest_eras_) check.on_event(era);
   return partitions_.emplace(id, Partition{std::move(check)}).first->second;
 }
 

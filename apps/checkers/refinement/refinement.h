@@ -77,6 +77,8 @@ class Refinement {
   };
 
   Partition& partition(std::uint64_t id);
+  std::optional<Violation> on_era(const RefinementEvent& event);
+  std::optional<Violation> offer(Partition& in, const RefinementEvent& event);
   std::optional<Violation> take(Partition& partition, const RefinementEvent& event);
   std::optional<Violation> take_waiting(Partition& partition);
   Violation with_recent(Violation violation, std::uint64_t partition) const;
@@ -85,6 +87,8 @@ class Refinement {
   bool late_ = false;
   RefinementNotes notes_;
   std::map<std::uint64_t, Partition> partitions_;
+  std::map<std::uint64_t, PrincipalSet> eras_;
+  std::map<PrincipalId, RefinementEvent> latest_eras_;  ///< For partitions that begin later.
   std::deque<RefinementEvent> recent_;
   std::uint64_t events_ = 0;
 };

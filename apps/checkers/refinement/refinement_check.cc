@@ -53,11 +53,13 @@ bool RefinementCheck::ready(const RefinementEvent& event) const {
     case Kind::Install:
       return tree_.exists(event.place);
     case Kind::CommitClaim:
+    case Kind::Removed:
       return tree_.exists(event.place) && tree_.committed(event.place);
     case Kind::Promise:
     case Kind::Append:
     case Kind::Reconfigure:
     case Kind::Restored:
+    case Kind::Era:
       break;
   }
   return true;
@@ -118,6 +120,11 @@ std::optional<Violation> RefinementCheck::on_event(const RefinementEvent& event)
       return on_install(event);
     case Kind::CommitClaim:
       return on_commit_claim(event);
+    case Kind::Removed:
+      return on_removed(event);
+    case Kind::Era:
+      floors_[event.node] = std::max(floors_[event.node], event.time);
+      break;
     case Kind::Restored:
       // Its earlier votes stay in the tree, so whatever contradicts them is still found.
       replicas_[event.node] = {.time = event.time, .log = event.place, .restored = event.time};
@@ -149,6 +156,13 @@ std::optional<Violation> RefinementCheck::on_promise(const RefinementEvent& even
 }
 
 std::optional<Violation> RefinementCheck::on_elected(const RefinementEvent& event) {
+  // After a removal, the root stands for the place that was removed.
+  if (const auto later = removed_.lower_bound({event.time, 0});
+      event.place == Position{} && later != removed_.begin()) {
+    RefinementEvent rebased = event;
+    rebased.place = *std::prev(later);
+    return on_elected(rebased);
+  }
   if (const CacheTree::Term* owned = tree_.term(event.time); owned != nullptr) {
     return violation(
         "I2_unique_leader", event, "a time without a leader",
@@ -253,6 +267,9 @@ bool RefinementCheck::can_commit(std::uint64_t time, const CacheTree::Term& term
   PrincipalSet free = quorum.among;
   for (const auto& [node, replica] : replicas_) {
     if (replica.time > time) free.erase(node);
+  }
+  for (const auto& [node, floor] : floors_) {
+    if (floor >= time) free.erase(node);
   }
   return quorum.holds(free);
 }
@@ -422,6 +439,15 @@ std::optional<Violation> RefinementCheck::on_install(const RefinementEvent& even
                      in_words(event.place));
   }
   replica.log = event.place;
+  return std::nullopt;
+}
+
+std::optional<Violation> RefinementCheck::on_removed(const RefinementEvent& event) {
+  if (auto found = on_commit_claim(event)) return found;
+  Replica& replica = replicas_[event.node];
+  replica.log = replica.committed = {};
+  if (event.place != Position{}) removed_.insert(event.place);
+  if (removed_.size() > candidacies_max) removed_.erase(removed_.begin());
   return std::nullopt;
 }
 

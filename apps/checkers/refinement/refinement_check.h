@@ -33,6 +33,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "apps/checkers/invariants.h"
@@ -97,6 +98,7 @@ class RefinementCheck {
   std::optional<Violation> on_reconfigure(const RefinementEvent& event);
   std::optional<Violation> on_accept(const RefinementEvent& event);
   std::optional<Violation> on_install(const RefinementEvent& event);
+  std::optional<Violation> on_removed(const RefinementEvent& event);
   std::optional<Violation> on_commit_claim(const RefinementEvent& event) const;
 
   std::optional<Violation> check_voters(const RefinementEvent& event) const;
@@ -119,6 +121,8 @@ class RefinementCheck {
   std::map<PrincipalId, Replica> replicas_;
   std::map<std::uint64_t, std::map<PrincipalId, Vote>> votes_;  ///< By time, while not elected.
   std::uint64_t votes_forgotten_ = 0;                           ///< Of times up to this one.
+  std::set<Position> removed_;  ///< The latest places that nodes have replaced by the root.
+  std::map<PrincipalId, std::uint64_t> floors_;  ///< Each node refuses the times up to this one.
   std::size_t prune_at_ = 32;
 };
 

@@ -21,6 +21,7 @@ constexpr std::uint32_t principals_bound = 1u << 20;
 constexpr const NoteDeclaration* declarations[] = {
     &ado_notes::promise, &ado_notes::elected, &ado_notes::append,       &ado_notes::reconfigure,
     &ado_notes::accept,  &ado_notes::install, &ado_notes::commit_claim, &ado_notes::restored,
+    &ado_notes::removed, &ado_notes::era,
 };
 
 Position place_of(std::uint64_t time, std::uint64_t version) {
@@ -46,10 +47,12 @@ std::uint64_t take_values(RefinementEvent& event, const Note& note) {
     case Kind::Append:
     case Kind::Accept:
     case Kind::CommitClaim:
+    case Kind::Removed:
       event.place = place_of(values[0], values[1]);
       event.partition = values[2];
       return values[1];
     case Kind::Reconfigure:
+    case Kind::Era:
       event.place = place_of(values[0], values[1]);
       event.epoch = values[2];
       return values[1];
@@ -87,6 +90,11 @@ std::string RefinementEvent::in_words() const {
       return who + "reports that everything up to " + at + " is committed";
     case Kind::Restored:
       return who + "is restored at time " + std::to_string(time) + " with its log at " + at;
+    case Kind::Removed:
+      return who + "removes the partition at " + at;
+    case Kind::Era:
+      return who + "leaves the times after " + std::to_string(time) + " to " +
+             parley::in_words(principals);
   }
   return who;
 }
@@ -104,7 +112,7 @@ std::variant<std::monostate, RefinementEvent, std::string> RefinementNotes::read
     return std::string{note.declaration->name} + ": expected a version below 2^32, found " +
            std::to_string(version);
   }
-  if (*kind != Kind::Elected && *kind != Kind::Reconfigure) return event;
+  if (*kind != Kind::Elected && *kind != Kind::Reconfigure && *kind != Kind::Era) return event;
   Reader reader{note.detail};
   event.principals = reader.principals(principals_bound);
   if (!reader.finished()) {

@@ -29,6 +29,8 @@ struct RefinementEvent {
     Install,
     CommitClaim,
     Restored,  ///< The node lost data; `time` and `place` are what it has now.
+    Removed,   ///< The node removed the partition, whose state at `place` equals the root's.
+    Era,       ///< In all partitions, `principals` decide the times after `time`.
   };
   Kind kind{};
   PrincipalId node{};

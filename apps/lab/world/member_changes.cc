@@ -25,7 +25,8 @@ const NoteDeclaration* note_of_change(const Tables& tables, const ObjectEntry& o
   const auto* const first = plugin->descriptor->notes;
   const auto* const last = first + plugin->descriptor->notes_count;
   const auto* const found = std::find_if(first, last, [](const NoteDeclaration* note) {
-    return std::string_view{note->name} == ado_notes::reconfigure.name;
+    const std::string_view name = note->name;
+    return name == ado_notes::reconfigure.name || name == ado_notes::era.name;
   });
   return found == last ? nullptr : *found;
 }

@@ -195,7 +195,8 @@ bool StorageFaults::peers_would_notice(PrincipalId node, const Disk& older) cons
 void StorageFaults::on_notes(const std::vector<NodeOutput::Noted>& notes) {
   if (!members_change_) return;
   for (const NodeOutput::Noted& noted : notes) {
-    if (std::string_view{noted.note.declaration->name} != ado_notes::reconfigure.name) continue;
+    const std::string_view name = noted.note.declaration->name;
+    if (name != ado_notes::reconfigure.name && name != ado_notes::era.name) continue;
     const std::size_t members = Reader{noted.note.detail}.principals(world_.nodes_count()).size();
     has_shrunk_ = has_shrunk_ || members < 3;
   }
@@ -244,6 +245,18 @@ void StorageFaults::poll() {
     entry = recovered ? damaged_.erase(entry) : std::next(entry);
   }
   put_records_back();
+}
+
+std::vector<NodeOutput::Noted> StorageFaults::without_unsent_promises(
+    PrincipalId node, std::vector<NodeOutput::Noted> notes) const {
+  std::erase_if(notes, [&](const NodeOutput::Noted& noted) {
+    const auto& [time, candidate, last_time, last_version, partition, unused] = noted.note.values;
+    return std::string_view{noted.note.declaration->name} == ado_notes::promise.name &&
+           candidate == node.value && partition != 0 &&
+           (world_.kernel(node) == nullptr ||
+            world_.kernel(node)->participation(noted.instance) != Participation::Voting);
+  });
+  return notes;
 }
 
 bool StorageFaults::must_refuse(PrincipalId node) const {

@@ -46,6 +46,11 @@ class StorageFaults {
   /// Notices nodes that have recovered or refused. To be called from an alarm.
   void poll();
 
+  bool is_damaged(PrincipalId node) const { return damaged_.contains(node); }
+  /// Until a damaged node learns of its loss, it promises ballots of a partition to itself, which
+  /// its guard lets no peer see. Returns the other notes.
+  std::vector<NodeOutput::Noted> without_unsent_promises(
+      PrincipalId node, std::vector<NodeOutput::Noted> notes) const;
   /// Whether the node runs on a damaged disk with which it has to refuse.
   bool must_refuse(PrincipalId node) const;
   /// The nodes that do not vote, as text for a message; empty if all do.
