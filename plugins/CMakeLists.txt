@@ -58,7 +58,9 @@ parley_add_plugin(backend multi_paxos
 parley_add_plugin(backend caspaxos
   backend/caspaxos/plugin.cc backend/caspaxos/caspaxos.cc backend/caspaxos/acceptor.cc
   backend/caspaxos/pull.cc backend/caspaxos/push.cc
-  backend/caspaxos/records.cc backend/caspaxos/durability.cc backend/caspaxos/encode_state.cc)
+  backend/caspaxos/records.cc backend/caspaxos/durability.cc backend/caspaxos/encode_state.cc
+  backend/caspaxos/batcher.cc backend/caspaxos/chores.cc backend/caspaxos/sweeps.cc
+  backend/caspaxos/eras.cc backend/caspaxos/recovery.cc backend/caspaxos/removal.cc)
 
 # One machine in two shapes.
 parley_add_plugin(backend chain
@@ -92,6 +94,7 @@ parley_add_plugin(object kv
   object/kv/sorted_set/commands.cc object/kv/sorted_set/ranges.cc
   object/kv/sorted_set/combinations.cc object/kv/sort/commands.cc
   object/kv/introspection.cc object/kv/deletions.cc object/kv/quota.cc object/kv/waits.cc
+  object/kv/partitions.cc
   object/kv/waiting.cc object/kv/string_value.cc object/kv/budget.cc object/kv/defragmentation.cc)
 parley_add_plugin(object queue
   object/queue/plugin.cc object/queue/queue.cc)

@@ -10,6 +10,7 @@
 #include "apps/assembly/routing/stage_router.h"
 #include "apps/assembly/runners/object_role.h"
 #include "apps/history/history_exchange.h"
+#include "apps/service/partitions/session_partitions.h"
 #include "apps/trace/config_codec.h"
 #include "core/api/configuration.h"
 #include "core/base/digest.h"
@@ -268,6 +269,7 @@ class TablesBuilder {
               std::unique_ptr<Machine> machine =
                   with_frame_limit(frame_bytes, backend->create(spec));
               if (lineage != nullptr) dynamic_cast<RoleRunner&>(*machine).succeed(lineage, spec);
+              SessionPartitions::offer_to(*machine, initial);
               return std::make_unique<ObjectEngine>(own, std::move(machine));
             },
         .store = entry.store,

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <vector>
 
 #include "apps/kv/served_names.h"
 #include "apps/service/encoded_call.h"
@@ -31,6 +32,9 @@ struct Ask {
   /// If the reply would be larger than this, the object applies nothing. 0: there is no such limit.
   std::size_t reply_limit = 0;
   bool exceeded_reply_limit = false;  ///< The call is repeated with space for any reply.
+  /// Calls on different partitions, which are made together in place of `value` and with its
+  /// timeout. The value of the result holds their results in order, and an empty one for a timeout.
+  std::vector<Bytes> parts{};
 
   void allow_large_reply() {
     exceeded_reply_limit = true;

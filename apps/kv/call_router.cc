@@ -7,6 +7,7 @@ namespace parley::resp {
 
 void CallRouter::submit(const std::weak_ptr<CallBatcher::Caller>& caller, Ask ask) {
   if (ask.reply_limit > 0 && !takes_reply_limit(ask)) ask.reply_limit = 0;
+  if (!ask.parts.empty()) return submit_parts(caller, std::move(ask));
   // A backend that is partitioned by key would refuse every batch.
   if (ask.batchable > 0 && !batches_) batches_ = service_.has_single_log(facts_.instance);
   if (ask.batchable > 0 && batches_) return batcher_.add(caller, std::move(ask));
@@ -40,6 +41,37 @@ void CallRouter::submit_alone(const std::weak_ptr<CallBatcher::Caller>& caller, 
     if (kept.port != port_await_version) observe_call(now() - began);
     self->answer(answer.view());
   });
+}
+
+void CallRouter::submit_parts(const std::weak_ptr<CallBatcher::Caller>& caller, Ask ask) {
+  struct Gathered {
+    std::vector<SharedBytes> results;
+    std::size_t missing;
+  };
+  const std::size_t count = ask.parts.size();
+  const auto gathered =
+      std::make_shared<Gathered>(Gathered{std::vector<SharedBytes>(count), count});
+  for (std::size_t i = 0; i < count; ++i) {
+    Bytes& part = ask.parts[i];
+    stamp_call(part, parts_of_call(ask.value).timeout, std::nullopt);
+    if (ask.reply_limit > 0) part = with_reply_limit(part, ask.reply_limit / count, ++last_seed_);
+    ServiceRequest request{.instance = facts_.instance,
+                           .value = std::move(part),
+                           .timeout = facts_.request_timeout,
+                           .caller = caller,
+                           .is_awaited = [caller] { return CallBatcher::is_connected(caller); }};
+    service_.submit(std::move(request),
+                    [this, caller, gathered, i, began = now()](const ServiceAnswer& answer) {
+                      gathered->results[i] = answer.value.value_or(SharedBytes{});
+                      const auto self = --gathered->missing == 0 ? caller.lock() : nullptr;
+                      if (self == nullptr) return;
+                      CallResult all;
+                      for (const SharedBytes& result : gathered->results)
+                        Writer{all.value}.bytes(result);
+                      observe_call(now() - began);
+                      self->answer(encode_result(all));
+                    });
+  }
 }
 
 void CallRouter::call(Bytes value, std::size_t reply_limit, std::function<bool()> is_awaited,

@@ -40,6 +40,7 @@ class CallRouter final : private CallBatcher::Host {
 
   bool takes_reply_limit(const Ask& ask);
   void submit_alone(const std::weak_ptr<CallBatcher::Caller>& caller, Ask ask);
+  void submit_parts(const std::weak_ptr<CallBatcher::Caller>& caller, Ask ask);
 
   ObjectService& service_;
   const PortFacts& facts_;

@@ -28,7 +28,11 @@ ClientServices::ClientServices(ObjectService& service, PortFacts facts)
         armed_for_.reset();
         review();
       })),
-      health_timer_(service.driver().make_timer([this] { check_health(); })) {}
+      health_timer_(service.driver().make_timer([this] { check_health(); })) {
+  if (!facts_.has_object()) return;
+  const Tables& tables = service.tables();
+  facts_.capabilities = Capabilities{tables, tables.deployment.objects[facts_.instance.value - 1U]};
+}
 
 std::shared_ptr<ClientLink> ClientServices::find(std::uint64_t client) const {
   const auto found = connections_.find(client);
@@ -269,7 +273,7 @@ void ClientServices::check_health() {
   if (facts_.has_object() && service_.driver().suspension(facts_.instance) != nullptr) {
     return release_clients("the object is suspended on this node");
   }
-  if (!follows_events() && cluster_version() >= 4) {
+  if (!follows_events() && cluster_version() >= 4 && facts_.capabilities.has(Capability::Events)) {
     return release_clients("this node is no longer a member");
   }
   const ClusterView view = cluster_view();

@@ -13,8 +13,6 @@ namespace {
 
 constexpr std::size_t entries_max = 128;
 constexpr std::size_t queue_bytes_max = std::size_t{256} << 10;
-/// What every cluster version takes as one method, less the start of a batch.
-constexpr std::size_t joined_bytes_max = (std::size_t{1} << 20) - 128;
 /// An empty queue keeps buffers of up to this size.
 constexpr std::size_t kept_queue_bytes_max = std::size_t{4} << 10;
 
@@ -40,6 +38,12 @@ CommandReply counted(CommandReply reply, ErrorKind kind, SessionHost& host) {
 }
 
 }  // namespace
+
+bool is_cluster_failure(std::optional<ByteView> result) {
+  return !result || value_if(CallResultKind::NotApplied, result) ||
+         value_if(CallResultKind::AttemptNotApplied, result) ||
+         value_if(CallResultKind::Unknown, result);
+}
 
 Call call_of(const PortFacts& facts, Bytes method, bool reads) {
   return {.mode = reads ? CallMode::AtLeastOnce : CallMode::ExactlyOnce,
@@ -181,6 +185,16 @@ Words DataQueue::words_asked(std::size_t index) const {
 
 void DataQueue::answer(std::optional<ByteView> result, SessionHost& host, std::string& out,
                        Protocol protocol, Duration took) {
+  if (parts_.empty()) {
+    answer_joined(result, host, out, protocol, took);
+  } else {
+    answer_parts(result, host, protocol, took);
+  }
+  release_early(out);
+}
+
+void DataQueue::answer_joined(std::optional<ByteView> result, SessionHost& host, std::string& out,
+                              Protocol protocol, Duration took) {
   // A backend that keeps keys apart cannot join commands, but may serve each.
   if (const auto why = value_if(CallResultKind::NotSupported, result); why && asked_ > 1) {
     // A full disk concerns only some of these commands, and later ones may be joined again.
@@ -211,13 +225,19 @@ void DataQueue::answer(std::optional<ByteView> result, SessionHost& host, std::s
   drop(asked_);
 }
 
+void DataQueue::append_counted(std::string& out, Reader& replies, SessionHost& host,
+                               Protocol protocol) {
+  const std::size_t before = out.size();
+  append_encoded_reply(out, replies, protocol);
+  if (!replies.ok()) append_reply(out, failure("ERR the object's answer is malformed"), protocol);
+  if (out[before] == '-') count_refusal(std::string_view{out}.substr(before + 1), host);
+}
+
 void DataQueue::answer_each(Reader replies, std::size_t count, SessionHost& host, std::string& out,
                             Protocol protocol) {
   for (std::size_t i = 0; i < count; ++i) {
     const std::size_t before = out.size();
-    append_encoded_reply(out, replies, protocol);
-    if (!replies.ok()) append_reply(out, failure("ERR the object's answer is malformed"), protocol);
-    if (out[before] == '-') count_refusal(std::string_view{out}.substr(before + 1), host);
+    append_counted(out, replies, host, protocol);
     const CommandInfo* const info = entries_[i].info;
     if (info != nullptr && info->publishes && out[before] == ':' && !host.subscriptions.empty()) {
       out.resize(before);
@@ -234,6 +254,7 @@ void DataQueue::drop(std::size_t count) {
   entries_.erase(entries_.begin(), entries_.begin() + static_cast<std::ptrdiff_t>(count));
   for (Entry& entry : entries_) entry.end -= size;
   asked_ = 0;
+  dropped_ += count;
   if (encoded_.capacity() > 2 * encoded_.size() + kept_queue_bytes_max) {
     Bytes{encoded_}.swap(encoded_);
   }

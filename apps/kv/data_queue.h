@@ -5,8 +5,12 @@
 // of many. Each still has a reply of its own, they take effect in their order, and
 // nothing is asked for before what was asked earlier has been answered. Commands
 // are kept in the encoding that they have in a batch. Pure.
+//
+// A backend that is partitioned by key gets one such method for each key, all at once. Commands
+// then keep their order on each key, and their replies wait for those of earlier commands.
 #pragma once
 
+#include <map>
 #include <vector>
 
 #include "apps/kv/ask.h"
@@ -17,11 +21,14 @@ namespace parley::resp {
 
 class DataQueue {
  public:
+  /// What every cluster version takes as one method, less the start of a batch.
+  static constexpr std::size_t joined_bytes_max = (std::size_t{1} << 20) - 128;
+
   explicit DataQueue(const PortFacts& facts) : facts_(facts), joins_(facts.commands.has_batch()) {}
 
   bool empty() const { return entries_.empty(); }
   std::size_t size() const { return entries_.size(); }
-  std::size_t bytes() const { return encoded_.size(); }
+  std::size_t bytes() const { return encoded_.size() + early_bytes_; }
   /// What to reserve for the replies to the commands that were last taken.
   std::size_t replies_bytes_max() const { return reply_bytes_; }
   bool has_room() const;
@@ -31,6 +38,10 @@ class DataQueue {
   /// Effect: the first commands of the queue are asked for. Precondition: not
   /// empty, and nothing is being asked for.
   Ask take();
+  /// Likewise, with one call for each partition.
+  Ask take_by_partition();
+  /// Whether `result` is that of such calls, of which one failed for lack of a quorum.
+  bool has_failed_part(std::optional<ByteView> result) const;
   /// One of the commands that are being asked for, as the client sent it.
   Words words_asked(std::size_t index) const;
   /// Effect: those commands leave the queue, or the first of them, and their replies are appended
@@ -50,6 +61,24 @@ class DataQueue {
     bool silent;
   };
 
+  /// The commands of one partition that are being asked for.
+  struct Part {
+    std::vector<std::size_t> positions{};
+    bool reads = false;
+  };
+
+  ByteView encoding_of(std::size_t position) const;
+  Bytes method_of(std::span<const std::size_t> positions) const;
+  void answer_parts(std::optional<ByteView> result, SessionHost& host, Protocol protocol,
+                    Duration took);
+  void answer_part(const Part& part, std::optional<ByteView> result, SessionHost& host,
+                   Protocol protocol);
+  void keep_early(std::size_t position, std::string reply);
+  void release_early(std::string& out);
+  void answer_joined(std::optional<ByteView> result, SessionHost& host, std::string& out,
+                     Protocol protocol, Duration took);
+  static void append_counted(std::string& out, Reader& replies, SessionHost& host,
+                             Protocol protocol);
   std::size_t join_count() const;
   Bytes method_start(ByteView& rest) const;
   bool only_reads(ByteView start, ByteView rest) const;
@@ -64,7 +93,15 @@ class DataQueue {
   std::size_t asked_ = 0;  ///< Commands of the queue in the method being asked for.
   std::size_t reply_bytes_ = 0;
   bool reads_ = false;  ///< That method changes nothing.
+  std::vector<Part> parts_;
+  std::size_t dropped_ = 0;
+  /// Replies that wait for earlier ones, by `dropped_` plus the position of their command.
+  std::map<std::size_t, std::string> early_;
+  std::size_t early_bytes_ = 0;
 };
+
+/// Whether a call failed for lack of a quorum, or got no answer.
+bool is_cluster_failure(std::optional<ByteView> result);
 
 /// The call of a method. `reads`: it changes no state.
 Call call_of(const PortFacts& facts, Bytes method, bool reads);

@@ -17,13 +17,6 @@ constexpr const char* no_data_commands =
     "ERR this port takes no data commands, because [resp] names no `object`; call what it serves "
     "with PARLEY.CALL NAME METHOD [ARGUMENT...]";
 
-/// Whether a call failed because of the cluster, and not because of what it asked for.
-bool is_cluster_failure(std::optional<ByteView> result) {
-  return !result || value_if(CallResultKind::NotApplied, result) ||
-         value_if(CallResultKind::AttemptNotApplied, result) ||
-         value_if(CallResultKind::Unknown, result);
-}
-
 }  // namespace
 
 Session::Session(const PortFacts& facts, SessionHost& host, std::uint64_t id, std::string peer)
@@ -188,7 +181,10 @@ bool Session::defers(const Judged& command) const {
 std::optional<Ask> Session::ask_data() {
   asked_ = Data{};
   began_at_ = host_.steady_time();
-  return data_.take();
+  // Earlier versions cannot limit the replies, and keep the order across keys.
+  const bool fans_out = data_.size() > 1 && !facts_.capabilities.has(Capability::PipelineOrder) &&
+                        host_.cluster_version() >= cluster_version_waits;
+  return fans_out ? data_.take_by_partition() : data_.take();
 }
 
 /// A command that is the port's own, refused, blocking, or part of a transaction.
@@ -350,7 +346,8 @@ void Session::forget_skip() {
 
 void Session::answer(std::optional<ByteView> value) {
   // INFO answers even without its call.
-  if (!uses_branch() && !std::holds_alternative<CountingKeys>(asked_) && is_cluster_failure(value))
+  if (!uses_branch() && !std::holds_alternative<CountingKeys>(asked_) &&
+      (is_cluster_failure(value) || data_.has_failed_part(value)))
     stop_pipeline();
   // Out of the way first: an answer may lead to the next question.
   auto asked = std::exchange(asked_, Idle{});

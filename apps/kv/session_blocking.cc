@@ -118,6 +118,8 @@ void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value)
   const bool is_behind = ticket_ && failed != nullptr && failed->text.starts_with("BEHIND ");
   if (is_behind || std::holds_alternative<CommandReply::Nil>(answer.value) ||
       (has_wrong_type && asked.outlasts_type)) {
+    if (!facts_.capabilities.has(Capability::Events))
+      return unblock("ERR " + facts_.capabilities.refusal(Capability::Events));
     if (!host_.follows_events()) {
       // A configuration master removes a slow node for a while, so the client should try another.
       return unblock(host_.is_outside_members() ? not_a_member : cannot_block);

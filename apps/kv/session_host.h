@@ -20,11 +20,13 @@
 #include "apps/kv/slow_log.h"
 #include "apps/kv/subscriptions.h"
 #include "apps/kv/waiters.h"
+#include "apps/service/capabilities.h"
 #include "apps/service/data_commands.h"
 #include "apps/service/object_status.h"
 #include "apps/service/service_driver.h"
 #include "core/api/call.h"
 #include "core/api/object.h"
+#include "core/api/plugin.h"
 #include "core/objects/session_object.h"
 
 namespace parley::resp {
@@ -56,6 +58,7 @@ struct PortFacts {
   std::uint64_t life = 0;  ///< Differs between the starts of the node.
   InstanceId instance{};   ///< Of the object, if there is one.
   ServiceMutation mutation = ServiceMutation::None;
+  Capabilities capabilities{backend, PARLEY_GUARANTEE_LOG};  ///< ClientServices sets them.
 
   bool has_object() const { return !object_name.empty(); }
 };

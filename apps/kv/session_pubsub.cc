@@ -45,8 +45,13 @@ void Session::confirm_subscription(std::string_view verb, const std::string* nam
 }
 
 void Session::subscribe(Subscriptions::Kind kind, const Words& words) {
+  const bool has_events = facts_.capabilities.has(Capability::Events);
+  if (!has_events && !subscribes_to_sentinel(words)) {
+    return refuse_command(ErrorKind::NotSupported,
+                          "ERR " + facts_.capabilities.refusal(Capability::Events));
+  }
   // Below version 4 nothing can be published, but the port still announces +switch-master.
-  if (!host_.follows_events() && host_.cluster_version() >= 4) {
+  if (has_events && !host_.follows_events() && host_.cluster_version() >= 4) {
     // A configuration master removes a slow node for a while, so the client should try another.
     if (host_.is_outside_members()) {
       return refuse_command(ErrorKind::NotApplied,

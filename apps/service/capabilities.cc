@@ -18,6 +18,7 @@ constexpr auto all_capabilities = std::to_array<CapabilityName>({
     {Capability::Export, "export", "exports and imports"},
     {Capability::MembershipChange, "membership_change", "membership changes"},
     {Capability::Repair, "repair", "repairs of a lost or damaged disk"},
+    {Capability::PipelineOrder, "pipeline_order", "pipelines that are ordered across keys"},
 });
 
 }  // namespace
@@ -33,10 +34,11 @@ std::string_view Capabilities::reason_against(Capability capability) const {
   if (!declares(PARLEY_GUARANTEE_LOG)) return "it commits only one method";
   switch (capability) {
     case Capability::Log:
+    case Capability::Scripts:
     case Capability::Export:
       break;
     case Capability::WholeState:
-    case Capability::Scripts:
+    case Capability::PipelineOrder:
     case Capability::Events:
     case Capability::LargeValues:
     case Capability::RequestIds:

@@ -24,7 +24,9 @@ enum class Capability : std::uint8_t {
   RequestIds,
   Export,  ///< Export and import.
   MembershipChange,
-  Repair,  ///< A member whose data is lost or damaged restores it from its peers.
+  Repair,         ///< A member whose data is lost or damaged restores it from its peers.
+  PipelineOrder,  ///< The commands of a pipeline take effect in their order, also on different
+                  ///< keys.
 };
 
 struct CapabilityName {

@@ -451,7 +451,7 @@ std::uint32_t ObjectService::cluster_version(InstanceId object) {
 
 bool ObjectService::records_waits(InstanceId object) {
   const resp::DataCommands* const commands = target(object).commands();
-  return commands != nullptr && commands->has_wait() &&
+  return commands != nullptr && commands->has_wait() && has_single_log(object) &&
          cluster_version(object) >= cluster_version_waits;
 }
 

@@ -7,6 +7,7 @@
 #include "apps/service/comparison/state_comparison.h"
 #include "apps/service/disk/space_gate.h"
 #include "apps/service/gateway_rules.h"
+#include "apps/service/partitions/partition_upkeep.h"
 #include "apps/service/resp_settings.h"
 #include "apps/service/transfer/upload_sweeper.h"
 #include "apps/service/version_census.h"
@@ -62,6 +63,8 @@ void ReplicaSupervisor::start(std::uint64_t derived_quota) {
     comparison_ =
         std::make_unique<StateComparison>(parts_.driver, parts_.tables, parts_.self, route_.id);
   }
+  if (partitions_ == nullptr)
+    partitions_ = PartitionUpkeep::of(*this, parts_.driver, parts_.tables);
   if (sweeper_ == nullptr && engine().marks() != nullptr)
     sweeper_ = std::make_shared<UploadSweeper>();
   if (census_ == nullptr && is_byzantine()) {
@@ -139,11 +142,13 @@ void ReplicaSupervisor::on_timer() {
     if (clock_) update_clock(now, membership->members);
   }
   if (comparison_ != nullptr) comparison_->poll();
+  if (partitions_ != nullptr) partitions_->poll();
   if (sweeper_ != nullptr) sweeper_->poll(parts_.driver, route_.id, parts_.self);
   send_reports(now, membership->members);
   report_time(now);
   parts_.driver.on_supervised(*this);
-  const bool is_settled = !clock_ && !is_byzantine() && engine().settings();
+  const bool is_settled =
+      !clock_ && !is_byzantine() && partitions_ == nullptr && engine().settings();
   const bool compares = comparison_ != nullptr && comparison_->takes_part();
   timer_->start_after(!is_settled ? poll_interval_ : compares ? comparison_poll_interval : 1s);
 }
@@ -274,19 +279,21 @@ void ReplicaSupervisor::send_reports(const ClockReading& now, const PrincipalSet
 }
 
 /// Versions above 2 add only what clients use. An object that they cannot call stays at version 2,
-/// so that an earlier release can still read its log.
+/// so that an earlier release can still read its log. A partitioned backend learns from the version
+/// that all members know its newer statements.
 std::uint32_t ReplicaSupervisor::version_to_offer() const {
   const bool has_clients = is_callable(parts_.tables.deployment, route_.name) ||
                            (parts_.options.serves_managed_objects && managed_ != nullptr);
-  return has_clients && engine().supports_ids() ? engine().version_supported()
-                                                : cluster_version_baseline;
+  return has_clients || partitions_ != nullptr ? engine().version_supported()
+                                               : cluster_version_baseline;
 }
 
 /// The members that a new cluster's version does not wait for. A cluster is new if all its running
 /// members started without a client's write. A member that has run with an earlier release still
 /// holds the version back, and one that starts with such a release later exits with status 78.
 PrincipalSet ReplicaSupervisor::members_never_started(const PrincipalSet& members) {
-  const SessionObject* const state = engine().committed_state();
+  const SessionObject* const state =
+      partitions_ != nullptr ? partitions_->announcements() : engine().committed_state();
   const std::uint32_t offered = version_to_offer();
   if (state == nullptr || !founders_.contains(parts_.self) ||
       engine().cluster_version() >= offered) {
@@ -310,7 +317,9 @@ PrincipalSet ReplicaSupervisor::members_never_started(const PrincipalSet& member
 void ReplicaSupervisor::on_settings_taken() {
   if (!std::exchange(submitting_, false) || !engine().settings()) return;
   const SessionObject* const state = engine().committed_state();
-  if (state != nullptr && state->is_unused()) founders_.insert(parts_.self);
+  if (partitions_ != nullptr ? !engine().started_with_data()
+                             : state != nullptr && state->is_unused())
+    founders_.insert(parts_.self);
 }
 
 void ReplicaSupervisor::submit_settings(const Membership& membership) {

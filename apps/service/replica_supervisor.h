@@ -21,6 +21,7 @@
 namespace parley {
 
 class ObjectEngine;
+class PartitionUpkeep;
 class SessionObject;
 class SpaceGate;
 class StateComparison;
@@ -52,6 +53,8 @@ class ReplicaSupervisor {
   StateComparison* comparison() const { return comparison_.get(); }
   /// Null before the start, and if the backend keeps no single log.
   UploadSweeper* sweeper() const { return sweeper_.get(); }
+  /// Null before the start, and unless the backend is a PartitionedBackend.
+  PartitionUpkeep* partitions() const { return partitions_.get(); }
   /// Null unless the node manages its disk space. The gate's reports travel with the others.
   SpaceGate* space() const { return space_; }
   void attach(SpaceGate& space) { space_ = &space; }
@@ -102,6 +105,7 @@ class ReplicaSupervisor {
   std::unique_ptr<StateComparison> comparison_;
   std::shared_ptr<UploadSweeper> sweeper_;
   std::unique_ptr<VersionCensus> census_;  ///< Only under a Byzantine backend.
+  std::unique_ptr<PartitionUpkeep> partitions_;
   SpaceGate* space_ = nullptr;
   Duration next_reports_at_{};
   Duration next_clock_at_{};

@@ -246,6 +246,9 @@ void ObjectEngine::on_outcome(RequestId request, ByteView value, Effects& effect
     case Stage::Pulling:
       return after_pull(id, call, outcome, effects);
     case Stage::Invoking:
+      // The backend gives a reason if the partition cannot hold the new state.
+      if (spec_.partitions && outcome.kind == OutcomeKind::Stale && !result.empty() && !call.pushed)
+        return end(id, CallResultKind::NotSupported, result, effects);
       if (outcome.kind != OutcomeKind::Ok) return attempt_failed(id, call, outcome.kind, effects);
       call.stage = Stage::Pushing;
       call.pushed = call.pushed || !call.stages_piece();
@@ -316,7 +319,10 @@ std::optional<CallResult> ObjectEngine::refusal_of(const Call& call, Effects& ef
   }
   if (spec_.partitions &&
       !spec_.object.partition(spec_.memoises ? plain_method(call.method) : call.method)) {
-    return refusal(CallResultKind::NotSupported);
+    const char* const why = "it keeps one register for each key, so a command must name one key";
+    // Traces of release 0.2.0 have no reason here.
+    return refusal(CallResultKind::NotSupported,
+                   offered_version_ > cluster_version_baseline ? why : "");
   }
   return std::nullopt;
 }

@@ -127,6 +127,13 @@ std::optional<ByteView> inner_method(ByteView method) {
   return call ? call->method : inner_of(method);
 }
 
+std::optional<SessionCall> session_call_of(ByteView method) {
+  method = without_settings(method);
+  const auto call =
+      kind_of(method) == MethodKind::Memoised ? decode_memoised(method) : std::nullopt;
+  return call ? std::optional{SessionCall{call->session, call->sequence}} : std::nullopt;
+}
+
 Bytes plain_method(ByteView inner) {
   Bytes method;
   method.reserve(inner.size() + 1);
@@ -587,11 +594,6 @@ std::optional<Bytes> SessionObject::parse_method(std::string_view words) const {
   const std::optional<Bytes> inner = inner_->parse_method(words);
   if (!inner) return std::nullopt;
   return plain_method(*inner);
-}
-
-std::string SessionObject::describe(ByteView result) const {
-  const WatchedCall call{watch_, PluginEvent::Translate};
-  return inner_->describe(result);
 }
 
 }  // namespace parley

@@ -157,6 +157,8 @@ class SessionObject final : public Object, public PreparingObject {
   StateMarks* marks() const { return marks_.get(); }
 
  private:
+  friend class SessionPartitions;
+
   struct Session {
     std::uint64_t last_use = 0;                ///< In memoised methods applied.
     std::uint64_t answered_below = 0;          ///< Results below are dropped.
@@ -229,6 +231,9 @@ std::string state_in_words(const Object& object, ByteView snapshot);
 
 /// The end of a method that the wrapped object gets; nullopt if it gets none, or only a piece.
 std::optional<ByteView> inner_method(ByteView method);
+
+/// Names the call of a memoised method; nullopt for any other method.
+std::optional<SessionCall> session_call_of(ByteView method);
 
 /// A decided method as its caller gave it, without the settings that the engine put in front.
 ByteView without_settings(ByteView method);

@@ -170,6 +170,11 @@ void SessionObject::snapshot_to_describe(Bytes& out) const {
   inner_->snapshot_to_describe(out);
 }
 
+std::string SessionObject::describe(ByteView result) const {
+  const WatchedCall call{watch_, PluginEvent::Translate};
+  return inner_->describe(result);
+}
+
 std::string SessionObject::describe_state(ByteView snapshot) const {
   const WatchedCall call{watch_, PluginEvent::Copy};
   const NextPart next = single_part(snapshot);

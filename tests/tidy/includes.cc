@@ -69,7 +69,7 @@ const std::vector<Room>& rooms() {
       {"apps/lang", {"core/api", "core/text", "plugins/kit"}},
       {"apps/trace", {"core/api", "core/kernel"}},
       {"apps/history", {"core/api", "core/kernel"}},
-      {"apps/service", {"core/api", "core/kernel", "core/objects", "core/text"}},
+      {"apps/service", {"core/api", "core/kernel", "core/objects", "core/text", "plugins/kit"}},
       {"apps/checkers", {"core/api", "core/kernel", "core/objects", "core/pool", "apps/trace"}},
       {"apps/dapp", {"core/api", "core/kernel", "core/objects", "core/text", "apps/lang"}},
       {"apps/assembly",

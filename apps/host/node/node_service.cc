@@ -16,6 +16,7 @@
 #include "apps/host/node/object_verify.h"
 #include "apps/host/node/recovery_monitor.h"
 #include "apps/host/node/state_exports.h"
+#include "apps/service/transfer/branch_call.h"
 
 namespace parley {
 namespace {
@@ -200,9 +201,8 @@ void NodeService::serve_members(const InstanceRoute& instance, const HttpRequest
 
 void NodeService::serve_state(const InstanceRoute& instance, const HttpRequest& request,
                               HttpListener::Respond respond) {
-  const Capabilities backend{tables_, tables_.deployment.objects[instance.id.value - 1U]};
-  if (!backend.has(Capability::Export)) {
-    return respond(json_failure(501, backend.refusal(Capability::Export)));
+  if (const std::string why = transfer_refusal(objects_.service(), instance.id); !why.empty()) {
+    return respond(json_failure(501, why));
   }
   if (request.method == "GET") {
     if (exports_ == nullptr) exports_ = std::make_shared<StateExports>(objects_.service());

@@ -63,17 +63,20 @@ void write_object_state(ObjectService& objects, const InstanceRoute& instance,
     const Tables& tables = objects.tables();
     const std::optional<Outcome> pushed = successful_outcome(answer);
     if (!pushed) {
+      const auto failure = answer.value ? decode_outcome(*answer.value) : std::nullopt;
+      if (failure && !failure->value.empty() && objects.supervisor_of(id)->partitions() != nullptr)
+        return done(json_failure(500, text_of(failure->value)));
       return done(outcome_response(
           *tables.objects[id.value - 1U], port_push, false, answer.value,
           [&](PrincipalId who) { return tables.deployment.principals.at(who.value).name; }));
     }
     const std::optional<UploadAnswer> taken = decode_upload_answer(pushed->value);
     if (!taken) return done(json_failure(500, "the backend's reply is malformed"));
-    objects.supervisor_of(id)->sweeper()->on_piece(
-        {upload, taken->kind == UploadAnswer::Kind::More ? taken->have : 0});
+    if (UploadSweeper* const sweeper = objects.supervisor_of(id)->sweeper())
+      sweeper->on_piece({upload, taken->kind == UploadAnswer::Kind::More ? taken->have : 0});
     done(upload_response(*taken));
   };
-  call_on_branch(objects, id, replace_state_method(*decoded), answered);
+  submit_state_piece(objects, id, *decoded, answered);
 }
 
 }  // namespace parley

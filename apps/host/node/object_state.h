@@ -16,8 +16,7 @@
 
 namespace parley {
 
-/// Calls `respond` once. Precondition: this node hosts the instance, whose backend
-/// keeps a log of the whole object.
+/// Calls `respond` once. Precondition: this node hosts the instance, which has no transfer_refusal.
 /// `piece` is an encoded StatePiece.
 void write_object_state(ObjectService& objects, const InstanceRoute& instance,
                         std::string_view piece, std::function<void(HttpResponse response)> respond);

@@ -22,7 +22,7 @@ class StateExports {
  public:
   explicit StateExports(ObjectService& objects);
 
-  /// Precondition: this node hosts the object, whose backend keeps a single log.
+  /// Precondition: this node hosts the object, which has no transfer_refusal.
   void serve(InstanceId object, std::string_view query, HttpListener::Respond respond);
 
  private:

@@ -40,6 +40,8 @@ Status SimulatedCommands::members(const Words& change, Words& names) const {
 }
 
 Status SimulatedCommands::export_state(Bytes& state) const {
+  if (std::string why = transfer_refusal(service, object.id); !why.empty())
+    return Error{ErrorCode::Configuration, std::move(why)};
   StateCapture capture{service, object.id};
   auto progress = StateCapture::Progress::Waiting;
   cluster.await(patience, [&] {
@@ -62,7 +64,7 @@ Status SimulatedCommands::import_state(ByteView state) const {
   const StatePiece piece{
       .upload = 1, .fingerprint = sum.value(), .size = state.size(), .bytes = state};
   const auto answer = await_answer<ServiceAnswer>(cluster, [&](const BranchAnswered& done) {
-    call_on_branch(service, object.id, replace_state_method(piece), done);
+    submit_state_piece(service, object.id, piece, done);
   });
   const std::optional<Outcome> pushed = answer ? successful_outcome(*answer) : std::nullopt;
   const auto taken = pushed ? decode_upload_answer(pushed->value) : std::nullopt;

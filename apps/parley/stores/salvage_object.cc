@@ -11,6 +11,9 @@
 #include "apps/parley/objects/state_file.h"
 #include "apps/parley/stores/node_directory.h"
 #include "apps/parley/stores/salvaged_state.h"
+#include "apps/service/capabilities.h"
+#include "apps/service/object_status.h"
+#include "apps/service/partitions/session_partitions.h"
 #include "apps/service/transfer/export_parts.h"
 #include "apps/startup/failure.h"
 #include "apps/startup/opened_deployment.h"
@@ -39,20 +42,25 @@ struct StoreCopy {
   std::unique_ptr<Store> store;
 };
 
-Status check_backend(const ObjectEntry& object, bool committed_only) {
-  for (const char* name : {"multi_paxos", "chain", "primary_backup", "vertical_paxos"}) {
-    if (object.backend.name == name) return {};
-  }
-  if (object.backend.name != "caspaxos" || object.object.name != "kv") {
-    return Error{ErrorCode::Configuration,
-                 "object " + object.name +
-                     ": expected an object on multi_paxos, chain, primary_backup or "
-                     "vertical_paxos, or a kv on caspaxos, found a " +
-                     object.object.name + " on " + object.backend.name};
-  }
+/// A backend that streams its recovery is expected to keep a LogReplica, which salvage_log checks.
+Status check_backend(const Tables& tables, std::size_t number, bool has_registers,
+                     bool committed_only) {
+  const ObjectEntry& object = tables.deployment.objects[number];
+  const std::string backend = backend_name_of(object);
+  const auto* const sessions = dynamic_cast<const SessionObject*>(tables.objects[number].get());
+  const auto refusal = [&](const std::string& why) {
+    return Error{
+        ErrorCode::Configuration,
+        "object " + object.name + ": salvage is not supported by backend " + backend + ": " + why};
+  };
+  if (sessions == nullptr || (!has_registers && !tables.instances[number].streams_recovery))
+    return refusal("only the backend itself can read its records");
+  if (!has_registers) return {};
+  if (!SessionPartitions{*sessions}.can_merge())
+    return refusal("a " + object.object.name + " cannot merge its partitions");
   if (!committed_only) return {};
   return Error{ErrorCode::Configuration,
-               "--committed-only: caspaxos does not store which values are committed"};
+               "--committed-only: " + backend + " does not store which values are committed"};
 }
 
 /// Refuses a directory whose cluster.toml describes other data than the deployment does.
@@ -128,7 +136,14 @@ Result<SalvagedState> salvage_state(const SalvageRequest& request, const Tables&
                                     std::size_t number, StoreReport& report) {
   const ObjectEntry& object = tables.deployment.objects[number];
   const InstanceId instance = object_instance(number);
-  if (Status known = check_backend(object, request.committed_only); !known) return known.error();
+  const std::unique_ptr<Machine> machine =
+      Capabilities{tables, object}.declares(PARLEY_GUARANTEE_PARTITIONS)
+          ? tables.instances[number].create(object.membership.order.front(), nullptr)
+          : nullptr;
+  const auto* const registers = dynamic_cast<const PartitionedBackend*>(backend_in(machine.get()));
+  const bool has_registers = registers != nullptr;
+  if (Status known = check_backend(tables, number, has_registers, request.committed_only); !known)
+    return known.error();
   const Result<NodeDirectory> directory = NodeDirectory::open(request.directory);
   if (!directory) return directory.error();
   if (Status same = check_record(*directory, object, instance); !same) return same.error();
@@ -149,7 +164,6 @@ Result<SalvagedState> salvage_state(const SalvageRequest& request, const Tables&
   StoreCopy copy;
   if (Status opened = open_copy(factory, object.store.config, store, request.file, copy); !opened)
     return opened.error();
-  const bool has_registers = object.backend.name == "caspaxos";
   Result<Recovered> stored =
       has_registers ? copy.store->recover(instance) : copy.store->recover_as_stream(instance);
   if (!stored) return stored.error();
@@ -164,7 +178,7 @@ Result<SalvagedState> salvage_state(const SalvageRequest& request, const Tables&
     return Error{ErrorCode::BadSource, store.string() + ": no data of " + object.name + " is left"};
   }
   const Object& initial = *tables.objects[number];
-  return has_registers ? salvage_registers(log, initial)
+  return has_registers ? salvage_registers(log, initial, *registers)
                        : salvage_log(log, initial, request.committed_only);
 }
 

@@ -3,10 +3,8 @@
 
 #include <fmt/core.h>
 
-#include <map>
-
+#include "apps/service/partitions/session_partitions.h"
 #include "apps/text/quantity.h"
-#include "core/api/command.h"
 #include "core/objects/session_object.h"
 #include "plugins/kit/backend/log_replica.h"
 
@@ -69,33 +67,6 @@ Status check_replayable(const Recovered& log, const Object& initial) {
   return sound ? Status{} : unreadable("the snapshot");
 }
 
-/// The state of each register, by partition. The record is VoteRecord of caspaxos/records.h.
-class AcceptedStates {
- public:
-  bool add(ByteView record) {
-    constexpr std::uint8_t vote_record = 1;
-    Reader in{record};
-    if (in.u8() != vote_record) return in.ok();
-    const std::string_view partition = in.text();
-    in.varint();  // The promise.
-    in.varint();  // The ballot.
-    Reader value{in.bytes()};
-    value.varint();  // The number of methods.
-    states_[partition] = value.bytes();
-    return in.finished() && value.ok();
-  }
-  const std::map<std::string_view, ByteView>& states() const { return states_; }
-
- private:
-  std::map<std::string_view, ByteView> states_;
-};
-
-/// Runs a command at time 0, at which no further key expires.
-CommandReply run_at_time_zero(Object& object, std::vector<std::string> arguments) {
-  const Bytes result = object.apply(plain_method(encode_command({0, std::move(arguments)})));
-  return decode_command_reply(result).value_or(CommandReply{});
-}
-
 }  // namespace
 
 /// A node that waits for the repair of its log has an empty record for each lost one.
@@ -135,46 +106,19 @@ Result<SalvagedState> salvage_log(const Recovered& log, const Object& initial,
   return salvaged;
 }
 
-Result<SalvagedState> salvage_registers(const Recovered& log, const Object& initial) {
-  AcceptedStates accepted;
-  for (const Bytes& chunk : log.snapshot_chunks) {
-    for (Reader in{chunk}; in.remaining() > 0;) {
-      if (!accepted.add(in.bytes())) return unreadable("the snapshot");
-    }
-  }
-  for (const Recovered::Record& record : log.records) {
-    if (!accepted.add(record.bytes)) {
-      return unreadable("record " + std::to_string(record.index.value));
-    }
-  }
-  const std::unique_ptr<Object> merged = initial.clone();
-  std::size_t keys = 0;
-  for (const auto& [partition, state] : accepted.states()) {
-    // SessionObject::partition puts a 1 before each key.
-    if (!partition.starts_with('\1')) continue;
-    const std::string key{partition.substr(1)};
-    const std::unique_ptr<Object> one = initial.clone();
-    if (!one->restore(state)) return unreadable("a register");
-    const CommandReply value = run_at_time_zero(*one, {"GET", key});
-    if (std::holds_alternative<CommandReply::Nil>(value.value)) continue;
-    const CommandReply expiry = run_at_time_zero(*one, {"PEXPIRETIME", key});
-    const auto* text = std::get_if<std::string>(&value.value);
-    const auto* deadline = std::get_if<std::int64_t>(&expiry.value);
-    if (text == nullptr || deadline == nullptr) return unreadable("a register");
-    std::vector<std::string> set{"SET", key, *text};
-    if (*deadline > 0) set.insert(set.end(), {"PXAT", std::to_string(*deadline)});
-    if (!std::holds_alternative<CommandReply::Status>(run_at_time_zero(*merged, set).value)) {
-      return unreadable("a register");
-    }
-    ++keys;
-  }
+Result<SalvagedState> salvage_registers(const Recovered& log, const Object& initial,
+                                        const PartitionedBackend& backend) {
+  const std::optional<PartitionStates> states = backend.stored_states(log);
+  if (!states) return unreadable("the snapshot or a record");
+  const auto& sessions = dynamic_cast<const SessionObject&>(initial);
+  std::unique_ptr<SessionObject> merged = sessions.reporting_to({});
+  const std::optional<std::size_t> keys = SessionPartitions{sessions}.merge(*states, *merged);
+  if (!keys) return unreadable("a register");
   return SalvagedState{
-      merged->clone(),
+      std::move(merged),
       {fmt::format("It holds {}, each with the value that this node accepted last, which is "
                    "not known to be committed. The keys have new versions.",
-                   quantity(keys, "key")),
-       "Import it into a backend with a log, such as multi_paxos: caspaxos does not support "
-       "import."}};
+                   quantity(*keys, "key"))}};
 }
 
 }  // namespace parley

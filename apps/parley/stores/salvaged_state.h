@@ -12,6 +12,8 @@
 
 namespace parley {
 
+class PartitionedBackend;
+
 struct SalvagedState {
   std::unique_ptr<Object> state;   ///< With sessions.
   std::vector<std::string> notes;  ///< Sentences on what it holds.
@@ -24,7 +26,8 @@ std::optional<LogIndex> cut_at_lost_record(Recovered& log);
 /// sessions. `committed_only`: leave out the entries after the last recorded commit index.
 Result<SalvagedState> salvage_log(const Recovered& log, const Object& initial, bool committed_only);
 
-/// For a `kv` on `caspaxos`: the value that the node accepted last for each key.
-Result<SalvagedState> salvage_registers(const Recovered& log, const Object& initial);
+/// For a PartitionedObject: the value that the node accepted last for each key.
+Result<SalvagedState> salvage_registers(const Recovered& log, const Object& initial,
+                                        const PartitionedBackend& backend);
 
 }  // namespace parley

@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "apps/service/partitions/partition_upkeep.h"
+
 namespace parley {
 namespace {
 
@@ -27,10 +29,30 @@ std::optional<Outcome> successful_outcome(const ServiceAnswer& answer) {
   return outcome;
 }
 
+std::string transfer_refusal(const ObjectService& objects, InstanceId object) {
+  const ObjectEntry& entry = objects.tables().deployment.objects[object.value - 1U];
+  const Capabilities backend{objects.tables(), entry};
+  if (!backend.has(Capability::Export)) return backend.refusal(Capability::Export);
+  if (backend.has(Capability::WholeState)) return {};
+  const PartitionUpkeep* const partitions = objects.supervisor_of(object)->partitions();
+  if (partitions != nullptr && partitions->rules().can_merge()) return {};
+  return "exports and imports are not supported by backend " + backend_name_of(entry) + ": " +
+         (partitions == nullptr ? "it cannot list its partitions"
+                                : "a " + entry.object.name + " cannot merge its partitions");
+}
+
+void submit_state_piece(ObjectService& objects, InstanceId object, const StatePiece& piece,
+                        const BranchAnswered& answered) {
+  if (PartitionUpkeep* const partitions = objects.supervisor_of(object)->partitions())
+    return partitions->import_piece(objects, piece, answered);
+  call_on_branch(objects, object, replace_state_method(piece), answered);
+}
+
 void call_on_branch(ObjectService& objects, InstanceId object, Bytes method,
-                    const BranchAnswered& answered) {
+                    const BranchAnswered& answered, ByteView partition) {
   objects.submit(
-      {object, port_pull, encode_call(PullCall{}), branch_step_timeout},
+      {object, port_pull, encode_call(PullCall{.partition = to_bytes(partition)}),
+       branch_step_timeout},
       [&objects, object, kept = std::move(method), answered](const ServiceAnswer& answer) {
         const std::optional<Outcome> pulled = successful_outcome(answer);
         if (!pulled) return answered(answer);

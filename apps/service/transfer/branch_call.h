@@ -7,6 +7,7 @@
 #include <functional>
 
 #include "apps/service/object_service.h"
+#include "core/objects/state_upload.h"
 
 namespace parley {
 
@@ -14,7 +15,14 @@ namespace parley {
 using BranchAnswered = std::function<void(const ServiceAnswer& answer)>;
 
 void call_on_branch(ObjectService& objects, InstanceId object, Bytes method,
-                    const BranchAnswered& answered);
+                    const BranchAnswered& answered, ByteView partition = {});
+
+/// Why the object can be neither exported nor imported; empty if it can.
+std::string transfer_refusal(const ObjectService& objects, InstanceId object);
+/// Submits one piece of an import. The value of an Ok Outcome is an UploadAnswer. Any other Outcome
+/// that has a value is final, and the value says why. Precondition: there is no transfer_refusal.
+void submit_state_piece(ObjectService& objects, InstanceId object, const StatePiece& piece,
+                        const BranchAnswered& answered);
 
 /// nullopt unless the answer is an Outcome of the kind Ok.
 std::optional<Outcome> successful_outcome(const ServiceAnswer& answer);

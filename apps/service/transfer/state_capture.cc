@@ -2,6 +2,8 @@
 #include "apps/service/transfer/state_capture.h"
 
 #include "apps/service/encoded_call.h"
+#include "apps/service/partitions/partition_pages.h"
+#include "apps/service/partitions/partition_upkeep.h"
 #include "apps/service/transfer/branch_call.h"
 #include "core/objects/engine.h"
 
@@ -20,26 +22,31 @@ StateCapture::StateCapture(ObjectService& objects, InstanceId object)
     : objects_(objects),
       object_(object),
       supervisor_(*objects.supervisor_of(object)),
-      marks_(*supervisor_.engine().marks()),
-      began_(objects.driver().now()) {}
+      marks_(supervisor_.engine().marks()),
+      began_(objects.driver().now()) {
+  if (marks_ == nullptr) merge_partitions();
+}
 
 StateCapture::~StateCapture() {
-  marks_.awaited = 0;
-  marks_.exported.reset();
+  if (marks_ == nullptr) return;
+  marks_->awaited = 0;
+  marks_->exported.reset();
 }
 
 const SessionObject& StateCapture::state() const {
-  return dynamic_cast<const SessionObject&>(*marks_.exported);
+  if (merged_ != nullptr) return *merged_->state;
+  return dynamic_cast<const SessionObject&>(*marks_->exported);
 }
 
 StateCapture::Progress StateCapture::poll() {
+  if (merged_ != nullptr) return merged_->progress;
   const bool fetches = supervisor_.is_byzantine();
   if (fetches ? !supervisor_.engine().takes_calls() : !objects_.follows_log(object_))
     return Progress::NoReplica;
   const Duration now = objects_.driver().now();
   if (*mark_ == Mark::Committed) {
     // Until the replica has decided the mark, the copy may be of a speculative state.
-    if (marks_.exported != nullptr && (fetches || marks_.awaited == 0)) return Progress::Captured;
+    if (marks_->exported != nullptr && (fetches || marks_->awaited == 0)) return Progress::Captured;
     if (now - began_ >= capture_time_max) return Progress::Lagging;
   }
   if (*mark_ == Mark::Failed && now >= retry_at_) {
@@ -50,10 +57,30 @@ StateCapture::Progress StateCapture::poll() {
   return Progress::Waiting;
 }
 
+void StateCapture::merge_partitions() {
+  const PartitionUpkeep& partitions = *supervisor_.partitions();
+  merged_ = std::make_shared<Merged>(Merged{partitions.initial().reporting_to({})});
+  if (!objects_.driver().membership(object_)->members.contains(objects_.self())) {
+    merged_->progress = Progress::NoReplica;
+    return;
+  }
+  const auto take = [&partitions, weak = std::weak_ptr{merged_}](const auto& page) {
+    const std::shared_ptr<Merged> merged = weak.lock();
+    if (merged == nullptr) return false;
+    if (!page || !partitions.rules().merge(page->states, *merged->state)) {
+      merged->progress = page ? Progress::NoReplica : Progress::NoQuorum;
+    } else if (page->next.empty()) {
+      merged->progress = Progress::Captured;
+    }
+    return merged->progress == Progress::Waiting;
+  };
+  read_partition_pages(objects_.driver(), object_, take);
+}
+
 void StateCapture::log_mark() {
   const std::uint64_t id = objects_.driver().draw_number() | export_mark_bit;
-  marks_.awaited = id;
-  marks_.exported.reset();
+  marks_->awaited = id;
+  marks_->exported.reset();
   *mark_ = Mark::InFlight;
   if (supervisor_.is_byzantine()) {
     // Fetching a large state takes longer than the engine waits for a mark.

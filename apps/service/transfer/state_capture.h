@@ -3,7 +3,8 @@
 // Obtains a linearizable copy of an object's state on this node, whichever node leads. The node
 // logs a mark (core/objects/state_marks.h) like any forwarded write, and its replica clones itself
 // when it applies that mark. The client of a Byzantine backend applies the mark to a state that it
-// fetches. Pure: its driver supplies every input.
+// fetches. The states of a partitioned backend are read and merged, and are linearizable only one
+// by one. Pure: its driver supplies every input.
 #pragma once
 
 #include <memory>
@@ -17,7 +18,7 @@ class StateCapture {
  public:
   enum class Progress : std::uint8_t { Waiting, Captured, NoQuorum, NoReplica, Lagging };
 
-  /// Precondition: the node hosts the object, whose backend keeps a single log. There is one
+  /// Precondition: the node hosts the object, which has no transfer_refusal. There is one
   /// capture of an object at a time.
   StateCapture(ObjectService& objects, InstanceId object);
   ~StateCapture();
@@ -32,12 +33,19 @@ class StateCapture {
  private:
   enum class Mark : std::uint8_t { InFlight, Failed, Committed };
 
+  struct Merged {
+    std::unique_ptr<SessionObject> state;
+    Progress progress = Progress::Waiting;
+  };
+
   void log_mark();
+  void merge_partitions();
 
   ObjectService& objects_;
   InstanceId object_;
   const ReplicaSupervisor& supervisor_;
-  StateMarks& marks_;
+  StateMarks* marks_;               ///< Null with a partitioned backend,
+  std::shared_ptr<Merged> merged_;  ///< and this with any other.
   Duration began_;
   Duration retry_at_{};
   /// Shared with the request, which may outlive the capture.

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/assert.h"
+#include "core/base/digest.h"
 #include "plugins/backend/caspaxos/caspaxos.h"
 #include "plugins/backend/caspaxos/notes.h"
 
@@ -27,12 +28,82 @@ CasPaxos::Entry& CasPaxos::entry(Partition partition) {
   const std::size_t size = partition.size();
   const auto [at, is_new] = registers_.try_emplace(std::move(partition));
   if (is_new) registers_bytes_ += size;
+  at->second.used_ms = upkeep_.steady_ms;
+  schedule_review(*at);
   return *at;
+}
+
+/// Replaces the register's vote, and updates the totals that depend on it.
+void CasPaxos::set_vote(Entry& at, std::optional<Vote> vote, Origin origin) {
+  auto& [partition, reg] = at;
+  const auto hash_of = [tree = tree_of(partition)](const Vote& hashed) {
+    Fingerprint sum;
+    sum.add(tree);
+    sum.add(hashed.ballot);
+    return sum.value();
+  };
+  if (reg.accepted) {
+    registers_bytes_ -= reg.accepted->value.size();
+    voted_bytes_ -= register_charge + partition.size() + reg.accepted->value.size();
+    digest_ -= hash_of(*reg.accepted);
+  }
+  if (vote) {
+    registers_bytes_ += vote->value.size();
+    voted_bytes_ += register_charge + partition.size() + vote->value.size();
+    digest_ += hash_of(*vote);
+    raise_promise(reg, vote->ballot);
+  }
+  if (reg.vacant_from_ms) expiries_.erase({*reg.vacant_from_ms, partition});
+  reg.vacant_from_ms.reset();
+  reg.accepted = std::move(vote);
+  reg.origin = origin;
+  reg.holders.clear();
+}
+
+void CasPaxos::raise_promise(Register& reg, Ballot ballot) {
+  reg.promised = std::max(reg.promised, ballot);
+  highest_ = std::max(highest_, ballot);
+}
+
+/// The floor of absent registers takes over the promise. Precondition: there is no proposer.
+void CasPaxos::erase_register(Registers::iterator at, Effects& effects) {
+  const auto& [partition, reg] = *at;
+  if (reg.decided > 0) effects.push_back(Decide{reg.decided, {}, SharedBytes{view_of(partition)}});
+  if (!mutated(Mutation::RemovesPromise)) floors_.absent = std::max(floors_.absent, reg.promised);
+  set_vote(*at, std::nullopt, Origin::Voted);
+  registers_bytes_ -= partition.size();
+  registers_.erase(at);
+}
+
+void CasPaxos::erase_all_registers(Effects& effects) {
+  while (!registers_.empty()) erase_register(registers_.begin(), effects);
+  reviews_.clear();
+}
+
+/// Promises, for all registers, to refuse the ballots up to `floor`.
+void CasPaxos::raise_floor(Ballot floor, Effects& effects) {
+  if (floor <= floors_.all) return;
+  abort_proposers(effects);
+  floors_.all = floor;
+  highest_ = std::max(highest_, floor);
+  persist(floors_, effects);
+}
+
+/// Returns whether the ballot was refused.
+bool CasPaxos::refuse_below_floor(PrincipalId issuer, const Entry& at, Ballot ballot,
+                                  Effects& effects) const {
+  const Ballot floor = std::max(floors_.all, at.second.promised == 0 ? floors_.absent : 0);
+  if (ballot > floor) return false;
+  const Ballot promised = std::max(floor + 1, at.second.promised);
+  effects.push_back(Note{&notes::refused_ballot, {ballot, promised, tree_of(at.first)}});
+  effects.push_back(answer(issuer, Refused{at.first, ballot, promised}));
+  return true;
 }
 
 void CasPaxos::on_prepare(PrincipalId issuer, const Prepare& prepare, Effects& effects) {
   if (!owns(issuer, prepare.ballot)) return effects.push_back(impossible(issuer, prepare));
   Entry& at = entry(prepare.partition);
+  if (refuse_below_floor(issuer, at, prepare.ballot, effects)) return;
   const Register& reg = at.second;
   const bool refused = prepare.ballot < reg.promised && !mutated(Mutation::VotesForOlderBallot);
   if (refused) return refuse(issuer, at, prepare.ballot, effects);
@@ -48,15 +119,19 @@ void CasPaxos::on_prepare(PrincipalId issuer, const Prepare& prepare, Effects& e
     return;
   }
   const bool decided = reg.accepted && reg.accepted->ballot == reg.committed;
-  effects.push_back(answer(issuer, Promise{at.first, prepare.ballot, reg.accepted, decided}));
+  Send promised = answer(issuer, Promise{at.first, prepare.ballot, reg.accepted, decided});
+  if (reg.origin == Origin::Copy) promised.type = type_promise_of_copy;
+  effects.push_back(std::move(promised));
 }
 
 void CasPaxos::on_accept(PrincipalId issuer, const Accept& accept, Effects& effects) {
-  const bool next_is_theirs = accept.next == 0 || owns(issuer, accept.next);
+  const bool next_is_theirs =
+      accept.next == 0 || (owns(issuer, accept.next) && era_of(accept.next) == view_.era);
   if (!owns(issuer, accept.ballot) || !next_is_theirs) {
     return effects.push_back(impossible(issuer, accept));
   }
   Entry& at = entry(accept.partition);
+  if (refuse_below_floor(issuer, at, accept.ballot, effects)) return;
   const Register& reg = at.second;
   // Before the vote, which replaces what is said to be committed.
   if (reg.accepted && reg.accepted->ballot == accept.committed) {
@@ -64,7 +139,8 @@ void CasPaxos::on_accept(PrincipalId issuer, const Accept& accept, Effects& effe
       effects.push_back(Note{&notes::learned, {issuer.value, accept.committed, tree_of(at.first)}});
     }
   }
-  const bool voted = reg.accepted && reg.accepted->ballot == accept.ballot;
+  const bool voted =
+      reg.origin == Origin::Voted && reg.accepted && reg.accepted->ballot == accept.ballot;
   if (voted && accept.value != reg.accepted->value) {
     return effects.push_back(impossible(issuer, accept));
   }
@@ -83,6 +159,7 @@ void CasPaxos::on_accept(PrincipalId issuer, const Accept& accept, Effects& effe
 void CasPaxos::on_confirm(PrincipalId issuer, const Confirm& confirm, Effects& effects) {
   if (!owns(issuer, confirm.ballot)) return effects.push_back(impossible(issuer, confirm));
   Entry& at = entry(confirm.partition);
+  if (refuse_below_floor(issuer, at, confirm.ballot, effects)) return;
   if (confirm.ballot < at.second.promised) return refuse(issuer, at, confirm.ballot, effects);
   if (confirm.ballot > at.second.promised) {
     yield_to(at, confirm.ballot, effects);
@@ -118,7 +195,7 @@ void CasPaxos::promise(Entry& at, Ballot ballot, PrincipalId candidate, Effects&
   Register& reg = at.second;
   PARLEY_ASSERT(ballot > reg.promised || mutated(Mutation::AcceptsBelowPromise) ||
                 mutated(Mutation::VotesForOlderBallot));
-  reg.promised = std::max(reg.promised, ballot);
+  raise_promise(reg, ballot);
   reg.holders.clear();
   reg.announced = false;
   const Position last = position_of(reg.accepted);
@@ -131,11 +208,7 @@ void CasPaxos::vote(Entry& at, const Vote& vote, Ballot next, PrincipalId candid
                     Effects& effects) {
   Register& reg = at.second;
   PARLEY_ASSERT(vote.ballot >= reg.promised || mutated(Mutation::AcceptsBelowPromise));
-  registers_bytes_ -= reg.accepted ? reg.accepted->value.size() : 0;
-  registers_bytes_ += vote.value.size();
-  reg.promised = std::max(reg.promised, vote.ballot);
-  reg.accepted = vote;
-  reg.holders.clear();
+  set_vote(at, vote, Origin::Voted);
   effects.push_back(Note{&notes::accept, {vote.ballot, 1, tree_of(at.first)}});
   if (next > reg.promised) promise(at, next, candidate, effects);
 }
@@ -155,6 +228,10 @@ bool CasPaxos::learn(Entry& at, const Vote& vote, Effects& effects) {
   auto& [partition, reg] = at;
   if (vote.ballot <= reg.committed) return false;
   reg.committed = vote.ballot;
+  if (partition == view_partition) {
+    if (!chosen_view_) chosen_view_ = later_view_in(vote);
+    return true;
+  }
   const std::optional<Value> value = decode<Value>(vote.value);
   PARLEY_ASSERT(value.has_value() && "every value was decoded when it came");
   const std::uint64_t first = value->count - value->tail.size() + 1;

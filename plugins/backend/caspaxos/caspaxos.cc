@@ -17,6 +17,16 @@ Note dropped(const Deliver& deliver) {
   return {&notes::malformed, {deliver.issuer.value, deliver.type.value}};
 }
 
+/// The era of a proposer's request; nullopt for any other statement.
+std::optional<Era> era_asked_in(const Deliver& deliver) {
+  const StatementType type = deliver.type;
+  if (type != Prepare::type && type != Accept::type && type != Confirm::type) return std::nullopt;
+  Reader in{deliver.record};
+  in.text();
+  const Ballot ballot = as_ballot.read(in);
+  return in.ok() ? std::optional{era_of(ballot)} : std::nullopt;
+}
+
 }  // namespace
 
 std::uint64_t tree_of(std::string_view partition) {
@@ -31,10 +41,38 @@ void reply(RequestId request, const Outcome& outcome, Effects& effects) {
   effects.push_back(Reply{request, SharedBytes{encode_outcome(outcome)}});
 }
 
+SharedBytes state_in(ByteView value) {
+  Reader in{value};
+  in.varint();
+  return SharedBytes{in.bytes()};
+}
+
 void CasPaxos::step(const Input& input, Effects& effects) {
+  const auto* const deliver = std::get_if<Deliver>(&input);
+  const auto* const fired = std::get_if<TimerFired>(&input);
+  const bool is_batch = deliver != nullptr && deliver->type == type_batch;
+  dispatch(input, unrouted_);
+  // Chores and a new view act only here, where no handler holds a register or a role.
+  for (std::size_t next = 0; next < unrouted_.size() || chosen_view_; ++next) {
+    if (chosen_view_) adopt_view(*std::exchange(chosen_view_, std::nullopt), unrouted_);
+    Effect effect = std::move(unrouted_[next]);
+    const auto* const answer = std::get_if<Reply>(&effect);
+    if (answer != nullptr && answer->request.value >= chore_request_bits) {
+      on_chore_reply(*answer, unrouted_);
+    } else {
+      const bool joins = is_batch || (upkeep_.is_upgraded && proposers_.size() > 1);
+      batcher_.route(std::move(effect), joins, effects);
+    }
+  }
+  unrouted_.clear();
+  if (is_batch || (fired != nullptr && fired->timer == Batcher::timer)) batcher_.flush(effects);
+  compact_if_due(effects);
+}
+
+void CasPaxos::dispatch(const Input& input, Effects& effects) {
   std::visit(
       overloaded{
-          [&](const Start& start) { on_start(start); },
+          [&](const Start& start) { on_start(start, effects); },
           [&](const Deliver& deliver) { on_deliver(deliver, effects); },
           [&](const Submit& submit) { on_submit(submit, effects); },
           [](const Answered&) { PARLEY_ASSERT(false && "this machine asks no instance"); },
@@ -45,19 +83,28 @@ void CasPaxos::step(const Input& input, Effects& effects) {
           },
       },
       input);
-  compact_if_due(effects);
 }
 
-void CasPaxos::on_start(const Start& start) {
+void CasPaxos::on_start(const Start& start, Effects& effects) {
   self_ = start.self;
-  membership_ = start.membership;
-  const auto& order = membership_->order;
-  const auto place = std::find(order.begin(), order.end(), self_);
-  if (place != order.end()) rank_ = static_cast<std::uint64_t>(place - order.begin());
-  recover(start.recovered);
+  set_view({.membership = start.membership}, effects);
+  const bool is_readable = recover(start.recovered);
+  PARLEY_ASSERT(is_readable && "our own log does not decode");
+  if (view_.membership->epoch > start.membership->epoch) announce_view(effects);
 }
 
 void CasPaxos::on_submit(const Submit& submit, Effects& effects) {
+  if (submit.port == port_upkeep) return on_upkeep(submit, effects);
+  if (submit.port == port_read_partitions) return on_read_partitions(submit, effects);
+  if (submit.port == port_reconfigure) return on_reconfigure(submit, effects);
+  if (submit.port == port_recovery) return on_recovery_request(submit, effects);
+  if (submit.port == port_recovery_peers) {
+    Reader in{submit.value};
+    if (recovery_) recovery_->hinted |= as_principals.read(in);
+    return;
+  }
+  // Registers keep no history that could rule out a fork, so the suspicion is never withdrawn.
+  if (submit.port == port_suspect_fork || submit.port == port_partly_confirmed) return;
   if (submit.port == port_pull) return on_pull(submit, effects);
   if (submit.port == port_compaction) return effects.push_back(Reply{submit.request, {}});
   if (submit.port == port_checkpoint) return on_checkpoint(submit.request, effects);
@@ -73,15 +120,27 @@ void CasPaxos::on_pull(const Submit& submit, Effects& effects) {
     effects.push_back(note);
     reply(submit.request, {.kind = kind}, effects);
   };
-  if (!rank_) {
+  if (!rank_ && view_.era > 0) {
+    const PrincipalId member = view_.membership->order[submit.request.value % members()];
+    gossip(view_.membership->members, effects);
+    return reply(submit.request, {.kind = OutcomeKind::Preempted, .owner = member}, effects);
+  }
+  if (!votes()) {
     return refuse_call({&notes::not_an_acceptor, {submit.port.value}}, OutcomeKind::NoQuorum);
   }
-  if (!call || call->partition.size() > partition_size_max) {
+  if (!call || call->partition.size() > partition_size_max ||
+      text_of(call->partition) == view_partition) {
     return refuse_call({&notes::stale_call, {submit.port.value}}, OutcomeKind::Preempted);
   }
-  const Partition partition{text_of(call->partition)};
+  // With such a pull, the node asks whether it may speak for the members.
+  if (rules_ != nullptr && call->partition.empty() && !call->moves_owner) {
+    return begin_page({Sweep::Purpose::ConfirmView, submit.request, {.is_probe = true}}, effects);
+  }
+  enqueue(Partition{text_of(call->partition)}, {submit.request, call->with_state}, effects);
+}
+
+void CasPaxos::enqueue(const Partition& partition, Caller caller, Effects& effects) {
   Entry& at = entry(partition);
-  const Caller caller{submit.request, call->with_state};
   Proposer* proposer = proposer_at(partition);
   if (proposer == nullptr) {
     Proposer& fresh = add_proposer(partition);
@@ -89,7 +148,8 @@ void CasPaxos::on_pull(const Submit& submit, Effects& effects) {
     return;
   }
   if (proposer->waiting.size() >= waiting_max) {
-    return refuse_call({&notes::busy, {tree_of(partition)}}, OutcomeKind::Preempted);
+    effects.push_back(Note{&notes::busy, {tree_of(partition)}});
+    return reply(caller.request, {.kind = OutcomeKind::Preempted}, effects);
   }
   effects.push_back(Note{&notes::waiting, {proposer->waiting.size() + 1, tree_of(partition)}});
   proposer->waiting.push_back(caller);
@@ -132,30 +192,80 @@ bool CasPaxos::on_push(const Submit& submit, Effects& effects) {
   return true;
 }
 
+template <class Message>
+void CasPaxos::handle(const Deliver& deliver,
+                      void (CasPaxos::*handler)(PrincipalId, Message, Effects&), Effects& effects) {
+  auto message = decode<std::remove_cvref_t<Message>>(deliver.record);
+  if (!message) return effects.push_back(dropped(deliver));
+  (this->*handler)(deliver.issuer, std::move(*message), effects);
+}
+
 void CasPaxos::on_deliver(const Deliver& deliver, Effects& effects) {
-  if (!membership_->members.contains(deliver.issuer) || deliver.issuer == self_) {
-    effects.push_back(Note{&notes::not_a_member, {deliver.issuer.value}});
-    return;
+  if (deliver.issuer == self_) return effects.push_back(Note{&notes::not_a_member, {self_.value}});
+  if (deliver.type == type_batch) return on_batch(deliver, effects);
+  if (deliver.type == Gossip::type) return handle(deliver, &CasPaxos::on_gossip, effects);
+  if (deliver.type == List::type) return handle(deliver, &CasPaxos::on_list, effects);
+  if (deliver.type == Listing::type) return handle(deliver, &CasPaxos::on_listing, effects);
+  if (deliver.type == Retire::type) return handle(deliver, &CasPaxos::on_retire, effects);
+  if (deliver.type == Retired::type) return handle(deliver, &CasPaxos::on_retired, effects);
+  if (deliver.type == Remove::type) return handle(deliver, &CasPaxos::on_remove, effects);
+  on_register_statement(deliver, effects);
+}
+
+void CasPaxos::on_batch(const Deliver& deliver, Effects& effects) {
+  for (Reader in{deliver.record}; in.remaining() > 0;) {
+    const std::uint64_t type = in.varint();
+    const ByteView record = in.bytes();
+    if (!in.ok() || type >= type_batch.value) return effects.push_back(dropped(deliver));
+    const Deliver statement{deliver.issuer, StatementType{static_cast<std::uint16_t>(type)},
+                            record};
+    // One exchange of views is enough for the whole batch.
+    if (!shares_era(deliver.issuer, era_asked_in(statement).value_or(view_.era), effects)) return;
+    on_register_statement(statement, effects);
   }
-  const auto handle =
-      [&]<class Message>(void (CasPaxos::*handler)(PrincipalId, Message, Effects&)) {
-        auto message = decode<std::remove_cvref_t<Message>>(deliver.record);
-        if (!message) return effects.push_back(dropped(deliver));
-        (this->*handler)(deliver.issuer, std::move(*message), effects);
-      };
-  if (!rank_) {
-    if (deliver.type == Learn::type) return handle(&CasPaxos::on_learn);
-    return effects.push_back(dropped(deliver));
+}
+
+void CasPaxos::on_register_statement(const Deliver& deliver, Effects& effects) {
+  if (!shares_era(deliver.issuer, era_asked_in(deliver).value_or(view_.era), effects)) return;
+  if (!view_.membership->members.contains(deliver.issuer)) {
+    return effects.push_back(Note{&notes::not_a_member, {deliver.issuer.value}});
   }
-  if (deliver.type == Prepare::type) return handle(&CasPaxos::on_prepare);
-  if (deliver.type == Promise::type) return handle(&CasPaxos::on_promise);
-  if (deliver.type == Accept::type) return handle(&CasPaxos::on_accept);
-  if (deliver.type == Accepted::type) return handle(&CasPaxos::on_accepted);
-  if (deliver.type == Refused::type) return handle(&CasPaxos::on_refused);
-  if (deliver.type == Committed::type) return handle(&CasPaxos::on_committed);
-  if (deliver.type == Confirm::type) return handle(&CasPaxos::on_confirm);
-  if (deliver.type == Confirmed::type) return handle(&CasPaxos::on_confirmed);
+  if (recovery_) {
+    return effects.push_back(Note{&notes::abstained, {deliver.issuer.value, deliver.type.value}});
+  }
+  if (rank_.has_value() == (deliver.type == Learn::type)) {
+    // After a membership change, the statement may be meant for this node's former role.
+    const NoteDeclaration* const why = view_.era > 0 ? &notes::late : &notes::malformed;
+    return effects.push_back(Note{why, {deliver.issuer.value, deliver.type.value}});
+  }
+  if (deliver.type == Learn::type) return handle(deliver, &CasPaxos::on_learn, effects);
+  if (deliver.type == Prepare::type) return handle(deliver, &CasPaxos::on_prepare, effects);
+  if (deliver.type == Promise::type) return handle(deliver, &CasPaxos::on_promise, effects);
+  if (deliver.type == Accept::type) return handle(deliver, &CasPaxos::on_accept, effects);
+  if (deliver.type == Accepted::type) return handle(deliver, &CasPaxos::on_accepted, effects);
+  if (deliver.type == Refused::type) return handle(deliver, &CasPaxos::on_refused, effects);
+  if (deliver.type == Committed::type) return handle(deliver, &CasPaxos::on_committed, effects);
+  if (deliver.type == Confirm::type) return handle(deliver, &CasPaxos::on_confirm, effects);
+  if (deliver.type == Confirmed::type) return handle(deliver, &CasPaxos::on_confirmed, effects);
+  if (deliver.type == type_promise_of_copy)
+    return handle(deliver, &CasPaxos::on_promise_of_copy, effects);
   effects.push_back(dropped(deliver));
+}
+
+std::optional<SharedBytes> CasPaxos::local_state(std::string_view partition) const {
+  const auto at = registers_.find(partition);
+  if (at == registers_.end() || !at->second.accepted) return std::nullopt;
+  return state_in(at->second.accepted->value);
+}
+
+std::optional<std::uint64_t> CasPaxos::charge_for(std::size_t name_size,
+                                                  std::size_t state_size) const {
+  constexpr std::size_t wrapping_size_max = 128;
+  if (name_size > partition_size_max || state_size + wrapping_size_max > state_size_max)
+    return std::nullopt;
+  // The value also holds its last method.
+  return register_charge + name_size + wrapping_size_max + state_size +
+         std::min(state_size, method_size_max);
 }
 
 CasPaxos::Proposer* CasPaxos::proposer_at(std::string_view partition) {
@@ -164,7 +274,7 @@ CasPaxos::Proposer* CasPaxos::proposer_at(std::string_view partition) {
 }
 
 PrincipalSet CasPaxos::peers() const {
-  PrincipalSet others = membership_->members;
+  PrincipalSet others = view_.membership->members;
   others.erase(self_);
   return others;
 }

@@ -3,7 +3,6 @@
 // What is kept, and what an earlier life kept.
 #include <algorithm>
 
-#include "core/base/assert.h"
 #include "core/base/overloaded.h"
 #include "plugins/backend/caspaxos/caspaxos.h"
 #include "plugins/backend/caspaxos/notes.h"
@@ -53,12 +52,14 @@ void CasPaxos::persist_vote(const Entry& at, Effects& effects) {
 }
 
 void CasPaxos::compact_if_due(Effects& effects) {
+  if (recovery_) return;  // What the store still holds may be needed for a salvage.
   // As much is written to the log as a snapshot takes before the next is made, so
   // that half of what is written at least is the log itself, however large the data.
   if (log_bytes_ > std::max(options_.snapshot_after, registers_bytes_)) compact(effects);
 }
 
 void CasPaxos::on_checkpoint(RequestId request, Effects& effects) {
+  if (recovery_) return effects.push_back(CheckpointResult{}.reply_to(request));
   // A snapshot must stand for more records than the previous one.
   persist(BranchRecord{branch_limit_}, effects);
   compact(effects);
@@ -68,8 +69,13 @@ void CasPaxos::on_checkpoint(RequestId request, Effects& effects) {
 void CasPaxos::compact(Effects& effects) {
   Chunks chunks;
   chunks.add(BranchRecord{branch_limit_});
+  if (view_.era > 0) chunks.add(view_);
+  if (floors_ != Floors{}) chunks.add(floors_);
   for (const auto& [partition, reg] : registers_) {
-    if (reg.accepted && !mutated(Mutation::SnapshotWithoutVote)) {
+    if (reg.origin != Origin::Voted) {
+      chunks.add(CopyRecord{{partition, reg.promised, *reg.accepted},
+                            reg.origin == Origin::CommittedCopy});
+    } else if (reg.accepted && !mutated(Mutation::SnapshotWithoutVote)) {
       chunks.add(VoteRecord{partition, reg.promised, *reg.accepted});
     } else if (reg.promised > 0) {
       chunks.add(PromiseRecord{partition, reg.promised});
@@ -84,37 +90,60 @@ void CasPaxos::compact(Effects& effects) {
   log_bytes_ = 0;
 }
 
-void CasPaxos::recover(const Recovered& recovered) {
+/// Returns false if the log is malformed.
+bool CasPaxos::recover(const Recovered& recovered) {
   last_index_ = recovered.snapshot_index;
   for (const Bytes& chunk : recovered.snapshot_chunks) {
     std::optional<std::vector<Record>> records = decode_chunk(chunk);
-    PARLEY_ASSERT(records.has_value() && "our own snapshot does not decode");
+    if (!records) return false;
     for (Record& record : *records) apply(std::move(record));
   }
   for (const Recovered::Record& kept : recovered.records) {
     std::optional<Record> record = decode_record(kept.bytes);
-    PARLEY_ASSERT(record.has_value() && "our own log does not decode");
+    if (!record) return false;
     apply(std::move(*record));
     last_index_ = kept.index;
     log_bytes_ += kept.bytes.size();
   }
   next_branch_ = mutated(Mutation::ForgetsBranches) ? 1 : branch_limit_;
+  return true;
+}
+
+std::optional<PartitionStates> CasPaxos::stored_states(const Recovered& log) const {
+  CasPaxos stored{initial_, options_};
+  stored.self_ = PrincipalId{UINT32_MAX};  // No view adds this node, which would erase registers.
+  if (!stored.recover(log)) return std::nullopt;
+  PartitionStates states;
+  for (const auto& [partition, reg] : stored.registers_) {
+    if (reg.accepted && partition != view_partition)
+      states.emplace_hint(states.end(), partition, state_in(reg.accepted->value));
+  }
+  return states;
 }
 
 void CasPaxos::apply(Record record) {
+  Effects replayed;
+  const auto apply_vote = [&](VoteRecord& kept, Origin origin) {
+    Entry& at = entry(std::move(kept.partition));
+    raise_promise(at.second, kept.promised);
+    if (origin == Origin::CommittedCopy) at.second.committed = kept.vote.ballot;
+    set_vote(at, std::move(kept.vote), origin);
+  };
   std::visit(overloaded{
                  [&](PromiseRecord& kept) {
-                   Register& reg = entry(std::move(kept.partition)).second;
-                   reg.promised = std::max(reg.promised, kept.promised);
+                   raise_promise(entry(std::move(kept.partition)).second, kept.promised);
                  },
-                 [&](VoteRecord& kept) {
-                   Register& reg = entry(std::move(kept.partition)).second;
-                   reg.promised = std::max(reg.promised, kept.promised);
-                   registers_bytes_ -= reg.accepted ? reg.accepted->value.size() : 0;
-                   reg.accepted = std::move(kept.vote);
-                   registers_bytes_ += reg.accepted->value.size();
+                 [&](VoteRecord& kept) { apply_vote(kept, Origin::Voted); },
+                 [&](CopyRecord& kept) {
+                   apply_vote(kept.copy, kept.is_committed ? Origin::CommittedCopy : Origin::Copy);
                  },
                  [&](BranchRecord& kept) { branch_limit_ = std::max(branch_limit_, kept.limit); },
+                 [&](RemovalRecord& kept) { erase_tombstones(kept.tombstones, replayed); },
+                 [&](Floors& kept) {
+                   floors_ = std::move(kept);
+                   highest_ = std::max({highest_, floors_.all, floors_.absent});
+                 },
+                 [&](View& kept) { set_view(kept, replayed); },
              },
              record);
 }

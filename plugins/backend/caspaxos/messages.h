@@ -117,6 +117,10 @@ struct Promise {
   }
 };
 
+/// A Promise whose vote the issuer copied during a recovery. The issuer may never have cast that
+/// vote, so it is no evidence of a commit.
+inline constexpr StatementType type_promise_of_copy{10};
+
 /// Phase 2: "accept `value` in `ballot`, and promise me `next`".
 struct Accept {
   static constexpr StatementType type{3};

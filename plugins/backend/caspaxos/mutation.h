@@ -27,6 +27,14 @@ enum class Mutation {
   ReadsUnconfirmed,      ///< A push that changes nothing asks nobody.
   TrustsMinority,        ///< A value that one member accepted is taken for committed.
   SharesBranch,          ///< invoke and push go to whatever branch is open.
+  CatchUpTrustsAnyVote,  ///< A sweep takes the latest vote that it finds for committed.
+  RecoveryWithoutVotes,  ///< A member that lost data copies no votes.
+  RecoveryWithoutFloor,  ///< It accepts and reuses the ballots from before its loss.
+  ChangeWithoutRewrite,  ///< The members change again before the registers are rewritten.
+  RemovesAtMajority,     ///< A tombstone is removed once a majority holds it.
+  RemovesPromise,        ///< The promise of a removed register is forgotten.
+  RemovesSessions,       ///< The calls that a removed register has applied are forgotten.
+  BatchIsSentOnce,       ///< A batch is not repeated once any of its statements has succeeded.
 };
 
 }  // namespace parley::caspaxos

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "core/api/note.h"
+#include "core/api/recovery.h"
 #include "core/api/refinement.h"
 
 namespace parley::caspaxos::notes {
@@ -71,11 +72,39 @@ inline constexpr NoteDeclaration malformed{
 inline constexpr NoteDeclaration not_a_member{"caspaxos_not_a_member",
                                               "A statement from a non-member was ignored.", "from"};
 inline constexpr NoteDeclaration membership_fixed{
-    "caspaxos_membership_fixed", "A membership change was ignored: the members are fixed.",
-    "epoch"};
+    "caspaxos_membership_fixed",
+    "A membership from outside was ignored: the members agree on their own.", "epoch"};
 inline constexpr NoteDeclaration compacted{"caspaxos_compacted",
                                            "The log was replaced by a snapshot of all registers.",
                                            "index registers bytes"};
+inline constexpr NoteDeclaration batched{
+    "caspaxos_batched", "The requests for several registers were sent as one statement.",
+    "statements"};
+inline constexpr NoteDeclaration caught_up{
+    "caspaxos_caught_up", "This member copied a committed value that it had missed.",
+    "ballot partition"};
+inline constexpr NoteDeclaration rewritten{
+    "caspaxos_rewritten", "Every register is committed by the members of this era.", "era"};
+inline constexpr NoteDeclaration change_refused{
+    "caspaxos_change_refused",
+    "A membership change was refused: it is outdated, or concerns several members.", "epoch"};
+inline constexpr NoteDeclaration other_era{"caspaxos_other_era",
+                                           "A statement of another era was dropped.", "from era"};
+inline constexpr NoteDeclaration recovery_begun{
+    "caspaxos_recovery_begun", "This node abstains until it has restored its votes.",
+    "last_append_only"};
+inline constexpr NoteDeclaration recovery_finished{
+    "caspaxos_recovery_finished", "This node has restored its votes from the other members.",
+    "registers"};
+inline constexpr NoteDeclaration quorum_lost{
+    "caspaxos_quorum_lost",
+    "This node cannot recover, because too few members have kept their data.", "intact"};
+inline constexpr NoteDeclaration abstained{"caspaxos_abstained",
+                                           "A recovering node ignored a statement.", "from type"};
+inline constexpr NoteDeclaration promise_dropped{
+    "caspaxos_promise_dropped", "An idle register without a value was removed.", "partition"};
+inline constexpr NoteDeclaration expired{
+    "caspaxos_expired", "This member began to drop the expired data of a register.", "partition"};
 
 inline constexpr const NoteDeclaration* all[] = {
     &promise,
@@ -105,6 +134,21 @@ inline constexpr const NoteDeclaration* all[] = {
     &not_a_member,
     &membership_fixed,
     &compacted,
+    &batched,
+    &caught_up,
+    &rewritten,
+    &change_refused,
+    &other_era,
+    &recovery_begun,
+    &recovery_finished,
+    &quorum_lost,
+    &abstained,
+    &promise_dropped,
+    &expired,
+    &ado_notes::install,
+    &ado_notes::restored,
+    &ado_notes::removed,
+    &ado_notes::era,
 };
 
 }  // namespace parley::caspaxos::notes

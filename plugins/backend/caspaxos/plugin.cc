@@ -41,7 +41,8 @@ constexpr PluginDescription description = with_notes(
          .maturity = PARLEY_MATURITY_BETA,
          .fault_model = PARLEY_FAULT_MODEL_CRASH,
          .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG |
-                       PARLEY_GUARANTEE_PARTITIONS | guarantee_publishes,
+                       PARLEY_GUARANTEE_PARTITIONS | PARLEY_GUARANTEE_RECONFIGURES |
+                       PARLEY_GUARANTEE_RECOVERS | guarantee_publishes,
          .summary =
              "CASPaxos: one independently replicated register per partition, without a log."},
         fields),

@@ -26,7 +26,7 @@ Ballot ballot_of(const std::optional<Vote>& vote) {
 /// taken. Precondition: it is free.
 bool CasPaxos::begin(Entry& at, Proposer& proposer, Caller caller, Effects& effects) {
   auto& [partition, reg] = at;
-  if (!reg.holders.empty()) {
+  if (!reg.holders.empty() && reg.promised > floors_.all) {
     const Branch branch = new_branch(effects);
     if (!reg.announced) {
       const Position base = position_of(reg.accepted);
@@ -40,8 +40,9 @@ bool CasPaxos::begin(Entry& at, Proposer& proposer, Caller caller, Effects& effe
          effects);
     return true;
   }
-  const Ballot ballot = next_ballot(std::max(reg.promised, reg.seen), *rank_, members());
-  if (ballot > ballot_max) {
+  const Ballot floor = std::max({reg.promised, reg.seen, floors_.all, floors_.absent, recent_});
+  const Ballot ballot = next_ballot(floor, *rank_, members());
+  if (era_of(ballot) != view_.era) {
     effects.push_back(Note{&notes::ballots_exhausted, {ballot, tree_of(partition)}});
     reply(caller.request, {.kind = OutcomeKind::Preempted}, effects);
     return false;
@@ -51,8 +52,8 @@ bool CasPaxos::begin(Entry& at, Proposer& proposer, Caller caller, Effects& effe
   promise(at, ballot, self_, effects);
   if (!mutated(Mutation::ForgetsOwnBallot)) persist(PromiseRecord{partition, ballot}, effects);
   const Branch branch = new_branch(effects);
-  proposer.role =
-      Preparing{ballot, branch, caller, {{self_, {ballot_of(reg.accepted), true}}}, reg.accepted};
+  const Heard own{ballot_of(reg.accepted), true, reg.origin == Origin::Copy};
+  proposer.role = Preparing{ballot, branch, caller, {{self_, own}}, reg.accepted};
   effects.push_back(Publish{.id = publication_of(branch),
                             .verifiers = peers(),
                             .auditors = {},
@@ -65,13 +66,21 @@ bool CasPaxos::begin(Entry& at, Proposer& proposer, Caller caller, Effects& effe
 }
 
 void CasPaxos::on_promise(PrincipalId issuer, Promise promise, Effects& effects) {
+  count_promise(issuer, std::move(promise), false, effects);
+}
+
+void CasPaxos::on_promise_of_copy(PrincipalId issuer, Promise promise, Effects& effects) {
+  count_promise(issuer, std::move(promise), true, effects);
+}
+
+void CasPaxos::count_promise(PrincipalId issuer, Promise promise, bool is_copy, Effects& effects) {
   Proposer* proposer = proposer_at(promise.partition);
   const Ballot accepted = ballot_of(promise.accepted);
   if (proposer != nullptr) {
     Entry& at = entry(promise.partition);
     if (auto* role = std::get_if<Preparing>(&proposer->role);
         role != nullptr && role->ballot == promise.ballot) {
-      role->voters.insert_or_assign(issuer, Heard{accepted, promise.decided});
+      role->voters.insert_or_assign(issuer, Heard{accepted, promise.decided, is_copy});
       const bool later = accepted > ballot_of(role->base);
       const bool earlier = accepted > 0 && (!role->base || !later);
       if (mutated(Mutation::AdoptsMinimum) ? earlier : later) {
@@ -101,7 +110,8 @@ void CasPaxos::elect_if_quorum(Entry& at, Proposer& proposer, Effects& effects) 
   std::size_t agreeing = 0;
   for (const auto& [voter, heard] : role.voters) {
     voters.insert(voter);
-    if (heard.accepted == base.time) ++agreeing;
+    // A majority of these members need not be one of an earlier era.
+    if (heard.accepted == base.time && !heard.is_copy && era_of(base.time) == view_.era) ++agreeing;
   }
   effects.push_back(Note{&notes::elected,
                          {role.ballot, base.time, base.version, tree_of(partition)},
@@ -145,6 +155,7 @@ void CasPaxos::open(const Entry& at, Proposer& proposer, Open role, Caller calle
   }
   branches_.emplace(role.branch, at.first);
   proposer.role = std::move(role);
+  proposer.opened_ms = upkeep_.steady_ms;
   // Whoever waits does so for a caller that may never come back.
   proposer.waiting.empty() ? stop_timer(proposer, effects) : start_timer(proposer, effects);
   reply(caller.request, outcome, effects);
@@ -190,12 +201,30 @@ void CasPaxos::yield_to(Entry& at, Ballot later, Effects& effects) {
   end_role(at, *proposer, effects);
 }
 
+/// Ends every round of this member, and refuses the pulls that wait.
+void CasPaxos::abort_proposers(Effects& effects) {
+  while (!proposers_.empty()) {
+    Entry& at = entry(proposers_.begin()->first);
+    Proposer& proposer = proposers_.begin()->second;
+    if (const auto* role = std::get_if<Accepting>(&proposer.role)) {
+      effects.push_back(Progress{publication_of(role->branch)});
+      const OutcomeKind kind = role->proposal ? OutcomeKind::Unknown : OutcomeKind::Stale;
+      if (role->request) reply(*role->request, {.kind = kind}, effects);
+      refuse_waiting(proposer, OutcomeKind::Preempted, effects);
+      end_role(at, proposer, effects);
+    } else {
+      yield_to(at, highest_, effects);
+    }
+  }
+}
+
 void CasPaxos::refuse_waiting(Proposer& proposer, OutcomeKind kind, Effects& effects) {
   for (const Caller& caller : proposer.waiting) reply(caller.request, {.kind = kind}, effects);
   proposer.waiting.clear();
 }
 
 void CasPaxos::on_timer(TimerId timer, Effects& effects) {
+  if (timer == timer_tasks) return on_tasks_timer(effects);
   const auto found = timers_.find(timer);
   if (found == timers_.end()) return;
   Entry& at = entry(found->second);
@@ -237,7 +266,8 @@ void CasPaxos::stop_timer(Proposer& proposer, Effects& effects) {
 
 /// Effect: a proposer with no role and the lowest timer that no other has.
 CasPaxos::Proposer& CasPaxos::add_proposer(const Partition& partition) {
-  std::uint32_t timer = 1;
+  const bool has_gap = !timers_.empty() && timers_.rbegin()->first.value != timers_.size();
+  std::uint32_t timer = has_gap ? 1 : static_cast<std::uint32_t>(timers_.size()) + 1;
   for (const auto& [taken, of] : timers_) {
     if (taken.value != timer) break;
     ++timer;

@@ -19,8 +19,8 @@ Bytes snapshot_of(const Object& object) {
 /// The register's value with one method more. nullopt: too many methods depend on
 /// each other, or too large ones.
 std::optional<SharedBytes> extended(const std::optional<Value>& base, bool committed,
-                                    ByteView method, ByteView state) {
-  Value value{(base ? base->count : 0) + 1, SharedBytes{state}, {}};
+                                    ByteView method, ByteView state, std::uint64_t first_position) {
+  Value value{base ? base->count + 1 : first_position, SharedBytes{state}, {}};
   if (base && !committed) value.tail = base->tail;
   value.tail.push_back(SharedBytes{method});
   if (value.tail.size() > tail_count_max) return std::nullopt;
@@ -31,31 +31,55 @@ std::optional<SharedBytes> extended(const std::optional<Value>& base, bool commi
 
 }  // namespace
 
+/// nullopt: the object rejects the base.
+std::optional<CasPaxos::Applied> CasPaxos::apply_method(const Partition& partition,
+                                                        const std::optional<Value>& base,
+                                                        ByteView method) {
+  const std::unique_ptr<Object> state = initial_.clone();
+  if (base && !state->restore(base->state)) return std::nullopt;
+  if (rules_ != nullptr) {
+    std::optional<Bytes> refusal = rules_->admit(*state, partition, !base, floors_.residue, method);
+    if (refusal && !mutated(Mutation::RemovesSessions)) return Applied{*std::move(refusal)};
+  }
+  if (initial_.reads_only(method)) return Applied{state->apply(method)};
+  // Only the rules keep a script within its partition.
+  Prepared prepared = rules_ != nullptr && state->needs_preparing(method)
+                          ? state->preparing()->prepare(method, method_size_max, preparations_)
+                          : Prepared{.result = state->apply(method)};
+  Applied applied{std::move(prepared.result), snapshot_of(*state), std::move(prepared.method)};
+  if (base ? equal(*applied.state, base->state) : applied.state == snapshot_of(initial_))
+    applied.state.reset();
+  return applied;
+}
+
 void CasPaxos::invoke(Entry& at, Proposer& proposer, RequestId request, ByteView method,
                       Effects& effects) {
   auto& [partition, reg] = at;
   const Open role = std::get<Open>(proposer.role);
-  const auto refuse_it = [&](const Note& note) {
+  const auto refuse_it = [&](const Note& note, std::string_view why = {}) {
     effects.push_back(note);
-    reply(request, {.kind = OutcomeKind::Stale}, effects);
+    reply(request, {.kind = OutcomeKind::Stale, .value = to_bytes(why)}, effects);
   };
   if (method.size() > method_size_max) return refuse_it({&notes::too_large, {method.size()}});
   const std::optional<Value> base = role.base ? decode<Value>(role.base->value) : std::nullopt;
-  const std::unique_ptr<Object> state = initial_.clone();
-  if (base && !state->restore(base->state)) {
-    return refuse_it({&notes::unreadable, {role.base->ballot, tree_of(partition)}});
+  const std::optional<Applied> applied = apply_method(partition, base, method);
+  if (!applied) return refuse_it({&notes::unreadable, {role.base->ballot, tree_of(partition)}});
+  const auto& [result, after, replacement] = *applied;
+  if (after && after->size() > state_size_max) {
+    refuse_it({&notes::too_large, {after->size()}},
+              "the key would exceed the 4 MiB that one register holds. Nothing was applied");
+    return end_role(at, proposer, effects);
   }
-  const Bytes result = state->apply(method);
-  const Bytes before = base ? to_bytes(base->state.view()) : snapshot_of(initial_);
-  const Bytes after = initial_.reads_only(method) ? before : snapshot_of(*state);
-  if (after.size() > state_size_max) return refuse_it({&notes::too_large, {after.size()}});
+  if (replacement) method = *replacement;
 
   // What is not known to be committed may not be answered from; it is proposed again
   // as it is. So it is where this member has not accepted it, to have it next time.
   const Ballot committed = role.committed && role.base ? role.base->ballot : 0;
   Invoked invoked{role.ballot, role.branch, role.with_state, {}, committed, SharedBytes{result}};
-  bool extends = after != before;
-  if (extends) invoked.proposal = extended(base, role.committed, method, after);
+  const bool extends = after.has_value();
+  // No position exceeds its ballot, so this one follows all positions of a removed register.
+  const std::uint64_t first = floors_.removed > 0 || view_.era > 0 ? role.ballot : 1;
+  if (extends) invoked.proposal = extended(base, role.committed, method, *after, first);
   const bool written_back =
       extends ? !invoked.proposal : !role.committed || role.base != reg.accepted;
   if (written_back && role.base) {
@@ -101,7 +125,7 @@ void CasPaxos::propose(Entry& at, Proposer& proposer, const Invoked& invoked,
                   .until_progress = true};
   if (role.proposal) {
     const Ballot next = role.ballot + members();
-    if (options_.one_round_trip && next <= ballot_max) role.next = next;
+    if (options_.one_round_trip && era_of(next) == view_.era) role.next = next;
     vote(at, {role.ballot, *role.proposal}, role.next, self_, effects);
     persist_vote(at, effects);
     publish.type = Accept::type;
@@ -109,7 +133,7 @@ void CasPaxos::propose(Entry& at, Proposer& proposer, const Invoked& invoked,
         Accept{partition, role.ballot, role.next, invoked.committed, *role.proposal});
   } else {
     publish.record = parley::encode(Confirm{partition, role.ballot, role.branch});
-    if (mutated(Mutation::ReadsUnconfirmed)) role.voters = membership_->members;
+    if (mutated(Mutation::ReadsUnconfirmed)) role.voters = view_.membership->members;
   }
   proposer.role = std::move(role);
   effects.push_back(std::move(publish));
@@ -177,9 +201,9 @@ void CasPaxos::tell_committed(const Entry& at, const Vote& vote, bool peers_too,
       effects.push_back(Send{peer, Committed::type, record});
     });
   }
-  if (membership_->learners.empty()) return;
+  if (view_.membership->learners.empty()) return;
   const SharedBytes record = parley::encode(Learn{at.first, vote});
-  membership_->learners.for_each([&](PrincipalId learner) {
+  view_.membership->learners.for_each([&](PrincipalId learner) {
     effects.push_back(Send{learner, Learn::type, record});
   });
 }
@@ -190,6 +214,8 @@ void CasPaxos::on_refused(PrincipalId issuer, const Refused& refused, Effects& e
     effects.push_back(Note{&notes::late, {issuer.value, Refused::type.value}});
     return;
   }
+  if (upkeep_.is_upgraded && era_of(refused.promised) == view_.era)
+    recent_ = std::max(recent_, refused.promised);
   Entry& at = entry(refused.partition);
   Register& reg = at.second;
   if (const auto* role = std::get_if<Preparing>(&proposer->role);

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/api/object.h"
-#include "plugins/backend/caspaxos/messages.h"
+#include "plugins/backend/caspaxos/upkeep_messages.h"
 
 namespace parley::caspaxos {
 
@@ -48,7 +48,40 @@ struct BranchRecord {
   static void fields(auto& record, auto&& field) { field(record.limit, as_number); }
 };
 
-using Record = std::variant<PromiseRecord, VoteRecord, BranchRecord>;
+/// The register holds a vote that was copied from another member.
+struct CopyRecord {
+  VoteRecord copy;
+  bool is_committed = false;
+
+  static void fields(auto& record, auto&& field) {
+    field(record.copy, MessageForm<VoteRecord>{});
+    field(record.is_committed, as_flag);
+  }
+};
+
+struct RemovalRecord {
+  Ballots tombstones;
+
+  static void fields(auto& record, auto&& field) { field(record.tombstones, as_ballots); }
+};
+
+/// What holds for all registers. No field ever decreases.
+struct Floors {
+  Ballot all = 0;      ///< Ballots up to this one are refused.
+  Ballot absent = 0;   ///< Likewise for registers without a promise, which may have been removed.
+  Ballot removed = 0;  ///< The latest ballot of a removed tombstone.
+  Residue residue{};
+
+  friend bool operator==(const Floors&, const Floors&) = default;
+  static void fields(auto& record, auto&& field) {
+    for (auto* ballot : {&record.all, &record.absent, &record.removed})
+      field(*ballot, as_ballot_or_none);
+    field(record.residue, as_residue);
+  }
+};
+
+using Record =
+    std::variant<PromiseRecord, VoteRecord, BranchRecord, CopyRecord, RemovalRecord, Floors, View>;
 
 using parley::encode;
 SharedBytes encode(const Record& record);

@@ -93,8 +93,12 @@ Words without_options(std::uint32_t cluster_version, Words words);
 /// Whether the words, run as a command under that cluster version, can never change a state.
 bool only_reads(Words words, std::uint32_t cluster_version = version_with_waits);
 /// The one key that the words, run as a command, are about; nullopt if they are
-/// about none, more than one, or all.
+/// about more than one, or all. Words that need no key count as being about the empty one.
 std::optional<std::string_view> only_key(Words words);
+/// Whether a single command needs no key outside the partition.
+bool stays_within(std::string_view partition, Words words);
+/// The key itself. The empty key, and those that are too long to exist, share that of a zero byte.
+std::string_view partition_of(std::string_view key);
 
 /// What a command is a part of.
 enum class Within : std::uint8_t { Nothing, Batch, Transaction };

@@ -54,6 +54,8 @@ struct State {
   // Set from outside, and not in snapshots.
   std::uint32_t cluster_version = 1;
   std::uint64_t quota = no_memory_quota;
+  SharedBytes partition{};  ///< If it is not empty, the state holds only the keys of this one.
+  bool has_unlogged_version = false;  ///< `version` stands for removed partitions.
 
   /// What counts against the quota. Expired keys count until they are removed.
   std::uint64_t memory_used() const {

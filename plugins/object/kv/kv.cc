@@ -163,9 +163,8 @@ std::optional<Bytes> KeyValues::partition(ByteView method) const {
   const auto* command = std::get_if<CommandView>(&read);
   if (command == nullptr) return std::nullopt;
   const std::optional<std::string_view> key = only_key(command->words);
-  // The empty name stands for the whole object.
-  if (!key || key->empty()) return std::nullopt;
-  return to_bytes(*key);
+  if (!key) return std::nullopt;
+  return to_bytes(partition_of(*key));
 }
 
 std::optional<Bytes> KeyValues::parse_method(std::string_view words) const {

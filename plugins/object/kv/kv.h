@@ -13,6 +13,7 @@
 
 #include "core/api/command.h"
 #include "core/api/managed_object.h"
+#include "core/api/partitioned_object.h"
 #include "core/api/preparing_object.h"
 #include "plugins/object/kv/rdb/file.h"
 #include "plugins/object/kv/snapshot.h"
@@ -22,6 +23,7 @@ namespace parley::kv {
 class KeyValues final : public ManagedObject,
                         public ConvertibleObject,
                         public EventSource,
+                        public PartitionedObject,
                         public PreparingObject {
  public:
   Bytes apply(ByteView method) override;
@@ -47,8 +49,13 @@ class KeyValues final : public ManagedObject,
 
   /// True of what can only be answered with an error, too. Not of PARLEY.TICK.
   bool reads_only(ByteView method) const override;
-  /// The one key that all of the method is about, if that is not empty.
+  /// The one key that all of the method is about, in any database.
   std::optional<Bytes> partition(ByteView method) const override;
+  std::uint64_t vacant_from_ms() const override;
+  std::uint64_t change_counter() const override { return state_.version; }
+  void enter_partition(ByteView partition, std::uint64_t counter) override;
+  void merge_partition(const Object& part) override;
+  Result<std::map<std::string, Bytes>> split_partitions() const override;
 
   /// A command line as redis-cli takes it (`set k "two words"`), at the stamp 0.
   /// nullopt: quotes that do not match, no command, or the wrong number of words.

@@ -39,7 +39,10 @@ CommandReply nested_call(std::string_view name) {
 /// The keys whose positions depend on the other words.
 Words movable_keys(const CommandSpec& spec, Words words) {
   if (spec.key_count_at < 0) {
-    const auto streams = std::ranges::find_if(words, [](auto w) { return is_word(w, "streams"); });
+    auto streams = words.begin();
+    // A group or a consumer may be named STREAMS.
+    while (streams != words.end() && !is_word(*streams, "streams"))
+      streams += is_word(*streams, "group") && words.end() - streams > 2 ? 3 : 1;
     const Words rest{streams == words.end() ? streams : streams + 1, words.end()};
     return rest.first(rest.size() / 2);
   }
@@ -167,21 +170,39 @@ CommandReply run_transaction(Call& call, const Transaction& transaction) {
   return {std::move(replies)};
 }
 
+/// Whether SORT stores its result in another key, or has a pattern that names keys.
+bool sorts_with_other_keys(Words words) {
+  for (std::size_t i = 2; i + 1 < words.size(); ++i) {
+    if (is_word(words[i], "store")) {
+      if (words[++i] != words[1]) return true;
+    } else if (is_word(words[i], "by") || is_word(words[i], "get")) {
+      if (words[++i].find('*') != std::string_view::npos) return true;
+    }
+  }
+  return false;
+}
+
 /// What keys a command is about: a conjunction over all its parts.
 struct KeysSeen {
   std::optional<std::string_view> key{};
   bool several = false;
+  bool has_command = false;
 
   void see(std::string_view seen) {
     several = several || (key && *key != seen);
     key = seen;
   }
   void see_command(Words words) {
+    words = address_of(version_with_waits, words).words;
     const CommandSpec* const spec = usable(words);
     if (spec == nullptr) return;  // An error, whatever the state.
+    has_command = true;
     if (spec->run == run_parley_rewind && words.size() == 2) return see(words[1]);
-    const bool of_all = spec->first_key == 0 && spec->run != run_command_command;
-    several = several || of_all;
+    const bool of_all = spec->first_key == 0 && spec->key_count_at == 0 &&
+                        spec->run != run_command_command && spec->run != run_time;
+    // Libraries of functions belong to the whole store.
+    several = several || of_all || spec->name.starts_with("fcall") ||
+              (spec->name.starts_with("sort") && sorts_with_other_keys(words));
     for_each_key(*spec, words, [this](std::string_view one) { see(one); });
   }
 };
@@ -243,18 +264,27 @@ bool only_reads(Words words, std::uint32_t cluster_version) {
 
 std::optional<std::string_view> only_key(Words words) {
   KeysSeen seen;
+  words = address_of(version_with_waits, without_options(version_with_waits, words)).words;
   const CommandSpec* spec = usable(words);
   if (spec != nullptr && spec->run == run_parley_tick) {
-    words = words.subspan(1);
+    words = address_of(version_with_waits, words.subspan(1)).words;
     spec = usable(words);
   }
-  if (spec == nullptr || (spec->flags & nests) == 0) {
+  if (spec == nullptr || (spec->run != run_parley_exec && spec->run != run_parley_batch)) {
     seen.see_command(words);
   } else if (const auto transaction = parse_transaction(words)) {
     for (const auto& watched : transaction->watched) seen.see(watched.key);
     for (const Words nested : transaction->commands) seen.see_command(nested);
   }
-  return seen.several ? std::nullopt : seen.key;
+  // An error, or a batch without commands, concerns no partition.
+  if (seen.several || (!seen.key && !seen.has_command)) return std::nullopt;
+  return seen.key.value_or("");
+}
+
+bool stays_within(std::string_view partition, Words words) {
+  KeysSeen seen;
+  seen.see_command(words);
+  return !seen.several && (!seen.key || partition_of(*seen.key) == partition);
 }
 
 CommandReply run_command(State& state, Moment& moment, Words words, Within within,
@@ -423,6 +453,8 @@ CommandReply run_parley_version(Call& call) {
 }
 
 CommandReply run_parley_watch(Call& call) {
+  // Another member may begin this partition at a lower version, unless this one is committed.
+  call.moment.ahead_of_state |= call.state.has_unlogged_version;
   CommandReply reply = run_parley_version(call);
   auto* const versions = std::get_if<CommandReply::Array>(&reply.value);
   if (versions == nullptr) return reply;

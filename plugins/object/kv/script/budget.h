@@ -31,7 +31,7 @@ constexpr std::size_t effects_budget(std::uint64_t quota) {
   return std::clamp<std::uint64_t>(quota / 4, std::size_t{4} << 20, effects_max);
 }
 
-enum class Excess : std::uint8_t { None, Steps, Memory, Time, Quota, Effects, Command };
+enum class Excess : std::uint8_t { None, Steps, Memory, Time, Quota, Effects, Command, Partition };
 
 /// What one script has used, or all scripts of one transaction.
 struct Budget {

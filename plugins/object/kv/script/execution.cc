@@ -48,6 +48,11 @@ std::optional<CommandReply> refuse_blocking(const CommandSpec& spec, Words words
 CommandReply refusal_of(const Budget& budget, std::size_t room) {
   const Excess excess = budget.excess;
   if (excess == Excess::Quota) return out_of_memory();
+  if (excess == Excess::Partition) {
+    return error(
+        "not supported by this backend: it keeps one register for each key, so a script may "
+        "use only the key that it declares. Nothing was applied");
+  }
   if (excess == Excess::Command) {
     return error(
         "a command of the script exceeded its budget of memory or work. Nothing was applied");
@@ -192,6 +197,11 @@ CommandReply Execution::run(Words words) {
   if ((spec->flags & blocks) != 0) {
     if (std::optional<CommandReply> refusal = refuse_blocking(*spec, words))
       return *std::move(refusal);
+  }
+  const std::string_view partition = text_of(call_.state.partition.view());
+  if (!partition.empty() && !stays_within(partition, words)) {
+    budget_.exceed(Excess::Partition);
+    return {};
   }
   return run_data_command(*spec, words);
 }

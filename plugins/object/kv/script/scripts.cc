@@ -68,6 +68,7 @@ CommandReply invoke_stored(Execution& execution, const Entry& script) {
 /// Evicts the scripts that were used least recently. A script that finds no room is not cached.
 void cache_script(Execution& execution, std::string_view sha, std::string_view text) {
   const State& state = execution.call().state;
+  if (!state.partition.empty()) return;  // Every key would carry its own copy.
   const std::uint64_t bytes_max = std::min(cached_bytes_max, state.quota / 8);
   std::uint64_t bytes = script_charge(text);
   if (bytes > bytes_max || !execution.may_store(bytes)) return;
