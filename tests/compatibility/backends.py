@@ -20,7 +20,7 @@ WORKING_MIN = {
     "chain": 25,
     "primary_backup": 25,
     "vertical_paxos": 25,
-    "caspaxos": 20,
+    "caspaxos": 21,
     "multi_paxos.mommie": 20,
     "pbft": 20,
     "hotstuff": 20,

@@ -49,9 +49,9 @@ bool Batcher::take_progress(PublicationId id, Effects& out) {
   const auto member = batch_of_.extract(id);
   if (member.empty()) return false;
   const PublicationId batch = member.mapped();
-  const bool is_last = --unfinished_.at(batch) == 0;
-  if (is_last) unfinished_.erase(batch);
-  if (is_last || mutated(Mutation::BatchIsSentOnce)) out.emplace_back(Progress{batch});
+  if (--unfinished_.at(batch) > 0) return true;
+  unfinished_.erase(batch);
+  out.emplace_back(Progress{batch});
   return true;
 }
 
@@ -65,6 +65,7 @@ void Batcher::flush(Effects& out) {
   batch.type = type_batch;
   unfinished_[batch.id] = publications_.size();
   out.emplace_back(Note{&notes::batched, {publications_.size()}});
+  if (mutated(Mutation::BatchLosesStatement)) publications_.erase(publications_.begin());
   Bytes record;
   for (const auto& [id, publish] : std::exchange(publications_, {})) {
     append_statement(record, publish);

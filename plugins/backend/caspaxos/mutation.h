@@ -34,7 +34,7 @@ enum class Mutation {
   RemovesAtMajority,     ///< A tombstone is removed once a majority holds it.
   RemovesPromise,        ///< The promise of a removed register is forgotten.
   RemovesSessions,       ///< The calls that a removed register has applied are forgotten.
-  BatchIsSentOnce,       ///< A batch is not repeated once any of its statements has succeeded.
+  BatchLosesStatement,   ///< A batch leaves out the request for its first register.
 };
 
 }  // namespace parley::caspaxos

@@ -180,6 +180,8 @@ bool CasPaxos::hold_committed(const Partition& partition, const ListedVote& vote
   // The listing may be older than a tombstone that this member has removed since.
   const bool may_be_removed = !has_vote && vote.ballot <= floors_.absent;
   if (!vote.value || may_be_removed || proposers_.contains(partition)) return false;
+  // Until then, the node may be rolled back to a release that cannot read a CopyRecord.
+  if (!upkeep_.is_upgraded) return false;
   Entry& at = entry(partition);
   const Vote copy{vote.ballot, *vote.value};
   set_vote(at, copy, Origin::CommittedCopy);

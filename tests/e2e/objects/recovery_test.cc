@@ -198,6 +198,24 @@ TEST(ScrubTest, RunningNodesRewriteTheirDamagedStores) {
   }
 }
 
+TEST(ExportTest, AnImportIntoRegistersReplacesKeysOfEveryKind) {
+  Cluster cluster{"journal", "caspaxos"};
+  cluster.start_all();
+  cluster.ask("r1", {"HSET", "hash", "f", "v"});
+  cluster.ask("r1", {"PARLEY.DB", "3", "SET", "hash", "other", "EX", "9999"});
+  cluster.ask("r1", {"SETRANGE", "large", "3000000", "end"});
+  const std::string arguments = cluster.file() + " kv " + (cluster.folder() / "state").string();
+  ASSERT_EQ(run_parley("objects export " + arguments).status, 0);
+  cluster.ask("r2", {"HSET", "hash", "f", "changed"});
+  cluster.ask("r2", {"SET", "later", "1"});
+  EXPECT_EQ(run_parley("objects import " + arguments).status, 78);
+  ASSERT_EQ(run_parley("objects import --replace " + arguments).status, 0);
+  EXPECT_EQ(cluster.ask("r3", {"HGET", "hash", "f"}).text, "v");
+  EXPECT_EQ(cluster.ask("r3", {"PARLEY.DB", "3", "GET", "hash"}).text, "other");
+  EXPECT_EQ(cluster.ask("r3", {"GETRANGE", "large", "3000000", "-1"}).text, "end");
+  EXPECT_EQ(cluster.ask("r3", {"TYPE", "later"}).text, "none");
+}
+
 TEST(ExportTest, WithoutItsDataItFailsAndKeepsThePreviousFile) {
   const Cluster cluster{"journal"};
   const fs::path backup = cluster.folder() / "nightly";

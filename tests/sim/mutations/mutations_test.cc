@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "tests/sim/mutations/hunt.h"
+#include "tests/sim/mutations/partition_storm.h"
 #include "tests/support/directories.h"
 
 namespace parley::testing {
@@ -22,9 +23,22 @@ struct Backend {
   std::function<Run(const Module&)> runs;
 };
 
+Run runs_of_caspaxos(const Module& module) {
+  const auto lab =
+      std::make_shared<const SimulatedDeployment>("operator/caspaxos_3.toml", module.file);
+  return [lab, simulate = runs_of_deployment("kv_caspaxos.toml", module)](std::uint64_t seed) {
+    std::optional<Caught> caught = simulate(seed);
+    if (caught) return caught;
+    PartitionStorm storm{lab->simulator->tables(), seed};
+    if (const auto violation = storm.run())
+      caught = Caught{violation->invariant, seed, storm.steps()};
+    return caught;
+  };
+}
+
 const Backend backends[] = {
     {"single_paxos", [](const Module& m) { return runs_of_deployment("register.toml", m); }},
-    {"caspaxos", [](const Module& m) { return runs_of_deployment("kv_caspaxos.toml", m); }},
+    {"caspaxos", runs_of_caspaxos},
     {"multi_paxos", runs_of_multi_paxos},
     {"vertical_paxos", runs_of_vertical_paxos},
     {"chain", [](const Module& m) { return runs_of_chain(chain::Shape::Chain, m); }},

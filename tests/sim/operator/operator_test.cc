@@ -22,7 +22,7 @@ TEST(OperatorTest, NoWriteIsLostAndTheStatesEndEqual) {
   CampaignReport report;
   for (const std::string name :
        {"operator/multi_paxos_1", "operator/multi_paxos_3", "operator/chain_1", "operator/chain_3",
-        "kv_primary_backup", "kv_vertical_paxos", "kv_caspaxos"}) {
+        "kv_primary_backup", "kv_vertical_paxos", "operator/caspaxos_3"}) {
     const SimulatedDeployment lab{name + ".toml", {}, {.ideal = true}};
     for (std::uint64_t seed = 1; seed <= 8; ++seed) {
       const RunReport run = lab.simulator->run(operator_plan(), seed);

@@ -62,10 +62,23 @@ TEST(CasPaxosMessagesTest, HaveOneEncoding) {
   expect_canonical(Confirmed{"key", 300, 9});
 }
 
+TEST(CasPaxosMessagesTest, StatementsOfUpkeepHaveOneEncoding) {
+  const Ballots ballots{{"a", 4}, {"b", 7}};
+  const Residue residue{5, 1, {{2, 8}}};
+  const PrincipalId node{1};
+  const auto members = std::make_shared<const Membership>(Membership{Epoch{2}, {node}, {}, {node}});
+  expect_one_form(Gossip{{1, members, {{1, 1}}}, residue, 77});
+  expect_one_form(List{9, 1, false, true, 5, "a", "z", ballots});
+  expect_one_form(
+      Listing{9, {{"a", {4, true, false, true, value()}}}, "a", 3, true, 8, 6, {node}, residue});
+  expect_one_form(Retire{9, 1, ballots, residue});
+}
+
 TEST(CasPaxosMessagesTest, RecordsHaveOneEncoding) {
   for (const Record& record :
        {Record{PromiseRecord{"key", 300}}, Record{VoteRecord{"key", 303, {300, value()}}},
-        Record{BranchRecord{4'097}}}) {
+        Record{BranchRecord{4'097}}, Record{CopyRecord{{"key", 303, {300, value()}}, true}},
+        Record{RemovalRecord{{{"a", 4}, {"b", 7}}}}, Record{Floors{3, 9, 7, {5, 1, {{2, 8}}}}}}) {
     expect_one_form(
         encode(record), [](const Record& decoded) { return encode(decoded); }, decode_record);
   }

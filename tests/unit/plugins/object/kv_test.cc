@@ -77,15 +77,52 @@ TEST_F(KeyValuesTest, TheTableSaysWhatReads) {
 TEST_F(KeyValuesTest, APartitionIsTheOneKey) {
   for (const char* line :
        {"get a", "SET a 1 ex 5", "mget a", "del a a", "mset a 1 a 2", "incr a", "parley.version a",
-        "parley.exec 1 a 0 2 get a 3 set a b", "parley.exec 0 2 get a 1 nope 2 command count"}) {
+        "parley.exec 1 a 0 2 get a 3 set a b", "parley.exec 0 2 get a 1 nope 2 command count",
+        "parley.with 9 1 parley.tick parley.db 2 hset a f v", "lmpop 1 a left", "eval x 1 a b",
+        "xreadgroup group streams c streams a >", "sort a by nosort get #", "move a 1"}) {
     EXPECT_EQ(partition(line), "a") << line;
   }
-  for (const char* line :
-       {"mget a b", "rename a b", "copy a b", "scan 0", "keys a", "dbsize", "get", "flushall",
-        "randomkey", "command", "get ''", "nope a", "parley.exec 0", "parley.exec 1 b 0 2 get a",
-        "parley.exec 0 2 get a 1 dbsize", "parley.exec 0 2 get a 2 get b", "parley.exec x"}) {
+  for (const char* line : {"mget a b",
+                           "rename a b",
+                           "copy a b",
+                           "scan 0",
+                           "keys a",
+                           "dbsize",
+                           "get",
+                           "flushall",
+                           "randomkey",
+                           "sort a store b",
+                           "sort a by w*",
+                           "zunion 2 a b",
+                           "eval x 2 a b",
+                           "fcall f 1 a",
+                           "publish a b",
+                           "nope a",
+                           "parley.exec 0",
+                           "parley.exec 1 b 0 2 get a",
+                           "parley.exec 0 2 get a 1 dbsize",
+                           "parley.exec 0 2 get a 2 get b",
+                           "parley.exec x"}) {
     EXPECT_EQ(partition(line), "(whole)") << line;
   }
+  for (const char* line : {"get ''", "time", "eval x 0"}) {
+    EXPECT_EQ(partition(line), std::string(1, '\0')) << line;
+  }
+}
+
+TEST_F(KeyValuesTest, AWatchNoticesAKeyWhosePartitionWasRemovedMeanwhile) {
+  object.set_cluster_version(5);
+  say("set a 1");
+  EXPECT_EQ(object.vacant_from_ms(), UINT64_MAX);
+  say("del a");
+  EXPECT_EQ(object.vacant_from_ms(), 0U);
+  const std::uint64_t counter = object.change_counter();
+  object = KeyValues{};
+  object.set_cluster_version(5);
+  object.enter_partition(view_of("a"), counter);
+  EXPECT_EQ(say("parley.exec 1 a -1 3 set a 2"), "(nil)") << "watched while it was absent";
+  say("set a 3");
+  EXPECT_EQ(say("parley.exec 1 a 1 3 set a 2"), "(nil)") << "watched at its first version";
 }
 
 TEST_F(KeyValuesTest, CommandTellsTheTable) {
