@@ -69,6 +69,8 @@ Status SimulatedCommands::import_state(ByteView state) const {
   const std::optional<Outcome> pushed = answer ? successful_outcome(*answer) : std::nullopt;
   const auto taken = pushed ? decode_upload_answer(pushed->value) : std::nullopt;
   if (taken && taken->kind == UploadAnswer::Kind::Done) return {};
+  if (taken && taken->kind == UploadAnswer::Kind::More && taken->have == piece.size)
+    return import_state(state);
   return Error{ErrorCode::Unavailable, "the object did not take the state"};
 }
 

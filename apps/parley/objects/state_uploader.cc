@@ -44,6 +44,20 @@ HttpAnswer upload_refusal(const UploadAnswer& taken) {
           quantity(taken.have, "byte"))};
 }
 
+/// A partitioned backend has the whole state, and is replacing its keys one by one.
+HttpAnswer await_last_key(HttpObjectClient& client, StatePiece piece) {
+  piece.offset = piece.size;
+  piece.bytes = {};
+  while (!Interruption::is_pending()) {
+    HttpAnswer answer = send_piece(client, piece);
+    if (answer.status != 200) return answer;
+    const UploadAnswer taken = decode_upload_answer(view_of(answer.body)).value_or(UploadAnswer{});
+    if (taken.kind == UploadAnswer::Kind::Done) return answer;
+    if (taken.kind != UploadAnswer::Kind::More || taken.have != piece.size) break;
+  }
+  return {.status = 503, .body = "it was interrupted, or its node has stopped"};
+}
+
 /// nullopt: the nodes have dropped the upload.
 std::optional<Result<HttpAnswer>> upload_once(HttpObjectClient& client, ImportedState& state) {
   ProgressLine progress{"importing the state"};
@@ -69,6 +83,7 @@ std::optional<Result<HttpAnswer>> upload_once(HttpObjectClient& client, Imported
     if (taken.kind == UploadAnswer::Kind::Done) return answer;
     if (taken.kind != UploadAnswer::Kind::More) return upload_refusal(taken);
     if (taken.have != end) return std::nullopt;
+    if (end == piece.size) return await_last_key(client, piece);
     piece.offset = end;
   }
 }

@@ -10,6 +10,9 @@ namespace parley {
 namespace {
 
 constexpr Duration import_stall_max = 60s;
+constexpr Duration import_report_interval = 1s;
+/// An import stops if its client has not asked for this long.
+constexpr Duration import_client_silence_max = 10s;
 constexpr Duration import_version_wait = 5s;
 constexpr std::size_t import_window_bytes = std::size_t{2} << 20;
 constexpr std::size_t import_round_charge = std::size_t{8} << 10;
@@ -30,7 +33,9 @@ ServiceAnswer import_refusal(const std::string& why) {
 }  // namespace
 
 void PartitionImport::take(const StatePiece& piece, const BranchAnswered& answered) {
-  if (stage_ == Stage::Collecting) progressed_at_ = objects_.driver().now();
+  if (stage_ == Stage::Collecting || piece.upload == upload_id_)
+    asked_at_ = objects_.driver().now();
+  if (stage_ == Stage::Collecting) progressed_at_ = asked_at_;
   Bytes kept;
   encode(piece, kept);
   objects_.submit(
@@ -46,11 +51,18 @@ void PartitionImport::take(const StatePiece& piece, const BranchAnswered& answer
 }
 
 void PartitionImport::collect(const StatePiece& piece, const BranchAnswered& answered) {
-  if (stage_ == Stage::Ended ||
-      !objects_.driver().membership(object_)->members.contains(objects_.self()))
+  if (stage_ != Stage::Collecting) {
+    if (piece.upload != upload_id_ && stage_ != Stage::Ended)
+      return answered(import_refusal("this node is still writing another import"));
+    if (piece.upload != upload_id_ || (stage_ == Stage::Ended && !result_))
+      return answered(import_failure(OutcomeKind::Preempted));
+    if (result_) return answered(*std::exchange(result_, std::nullopt));
+    if (answered_) answered_(import_answer({UploadAnswer::Kind::More, size_}));
+    answered_ = answered;
+    return;
+  }
+  if (!objects_.driver().membership(object_)->members.contains(objects_.self()))
     return answered(import_failure(OutcomeKind::Preempted));
-  if (stage_ != Stage::Collecting)
-    return answered(import_failure(OutcomeKind::Stale, "this node is still writing an import"));
   ClusterSettings settings;
   settings.apply(
       SettingsChange{objects_.cluster_version(object_),
@@ -65,13 +77,14 @@ void PartitionImport::collect(const StatePiece& piece, const BranchAnswered& ans
                                                : upload_.take(piece, *whole, settings);
   if (taken.kind != UploadAnswer::Kind::Done) return answered(import_answer(taken));
   answered_ = answered;
+  upload_id_ = piece.upload;
   size_ = piece.size;
   if (const std::optional<ServiceAnswer> refusal = split(*whole)) return end(*refusal);
   stage_ = Stage::Listing;
   read_partition_pages(objects_.driver(), object_, [weak = weak_from_this()](const auto& page) {
     const std::shared_ptr<PartitionImport> self = weak.lock();
     if (self != nullptr) self->on_page(page);
-    return self != nullptr;
+    return self != nullptr && self->stage_ == Stage::Listing;
   });
 }
 
@@ -121,6 +134,7 @@ void PartitionImport::on_page(const std::optional<PartitionPage>& page) {
 }
 
 void PartitionImport::advance() {
+  if (stage_ == Stage::Ended) return;
   const auto is_drained = [&] {
     return ready_.empty() && failed_.empty() && in_flight_bytes_ == 0;
   };
@@ -166,13 +180,20 @@ void PartitionImport::on_sent(Job job, const ServiceAnswer& answer) {
 }
 
 bool PartitionImport::poll() {
-  if (objects_.driver().now() - progressed_at_ > import_stall_max) {
+  const Duration now = objects_.driver().now();
+  const bool has_stalled = now - progressed_at_ > import_stall_max;
+  if (stage_ == Stage::Collecting) return !has_stalled;
+  if (has_stalled && stage_ != Stage::Ended) {
     end(import_failure(
         OutcomeKind::Stale,
-        "no key could be written for a minute, for lack of a quorum, memory or disk "
-        "space. Some keys may have been replaced; repeat the import with --replace"));
+        "no key could be written for a minute, for lack of a quorum, memory or disk space"));
   }
-  if (stage_ == Stage::Ended) return false;
+  if (answered_ && now - asked_at_ > import_report_interval) {
+    asked_at_ = now;
+    std::exchange(answered_, nullptr)(import_answer({UploadAnswer::Kind::More, size_}));
+  }
+  if (now - asked_at_ > import_client_silence_max) return false;
+  if (stage_ == Stage::Ended) return result_.has_value();
   if (failed_.empty()) return true;
   for (Job& job : std::exchange(failed_, {})) ready_.push_back(std::move(job));
   advance();
@@ -181,7 +202,8 @@ bool PartitionImport::poll() {
 
 void PartitionImport::end(const ServiceAnswer& answer) {
   stage_ = Stage::Ended;
-  if (answered_) std::exchange(answered_, nullptr)(answer);
+  if (answered_) return std::exchange(answered_, nullptr)(answer);
+  result_ = answer;
 }
 
 }  // namespace parley

@@ -3,6 +3,7 @@
 // Imports a state into a partitioned backend. This node collects the whole state and checks it.
 // It then empties the partitions that the state lacks and replaces the others, each in a round of
 // its own. Clients may therefore see old and new partitions side by side until it has finished.
+// Meanwhile the last piece is answered with More, and its client repeats it without its bytes.
 #pragma once
 
 #include <deque>
@@ -52,7 +53,10 @@ class PartitionImport : public std::enable_shared_from_this<PartitionImport> {
   std::vector<Job> failed_;
   std::size_t in_flight_bytes_ = 0;
   Duration progressed_at_{};
-  BranchAnswered answered_;  ///< Of the last piece.
+  BranchAnswered answered_;  ///< Of the last piece, or of its latest repetition.
+  Duration asked_at_{};
+  std::uint64_t upload_id_ = 0;
+  std::optional<ServiceAnswer> result_;  ///< Until its client asks again.
 };
 
 }  // namespace parley

@@ -87,6 +87,7 @@ void CasPaxos::dispatch(const Input& input, Effects& effects) {
 
 void CasPaxos::on_start(const Start& start, Effects& effects) {
   self_ = start.self;
+  if (start.replays_old_trace) rules_.reset();
   set_view({.membership = start.membership}, effects);
   const bool is_readable = recover(start.recovered);
   PARLEY_ASSERT(is_readable && "our own log does not decode");
@@ -231,6 +232,8 @@ void CasPaxos::on_register_statement(const Deliver& deliver, Effects& effects) {
     return effects.push_back(Note{&notes::not_a_member, {deliver.issuer.value}});
   }
   if (recovery_) {
+    if (deliver.type == Confirmed::type || deliver.type == Refused::type)
+      ++recovery_->pings[deliver.issuer];
     return effects.push_back(Note{&notes::abstained, {deliver.issuer.value, deliver.type.value}});
   }
   if (rank_.has_value() == (deliver.type == Learn::type)) {

@@ -259,6 +259,7 @@ class CasPaxos final : public Machine,
   // After a loss of data (recovery.cc).
   void on_recovery_request(const Submit& submit, Effects& effects);
   void probe_for_recovery(Effects& effects);
+  void ping_earlier_release(Effects& effects);
   void describe_for_recovery(Listing& listing) const;
   bool may_recover_from(Sweep& sweep, Effects& effects) const;
   void on_recovery_probed(const Sweep& sweep, Effects& effects);

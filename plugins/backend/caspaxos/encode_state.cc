@@ -91,6 +91,8 @@ void CasPaxos::encode_tasks(StateWriter& out) const {
       write_numbers(out, {member.value, episode});
     out.bytes(parley::encode(recovery_->loss));
     out.principals(recovery_->hinted);
+    out.varint(recovery_->pings.size());
+    for (const auto& [member, count] : recovery_->pings) write_numbers(out, {member.value, count});
   }
   if (removal_) {
     out.bytes(parley::encode(removal_->agreed));

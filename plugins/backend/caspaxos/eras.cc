@@ -91,7 +91,7 @@ void CasPaxos::adopt_view(const View& view, Effects& effects) {
   persist(view_, effects);
   if (is_added) {
     effects.emplace_back(Note{&ado_notes::restored, {floors_.all}});
-    compact(effects);  // A salvage must not find the erased votes either.
+    if (!recovery_) compact(effects);  // A salvage must not find the erased votes either.
   }
   announce_view(effects);
   if (change_ && change_->next.era == view.era) {

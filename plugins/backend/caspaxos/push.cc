@@ -66,6 +66,7 @@ void CasPaxos::invoke(Entry& at, Proposer& proposer, RequestId request, ByteView
   if (!applied) return refuse_it({&notes::unreadable, {role.base->ballot, tree_of(partition)}});
   const auto& [result, after, replacement] = *applied;
   if (after && after->size() > state_size_max) {
+    if (rules_ == nullptr) return refuse_it({&notes::too_large, {after->size()}});
     refuse_it({&notes::too_large, {after->size()}},
               "the key would exceed the 4 MiB that one register holds. Nothing was applied");
     return end_role(at, proposer, effects);

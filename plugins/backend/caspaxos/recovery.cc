@@ -29,7 +29,33 @@ void CasPaxos::on_recovery_request(const Submit& submit, Effects& effects) {
 }
 
 void CasPaxos::probe_for_recovery(Effects& effects) {
+  recovery_->pings.clear();
   begin_page({Sweep::Purpose::Recover, {}, {.is_probe = true}}, effects);
+}
+
+/// A member of release 0.2.0 answers a Confirm but no probe. Beside such a member, a torn last
+/// append follows the rule of that release: it was never acknowledged if all members confirm this
+/// start. The node delivers statements only from members that have done so.
+void CasPaxos::ping_earlier_release(Effects& effects) {
+  constexpr std::uint64_t pings_min = 12;
+  const Sweep& probe = sweeps_.begin()->second;
+  const bool is_upgrading = upkeep_.steady_ms > 0 && !upkeep_.is_upgraded && floors_ == Floors{};
+  if (!is_upgrading || !rank_ || !recovery_->loss.last_append_only || !probe.list.is_probe) return;
+  bool has_earlier_release = false;
+  PrincipalSet silent;
+  for (const PrincipalId peer : peers().members()) {
+    if (probe.answers.contains(peer)) continue;
+    if (recovery_->pings[peer] >= pings_min) {
+      has_earlier_release = true;
+    } else {
+      silent.insert(peer);
+    }
+  }
+  send_to_each(silent, Confirm{Partition{view_partition}, next_ballot(0, *rank_, members()), 0},
+               effects);
+  if (!has_earlier_release || !silent.empty()) return;
+  sweeps_.clear();
+  finish_recovery(effects);
 }
 
 void CasPaxos::describe_for_recovery(Listing& listing) const {
@@ -99,7 +125,8 @@ void CasPaxos::finish_recovery(Effects& effects) {
     const Ballot ballot = reg.accepted->ballot;
     effects.emplace_back(Note{&ado_notes::install, {ballot, ballot, 1, tree_of(partition)}});
   }
-  persist(floors_, effects);
+  // A snapshot must stand for more records than the previous one.
+  persist(BranchRecord{branch_limit_}, effects);
   compact(effects);
   effects.emplace_back(Note{&notes::recovery_finished, {registers_.size()}});
   effects.emplace_back(Reply{recovery_->request, {}});

@@ -162,8 +162,12 @@ void CasPaxos::on_retired(PrincipalId issuer, const Retired& retired, Effects& e
     return effects.push_back(Note{&notes::late, {issuer.value, Retired::type.value}});
   }
   removal_->awaited.erase(issuer);
-  std::erase_if(removal_->agreed.tombstones,
-                [&](const auto& each) { return !retired.tombstones.contains(each.first); });
+  std::erase_if(removal_->agreed.tombstones, [&](const auto& each) {
+    if (retired.tombstones.contains(each.first)) return false;
+    // The issuer has missed the tombstone, or this member has missed its removal.
+    if (chores_.size() < chores_max) begin_chore({Chore::Kind::Rewrite, each.first}, effects);
+    return true;
+  });
   const std::size_t spared =
       mutated(Mutation::RemovesAtMajority) ? members() - majority(members()) : 0;
   if (removal_->awaited.size() > spared) return;

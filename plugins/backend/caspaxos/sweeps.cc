@@ -255,6 +255,7 @@ void CasPaxos::on_tasks_timer(Effects& effects) {
     at = sweeps_.upper_bound(id);
   }
   if (recovery_ && sweeps_.empty()) probe_for_recovery(effects);
+  if (recovery_) ping_earlier_release(effects);
   if (change_ && ++change_->age > change_age_max) end_change(OutcomeKind::Unknown, effects);
   advance_change(effects);
   keep_tasks_timer(effects);

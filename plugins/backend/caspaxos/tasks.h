@@ -64,6 +64,8 @@ struct Recovery {
   PrincipalSet hinted{};  ///< Whom peers take for the members.
   /// The episodes of the peers that were recovering during the last probe.
   std::map<PrincipalId, std::uint64_t> others{};
+  /// By peer, the answers to ping_earlier_release during the present probe.
+  std::map<PrincipalId, std::uint64_t> pings{};
 };
 
 struct Removal {

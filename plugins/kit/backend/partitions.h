@@ -16,6 +16,11 @@
 
 namespace parley {
 
+/// A guarantee of the plugin: its machine is a PartitionedBackend. The node then runs the keys of a
+/// pipeline concurrently, unless the backend has a boolean setting of this name that is true.
+inline constexpr std::uint64_t guarantee_manages_partitions = 1U << 29;
+inline constexpr const char* ordered_pipelines_key = "ordered_pipelines";
+
 /// Takes an Upkeep up to ten times per second, and answers at once with no value.
 inline constexpr PortId port_upkeep{0xFE70};
 /// Takes a PartitionPage::next, or nothing for the first page. The value of an Ok Outcome is a

@@ -3,6 +3,7 @@
 // Pipelines under a backend that is partitioned by key.
 #include <gmock/gmock.h>
 
+#include "plugins/kit/backend/partitions.h"
 #include "tests/unit/kv/session_node.h"
 
 namespace parley::resp::partitioned_pipeline_test {
@@ -43,7 +44,8 @@ class PartitionedPipelineTest : public test::SessionNode {
                          .replicated = store_,
                          .commands = DataCommands{store_},
                          .request_timeout = 5s,
-                         .capabilities = {"b", PARLEY_GUARANTEE_LOG | PARLEY_GUARANTEE_PARTITIONS}};
+                         .capabilities = {"b", PARLEY_GUARANTEE_LOG | PARLEY_GUARANTEE_PARTITIONS |
+                                                   guarantee_manages_partitions}};
   Session client_{partitioned_, *this, 9, "client"};
 };
 

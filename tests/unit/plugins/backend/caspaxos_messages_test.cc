@@ -67,11 +67,11 @@ TEST(CasPaxosMessagesTest, StatementsOfUpkeepHaveOneEncoding) {
   const Residue residue{5, 1, {{2, 8}}};
   const PrincipalId node{1};
   const auto members = std::make_shared<const Membership>(Membership{Epoch{2}, {node}, {}, {node}});
-  expect_one_form(Gossip{{1, members, {{1, 1}}}, residue, 77});
-  expect_one_form(List{9, 1, false, true, 5, "a", "z", ballots});
-  expect_one_form(
+  expect_canonical(Gossip{{1, members, {{1, 1}}}, residue, 77});
+  expect_canonical(List{9, 1, false, true, 5, "a", "z", ballots});
+  expect_canonical(
       Listing{9, {{"a", {4, true, false, true, value()}}}, "a", 3, true, 8, 6, {node}, residue});
-  expect_one_form(Retire{9, 1, ballots, residue});
+  expect_canonical(Retire{9, 1, ballots, residue});
 }
 
 TEST(CasPaxosMessagesTest, RecordsHaveOneEncoding) {
