@@ -388,8 +388,9 @@ std::vector<std::string> changed_tables(const Deployment& running, const Deploym
   compare("resp", [](D d) {
     const RespSettings& r = resp_of(d);
     return std::tie(r.request_timeout, r.clients_max, r.bulk_bytes_max, r.idle_timeout,
-                    r.login_timeout, r.auth_file, r.tls_certificate_file, r.tls_key_file,
-                    r.memory_quota, r.pipeline_bytes_max, r.replies_bytes_max, r.serve);
+                    r.login_timeout, r.ordered_pipelines, r.auth_file, r.tls_certificate_file,
+                    r.tls_key_file, r.memory_quota, r.pipeline_bytes_max, r.replies_bytes_max,
+                    r.serve);
   });
   return names;
 }

@@ -35,6 +35,7 @@ struct Ask {
   /// Calls on different partitions, which are made together in place of `value` and with its
   /// timeout. The value of the result holds their results in order, and an empty one for a timeout.
   std::vector<Bytes> parts{};
+  Bytes expected_partitions{};  ///< For port_expect_partitions, of the commands that follow.
 
   void allow_large_reply() {
     exceeded_reply_limit = true;

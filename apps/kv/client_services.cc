@@ -28,11 +28,7 @@ ClientServices::ClientServices(ObjectService& service, PortFacts facts)
         armed_for_.reset();
         review();
       })),
-      health_timer_(service.driver().make_timer([this] { check_health(); })) {
-  if (!facts_.has_object()) return;
-  const Tables& tables = service.tables();
-  facts_.capabilities = Capabilities{tables, tables.deployment.objects[facts_.instance.value - 1U]};
-}
+      health_timer_(service.driver().make_timer([this] { check_health(); })) {}
 
 std::shared_ptr<ClientLink> ClientServices::find(std::uint64_t client) const {
   const auto found = connections_.find(client);

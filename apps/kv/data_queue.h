@@ -6,8 +6,9 @@
 // nothing is asked for before what was asked earlier has been answered. Commands
 // are kept in the encoding that they have in a batch. Pure.
 //
-// A backend that is partitioned by key gets one such method for each key, all at once. Commands
-// then keep their order on each key, and their replies wait for those of earlier commands.
+// A backend that is partitioned by key gets one such method for successive commands on one key.
+// Without PortFacts::ordered_pipelines, it gets one for each key at once, and replies wait for
+// those of earlier commands.
 #pragma once
 
 #include <map>
@@ -67,6 +68,7 @@ class DataQueue {
     bool reads = false;
   };
 
+  Bytes take_expected_partitions();
   ByteView encoding_of(std::size_t position) const;
   Bytes method_of(std::span<const std::size_t> positions) const;
   void answer_parts(std::optional<ByteView> result, SessionHost& host, Protocol protocol,
@@ -95,6 +97,7 @@ class DataQueue {
   bool reads_ = false;  ///< That method changes nothing.
   std::vector<Part> parts_;
   std::size_t dropped_ = 0;
+  std::size_t expected_ = 0;  ///< The backend has had a hint of the commands before this one.
   /// Replies that wait for earlier ones, by `dropped_` plus the position of their command.
   std::map<std::size_t, std::string> early_;
   std::size_t early_bytes_ = 0;

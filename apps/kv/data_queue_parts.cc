@@ -48,6 +48,7 @@ Ask DataQueue::take_by_partition() {
     if (!partition) break;
     const auto [named, is_new] = part_of.emplace(text_of(*partition), parts_.size());
     if (!is_new && !facts_.commands.has_batch()) break;
+    if (is_new && i > 0 && facts_.ordered_pipelines) break;
     if (is_new) parts_.emplace_back();
     parts_[named->second].positions.push_back(i);
     reply_bytes_ = std::min(reply_bytes_ + entries_[i].reply_bytes, call_reply_bytes_max);
@@ -62,7 +63,20 @@ Ask DataQueue::take_by_partition() {
     part.reads = facts_.object.reads_only(method);
     ask.parts.push_back(encode_call_of_parts(part.reads, facts_.request_timeout, {}, method));
   }
+  if (facts_.ordered_pipelines) ask.expected_partitions = take_expected_partitions();
   return ask;
+}
+
+/// Names the partitions of all queued commands, once those of the last hint have been asked for.
+Bytes DataQueue::take_expected_partitions() {
+  Bytes names;
+  if (dropped_ < expected_) return names;
+  expected_ = dropped_ + entries_.size();
+  for (std::size_t i = 1; i < entries_.size() && entries_[i].end <= joined_bytes_max; ++i) {
+    if (const auto name = facts_.replicated.partition(plain_method(method_of({&i, 1}))))
+      Writer{names}.bytes(*name);
+  }
+  return names;
 }
 
 bool DataQueue::has_failed_part(std::optional<ByteView> result) const {

@@ -76,7 +76,9 @@ PortFacts facts_of_object(ObjectService& service, InstanceId object) {
           .commands = *target.commands(),
           .is_client = entry.is_byzantine(),
           .instance = object,
-          .mutation = service.mutation()};
+          .mutation = service.mutation(),
+          .capabilities = {service.tables(), entry},
+          .ordered_pipelines = resp_of(deployment).ordered_pipelines};
 }
 
 }  // namespace parley::resp

@@ -181,10 +181,11 @@ bool Session::defers(const Judged& command) const {
 std::optional<Ask> Session::ask_data() {
   asked_ = Data{};
   began_at_ = host_.steady_time();
-  // Earlier versions cannot limit the replies, and keep the order across keys.
-  const bool fans_out = data_.size() > 1 && !facts_.capabilities.has(Capability::PipelineOrder) &&
-                        host_.cluster_version() >= cluster_version_waits;
-  return fans_out ? data_.take_by_partition() : data_.take();
+  // Earlier versions cannot limit the replies.
+  const bool splits = data_.size() > 1 &&
+                      facts_.capabilities.declares(PARLEY_GUARANTEE_PARTITIONS) &&
+                      host_.cluster_version() >= cluster_version_waits;
+  return splits ? data_.take_by_partition() : data_.take();
 }
 
 /// A command that is the port's own, refused, blocking, or part of a transaction.

@@ -58,7 +58,8 @@ struct PortFacts {
   std::uint64_t life = 0;  ///< Differs between the starts of the node.
   InstanceId instance{};   ///< Of the object, if there is one.
   ServiceMutation mutation = ServiceMutation::None;
-  Capabilities capabilities{backend, PARLEY_GUARANTEE_LOG};  ///< ClientServices sets them.
+  Capabilities capabilities{backend, PARLEY_GUARANTEE_LOG};
+  bool ordered_pipelines = true;
 
   bool has_object() const { return !object_name.empty(); }
 };

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "core/kernel/tables.h"
+#include "plugins/kit/backend/partitions.h"
 
 namespace parley {
 namespace {
@@ -18,7 +19,6 @@ constexpr auto all_capabilities = std::to_array<CapabilityName>({
     {Capability::Export, "export", "exports and imports"},
     {Capability::MembershipChange, "membership_change", "membership changes"},
     {Capability::Repair, "repair", "repairs of a lost or damaged disk"},
-    {Capability::PipelineOrder, "pipeline_order", "pipelines that are ordered across keys"},
 });
 
 }  // namespace
@@ -32,21 +32,23 @@ Capabilities::Capabilities(const Tables& tables, const ObjectEntry& object)
 
 std::string_view Capabilities::reason_against(Capability capability) const {
   if (!declares(PARLEY_GUARANTEE_LOG)) return "it commits only one method";
+  const std::string_view registers =
+      declares(PARLEY_GUARANTEE_PARTITIONS) ? "it keeps one register for each key" : "";
   switch (capability) {
     case Capability::Log:
-    case Capability::Scripts:
-    case Capability::Export:
       break;
+    case Capability::Scripts:
+      if (declares(PARLEY_GUARANTEE_BYZANTINE))
+        return "one replica would run the script, and no single replica is trusted";
+      [[fallthrough]];
+    case Capability::Export:
+      if (declares(guarantee_manages_partitions)) break;
+      return registers;
     case Capability::WholeState:
-    case Capability::PipelineOrder:
     case Capability::Events:
     case Capability::LargeValues:
     case Capability::RequestIds:
-      if (declares(PARLEY_GUARANTEE_PARTITIONS)) return "it keeps one register for each key";
-      if (capability == Capability::Scripts && declares(PARLEY_GUARANTEE_BYZANTINE)) {
-        return "one replica would run the script, and no single replica is trusted";
-      }
-      break;
+      return registers;
     case Capability::MembershipChange:
       if (declares(PARLEY_GUARANTEE_RECONFIGURES | PARLEY_GUARANTEE_NEEDS_CONFIGURATION)) break;
       return "its members are fixed";

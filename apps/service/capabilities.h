@@ -24,9 +24,7 @@ enum class Capability : std::uint8_t {
   RequestIds,
   Export,  ///< Export and import.
   MembershipChange,
-  Repair,         ///< A member whose data is lost or damaged restores it from its peers.
-  PipelineOrder,  ///< The commands of a pipeline take effect in their order, also on different
-                  ///< keys.
+  Repair,  ///< A member whose data is lost or damaged restores it from its peers.
 };
 
 struct CapabilityName {

@@ -28,6 +28,8 @@ struct RespSettings {
   std::size_t pipeline_bytes_max = 0;  ///< Unanswered requests of one client.
   std::size_t replies_bytes_max = 0;   ///< Unread replies of all clients of a node.
   std::vector<std::string> serve{};    ///< The objects and DApps that PARLEY.CALL reaches.
+  bool ordered_pipelines =
+      true;  ///< False: a partitioned backend keeps the order only on each key.
 };
 
 /// The defaults, if the deployment has no such section.

@@ -183,7 +183,7 @@ const char* field_type_word(parley_field_type type) {
 }
 
 std::vector<std::string> guarantee_words(std::uint64_t guarantees) {
-  constexpr std::array<const char*, 27> words = {"authenticates",
+  constexpr std::array<const char*, 28> words = {"authenticates",
                                                  "convinces auditors",
                                                  "needs a private link",
                                                  "exploration only",
@@ -209,7 +209,8 @@ std::vector<std::string> guarantee_words(std::uint64_t guarantees) {
                                                  "has no broadcasts",
                                                  "waits for all members",
                                                  "aligns sends",
-                                                 "targets all"};
+                                                 "targets all",
+                                                 "manages partitions"};
   std::vector<std::string> list;
   for (std::uint32_t bit = 0; bit < 64; ++bit) {
     if (((guarantees >> bit) & 1) == 0) continue;

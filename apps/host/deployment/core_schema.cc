@@ -265,6 +265,8 @@ constexpr parley_field resp_fields[] = {
      "Close a client connection after it has been idle this long; 0s disables the timeout."},
     {"auth_file", PARLEY_FIELD_STRING, 0, "", 0, 0,
      "File with the password that clients must send; omit it to require no password."},
+    {"ordered_pipelines", PARLEY_FIELD_BOOL, 0, "true", 0, 0,
+     "If false, a backend that is partitioned by key runs the keys of a pipeline concurrently."},
     {"login_timeout", PARLEY_FIELD_DURATION, 0, "10s", millisecond, hour,
      "Close a client connection that has not authenticated within this time."},
     {"tls_certificate_file", type_path, 0, "", 0, 0,

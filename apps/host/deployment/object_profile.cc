@@ -41,9 +41,8 @@ std::string tolerance_text(const ObjectEntry& object, const ObjectProfile& profi
 std::string limits_text(const Capabilities& backend, bool takes_commands) {
   std::string text;
   for (const CapabilityName& each : capability_names()) {
-    const bool is_for_commands = each.capability == Capability::Scripts ||
-                                 each.capability == Capability::Events ||
-                                 each.capability == Capability::PipelineOrder;
+    const bool is_for_commands =
+        each.capability == Capability::Scripts || each.capability == Capability::Events;
     if (backend.has(each.capability) || (is_for_commands && !takes_commands)) continue;
     text += fmt::format("  does not support {}: {}\n", each.description,
                         backend.reason_against(each.capability));

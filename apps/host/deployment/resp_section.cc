@@ -20,6 +20,7 @@ void read_keys(TableReader& table, RespSettings& resp) {
   resp.bulk_bytes_max = static_cast<std::size_t>(table.integer("bulk_max"));
   resp.idle_timeout = duration_of(table, "idle_timeout");
   resp.login_timeout = duration_of(table, "login_timeout");
+  resp.ordered_pipelines = table.boolean("ordered_pipelines");
   resp.auth_file = table.text("auth_file");
   resp.tls_certificate_file = table.text("tls_certificate_file");
   resp.tls_key_file = table.text("tls_key_file");

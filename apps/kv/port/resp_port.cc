@@ -153,6 +153,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
     facts_.clients_max = resp.clients_max;
     facts_.idle_timeout = resp.idle_timeout;
     facts_.login_timeout = resp.login_timeout;
+    facts_.ordered_pipelines = resp.ordered_pipelines;
     facts_.password = secrets.password;
     tls_ = secrets.tls;
     facts_.served = served_by_node(parts_.objects, resp);

@@ -159,6 +159,11 @@ int import_object(const ObjectRequest& request, const std::string& file, bool re
         "release",
         version_of_exports, reached);
   }
+  const std::string reason = reason_of(*done);
+  const bool is_in_doubt =
+      done->status == 0 || done->status == 409 || (done->status >= 500 && done->status != 501);
+  if (is_in_doubt && served.has_partitions() && !reason.ends_with("nothing was changed"))
+    done->body = reason + ". Some keys may have been replaced; repeat the import with --replace";
   if (done->status != 200) return served.fail_with(*done, "the import failed");
   fmt::print("object {} of deployment '{}' now has the {}\n", request.object,
              served.deployment().name, from->description);

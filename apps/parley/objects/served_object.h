@@ -63,6 +63,13 @@ class Served {
     return opened_.with_stand_ins != nullptr && object_->object.name == application_type;
   }
 
+  bool has_partitions() const {
+    const Plugin* const backend =
+        opened_.catalogue->find(PARLEY_KIND_BACKEND, object_->backend.name);
+    return backend != nullptr &&
+           (backend->descriptor->guarantees & PARLEY_GUARANTEE_PARTITIONS) != 0;
+  }
+
   /// A new instance for this process alone.
   std::unique_ptr<Object> create() const { return factory().create(object_->object.config); }
   const ObjectFactory& factory() const { return *opened_.catalogue->object(object_->object.name); }

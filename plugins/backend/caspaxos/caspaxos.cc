@@ -97,6 +97,7 @@ void CasPaxos::on_start(const Start& start, Effects& effects) {
 void CasPaxos::on_submit(const Submit& submit, Effects& effects) {
   if (submit.port == port_upkeep) return on_upkeep(submit, effects);
   if (submit.port == port_read_partitions) return on_read_partitions(submit, effects);
+  if (submit.port == port_expect_partitions) return on_expect_partitions(submit, effects);
   if (submit.port == port_reconfigure) return on_reconfigure(submit, effects);
   if (submit.port == port_recovery) return on_recovery_request(submit, effects);
   if (submit.port == port_recovery_peers) {

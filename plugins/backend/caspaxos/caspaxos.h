@@ -221,6 +221,7 @@ class CasPaxos final : public Machine,
   void tell_committed(const Entry& at, const Vote& vote, bool peers_too, Effects& effects) const;
 
   // The member's own rounds (chores.cc).
+  void on_expect_partitions(const Submit& submit, Effects& effects);
   void begin_chore(const Chore& chore, Effects& effects);
   void on_chore_reply(const Reply& answer, Effects& effects);
   void run_chore(RequestId request, Chore& chore, Proposer& proposer, Effects& effects);

@@ -7,6 +7,17 @@
 
 namespace parley::caspaxos {
 
+void CasPaxos::on_expect_partitions(const Submit& submit, Effects& effects) {
+  effects.emplace_back(Reply{submit.request, {}});
+  if (!votes() || !options_.one_round_trip) return;
+  for (Reader in{submit.value}; in.remaining() > 0 && chores_.size() < chores_max;) {
+    const Partition partition = as_partition.read(in);
+    if (!in.ok()) return;
+    if (!proposers_.contains(partition) && entry(partition).second.holders.empty())
+      begin_chore({Chore::Kind::Prepare, partition}, effects);
+  }
+}
+
 void CasPaxos::begin_chore(const Chore& chore, Effects& effects) {
   const RequestId request{chore_request_bits | ++chores_begun_};
   chores_.emplace(request, chore);
@@ -24,7 +35,7 @@ void CasPaxos::on_chore_reply(const Reply& answer, Effects& effects) {
   // A later statement of the same batch may have ended the branch.
   if (!branches_.contains(chore.branch)) return end_chore(answer.request, false, effects);
   Proposer& proposer = *proposer_at(chore.partition);
-  if (!is_ok) {
+  if (!is_ok || chore.kind == Chore::Kind::Prepare) {
     end_role(entry(chore.partition), proposer, effects);
     return end_chore(answer.request, false, effects);
   }

@@ -28,9 +28,6 @@ constexpr parley_field fields[] = {
     {"one_round_trip", PARLEY_FIELD_BOOL, 0, "true", 0, 0,
      "Piggyback a promise for the next ballot on each vote, so that the proposer's next pull of "
      "the partition needs no messages."},
-    {ordered_pipelines_key, PARLEY_FIELD_BOOL, 0, "false", 0, 0,
-     "Run the commands of a Redis pipeline one at a time, so that they keep their order across "
-     "keys."},
     {"snapshot_after", PARLEY_FIELD_SIZE, 0, "4MiB", 1 << 10, std::int64_t{1} << 40,
      "Replace the log with a snapshot of all registers after this many bytes, or after the size of "
      "the registers if that is larger."},

@@ -22,7 +22,6 @@ constexpr std::uint64_t open_branch_max_ms = 600'000;
 /// A review costs the bytes that it reads, and at least register_charge.
 constexpr std::uint64_t review_bytes_per_ms = 32'768;
 constexpr std::uint64_t review_bytes_max = std::uint64_t{4} << 20;
-constexpr std::size_t chores_max = 1'024;
 
 }  // namespace
 

@@ -12,11 +12,14 @@ namespace parley::caspaxos {
 inline constexpr TimerId timer_tasks{0x7000'0001};
 /// Marks the requests of chores. No request from outside has both bits.
 inline constexpr std::uint64_t chore_request_bits = std::uint64_t{3} << 62;
+/// Beyond this many, chores that can be left out or put off are not begun.
+inline constexpr std::size_t chores_max = 1'024;
 
 /// A round on one register of which the member itself is the caller.
 struct Chore {
   enum class Kind : std::uint8_t {
     Rewrite,  ///< The paper's identity transition: commits the register's value again.
+    Prepare,  ///< Runs phase 1 for a call that is expected.
     Expire,
     ProposeView,
   };

@@ -16,16 +16,16 @@
 
 namespace parley {
 
-/// A guarantee of the plugin: its machine is a PartitionedBackend. The node then runs the keys of a
-/// pipeline concurrently, unless the backend has a boolean setting of this name that is true.
-inline constexpr std::uint64_t guarantee_manages_partitions = 1U << 29;
-inline constexpr const char* ordered_pipelines_key = "ordered_pipelines";
+/// A guarantee of the plugin: its machine is a PartitionedBackend.
+inline constexpr std::uint64_t guarantee_manages_partitions = 1U << 27;
 
 /// Takes an Upkeep up to ten times per second, and answers at once with no value.
 inline constexpr PortId port_upkeep{0xFE70};
 /// Takes a PartitionPage::next, or nothing for the first page. The value of an Ok Outcome is a
 /// PartitionPage. Each state in it is committed, and no older than the request.
 inline constexpr PortId port_read_partitions{0xFE71};
+/// A hint that calls on these partitions will follow, each as Writer::bytes. Answered at once.
+inline constexpr PortId port_expect_partitions{0xFE72};
 
 struct Upkeep {
   std::uint64_t steady_ms = 0;  ///< The node's monotonic clock.
@@ -130,7 +130,7 @@ class PartitionRules {
                                      const Residue& residue, ByteView method) const = 0;
 };
 
-/// A second base class of a backend's Machine, which serves the two ports above. When it removes a
+/// A second base class of a backend's Machine, which serves the ports above. When it removes a
 /// partition, it emits a Decide of the last position without a value. Later positions of that
 /// partition may repeat it, or begin anywhere after it.
 class PartitionedBackend {

@@ -3,7 +3,6 @@
 // Pipelines under a backend that is partitioned by key.
 #include <gmock/gmock.h>
 
-#include "plugins/kit/backend/partitions.h"
 #include "tests/unit/kv/session_node.h"
 
 namespace parley::resp::partitioned_pipeline_test {
@@ -35,6 +34,7 @@ class PartitionedPipelineTest : public test::SessionNode {
     std::ranges::replace(text, '\n', ' ');
     return text;
   }
+  void keep_order() { partitioned_.ordered_pipelines = true; }
 
  private:
   kv::KeyValues store_;
@@ -44,10 +44,17 @@ class PartitionedPipelineTest : public test::SessionNode {
                          .replicated = store_,
                          .commands = DataCommands{store_},
                          .request_timeout = 5s,
-                         .capabilities = {"b", PARLEY_GUARANTEE_LOG | PARLEY_GUARANTEE_PARTITIONS |
-                                                   guarantee_manages_partitions}};
+                         .capabilities = {"b", PARLEY_GUARANTEE_LOG | PARLEY_GUARANTEE_PARTITIONS},
+                         .ordered_pipelines = false};
   Session client_{partitioned_, *this, 9, "client"};
 };
+
+TEST_F(PartitionedPipelineTest, AnOrderedPipelineTakesEffectAsAPrefix) {
+  keep_order();
+  EXPECT_THAT(send("INCR a;INCR a;INCR b;INCR a;INCR c", {{"b", {CallResultKind::Unknown}}}),
+              ::testing::MatchesRegex(":1 :2 -UNKNOWN .* -CLUSTERDOWN .* -CLUSTERDOWN .*"));
+  EXPECT_EQ(calls, 2);
+}
 
 TEST_F(PartitionedPipelineTest, AllKeysShareOneRoundAndRepliesKeepTheirOrder) {
   EXPECT_EQ(send("INCR a;INCRBY b 5;INCR a;GET c;INCR b"), ":1 :5 :2 $-1 :6 ");
