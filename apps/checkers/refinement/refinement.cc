@@ -31,6 +31,7 @@ std::optional<Violation> Refinement::on_event(const RefinementEvent& event) {
 }
 
 std::optional<Violation> Refinement::on_era(const RefinementEvent& event) {
+  if (event.time == 0) return std::nullopt;  // The members are only proposed.
   const auto [era, is_new] = eras_.emplace(event.time, event.principals);
   if (era->second != event.principals) {
     return Violation{"agreement",

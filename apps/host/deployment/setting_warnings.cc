@@ -96,6 +96,10 @@ class SettingsReview {
                       backend.refusal(Capability::MembershipChange));
     }
     const RespSettings& resp = resp_of(deployment_);
+    if (resp.object == object.name && backend.has(Capability::WholeState) &&
+        !resp.ordered_pipelines) {
+      warn_if_set(Kind::NoEffect, "resp.ordered_pipelines", "the backend orders all commands");
+    }
     if (resp.object == object.name && resp.serve.empty() && !backend.has(Capability::LargeValues) &&
         resp.bulk_bytes_max > logged_method_size_max) {
       warn_if_set(Kind::NoEffect, "resp.bulk_max", backend.refusal(Capability::LargeValues));

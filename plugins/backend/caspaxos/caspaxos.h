@@ -248,6 +248,8 @@ class CasPaxos final : public Machine,
   // Membership changes (eras.cc).
   void on_reconfigure(const Submit& submit, Effects& effects);
   void advance_change(Effects& effects);
+  void rewrite_registers(Effects& effects);
+  void on_rewritten(Era era, Effects& effects);
   void end_change(OutcomeKind kind, Effects& effects);
   void gossip(const PrincipalSet& recipients, Effects& effects) const;
   void on_gossip(PrincipalId issuer, const Gossip& message, Effects& effects);
@@ -336,7 +338,7 @@ class CasPaxos final : public Machine,
   bool tasks_timer_runs_ = false;
   std::optional<Change> change_;
   std::optional<View> chosen_view_;  ///< Adopted at the end of the step.
-  Era rewritten_era_ = 0;
+  std::uint64_t era_began_ms_ = 0;   ///< Or when this incarnation began its upkeep.
   std::optional<Recovery> recovery_;
   std::optional<Removal> removal_;
 

@@ -62,7 +62,7 @@ void CasPaxos::encode_upkeep(StateWriter& out) const {
 
 void CasPaxos::encode_tasks(StateWriter& out) const {
   write_numbers(out,
-                {tasks_timer_runs_, rewritten_era_, chores_begun_, chores_.size(), sweeps_.size(),
+                {tasks_timer_runs_, era_began_ms_, chores_begun_, chores_.size(), sweeps_.size(),
                  change_.has_value(), recovery_.has_value(), removal_.has_value()});
   for (const auto& [request, chore] : chores_) {
     write_numbers(out, {request.value, static_cast<std::uint64_t>(chore.kind), chore.sweep});

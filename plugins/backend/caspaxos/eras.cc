@@ -8,6 +8,15 @@
 #include "plugins/backend/caspaxos/notes.h"
 
 namespace parley::caspaxos {
+namespace {
+
+Note note_of_view(const View& view, Ballot floor) {
+  return {&ado_notes::era,
+          {floor, view.era, view.membership->epoch.value},
+          written([&](Writer& out) { out.principals(view.membership->members); })};
+}
+
+}  // namespace
 
 void CasPaxos::on_reconfigure(const Submit& submit, Effects& effects) {
   if (!votes() || change_) return reply(submit.request, {.kind = OutcomeKind::Preempted}, effects);
@@ -28,9 +37,18 @@ void CasPaxos::on_reconfigure(const Submit& submit, Effects& effects) {
 
 void CasPaxos::advance_change(Effects& effects) {
   if (!change_) return;
-  if (rewritten_era_ < view_.era && !mutated(Mutation::ChangeWithoutRewrite)) {
-    if (!sweeps_for(Sweep::Purpose::Rewrite)) begin_page({Sweep::Purpose::Rewrite}, effects);
+  const bool is_rewritten =
+      floors_.rewritten == view_.era || mutated(Mutation::ChangeWithoutRewrite);
+  if (change_->stage == Change::Stage::Committed) {
+    // Only the rewrite lets the new members tolerate as many lost disks as their number suggests.
+    if (is_rewritten) return end_change(OutcomeKind::Ok, effects);
+    gossip(peers(), effects);
+    constexpr std::uint64_t first_member_age_max = 15;
+    if (change_->age > first_member_age_max) rewrite_registers(effects);
+  } else if (!is_rewritten) {
+    rewrite_registers(effects);
   } else if (change_->stage == Change::Stage::Rewriting) {
+    effects.emplace_back(note_of_view(change_->next, 0));
     change_->stage = Change::Stage::Probing;
     const PrincipalSet& next = change_->next.membership->members;
     begin_page({Sweep::Purpose::AdmitChange, {}, {.is_probe = true}, next}, effects);
@@ -40,10 +58,24 @@ void CasPaxos::advance_change(Effects& effects) {
   }
 }
 
+void CasPaxos::rewrite_registers(Effects& effects) {
+  if (floors_.rewritten == view_.era || mutated(Mutation::ChangeWithoutRewrite)) return;
+  if (votes() && !sweeps_for(Sweep::Purpose::Rewrite))
+    begin_page({Sweep::Purpose::Rewrite}, effects);
+}
+
+void CasPaxos::on_rewritten(Era era, Effects& effects) {
+  if (era != view_.era || era == floors_.rewritten) return;
+  floors_.rewritten = era;
+  persist(floors_, effects);
+  advance_change(effects);
+}
+
 void CasPaxos::end_change(OutcomeKind kind, Effects& effects) {
   if (!change_) return;
   const bool was_proposed = change_->stage >= Change::Stage::Ready;
   if (kind == OutcomeKind::Unknown && !was_proposed) kind = OutcomeKind::Preempted;
+  if (change_->stage == Change::Stage::Committed) kind = OutcomeKind::Ok;
   reply(change_->request, {.kind = kind}, effects);
   change_.reset();
   std::erase_if(
@@ -57,17 +89,21 @@ std::optional<View> CasPaxos::later_view_in(const std::optional<Vote>& vote) con
 }
 
 void CasPaxos::gossip(const PrincipalSet& recipients, Effects& effects) const {
-  const Gossip message{view_, floors_.residue, votes() ? std::optional{digest_} : std::nullopt};
+  const Gossip message{view_, floors_.residue, votes() ? std::optional{digest_} : std::nullopt,
+                       floors_.rewritten};
   send_to_each(recipients - PrincipalSet{self_}, message, effects);
 }
 
 void CasPaxos::on_gossip(PrincipalId issuer, const Gossip& message, Effects& effects) {
-  if (message.view.era < view_.era) return gossip({issuer}, effects);
+  const bool misses_rewrite =
+      message.view.era == floors_.rewritten && message.rewritten < floors_.rewritten;
+  if (message.view.era < view_.era || misses_rewrite) return gossip({issuer}, effects);
   if (message.view.follows(view_)) {
     // A new member must not propose without the residue of the registers that were removed.
     store_residue(message.residue, effects);
-    return adopt_view(message.view, effects);
+    adopt_view(message.view, effects);
   }
+  on_rewritten(message.rewritten, effects);
   if (votes() && upkeep_.is_upgraded && message.digest.value_or(digest_) != digest_ &&
       upkeep_.steady_ms > next_catch_up_ms_ && !sweeps_for(Sweep::Purpose::CatchUp) &&
       !sweeps_for(Sweep::Purpose::Rewrite)) {
@@ -94,16 +130,19 @@ void CasPaxos::adopt_view(const View& view, Effects& effects) {
     if (!recovery_) compact(effects);  // A salvage must not find the erased votes either.
   }
   announce_view(effects);
-  if (change_ && change_->next.era == view.era) {
-    const bool is_own = parley::encode(change_->next) == parley::encode(view);
-    end_change(is_own ? OutcomeKind::Ok : OutcomeKind::Stale, effects);
+  era_began_ms_ = upkeep_.steady_ms;
+  std::optional<Change> own;
+  if (change_ && parley::encode(change_->next) == parley::encode(view)) {
+    own = std::exchange(change_, std::nullopt);
+    own->stage = Change::Stage::Committed;
   }
+  if (change_ && change_->next.era == view.era) end_change(OutcomeKind::Stale, effects);
   abort_tasks(effects);
+  change_ = std::move(own);
   if (former.contains(self_))
     gossip(former | view.membership->members | view.membership->learners | upkeep_.hosts, effects);
   if (recovery_) return probe_for_recovery(effects);
-  if (rank_ == 0U && !mutated(Mutation::ChangeWithoutRewrite))
-    begin_page({Sweep::Purpose::Rewrite}, effects);
+  if (rank_ == 0U) rewrite_registers(effects);
 }
 
 /// Returns whether the view adds this node. Votes from an earlier time as a member are then
@@ -124,11 +163,8 @@ bool CasPaxos::set_view(const View& view, Effects& effects) {
 }
 
 void CasPaxos::announce_view(Effects& effects) const {
-  const Membership& now = *view_.membership;
   effects.emplace_back(ChangeMembership{view_.membership});
-  effects.emplace_back(Note{&ado_notes::era,
-                            {view_.era << era_shift, view_.era, now.epoch.value},
-                            written([&](Writer& out) { out.principals(now.members); })});
+  effects.emplace_back(note_of_view(view_, view_.era << era_shift));
 }
 
 }  // namespace parley::caspaxos

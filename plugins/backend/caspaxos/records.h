@@ -71,12 +71,14 @@ struct Floors {
   Ballot absent = 0;   ///< Likewise for registers without a promise, which may have been removed.
   Ballot removed = 0;  ///< The latest ballot of a removed tombstone.
   Residue residue{};
+  Era rewritten = 0;  ///< The latest era in which every register is known to be committed.
 
   friend bool operator==(const Floors&, const Floors&) = default;
   static void fields(auto& record, auto&& field) {
     for (auto* ballot : {&record.all, &record.absent, &record.removed})
       field(*ballot, as_ballot_or_none);
     field(record.residue, as_residue);
+    field(record.rewritten, as_era);
   }
 };
 

@@ -33,6 +33,7 @@ void CasPaxos::on_upkeep(const Submit& submit, Effects& effects) {
   if (!upkeep_.is_upgraded) return;
   const std::uint64_t now = upkeep_.steady_ms;
   if (!before.is_upgraded) {
+    era_began_ms_ = now;
     for (Entry& at : registers_) {
       at.second.used_ms = now;
       schedule_review(at);
@@ -50,6 +51,7 @@ void CasPaxos::on_upkeep(const Submit& submit, Effects& effects) {
       recipients.insert(hosts[now / gossip_period_ms % hosts.size()]);
     gossip(recipients, effects);
     keep_branches_open(effects);
+    if (rank_ && now - era_began_ms_ >= *rank_ * takeover_ms) rewrite_registers(effects);
   }
   if (removal_ && now - removal_->began_ms > removal_time_max_ms) removal_.reset();
   review_registers(now - before.steady_ms, effects);

@@ -209,9 +209,9 @@ void CasPaxos::end_page(std::uint64_t id, Effects& effects) {
       next_catch_up_ms_ = upkeep_.steady_ms + registers_.size() / registers_per_paused_ms;
       return;
     case Purpose::Rewrite:
-      rewritten_era_ = view_.era;
       effects.emplace_back(Note{&notes::rewritten, {view_.era}});
-      return advance_change(effects);
+      on_rewritten(view_.era, effects);
+      return gossip(peers(), effects);
     case Purpose::Read:
       sweep.page.states.erase(Partition{view_partition});
       if (list.until) sweep.page.next = '>' + *list.until;

@@ -54,7 +54,7 @@ struct Sweep {
 };
 
 struct Change {
-  enum class Stage : std::uint8_t { Rewriting, Probing, Ready, Proposing };
+  enum class Stage : std::uint8_t { Rewriting, Probing, Ready, Proposing, Committed };
   RequestId request;
   View next;
   Stage stage = Stage::Rewriting;

@@ -47,17 +47,20 @@ struct View {
   }
 };
 
-/// Sent every second, and whenever two nodes find that they are in different eras.
+/// Sent periodically, and whenever two nodes find that they are in different eras.
 struct Gossip {
   static constexpr StatementType type{12};
   View view;
   Residue residue;
   std::optional<std::uint64_t> digest;  ///< Of the issuer's votes, if it votes.
+  Era rewritten = 0;                    ///< As Floors::rewritten.
 
+  bool is_sound() const { return rewritten <= view.era; }
   static void fields(auto& message, auto&& field) {
     field(message.view, MessageForm<View>{});
     field(message.residue, as_residue);
     field(message.digest, OptionalForm{as_number});
+    field(message.rewritten, as_era);
   }
 };
 
