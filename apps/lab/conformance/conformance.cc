@@ -14,7 +14,8 @@ namespace {
 
 /// Backends share the notes in which they are watched.
 bool is_of_refinement(std::string_view note) {
-  return note == ado_notes::restored.name ||
+  return note == ado_notes::restored.name || note == ado_notes::removed.name ||
+         note == ado_notes::era.name ||
          std::any_of(std::begin(ado_notes::all), std::end(ado_notes::all),
                      [&](const NoteDeclaration* shared) { return note == shared->name; });
 }

@@ -13,7 +13,9 @@ namespace parley {
 namespace {
 
 const NoteDeclaration* declared(std::string_view name) {
-  if (name == ado_notes::restored.name) return &ado_notes::restored;
+  for (const auto* note : {&ado_notes::restored, &ado_notes::removed, &ado_notes::era}) {
+    if (name == note->name) return note;
+  }
   const auto* const found =
       std::find_if(std::begin(ado_notes::all), std::end(ado_notes::all),
                    [&](const NoteDeclaration* one) { return name == one->name; });

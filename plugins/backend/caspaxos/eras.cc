@@ -125,9 +125,9 @@ void CasPaxos::adopt_view(const View& view, Effects& effects) {
   const bool is_added = set_view(view, effects);
   // A member that forgot the view would accept ballots of the era that it has left.
   persist(view_, effects);
-  if (is_added) {
+  if (is_added && !recovery_) {
     effects.emplace_back(Note{&ado_notes::restored, {floors_.all}});
-    if (!recovery_) compact(effects);  // A salvage must not find the erased votes either.
+    compact(effects);  // A salvage must not find the erased votes either.
   }
   announce_view(effects);
   era_began_ms_ = upkeep_.steady_ms;

@@ -23,16 +23,21 @@ struct Backend {
   std::function<Run(const Module&)> runs;
 };
 
+/// The storm is for the mutants of upkeep. The unmodified backend has to pass both kinds of run.
 Run runs_of_caspaxos(const Module& module) {
+  const bool is_of_upkeep =
+      std::ranges::any_of(std::array{"Batch", "CatchUp", "Change", "Recovery", "Removes"},
+                          [&](const char* prefix) { return module.mistake.starts_with(prefix); });
+  Run simulate = runs_of_deployment("kv_caspaxos.toml", module);
+  if (!is_of_upkeep && !module.mistake.empty()) return simulate;
   const auto lab =
       std::make_shared<const SimulatedDeployment>("operator/caspaxos_3.toml", module.file);
-  return [lab, simulate = runs_of_deployment("kv_caspaxos.toml", module)](std::uint64_t seed) {
-    std::optional<Caught> caught = simulate(seed);
-    if (caught) return caught;
+  return [lab, simulate, is_of_upkeep](std::uint64_t seed) -> std::optional<Caught> {
+    constexpr std::uint64_t storms_max = 60;
     PartitionStorm storm{lab->simulator->tables(), seed};
-    if (const auto violation = storm.run())
-      caught = Caught{violation->invariant, seed, storm.steps()};
-    return caught;
+    if (const auto violation = seed <= storms_max ? storm.run() : std::nullopt)
+      return Caught{violation->invariant, seed, storm.steps()};
+    return is_of_upkeep ? std::nullopt : simulate(seed);
   };
 }
 

@@ -57,6 +57,8 @@ class PartitionStorm {
   void inject_fault();
   void lose_data(PrincipalId node);
   void change_members();
+  void propose_members(const PrincipalSet& next);
+  void replace_all_members();
   void call(PrincipalId node, const std::vector<std::string>& words, CallMode mode,
             const std::function<void(const CommandReply&)>& done);
   void push(PrincipalId node, const std::string& key);

@@ -45,6 +45,7 @@ PartitionStorm::PartitionStorm(const Tables& tables, std::uint64_t seed)
 
 std::optional<Violation> PartitionStorm::run() {
   route_.hosts.for_each([&](PrincipalId node) { start(node); });
+  if (!has_fixed_members_ && random_.below(3) == 0) replace_all_members();
   tick();
   check_batch();
   is_calm_ = false;
@@ -73,7 +74,7 @@ PrincipalId PartitionStorm::draw_from(const PrincipalSet& nodes) {
 
 void PartitionStorm::run_for(Duration time) {
   const Duration end = now_ + time;
-  while (!violation_ && tasks_.begin()->first <= end) {
+  while (!violation_ && !tasks_.empty() && tasks_.begin()->first <= end) {
     const auto task = tasks_.extract(tasks_.begin());
     now_ = task.key();
     task.mapped()();
@@ -220,8 +221,26 @@ void PartitionStorm::change_members() {
   const bool adds = now.size() == 3 || (now.size() == 4 && random_.below(3) == 0);
   const PrincipalSet next =
       adds ? now | PrincipalSet{draw_from(route_.hosts - now)} : now - PrincipalSet{draw_from(now)};
-  submit(draw_from(now), port_reconfigure,
+  propose_members(next);
+}
+
+void PartitionStorm::propose_members(const PrincipalSet& next) {
+  submit(draw_from(latest_->members), port_reconfigure,
          encode_reconfiguration(*storm_members(next, latest_->epoch.value + 1)));
+}
+
+/// Without upkeep no member catches up, so only the changes themselves carry the element along.
+void PartitionStorm::replace_all_members() {
+  push(first_->order.front(), "0");
+  run_for(100ms);
+  for (const PrincipalId old : first_->order) {
+    propose_members(latest_->members |
+                    PrincipalSet{draw_from(route_.hosts - first_->members - latest_->members)});
+    run_for(300ms);
+    propose_members(latest_->members - PrincipalSet{old});
+    run_for(300ms);
+  }
+  expect((latest_->members & first_->members).empty(), "members_change", "an old member is left");
 }
 
 /// `done` gets nil if nothing was applied, and is not called if that is unknown.
@@ -258,7 +277,7 @@ void PartitionStorm::check_batch() {
   int missing = 0;
   for (const char* key : {"a", "b", "c", "d"}) {
     ++missing;
-    call(first_->order.front(), {"SET", key, "1", "PX", "60000"}, CallMode::AtMostOnce,
+    call(latest_->order.front(), {"SET", key, "1", "PX", "90000"}, CallMode::AtMostOnce,
          [&](const CommandReply& reply) { missing -= reply != CommandReply{} ? 1 : 0; });
   }
   run_for(50ms);
