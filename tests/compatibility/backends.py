@@ -22,8 +22,8 @@ WORKING_MIN = {
     "vertical_paxos": 25,
     "caspaxos": 21,
     "multi_paxos.mommie": 20,
-    "pbft": 20,
-    "hotstuff": 20,
+    "pbft": 21,
+    "hotstuff": 21,
 }
 
 Verdicts = dict[str, str]
@@ -49,7 +49,9 @@ def validate(backend: str, options: argparse.Namespace) -> tuple[Verdicts, list[
     working = sum(cell["verdict"] == "works" for cell in cells)
     if working < WORKING_MIN[backend]:
         problems.append(f"expected {WORKING_MIN[backend]} scenarios to work")
-    print(f"{backend}: {working} of {len(cells)} work", *problems, sep="\n  ", flush=True)
+    remarked = [cell for cell in cells if cell["verdict"] == "works" and cell["detail"]]
+    notes = [f"{cell['name']}: works: {cell['detail']}" for cell in remarked] + problems
+    print(f"{backend}: {working} of {len(cells)} work", *notes, sep="\n  ", flush=True)
     return {cell["name"]: cell["verdict"] for cell in cells}, problems
 
 

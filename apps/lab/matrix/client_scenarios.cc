@@ -35,6 +35,10 @@ void strings(ScenarioRun& run) {
 
 void several_keys(ScenarioRun& run) {
   run.begin();
+  run.write(1);
+  if (!run.is_capable())
+    return run.expect_refusals(
+        {{"MGET", "key0", "other"}, {"KEYS", "*"}, {"MSET", "key0", "1", "other", "2"}});
   run.expect({"MSET", "left", "1", "right", "2"}, "OK");
   run.expect({"MGET", "right", "left"}, "2 1");
   run.expect({"KEYS", "l*"}, "left");
@@ -56,6 +60,9 @@ void collections(ScenarioRun& run) {
 
 void scripts(ScenarioRun& run) {
   run.begin();
+  run.write(1);
+  if (!run.is_capable())
+    return run.expect_refusals({{"EVAL", "return redis.call('DEL', KEYS[1])", "1", "key0"}});
   for (const char* length : {"2", "4", "6"}) {
     run.expect({"EVAL", "return redis.call('APPEND', KEYS[1], ARGV[1])", "1", "text", "ab"},
                length);
@@ -64,6 +71,7 @@ void scripts(ScenarioRun& run) {
 
 void blocking_pop(ScenarioRun& run) {
   run.begin();
+  if (!run.is_capable()) return run.expect_refusals({{"BLPOP", "jobs", "1"}});
   for (const NodeIndex node : run.layout().ports()) {
     if (run.is_decided()) return;
     Client worker{run.cluster(), node};
@@ -79,6 +87,8 @@ void blocking_pop(ScenarioRun& run) {
 
 void publish(ScenarioRun& run) {
   run.begin();
+  if (!run.is_capable())
+    return run.expect_refusals({{"PSUBSCRIBE", "*"}, {"SUBSCRIBE", "channel"}});
   for (const NodeIndex node : run.layout().ports()) {
     if (run.is_decided()) return;
     const std::string channel = node_name(node);
@@ -99,13 +109,14 @@ void publish(ScenarioRun& run) {
 void value_4mb(ScenarioRun& run) {
   run.begin();
   const std::string value = random_value(4'000'000);
+  run.write(1);
+  if (!run.is_capable()) return run.expect_refusals({{"SET", "key0", value}});
   run.expect({"SET", "large", value}, "OK");
   if (!run.is_decided()) run.remember("large", value);
 }
 
 void large_writers(ScenarioRun& run) {
   constexpr std::size_t writers_count = 64;
-  constexpr std::size_t writes_per_read = 16;
   run.begin();
   if (run.is_decided()) return;
   const std::string value = random_value(400'000);
@@ -116,16 +127,20 @@ void large_writers(ScenarioRun& run) {
         .first->second.send({{"SET", key, value}});
   }
   const Duration deadline = run.cluster().now() + patience;
-  std::size_t acknowledged = 0;
+  Words acknowledged;
   for (auto& [key, writer] : writers) {
-    if (!writer.receive(deadline).succeeded()) continue;
-    if (++acknowledged % writes_per_read == 0) run.remember(key, value);
+    if (writer.receive(deadline).succeeded()) acknowledged.push_back(key);
   }
   run.expect_service();
-  if (acknowledged < writers_count / 2) {
-    run.decide(Verdict::Fails, "only " + std::to_string(acknowledged) + " of " +
-                                   std::to_string(writers_count) + " writes succeeded");
+  const std::string share = std::to_string(acknowledged.size()) + " of " +
+                            std::to_string(writers_count) + " writes succeeded";
+  if (acknowledged.size() < writers_count / 2) return run.decide(Verdict::Fails, "only " + share);
+  for (const std::string& key : acknowledged) {
+    run.expect_reply("STRLEN " + key, run.insist(run.next_port(), {"STRLEN", key}),
+                     std::to_string(value.size()));
   }
+  run.remember(acknowledged.back(), value);
+  run.remark(share);
 }
 
 void memory_quota(ScenarioRun& run) {

@@ -83,7 +83,8 @@ class Cluster {
   void set_background(std::function<void()> task) { background_ = std::move(task); }
 
   virtual void start(NodeIndex node) = 0;
-  virtual void stop(NodeIndex node, Stop how) = 0;
+  /// The error says how a node failed while it terminated.
+  virtual Status stop(NodeIndex node, Stop how) = 0;
   /// Set if the node has ended by itself. The code Io means that it refused to use its disk.
   virtual std::optional<Error> exit_of(NodeIndex node) = 0;
   /// What /readyz objects to; empty if the node is ready.

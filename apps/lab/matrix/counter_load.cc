@@ -51,8 +51,8 @@ void CounterLoad::check_value(const FlatReply& reply) {
 }
 
 void CounterLoad::check() {
-  if (!run_.eventually([&] { return least_ > 0; }))
-    run_.decide(Verdict::Fails, "no increment was acknowledged");
+  if (!run_.eventually([&, before = least_] { return least_ > before; }))
+    run_.decide(Verdict::Fails, "increments are not acknowledged");
   run_.cluster().set_background({});
   client_.reset();
   check_value(run_.insist(run_.next_port(), {"GET", "counter"}));

@@ -9,11 +9,14 @@
 namespace parley::matrix {
 namespace {
 
-/// Kills another member, so that the store depends on the one that has returned.
-void rely_on(ScenarioRun& run, NodeIndex returned) {
+/// Kills another member, so that the store depends on the one that has returned. Returns the
+/// victim.
+NodeIndex rely_on(ScenarioRun& run, NodeIndex returned) {
   run.expect_whole();
-  run.stop({run.leader(returned)});
+  const NodeIndex victim = run.leader(returned);
+  run.stop({victim});
   run.expect_service();
+  return victim;
 }
 
 void keys_100000(ScenarioRun& run) {
@@ -24,18 +27,21 @@ void keys_100000(ScenarioRun& run) {
   run.stop({absent});
   run.expect_service();
   const NodeIndex port = run.next_port();
+  const Duration began = run.cluster().now();
   for (std::size_t number = 0; number < keys_count && !run.is_decided();) {
     std::vector<Words> writes(keys_per_pipeline);
     for (Words& write : writes) {
       const std::string key = std::to_string(number++);
-      write = {"SET", key, key + std::string(55, '.')};
+      write = {"SET", key, '<' + key + std::string(54, '.')};
     }
     const std::vector<FlatReply> replies = run.pipeline(port, writes);
     for (std::size_t i = 0; i < writes.size(); ++i) {
       if (!replies[i].succeeded()) run.insist(port, writes[i]);
     }
-    run.remember(writes.back()[1], writes.back()[2]);
+    const Words& sample = writes[(number - 1) * writes.size() / keys_count];
+    run.remember(sample[1], sample[2]);
   }
+  run.remark("the writes took " + std::to_string((run.cluster().now() - began) / 1ms) + " ms");
   run.start({absent});
   rely_on(run, absent);
 }
@@ -72,9 +78,17 @@ void kill_all(ScenarioRun& run) {
 void idle_failover(ScenarioRun& run) {
   run.begin();
   run.write(3);
-  run.stop({run.leader()});
-  run.sleep(3200ms);  // The evidence of the old leader's quorum expires meanwhile.
-  run.expect_ready();
+  const NodeIndex leader = run.leader();
+  // A backend that reports no leader may still have one.
+  for (const NodeIndex node :
+       run.cluster().leads(leader) ? Nodes{leader} : run.layout().members()) {
+    run.stop({node});
+    run.sleep(3200ms);  // The evidence of the old leader's quorum expires meanwhile.
+    run.expect_ready();
+    run.expect_service();
+    run.start({node});
+    run.expect_whole();
+  }
 }
 
 void redundancy(ScenarioRun& run) {
@@ -84,15 +98,7 @@ void redundancy(ScenarioRun& run) {
   run.write(30);
   run.start({absent});
   run.expect_whole();
-  const auto has_all = [&] {
-    const std::string disk = run.cluster().stored_bytes(absent);
-    return std::ranges::all_of(run.written(), [&](const auto& write) {
-      return disk.find(write.second) != std::string::npos;
-    });
-  };
-  if (!run.eventually(has_all, 6s))
-    run.decide(Verdict::Fails,
-               node_name(absent) + " is ready, but its disk lacks writes that it missed");
+  run.expect_on_disk(absent);
 }
 
 void late_start(ScenarioRun& run) {
@@ -108,31 +114,49 @@ void late_start(ScenarioRun& run) {
   run.expect_service();
 }
 
-void restart_damaged(ScenarioRun& run, const std::function<void(NodeIndex)>& damage) {
+/// Gets a stopped node, and a value that it has stored.
+using Damage = std::function<void(NodeIndex node, const std::string& value)>;
+
+void restart_damaged(ScenarioRun& run, const Damage& damage) {
   Cluster& cluster = run.cluster();
   run.begin();
   run.write(20);
   const NodeIndex victim = run.leader();
   run.stop({victim});
   if (run.is_decided()) return;
-  damage(victim);
+  damage(victim, run.written().begin()->second);
   run.expect_service();
   run.start({victim});
   run.eventually([&] { return cluster.exit_of(victim) || cluster.unready_reason(victim).empty(); });
   run.sleep(500ms);
-  const std::optional<Error> exit = cluster.exit_of(victim);
-  if (!exit || exit->code != ErrorCode::Io) return rely_on(run, victim);
-  run.stop({victim});
-  run.decide(Verdict::Refused, exit->message);
+  if (run.accept_exit(victim)) return;
+  const NodeIndex absent = rely_on(run, victim);
+  if (!run.is_capable()) return;
+  run.expect_on_disk(victim);
+
+  // The damaged member and the absent one are a majority that knows nothing of this write.
+  run.write(1);
+  Nodes holders = run.running(run.layout().members());
+  run.stop(holders);
+  if (run.is_decided()) return;
+  damage(victim, run.last_value());
+  std::erase(holders, victim);
+  run.start({victim, absent});
+  run.sleep(brief_patience);
+  run.expect_no_stale_read();
+  run.start(holders);
+  run.expect_service();
+  run.expect_whole();
 }
 
 void wiped_disk(ScenarioRun& run) {
-  restart_damaged(run, [&](NodeIndex node) { run.cluster().wipe_disk(node); });
+  restart_damaged(
+      run, [&](NodeIndex node, const std::string& /*value*/) { run.cluster().wipe_disk(node); });
 }
 
 void flipped_bit(ScenarioRun& run) {
-  restart_damaged(run, [&](NodeIndex node) {
-    if (run.cluster().damage_record(node, run.written().begin()->second)) return;
+  restart_damaged(run, [&](NodeIndex node, const std::string& value) {
+    if (run.cluster().damage_record(node, value)) return;
     run.decide(Verdict::NotRun, "the value to damage is not on the disk of " + node_name(node));
   });
 }
@@ -150,6 +174,9 @@ void readyz_outage(ScenarioRun& run) {
   };
   if (!run.eventually(all_object, 8s))
     run.decide(Verdict::Wrong, "a node stays ready without a quorum");
+  if (run.call(run.next_port(), {"SET", "outage", "1"}, brief_patience).succeeded())
+    run.decide(Verdict::Wrong, "a write was acknowledged without a quorum");
+  if (!all_object()) run.decide(Verdict::Wrong, "a node is ready again without a quorum");
   run.start({victims.front()});
   run.expect_service();
   run.expect_ready();
@@ -165,6 +192,7 @@ void cut_link(ScenarioRun& run) {
   const NodeIndex port = run.layout().has_gateway ? run.next_port() : run.leader();
   run.write(5, port);
   // A node that is cut off from the leader need not serve.
+  run.expect_no_stale_read();
   for (const auto& [key, value] : run.written())
     run.expect_reply("GET " + key, run.insist(port, {"GET", key}), value);
   run.stop(run.layout().nodes());

@@ -15,8 +15,15 @@ void expect_members(ScenarioRun& run, const Nodes& nodes, Duration within) {
   Words wanted;
   for (const NodeIndex node : nodes) wanted.push_back(node_name(node));
   if (run.eventually([&] { return run.members() == wanted; }, within)) return;
-  run.decide(Verdict::Wrong,
-             "the change succeeded, but the members are " + reply_text({'*', run.members()}));
+  run.decide(Verdict::Wrong, "expected the members " + reply_text({'*', wanted}) + ", found " +
+                                 reply_text({'*', run.members()}));
+}
+
+void expect_fixed_members(ScenarioRun& run, const char* change) {
+  if (run.is_decided()) return;
+  const Result<Words> changed = run.cluster().members(store_object, {change, node_name(0)});
+  expect_members(run, run.layout().members(), {});
+  if (!changed) run.accept("objects members", changed.error());
 }
 
 void rolling_restart(ScenarioRun& run) {
@@ -35,6 +42,7 @@ void rolling_restart(ScenarioRun& run) {
 
 void add_member(ScenarioRun& run) {
   run.begin();
+  if (!run.is_capable()) return expect_fixed_members(run, "add");
   Nodes grown = run.layout().members();
   grown.push_back(run.layout().standby());
   run.members({"add", node_name(grown.back())});
@@ -50,6 +58,7 @@ void add_member(ScenarioRun& run) {
 
 void remove_member(ScenarioRun& run) {
   run.begin();
+  if (!run.is_capable()) return expect_fixed_members(run, "remove");
   Nodes remaining = run.layout().members();
   const NodeIndex leaver = remaining.back();
   remaining.pop_back();
@@ -59,11 +68,24 @@ void remove_member(ScenarioRun& run) {
     run.sleep(1s);
     expect_members(run, remaining, {});
   }
+
+  // The removed node keeps a configuration master's quorum, so the object could shrink further.
+  run.stop({remaining.back()});
+  if (run.has_master()) run.sleep(settling_time);
+  const std::string value = "<needs a second disk>";
+  if (run.call(run.layout().ports().front(), {"SET", "alone", value}, brief_patience).succeeded() &&
+      remaining.size() == 2 &&
+      run.cluster().stored_bytes(leaver).find(value) == std::string::npos) {
+    run.decide(Verdict::Wrong, "a write was acknowledged that only one disk holds");
+  }
+  run.start({remaining.back()});
+  run.expect_ready(remaining);
   run.stop({leaver});
 }
 
 void replace_member(ScenarioRun& run) {
   run.begin();
+  if (!run.is_capable()) return expect_fixed_members(run, "add");
   run.write(10);
   Nodes members = run.layout().members();
   const NodeIndex leaver = members.front();
@@ -78,6 +100,7 @@ void replace_member(ScenarioRun& run) {
   run.sleep(1s);
   expect_members(run, members, {});
   run.expect_ready({members.back()});
+  run.expect_on_disk(members.back());
   run.stop({leaver, members.front()});
   run.expect_service();
 }

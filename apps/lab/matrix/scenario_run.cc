@@ -15,6 +15,13 @@ std::string abridged(std::string_view text) {
   return std::string{text.substr(0, shown_max)} + (text.size() > shown_max ? "..." : "");
 }
 
+/// Tells Parley's refusals from its other errors.
+bool states_a_limit(std::string_view message) {
+  return std::ranges::any_of(
+      std::array{"not support", "must not vote", "exceeds maximum"},
+      [&](const char* phrase) { return message.find(phrase) != std::string_view::npos; });
+}
+
 std::string node_names(const Nodes& nodes) {
   std::string names;
   for (const NodeIndex node : nodes) names += (names.empty() ? "" : ", ") + node_name(node);
@@ -44,15 +51,15 @@ void ScenarioRun::decide(Verdict verdict, const std::string& detail) {
 bool ScenarioRun::accept(const std::string& what, const FlatReply& reply) {
   if (!reply.succeeded()) {
     check_exits();
-    const bool is_refusal = reply.text().find("not supported by backend") != std::string_view::npos;
-    decide(is_refusal ? Verdict::Refused : Verdict::Fails, what + ": " + reply_text(reply));
+    decide(Verdict::Fails, what + ": " + reply_text(reply));
   }
   return !is_decided();
 }
 
 bool ScenarioRun::accept(const std::string& what, const Status& status) {
   if (!status) {
-    const bool is_refusal = status.error().code == ErrorCode::Configuration;
+    const bool is_refusal =
+        status.error().code != ErrorCode::Unavailable && states_a_limit(status.error().message);
     decide(is_refusal ? Verdict::Refused : Verdict::Fails, what + ": " + status.error().message);
   }
   last_event_ = what;
@@ -75,7 +82,7 @@ Cell ScenarioRun::finish() {
   }
   expect_intact();
   check_exits();
-  return cell_.value_or(refusal.value_or(Cell{Verdict::Works}));
+  return cell_.value_or(refusal.value_or(Cell{Verdict::Works, remark_}));
 }
 
 void ScenarioRun::begin(const Nodes& nodes) {
@@ -93,14 +100,20 @@ void ScenarioRun::start(const Nodes& nodes) {
 
 void ScenarioRun::stop(const Nodes& nodes, Stop how) {
   for (const NodeIndex node : nodes) {
-    // A scenario that damages a disk examines such an exit itself.
-    const std::optional<Error> exit = cluster_.exit_of(node);
-    if (exit && exit->code != ErrorCode::Io) check_exits();
+    check_exits();
     if (is_decided()) return;
     running_.erase(node);
-    cluster_.stop(node, how);
+    accept("the stop of " + node_name(node), cluster_.stop(node, how));
   }
   last_event_ = (how == Stop::Kill ? "the kill of " : "the stop of ") + node_names(nodes);
+}
+
+bool ScenarioRun::accept_exit(NodeIndex node) {
+  const std::optional<Error> exit = cluster_.exit_of(node);
+  if (!exit) return false;
+  running_.erase(node);
+  accept("the exit of " + node_name(node), *exit);
+  return true;
 }
 
 void ScenarioRun::sleep(Duration time) {
@@ -153,13 +166,14 @@ Words ScenarioRun::members(const Words& change, const std::string& object) {
   return *names;
 }
 
-std::vector<FlatReply> ScenarioRun::pipeline(NodeIndex node, const std::vector<Words>& commands) {
+std::vector<FlatReply> ScenarioRun::pipeline(NodeIndex node, const std::vector<Words>& commands,
+                                             Duration within) {
   std::vector<FlatReply> replies(commands.size());
   if (is_decided()) return replies;
   Client client{cluster_, node};
   client.send(commands);
   for (FlatReply& reply : replies) {
-    reply = client.receive(cluster_.now() + patience);
+    reply = client.receive(cluster_.now() + within);
     if (reply.type == 0) break;
   }
   return replies;
@@ -189,6 +203,18 @@ void ScenarioRun::expect(const Words& command, std::string_view wanted) {
   expect_reply(command.front() + " at " + node_name(node), call(node, command), wanted);
 }
 
+void ScenarioRun::expect_refusals(const std::vector<Words>& commands) {
+  std::string reason;
+  for (const Words& command : commands) {
+    const FlatReply reply = call(next_port(), command);
+    reason = command.front() + ": " + reply_text(reply);
+    if (reply.is_error() && states_a_limit(reply.text())) continue;
+    decide(reply.succeeded() ? Verdict::Wrong : Verdict::Fails,
+           "expected a refusal that names the limit, found " + reason);
+  }
+  decide(Verdict::Refused, reason);
+}
+
 void ScenarioRun::write(std::size_t count, std::optional<NodeIndex> through) {
   const NodeIndex node = through ? *through : next_port();
   for (std::size_t i = 0; i < count; ++i) {
@@ -216,6 +242,24 @@ void ScenarioRun::expect_intact() {
                    replies[i].succeeded() ? replies[i] : insist(node, reads[i]), written_.at(key));
     }
   }
+}
+
+void ScenarioRun::expect_no_stale_read() {
+  for (const NodeIndex node : running(layout_.ports())) {
+    const FlatReply reply = call(node, {"GET", last_key_}, brief_patience);
+    if (reply.succeeded())
+      expect_reply("GET " + last_key_ + " at " + node_name(node), reply, last_value());
+  }
+}
+
+void ScenarioRun::expect_on_disk(NodeIndex node) {
+  const auto has_all = [&] {
+    const std::string disk = cluster_.stored_bytes(node);
+    return std::ranges::all_of(
+        written_, [&](const auto& write) { return disk.find(write.second) != std::string::npos; });
+  };
+  if (!eventually(has_all))
+    decide(Verdict::Fails, node_name(node) + " is ready, but its disk lacks writes that it missed");
 }
 
 void ScenarioRun::expect_ready(const Nodes& nodes) {

@@ -2,6 +2,7 @@
 #include "apps/lab/matrix/scenarios.h"
 
 #include "apps/lab/matrix/scenario_run.h"
+#include "core/api/plugin.h"
 
 namespace parley::matrix {
 
@@ -15,7 +16,7 @@ std::vector<Scenario> scenarios() {
 
 Cell run_scenario(const Scenario& scenario, Cluster& cluster, const Layout& layout,
                   const Capabilities& capabilities) {
-  ScenarioRun run{cluster, layout, capabilities};
+  ScenarioRun run{cluster, layout, capabilities, scenario.needs};
   scenario.run(run);
   return check_against_capabilities(run.finish(), scenario.needs, capabilities);
 }
@@ -26,6 +27,10 @@ Cell check_against_capabilities(Cell observed, Capability needed,
     return {Verdict::Fails, "the backend has the capability, but refused: " + observed.detail};
   }
   if (observed.verdict == Verdict::Works && !capabilities.has(needed)) {
+    // A Byzantine replica rejoins without a repair, and the cell states that limit.
+    if (needed == Capability::Repair && capabilities.declares(PARLEY_GUARANTEE_BYZANTINE)) {
+      return {Verdict::Works, std::string{capabilities.reason_against(needed)}};
+    }
     return {Verdict::Wrong, "nothing was refused, although " + capabilities.refusal(needed)};
   }
   return observed;

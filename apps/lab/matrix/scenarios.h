@@ -32,7 +32,7 @@ struct Scenario {
   const char* name;
   void (*run)(ScenarioRun& run);
   Capability needs = Capability::Log;
-  Extra extra = Extra::None;
+  Extra extra = Extra::None;  ///< Applies only if the backend has the capability.
 };
 
 std::vector<Scenario> client_scenarios();

@@ -104,13 +104,15 @@ class ProcessCluster final : public Cluster {
                        store_.directory / (node_name(node) + ".log"));
   }
 
-  void stop(NodeIndex node, Stop how) override {
+  Status stop(NodeIndex node, Stop how) override {
     if (how == Stop::Terminate) {
       nodes_.at(node).send(SIGTERM);
       // A node that ignores the signal runs into the scenario's time limit.
       while (!nodes_.at(node).has_ended()) sleep(20ms);
+      if (!nodes_.at(node).has_succeeded()) return nodes_.at(node).failure();
     }
     nodes_.erase(node);
+    return {};
   }
 
   std::optional<Error> exit_of(NodeIndex node) override {

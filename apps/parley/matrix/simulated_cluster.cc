@@ -53,7 +53,7 @@ class SimulatedCluster final : public Cluster, private WorldObserver {
   Duration now() const override { return world_.now(); }
   void start(NodeIndex node) override { world_.restart(PrincipalId{node}); }
 
-  void stop(NodeIndex node, Stop how) override {
+  Status stop(NodeIndex node, Stop how) override {
     const PrincipalId id{node};
     if (how == Stop::Terminate) {
       hosts_.service(id).stop();
@@ -61,6 +61,7 @@ class SimulatedCluster final : public Cluster, private WorldObserver {
           1s, [&] { return world_.disk(id).synced() == world_.disk(id).appended(); }, 1ms);
     }
     world_.crash(id, true);
+    return {};
   }
 
   /// A kernel that has refused stays silent, so it need not be stopped as a real node would be.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/matrix/simulated_health.h"
 
+#include "core/kernel/recovery/guard.h"
+
 namespace parley::matrix {
 
 SimulatedHealth::SimulatedHealth(World& world, SimulatedHosts& hosts, const Tables& tables)
@@ -50,10 +52,12 @@ void SimulatedHealth::ping_all() {
 }
 
 std::string SimulatedHealth::unready_reason(PrincipalId node) const {
+  const RecoveryGuard* guard = world_.kernel(node)->recovery_guard();
   for (const auto& [object, health] : nodes_.at(node)) {
     const std::string label = "object " + tables_.deployment.objects[object.value - 1U].name;
     const InstanceHealth::Verdict verdict = health.verdict(time_at(node));
     if (!health.view().available) return label + ": this node does not vote";
+    if (guard != nullptr && guard->suspects_fork(object)) return label + ": entries may conflict";
     if (!verdict.has_quorum) return label + ": no quorum";
     if (verdict.far_behind) return label + ": far behind the leader";
   }

@@ -82,17 +82,13 @@ Result<Cell> run_here(const fs::path& file, const SuiteOptions& options,
   const Scenario& scenario = *found;
   Result<StoreDeployment> store = StoreDeployment::prepare(file, options.settings, directory);
   if (!store) return store.error();
-  store->layout.extra = scenario.extra;
+  const Capabilities capabilities{file.filename(), store->guarantees};
+  if (capabilities.has(scenario.needs)) store->layout.extra = scenario.extra;
   const Result<std::unique_ptr<Cluster>> cluster =
       options.cluster == "processes" ? make_process_cluster(*store)
                                      : make_simulated_cluster(*store, options.seed);
-  const Capabilities capabilities{file.filename(), store->guarantees};
-  if (cluster) return run_scenario(scenario, **cluster, store->layout, capabilities);
-  // `prepare` has accepted the deployment without the standby.
-  if (scenario.extra != Extra::Standby || cluster.error().code != ErrorCode::Configuration)
-    return cluster.error();
-  return check_against_capabilities({Verdict::Refused, cluster.error().message}, scenario.needs,
-                                    capabilities);
+  if (!cluster) return cluster.error();
+  return run_scenario(scenario, **cluster, store->layout, capabilities);
 }
 
 }  // namespace

@@ -45,6 +45,7 @@ TEST(BackendSuiteTest, EachVerdictIsReported) {
   expect_results(
       " --cluster simulated",
       {{paxos_mutant("SmallerQuorum") + " --scenario readyz_outage", 1, "readyz_outage: wrong"},
+       {paxos_mutant("RecoveryVotesAtOnce") + " --scenario wiped_disk", 1, "wiped_disk: wrong"},
        {paxos_mutant("ForgetsEntries") + " --scenario redundancy", 1, "redundancy: fails"},
        {built_backend("caspaxos") + " --scenario several_keys", 0, "several_keys: refused"},
        {built_backend("caspaxos") + " --scenario strings", 0, "several_keys: not run # SKIP"}});
