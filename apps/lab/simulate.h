@@ -53,6 +53,7 @@ struct SimulateOptions {
   /// Later versions of the deployment, which every run rolls through its nodes by reloads.
   std::vector<Deployment> reloads{};
   OperatorMutation operator_mutation = OperatorMutation::None;
+  bool properties = true;  ///< Whether to check what .mommie programs declare.
 };
 
 /// Hears every step of the correct nodes of a run, for traces. `at` counts from the start of the

@@ -160,7 +160,14 @@ Result<std::shared_ptr<const Simulator>> Simulator::make(const Deployment& deplo
   Result<Deployment> simulated = options.ideal ? with_ideal(deployment, catalogue) : deployment;
   if (!simulated) return simulated.error();
   auto programs =
-      std::make_shared<const CheckedPrograms>(deployment, catalogue, options.backend_sources, hash);
+      std::make_shared<CheckedPrograms>(deployment, catalogue, options.backend_sources, hash);
+  if (!options.properties) {
+    for (const auto& program : std::exchange(programs->programs, {})) {
+      programs->without_checks.push_back({.kind = CheckKind::Invariant,
+                                          .instance = program->instance(),
+                                          .why_not = "disabled by --no-properties"});
+    }
+  }
   std::set<std::string> recorded;
   for (const auto& program : programs->programs) {
     if (options.invariants) recorded.insert(program->instance());

@@ -19,9 +19,10 @@
 namespace parley::matrix {
 namespace {
 
-Result<OpenedDeployment> open_store(const StoreDeployment& store) {
+Result<OpenedDeployment> open_store(StoreDeployment store) {
+  store.signature = "ideal";  // Real signatures would take most of the time, and no node forges.
   std::string problems;
-  auto opening = open_deployment(store.write(), {.problems = &problems});
+  auto opening = open_deployment(store.write(), {.exploration = true, .problems = &problems});
   if (auto* opened = std::get_if<OpenedDeployment>(&opening)) return std::move(*opened);
   return Error{ErrorCode::Configuration, problems};
 }
@@ -267,7 +268,8 @@ Result<std::unique_ptr<Cluster>> make_simulated_cluster(const StoreDeployment& s
                                                         std::uint64_t seed) {
   Result<OpenedDeployment> opened = open_store(store);
   if (!opened) return opened.error();
-  const Result<std::shared_ptr<const Tables>> tables = opened->tables();
+  const Result<std::shared_ptr<const Tables>> tables =
+      make_tables(opened->deployment, *opened->catalogue, &sha256);
   if (!tables) return tables.error();
   return std::unique_ptr<Cluster>{
       std::make_unique<SimulatedCluster>(store, std::move(opened->catalogue), *tables, seed)};

@@ -82,7 +82,8 @@ fs::path StoreDeployment::write(const std::string& name) const {
       << "\n[[authentication]]\nbetween = \"* <-> *\"\nmechanisms = " << toml_list(mechanisms)
       << '\n';
   if (layout.has_gateway)
-    out << "\n[[non_repudiation]]\nbetween = \"* <-> *\"\nmechanisms = [\"ed25519\"]\n";
+    out << "\n[[non_repudiation]]\nbetween = \"* <-> *\"\nmechanisms = " << toml_list({signature})
+        << '\n';
   out << "\n[[object]]\nname = " << json_quoted(store_object)
       << "\ntype = \"kv\"\nmembers = \"replicas\"\nstore = \"journal\"\n";
   if (layout.has_gateway)

@@ -33,6 +33,7 @@ struct StoreDeployment {
   std::uint64_t guarantees = 0;
   Layout layout{};
   Words mechanisms{"hmac_sha256"};
+  std::string signature = "ed25519";               ///< Only a Byzantine backend signs.
   std::map<NodeIndex, NodeAddresses> addresses{};  ///< Empty if no node will listen.
 };
 

@@ -130,6 +130,7 @@ std::string options_of(const SimulateRequest& request) {
   if (request.ideal) options += " --ideal";
   if (!request.invariants) options += " --no-invariants";
   if (!request.refinement) options += " --no-refinement";
+  if (!request.properties) options += " --no-properties";
   for (const std::string& directory : request.directories)
     options += " --directory " + shell_word(directory);
   return options;
@@ -274,7 +275,8 @@ int run_simulation(const SimulateRequest& request) {
                        .refinement = request.refinement,
                        .digest = request.digest,
                        .backend_sources = opened.backend_sources,
-                       .reloads = std::get<std::vector<Deployment>>(reloads)});
+                       .reloads = std::get<std::vector<Deployment>>(reloads),
+                       .properties = request.properties});
   if (!made) return fail(made.error(), request.json);
   const Simulator& simulator = **made;
   if (Status fits = simulator.check(plan); !fits) {

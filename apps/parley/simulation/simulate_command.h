@@ -31,6 +31,7 @@ struct SimulateRequest {
   unsigned jobs = 1;
   bool ideal = false;
   bool invariants = true;
+  bool properties = true;
   bool refinement = true;
   bool digest = true;
   bool shrink = false;

@@ -83,6 +83,9 @@ void add_simulate(CLI::App& app, Action& action) {
   verb->add_flag_callback(
       "--no-invariants", [request] { request->invariants = false; }, "Check progress only");
   verb->add_flag_callback(
+      "--no-properties", [request] { request->properties = false; },
+      "Skip the properties that .mommie programs declare");
+  verb->add_flag_callback(
       "--no-refinement", [request] { request->refinement = false; },
       "Do not check that backends refine the ADO model");
   verb->add_flag_callback(
