@@ -76,8 +76,7 @@ parley_set_optimization(parley_processes ${PARLEY_UNOPTIMIZED})
 target_link_libraries(parley_processes PUBLIC parley_support parley_directories GTest::gtest)
 parley_add_test(e2e plugins parley_processes nlohmann_json::nlohmann_json)
 add_dependencies(e2e_plugins_test parley plugin_fixtures ${plugins}
-  backend_multi_paxos_ForgetsEntries backend_multi_paxos_SmallerQuorum
-  backend_multi_paxos_RecoveryVotesAtOnce)
+  backend_multi_paxos_ForgetsEntries backend_multi_paxos_RecoveryVotesAtOnce)
 parley_add_test(e2e config parley_processes nlohmann_json::nlohmann_json)
 add_dependencies(e2e_config_test parley authenticator_interactive ${plugins})
 parley_add_test(e2e programs parley_processes nlohmann_json::nlohmann_json)

@@ -44,7 +44,8 @@ TEST(BackendSuiteTest, BothDriversCatchABackendThatLosesWrites) {
 TEST(BackendSuiteTest, EachVerdictIsReported) {
   expect_results(
       " --cluster simulated",
-      {{paxos_mutant("SmallerQuorum") + " --scenario readyz_outage", 1, "readyz_outage: wrong"},
+      {{built_backend("chain") + " --scenario remove_member --set members_min=1", 1,
+        "only one disk"},
        {paxos_mutant("RecoveryVotesAtOnce") + " --scenario wiped_disk", 1, "wiped_disk: wrong"},
        {paxos_mutant("ForgetsEntries") + " --scenario redundancy", 1, "redundancy: fails"},
        {built_backend("caspaxos") + " --scenario several_keys", 0, "several_keys: refused"},
@@ -58,7 +59,7 @@ TEST(BackendSuiteTest, WhatCannotRunIsExplained) {
        {built_backend("multi_paxos") + " --set no_such_key=1", 1, "no_such_key"},
        {built_backend("multi_paxos") + " --scenario no_such_name", 2, "no_such_name"},
        {build_root() + "/plugins/store/memory.so", 1, "expected a plugin of the kind backend"},
-       {source_root() + "/tests/sim/numbers.mommie", 1, "IMPLEMENTS OBJECT"}});
+       {source_root() + "/tests/sim/numbers.mommie", 1, "missing key 'leader'"}});
 }
 
 }  // namespace
