@@ -22,25 +22,30 @@ struct PipelinedWrite {
 
 void check_prefix(RedisWorkload& workload, const std::string& key, const Exchange& exchange,
                   const std::vector<PipelinedWrite>& writes, std::string_view value) {
-  bool has_hole = false;
+  std::string hole;  // Describes the first write that failed for lack of a quorum.
   for (std::size_t i = 0; i < writes.size(); ++i) {
     const FlatReply& reply = exchange.replies[writes[i].reply];
     const bool is_applied = value.starts_with(pipeline_mark(i));
     if (is_applied) value.remove_prefix(pipeline_mark(i).size());
     const bool fits_reply = reply.is_unknown() || is_applied == reply.succeeded();
     const bool has_surplus = i + 1 == writes.size() && !value.empty();
-    workload.expect(
-        RedisCheck::PipelinePrefix, fits_reply && !has_surplus && !(is_applied && has_hole), [&] {
-          if (has_surplus) return key + " has writes twice or out of order: " + std::string{value};
-          return "write " + std::to_string(i) + " of the pipeline on " + key +
-                 (is_applied ? " took effect" : " took no effect") +
-                 (fits_reply ? " after an earlier one had not"
-                             : ", but its reply was '" + std::string{reply.text()} + "'");
-        });
+    workload.expect(RedisCheck::PipelinePrefix,
+                    fits_reply && !has_surplus && (!is_applied || hole.empty()), [&] {
+                      if (has_surplus)
+                        return key + " has writes twice or out of order: " + std::string{value};
+                      return "write " + std::to_string(i) + " of the pipeline on " + key +
+                             (is_applied ? " took effect" : " took no effect") +
+                             (fits_reply
+                                  ? " after " + hole
+                                  : ", but its reply was '" + std::string{reply.text()} + "'");
+                    });
     // The reply that the client did not get may have been the command's own error.
     const bool may_have_own_error = (reply.type == 0 && !writes[i].is_plain) ||
                                     (reply.is_unknown() && workload.has_small_quota());
-    has_hole = has_hole || (!is_applied && reply.is_cluster_failure() && !may_have_own_error);
+    if (hole.empty() && !is_applied && reply.is_cluster_failure() && !may_have_own_error) {
+      hole = "write " + std::to_string(i) + " had not, whose reply was '" +
+             std::string{reply.text()} + "'";
+    }
   }
 }
 
