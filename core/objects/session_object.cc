@@ -574,8 +574,10 @@ bool SessionObject::replaces_state(ByteView method) const {
 std::uint64_t SessionObject::stamp_of(ByteView method) const {
   method = without_settings(method);
   if (managed() == nullptr || decode_announce_method(method)) return 0;
-  const std::optional<ByteView> inner =
+  std::optional<ByteView> inner =
       kind_of(method) || decode_identified_method(method) ? inner_method(method) : method;
+  if (const auto piece = decode_piece_method(method); piece && piece->offset == 0)
+    inner = piece->bytes;
   return inner ? Reader{*inner}.varint() & ~(stamp_provisional_bit | stamp_deferrable_bit) : 0;
 }
 

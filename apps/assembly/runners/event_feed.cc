@@ -80,8 +80,8 @@ void Journal::skip_to(std::uint64_t position) {
 }
 
 Batch Journal::batch_after(std::uint64_t mark, std::uint64_t applied) const {
-  Batch batch{.after = std::max(mark, last_mark_of(base_))};
-  batch.through = std::max(batch.after, last_mark_of(applied));
+  if (mark < last_mark_of(base_)) return {last_mark_of(applied), last_mark_of(applied)};
+  Batch batch{mark, std::max(mark, last_mark_of(applied))};
   std::size_t bytes = 0;
   auto entry = std::ranges::lower_bound(entries_, batch.after / parts_max, {}, &Entry::position);
   for (; entry != entries_.end(); ++entry) {

@@ -18,8 +18,8 @@
 
 namespace parley::feed {
 
-inline constexpr StatementType type_poll{0xFE08};
-inline constexpr StatementType type_batch{0xFE09};
+inline constexpr StatementType type_poll{0xFE0D};
+inline constexpr StatementType type_batch{0xFE0E};
 inline constexpr TimerId timer_poll{0xFFFFFFF8};
 
 inline constexpr std::size_t part_size = std::size_t{256} << 10;
@@ -44,7 +44,7 @@ struct Part {
 
 /// One replica's claim that these are all parts in a range of marks.
 struct Batch {
-  std::uint64_t after = 0;  ///< Beyond the poll's mark if the replica has lost earlier events.
+  std::uint64_t after = 0;  ///< The replica's own position if it has lost some of the events.
   std::uint64_t through = 0;
   std::deque<Part> parts{};
 };

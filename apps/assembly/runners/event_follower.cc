@@ -17,6 +17,7 @@ Follower::Follower(const PrincipalSet& replicas, std::size_t needed, std::uint64
 
 void Follower::on_timer(Effects& effects) {
   effects.push_back(SetTimer{timer_poll, poll_interval, poll_interval});
+  skip_lost_range(effects);
   poll(true, effects);
 }
 
@@ -34,7 +35,7 @@ void Follower::on_batch(const Deliver& deliver, Effects& effects) {
   do {
     while (take_part()) has_news = true;
   } while (pass_quiet_range());
-  if (skip_lost_range(effects) || has_news) poll(false, effects);
+  if (has_news) poll(false, effects);
 }
 
 bool Follower::take_part() {
@@ -68,15 +69,16 @@ bool Follower::pass_quiet_range() {
 }
 
 /// Of 2f + 1 correct replicas, f + 1 either still have the next event or have lost it.
-bool Follower::skip_lost_range(Effects& effects) {
+void Follower::skip_lost_range(Effects& effects) {
   const std::uint64_t end = confirmed([](const Batch& claim) { return claim.after; });
-  if (end <= cursor_) return false;
+  if (end <= cursor_) return;
+  // One of these claims may be a lie, so the other replicas get one more poll.
+  if (std::exchange(stuck_at_, cursor_) != cursor_) return;
   effects.push_back(Note{&runner_notes::events_lost, {cursor_ / parts_max, end / parts_max}});
   partial_.clear();
   journal_.skip_to(end / parts_max);
   cursor_ = last_mark_of(end / parts_max);
   for (auto& [replica, claim] : claims_) claim = {};
-  return true;
 }
 
 std::uint64_t Follower::confirmed(const std::function<std::uint64_t(const Batch&)>& reach) const {
@@ -105,6 +107,7 @@ void Follower::poll(bool wants_progress, Effects& effects) const {
 
 void Follower::encode(StateWriter& out) const {
   out.varint(cursor_);
+  out.varint(stuck_at_);
   journal_.encode(out);
   for (const auto& [replica, claim] : claims_) {
     out.principal(replica);

@@ -31,7 +31,7 @@ class Follower {
  private:
   bool take_part();
   bool pass_quiet_range();
-  bool skip_lost_range(Effects& effects);
+  void skip_lost_range(Effects& effects);
   /// The highest mark that enough claims reach.
   std::uint64_t confirmed(const std::function<std::uint64_t(const Batch&)>& reach) const;
   void move_to(std::uint64_t mark);
@@ -41,6 +41,7 @@ class Follower {
   std::uint64_t cursor_;                   ///< The last mark that is settled.
   std::map<PrincipalId, Batch> claims_{};  ///< Without the parts up to the cursor.
   Bytes partial_{};                        ///< The parts so far of the cursor's position.
+  std::uint64_t stuck_at_ = 0;             ///< The cursor when events last seemed to be lost.
   Journal journal_{};
 };
 

@@ -8,23 +8,33 @@
 namespace parley {
 namespace {
 
-// A release may be lost, or may reach a replica before it executes the call.
-constexpr std::size_t held_calls_max = 8;
+// A release may be lost, and a replica that replays its log gets none.
+constexpr std::size_t held_chunks_max = 64;
+/// So many may exceed that limit, because a gateway downloads as many at a time.
+constexpr std::size_t held_calls_min = 4;
+constexpr std::size_t released_ids_max = 256;
 constexpr std::uint32_t held_idle_seconds_max = 10;
 
 }  // namespace
 
 Bytes HeldResults::hold(PrincipalId gateway, std::uint64_t id, ByteView results, Effects& effects) {
-  if (held_.empty()) effects.push_back(SetTimer{timer, 1s, 1s});
-  std::deque<Held>& calls = held_[gateway];
-  if (calls.size() == held_calls_max) calls.pop_front();
-  calls.push_back({id});
+  const bool is_wanted = std::ranges::count(released_[gateway], id) == 0;
+  Held call{id};
   Bytes manifest;
   while (!results.empty()) {
     const ByteView chunk = results.first(std::min(results.size(), chunk_size));
-    calls.back().chunks.emplace_back(chunk);
+    if (is_wanted) call.chunks.emplace_back(chunk);
     Writer{manifest}.raw(hash_(chunk).bytes);
     results = results.subspan(chunk.size());
+  }
+  if (!is_wanted) return manifest;
+  if (held_.empty()) effects.push_back(SetTimer{timer, 1s, 1s});
+  std::deque<Held>& calls = held_[gateway];
+  calls.push_back(std::move(call));
+  std::size_t chunks = 0;
+  for (const Held& each : calls) chunks += each.chunks.size();
+  for (; chunks > held_chunks_max && calls.size() > held_calls_min; calls.pop_front()) {
+    chunks -= calls.front().chunks.size();
   }
   return manifest;
 }
@@ -52,6 +62,11 @@ void HeldResults::on_message(const Deliver& deliver, Effects& effects) {
     return effects.push_back(
         Note{&runner_notes::transfer_malformed, {deliver.issuer.value, deliver.type.value}});
   }
+  if (!is_request) {
+    std::deque<std::uint64_t>& ids = released_[deliver.issuer];
+    if (ids.size() == released_ids_max) ids.pop_front();
+    ids.push_back(id);
+  }
   SharedBytes chunk;
   if (const auto own = held_.find(deliver.issuer); own != held_.end()) {
     std::deque<Held>& calls = own->second;
@@ -77,6 +92,12 @@ void HeldResults::on_timer(Effects& effects) {
 
 /// A call determines its results, so they are not written.
 void HeldResults::encode(StateWriter& out) const {
+  out.varint(released_.size());
+  for (const auto& [gateway, ids] : released_) {
+    out.principal(gateway);
+    out.varint(ids.size());
+    for (const std::uint64_t id : ids) out.varint(id);
+  }
   out.varint(held_.size());
   for (const auto& [gateway, calls] : held_) {
     out.principal(gateway);

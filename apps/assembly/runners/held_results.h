@@ -48,6 +48,8 @@ class HeldResults {
   HashFunction hash_;
   /// By gateway, least recently used first. The timer runs while this has an entry.
   std::map<PrincipalId, std::deque<Held>> held_{};
+  /// The latest releases of each gateway, which may come before this replica executes the call.
+  std::map<PrincipalId, std::deque<std::uint64_t>> released_{};
 };
 
 }  // namespace parley

@@ -7,7 +7,8 @@ namespace parley {
 namespace {
 
 constexpr std::size_t download_window = 4;
-/// For one window. It doubles with each round in which every replica has failed.
+/// The turn of one source, so that none can slow a download down, and all keep their copies. It
+/// doubles with each round in which no replica has completed a window.
 constexpr std::uint32_t download_patience_ticks = 2;
 constexpr std::size_t download_rounds_max = 3;
 
@@ -58,7 +59,7 @@ void ResultDownloads::on_chunk(const Deliver& deliver, Effects& effects) {
     return;
   }
   download.chunks.emplace(index, chunk);
-  if (download.chunks.size() % download_window == 0) download.ticks = download.failures = 0;
+  if (download.chunks.size() % download_window == 0) download.failures = 0;
   request(id, download, 1, effects);
 }
 
@@ -74,7 +75,8 @@ std::vector<ResultDownloads::Ended> ResultDownloads::take_ended(Effects& effects
   std::vector<Ended> ended;
   for (const auto& [id, download] : downloads_) {
     if (download.chunks.size() == download.chunks_count()) {
-      preferred_ = download.source;
+      const bool was_slow = download.ticks >= download_patience_ticks;
+      preferred_ = (download.source + (was_slow ? 1 : 0)) % replicas_.size();
       Bytes results;
       results.reserve(download.chunks.size() * HeldResults::chunk_size);
       for (const auto& [index, chunk] : download.chunks) Writer{results}.raw(chunk);

@@ -35,7 +35,7 @@ class ResultDownloads {
     std::size_t source = 0;  ///< A position in `replicas_`.
     std::map<std::uint64_t, SharedBytes> chunks{};
     std::uint64_t next = 0;      ///< The chunks below are here, or requested from the source.
-    std::uint32_t ticks = 0;     ///< Since the source last completed a window.
+    std::uint32_t ticks = 0;     ///< Of the source's turn.
     std::uint32_t failures = 0;  ///< Of sources, since a window was last completed.
 
     std::size_t chunks_count() const { return manifest.size() / sizeof(Digest); }
@@ -46,7 +46,7 @@ class ResultDownloads {
 
   std::vector<PrincipalId> replicas_;
   HashFunction hash_;
-  std::size_t preferred_ = 0;  ///< The source that completed the latest download.
+  std::size_t preferred_ = 0;  ///< The first source of the next download.
   std::map<std::uint64_t, Download> downloads_{};
 };
 

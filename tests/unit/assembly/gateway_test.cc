@@ -46,6 +46,7 @@ std::optional<std::vector<std::string>> delivered(const std::vector<feed::Journa
         feed::message_to(own_gateway, journals[poll->to.value].batch_after(after, 100));
     follower.on_batch({poll->to, batch.type, batch.record}, effects);
   }
+  for (int i = 0; i < 2; ++i) follower.on_timer(effects);
   std::vector<std::string> messages;
   const auto keep = [&](const ObjectEvent& event) { messages.emplace_back(event.payload); };
   if (!follower.journal().read(1, keep)) return std::nullopt;
@@ -64,6 +65,8 @@ TEST(EventFeedTest, OneReplicaCannotAddChangeReorderOrHideAnEvent) {
 
 TEST(EventFeedTest, AGatewayKnowsWhenTooFewReplicasStillHaveAnEvent) {
   EXPECT_EQ(delivered({journal_of({"a"}), lost_journal(), lost_journal()}), std::nullopt);
+  EXPECT_EQ(delivered({lost_journal(), lost_journal(), journal_of({"a"}), journal_of({"a"})}),
+            std::vector<std::string>{"a"});
 }
 
 TEST(EventFeedTest, ABatchWithPartsOutOfOrderOrOutOfRangeIsMalformed) {
