@@ -103,12 +103,14 @@ ByzantineReplica::ByzantineReplica(const ByzantineReplica& other)
       state_(other.state_),
       held_(other.held_),
       events_(other.events_),
+      repeats_(other.repeats_),
       slots_since_start_(other.slots_since_start_) {
   machine().attach(&executor_);
 }
 
 void ByzantineReplica::step(const Input& input, Effects& effects) {
   const bool starts = std::holds_alternative<Start>(input);
+  const std::size_t first = effects.size();
   effects_seen_ = 0;
   if (const Submit* submit = std::get_if<Submit>(&input)) {
     on_submit(*submit, effects);
@@ -116,6 +118,7 @@ void ByzantineReplica::step(const Input& input, Effects& effects) {
              !take_poll(input, effects)) {
     run(input, effects);
   }
+  if (serves_whole_store()) repeats_.filter(effects, first);
   if (starts) slots_since_start_ = 0;
   follow_role(starts, effects);
   std::move(from_execute_.begin(), from_execute_.end(), std::back_inserter(effects));
@@ -145,6 +148,7 @@ void ByzantineReplica::on_submit(const Submit& submit, Effects& effects) {
     return effects.push_back(answer_to(submit.request, {.kind = kind}));
   }
   effects.push_back(Reply{submit.request, {}});
+  repeats_.on_tick();
   tell(ports_.clock, Reader{submit.value}.varint(), effects);
 }
 
@@ -293,6 +297,7 @@ void ByzantineReplica::encode(StateWriter& out) const {
   role_machine().encode(out);
   encode_transfer(out);
   if (!serves_whole_store()) return;
+  repeats_.encode(out);
   held_.encode(out);
   events_.encode(out);
 }

@@ -11,6 +11,7 @@
 #include "apps/assembly/runners/call_results.h"
 #include "apps/assembly/runners/event_publisher.h"
 #include "apps/assembly/runners/held_results.h"
+#include "apps/assembly/runners/repeat_limiter.h"
 #include "apps/assembly/runners/replica_runner.h"
 #include "core/api/managed_object.h"
 
@@ -104,6 +105,7 @@ class ByzantineReplica final : public ReplicaRunner, public ObservableBackend {
   State state_;
   HeldResults held_;
   feed::Publisher events_{};
+  RepeatLimiter repeats_{};
   Executor executor_{*this};
   std::uint64_t slots_since_start_ = 0;  ///< For readiness; neither replayed nor fetched.
 

@@ -31,7 +31,7 @@ constexpr std::array<CheckText, 9> redis_checks{{
     {"redis_key_lifetime", "key", "no key with a deadline was written and read"},
     {"redis_quota", "reading", "no run with a small quota read the used memory"},
     {"redis_job_kept", "job", "no job was pushed"},
-    {"redis_wake_up", "parked client", "no client was parked"},
+    {"redis_wake_up", "parked client", "no client was parked at a node with a replica"},
     {"redis_parked_first", "element", "no element was pushed for a parked client"},
     {"redis_message_order", "message", "no message was received"},
     {"redis_message_durable", "message", "no message was received"},

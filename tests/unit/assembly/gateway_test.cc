@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "apps/assembly/runners/event_follower.h"
+#include "apps/assembly/runners/repeat_limiter.h"
 #include "apps/assembly/runners/result_downloads.h"
 #include "apps/lab/conformance/stand_in_hash.h"
 #include "apps/service/version_census.h"
@@ -105,6 +106,20 @@ TEST(HeldResultsTest, OneCorrectHolderIsEnoughAndNoneGivesNoResult) {
     ASSERT_EQ(ended.size(), 1U);
     EXPECT_TRUE(ended[0].results == (is_held ? results : Bytes{}));
   }
+}
+
+TEST(RepeatLimiterTest, ALargeStatementIsSentAgainOnlyAfterAPause) {
+  RepeatLimiter limiter;
+  const auto passes = [&](PrincipalId to, std::size_t size = RepeatLimiter::record_size_min) {
+    Effects effects{Publish{.verifiers = {to}, .record = SharedBytes{Bytes(size)}}, Progress{}};
+    limiter.filter(effects, 0);
+    return !effects.empty();
+  };
+  EXPECT_TRUE(passes(liar) && passes(own_gateway) && passes(liar, 100) && passes(liar, 100));
+  for (std::uint32_t tick = 0; tick < RepeatLimiter::pause_ticks; ++tick, limiter.on_tick()) {
+    EXPECT_FALSE(passes(liar));
+  }
+  EXPECT_TRUE(passes(liar));
 }
 
 TEST(VersionCensusTest, TheVersionWaitsForRunningNodesAndForAQuorum) {
