@@ -172,7 +172,8 @@ TEST(ByzantineStoreTest, TooManyForgingReplicasDoChangeTheAnswer) {
   for (const char* node : {"r1", "r2"}) cluster.start(node, "forging.toml");
   for (const char* node : {"r3", "g1"}) cluster.start(node);
   // Only a write needs a session, which the forged results never open.
-  EXPECT_EQ(cluster.answer("TYPE nothing"), "nonX\n");
+  // An attempt to open one may follow the read in its call, and then gets the forged byte.
+  EXPECT_TRUE(eventually([&] { return cluster.answer("TYPE nothing") == "nonX\n"; }));
 }
 
 TEST(ByzantineStoreTest, WithoutAQuorumNoNodeIsReadyAndWritesAreNotApplied) {
