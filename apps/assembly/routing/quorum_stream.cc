@@ -12,6 +12,9 @@ namespace {
 constexpr std::size_t backlog_bytes_max = std::size_t{256} << 10;
 constexpr std::size_t backlog_count_max = 64;
 
+constexpr Duration pause_first = 250ms;
+constexpr std::uint32_t pause_doublings_max = 6;
+
 }  // namespace
 
 QuorumStream::QuorumStream(const StreamSetting& setting, std::size_t stage)
@@ -19,7 +22,8 @@ QuorumStream::QuorumStream(const StreamSetting& setting, std::size_t stage)
       stage_(stage),
       plugin_(setting.rule.stages[stage].factory->create(setting.self,
                                                          setting.rule.stages[stage].config)),
-      timer_(setting.outlet, setting.instance) {}
+      timer_(setting.outlet, setting.instance),
+      pause_(setting.outlet, setting.instance) {}
 
 void QuorumStream::send(Broadcast message, const PrincipalSet& members) {
   if (message.record.size() < staged_size_min) {
@@ -31,8 +35,9 @@ void QuorumStream::send(Broadcast message, const PrincipalSet& members) {
   setting_.send_directly(first, message.record);
   if (first == message.to) return;
   (message.to - first).for_each([&](PrincipalId peer) { defer(peer, message.record); });
-  if (timer_.start(std::min(setting_.rule.stages[stage_].escalate_after, setting_.heartbeat))) {
-    unheard_ = first;
+  if (timer_.start(std::min(setting_.rule.stages[stage_].escalate_after, setting_.heartbeat()))) {
+    targets_ = unheard_ = first;
+    awaited_index_ = setting_.status().last;
   }
 }
 
@@ -40,7 +45,7 @@ void QuorumStream::send(Broadcast message, const PrincipalSet& members) {
 /// members that are down. A majority of the recipients would then be no quorum.
 PrincipalSet QuorumStream::first_recipients(const PrincipalSet& recipients,
                                             const PrincipalSet& members) {
-  if (recipients.size() < 2) return recipients;
+  if (recipients.size() < 2 || pause_.is_running()) return recipients;
   PrincipalSet voters;
   members.for_each([&](PrincipalId member) {
     if (member != setting_.self && setting_.covers({member})) voters.insert(member);
@@ -74,12 +79,19 @@ void QuorumStream::on_heard(PrincipalId peer) {
 }
 
 void QuorumStream::on_timer(std::uint64_t timer) {
-  if (!timer_.expires(timer)) return;
-  if (!unheard_.empty()) {
-    setting_.outlet.note(kernel_notes::stage_escalated, {0, stage_});
-    plugin_->on_escalation(unheard_);
-  }
+  if (pause_.expires(timer) || !timer_.expires(timer)) return;
+  judge_targets();
   flush();
+}
+
+void QuorumStream::judge_targets() {
+  const ReplicaStatus status = setting_.status();
+  stalls_ = status.leads && status.committed < awaited_index_ ? stalls_ + 1 : 0;
+  if (stalls_ == 0 && unheard_.empty()) return;
+  setting_.outlet.note(kernel_notes::stage_escalated, {0, stage_});
+  // A member with a stalled disk still answers heartbeats, so it cannot be told from the others.
+  plugin_->on_escalation(unheard_.empty() ? targets_ : unheard_);
+  if (stalls_ > 1) pause_.start(pause_first * (1u << std::min(stalls_ - 2, pause_doublings_max)));
 }
 
 void QuorumStream::flush() {

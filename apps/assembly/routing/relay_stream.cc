@@ -50,7 +50,7 @@ RelayStream::Path RelayStream::path_for(const Broadcast& message) const {
     const PrincipalSet reached = reached_without(*plugin, statement, {});
     const bool saves = !plugin->next_hops(statement, setting_.self).includes(audience);
     if (saves && !reached.empty() && (reached & avoided).empty()) {
-      return {position, audience, (reached & members_) - audience};
+      return {position, audience, reached - audience};
     }
   }
   return {};
@@ -99,6 +99,7 @@ void RelayStream::on_acknowledged(PrincipalId peer, PublicationId id) {
   if (found == in_flight_.end() || !found->owed.contains(peer)) return;
   std::for_each(in_flight_.begin(), found + 1, [&](InFlight& sent) { sent.owed.erase(peer); });
   stalled_.erase(peer);
+  found->path.helpers.for_each([&](PrincipalId helper) { health_.on_acknowledged(helper); });
   send_ready();
 }
 
@@ -112,8 +113,11 @@ void RelayStream::on_timer(std::uint64_t timer) {
 void RelayStream::escalate() {
   const InFlight& oldest = in_flight_.front();
   setting_.outlet.note(kernel_notes::stage_escalated, {oldest.id.value, oldest.path.stage});
-  health_.on_missed(stalled_);
-  if (stalled_.includes(oldest.path.audience)) health_.on_missed(oldest.path.helpers);
+  const PrincipalSet& helpers = oldest.path.helpers;
+  const bool helper_failed = !helpers.empty() && stalled_.includes(oldest.path.audience);
+  health_.on_missed(helper_failed ? helpers : stalled_);
+  // A relay that is no member has nothing to send to this node, so its silence means nothing.
+  (helpers - members_).for_each([&](PrincipalId helper) { health_.on_heard(helper); });
   for (InFlight& sent : in_flight_) {
     setting_.send_directly(sent.owed & stalled_, sent.record);
     sent.owed -= stalled_;
@@ -132,7 +136,7 @@ void RelayStream::drop_finished() {
 /// The stall timer measures the time between acknowledgements, and not the age of a message. On a
 /// saturated link every message is old, and sending them again would only add to the queue.
 void RelayStream::start_timers() {
-  if (!waiting_.empty() && wait_timer_.start(setting_.heartbeat)) waited_ = last_number_;
+  if (!waiting_.empty() && wait_timer_.start(setting_.heartbeat())) waited_ = last_number_;
   if (in_flight_.empty()) return;
   const DisseminationRoute& rule = setting_.rule;
   const Duration batching = rule.batch ? 2 * rule.batch->delay : Duration{};

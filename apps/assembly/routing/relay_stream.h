@@ -32,7 +32,7 @@ class RelayStream final : public Stream {
   struct Path {
     std::size_t stage = 0;
     PrincipalSet audience{};  ///< Empty: the message goes directly.
-    PrincipalSet helpers{};   ///< Members that forward it without being recipients.
+    PrincipalSet helpers{};   ///< Nodes that forward it without being recipients.
     friend bool operator==(const Path&, const Path&) = default;
   };
   struct Waiting {

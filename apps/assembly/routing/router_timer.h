@@ -12,6 +12,8 @@ class RouterTimer {
  public:
   RouterTimer(RouterOutlet& outlet, InstanceId instance) : outlet_(outlet), instance_(instance) {}
 
+  bool is_running() const { return id_ != 0; }
+
   /// Returns false, and changes nothing, if the timer is running.
   bool start(Duration delay) {
     if (id_ != 0) return false;

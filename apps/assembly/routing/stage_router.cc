@@ -17,14 +17,10 @@ namespace {
 
 /// Forwarded calls, host reports and delay reports have types from here on.
 constexpr std::uint16_t reserved_type_min = 0xFE00;
-constexpr Duration assumed_heartbeat = 50ms;
 
-Duration heartbeat_of(const Machine& machine) {
+const ReplicaReporter* reporter_of(const Machine& machine) {
   const auto* engine = dynamic_cast<const ObjectEngine*>(&machine);
-  const auto* reporter =
-      engine == nullptr ? nullptr : dynamic_cast<const ReplicaReporter*>(&engine->backend());
-  const Duration stated = reporter == nullptr ? Duration{} : reporter->replica_status().heartbeat;
-  return stated > Duration{} ? stated : assumed_heartbeat;
+  return engine == nullptr ? nullptr : dynamic_cast<const ReplicaReporter*>(&engine->backend());
 }
 
 class StageRouter final : public Router {
@@ -183,7 +179,7 @@ class StageRouter final : public Router {
                                 .self = self_,
                                 .instance = id,
                                 .type = type,
-                                .heartbeat = heartbeat_of(machine)};
+                                .reporter = reporter_of(machine)};
     if (setting.rule.stages[use.stage].relays) {
       return std::make_unique<RelayStream>(setting, instance(id).health);
     }

@@ -7,6 +7,7 @@
 // no message by more than two heartbeats of the backend, so that no follower starts an election.
 #pragma once
 
+#include "core/api/replica_status.h"
 #include "core/kernel/router.h"
 #include "core/kernel/tables.h"
 
@@ -14,6 +15,7 @@ namespace parley::routing {
 
 /// A shorter record, such as a heartbeat, costs less than the MACs and headers of a relay path.
 inline constexpr std::size_t staged_size_min = 32;
+inline constexpr Duration assumed_heartbeat = 50ms;
 
 struct StreamSetting {
   RouterOutlet& outlet;
@@ -23,8 +25,15 @@ struct StreamSetting {
   PrincipalId self;
   InstanceId instance;
   StatementType type;
-  Duration heartbeat;
+  const ReplicaReporter* reporter;  ///< Null: the backend reports nothing.
 
+  ReplicaStatus status() const {
+    return reporter == nullptr ? ReplicaStatus{} : reporter->replica_status();
+  }
+  Duration heartbeat() const {
+    const Duration stated = status().heartbeat;
+    return stated > Duration{} ? stated : assumed_heartbeat;
+  }
   bool covers(const PrincipalSet& peers) const {
     return &tables.dissemination(self, instance, peers, type) == &rule;
   }

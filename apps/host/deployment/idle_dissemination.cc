@@ -25,6 +25,10 @@ struct MessageSource {
   bool is_auxiliary = false;
 
   bool has(std::uint64_t guarantee) const { return (guarantees & guarantee) != 0; }
+  bool may_publish_undeclared() const {
+    return layout == nullptr && !has(guarantee_publishes | guarantee_no_broadcasts |
+                                     guarantee_waits_for_all | guarantee_aligns_sends);
+  }
 };
 
 /// Whether the field can hold a record that also travels as a statement of its own.
@@ -225,6 +229,11 @@ class IdleSettings {
     Diagnostic& warning = warn(rule, setting);
     for (const MessageSource* source : covered) {
       warning.note("on '" + source->name + "': " + reasons.at(source->name));
+      if (&reasons != &rule.references_idle_for && source->may_publish_undeclared()) {
+        warning.note(
+            "this assumes that the backend emits no Publish; one that does should declare "
+            "guarantee_publishes");
+      }
     }
   }
 

@@ -64,6 +64,22 @@ TEST(BroadcastTest, TheQuorumMovesToTheNodesThatAreLeft) {
   }
 }
 
+TEST(BroadcastTest, AStageThatSelectsTooFewNodesPauses) {
+  StagedStore cluster{
+      tables_of("multi_paxos", "stages = [{ use = 'optimistic_quorum', size = 1 }]")};
+  cluster.write(100, 60ms);
+  EXPECT_EQ(cluster.succeeded, 100u);
+  EXPECT_LE(cluster.slow, 6u);
+}
+
+TEST(BroadcastTest, TheNextStageReplacesADeadTarget) {
+  StagedStore cluster{tables_of("multi_paxos", "stages = [{ use = 'via', target = 'h' }, 'tree']")};
+  cluster.world.crash(outsider, false);
+  cluster.write(90, 50ms);
+  cluster.write(100);
+  EXPECT_EQ(static_cast<int>(cluster.copies()), 2);
+}
+
 /// Kills the first relay of a line. Returns how many later writes still wait for an escalation.
 std::size_t delayed_by_a_dead_relay(StagedStore& cluster) {
   cluster.world.crash(cluster.follower(1), false);
