@@ -45,7 +45,8 @@ Result<std::shared_ptr<const Tables>> tables_to_run(const Tables& running, const
     std::shared_ptr<const Tables> tables{};
   };
   const auto owner = std::make_shared<Owner>(Owner{*running.catalogue});
-  for (const parley_kind kind : {PARLEY_KIND_AUTHENTICATOR, PARLEY_KIND_DISSEMINATOR}) {
+  for (const parley_kind kind :
+       {PARLEY_KIND_AUTHENTICATOR, PARLEY_KIND_DISSEMINATOR, PARLEY_KIND_TOPOLOGY}) {
     for (const Plugin* plugin : next.catalogue->of_kind(kind)) owner->catalogue.add(*plugin);
   }
   const auto tables = make_tables(next.deployment, owner->catalogue, running.hash, false,

@@ -21,6 +21,7 @@ TEST_F(TracedReloadTest, RulesAndKeysChangeUnderLoadAndTheTracesReplay) {
   IncrementLoad load{resp_};
   edit("[\"hmac_sha256\"]", "[\"hmac_sha256\", \"ed25519\"]");
   append("[[dissemination]]\nfrom = \"*\"\nstages = [{ use = \"optimistic_quorum\" }]\n");
+  append("collect = \"star\"\n");  // It needs a topology plugin that the nodes have not loaded.
   ASSERT_NO_FATAL_FAILURE(roll(load));
   edit("[\"hmac_sha256\", \"ed25519\"]", "[\"ed25519\"]");
   ASSERT_NO_FATAL_FAILURE(roll(load));
