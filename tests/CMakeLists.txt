@@ -264,7 +264,7 @@ parley_add_mutations(chain chain primary_backup)
 # A fixed slice of seeds through the plugins as built; more with `parley simulate`.
 parley_add_test(sim reload parley_simulation)
 add_dependencies(sim_reload_test ${plugins})
-parley_add_test(sim broadcast parley_simulation)
+parley_add_test(sim broadcast OPTIMIZED parley_simulation)
 add_dependencies(sim_broadcast_test ${plugins} backend_multi_paxos_SmallerQuorum
   backend_multi_paxos_ReadIgnoresIndex)
 parley_add_test(sim smoke parley_simulation parley_traces)

@@ -37,8 +37,9 @@ bool holds_statement(const FieldLayout& field, const MessageSource& source) {
     return std::ranges::any_of(
         field.parts, [&](const FieldLayout& part) { return holds_statement(part, source); });
   }
-  return std::ranges::count(*source.traffic, source.layout->names[field.record.value],
-                            &RecordTraffic::record) > 0;
+  return std::ranges::any_of(*source.traffic, [&](const RecordTraffic& one) {
+    return one.record == source.layout->names[field.record.value] && !one.issuers.empty();
+  });
 }
 
 /// The most verifiers that the scope covers for any one of the issuers.

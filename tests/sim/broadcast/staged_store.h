@@ -45,7 +45,9 @@ inline DeploymentReading read_store(const std::string& backend, const std::strin
     text.append(name).append(".address = '127.0.0.1:").append(std::to_string(++port)).append("'\n");
   }
   text += "[groups]\nreplicas = ['r1', 'r2', 'r3', 'r4', 'r5', 'r6', 'r7']\n";
-  text += "[[authentication]]\nbetween = '* <-> *'\nmechanisms = ['" + mechanism + "']\n";
+  const std::string for_all = "[[authentication]]\nbetween = '* <-> *'\n";
+  text += for_all + "types = ['kv']\nmechanisms = ['" + mechanism + "']\n";
+  text += for_all + "mechanisms = ['hmac_sha256']\n";
   text += "[[object]]\nname = 'kv'\ntype = 'kv'\nmembers = 'replicas'\nstore = 'journal'\n";
   text += "backend = " + backend + '\n';
   if (!keys.empty()) text += "[[dissemination]]\nfrom = 'replicas'\n" + keys + '\n';
@@ -89,7 +91,7 @@ class StagedStore : WorldObserver {
     notes.clear();
     succeeded = slow = 0;
     const Bytes method =
-        tables_.objects.front()->parse_method("put k " + std::string(value_size, 'v')).value();
+        tables_.objects.front()->parse_method("set k " + std::string(value_size, 'v')).value();
     const SharedBytes call{encode_call(Call{.timeout = 5s, .method = method})};
     for (std::size_t i = 0; i < count; ++i) {
       started_.push_back(world.now());
