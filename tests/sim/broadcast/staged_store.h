@@ -71,7 +71,10 @@ class StagedStore : WorldObserver {
       : tables_(std::move(tables)),
         keys_(tables_),
         world(
-            {.nodes_count = members_count + 1, .seed = 1, .reports_loss = true},
+            {.nodes_count = members_count + 1,
+             .seed = 1,
+             .observe_steps = true,
+             .reports_loss = true},
             [this](PrincipalId self, Chooser& chooser) {
               return std::make_unique<KernelNode>(tables_, self, keys_.of(self), chooser);
             },
@@ -90,8 +93,9 @@ class StagedStore : WorldObserver {
     sent_bytes = {};
     notes.clear();
     succeeded = slow = 0;
-    const Bytes method =
-        tables_.objects.front()->parse_method("set k " + std::string(value_size, 'v')).value();
+    const auto object =
+        built_catalogue().object("kv")->create(tables_.deployment.objects.front().object.config);
+    const Bytes method = object->parse_method("set k " + std::string(value_size, 'v')).value();
     const SharedBytes call{encode_call(Call{.timeout = 5s, .method = method})};
     for (std::size_t i = 0; i < count; ++i) {
       started_.push_back(world.now());
@@ -114,11 +118,14 @@ class StagedStore : WorldObserver {
   std::ptrdiff_t up_to_date() const { return std::ranges::count(applied_, applied_[leader.value]); }
 
  private:
-  void on_released(PrincipalId node, const NodeOutput& output) override {
+  void on_step(PrincipalId node, const NodeInput& /*input*/,
+               const std::vector<std::uint64_t>& /*chosen*/, const NodeOutput& output) override {
     for (const auto& outgoing : output.sends) {
       sent_bytes[node.value] += frame_size(outgoing.frame);
       if (node == leader && frame_size(outgoing.frame) > value_size) last_large = outgoing;
     }
+  }
+  void on_released(PrincipalId node, const NodeOutput& output) override {
     for (const auto& decided : output.decides) {
       if (decided.instance == store) applied_[node.value] = decided.position;
     }
