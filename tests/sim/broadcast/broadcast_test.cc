@@ -8,7 +8,6 @@
 #include "core/kernel/kernel_notes.h"
 #include "core/kernel/sealer.h"
 #include "tests/sim/broadcast/staged_store.h"
-#include "tests/support/repetitions.h"
 
 namespace parley::broadcast_test {
 namespace {
@@ -206,7 +205,7 @@ TEST(BroadcastTest, InvariantsAndProgressHoldUnderFaults) {
       {"vertical_paxos", quorum},
       {"primary_backup", tree}};
   for (const auto& [backend, keys] : rows) {
-    EXPECT_EQ(violation_under_faults(built_catalogue(), backend, keys, campaign_seeds(20)), "")
+    EXPECT_EQ(violation_under_faults(built_catalogue(), backend, keys, 20), "")
         << backend << ' ' << keys;
   }
 }
