@@ -227,13 +227,16 @@ void MemberChanger::change_at_master(const InstanceRoute& instance, const Member
     return done({MembersKind::Invalid, no_change(name + " is the last wanted member").message});
   const bool shrinks = after->members.size() < now.members.size();
   // Until the epoch is completed, not every member has what earlier ones committed. A failed member
-  // may be what keeps it from completing, so it can leave if the leader has the state.
+  // may be what keeps it from completing, so it can leave if the leader has the state, and a
+  // removed node can return to replace it.
   const auto responds = [&](PrincipalId node) {
     return progress_(instance.id, node, driver_.now() - removal_wait_max).has_value();
   };
   const PrincipalId leader = now.order.front();
-  if (shrinks && latest.completed != now.epoch &&
-      (responds(change.who) || !responds(leader) || !was_always_member(instance, latest, leader))) {
+  const bool may_unblock = change.adds ? before.removed.contains(change.who)
+                                       : !responds(change.who) && responds(leader) &&
+                                             was_always_member(instance, latest, leader);
+  if (after->epoch != now.epoch && latest.completed != now.epoch && !may_unblock) {
     return done({MembersKind::Busy, "the previous membership change is still in progress"});
   }
   if (const std::size_t floor = floor_of(tables_, instance, roster);

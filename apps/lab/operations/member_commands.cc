@@ -11,8 +11,11 @@ namespace parley::operations {
 
 MemberCommands::MemberCommands(const OperatedCluster& cluster) : cluster_(cluster) {
   for (const InstanceRoute& object : cluster.objects()) {
-    if (wire_from(port_configuration, object.wires) == nullptr)
+    if (wire_from(port_configuration, object.wires) == nullptr) {
       members_[object.id] = object.membership->members;
+    } else {
+      mastered_[object.id] = {object.membership->members, object.membership->members};
+    }
   }
 }
 
@@ -72,6 +75,9 @@ void MemberCommands::on_answer(const MembersAnswer& answer) {
   if (is_made && members_.contains(command_->object->id)) {
     previous_members_[command_->object->id] =
         std::exchange(members_[command_->object->id], answer.members.members);
+  } else if (is_made) {
+    auto& [now, before] = mastered_.at(command_->object->id);
+    before = std::exchange(now, answer.members.members);
   }
   if (const auto outcome = answer.outcome ? decode_outcome(*answer.outcome) : std::nullopt) {
     command_->leader = outcome->owner;
@@ -114,7 +120,20 @@ void MemberCommands::on_step(PrincipalId node, const NodeInput& input) {
                         " to wait for a quorum of the remaining members, found it submitted"});
 }
 
+/// Under a master, a write may be on only as many disks as the floor, and these may be any hosts.
+/// A member that was just added may have no data yet.
+bool MemberCommands::stays_above_floors(const PrincipalSet& lost) const {
+  return std::ranges::all_of(mastered_, [&](const auto& entry) {
+    const auto& [now, before] = entry.second;
+    const bool removes = command_ && command_->object->id == entry.first && !command_->change.adds;
+    const std::size_t size = std::min(before.size(), now.size() - (removes ? 1 : 0));
+    if (size <= 1) return (lost & (now | before)).empty();
+    return (lost & cluster_.tables.instance(entry.first)->hosts).size() < majority(size);
+  });
+}
+
 bool MemberCommands::tolerates(const PrincipalSet& lost) const {
+  if (!stays_above_floors(lost)) return false;
   const auto has_quorum = [&](const PrincipalSet& members) {
     return (members - lost).size() >= majority(members.size());
   };

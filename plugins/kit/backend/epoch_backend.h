@@ -198,6 +198,8 @@ class EpochBackend : public Machine,
   void on_delay(PrincipalId node, ByteView record, Effects& effects);
 
   void on_recovery_request(const Submit& submit, Effects& effects);
+  LogicalTime durable_time() const;
+  bool is_restored() const;
   void on_partly_confirmed();
   void on_recovery_timer(Effects& effects);
   void recover_with(const std::vector<Membership>& decided, Effects& effects);

@@ -6,9 +6,10 @@
 //   happened up to that epoch, so it takes part only in later ones, and proposes the next.
 // - There it acknowledges entries like any node, but loss() tells the derived class that its log
 //   proves nothing about earlier commits.
-// - It has recovered when it has an entry from after the fence, which follows all earlier commits.
-//   Once it is in no epoch that a new leader has to consult, its loss is harmless, and it has also
-//   recovered if the members have no vacancy for it.
+// - The loss is harmless once it has an entry from after the fence, which follows all earlier
+//   commits, or once it is in no epoch that a new leader has to consult.
+// - It reports its recovery only when the object can bear the next loss: it holds the state as a
+//   member, or an epoch without it is completed and it has caught up or is not needed.
 //
 // None of this is stored. A node that restarts is asked again, and begins with a new fence.
 #pragma once
@@ -20,8 +21,18 @@
 
 namespace parley::mastered {
 
+/// The epoch of the last entry that is durable.
+inline LogicalTime EpochBackend::durable_time() const {
+  return log().reaches(replica_.synced()) ? log().time_at(replica_.synced()) : 0;
+}
+
+inline bool EpochBackend::is_restored() const {
+  return recovery_->fence != 0 && durable_time() > recovery_->fence;
+}
+
 inline Loss EpochBackend::loss() const {
-  if (!recovery_ || recovery_->has_left || bugs_.recovery_counts_lost_log) return Loss::None;
+  if (!recovery_ || recovery_->has_left || is_restored() || bugs_.recovery_counts_lost_log)
+    return Loss::None;
   return recovery_->loss.last_append_only ? Loss::LastAppend : Loss::Unbounded;
 }
 
@@ -108,8 +119,8 @@ inline void EpochBackend::report_recovery(Effects& effects) {
     effects.push_back(Reply{fork_->request, {}});
     fork_.reset();
   }
-  if (!recovery_ || abstains() || !log().reaches(replica_.synced())) return;
-  if (log().time_at(replica_.synced()) > recovery_->fence) finish_recovery(effects);
+  if (!recovery_ || abstains() || !is_restored()) return;
+  if (recovery_->has_left || (is_member() && durable_time() == epoch())) finish_recovery(effects);
 }
 
 /// Whether the entries contradict a log that this node keeps because it suspects a fork. The node

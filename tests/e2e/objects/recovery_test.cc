@@ -16,8 +16,11 @@ using Kind = torture::RespReply::Kind;
 class Cluster : public ShippedCluster {
  public:
   explicit Cluster(const std::string& store, const std::string& backend = "multi_paxos")
-      : ShippedCluster("kv.toml", {{"store = .*", "store = \"" + store + "\""},
-                                   {"backend = .*", "backend = \"" + backend + "\""}}),
+      : ShippedCluster(
+            "kv.toml",
+            {{"store = .*", "store = \"" + store + "\""},
+             {"backend = .*",
+              "backend = " + (backend.starts_with('{') ? backend : '"' + backend + '"')}}),
         store_(store) {}
 
   /// Repeats the command until it has an answer that is no error.
@@ -229,10 +232,27 @@ TEST(ExportTest, WithoutItsDataItFailsAndKeepsThePreviousFile) {
   }
 }
 
-class RefusalTest : public testing::TestWithParam<const char*> {};
+class RejoinTest : public ::testing::TestWithParam<const char*> {};
 
-TEST_P(RefusalTest, ABackendWithoutRecoveryRefusesAndPrintsTheProcedure) {
-  Cluster cluster{"journal", GetParam()};
+TEST_P(RejoinTest, ARollingRestartOfMemoryStoresKeepsTheWrites) {
+  Cluster cluster{"memory", GetParam()};
+  cluster.start_all();
+  cluster.ask("r1", {"SET", "key", "acknowledged"});
+  for (const char* node : {"r1", "r2", "r3"}) {
+    cluster.kill_hard(node);
+    cluster.start(node);
+    ASSERT_TRUE(cluster.exports(node, "\nparley_ready 1"));
+  }
+  EXPECT_EQ(cluster.ask("r2", {"GET", "key"}).text, "acknowledged");
+}
+
+INSTANTIATE_TEST_SUITE_P(Backends, RejoinTest,
+                         ::testing::Values("chain", "primary_backup", "vertical_paxos"),
+                         [](const auto& row) { return std::string{row.param}; });
+
+TEST(RefusalTest, ABackendWithoutRecoveryRefusesAndPrintsTheProcedure) {
+  Cluster cluster{"journal", "{ source = \"" + source_root() +
+                                 "/apps/examples/multi_paxos/multi_paxos.mommie\" }"};
   cluster.start_all();
   cluster.ask("r1", {"SET", "key", "acknowledged"});
   cluster.kill_hard("r2");
@@ -254,10 +274,6 @@ TEST_P(RefusalTest, ABackendWithoutRecoveryRefusesAndPrintsTheProcedure) {
   cluster.start("r2");
   EXPECT_EQ(cluster.ask("r2", {"GET", "key"}).text, "acknowledged");
 }
-
-INSTANTIATE_TEST_SUITE_P(Backends, RefusalTest,
-                         testing::Values("caspaxos", "chain", "primary_backup", "vertical_paxos"),
-                         [](const auto& row) { return std::string{row.param}; });
 
 // Goal: the documented limit. r3 is down while r2 starts anew, so it cannot know of the rollback.
 TEST(ConflictTest, AReturningNodeKeepsItsEntriesAndRaisesTheAlert) {

@@ -82,6 +82,23 @@ TEST_P(MutationsTest, EachIsCaughtAndNothingElseIs) {
   EXPECT_FALSE(accused) << accused->check;
 }
 
+// Goal: simulated storage faults, with the real recovery guard and Oracle, would show the bug too.
+TEST(StorageMutationsTest, ALostLogThatCountsIsCaughtInSimulation) {
+  Plan plan{.swarm = false, .workloads = {{.asking = Asking::Call, .clients = 8}}};
+  plan.faults = {{.fault = FaultClass::Wiped, .every_ticks = 300, .lasts_ticks = {1, 50}},
+                 {.fault = FaultClass::Partition}};
+  for (const std::string backend : {"chain", "primary_backup", "vertical_paxos"}) {
+    const SimulatedDeployment lab{"kv_" + backend + ".toml",
+                                  load_module(backend, "RecoveryCountsLostLog").file};
+    bool caught = false;
+    for (std::uint64_t seed = 1; seed <= seeds_max && !caught; ++seed) {
+      const std::optional<Violation> violation = lab.simulator->run(plan, seed).violation;
+      caught = violation && violation->invariant != "progress_after_heal";
+    }
+    EXPECT_TRUE(caught) << backend;
+  }
+}
+
 INSTANTIATE_TEST_SUITE_P(Backends, MutationsTest, ::testing::ValuesIn(backends),
                          [](const auto& backend) { return std::string{backend.param.name}; });
 

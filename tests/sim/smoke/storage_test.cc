@@ -32,8 +32,7 @@ TEST_P(StorageSimulation, NoWriteIsLostAndEveryDamagedNodeRecoversOrRefuses) {
     ADD_FAILURE() << "seed " << run.seed << ": " << run.violation->message;
   }
   EXPECT_TRUE(report.notes.contains("kernel_data_lost"));
-  EXPECT_TRUE(report.notes.contains(GetParam().starts_with("multi_paxos") ? "kernel_recovered"
-                                                                          : "kernel_refused"));
+  EXPECT_TRUE(report.notes.contains("kernel_recovered"));
 }
 
 // Goal: the plan would show it if the guard were missing.
