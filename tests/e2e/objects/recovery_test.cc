@@ -4,6 +4,7 @@
 #include <deque>
 
 #include "tests/e2e/objects/shipped_cluster.h"
+#include "tests/support/directories.h"
 #include "tests/torture/resp_client.h"
 
 namespace parley::e2e::recovery_test {
