@@ -233,10 +233,11 @@ void MemberChanger::change_at_master(const InstanceRoute& instance, const Member
     return progress_(instance.id, node, driver_.now() - removal_wait_max).has_value();
   };
   const PrincipalId leader = now.order.front();
-  const bool may_unblock = change.adds ? before.removed.contains(change.who)
-                                       : !responds(change.who) && responds(leader) &&
-                                             was_always_member(instance, latest, leader);
-  if (after->epoch != now.epoch && latest.completed != now.epoch && !may_unblock) {
+  const auto may_unblock = [&] {
+    if (change.adds) return before.removed.contains(change.who);
+    return !responds(change.who) && responds(leader) && was_always_member(instance, latest, leader);
+  };
+  if (after->epoch != now.epoch && latest.completed != now.epoch && !may_unblock()) {
     return done({MembersKind::Busy, "the previous membership change is still in progress"});
   }
   if (const std::size_t floor = floor_of(tables_, instance, roster);

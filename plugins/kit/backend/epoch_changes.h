@@ -28,7 +28,9 @@ inline std::vector<Membership> epochs_of(ConfigurationAnswer answer, const Membe
 /// Whether the node may begin to catch up, while `taken` members and joiners respond.
 inline bool EpochBackend::has_vacancy_for(PrincipalId node, std::size_t taken) const {
   const Roster& roster = roster_.latest();
-  return roster_.is_current(epoch()) && taken < roster.wanted.size() &&
+  // An interrupted removal may need this node, to keep the floor without the member that leaves.
+  const std::size_t leaving = (membership().members & roster.removed).size();
+  return roster_.is_current(epoch()) && taken < roster.wanted.size() + leaving &&
          !roster.removed.contains(node) && !membership().learners.contains(node);
 }
 

@@ -83,6 +83,14 @@ TEST_P(EpochBackendTest, ARemovedMemberStaysOutEvenIfAnotherFails) {
   EXPECT_EQ(members(), (PrincipalSet{n0, n1}));
 }
 
+TEST_P(EpochBackendTest, AMemberWhoseRemovalWasInterruptedKeepsNoWantedNodeOut) {
+  Cluster& cluster = start();
+  cluster.store_roster({.wanted = {n0, n2}, .removed = {n1}});
+  cluster.propose({n0, n1});
+  EXPECT_TRUE(writes());
+  EXPECT_TRUE(members().contains(n2));
+}
+
 TEST_P(EpochBackendTest, AGrownClusterKeepsItsSize) {
   Cluster& cluster = start(3, 4);
   cluster.store_roster({.wanted = {n0, n1, n2, n3}});
