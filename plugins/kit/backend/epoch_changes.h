@@ -116,7 +116,8 @@ inline void EpochBackend::enter_epoch(Effects& effects) {
   give_up_reads(effects);
   // Otherwise a node that goes on leading with its own log keeps its pushes.
   if (is_below_floor()) give_up_pushes(effects);
-  roster_.refresh(epoch(), call_timeout(), effects);
+  // A floor of one does not depend on the roster, so the next timer is soon enough.
+  if (options_.members_min != 1) roster_.refresh(epoch(), call_timeout(), effects);
 }
 
 /// Makes this node one that does not lead, and that knows nothing of the leader's log.
