@@ -80,6 +80,7 @@ TEST(ComparisonTest, AReplicaInTheMinorityTakesItselfOutOnEveryBackendWithALog) 
     EXPECT_TRUE(cluster.shows("r3", "/readyz", "differed from the majority's"));
     EXPECT_TRUE(cluster.shows("r1", "/metrics", "parley_replica_diverged{object=\"count\"} 0"));
     if (keys.find("chain") == std::string::npos) continue;
+    ASSERT_TRUE(cluster.shows("r3", "/readyz", "again after a rebuild"));
     EXPECT_EQ(cluster.verify().status, 3) << "although the master removes r3";
   }
 }
