@@ -8,7 +8,7 @@
 #include "apps/assembly/node_roles.h"
 #include "apps/assembly/role_engines.h"
 #include "apps/assembly/routing/stage_router.h"
-#include "apps/assembly/runners/object_role.h"
+#include "apps/assembly/runners/role_runner.h"
 #include "apps/history/history_exchange.h"
 #include "apps/service/partitions/session_partitions.h"
 #include "apps/trace/config_codec.h"
@@ -52,11 +52,6 @@ EngineSpec with_marks(EngineSpec spec, bool is_canonical) {
       dynamic_cast<const SessionObject&>(spec.object)
           .reporting_to(std::make_shared<StateMarks>(StateMarks{.is_canonical = is_canonical}));
   return spec;
-}
-
-std::unique_ptr<Machine> with_frame_limit(std::size_t bytes, std::unique_ptr<Machine> backend) {
-  if (auto* const runner = dynamic_cast<ObjectRole*>(backend.get())) runner->limit_frames(bytes);
-  return backend;
 }
 
 /// nullopt: there is no port of that name.
@@ -251,8 +246,7 @@ class TablesBuilder {
         .create =
             [backend, engine, serve, is_canonical, id = object_instance(tables_->instances.size()),
              config = entry.backend.config, drift = clock_drift_max_ppm(tables_->deployment),
-             hash = tables_->hash, members = entry.membership.members,
-             frame_bytes = tables_->deployment.limits.frame_bytes, lineage = entry.lineage,
+             hash = tables_->hash, members = entry.membership.members, lineage = entry.lineage,
              checks = checks_bodies_](PrincipalId self, Component*) {
               const EngineSpec own = with_marks(engine, is_canonical);
               const Object& initial = own.marked == nullptr ? own.object : *own.marked;
@@ -266,8 +260,7 @@ class TablesBuilder {
                                      .role_backend = serve,
                                      .checks_bodies = checks,
                                      .clients = engine.clients};
-              std::unique_ptr<Machine> machine =
-                  with_frame_limit(frame_bytes, backend->create(spec));
+              std::unique_ptr<Machine> machine = backend->create(spec);
               if (lineage != nullptr) dynamic_cast<RoleRunner&>(*machine).succeed(lineage, spec);
               SessionPartitions::offer_to(*machine, initial);
               return std::make_unique<ObjectEngine>(own, std::move(machine));

@@ -65,7 +65,8 @@ void LeaderWatch::send_beats(const LogState& log, Effects& effects) const {
                   .campaign = campaign_,
                   .has_served = term_ && term_->decided_round > 0,
                   .is_stalled = is_stalled(),
-                  .sees_leader = latest_leader(false).has_value()};
+                  .sees_leader = latest_leader(false).has_value(),
+                  .are_all_upgraded = are_all_upgraded_};
   if (term_) beat.term = term_->number;
   const std::optional<PrincipalId> latest = latest_leader(true);
   (members_ - PrincipalSet{self_}).for_each([&](PrincipalId to) {
@@ -83,7 +84,8 @@ bool LeaderWatch::on_beat(PrincipalId from, ByteView record) {
   Peer& peer = peers_[from];
   // No heartbeat was lost, so the peer or its link was slow, and may be as slow again.
   if (beat->round == peer.beat.round + 1) {
-    peer.patience = std::clamp(2 * peer.silence, peer.patience, peer_patience_ticks_max);
+    peer.patience = std::clamp(2 * peer.silence, peer.patience,
+                               std::min(2 * peer.patience, peer_patience_ticks_max));
   }
   if (beat->campaign > peer.beat.campaign) leaderless_ = 0;
   if (beat->term && from == named_) named_until_ = 0;
@@ -91,7 +93,7 @@ bool LeaderWatch::on_beat(PrincipalId from, ByteView record) {
   peer.beat = *beat;
   peer.silence = 0;
   if (term_) count_echoes(*term_);
-  are_all_upgraded_ = are_all_upgraded_ || heard() == members_;
+  are_all_upgraded_ = are_all_upgraded_ || beat->are_all_upgraded || heard() == members_;
   return true;
 }
 
@@ -109,11 +111,13 @@ void LeaderWatch::on_leads(std::uint64_t term) {
 }
 
 void LeaderWatch::on_follows(PrincipalId leader) {
+  unanswered_since_ = 0;
+  has_repeated_campaign_ = false;
+  // A role may repeat this output for every message, even those of a stalled leader.
+  if (named_ == leader) return;
   named_ = leader == self_ ? std::nullopt : std::optional{leader};
   named_until_ = named_ ? round_ + patience_min : 0;
   leaderless_ = 0;
-  unanswered_since_ = 0;
-  has_repeated_campaign_ = false;
 }
 
 void LeaderWatch::on_decided(std::uint64_t proposed_in) {
@@ -138,7 +142,9 @@ bool LeaderWatch::is_stalled() const {
     return false;
   }
   std::uint64_t patience = patience_min;
-  for (const auto& [id, peer] : peers_) patience = std::max(patience, peer.patience);
+  for (const auto& [id, peer] : peers_) {
+    if (peer.is_heard()) patience = std::max(patience, peer.patience);
+  }
   if (term_->decided_round == 0) patience += term_->extension;
   return term_->without_quorum > patience + 2 * exchange_ticks ||
          term_->without_decision > patience + decision_ticks;

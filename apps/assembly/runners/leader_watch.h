@@ -18,7 +18,7 @@
 namespace parley {
 
 struct MemberBeat {
-  static constexpr StatementType type{0xFE08};
+  static constexpr StatementType type{0xFE68};
 
   std::uint64_t round = 0;  ///< Counts the sender's ticks since it started.
   std::uint64_t slots = 0;
@@ -29,6 +29,7 @@ struct MemberBeat {
   bool has_served = false;              ///< It has decided a slot of that term.
   bool is_stalled = false;
   bool sees_leader = false;  ///< It hears a leader that is not stalled.
+  bool are_all_upgraded = false;
   /// If the recipient is the latest leader that the sender hears: its term and its latest round.
   std::uint64_t echoed_term = 0;
   std::uint64_t echoed_round = 0;
@@ -42,6 +43,7 @@ struct MemberBeat {
     field(beat.has_served, as_flag);
     field(beat.is_stalled, as_flag);
     field(beat.sees_leader, as_flag);
+    field(beat.are_all_upgraded, as_flag);
     field(beat.echoed_term, as_number);
     field(beat.echoed_round, as_number);
   }
@@ -71,6 +73,8 @@ class LeaderWatch {
   void on_campaign();
   void on_leads(std::uint64_t term);
   void on_deposed() { term_.reset(); }
+  /// The leader counts as new again: it is not ready, repeats the probe, and stalls in time.
+  void on_probe_refused() { term_.value().decided_round = 0; }
   void on_follows(PrincipalId leader);
   /// `proposed_in`: the round in which this leader proposed the slot; 0 if it did not.
   void on_decided(std::uint64_t proposed_in);

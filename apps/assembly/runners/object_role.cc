@@ -76,7 +76,8 @@ ObjectRole::ObjectRole(std::unique_ptr<Role> role, const BackendSpec& spec,
       branches_({.stale_call = &object_role_notes::stale_call,
                  .stale_base = &object_role_notes::stale_base,
                  .dropped = &object_role_notes::branch_dropped,
-                 .too_large = &object_role_notes::method_too_large}) {
+                 .too_large = &object_role_notes::method_too_large}),
+      parts_(spec.self) {
   if (transfers_state()) replica_->marks.emplace();
   if (spec.members.contains(spec.self)) watch_.emplace(spec.self, spec.members);
   machine().attach(replica_.get());
@@ -101,6 +102,7 @@ ObjectRole::ObjectRole(const ObjectRole& other)
 void ObjectRole::act_as_earlier_release() {
   is_legacy_ = true;
   watch_.reset();
+  machine() = RoleMachine{{.role = role().clone(), .component = replica_.get()}};
 }
 
 void ObjectRole::step(const Input& input, Effects& effects) {
@@ -113,7 +115,7 @@ void ObjectRole::step(const Input& input, Effects& effects) {
     follow_role(starts, effects);
     if (starts && watch_) watch_->start(log_state(), effects);
   }
-  if (!is_legacy_) parts_.split(effects, first);
+  if (watch_) parts_.split(effects, first, watch_->are_all_upgraded());
 }
 
 void ObjectRole::dispatch(const Input& input, Effects& effects) {
@@ -133,15 +135,17 @@ void ObjectRole::dispatch(const Input& input, Effects& effects) {
 /// A malformed heartbeat or part reaches the role, which notes it as a statement of no known type.
 void ObjectRole::on_deliver(const Deliver& deliver, Effects& effects) {
   if (deliver.type == MemberBeat::type && watch_->on_beat(deliver.issuer, deliver.record)) {
-    parts_.on_heartbeat(deliver.issuer);
+    parts_.on_heartbeat(deliver.issuer, effects);
     serve_pulls(effects);
     return redirect_pulls(effects);
   }
+  if (deliver.type == PartsReceipt::type && parts_.on_receipt(deliver.issuer, deliver.record))
+    return;
   watch_->on_statement();
   const std::optional<StatementPart> part =
       deliver.type == StatementPart::type ? decode<StatementPart>(deliver.record) : std::nullopt;
   if (!part) return run(deliver, effects);
-  if (const std::optional<Bytes> record = parts_.take(deliver.issuer, *part)) {
+  if (const std::optional<Bytes> record = parts_.take(deliver.issuer, *part, effects)) {
     const StatementType type{static_cast<std::uint16_t>(part->record_type)};
     run(Deliver{deliver.issuer, type, *record}, effects);
   }
@@ -151,9 +155,7 @@ void ObjectRole::on_watch_timer(Effects& effects) {
   if (can_tag_slots()) watch_->assume_all_upgraded();
   const LeaderWatch::Action action = watch_->on_tick(log_state(), effects);
   if (action == LeaderWatch::Action::Campaign) ask(input_lead, {}, effects);
-  if (action != LeaderWatch::Action::Probe || offer_slot(effects)) return;
-  // A role may refuse slots while it recovers those of earlier leaders.
-  if (replica_->slots >= leader_->first) stop_leading(effects);
+  if (action == LeaderWatch::Action::Probe && !offer_slot(effects)) watch_->on_probe_refused();
 }
 
 LeaderWatch::LogState ObjectRole::log_state() const {

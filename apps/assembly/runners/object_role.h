@@ -35,8 +35,6 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend, public Obse
   void step_call(DirectCall call, Effects& effects) override;
   const Object* committed_state() const override { return watch_ ? &replica_->state() : nullptr; }
 
-  /// Statements that exceed a frame of this size are sent in parts.
-  void limit_frames(std::size_t bytes) { parts_.limit_frames(bytes); }
   /// Only to replay a trace of release 0.2.0 or earlier, which had no heartbeats, no tags and no
   /// bounds on slots. Precondition: the machine has not started.
   void act_as_earlier_release();
@@ -205,7 +203,7 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend, public Obse
   std::optional<PrincipalId> other_{};  ///< Who else does.
   std::vector<Pull> pulls_{};
   std::optional<LeaderWatch> watch_{};  ///< Only on a member.
-  StatementParts parts_{};
+  StatementParts parts_;
   bool is_legacy_ = false;  ///< See act_as_earlier_release.
   bool starting_ = false;   ///< Whatever the role tells may be of an earlier life.
   bool calls_timer_runs_ = false;

@@ -6,6 +6,7 @@
 
 #include "apps/assembly/runners/runner_notes.h"
 #include "core/base/digest.h"
+#include "core/base/limits.h"
 
 namespace parley {
 namespace {
@@ -13,6 +14,8 @@ namespace {
 /// Room for a frame's header and evidence.
 constexpr std::size_t frame_overhead_max = 2 * limits::evidence_size_max;
 constexpr std::uint64_t idle_heartbeats_max = 300;
+constexpr std::uint64_t repetition_pause_min = 30;
+constexpr std::uint64_t repetition_pause_max = 240;
 
 /// A role's own ids never have the top bit.
 PublicationId id_of_part(PublicationId whole, std::uint64_t index) {
@@ -24,30 +27,31 @@ PublicationId id_of_part(PublicationId whole, std::uint64_t index) {
 
 }  // namespace
 
-bool StatementParts::is_replaced(const Effect& effect) const {
+bool StatementParts::is_replaced(const Effect& effect, bool all_upgraded) const {
   if (const auto* ended = std::get_if<Progress>(&effect)) {
-    return awaiting_progress_.contains(ended->id);
+    return outgoing_.contains(ended->id);
   }
   const auto* whole = std::get_if<Publish>(&effect);
-  return whole != nullptr && whole->record.size() + frame_overhead_max > frame_bytes_ &&
+  const std::size_t limit = all_upgraded ? frame_bytes : limits::frame_size_max;
+  return whole != nullptr && whole->record.size() + frame_overhead_max > limit &&
          whole->auditors.empty() && whole->certificates.empty();
 }
 
-void StatementParts::split(Effects& effects, std::size_t first) {
+void StatementParts::split(Effects& effects, std::size_t first, bool all_upgraded) {
   const auto from =
       std::find_if(effects.begin() + static_cast<std::ptrdiff_t>(first), effects.end(),
-                   [&](const Effect& effect) { return is_replaced(effect); });
+                   [&](const Effect& effect) { return is_replaced(effect, all_upgraded); });
   if (from == effects.end()) return;
   Effects rest{std::make_move_iterator(from), std::make_move_iterator(effects.end())};
   effects.erase(from, effects.end());
   for (Effect& effect : rest) {
-    if (!is_replaced(effect)) {
+    if (!is_replaced(effect, all_upgraded)) {
       effects.push_back(std::move(effect));
     } else if (const auto* whole = std::get_if<Publish>(&effect)) {
       publish_parts(*whole, effects);
     } else {
-      const auto ended = awaiting_progress_.extract(std::get<Progress>(effect).id);
-      for (std::uint64_t index = 0; index < ended.mapped(); ++index) {
+      const auto ended = outgoing_.extract(std::get<Progress>(effect).id);
+      for (std::uint64_t index = 0; index < ended.mapped().parts.size(); ++index) {
         effects.push_back(Progress{id_of_part(ended.key(), index)});
       }
     }
@@ -55,6 +59,8 @@ void StatementParts::split(Effects& effects, std::size_t first) {
 }
 
 void StatementParts::publish_parts(const Publish& whole, Effects& effects) {
+  const PrincipalSet recipients = whole.verifiers - PrincipalSet{self_};
+  if (recipients.empty()) return;
   ByteView rest = whole.record;
   StatementPart part{
       .publication = whole.id.value,
@@ -62,7 +68,8 @@ void StatementParts::publish_parts(const Publish& whole, Effects& effects) {
       .record_type = whole.type.value,
       .count = (rest.size() + StatementPart::size_max - 1) / StatementPart::size_max};
   effects.push_back(Note{&runner_notes::statement_split, {whole.type.value, rest.size()}});
-  if (whole.until_progress) awaiting_progress_[whole.id] = part.count;
+  Outgoing& outgoing = outgoing_[whole.id] = Outgoing{.until_progress = whole.until_progress};
+  recipients.for_each([&](PrincipalId to) { outgoing.owed[to] = {repetition_pause_min}; });
   for (; part.index < part.count; ++part.index) {
     part.bytes = SharedBytes{rest.first(std::min(rest.size(), StatementPart::size_max))};
     rest = rest.subspan(part.bytes.size());
@@ -70,14 +77,17 @@ void StatementParts::publish_parts(const Publish& whole, Effects& effects) {
                               .verifiers = whole.verifiers,
                               .auditors = {},
                               .type = StatementPart::type,
-                              .record = parley::encode(part),
+                              .record = outgoing.parts.emplace_back(parley::encode(part)),
                               .durable = whole.durable});
   }
 }
 
-std::optional<Bytes> StatementParts::take(PrincipalId issuer, const StatementPart& part) {
+std::optional<Bytes> StatementParts::take(PrincipalId issuer, const StatementPart& part,
+                                          Effects& effects) {
+  if (issuer == self_) return std::nullopt;
   OfIssuer& statements = incomplete_[issuer];
-  make_room(statements);
+  const Note dropped{&runner_notes::parts_dropped, {issuer.value}};
+  if (make_room(statements)) effects.push_back(dropped);
   const auto found = statements.try_emplace({part.publication, part.checksum}).first;
   Incomplete& statement = found->second;
   statement.idle_heartbeats = 0;
@@ -87,20 +97,47 @@ std::optional<Bytes> StatementParts::take(PrincipalId issuer, const StatementPar
   record.reserve(statement.parts.size() * StatementPart::size_max);
   for (const auto& [index, bytes] : statement.parts) Writer{record}.raw(bytes);
   statements.erase(found);
-  if (fingerprint(record) != part.checksum) return std::nullopt;
+  if (fingerprint(record) != part.checksum) {
+    effects.push_back(dropped);
+    return std::nullopt;
+  }
+  // The role logs the statement in this step, so the receipt leaves only when that is durable.
+  effects.push_back(
+      Send{issuer, PartsReceipt::type, parley::encode(PartsReceipt{part.publication})});
   return record;
 }
 
-void StatementParts::make_room(OfIssuer& statements) {
-  std::size_t held = 0;
-  for (const auto& [name, statement] : statements) held += statement.parts.size();
-  if (held < held_parts_max) return;
-  statements.erase(std::ranges::max_element(
-      statements, {}, [](const auto& each) { return each.second.idle_heartbeats; }));
+bool StatementParts::on_receipt(PrincipalId from, ByteView record) {
+  const std::optional<PartsReceipt> receipt = decode<PartsReceipt>(record);
+  if (!receipt) return false;
+  const auto found = outgoing_.find(PublicationId{receipt->publication});
+  if (found == outgoing_.end() || found->second.until_progress) return true;
+  found->second.owed.erase(from);
+  if (found->second.owed.empty()) outgoing_.erase(found);
+  return true;
 }
 
-void StatementParts::on_heartbeat(PrincipalId issuer) {
-  const auto found = incomplete_.find(issuer);
+bool StatementParts::make_room(OfIssuer& statements) {
+  std::size_t held = 0;
+  for (const auto& [name, statement] : statements) held += statement.parts.size();
+  if (held < held_parts_max) return false;
+  statements.erase(std::ranges::max_element(
+      statements, {}, [](const auto& each) { return each.second.idle_heartbeats; }));
+  return true;
+}
+
+void StatementParts::on_heartbeat(PrincipalId peer, Effects& effects) {
+  for (auto& [id, outgoing] : outgoing_) {
+    const auto owed = outgoing.owed.find(peer);
+    if (owed == outgoing.owed.end() || ++owed->second.heartbeats < owed->second.pause) continue;
+    const std::uint64_t index = owed->second.heartbeats - owed->second.pause;
+    effects.push_back(Send{peer, StatementPart::type, outgoing.parts[index]});
+    if (index + 1 == outgoing.parts.size()) {
+      owed->second = {std::min(2 * owed->second.pause, repetition_pause_max)};
+    }
+    break;
+  }
+  const auto found = incomplete_.find(peer);
   if (found == incomplete_.end()) return;
   for (auto& [name, statement] : found->second) ++statement.idle_heartbeats;
   std::erase_if(found->second,
@@ -108,10 +145,16 @@ void StatementParts::on_heartbeat(PrincipalId issuer) {
 }
 
 void StatementParts::encode(StateWriter& out) const {
-  out.varint(awaiting_progress_.size());
-  for (const auto& [id, count] : awaiting_progress_) {
-    out.varint(id.value);
-    out.varint(count);
+  out.varint(outgoing_.size());
+  for (const auto& [id, outgoing] : outgoing_) {
+    out.bytes(outgoing.parts.back());  // It has the id and the checksum.
+    out.flag(outgoing.until_progress);
+    out.varint(outgoing.owed.size());
+    for (const auto& [to, repetition] : outgoing.owed) {
+      out.principal(to);
+      out.varint(repetition.pause);
+      out.varint(repetition.heartbeats);
+    }
   }
   for (const auto& [issuer, statements] : incomplete_) {
     for (const auto& [name, statement] : statements) {

@@ -3,23 +3,24 @@
 // Carries a role's statements that exceed one frame, such as a promise with many votes. Each part
 // is a publication of its own, which the kernel retransmits until it is acknowledged.
 //
-// The recipient collects the parts in memory, so its crash loses an incomplete statement. A
-// statement with auditors or certificates is never split, because its evidence covers one frame.
+// The recipient collects the parts in memory, so the issuer also repeats them slowly until it has a
+// receipt for the whole. Only a crash of both loses an incomplete statement. A statement with
+// auditors or certificates is never split, because its evidence covers one frame.
 #pragma once
 
 #include <map>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "core/api/effects.h"
 #include "core/api/message.h"
 #include "core/api/state_writer.h"
-#include "core/base/limits.h"
 
 namespace parley {
 
 struct StatementPart {
-  static constexpr StatementType type{0xFE09};
+  static constexpr StatementType type{0xFE69};
   static constexpr std::size_t size_max = std::size_t{1} << 20;
 
   std::uint64_t publication = 0;
@@ -40,18 +41,32 @@ struct StatementPart {
   bool is_sound() const { return index < count; }
 };
 
+struct PartsReceipt {
+  static constexpr StatementType type{0xFE6A};
+
+  std::uint64_t publication = 0;
+
+  static void fields(auto& receipt, auto&& field) { field(receipt.publication, as_number); }
+};
+
 class StatementParts {
  public:
   /// Of one issuer's incomplete statements, and so also of one statement.
   static constexpr std::size_t held_parts_max = 512;
+  /// The least `[limits] frame_size_max`, which a reload may set at any time.
+  static constexpr std::size_t frame_bytes = std::size_t{4} << 20;
 
-  void limit_frames(std::size_t bytes) { frame_bytes_ = bytes; }
+  explicit StatementParts(PrincipalId self) : self_(self) {}
+
   /// Replaces the oversized publications among the effects from `first` on, and their Progress.
-  void split(Effects& effects, std::size_t first);
+  /// Release 0.2.0 takes no parts, so unless `all_upgraded` only what fits no frame is split.
+  void split(Effects& effects, std::size_t first, bool all_upgraded);
   /// Returns the record once it is complete.
-  std::optional<Bytes> take(PrincipalId issuer, const StatementPart& part);
-  /// Ages the issuer's incomplete statements. A partition therefore drops none of them.
-  void on_heartbeat(PrincipalId issuer);
+  std::optional<Bytes> take(PrincipalId issuer, const StatementPart& part, Effects& effects);
+  /// Returns false if the record is no receipt.
+  bool on_receipt(PrincipalId from, ByteView record);
+  /// A peer's heartbeats are the clock for repeating and dropping parts, so a partition stops both.
+  void on_heartbeat(PrincipalId peer, Effects& effects);
   void encode(StateWriter& out) const;
 
  private:
@@ -62,12 +77,23 @@ class StatementParts {
   /// By publication and checksum.
   using OfIssuer = std::map<std::pair<std::uint64_t, std::uint64_t>, Incomplete>;
 
-  bool is_replaced(const Effect& effect) const;
-  void publish_parts(const Publish& whole, Effects& effects);
-  static void make_room(OfIssuer& statements);
+  struct Repetition {
+    std::uint64_t pause = 0;       ///< In heartbeats.
+    std::uint64_t heartbeats = 0;  ///< Since the pause began. Each one after it sends a part.
+  };
+  struct Outgoing {
+    std::vector<SharedBytes> parts{};  ///< Encoded.
+    std::map<PrincipalId, Repetition> owed{};
+    bool until_progress = false;
+  };
 
-  std::size_t frame_bytes_ = limits::frame_size_max;
-  std::map<PublicationId, std::uint64_t> awaiting_progress_{};  ///< Their numbers of parts.
+  bool is_replaced(const Effect& effect, bool all_upgraded) const;
+  void publish_parts(const Publish& whole, Effects& effects);
+  /// Returns whether it had to drop a statement.
+  static bool make_room(OfIssuer& statements);
+
+  PrincipalId self_;
+  std::map<PublicationId, Outgoing> outgoing_{};
   std::map<PrincipalId, OfIssuer> incomplete_{};
 };
 

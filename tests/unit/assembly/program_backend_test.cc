@@ -23,7 +23,6 @@ constexpr const char* raft = "/tests/sim/raft.mommie";
 constexpr PrincipalId r0{0};
 constexpr PrincipalId r1{1};
 constexpr PrincipalId r2{2};
-constexpr std::size_t frame_bytes = std::size_t{3} << 19;
 
 using Packet = MachineNetwork::Message;
 
@@ -52,7 +51,7 @@ class Replicas {
 
   void deliver() {
     for (network.deliver_all(0); network.in_flight() > 0; network.deliver_all(0)) {
-      EXPECT_LE(network.message(0).record.size(), frame_bytes);
+      EXPECT_LE(network.message(0).record.size(), StatementParts::frame_bytes);
       loses&& loses(network.message(0)) ? network.lose(0) : network.deliver(0);
     }
   }
@@ -112,9 +111,7 @@ class Replicas {
                                                         .self = self,
                                                         .members = {r0, r1, r2},
                                                         .role_backend = &serve_object});
-    auto& made = dynamic_cast<ObjectRole&>(*machine);
-    made.limit_frames(frame_bytes);
-    if (older_.contains(self)) made.act_as_earlier_release();
+    if (older_.contains(self)) dynamic_cast<ObjectRole&>(*machine).act_as_earlier_release();
     return machine;
   }
 
@@ -190,7 +187,7 @@ TEST_P(ProgramBackendTest, ALeaderThatOnlySendsHeartbeatsIsNotReadyAndIsReplaced
 
 TEST_P(ProgramBackendTest, ABurstIsSpreadOverSlotsAndRecoveredInParts) {
   replicas_.network.crash(r2);
-  for (int i = 0; i < 8; ++i) replicas_.push(r0, large_);
+  for (int i = 0; i < 11; ++i) replicas_.push(r0, large_);
   const RequestId last = replicas_.push(r0, large_);
   replicas_.deliver();
   EXPECT_EQ(replicas_.outcome(last).value().position.version, 1U) << "it is first in its slot";
@@ -203,7 +200,7 @@ TEST_P(ProgramBackendTest, ABurstIsSpreadOverSlotsAndRecoveredInParts) {
   replicas_.call(r2, "get");  // The member that lacks the burst runs for leader.
   replicas_.run_ticks(60);
   EXPECT_GT(parts, 3U);
-  EXPECT_EQ(replicas_.call(replicas_.leader().value(), "get"), "10");
+  EXPECT_EQ(replicas_.call(replicas_.leader().value(), "get"), "13");
 }
 
 TEST_P(ProgramBackendTest, AMemberServesAmongOlderOnesWithTheSamePositions) {
@@ -241,6 +238,37 @@ TEST(ProgramSlotsTest, ARoleMayLimitItsSlotsInFlight) {
   EXPECT_EQ(text_of(replicas.outcome(second).value().value), "2");
 }
 
+TEST(ProgramSlotsTest, AStatementSurvivesACrashOfItsRecipientBetweenTwoParts) {
+  Replicas replicas{raft};
+  replicas.run_ticks(10);
+  replicas.network.crash(r2);
+  for (int i = 0; i < 6; ++i) replicas.call(r0, std::string(1'000'000, 'x'));
+  replicas.network.restart(r2);
+  std::size_t parts = 0;
+  replicas.loses = [&](const Packet& packet) {
+    return packet.type == StatementPart::type && ++parts > 1;
+  };
+  replicas.run_ticks(1);
+  ASSERT_GT(parts, 1U);
+  replicas.network.crash(r2);
+  replicas.network.restart(r2);
+  replicas.loses = {};
+  replicas.run_ticks(50);
+  EXPECT_EQ(replicas.status(r2).committed, 6U);
+}
+
+TEST(LeaderWatchTest, AStalledLeaderIsReplacedAlthoughTheRoleKeepsFollowingIt) {
+  LeaderWatch watch{r1, {r0, r1, r2}};
+  Effects effects;
+  bool campaigns = false;
+  for (std::uint64_t round = 1; round < 20 && !campaigns; ++round) {
+    watch.on_beat(r0, encode(MemberBeat{.round = round, .term = 1, .is_stalled = true}));
+    watch.on_follows(r0);
+    campaigns = watch.on_tick({}, effects) == LeaderWatch::Action::Campaign;
+  }
+  EXPECT_TRUE(campaigns);
+}
+
 /// The new leader r1 commits the method and a write. Then r0 proposes the same method, and learns
 /// what was decided in its slot without any statement that deposes it.
 bool deposed_leader_answers(std::string_view method, const PrincipalSet& older) {
@@ -274,7 +302,8 @@ TEST(ProgramSlotsTest, MalformedHeartbeatsAndPartsChangeNothing) {
   Replicas replicas{paxos};
   replicas.run_ticks(10);
   const StatementPart wrong{.checksum = 1, .count = 1, .bytes = SharedBytes{view_of("part")}};
-  EXPECT_EQ(StatementParts{}.take(r1, wrong), std::nullopt);
+  Effects effects;
+  EXPECT_EQ(StatementParts{r0}.take(r1, wrong, effects), std::nullopt);
   for (const auto& [type, record] : {std::pair{StatementPart::type, encode(wrong)},
                                      std::pair{MemberBeat::type, encode(MemberBeat{.term = 99})}}) {
     for (std::size_t size = 0; size < record.size(); ++size) {
