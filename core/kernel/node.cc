@@ -208,6 +208,7 @@ void Node::State::boot(const Boot& boot) {
   // mechanisms, which all publications of the others may need.
   std::vector<PublicationKey> resumed;
   legacy_dissemination = boot.legacy_dissemination;
+  paces_bursts = boot.founding.has_value();
   uses_router = boot.uses_router && tables->make_router != nullptr;
   if (uses_router) router = tables->make_router(*tables, self, *this);
   add_guard(boot);

@@ -29,6 +29,10 @@ bool ends(std::span<const Effect> effects, PublicationId id) {
 // An ended publication waits for its seal this long, and then through this many repetitions.
 constexpr Duration seal_patience = 1s;
 constexpr std::uint32_t ended_repeats_max = 6;
+// What one step publishes beyond a burst is paced, or it would overflow the links' queues.
+constexpr std::size_t burst_bytes_max = std::size_t{8} << 20;
+constexpr Duration pace_per_byte = 25ns;
+constexpr std::uint32_t paced_doublings = 4;  // Of the time until its first repetition.
 
 /// What an acknowledgement is of; ids may be reused.
 std::uint64_t acknowledged_as(StatementType type, ByteView record) {
@@ -58,11 +62,15 @@ void Node::State::perform(Hosted& hosted, std::vector<Effect>& list) {
     const Persist* change = hosted.guarded ? std::get_if<Persist>(&effect) : nullptr;
     if (change != nullptr) wake_guard_if(guard->on_persist(hosted.id, *change));
   }
-  for (std::size_t i = 0; i < list.size(); ++i) {
+  for (std::size_t i = 0, burst = 0; i < list.size(); ++i) {
     if (is_append(list[i])) last_append = i;
     if (Publish* effect = std::get_if<Publish>(&list[i])) {
       const bool has_stages = !tables->dissemination_rules.empty() && !legacy_dissemination;
-      publish(hosted, *effect, has_stages && ends(std::span{list}.subspan(i), effect->id));
+      const bool is_paced = paces_bursts && burst > burst_bytes_max;
+      const bool once = (has_stages || is_paced) && ends(std::span{list}.subspan(i), effect->id);
+      const Duration delay = pace_per_byte * (is_paced && !once ? burst : 0);
+      burst += effect->record.size();
+      publish(hosted, *effect, has_stages && once, delay);
     }
     if (const Progress* done = std::get_if<Progress>(&list[i])) progress({hosted.id, done->id});
   }
@@ -132,7 +140,7 @@ LogHead Node::State::take_head(Hosted& hosted) {
   return head;
 }
 
-void Node::State::publish(Hosted& hosted, Publish& effect, bool once) {
+void Node::State::publish(Hosted& hosted, Publish& effect, bool once, Duration delay) {
   const PublicationKey key{hosted.id, effect.id};
   if (dissemination.find(key) == nullptr &&
       dissemination.size() >= tables->deployment.limits.publications) {
@@ -161,8 +169,11 @@ void Node::State::publish(Hosted& hosted, Publish& effect, bool once) {
     if (publication.confirms) publication.until_progress = false;
     if (!publication.confirms) publication.stage = stages.size();
   }
-  dissemination.add(key, std::move(publication));
-  begin(key);
+  Publication& added = dissemination.add(key, std::move(publication));
+  if (delay == Duration{} || !added.certificates.empty()) return begin(key);
+  added.repeats = paced_doublings;
+  if (seal_publication(key, added))
+    out->timers.push_back({publication_timer(key), true, delay, delay});
 }
 
 void Node::State::progress(PublicationKey key) {

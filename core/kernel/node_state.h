@@ -66,7 +66,7 @@ struct Node::State final : RouterOutlet {
   void persist(Hosted& hosted, Persist& persist, bool last_append);
   LogHead take_head(Hosted& hosted);
   /// `once`: the same step ends the publication.
-  void publish(Hosted& hosted, Publish& publish, bool once);
+  void publish(Hosted& hosted, Publish& publish, bool once, Duration delay);
   void progress(PublicationKey key);
   void send(Hosted& hosted, Send& send);
   void reply(Hosted& hosted, Reply& reply);
@@ -214,6 +214,7 @@ struct Node::State final : RouterOutlet {
   Witness witness;
   bool has_digests;  ///< As Tables::has_digests.
   bool has_bundles = tables->has_bundles();
+  bool paces_bursts = false;  ///< Release 0.2.0 did not, and its traces have no Boot::founding.
   bool legacy_dissemination = false;  ///< As in Boot.
   std::vector<Hosted> instances;      ///< Sorted by id.
 
