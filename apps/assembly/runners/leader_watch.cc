@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "apps/assembly/runners/runner_notes.h"
+#include "core/api/node_delays.h"
 
 namespace parley {
 namespace {
@@ -21,6 +22,10 @@ constexpr std::uint64_t campaign_ticks = 10;
 constexpr std::uint64_t campaign_extensions_max = 8;
 /// Longer than the longest pause between the kernel's retransmissions.
 constexpr std::uint64_t decision_ticks = 22;
+/// A member that lacks more slots is a last resort as a candidate, because it must recover them
+/// all.
+constexpr std::uint64_t candidate_lag_max = 16;
+constexpr std::uint64_t lagging_candidate_ticks = 30;
 
 }  // namespace
 
@@ -31,6 +36,7 @@ void LeaderWatch::start(const LogState& log, Effects& effects) const {
 
 LeaderWatch::Action LeaderWatch::on_tick(const LogState& log, Effects& effects) {
   ++round_;
+  if (allowance_ > 0) --allowance_;
   for (auto& [id, peer] : peers_) {
     const bool was_prompt = peer.silence++ == 0;
     if (was_prompt && peer.patience > patience_min && round_ % exchange_ticks == 0) --peer.patience;
@@ -97,6 +103,29 @@ bool LeaderWatch::on_beat(PrincipalId from, ByteView record) {
   return true;
 }
 
+bool LeaderWatch::on_delay(PrincipalId from, ByteView record) {
+  const std::optional<DelayReport> report = decode<DelayReport>(record);
+  if (!report) return false;
+  const Duration delay = std::max(report->busy, report->sync);
+  if (delay > NodeDelays::allowance_max) return true;
+  const auto ticks = std::min(4 * delay, NodeDelays::allowance_max) / tick;
+  allowance_ = std::max(allowance_, static_cast<std::uint64_t>(ticks));
+  // A leader whose disk stays slow is not protected.
+  if (!report->sustained) keep_alive(from);
+  return true;
+}
+
+void LeaderWatch::on_statement(PrincipalId from) {
+  may_campaign_alone_ = true;
+  keep_alive(from);  // Its heartbeats may be queued behind large statements.
+}
+
+/// Postpones a suspicion. Only a heartbeat ends one, because the member's role may have changed.
+void LeaderWatch::keep_alive(PrincipalId member) {
+  const auto found = peers_.find(member);
+  if (found != peers_.end() && found->second.is_heard()) found->second.silence = 0;
+}
+
 void LeaderWatch::on_campaign() {
   campaign_ = latest_campaign() + 1;
   leaderless_ = 0;
@@ -145,6 +174,7 @@ bool LeaderWatch::is_stalled() const {
   for (const auto& [id, peer] : peers_) {
     if (peer.is_heard()) patience = std::max(patience, peer.patience);
   }
+  patience += allowance_;
   if (term_->decided_round == 0) patience += term_->extension;
   return term_->without_quorum > patience + 2 * exchange_ticks ||
          term_->without_decision > patience + decision_ticks;
@@ -238,12 +268,14 @@ bool LeaderWatch::should_campaign(const LogState& log) {
 /// The member with the most slots goes first. After a failure, the members take turns.
 std::uint64_t LeaderWatch::campaign_delay(const LogState& log) const {
   std::uint64_t delay = campaign_ticks * std::min(latest_campaign(), campaign_extensions_max);
+  if (delay > 0) delay += allowance_;
   if (term_) delay += exchange_ticks / 2;
   for (const auto& [id, peer] : peers_) {
     if (!peer.is_heard()) continue;
     if (std::tie(peer.beat.campaign, log.slots, id) < std::tie(campaign_, peer.beat.slots, self_)) {
       delay += exchange_ticks;
     }
+    if (peer.beat.slots > log.slots + candidate_lag_max) delay += lagging_candidate_ticks;
     // A stalled leader gets the time to notice that its quorum is back.
     if (peer.beat.term) delay += exchange_ticks / 2;
   }
@@ -254,7 +286,8 @@ void LeaderWatch::encode(StateWriter& out) const {
   const auto write = [&](std::initializer_list<std::uint64_t> numbers) {
     for (const std::uint64_t number : numbers) out.varint(number);
   };
-  write({round_, named_until_, campaign_, leaderless_, unanswered_since_, peers_.size()});
+  write(
+      {round_, named_until_, campaign_, leaderless_, allowance_, unanswered_since_, peers_.size()});
   for (const auto& [id, peer] : peers_) {
     out.principal(id);
     write_message(out, peer.beat);

@@ -67,9 +67,12 @@ class LeaderWatch {
   Action on_tick(const LogState& log, Effects& effects);
   /// Returns false if the record is no heartbeat of another member.
   bool on_beat(PrincipalId from, ByteView record);
+  void on_own_delay(ByteView record) { on_delay(self_, record); }
+  /// Returns false if the record is no DelayReport.
+  bool on_delay(PrincipalId from, ByteView record);
 
   // What the role does.
-  void on_statement() { may_campaign_alone_ = true; }
+  void on_statement(PrincipalId from);
   void on_campaign();
   void on_leads(std::uint64_t term);
   void on_deposed() { term_.reset(); }
@@ -114,6 +117,7 @@ class LeaderWatch {
   };
 
   void send_beats(const LogState& log, Effects& effects) const;
+  void keep_alive(PrincipalId member);
   PrincipalSet heard() const;
   std::optional<PrincipalId> latest_leader(bool even_if_stalled) const;
   std::uint64_t latest_campaign() const;
@@ -131,6 +135,7 @@ class LeaderWatch {
   std::uint64_t named_until_ = 0;       ///< Until this round it needs no heartbeat as a leader.
   std::uint64_t campaign_ = 0;
   std::uint64_t leaderless_ = 0;
+  std::uint64_t allowance_ = 0;  ///< More time for slots and campaigns, after a DelayReport.
   /// The round of a campaign after which the role has output neither `leads` nor `follows`, or 0.
   std::uint64_t unanswered_since_ = 0;
   bool has_repeated_campaign_ = false;

@@ -2,6 +2,7 @@
 //
 // Pull, invoke and push, and direct calls.
 #include "apps/assembly/runners/object_role.h"
+#include "core/api/node_delays.h"
 #include "core/pool/notes.h"
 
 namespace parley {
@@ -16,6 +17,10 @@ constexpr std::uint64_t terms_max = std::uint64_t{1} << (64 - branch_counter_bit
 void ObjectRole::on_submit(const Submit& submit, Effects& effects) {
   if (submit.port == port_compaction) return effects.push_back(Reply{submit.request, {}});
   if (submit.port == port_checkpoint) return on_checkpoint(submit.request, effects);
+  if (submit.port == port_delay) {
+    if (watch_) watch_->on_own_delay(submit.value);
+    return;
+  }
   if (submit.port == port_pull) return on_pull(submit, effects);
   if (submit.port == port_invoke) return on_invoke(submit, effects);
   if (submit.port == port_push) return on_push(submit, effects);

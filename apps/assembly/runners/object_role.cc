@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "core/api/node_delays.h"
 #include "core/base/overloaded.h"
 #include "core/pool/notes.h"
 
@@ -141,7 +142,8 @@ void ObjectRole::on_deliver(const Deliver& deliver, Effects& effects) {
   }
   if (deliver.type == PartsReceipt::type && parts_.on_receipt(deliver.issuer, deliver.record))
     return;
-  watch_->on_statement();
+  if (deliver.type == type_delay && watch_->on_delay(deliver.issuer, deliver.record)) return;
+  watch_->on_statement(deliver.issuer);
   const std::optional<StatementPart> part =
       deliver.type == StatementPart::type ? decode<StatementPart>(deliver.record) : std::nullopt;
   if (!part) return run(deliver, effects);

@@ -23,8 +23,11 @@ DelayReporter::DelayReporter(const Tables& tables, PrincipalId self, const Keys&
     : tables_(tables), self_(self), keys_(keys), committer_(committer) {
   takes_reports_.push_back(false);  // Objects are the instances from 1 on.
   for (const ObjectEntry& object : tables.deployment.objects) {
-    takes_reports_.push_back((tables.backend_guarantees(object) & guarantee_takes_delay_reports) !=
-                             0);
+    // The runner of a crash-tolerant program takes them, whatever the program's plugin declares.
+    const std::uint64_t guarantees = tables.backend_guarantees(object);
+    const bool has_runner =
+        object.layout != nullptr && (guarantees & PARLEY_GUARANTEE_BYZANTINE) == 0;
+    takes_reports_.push_back(has_runner || (guarantees & guarantee_takes_delay_reports) != 0);
   }
 }
 

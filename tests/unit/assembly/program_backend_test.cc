@@ -11,6 +11,7 @@
 #include "apps/lab/conformance/stand_in_hash.h"
 #include "apps/lang/mommie/compile.h"
 #include "apps/lang/mommie/interpreted_backend.h"
+#include "core/api/node_delays.h"
 #include "core/objects/session_object.h"
 #include "tests/fixtures/counter_object.h"
 #include "tests/support/directories.h"
@@ -267,6 +268,18 @@ TEST(LeaderWatchTest, AStalledLeaderIsReplacedAlthoughTheRoleKeepsFollowingIt) {
     campaigns = watch.on_tick({}, effects) == LeaderWatch::Action::Campaign;
   }
   EXPECT_TRUE(campaigns);
+}
+
+TEST(LeaderWatchTest, ABusyLeaderIsNotSuspectedUntilItsAllowanceEnds) {
+  LeaderWatch watch{r1, {r0, r1, r2}};
+  Effects effects;
+  watch.on_beat(r0, encode(MemberBeat{.round = 1, .term = 1}));
+  Duration busy{};
+  for (; watch.leader() == r0 && busy < 20s; busy += LeaderWatch::tick) {
+    watch.on_delay(r0, encode(DelayReport{.busy = busy}));
+    watch.on_tick({}, effects);
+  }
+  EXPECT_EQ(busy, NodeDelays::allowance_max + 800ms);
 }
 
 /// The new leader r1 commits the method and a write. Then r0 proposes the same method, and learns
