@@ -46,11 +46,15 @@ struct SimulatedBackend {
   std::size_t skipped = 0;
 };
 
-constexpr SimulatedBackend backends[] = {
-    {"kv_redis_store.toml", 90, 9},    {"kv_chain.toml", 90, 9},
-    {"kv_primary_backup.toml", 90, 9}, {"kv_vertical_paxos.toml", 90, 9},
-    {"kv_caspaxos.toml", 30, 3, 5},    {"kv_program.toml", 30, 9},
-    {"byzantine/pbft.toml", 30, 8, 1}, {"byzantine/hotstuff.toml", 30, 8, 1}};
+constexpr SimulatedBackend backends[] = {{"kv_redis_store.toml", 90, 9},
+                                         {"kv_chain.toml", 90, 9},
+                                         {"kv_primary_backup.toml", 90, 9},
+                                         {"kv_vertical_paxos.toml", 90, 9},
+                                         {"kv_caspaxos.toml", 30, 3, 5},
+                                         {"kv_program.toml", 30, 9},
+                                         {"byzantine/pbft.toml", 30, 8, 1},
+                                         {"byzantine/hotstuff.toml", 30, 8, 1},
+                                         {"kv_raft.toml", 30, 9}};
 
 TEST(RedisWorkloadTest, EveryBackendPassesTheChecksThatItHasTheCapabilitiesFor) {
   for (const auto& [deployment, seeds, checks_made, skipped] : backends) {
