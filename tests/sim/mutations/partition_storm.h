@@ -52,6 +52,7 @@ class PartitionStorm {
   void send(PrincipalId from, const Send& statement);
   void repeat(PrincipalId node, const Publish& publish, std::uint64_t serial);
   void submit(PrincipalId node, PortId port, ByteView value, Answer answer = {});
+  std::uint64_t upkeep_time_ms() const;
   void tick();
 
   void inject_fault();

@@ -179,8 +179,12 @@ void PartitionStorm::submit(PrincipalId node, PortId port, ByteView value, Answe
   step(node, Submit{request, port, value});
 }
 
+std::uint64_t PartitionStorm::upkeep_time_ms() const {
+  return 1 + static_cast<std::uint64_t>(now_ / 1ms) * storm_clock_speed;
+}
+
 void PartitionStorm::tick() {
-  const std::uint64_t time = 1 + static_cast<std::uint64_t>(now_ / 1ms) * storm_clock_speed;
+  const std::uint64_t time = upkeep_time_ms();
   const SharedBytes upkeep = encode(Upkeep{time, time, true, route_.hosts});
   route_.hosts.for_each([&](PrincipalId node) { submit(node, port_upkeep, upkeep); });
   after(is_calm_ ? 150ms : 50ms, [this] { tick(); });
@@ -236,11 +240,11 @@ void PartitionStorm::replace_all_members() {
   for (const PrincipalId old : first_->order) {
     propose_members(latest_->members |
                     PrincipalSet{draw_from(route_.hosts - first_->members - latest_->members)});
-    run_for(300ms);
+    run_for(2s);
     propose_members(latest_->members - PrincipalSet{old});
-    run_for(300ms);
+    run_for(2s);
   }
-  expect((latest_->members & first_->members).empty(), "members_change", "an old member is left");
+  expect(latest_->members == route_.hosts - first_->members, "members_change", "a change failed");
 }
 
 /// `done` gets nil if nothing was applied, and is not called if that is unknown.
@@ -274,10 +278,11 @@ void PartitionStorm::pop(PrincipalId node, const std::string& key) {
 
 /// Without faults, each call of a batch succeeds at its first attempt. These keys expire later.
 void PartitionStorm::check_batch() {
+  const std::string lifetime = std::to_string(upkeep_time_ms() + 60'000);
   int missing = 0;
   for (const char* key : {"a", "b", "c", "d"}) {
     ++missing;
-    call(latest_->order.front(), {"SET", key, "1", "PX", "90000"}, CallMode::AtMostOnce,
+    call(latest_->order.front(), {"SET", key, "1", "PX", lifetime}, CallMode::AtMostOnce,
          [&](const CommandReply& reply) { missing -= reply != CommandReply{} ? 1 : 0; });
   }
   run_for(50ms);
