@@ -17,14 +17,19 @@ Note dropped(const Deliver& deliver) {
   return {&notes::malformed, {deliver.issuer.value, deliver.type.value}};
 }
 
-/// The era of a proposer's request; nullopt for any other statement.
-std::optional<Era> era_asked_in(const Deliver& deliver) {
-  const StatementType type = deliver.type;
-  if (type != Prepare::type && type != Accept::type && type != Confirm::type) return std::nullopt;
-  Reader in{deliver.record};
+/// Every statement about one register begins with its partition and a ballot.
+std::optional<Era> era_in(ByteView record) {
+  Reader in{record};
   in.text();
   const Ballot ballot = as_ballot.read(in);
   return in.ok() ? std::optional{era_of(ballot)} : std::nullopt;
+}
+
+/// The era of a proposer's request; nullopt for any other statement.
+std::optional<Era> era_asked_in(const Deliver& deliver) {
+  const StatementType type = deliver.type;
+  const bool asks = type == Prepare::type || type == Accept::type || type == Confirm::type;
+  return asks ? era_in(deliver.record) : std::nullopt;
 }
 
 }  // namespace
@@ -238,8 +243,9 @@ void CasPaxos::on_register_statement(const Deliver& deliver, Effects& effects) {
     return effects.push_back(Note{&notes::abstained, {deliver.issuer.value, deliver.type.value}});
   }
   if (rank_.has_value() == (deliver.type == Learn::type)) {
-    // After a membership change, the statement may be meant for this node's former role.
-    const NoteDeclaration* const why = view_.era > 0 ? &notes::late : &notes::malformed;
+    // After a membership change, the statement may be meant for another role of this node.
+    const bool has_changed = view_.era > 0 || era_in(deliver.record).value_or(0) > 0;
+    const NoteDeclaration* const why = has_changed ? &notes::late : &notes::malformed;
     return effects.push_back(Note{why, {deliver.issuer.value, deliver.type.value}});
   }
   if (deliver.type == Learn::type) return handle(deliver, &CasPaxos::on_learn, effects);

@@ -47,6 +47,7 @@ std::optional<Violation> PartitionStorm::run() {
   route_.hosts.for_each([&](PrincipalId node) { start(node); });
   if (!has_fixed_members_ && random_.below(3) == 0) replace_all_members();
   tick();
+  run_for(50ms);  // A catch-up after the first gossip could preempt the batch.
   check_batch();
   is_calm_ = false;
   for (int round = 0; round < 150; ++round) {
@@ -306,9 +307,12 @@ void PartitionStorm::check_end() {
   };
   for (std::uint64_t i = 0; i < storm_keys; ++i)
     expect_everywhere(std::to_string(i), "members_catch_up", false);
+  for (std::uint64_t i = 0; i < storm_keys; ++i) unanswered_pops_.emplace(std::to_string(i), 0);
   for (std::size_t before = SIZE_MAX; std::exchange(before, popped_.size()) != popped_.size();) {
-    for (std::uint64_t i = 0; i < storm_keys; ++i) pop(first, std::to_string(i));
-    run_for(300ms);
+    const std::map<std::string, int> unanswered = unanswered_pops_;
+    for (const auto& [key, count] : unanswered) pop(first, key);
+    for (int waits = 0; waits < 20 && unanswered_pops_ != unanswered; ++waits) run_for(100ms);
+    expect(unanswered_pops_ == unanswered, "progress_after_heal", "a pop got no answer");
   }
   for (const auto& [element, key] : pushed_)
     expect(popped_.contains(element) || --unanswered_pops_[key] >= 0, "writes_kept",
@@ -327,6 +331,7 @@ TEST(PartitionStormTest, CasPaxosKeepsEveryWriteAndRemovesEveryTombstone) {
     const std::optional<Violation> violation = storm.run();
     EXPECT_FALSE(violation) << "seed " << seed << ": " << violation->invariant << ": "
                             << violation->message;
+    EXPECT_FALSE(storm.notes().contains("caspaxos_malformed")) << "seed " << seed;
     notes.insert(storm.notes().begin(), storm.notes().end());
   }
   for (const char* note :
@@ -334,7 +339,6 @@ TEST(PartitionStormTest, CasPaxosKeepsEveryWriteAndRemovesEveryTombstone) {
         "caspaxos_promise_dropped", "caspaxos_recovery_finished", "caspaxos_rewritten"}) {
     EXPECT_TRUE(notes.contains(note)) << note;
   }
-  EXPECT_FALSE(notes.contains("caspaxos_malformed"));
 }
 
 }  // namespace parley::testing
