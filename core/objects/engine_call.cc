@@ -186,8 +186,9 @@ void ObjectEngine::session_forgotten(CallId id, ActiveCall& call, Effects& effec
   }
   if (call.session == upload_session_) upload_session_ = 0;
   // This attempt was not applied. One before it may have been, which nothing
-  // remembers any more: another could apply the method again.
-  call.pushed = call.pushed_before;
+  // remembers any more: another could apply the method again. So may a copy of a forward
+  // that arrived before its recipient restarted, if the partition was removed since.
+  call.pushed = call.pushed_before || (spec_.partitions && call.forward != 0);
   if (call.pushed) return end(id, failure_of(call), effects);
   call.session = 0;
   call.uploaded = 0;

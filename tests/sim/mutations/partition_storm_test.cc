@@ -47,7 +47,8 @@ std::optional<Violation> PartitionStorm::run() {
   route_.hosts.for_each([&](PrincipalId node) { start(node); });
   if (!has_fixed_members_ && random_.below(3) == 0) replace_all_members();
   tick();
-  run_for(50ms);  // A catch-up after the first gossip could preempt the batch.
+  // Among five members, a catch-up after the first gossip can preempt the batch.
+  if (has_fixed_members_) run_for(50ms);
   check_batch();
   is_calm_ = false;
   for (int round = 0; round < 150; ++round) {
@@ -321,6 +322,7 @@ void PartitionStorm::check_end() {
   for (const char* key : {"a", "0", "1", "5"}) expect_everywhere(key, "tombstones_removed", true);
 }
 
+// Seed 10 delivers a forwarded pop again after a restart and the removal of its key.
 // `--gtest_repeat` goes on with further seeds.
 TEST(PartitionStormTest, CasPaxosKeepsEveryWriteAndRemovesEveryTombstone) {
   static std::uint64_t seed = 0;
