@@ -104,6 +104,7 @@ TEST_F(DeploymentCopyTest, CheckStatesToleranceAndLimitsAndWarnsOfSettings) {
   const std::string program =
       "source = '" + (source_directory / "apps/examples/multi_paxos/multi_paxos.mommie").string() +
       "'";
+  const std::string signatures = "[[non_repudiation]]\nfrom = '*'\nto = '*'\nmechanism = 'ed25519'";
   const std::vector<Case> cases = {
       {paxos, "", "", "1 failed member\n  acknowledges a write that is on at least 2 disks"},
       {"use = 'chain'", "", "", "tolerates 1 failed member, while object 'oracle' serves"},
@@ -119,14 +120,14 @@ TEST_F(DeploymentCopyTest, CheckStatesToleranceAndLimitsAndWarnsOfSettings) {
       {paxos, "", "D0112", "injects faults", "faulty"},
       {paxos, "[check]\nscrub_rate = '0B'", "D0112", "`scrub_rate`"},
       {paxos, "[check]\ncompare_every = '0s'", "D0112", "`compare_every`"},
-      {paxos, "[[link]]\nclock_drift_max = '0ppm'", "D0112", "stale read"},
+      {paxos, "[[link]]\nbetween = '* <-> *'\nclock_drift_max = '0ppm'", "D0112", "stale read"},
       {program, "learners = 'd'", "D0110", "`learners`"},
-      {program, "[[non_repudiation]]\nmechanism = 'ed25519'", "D0110", "[[non_repudiation]]"},
+      {program, signatures, "D0110", "[[non_repudiation]]"},
       {"use = 'chain'", "[oracle]\nmembers = '*'\ndetector.lease = '9s'", "D0110", "`lease`"},
       {"use = 'chain'", "", "D0112", "not durable", "memory"},
       {paxos, "[check]\nprograms = true", "D0110", "`programs`"},
       {paxos, "[[topology]]\nname = 't'\nuse = 'tree'", "D0110", "no [[program]] names it"},
-      {paxos, "[[non_repudiation]]\nmechanism = 'ed25519'", "D0110", "[[non_repudiation]]"},
+      {paxos, signatures, "D0110", "[[non_repudiation]]"},
       {paxos, "[resp]\nobject = 'kv'\nlogin_timeout = '1s'", "D0110", "`login_timeout`"},
   };
   for (const Case& each : cases) {
@@ -135,7 +136,7 @@ TEST_F(DeploymentCopyTest, CheckStatesToleranceAndLimitsAndWarnsOfSettings) {
         "schema = 1\n[deployment]\nname = 'x'\ndata_dir = 'v'\n[principals]\n"
         "a.address = '127.0.0.1:7001'\nb.address = '127.0.0.1:7002'\n"
         "c.address = '127.0.0.1:7003'\nd.address = '127.0.0.1:7004'\n"
-        "[[authentication]]\nmechanisms = ['hmac_sha256']\n"
+        "[[authentication]]\nbetween = '* <-> *'\nmechanisms = ['hmac_sha256']\n"
         "[[object]]\nname = 'kv'\ntype = 'kv'\nmembers = ['a', 'b', 'c']\nstore = '" +
         each.store + "'\nbackend = { " + each.backend + " }\n" + each.rest + '\n');
     const Finished run = run_parley("config check " + file);
