@@ -29,7 +29,9 @@ inline std::vector<Membership> epochs_of(ConfigurationAnswer answer, const Membe
 inline bool EpochBackend::has_vacancy_for(PrincipalId node, std::size_t taken) const {
   const Roster& roster = roster_.latest();
   // An interrupted removal may need this node, to keep the floor without the member that leaves.
-  const std::size_t leaving = (membership().members & roster.removed).size();
+  const bool is_needed =
+      roster.wanted.contains(node) || (membership().members - roster.removed).size() < floor();
+  const std::size_t leaving = is_needed ? (membership().members & roster.removed).size() : 0;
   return roster_.is_current(epoch()) && taken < roster.wanted.size() + leaving &&
          !roster.removed.contains(node) && !membership().learners.contains(node);
 }
