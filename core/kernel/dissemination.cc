@@ -50,6 +50,7 @@ Publication& Dissemination::add(PublicationKey key, Publication publication) {
 Spread Dissemination::begin(PublicationKey key) {
   Publication* publication = find(key);
   PARLEY_ASSERT(publication != nullptr);
+  publication->paced = false;
   return spread(*publication, key);
 }
 

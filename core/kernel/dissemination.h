@@ -59,6 +59,7 @@ struct Publication {
   /// It is also relayed. A relay may drop it, so it stays until all verifiers have acknowledged it
   /// or have been sent it directly.
   bool confirms = false;
+  bool paced = false;  ///< Its first transmission waits for its timer.
   bool sealed_by_bundle = false;
   bool bundled = false;      ///< Its rule batches or compresses it.
   std::uint64_t serial = 0;  ///< As FrameHeader::serial.

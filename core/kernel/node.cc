@@ -208,7 +208,7 @@ void Node::State::boot(const Boot& boot) {
   // mechanisms, which all publications of the others may need.
   std::vector<PublicationKey> resumed;
   legacy_dissemination = boot.legacy_dissemination;
-  paces_bursts = boot.founding.has_value();
+  paces_bursts = boot.uses_router;
   uses_router = boot.uses_router && tables->make_router != nullptr;
   if (uses_router) router = tables->make_router(*tables, self, *this);
   add_guard(boot);
@@ -327,6 +327,7 @@ void Node::State::timer_fired(const NodeTimerFired& fired) {
   const Publication* publication = dissemination.find(key);
   if (publication == nullptr) return;  // Finished while its timer was on its way.
   if (hosted(key.instance)->suspension) return finish(key);
+  if (publication->paced) return spread(key, dissemination.begin(key));
   const std::size_t stage = publication->stage;
   const Spread next = dissemination.escalate(key);
   if (publication->stage != stage) {

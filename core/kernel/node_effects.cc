@@ -171,6 +171,7 @@ void Node::State::publish(Hosted& hosted, Publish& effect, bool once, Duration d
   }
   Publication& added = dissemination.add(key, std::move(publication));
   if (delay == Duration{} || !added.certificates.empty()) return begin(key);
+  added.paced = true;
   added.repeats = paced_doublings;
   if (seal_publication(key, added))
     out->timers.push_back({publication_timer(key), true, delay, delay});

@@ -214,7 +214,7 @@ struct Node::State final : RouterOutlet {
   Witness witness;
   bool has_digests;  ///< As Tables::has_digests.
   bool has_bundles = tables->has_bundles();
-  bool paces_bursts = false;  ///< Release 0.2.0 did not, and its traces have no Boot::founding.
+  bool paces_bursts = false;  ///< Release 0.2.0 did not, and its traces lack Boot::uses_router.
   bool legacy_dissemination = false;  ///< As in Boot.
   std::vector<Hosted> instances;      ///< Sorted by id.
 
