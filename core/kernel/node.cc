@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/api/restart_observer.h"
 #include "core/base/limits.h"
 #include "core/base/overloaded.h"
 #include "core/kernel/certificates.h"
@@ -343,6 +344,10 @@ void Node::State::timer_fired(const NodeTimerFired& fired) {
 }
 
 void Node::State::peer_restarted(const PeerRestarted& restarted) {
+  for (const Hosted& each : instances) {
+    auto* const observer = dynamic_cast<RestartObserver*>(each.machine.get());
+    if (observer != nullptr) observer->on_peer_restarted(restarted.peer);
+  }
   const PrincipalSet peer{restarted.peer};
   std::erase_if(relayed, [&](const auto& window) { return window.first.first == restarted.peer; });
   for (const PublicationKey& key : dissemination.forget(restarted.peer)) {

@@ -30,6 +30,7 @@
 #include "core/api/direct_backend.h"
 #include "core/api/machine.h"
 #include "core/api/object.h"
+#include "core/api/restart_observer.h"
 #include "core/objects/caretaker.h"
 #include "core/objects/method_clock.h"
 #include "core/objects/push_history.h"
@@ -110,7 +111,7 @@ struct ForwardId {
   friend auto operator<=>(const ForwardId&, const ForwardId&) = default;
 };
 
-class ObjectEngine final : public Machine {
+class ObjectEngine final : public Machine, public RestartObserver {
  public:
   static constexpr Duration tick = 10ms;
   static constexpr std::size_t calls_max = 4'096;
@@ -134,6 +135,7 @@ class ObjectEngine final : public Machine {
   SharedBytes rename(StatementType type, const SharedBytes& record,
                      const Renaming& renaming) const override;
   std::optional<PrincipalId> principal_named(std::string_view name) const override;
+  void on_peer_restarted(PrincipalId peer) override;
 
   const Machine& backend() const { return *backend_; }
   const Standing& standing() const { return standing_; }

@@ -167,6 +167,17 @@ void ObjectEngine::forward(CallId id, ActiveCall& call, PrincipalId owner, Effec
           .id = {life_, call.forward, id}, .ticks = ticks, .method = wrapped_method(id, call)})});
 }
 
+/// The peer may have applied a forward before it restarted, and takes a duplicate for a new one.
+/// Its refusal then neither proves "not applied" nor lets the same attempt go to another member.
+void ObjectEngine::on_peer_restarted(PrincipalId peer) {
+  if (replays_old_trace_) return;
+  for (auto& [id, call] : calls_) {
+    if (call.stage != Stage::Forwarded || call.owner != peer || call.only_reads) continue;
+    call.pushed_before = call.pushed;
+    call.redirected = true;
+  }
+}
+
 /// Tells the asker not to send the method again. While the call is pushed, `wait_ticks` is its age.
 void ObjectEngine::report_pending(ActiveCall& call, Effects& effects) {
   if (!follows_progress() || ++call.wait_ticks > pending_ticks_max) return;
