@@ -345,8 +345,8 @@ void Node::State::timer_fired(const NodeTimerFired& fired) {
 
 void Node::State::peer_restarted(const PeerRestarted& restarted) {
   for (const Hosted& each : instances) {
-    auto* const observer = dynamic_cast<RestartObserver*>(each.machine.get());
-    if (observer != nullptr) observer->on_peer_restarted(restarted.peer);
+    auto* const watcher = dynamic_cast<RestartObserver*>(each.machine.get());
+    if (watcher != nullptr) watcher->on_peer_restarted(restarted.peer);
   }
   const PrincipalSet peer{restarted.peer};
   std::erase_if(relayed, [&](const auto& window) { return window.first.first == restarted.peer; });
