@@ -57,7 +57,8 @@ parley_add_plugin(backend multi_paxos
 
 parley_add_plugin(backend caspaxos
   backend/caspaxos/plugin.cc backend/caspaxos/caspaxos.cc backend/caspaxos/acceptor.cc
-  backend/caspaxos/pull.cc backend/caspaxos/push.cc
+  backend/caspaxos/member.cc backend/caspaxos/pull.cc backend/caspaxos/push.cc
+  backend/caspaxos/review_queue.cc
   backend/caspaxos/records.cc backend/caspaxos/durability.cc backend/caspaxos/encode_state.cc
   backend/caspaxos/batcher.cc backend/caspaxos/chores.cc backend/caspaxos/sweeps.cc
   backend/caspaxos/eras.cc backend/caspaxos/recovery.cc backend/caspaxos/removal.cc)

@@ -5,7 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/digest.h"
-#include "plugins/backend/caspaxos/caspaxos.h"
+#include "plugins/backend/caspaxos/member.h"
 #include "plugins/backend/caspaxos/notes.h"
 
 namespace parley::caspaxos {
@@ -24,17 +24,17 @@ Note impossible(PrincipalId issuer, const Message&) {
 }  // namespace
 
 /// The partition's register; there is one from the first ballot on.
-CasPaxos::Entry& CasPaxos::entry(Partition partition) {
+Entry& Member::entry(Partition partition) {
   const std::size_t size = partition.size();
   const auto [at, is_new] = registers_.try_emplace(std::move(partition));
   if (is_new) registers_bytes_ += size;
   at->second.used_ms = upkeep_.steady_ms;
-  schedule_review(*at);
+  reviews_.schedule(*at, upkeep_);
   return *at;
 }
 
 /// Replaces the register's vote, and updates the totals that depend on it.
-void CasPaxos::set_vote(Entry& at, std::optional<Vote> vote, Origin origin) {
+void Member::set_vote(Entry& at, std::optional<Vote> vote, Origin origin) {
   auto& [partition, reg] = at;
   const auto hash_of = [tree = tree_of(partition)](const Vote& hashed) {
     Fingerprint sum;
@@ -53,20 +53,19 @@ void CasPaxos::set_vote(Entry& at, std::optional<Vote> vote, Origin origin) {
     digest_ += hash_of(*vote);
     raise_promise(reg, vote->ballot);
   }
-  if (reg.vacant_from_ms) expiries_.erase({*reg.vacant_from_ms, partition});
-  reg.vacant_from_ms.reset();
+  reviews_.forget_expiry(at);
   reg.accepted = std::move(vote);
   reg.origin = origin;
   reg.holders.clear();
 }
 
-void CasPaxos::raise_promise(Register& reg, Ballot ballot) {
+void Member::raise_promise(Register& reg, Ballot ballot) {
   reg.promised = std::max(reg.promised, ballot);
   highest_ = std::max(highest_, ballot);
 }
 
 /// The floor of absent registers takes over the promise. Precondition: there is no proposer.
-void CasPaxos::erase_register(Registers::iterator at, Effects& effects) {
+void Member::erase_register(Registers::iterator at, Effects& effects) {
   const auto& [partition, reg] = *at;
   if (reg.decided > 0) effects.push_back(Decide{reg.decided, {}, SharedBytes{view_of(partition)}});
   if (!mutated(Mutation::RemovesPromise)) floors_.absent = std::max(floors_.absent, reg.promised);
@@ -75,13 +74,13 @@ void CasPaxos::erase_register(Registers::iterator at, Effects& effects) {
   registers_.erase(at);
 }
 
-void CasPaxos::erase_all_registers(Effects& effects) {
+void Member::erase_all_registers(Effects& effects) {
   while (!registers_.empty()) erase_register(registers_.begin(), effects);
   reviews_.clear();
 }
 
 /// Promises, for all registers, to refuse the ballots up to `floor`.
-void CasPaxos::raise_floor(Ballot floor, Effects& effects) {
+void Member::raise_floor(Ballot floor, Effects& effects) {
   if (floor <= floors_.all) return;
   abort_proposers(effects);
   floors_.all = floor;
@@ -90,8 +89,8 @@ void CasPaxos::raise_floor(Ballot floor, Effects& effects) {
 }
 
 /// Returns whether the ballot was refused.
-bool CasPaxos::refuse_below_floor(PrincipalId issuer, const Entry& at, Ballot ballot,
-                                  Effects& effects) const {
+bool Member::refuse_below_floor(PrincipalId issuer, const Entry& at, Ballot ballot,
+                                Effects& effects) const {
   const Ballot floor = std::max(floors_.all, at.second.promised == 0 ? floors_.absent : 0);
   if (ballot > floor) return false;
   const Ballot promised = std::max(floor + 1, at.second.promised);
@@ -100,7 +99,7 @@ bool CasPaxos::refuse_below_floor(PrincipalId issuer, const Entry& at, Ballot ba
   return true;
 }
 
-void CasPaxos::on_prepare(PrincipalId issuer, const Prepare& prepare, Effects& effects) {
+void Member::on_prepare(PrincipalId issuer, const Prepare& prepare, Effects& effects) {
   if (!owns(issuer, prepare.ballot)) return effects.push_back(impossible(issuer, prepare));
   Entry& at = entry(prepare.partition);
   if (refuse_below_floor(issuer, at, prepare.ballot, effects)) return;
@@ -124,7 +123,7 @@ void CasPaxos::on_prepare(PrincipalId issuer, const Prepare& prepare, Effects& e
   effects.push_back(std::move(promised));
 }
 
-void CasPaxos::on_accept(PrincipalId issuer, const Accept& accept, Effects& effects) {
+void Member::on_accept(PrincipalId issuer, const Accept& accept, Effects& effects) {
   const bool next_is_theirs =
       accept.next == 0 || (owns(issuer, accept.next) && era_of(accept.next) == view_.era);
   if (!owns(issuer, accept.ballot) || !next_is_theirs) {
@@ -156,7 +155,7 @@ void CasPaxos::on_accept(PrincipalId issuer, const Accept& accept, Effects& effe
   effects.push_back(answer(issuer, Accepted{at.first, accept.ballot}));
 }
 
-void CasPaxos::on_confirm(PrincipalId issuer, const Confirm& confirm, Effects& effects) {
+void Member::on_confirm(PrincipalId issuer, const Confirm& confirm, Effects& effects) {
   if (!owns(issuer, confirm.ballot)) return effects.push_back(impossible(issuer, confirm));
   Entry& at = entry(confirm.partition);
   if (refuse_below_floor(issuer, at, confirm.ballot, effects)) return;
@@ -169,7 +168,7 @@ void CasPaxos::on_confirm(PrincipalId issuer, const Confirm& confirm, Effects& e
   effects.push_back(answer(issuer, Confirmed{at.first, confirm.ballot, confirm.round}));
 }
 
-void CasPaxos::on_committed(PrincipalId issuer, const Committed& committed, Effects& effects) {
+void Member::on_committed(PrincipalId issuer, const Committed& committed, Effects& effects) {
   const auto at = registers_.find(committed.partition);
   const bool has_it = at != registers_.end() && at->second.accepted &&
                       at->second.accepted->ballot == committed.ballot;
@@ -181,7 +180,7 @@ void CasPaxos::on_committed(PrincipalId issuer, const Committed& committed, Effe
   effects.push_back(Note{&notes::learned, {issuer.value, committed.ballot, tree_of(at->first)}});
 }
 
-void CasPaxos::on_learn(PrincipalId issuer, const Learn& told, Effects& effects) {
+void Member::on_learn(PrincipalId issuer, const Learn& told, Effects& effects) {
   Entry& at = entry(told.partition);
   if (!learn(at, told.vote, effects)) {
     effects.push_back(Note{&notes::late, {issuer.value, Learn::type.value}});
@@ -191,7 +190,7 @@ void CasPaxos::on_learn(PrincipalId issuer, const Learn& told, Effects& effects)
 }
 
 /// Effect: promises the ballot. The caller persists.
-void CasPaxos::promise(Entry& at, Ballot ballot, PrincipalId candidate, Effects& effects) {
+void Member::promise(Entry& at, Ballot ballot, PrincipalId candidate, Effects& effects) {
   Register& reg = at.second;
   PARLEY_ASSERT(ballot > reg.promised || mutated(Mutation::AcceptsBelowPromise) ||
                 mutated(Mutation::VotesForOlderBallot));
@@ -204,8 +203,8 @@ void CasPaxos::promise(Entry& at, Ballot ballot, PrincipalId candidate, Effects&
 }
 
 /// Effect: accepts the value, and promises `next` unless it is 0. The caller persists.
-void CasPaxos::vote(Entry& at, const Vote& vote, Ballot next, PrincipalId candidate,
-                    Effects& effects) {
+void Member::vote(Entry& at, const Vote& vote, Ballot next, PrincipalId candidate,
+                  Effects& effects) {
   Register& reg = at.second;
   PARLEY_ASSERT(vote.ballot >= reg.promised || mutated(Mutation::AcceptsBelowPromise));
   set_vote(at, vote, Origin::Voted);
@@ -213,7 +212,7 @@ void CasPaxos::vote(Entry& at, const Vote& vote, Ballot next, PrincipalId candid
   if (next > reg.promised) promise(at, next, candidate, effects);
 }
 
-void CasPaxos::refuse(PrincipalId issuer, const Entry& at, Ballot ballot, Effects& effects) {
+void Member::refuse(PrincipalId issuer, const Entry& at, Ballot ballot, Effects& effects) {
   const Ballot promised = at.second.promised;
   effects.push_back(Note{&notes::refused_ballot, {ballot, promised, tree_of(at.first)}});
   effects.push_back(answer(issuer, Refused{at.first, ballot, promised}));
@@ -224,7 +223,7 @@ void CasPaxos::refuse(PrincipalId issuer, const Entry& at, Ballot ballot, Effect
 ///
 /// Whoever proposed the value knew everything before its tail to be committed,
 /// and decided it: this node may skip methods, but only such as another decided.
-bool CasPaxos::learn(Entry& at, const Vote& vote, Effects& effects) {
+bool Member::learn(Entry& at, const Vote& vote, Effects& effects) {
   auto& [partition, reg] = at;
   if (vote.ballot <= reg.committed) return false;
   reg.committed = vote.ballot;
@@ -246,6 +245,84 @@ bool CasPaxos::learn(Entry& at, const Vote& vote, Effects& effects) {
     effects.push_back(Decide{reg.decided, value->tail[i], shared_partition});
   }
   return true;
+}
+
+/// Returns whether the register holds this committed vote now. Such a vote may be copied whatever
+/// the register has promised, because every later ballot builds on it.
+bool Member::hold_committed(const Partition& partition, const ListedVote& vote, Effects& effects) {
+  const auto found = registers_.find(partition);
+  const bool has_vote = found != registers_.end() && found->second.accepted;
+  if (has_vote && found->second.accepted->ballot == vote.ballot) {
+    learn(*found, *found->second.accepted, effects);
+    return true;
+  }
+  // The listing may be older than a tombstone that this member has removed since.
+  const bool may_be_removed = !has_vote && vote.ballot <= floors_.absent;
+  if (!vote.value || may_be_removed || proposers_.contains(partition)) return false;
+  // Until then, the node may be rolled back to a release that cannot read a CopyRecord.
+  if (!upkeep_.is_upgraded) return false;
+  Entry& at = entry(partition);
+  const Vote copy{vote.ballot, *vote.value};
+  set_vote(at, copy, Origin::CommittedCopy);
+  persist(CopyRecord{{partition, at.second.promised, copy}, true}, effects);
+  effects.emplace_back(
+      Note{&ado_notes::install, {copy.ballot, copy.ballot, 1, tree_of(partition)}});
+  effects.emplace_back(Note{&notes::caught_up, {copy.ballot, tree_of(partition)}});
+  learn(at, copy, effects);
+  return true;
+}
+
+/// The copies reach the disk with the snapshot at the end of the recovery.
+void Member::copy_votes(const ListedVotes& votes) {
+  for (const auto& [partition, vote] : votes) {
+    if (!vote.value) continue;
+    Entry& at = entry(partition);
+    set_vote(at, Vote{vote.ballot, *vote.value},
+             vote.is_committed ? Origin::CommittedCopy : Origin::Copy);
+    if (vote.is_committed) at.second.committed = vote.ballot;
+  }
+}
+
+void Member::remove_tombstones(const Ballots& tombstones, Effects& effects) {
+  RemovalRecord record;
+  for (const auto& [partition, ballot] : tombstones) {
+    const auto at = registers_.find(partition);
+    if (at == registers_.end() || position_of(at->second.accepted).time != ballot ||
+        proposers_.contains(partition)) {
+      continue;
+    }
+    // erase_register reports the last position, also if this incarnation has not decided it.
+    at->second.decided = std::max(at->second.decided, Reader{at->second.accepted->value}.varint());
+    effects.emplace_back(Note{&ado_notes::removed, {ballot, 1, tree_of(partition)}});
+    record.tombstones.emplace(partition, ballot);
+  }
+  if (record.tombstones.empty()) return;
+  erase_tombstones(record.tombstones, effects);
+  persist(record, effects);
+}
+
+void Member::erase_tombstones(const Ballots& tombstones, Effects& effects) {
+  for (const auto& [partition, ballot] : tombstones) {
+    floors_.removed = std::max(floors_.removed, ballot);
+    if (const auto at = registers_.find(partition); at != registers_.end())
+      erase_register(at, effects);
+  }
+}
+
+void Member::store_residue(const Residue& residue, Effects& effects) {
+  floors_.residue.merge(residue);
+  persist(floors_, effects);
+}
+
+void Member::inherit_removals(Ballot removed, const Residue& residue) {
+  floors_.removed = std::max(floors_.removed, removed);
+  floors_.absent = std::max(floors_.absent, floors_.removed);
+  floors_.residue.merge(residue);
+}
+
+void Member::mark_rewritten(Effects& effects) {
+  floors_.rewritten = view_.era;
+  persist(floors_, effects);
 }
 
 }  // namespace parley::caspaxos

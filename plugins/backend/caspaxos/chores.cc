@@ -1,86 +1,65 @@
 // SPDX-License-Identifier: Apache-2.0
-//
-// The rounds that a member runs for itself. A chore queues for its register like any caller, and
-// `step` hands it the replies.
-#include "plugins/backend/caspaxos/caspaxos.h"
-#include "plugins/backend/caspaxos/notes.h"
+#include "plugins/backend/caspaxos/chores.h"
 
 namespace parley::caspaxos {
 
-void CasPaxos::on_expect_partitions(const Submit& submit, Effects& effects) {
+void Chores::begin(const Chore& chore, Effects& effects) {
+  const RequestId request{request_bits | ++begun_};
+  chores_.emplace(request, chore);
+  member_->enqueue(chore.partition, {request, false}, effects);
+}
+
+void Chores::on_expect_partitions(const Submit& submit, Effects& effects) {
   effects.emplace_back(Reply{submit.request, {}});
-  if (!votes() || !options_.one_round_trip) return;
-  for (Reader in{submit.value}; in.remaining() > 0 && chores_.size() < chores_max;) {
+  if (!member_->votes() || !member_->options().one_round_trip) return;
+  for (Reader in{submit.value}; in.remaining() > 0 && has_room();) {
     const Partition partition = as_partition.read(in);
     if (!in.ok()) return;
-    if (!proposers_.contains(partition) && entry(partition).second.holders.empty())
-      begin_chore({Chore::Kind::Prepare, partition}, effects);
+    if (member_->needs_preparing(partition)) begin({Chore::Kind::Prepare, partition}, effects);
   }
 }
 
-void CasPaxos::begin_chore(const Chore& chore, Effects& effects) {
-  const RequestId request{chore_request_bits | ++chores_begun_};
-  chores_.emplace(request, chore);
-  enqueue(chore.partition, {request, false}, effects);
-}
-
-void CasPaxos::on_chore_reply(const Reply& answer, Effects& effects) {
+std::optional<Chore> Chores::on_reply(const Reply& answer, const View* proposal, Effects& effects) {
   const auto found = chores_.find(answer.request);
-  if (found == chores_.end()) return;
+  if (found == chores_.end()) return std::nullopt;
   Chore& chore = found->second;
   const Outcome outcome = decode_outcome(answer.value).value();
   const bool is_ok = outcome.kind == OutcomeKind::Ok;
-  if (chore.awaited == port_push) return end_chore(answer.request, is_ok, effects);
   if (chore.awaited == port_pull) chore.branch = outcome.branch;
-  // A later statement of the same batch may have ended the branch.
-  if (!branches_.contains(chore.branch)) return end_chore(answer.request, false, effects);
-  Proposer& proposer = *proposer_at(chore.partition);
-  if (!is_ok || chore.kind == Chore::Kind::Prepare) {
-    end_role(entry(chore.partition), proposer, effects);
-    return end_chore(answer.request, false, effects);
+  if (chore.awaited == port_push) {
+    chore.succeeded = is_ok;
+  } else if (member_->is_open(chore.branch)) {  // A later statement of a batch may have closed it.
+    if (is_ok && chore.kind != Chore::Kind::Prepare) {
+      advance(answer.request, chore, proposal, effects);
+      return std::nullopt;
+    }
+    member_->close_branch(chore.partition, effects);
   }
-  run_chore(answer.request, chore, proposer, effects);
+  return std::move(chores_.extract(found).mapped());
 }
 
 /// Takes the next step on the chore's open branch.
-void CasPaxos::run_chore(RequestId request, Chore& chore, Proposer& proposer, Effects& effects) {
-  Entry& at = entry(chore.partition);
-  if (std::exchange(chore.awaited, port_push) == port_invoke) {
-    return propose(at, proposer, Invoked{std::get<Invoked>(proposer.role)}, request, effects);
-  }
-  const Open role = std::get<Open>(proposer.role);
-  if (role.base) chore.value = role.base->value;
+void Chores::advance(RequestId request, Chore& chore, const View* proposal, Effects& effects) {
+  if (std::exchange(chore.awaited, port_push) == port_invoke)
+    return member_->push_invoked(chore.partition, request, effects);
+  const std::optional<Vote> base = member_->base_of(chore.partition);
+  if (base) chore.value = base->value;
   // A view that another member has proposed may have been chosen, so it takes precedence.
-  if (chore.kind == Chore::Kind::ProposeView && change_ &&
-      change_->stage == Change::Stage::Proposing && !later_view_in(role.base)) {
-    const View& next = change_->next;
-    chore.value = parley::encode(Value{next.era, parley::encode(next), {SharedBytes{}}});
-  }
-  if (!chore.value) {
-    // Like a read, this confirms that the register has no value.
-    return propose(at, proposer, {role.ballot, role.branch, false, {}, 0, {}}, request, effects);
-  }
-  if (chore.kind == Chore::Kind::Expire) {
-    chore.awaited = port_invoke;
-    return invoke(at, proposer, request, rules_->expiry_method(upkeep_.agreed_ms), effects);
-  }
-  effects.emplace_back(Note{&notes::append, {role.ballot, 1, tree_of(at.first)}});
-  propose(at, proposer, {role.ballot, role.branch, false, chore.value, 0, {}}, request, effects);
+  if (chore.kind == Chore::Kind::ProposeView && proposal != nullptr &&
+      !member_->later_view_in(base))
+    chore.value = parley::encode(Value{proposal->era, parley::encode(*proposal), {SharedBytes{}}});
+  if (chore.kind != Chore::Kind::Expire || !chore.value)
+    return member_->push_value(chore.partition, request, chore.value, effects);
+  chore.awaited = port_invoke;
+  const Bytes method = member_->rules()->expiry_method(member_->upkeep().agreed_ms);
+  member_->invoke_on(chore.partition, request, method, effects);
 }
 
-void CasPaxos::end_chore(RequestId request, bool succeeded, Effects& effects) {
-  const Chore chore = std::move(chores_.extract(request).mapped());
-  if (chore.kind == Chore::Kind::ProposeView && change_ &&
-      change_->stage == Change::Stage::Proposing) {
-    change_->stage = Change::Stage::Ready;
+void Chores::encode(StateWriter& out) const {
+  write_numbers(out, {begun_, chores_.size()});
+  for (const auto& [request, chore] : chores_) {
+    write_numbers(out, {request.value, static_cast<std::uint64_t>(chore.kind), chore.sweep});
   }
-  const auto found = sweeps_.find(chore.sweep);
-  if (found == sweeps_.end()) return;
-  Sweep& sweep = found->second;
-  if (!succeeded) return sweep.to_retry.push_back(chore.partition);
-  if (sweep.purpose == Sweep::Purpose::Read && chore.value)
-    sweep.page.states[chore.partition] = state_in(*chore.value);
-  if (--sweep.unfinished == 0) end_page(chore.sweep, effects);
 }
 
 }  // namespace parley::caspaxos

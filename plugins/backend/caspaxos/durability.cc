@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "core/base/overloaded.h"
-#include "plugins/backend/caspaxos/caspaxos.h"
+#include "plugins/backend/caspaxos/member.h"
 #include "plugins/backend/caspaxos/notes.h"
 
 namespace parley::caspaxos {
@@ -36,7 +36,7 @@ class Chunks {
 
 }  // namespace
 
-void CasPaxos::persist(const Record& record, Effects& effects) {
+void Member::persist(const Record& record, Effects& effects) {
   ++last_index_.value;
   const SharedBytes bytes = caspaxos::encode(record);
   log_bytes_ += bytes.size();
@@ -44,29 +44,38 @@ void CasPaxos::persist(const Record& record, Effects& effects) {
 }
 
 /// Effect: the register's vote is durable with this step, and what it promised.
-void CasPaxos::persist_vote(const Entry& at, Effects& effects) {
+void Member::persist_vote(const Entry& at, Effects& effects) {
   const auto& [partition, reg] = at;
   const bool forgets_next = mutated(Mutation::ForgetsNextPromise);
   persist(VoteRecord{partition, forgets_next ? reg.accepted->ballot : reg.promised, *reg.accepted},
           effects);
 }
 
-void CasPaxos::compact_if_due(Effects& effects) {
-  if (recovery_) return;  // What the store still holds may be needed for a salvage.
+void Member::compact_if_due(Effects& effects) {
+  if (abstains_) return;  // What the store still holds may be needed for a salvage.
   // As much is written to the log as a snapshot takes before the next is made, so
   // that half of what is written at least is the log itself, however large the data.
   if (log_bytes_ > std::max(options_.snapshot_after, registers_bytes_)) compact(effects);
 }
 
-void CasPaxos::on_checkpoint(RequestId request, Effects& effects) {
-  if (recovery_) return effects.push_back(CheckpointResult{}.reply_to(request));
-  // A snapshot must stand for more records than the previous one.
-  persist(BranchRecord{branch_limit_}, effects);
-  compact(effects);
+void Member::on_checkpoint(RequestId request, Effects& effects) {
+  if (abstains_) return effects.push_back(CheckpointResult{}.reply_to(request));
+  write_snapshot(effects);
   effects.push_back(CheckpointResult{.written = true}.reply_to(request));
 }
 
-void CasPaxos::compact(Effects& effects) {
+void Member::write_snapshot(Effects& effects) {
+  // A snapshot must stand for more records than the previous one.
+  persist(BranchRecord{branch_limit_}, effects);
+  compact(effects);
+}
+
+void Member::abstain(std::uint64_t skipped_records) {
+  abstains_ = true;
+  next_branch_ = branch_limit_ + skipped_records * branches_per_record;
+}
+
+void Member::compact(Effects& effects) {
   Chunks chunks;
   chunks.add(BranchRecord{branch_limit_});
   if (view_.era > 0) chunks.add(view_);
@@ -91,7 +100,7 @@ void CasPaxos::compact(Effects& effects) {
 }
 
 /// Returns false if the log is malformed.
-bool CasPaxos::recover(const Recovered& recovered) {
+bool Member::recover(const Recovered& recovered) {
   last_index_ = recovered.snapshot_index;
   for (const Bytes& chunk : recovered.snapshot_chunks) {
     std::optional<std::vector<Record>> records = decode_chunk(chunk);
@@ -109,8 +118,8 @@ bool CasPaxos::recover(const Recovered& recovered) {
   return true;
 }
 
-std::optional<PartitionStates> CasPaxos::stored_states(const Recovered& log) const {
-  CasPaxos stored{initial_, options_};
+std::optional<PartitionStates> Member::stored_states(const Recovered& log) const {
+  Member stored{initial_, options_};
   stored.self_ = PrincipalId{UINT32_MAX};  // No view adds this node, which would erase registers.
   if (!stored.recover(log)) return std::nullopt;
   PartitionStates states;
@@ -121,7 +130,7 @@ std::optional<PartitionStates> CasPaxos::stored_states(const Recovered& log) con
   return states;
 }
 
-void CasPaxos::apply(Record record) {
+void Member::apply(Record record) {
   Effects replayed;
   const auto apply_vote = [&](VoteRecord& kept, Origin origin) {
     Entry& at = entry(std::move(kept.partition));

@@ -2,7 +2,7 @@
 //
 // The state as bytes, for comparison.
 #include "core/base/overloaded.h"
-#include "plugins/backend/caspaxos/caspaxos.h"
+#include "plugins/backend/caspaxos/member.h"
 
 namespace parley::caspaxos {
 namespace {
@@ -12,13 +12,13 @@ void write_proposal(StateWriter& out, const std::optional<SharedBytes>& proposal
   if (proposal) out.bytes(*proposal);
 }
 
+}  // namespace
+
 void write_numbers(StateWriter& out, std::initializer_list<std::uint64_t> numbers) {
   for (const std::uint64_t number : numbers) out.varint(number);
 }
 
-}  // namespace
-
-void CasPaxos::encode(StateWriter& out) const {
+void Member::encode(StateWriter& out) const {
   out.varint(last_index_.value);
   out.varint(log_bytes_);
   out.varint(next_branch_);
@@ -39,69 +39,20 @@ void CasPaxos::encode(StateWriter& out) const {
     out.text(partition);
     encode_proposer(out, proposer);
   }
-  // Until then, all else has its initial value or follows from the registers.
-  const bool has_more =
-      upkeep_.steady_ms > 0 || floors_ != Floors{} || tasks_timer_runs_ || chores_begun_ > 0;
-  out.flag(has_more);
-  if (!has_more) return;
-  encode_upkeep(out);
-  encode_tasks(out);
 }
 
-void CasPaxos::encode_upkeep(StateWriter& out) const {
+void Member::encode_upkeep(StateWriter& out) const {
   out.bytes(parley::encode(view_));
   out.bytes(parley::encode(floors_));
   out.bytes(parley::encode(upkeep_));
-  write_numbers(out, {highest_, recent_, next_gossip_ms_, next_catch_up_ms_, reviews_.size()});
-  for (const auto& [due_ms, partition] : reviews_) write_numbers(out, {due_ms, tree_of(partition)});
+  write_numbers(out, {highest_, recent_});
+  reviews_.encode(out);
   for (const auto& [partition, reg] : registers_)
     write_numbers(out, {reg.used_ms, reg.vacant_from_ms.has_value()});
   for (const auto& [partition, proposer] : proposers_) out.varint(proposer.opened_ms);
-  batcher_.encode(out);
 }
 
-void CasPaxos::encode_tasks(StateWriter& out) const {
-  write_numbers(out,
-                {tasks_timer_runs_, era_began_ms_, chores_begun_, chores_.size(), sweeps_.size(),
-                 change_.has_value(), recovery_.has_value(), removal_.has_value()});
-  for (const auto& [request, chore] : chores_) {
-    write_numbers(out, {request.value, static_cast<std::uint64_t>(chore.kind), chore.sweep});
-  }
-  for (const auto& [id, sweep] : sweeps_) {
-    write_numbers(
-        out, {static_cast<std::uint64_t>(sweep.purpose), sweep.request.value_or(RequestId{}).value,
-              sweep.age, sweep.is_listed, sweep.answers.size(), sweep.to_retry.size()});
-    out.bytes(parley::encode(sweep.list));
-    out.bytes(parley::encode(sweep.page));
-    out.principals(sweep.asked);
-    for (const auto& [member, listing] : sweep.answers) {
-      out.principal(member);
-      out.bytes(parley::encode(listing));
-    }
-    for (const Partition& partition : sweep.to_retry) out.text(partition);
-  }
-  if (change_) {
-    write_numbers(
-        out, {change_->request.value, static_cast<std::uint64_t>(change_->stage), change_->age});
-    out.bytes(parley::encode(change_->next));
-  }
-  if (recovery_) {
-    write_numbers(out, {recovery_->request.value, recovery_->others.size()});
-    for (const auto& [member, episode] : recovery_->others)
-      write_numbers(out, {member.value, episode});
-    out.bytes(parley::encode(recovery_->loss));
-    out.principals(recovery_->hinted);
-    out.varint(recovery_->pings.size());
-    for (const auto& [member, count] : recovery_->pings) write_numbers(out, {member.value, count});
-  }
-  if (removal_) {
-    out.bytes(parley::encode(removal_->agreed));
-    out.principals(removal_->awaited);
-    out.varint(removal_->began_ms);
-  }
-}
-
-void CasPaxos::encode_proposer(StateWriter& out, const Proposer& proposer) {
+void Member::encode_proposer(StateWriter& out, const Proposer& proposer) {
   out.varint(proposer.timer.value);
   out.u8(proposer.timed ? 1 : 0);
   out.varint(proposer.waiting.size());
@@ -151,7 +102,7 @@ void CasPaxos::encode_proposer(StateWriter& out, const Proposer& proposer) {
 }
 
 /// In an order that a renaming of the voters does not depend on.
-void CasPaxos::encode_voters_heard(StateWriter& out, const Preparing& role) {
+void Member::encode_voters_heard(StateWriter& out, const Preparing& role) {
   std::map<PrincipalId, Heard> renamed;
   for (const auto& [voter, heard] : role.voters) renamed.emplace(out.renamed(voter), heard);
   out.varint(renamed.size());

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "core/base/assert.h"
-#include "plugins/backend/caspaxos/caspaxos.h"
+#include "plugins/backend/caspaxos/member.h"
 #include "plugins/backend/caspaxos/notes.h"
 
 namespace parley::caspaxos {
@@ -22,9 +22,36 @@ Ballot ballot_of(const std::optional<Vote>& vote) {
 
 }  // namespace
 
+void Member::enqueue(const Partition& partition, Caller caller, Effects& effects) {
+  Entry& at = entry(partition);
+  Proposer* proposer = proposer_at(partition);
+  if (proposer == nullptr) {
+    Proposer& fresh = add_proposer(partition);
+    if (!begin(at, fresh, caller, effects)) end_role(at, fresh, effects);
+    return;
+  }
+  if (proposer->waiting.size() >= waiting_max) {
+    effects.push_back(Note{&notes::busy, {tree_of(partition)}});
+    return reply(caller.request, {.kind = OutcomeKind::Preempted}, effects);
+  }
+  effects.push_back(Note{&notes::waiting, {proposer->waiting.size() + 1, tree_of(partition)}});
+  proposer->waiting.push_back(caller);
+  const auto* opened = std::get_if<Open>(&proposer->role);
+  const auto* invoked = std::get_if<Invoked>(&proposer->role);
+  if (opened == nullptr && invoked == nullptr) return;
+  // Who asked for the state thinks about it, perhaps for ever, and yields to others;
+  // who did not goes on at once, and is waited for.
+  if (opened ? opened->with_state : invoked->with_state) return end_role(at, *proposer, effects);
+  if (!proposer->timed) start_timer(*proposer, effects);
+}
+
+bool Member::needs_preparing(const Partition& partition) {
+  return !is_proposing(partition) && entry(partition).second.holders.empty();
+}
+
 /// Effect: the caller's pull is under way or answered. Returns whether the role is
 /// taken. Precondition: it is free.
-bool CasPaxos::begin(Entry& at, Proposer& proposer, Caller caller, Effects& effects) {
+bool Member::begin(Entry& at, Proposer& proposer, Caller caller, Effects& effects) {
   auto& [partition, reg] = at;
   if (!reg.holders.empty() && reg.promised > floors_.all) {
     const Branch branch = new_branch(effects);
@@ -65,15 +92,15 @@ bool CasPaxos::begin(Entry& at, Proposer& proposer, Caller caller, Effects& effe
   return true;
 }
 
-void CasPaxos::on_promise(PrincipalId issuer, Promise promise, Effects& effects) {
+void Member::on_promise(PrincipalId issuer, Promise promise, Effects& effects) {
   count_promise(issuer, std::move(promise), false, effects);
 }
 
-void CasPaxos::on_promise_of_copy(PrincipalId issuer, Promise promise, Effects& effects) {
+void Member::on_promise_of_copy(PrincipalId issuer, Promise promise, Effects& effects) {
   count_promise(issuer, std::move(promise), true, effects);
 }
 
-void CasPaxos::count_promise(PrincipalId issuer, Promise promise, bool is_copy, Effects& effects) {
+void Member::count_promise(PrincipalId issuer, Promise promise, bool is_copy, Effects& effects) {
   Proposer* proposer = proposer_at(promise.partition);
   const Ballot accepted = ballot_of(promise.accepted);
   if (proposer != nullptr) {
@@ -99,7 +126,7 @@ void CasPaxos::count_promise(PrincipalId issuer, Promise promise, bool is_copy, 
   effects.push_back(Note{&notes::late, {issuer.value, Promise::type.value}});
 }
 
-void CasPaxos::elect_if_quorum(Entry& at, Proposer& proposer, Effects& effects) {
+void Member::elect_if_quorum(Entry& at, Proposer& proposer, Effects& effects) {
   auto& [partition, reg] = at;
   auto& preparing = std::get<Preparing>(proposer.role);
   if (preparing.voters.size() < quorum(members())) return;
@@ -141,8 +168,7 @@ void CasPaxos::elect_if_quorum(Entry& at, Proposer& proposer, Effects& effects) 
 }
 
 /// Effect: the caller has its branch.
-void CasPaxos::open(const Entry& at, Proposer& proposer, Open role, Caller caller,
-                    Effects& effects) {
+void Member::open(const Entry& at, Proposer& proposer, Open role, Caller caller, Effects& effects) {
   Outcome outcome{.branch = role.branch, .position = position_of(role.base)};
   if (caller.with_state) {
     if (role.base) {
@@ -163,7 +189,7 @@ void CasPaxos::open(const Entry& at, Proposer& proposer, Open role, Caller calle
 
 /// Effect: the role is free for the next caller that waits; without one the
 /// proposer is gone.
-void CasPaxos::end_role(Entry& at, Proposer& proposer, Effects& effects) {
+void Member::end_role(Entry& at, Proposer& proposer, Effects& effects) {
   std::visit(
       [&](const auto& role) {
         if constexpr (requires { role.branch; }) branches_.erase(role.branch);
@@ -183,7 +209,7 @@ void CasPaxos::end_role(Entry& at, Proposer& proposer, Effects& effects) {
 /// Effect: `later` ends what was pulled below it, unless it is already pushed:
 /// votes that are cast may still make a quorum. Whoever waits would only outbid
 /// the other member, and is told to come again.
-void CasPaxos::yield_to(Entry& at, Ballot later, Effects& effects) {
+void Member::yield_to(Entry& at, Ballot later, Effects& effects) {
   Proposer* proposer = proposer_at(at.first);
   if (proposer == nullptr || std::holds_alternative<Accepting>(proposer->role)) return;
   Ballot own = 0;
@@ -202,7 +228,7 @@ void CasPaxos::yield_to(Entry& at, Ballot later, Effects& effects) {
 }
 
 /// Ends every round of this member, and refuses the pulls that wait.
-void CasPaxos::abort_proposers(Effects& effects) {
+void Member::abort_proposers(Effects& effects) {
   while (!proposers_.empty()) {
     Entry& at = entry(proposers_.begin()->first);
     Proposer& proposer = proposers_.begin()->second;
@@ -218,13 +244,12 @@ void CasPaxos::abort_proposers(Effects& effects) {
   }
 }
 
-void CasPaxos::refuse_waiting(Proposer& proposer, OutcomeKind kind, Effects& effects) {
+void Member::refuse_waiting(Proposer& proposer, OutcomeKind kind, Effects& effects) {
   for (const Caller& caller : proposer.waiting) reply(caller.request, {.kind = kind}, effects);
   proposer.waiting.clear();
 }
 
-void CasPaxos::on_timer(TimerId timer, Effects& effects) {
-  if (timer == timer_tasks) return on_tasks_timer(effects);
+void Member::on_timer(TimerId timer, Effects& effects) {
   const auto found = timers_.find(timer);
   if (found == timers_.end()) return;
   Entry& at = entry(found->second);
@@ -251,21 +276,21 @@ void CasPaxos::on_timer(TimerId timer, Effects& effects) {
   end_role(at, proposer, effects);
 }
 
-void CasPaxos::start_timer(Proposer& proposer, Effects& effects) {
+void Member::start_timer(Proposer& proposer, Effects& effects) {
   proposer.timed = true;
   // Spread over half the time again, so that two proposers do not time out together for ever.
   effects.push_back(SetTimer{proposer.timer, options_.call_timeout,
                              options_.call_timeout + options_.call_timeout / 2});
 }
 
-void CasPaxos::stop_timer(Proposer& proposer, Effects& effects) {
+void Member::stop_timer(Proposer& proposer, Effects& effects) {
   if (!proposer.timed) return;
   proposer.timed = false;
   effects.push_back(CancelTimer{proposer.timer});
 }
 
 /// Effect: a proposer with no role and the lowest timer that no other has.
-CasPaxos::Proposer& CasPaxos::add_proposer(const Partition& partition) {
+Member::Proposer& Member::add_proposer(const Partition& partition) {
   const bool has_gap = !timers_.empty() && timers_.rbegin()->first.value != timers_.size();
   std::uint32_t timer = has_gap ? 1 : static_cast<std::uint32_t>(timers_.size()) + 1;
   for (const auto& [taken, of] : timers_) {
@@ -277,12 +302,37 @@ CasPaxos::Proposer& CasPaxos::add_proposer(const Partition& partition) {
 }
 
 /// Effect: the branch will never be given out again, in no life.
-Branch CasPaxos::new_branch(Effects& effects) {
+Branch Member::new_branch(Effects& effects) {
   if (next_branch_ >= branch_limit_) {
     branch_limit_ = next_branch_ + branches_per_record;
     persist(BranchRecord{branch_limit_}, effects);
   }
   return next_branch_++;
+}
+
+/// A peer that removed the promise for a slow caller's branch would refuse its push.
+void Member::keep_branches_open(Effects& effects) {
+  constexpr std::uint64_t open_branch_max_ms = 600'000;
+  for (auto next = proposers_.begin(); next != proposers_.end();) {
+    auto& [partition, proposer] = *next++;
+    if (!std::holds_alternative<Open>(proposer.role) &&
+        !std::holds_alternative<Invoked>(proposer.role))
+      continue;
+    Entry& at = entry(partition);
+    if (upkeep_.steady_ms - proposer.opened_ms > open_branch_max_ms) {
+      end_role(at, proposer, effects);
+    } else if (!at.second.accepted) {
+      send_to_each(peers(), Confirm{partition, at.second.promised, 0}, effects);
+    }
+  }
+}
+
+std::optional<Vote> Member::base_of(const Partition& partition) const {
+  return std::get<Open>(proposers_.at(partition).role).base;
+}
+
+void Member::close_branch(const Partition& partition, Effects& effects) {
+  end_role(entry(partition), proposers_.at(partition), effects);
 }
 
 }  // namespace parley::caspaxos

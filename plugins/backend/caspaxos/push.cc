@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "core/base/assert.h"
-#include "plugins/backend/caspaxos/caspaxos.h"
+#include "plugins/backend/caspaxos/member.h"
 #include "plugins/backend/caspaxos/notes.h"
 
 namespace parley::caspaxos {
@@ -31,10 +31,58 @@ std::optional<SharedBytes> extended(const std::optional<Value>& base, bool commi
 
 }  // namespace
 
+/// Whose branch it is; null: nobody's.
+Member::Proposer* Member::proposer_of(Branch branch) {
+  if (mutated(Mutation::SharesBranch)) {
+    return proposers_.empty() ? nullptr : &proposers_.begin()->second;
+  }
+  const auto named = branches_.find(branch);
+  return named == branches_.end() ? nullptr : proposer_at(named->second);
+}
+
+/// Returns whether the call named an open branch, and is answered.
+bool Member::on_invoke(const Submit& submit, Effects& effects) {
+  const std::optional<InvokeCall> call = decode_invoke(submit.value);
+  Proposer* proposer = call ? proposer_of(call->branch) : nullptr;
+  if (proposer == nullptr || !std::holds_alternative<Open>(proposer->role)) return false;
+  Entry& at = entry(timers_.at(proposer->timer));
+  invoke(at, *proposer, submit.request, call->method, effects);
+  return true;
+}
+
+/// Returns whether the call named a branch with a method, and is under way.
+bool Member::on_push(const Submit& submit, Effects& effects) {
+  const std::optional<PushCall> call = decode_push(submit.value);
+  Proposer* proposer = call ? proposer_of(call->branch) : nullptr;
+  if (proposer == nullptr || !std::holds_alternative<Invoked>(proposer->role)) return false;
+  push_invoked(timers_.at(proposer->timer), submit.request, effects);
+  return true;
+}
+
+void Member::invoke_on(const Partition& partition, RequestId request, ByteView method,
+                       Effects& effects) {
+  invoke(entry(partition), proposers_.at(partition), request, method, effects);
+}
+
+void Member::push_invoked(const Partition& partition, RequestId request, Effects& effects) {
+  Proposer& proposer = proposers_.at(partition);
+  const Invoked invoked = std::get<Invoked>(proposer.role);
+  propose(entry(partition), proposer, invoked, request, effects);
+}
+
+void Member::push_value(const Partition& partition, RequestId request,
+                        const std::optional<SharedBytes>& value, Effects& effects) {
+  Proposer& proposer = proposers_.at(partition);
+  const Open& role = std::get<Open>(proposer.role);
+  if (value) effects.push_back(Note{&notes::append, {role.ballot, 1, tree_of(partition)}});
+  propose(entry(partition), proposer, {role.ballot, role.branch, false, value, 0, {}}, request,
+          effects);
+}
+
 /// nullopt: the object rejects the base.
-std::optional<CasPaxos::Applied> CasPaxos::apply_method(const Partition& partition,
-                                                        const std::optional<Value>& base,
-                                                        ByteView method) {
+std::optional<Member::Applied> Member::apply_method(const Partition& partition,
+                                                    const std::optional<Value>& base,
+                                                    ByteView method) {
   const std::unique_ptr<Object> state = initial_.clone();
   if (base && !state->restore(base->state)) return std::nullopt;
   if (rules_ != nullptr) {
@@ -52,8 +100,8 @@ std::optional<CasPaxos::Applied> CasPaxos::apply_method(const Partition& partiti
   return applied;
 }
 
-void CasPaxos::invoke(Entry& at, Proposer& proposer, RequestId request, ByteView method,
-                      Effects& effects) {
+void Member::invoke(Entry& at, Proposer& proposer, RequestId request, ByteView method,
+                    Effects& effects) {
   auto& [partition, reg] = at;
   const Open role = std::get<Open>(proposer.role);
   const auto refuse_it = [&](const Note& note, std::string_view why = {}) {
@@ -105,8 +153,8 @@ void CasPaxos::invoke(Entry& at, Proposer& proposer, RequestId request, ByteView
 }
 
 /// Effect: the second phase has begun.
-void CasPaxos::propose(Entry& at, Proposer& proposer, const Invoked& invoked,
-                       std::optional<RequestId> request, Effects& effects) {
+void Member::propose(Entry& at, Proposer& proposer, const Invoked& invoked,
+                     std::optional<RequestId> request, Effects& effects) {
   auto& [partition, reg] = at;
   // A later promise would have ended the role.
   PARLEY_ASSERT(reg.promised == invoked.ballot || mutated(Mutation::AcceptsBelowPromise));
@@ -142,7 +190,7 @@ void CasPaxos::propose(Entry& at, Proposer& proposer, const Invoked& invoked,
   commit_if_quorum(at, proposer, effects);
 }
 
-void CasPaxos::on_accepted(PrincipalId issuer, const Accepted& accepted, Effects& effects) {
+void Member::on_accepted(PrincipalId issuer, const Accepted& accepted, Effects& effects) {
   Proposer* proposer = proposer_at(accepted.partition);
   auto* role = proposer != nullptr ? std::get_if<Accepting>(&proposer->role) : nullptr;
   if (role == nullptr || role->ballot != accepted.ballot || !role->proposal) {
@@ -154,7 +202,7 @@ void CasPaxos::on_accepted(PrincipalId issuer, const Accepted& accepted, Effects
   commit_if_quorum(entry(accepted.partition), *proposer, effects);
 }
 
-void CasPaxos::on_confirmed(PrincipalId issuer, const Confirmed& confirmed, Effects& effects) {
+void Member::on_confirmed(PrincipalId issuer, const Confirmed& confirmed, Effects& effects) {
   Proposer* proposer = proposer_at(confirmed.partition);
   auto* role = proposer != nullptr ? std::get_if<Accepting>(&proposer->role) : nullptr;
   // An answer to an earlier round would say nothing of what happened since.
@@ -168,7 +216,7 @@ void CasPaxos::on_confirmed(PrincipalId issuer, const Confirmed& confirmed, Effe
   commit_if_quorum(entry(confirmed.partition), *proposer, effects);
 }
 
-void CasPaxos::commit_if_quorum(Entry& at, Proposer& proposer, Effects& effects) {
+void Member::commit_if_quorum(Entry& at, Proposer& proposer, Effects& effects) {
   auto& [partition, reg] = at;
   auto& accepting = std::get<Accepting>(proposer.role);
   const std::size_t missing = mutated(Mutation::MinorityCommit) ? 1 : 0;
@@ -194,8 +242,8 @@ void CasPaxos::commit_if_quorum(Entry& at, Proposer& proposer, Effects& effects)
 }
 
 /// Effect: the others decide what is committed, each on its own.
-void CasPaxos::tell_committed(const Entry& at, const Vote& vote, bool peers_too,
-                              Effects& effects) const {
+void Member::tell_committed(const Entry& at, const Vote& vote, bool peers_too,
+                            Effects& effects) const {
   if (peers_too) {
     const SharedBytes record = parley::encode(Committed{at.first, vote.ballot});
     peers().for_each([&](PrincipalId peer) {
@@ -209,7 +257,7 @@ void CasPaxos::tell_committed(const Entry& at, const Vote& vote, bool peers_too,
   });
 }
 
-void CasPaxos::on_refused(PrincipalId issuer, const Refused& refused, Effects& effects) {
+void Member::on_refused(PrincipalId issuer, const Refused& refused, Effects& effects) {
   Proposer* proposer = proposer_at(refused.partition);
   if (proposer == nullptr) {
     effects.push_back(Note{&notes::late, {issuer.value, Refused::type.value}});
