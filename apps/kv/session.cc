@@ -17,6 +17,10 @@ constexpr const char* no_data_commands =
     "ERR this port takes no data commands, because [resp] names no `object`; call what it serves "
     "with PARLEY.CALL NAME METHOD [ARGUMENT...]";
 
+bool keeps_scripts_in_node(const Capabilities& backend) {
+  return backend.declares(PARLEY_GUARANTEE_PARTITIONS) && backend.has(Capability::Scripts);
+}
+
 }  // namespace
 
 Session::Session(const PortFacts& facts, SessionHost& host, std::uint64_t id, std::string peer)
@@ -136,8 +140,13 @@ bool Session::take_request() {
   const WordViews words = parser_.next();
   if (words.empty()) return false;
   Judged command = judge(words);
-  if (defers(command) && data_.has_room()) return defer(words, command.info), true;
-  command.words.assign(words.begin(), words.end());
+  std::optional<Words> resolved;
+  if (keeps_scripts_in_node(facts_.capabilities) && command.info != nullptr && !command.refusal) {
+    command.is_for_script_cache = equal_words(words.front(), "SCRIPT");
+    resolved = host_.scripts.resolve(facts_.object, words);
+  }
+  if (!resolved && defers(command) && data_.has_room()) return defer(words, command.info), true;
+  command.words = resolved ? *std::move(resolved) : Words(words.begin(), words.end());
   held_ = std::move(command);
   parser_.drop_taken();
   return false;
@@ -175,7 +184,8 @@ Session::Judged Session::judge(WordViews words) {
 /// Whether the command goes to the object as it is, and may wait for others.
 bool Session::defers(const Judged& command) const {
   return authenticated_ && command.own == nullptr && !command.refusal && command.version == 0 &&
-         !transaction_.is_open() && !command.blocking && !only_listens();
+         !transaction_.is_open() && !command.blocking && !command.is_for_script_cache &&
+         !only_listens();
 }
 
 std::optional<Ask> Session::ask_data() {
@@ -200,6 +210,11 @@ void Session::run(Judged command) {
     transaction_.spoil();
     host_.count_error(command.refusal_kind);
     reply(*command.refusal);
+  } else if (command.is_for_script_cache && !transaction_.is_open()) {
+    const CommandReply result = host_.scripts.answer(facts_.object, command.words);
+    if (std::holds_alternative<CommandReply::Failure>(result.value))
+      host_.count_error(ErrorKind::Object);
+    reply(result);
   } else if (command.blocking && !transaction_.is_open()) {
     block({*command.blocking, std::move(command.words), database_});
   } else {

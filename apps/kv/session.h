@@ -144,6 +144,7 @@ class Session {
     std::uint32_t version = 0;  ///< The cluster version that it waits for; 0: none.
     bool runs_anyway = false;   ///< Even if that version does not come.
     std::optional<BlockingForm> blocking{};
+    bool is_for_script_cache = false;
   };
 
   // Flow, in session.cc.

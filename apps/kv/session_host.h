@@ -16,6 +16,7 @@
 #include "apps/kv/command_statistics.h"
 #include "apps/kv/discovery.h"
 #include "apps/kv/request_parser.h"
+#include "apps/kv/script_cache.h"
 #include "apps/kv/served_names.h"
 #include "apps/kv/slow_log.h"
 #include "apps/kv/subscriptions.h"
@@ -158,6 +159,7 @@ class SessionHost {
   Waiters waiters;
   Subscriptions subscriptions;
   SlowLog slow_log;
+  ScriptCache scripts;
   CommandStatistics statistics;
   std::map<std::string_view, std::int64_t> encoding_hints;  ///< Of CONFIG SET.
   /// Each download of an RDB file holds a copy, so its use count counts them.

@@ -67,6 +67,10 @@ void scripts(ScenarioRun& run) {
     run.expect({"EVAL", "return redis.call('APPEND', KEYS[1], ARGV[1])", "1", "text", "ab"},
                length);
   }
+  const NodeIndex port = run.next_port();
+  const FlatReply sha = run.call(port, {"SCRIPT", "LOAD", "return redis.call('GET', KEYS[1])"});
+  if (!run.accept("SCRIPT LOAD", sha)) return;
+  run.expect_reply("EVALSHA", run.call(port, {"EVALSHA", reply_text(sha), "1", "text"}), "ababab");
 }
 
 void blocking_pop(ScenarioRun& run) {

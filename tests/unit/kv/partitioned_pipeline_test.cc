@@ -3,6 +3,7 @@
 // Pipelines under a backend that is partitioned by key.
 #include <gmock/gmock.h>
 
+#include "plugins/kit/backend/partitions.h"
 #include "tests/unit/kv/session_node.h"
 
 namespace parley::resp::partitioned_pipeline_test {
@@ -19,7 +20,9 @@ class PartitionedPipelineTest : public test::SessionNode {
       const std::optional<Bytes> key = store_.partition(method);
       if (!key) return encode_result({CallResultKind::NotSupported});
       const auto failed = failures.extract(std::string{text_of(*key)});
-      return encode_result(failed ? failed.mapped() : CallResult{.value = store_.apply(method)});
+      if (failed) return encode_result(failed.mapped());
+      store_.enter_partition(*key, 0);
+      return encode_result({.value = store_.prepare(method, SIZE_MAX, compiled_).result});
     };
     std::ranges::replace(commands, ';', '\n');
     client_.receive(view_of(commands + '\n'));
@@ -38,13 +41,15 @@ class PartitionedPipelineTest : public test::SessionNode {
 
  private:
   kv::KeyValues store_;
+  PreparationCache compiled_;
   PortFacts partitioned_{.object_name = "kv",
                          .backend = "b",
                          .object = store_,
                          .replicated = store_,
                          .commands = DataCommands{store_},
                          .request_timeout = 5s,
-                         .capabilities = {"b", PARLEY_GUARANTEE_LOG | PARLEY_GUARANTEE_PARTITIONS},
+                         .capabilities = {"b", PARLEY_GUARANTEE_LOG | PARLEY_GUARANTEE_PARTITIONS |
+                                                   guarantee_manages_partitions},
                          .ordered_pipelines = false};
   Session client_{partitioned_, *this, 9, "client"};
 };
@@ -70,6 +75,42 @@ TEST_F(PartitionedPipelineTest, OnlyTheKeyWhoseReplyWasTooLargeIsRepeated) {
 TEST_F(PartitionedPipelineTest, EachKeyReportsItsOwnOutcomeAndAFailureStopsLaterRounds) {
   EXPECT_THAT(send("INCR a;INCR b;PING;INCR b", {{"a", {CallResultKind::Unknown}}}),
               ::testing::MatchesRegex("-UNKNOWN .* :1 .PONG -CLUSTERDOWN an earlier command.*"));
+}
+
+TEST_F(PartitionedPipelineTest, TheNodeKeepsTheScriptsForEvalsha) {
+  const std::string text = "'return redis.call([[INCR]],KEYS[1])'";
+  const std::string sha = "cea24c6a1108039929635bbf7af3688ec0d95005";
+  const std::string call = "EVALSHA " + sha + " 1 a";
+  const std::pair<std::string, std::string> steps[] = {
+      {call + ";SCRIPT LOAD " + text + ';' + call, "-NOSCRIPT .* " + sha + " :1 "},
+      {"SCRIPT EXISTS none " + sha, ".2 :0 :1 "},
+      {"MULTI;" + call + ";EXEC", ".OK .QUEUED .1 :2 "},
+      {"EVALSHA_RO " + sha + " 1 a", "-ERR Write commands are not allowed.*"},
+      {"EVALSHA " + sha + " 2 a b", "-ERR not supported.*"},
+      {"MULTI;SCRIPT FLUSH;EXEC", ".OK .QUEUED -ERR not supported.*"},
+      {"SCRIPT LOAD (;SCRIPT LOAD;SCRIPT FLUSH NOW", "-ERR Error compiling.* -ERR wrong.* -ERR.*"},
+      {call + ";SCRIPT FLUSH;" + call, ":3 .OK -NOSCRIPT.*"},
+      {"EVAL " + text + " 1 a;" + call, ":4 :5 "}};
+  for (const auto& [commands, replies] : steps)
+    EXPECT_THAT(send(commands), ::testing::MatchesRegex(replies)) << commands;
+}
+
+TEST(ScriptCacheTest, EitherLimitEvictsTheLeastRecentlyUsedScript) {
+  const kv::KeyValues empty;
+  for (const std::size_t size : {std::size_t{16}, ScriptCache::text_size_max}) {
+    ScriptCache cache;
+    const auto load = [&](std::size_t number) {
+      std::string text = "return " + std::to_string(number);
+      text.resize(size, ' ');
+      return std::get<std::string>(cache.answer(empty, {"SCRIPT", "LOAD", text}).value);
+    };
+    const Words exists{"SCRIPT", "EXISTS", load(0), load(1), load(2)};
+    load(0);
+    const std::size_t room = std::min(ScriptCache::scripts_max, ScriptCache::bytes_max / size);
+    for (std::size_t number = 3; number <= room; ++number) load(number);
+    const CommandReply::Array found{number_reply(1), number_reply(0), number_reply(1)};
+    EXPECT_TRUE(cache.answer(empty, exists) == CommandReply{found}) << size;
+  }
 }
 
 TEST_F(PartitionedPipelineTest, OnlySentinelClientsMaySubscribe) {
