@@ -3,6 +3,7 @@
 // The scenarios in which nodes, disks and links fail. ScenarioRun::finish then reads back the
 // remembered writes.
 #include <algorithm>
+#include <deque>
 
 #include "apps/lab/matrix/counter_load.h"
 
@@ -19,29 +20,49 @@ NodeIndex rely_on(ScenarioRun& run, NodeIndex returned) {
   return victim;
 }
 
+/// Writes the keys from `first` up to `end` through connections that each send one pipeline.
+void write_pipelined(ScenarioRun& run, NodeIndex port, std::size_t first, std::size_t end,
+                     std::size_t connections) {
+  constexpr std::size_t keys_per_sample = 1'010;
+  const auto write_of = [](std::size_t number) {
+    const std::string key = std::to_string(number);
+    return Words{"SET", key, '<' + key + std::string(54, '.')};
+  };
+  if (run.is_decided()) return;
+  std::deque<Client> clients;
+  while (clients.size() < connections) clients.emplace_back(run.cluster(), port);
+  for (std::size_t i = first; i < end; ++i) clients[i % connections].send({write_of(i)});
+  bool answers = true;
+  for (std::size_t i = first; i < end && !run.is_decided(); ++i) {
+    const FlatReply reply =
+        answers ? clients[i % connections].receive(run.cluster().now() + patience) : FlatReply{};
+    answers = reply.type != 0;
+    const Words write = write_of(i);
+    if (!reply.succeeded()) run.insist(port, write);
+    if (i % keys_per_sample == 0) run.remember(write[1], write[2]);
+  }
+}
+
 void keys_100000(ScenarioRun& run) {
   constexpr std::size_t keys_count = 100'000;
-  constexpr std::size_t keys_per_pipeline = 1'000;
+  constexpr std::size_t keys_per_step = 1'000;
+  // A partitioned backend takes one round after another for the keys of one connection.
+  const std::size_t connections = run.capabilities().has(Capability::WholeState) ? 1 : 50;
   run.begin();
   const NodeIndex absent = run.follower();
   run.stop({absent});
   run.expect_service();
   const NodeIndex port = run.next_port();
-  const Duration began = run.cluster().now();
-  for (std::size_t number = 0; number < keys_count && !run.is_decided();) {
-    std::vector<Words> writes(keys_per_pipeline);
-    for (Words& write : writes) {
-      const std::string key = std::to_string(number++);
-      write = {"SET", key, '<' + key + std::string(54, '.')};
-    }
-    const std::vector<FlatReply> replies = run.pipeline(port, writes);
-    for (std::size_t i = 0; i < writes.size(); ++i) {
-      if (!replies[i].succeeded()) run.insist(port, writes[i]);
-    }
-    const Words& sample = writes[(number - 1) * writes.size() / keys_count];
-    run.remember(sample[1], sample[2]);
-  }
-  run.remark("the writes took " + std::to_string((run.cluster().now() - began) / 1ms) + " ms");
+  const auto elapsed = [&run, began = run.cluster().now()] {
+    return std::to_string((run.cluster().now() - began) / 1ms) + " ms";
+  };
+  write_pipelined(run, port, 0, keys_per_step, 1);
+  const std::string method = " with " + std::to_string(connections) +
+                             " connections; one alone took " + elapsed() + " for the first " +
+                             std::to_string(keys_per_step);
+  for (std::size_t first = keys_per_step; first < keys_count; first += keys_per_step)
+    write_pipelined(run, port, first, first + keys_per_step, connections);
+  run.remark("the writes took " + elapsed() + (connections > 1 ? method : ""));
   run.start({absent});
   rely_on(run, absent);
 }

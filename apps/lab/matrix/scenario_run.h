@@ -32,6 +32,7 @@ class ScenarioRun {
 
   Cluster& cluster() const { return cluster_; }
   const Layout& layout() const { return layout_; }
+  const Capabilities& capabilities() const { return capabilities_; }
   bool has_master() const;
   /// Whether the backend has the capability that the scenario needs.
   bool is_capable() const { return is_capable_; }
