@@ -157,8 +157,9 @@ std::vector<Words> in_some_form(RedisWorkload& workload, Words command) {
   if (form == 0) return {{"MULTI"}, std::move(command), {"EXEC"}};
   if (form == 1 && workload.has(Capability::Scripts))
     prefix = {"EVAL", "return redis.call(unpack(ARGV))", "0"};
-  // A partitioned backend confines a script to the key that it declares.
-  if (!prefix.empty() && !workload.has(Capability::WholeState))
+  // A partitioned backend confines a script to the key that it declares. A script without one is
+  // refused in another partition, which tests the order of a pipeline across partitions.
+  if (!prefix.empty() && !workload.has(Capability::WholeState) && workload.below(2) == 0)
     prefix = {prefix[0], prefix[1], "1", command.at(1)};
   if (form == 2) prefix = {"PARLEY.CALL", workload.object_name()};
   if (form == 3 && workload.has(Capability::RequestIds))
