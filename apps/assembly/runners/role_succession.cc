@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <set>
+#include <string>
 
 namespace parley {
 namespace {
@@ -125,16 +126,19 @@ void RoleSuccession::copy_statements(const RoleMachine& from, RoleMachine& to) {
 void RoleSuccession::drop_fired(const RoleMachine& earlier, RoleMachine unstarted,
                                 RoleMachine& present) {
   copy_statements(earlier, unstarted);
-  std::set<SharedBytes> fired;
+  const auto name_in = [](const RoleMachine& machine, const BindingIds& binding) {
+    return std::string{text_of(binding_name(machine.shape(), machine.known_, binding).view())};
+  };
+  std::set<std::string> fired;
   for (const BindingIds& binding : unstarted.agenda_.all(unstarted.known_)) {
-    fired.insert(binding_name(unstarted.shape(), unstarted.known_, binding));
+    fired.insert(name_in(unstarted, binding));
   }
   for (const BindingIds& binding : earlier.agenda_.all(earlier.known_)) {
-    fired.erase(binding_name(earlier.shape(), earlier.known_, binding));
+    fired.erase(name_in(earlier, binding));
   }
   std::vector<BindingIds> dropped = present.agenda_.all(present.known_);
   std::erase_if(dropped, [&](const BindingIds& binding) {
-    return !fired.contains(binding_name(present.shape(), present.known_, binding));
+    return !fired.contains(name_in(present, binding));
   });
   present.agenda_.remove(std::move(dropped));
 }
