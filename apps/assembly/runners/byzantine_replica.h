@@ -30,6 +30,8 @@ class ByzantineReplica final : public ReplicaRunner, public ObservableBackend {
     return std::make_unique<ByzantineReplica>(*this);
   }
   ReplicaStatus replica_status() const override;
+  /// A gateway that has read the events up to this position has all of this replica's.
+  std::uint64_t events_position() const { return events_.end(); }
   const Object* committed_state() const override { return &*state_.object; }
 
  private:

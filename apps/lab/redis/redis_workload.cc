@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/assembly/runners/byzantine_replica.h"
 #include "apps/lab/redis/scenarios.h"
 #include "apps/lab/world/workload.h"
+#include "apps/service/object_status.h"
 #include "apps/service/resp_settings.h"
 
 namespace parley::resp {
@@ -31,11 +33,31 @@ constexpr std::array<CheckText, 9> redis_checks{{
     {"redis_key_lifetime", "key", "no key with a deadline was written and read"},
     {"redis_quota", "reading", "no run with a small quota read the used memory"},
     {"redis_job_kept", "job", "no job was pushed"},
-    {"redis_wake_up", "parked client", "no client was parked at a node with a replica"},
+    {"redis_wake_up", "parked client", "no client was parked at a node that was up to date"},
     {"redis_parked_first", "element", "no element was pushed for a parked client"},
     {"redis_message_order", "message", "no message was received"},
     {"redis_message_durable", "message", "no message was received"},
 }};
+
+/// The most advanced correct replica, if all run and the gateway has received all its events.
+std::optional<PrincipalId> replica_known_to(PrincipalId gateway, const World& world,
+                                            InstanceId object, const PrincipalSet& members) {
+  const auto* const feed =
+      dynamic_cast<const EventSource*>(backend_in(world.machine(gateway, object)));
+  if (feed == nullptr) return std::nullopt;
+  std::optional<PrincipalId> latest;
+  std::uint64_t slots = 0;
+  for (const PrincipalId member : members.members()) {
+    if (!world.alive(member)) return std::nullopt;
+    const auto* const replica =
+        dynamic_cast<const ByzantineReplica*>(backend_in(world.machine(member, object)));
+    if (replica == nullptr || replica->replica_status().committed <= slots) continue;
+    slots = replica->replica_status().committed;
+    const bool is_known = replica->events_position() <= feed->events_end().sequence;
+    latest = is_known ? std::optional{member} : std::nullopt;
+  }
+  return latest;
+}
 
 }  // namespace
 
@@ -117,12 +139,18 @@ void RedisWorkload::on_booted(PrincipalId node) {
   if (!object_.callers().contains(node)) return;
   const auto check = [this, node](const Words& command, bool is_overlooked) {
     expect(RedisCheck::WakeUp, !is_overlooked, [&] {
-      return command[0] + " " + command[1] + " stays parked, although the replica of " +
+      return command[0] + " " + command[1] + " stays parked, although the state known to " +
              tables_.deployment.principals[node.value].name + " has an element for it";
     });
   };
   ports_.try_emplace(node, hosts_.service(node), object_instance(position_), request_timeout(),
                      prng_.next(), check);
+  if (!object_.clients.contains(node)) return;
+  ports_.at(node).check_against([this, node] {
+    const InstanceId id = object_instance(position_);
+    const auto member = replica_known_to(node, world_, id, object_.membership.members);
+    return member ? hosts_.service(*member).replica(id) : nullptr;
+  });
 }
 
 void RedisWorkload::on_crashed(PrincipalId node) {

@@ -109,10 +109,11 @@ void SimulatedPort::check_parked_clients() {
   check_timer_->start_after(parked_check_interval);
   const std::map<std::uint64_t, std::uint64_t> before = std::exchange(servable_, {});
   const std::vector<std::uint64_t> parked = waiters.parked_clients();
+  const Object* const state = known_state_ ? known_state_() : replica();
   // An element may be set aside for another client, whose attempt is in progress.
-  if (replica() == nullptr || parked.size() < waiters.blocked_count()) return;
+  if (state == nullptr || parked.size() < waiters.blocked_count()) return;
   // One element serves one client, and the earliest comes first.
-  const std::unique_ptr<Object> copy = replica()->clone();
+  const std::unique_ptr<Object> copy = state->clone();
   for (const std::uint64_t client : parked) {
     const BlockingCommand& command = waiters.command_of(client);
     const CommandReply reply = rehearse(*copy, command.database, command.words);

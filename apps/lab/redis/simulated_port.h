@@ -64,6 +64,8 @@ class SimulatedPort final : public ClientServices {
 
   std::shared_ptr<SimulatedLink> accept(SimulatedLink::Output output);
   void on_crashed();
+  /// For a gateway: `state` returns a replica whose events this node has all received, or null.
+  void check_against(std::function<const Object*()> state) { known_state_ = std::move(state); }
   void set_limits(const RequestLimits& limits) { facts_.limits = limits; }
 
   PortStatus status() override { return {}; }
@@ -78,6 +80,7 @@ class SimulatedPort final : public ClientServices {
   ServiceDriver& driver_;
   Prng prng_;
   ParkedCheck check_;
+  std::function<const Object*()> known_state_;
   std::unique_ptr<ServiceDriver::Timer> check_timer_;
   /// The parked clients that the replica could serve at the last check, and their calls until then.
   std::map<std::uint64_t, std::uint64_t> servable_;

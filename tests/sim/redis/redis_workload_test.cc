@@ -52,8 +52,8 @@ constexpr SimulatedBackend backends[] = {{"kv_redis_store.toml", 90, 9},
                                          {"kv_vertical_paxos.toml", 90, 9},
                                          {"kv_caspaxos.toml", 30, 3, 5},
                                          {"kv_program.toml", 30, 9},
-                                         {"byzantine/pbft.toml", 30, 8, 1},
-                                         {"byzantine/hotstuff.toml", 30, 8, 1},
+                                         {"byzantine/pbft.toml", 30, 9, 1},
+                                         {"byzantine/hotstuff.toml", 30, 9, 1},
                                          {"kv_raft.toml", 30, 9}};
 
 TEST(RedisWorkloadTest, EveryBackendPassesTheChecksThatItHasTheCapabilitiesFor) {
@@ -63,7 +63,7 @@ TEST(RedisWorkloadTest, EveryBackendPassesTheChecksThatItHasTheCapabilitiesFor) 
     const auto made = std::ranges::count_if(report.checks, [](const CheckTally& check) {
       return check.name.starts_with("redis_") && check.evaluations > 0;
     });
-    EXPECT_GE(made, checks_made) << deployment;
+    EXPECT_EQ(made, checks_made) << deployment;
     EXPECT_EQ(SimulatedDeployment{deployment}.simulator->left_out(redis_plan()).size(), skipped)
         << deployment;
   }
@@ -148,6 +148,12 @@ TEST(RedisWorkloadTest, AGatewayThatBelievesTheEventsOfOneReplicaIsFound) {
     std::cout << first_violation(mutant) << '\n';
     EXPECT_EQ(first_violation(run_seeds(deployment, plan, mutant.runs)), "") << deployment;
   }
+}
+
+TEST(RedisWorkloadTest, AGatewayThatLosesAWakeUpIsFound) {
+  const std::string found = first_violation(
+      run_seeds("byzantine/pbft.toml", redis_plan(), 500, ServiceMutation::LostWakeUp));
+  EXPECT_TRUE(found.starts_with("redis_wake_up")) << found;
 }
 
 TEST(RedisWorkloadTest, APlanThatCannotRunIsRefused) {
