@@ -84,6 +84,13 @@ void LeaderWatch::send_beats(const LogState& log, Effects& effects) const {
   effects.push_back(SetTimer{timer, tick, tick});
 }
 
+PrincipalSet LeaderWatch::maybe_older() const {
+  if (are_all_upgraded_) return {};
+  PrincipalSet never_heard = members_ - PrincipalSet{self_};
+  for (const auto& [id, peer] : peers_) never_heard.erase(id);
+  return never_heard;
+}
+
 bool LeaderWatch::on_beat(PrincipalId from, ByteView record) {
   const std::optional<MemberBeat> beat = decode<MemberBeat>(record);
   if (!beat || from == self_ || !members_.contains(from)) return false;

@@ -91,6 +91,8 @@ class LeaderWatch {
   std::uint64_t round_confirmed() const;
   /// Whether no member can be running release 0.2.0. It stays true.
   bool are_all_upgraded() const { return are_all_upgraded_; }
+  /// The members that may be running it.
+  PrincipalSet maybe_older() const;
   void assume_all_upgraded() { are_all_upgraded_ = true; }
   void encode(StateWriter& out) const;
 

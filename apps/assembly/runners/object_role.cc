@@ -116,7 +116,7 @@ void ObjectRole::step(const Input& input, Effects& effects) {
     follow_role(starts, effects);
     if (starts && watch_) watch_->start(log_state(), effects);
   }
-  if (watch_) parts_.split(effects, first, watch_->are_all_upgraded());
+  if (watch_) parts_.split(effects, first, watch_->maybe_older());
 }
 
 void ObjectRole::dispatch(const Input& input, Effects& effects) {

@@ -39,12 +39,16 @@ inline constexpr NoteDeclaration queue_full{
 inline constexpr NoteDeclaration statement_split{
     "object_role_statement_split", "A statement exceeded one frame, and was sent in parts.",
     "type bytes"};
+inline constexpr NoteDeclaration statement_too_large{
+    "object_role_statement_too_large", "A statement exceeded 512 MiB, and was not sent.",
+    "type bytes"};
 inline constexpr NoteDeclaration parts_dropped{
     "object_role_parts_dropped",
     "The parts of a statement exceeded their bound or failed their checksum.", "issuer"};
 
 inline constexpr const NoteDeclaration* crash_tolerant[] = {
-    &watch_started, &campaign, &stalled, &queue_full, &statement_split, &parts_dropped,
+    &watch_started,       &campaign,      &stalled, &queue_full, &statement_split,
+    &statement_too_large, &parts_dropped,
 };
 
 inline constexpr NoteDeclaration view{"byzantine_view", "The role reported a new view.",

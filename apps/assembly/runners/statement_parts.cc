@@ -27,38 +27,39 @@ PublicationId id_of_part(PublicationId whole, std::uint64_t index) {
 
 }  // namespace
 
-bool StatementParts::is_replaced(const Effect& effect, bool all_upgraded) const {
+bool StatementParts::is_replaced(const Effect& effect) const {
   if (const auto* ended = std::get_if<Progress>(&effect)) {
     return outgoing_.contains(ended->id);
   }
   const auto* whole = std::get_if<Publish>(&effect);
-  const std::size_t limit = all_upgraded ? frame_bytes : limits::frame_size_max;
-  return whole != nullptr && whole->record.size() + frame_overhead_max > limit &&
+  return whole != nullptr && whole->record.size() + frame_overhead_max > frame_bytes &&
          whole->auditors.empty() && whole->certificates.empty();
 }
 
-void StatementParts::split(Effects& effects, std::size_t first, bool all_upgraded) {
+void StatementParts::split(Effects& effects, std::size_t first, const PrincipalSet& maybe_older) {
   const auto from =
       std::find_if(effects.begin() + static_cast<std::ptrdiff_t>(first), effects.end(),
-                   [&](const Effect& effect) { return is_replaced(effect, all_upgraded); });
+                   [&](const Effect& effect) { return is_replaced(effect); });
   if (from == effects.end()) return;
   Effects rest{std::make_move_iterator(from), std::make_move_iterator(effects.end())};
   effects.erase(from, effects.end());
   for (Effect& effect : rest) {
-    if (!is_replaced(effect, all_upgraded)) {
+    if (!is_replaced(effect)) {
       effects.push_back(std::move(effect));
     } else if (const auto* whole = std::get_if<Publish>(&effect)) {
-      publish_parts(*whole, effects);
+      publish_parts(*whole, maybe_older, effects);
     } else {
       const auto ended = outgoing_.extract(std::get<Progress>(effect).id);
       for (std::uint64_t index = 0; index < ended.mapped().parts.size(); ++index) {
         effects.push_back(Progress{id_of_part(ended.key(), index)});
       }
+      effects.push_back(std::move(effect));  // Some recipients may have been sent the whole.
     }
   }
 }
 
-void StatementParts::publish_parts(const Publish& whole, Effects& effects) {
+void StatementParts::publish_parts(const Publish& whole, const PrincipalSet& maybe_older,
+                                   Effects& effects) {
   const PrincipalSet recipients = whole.verifiers - PrincipalSet{self_};
   if (recipients.empty()) return;
   ByteView rest = whole.record;
@@ -67,6 +68,14 @@ void StatementParts::publish_parts(const Publish& whole, Effects& effects) {
       .checksum = fingerprint(rest),
       .record_type = whole.type.value,
       .count = (rest.size() + StatementPart::size_max - 1) / StatementPart::size_max};
+  if (part.count > held_parts_max) {
+    return effects.push_back(
+        Note{&runner_notes::statement_too_large, {whole.type.value, rest.size()}});
+  }
+  Publish unsplit = whole;
+  const bool fits_a_frame = rest.size() + frame_overhead_max <= limits::frame_size_max;
+  unsplit.verifiers = fits_a_frame ? recipients & maybe_older : PrincipalSet{};
+  if (!unsplit.verifiers.empty()) effects.push_back(unsplit);
   effects.push_back(Note{&runner_notes::statement_split, {whole.type.value, rest.size()}});
   Outgoing& outgoing = outgoing_[whole.id] = Outgoing{.until_progress = whole.until_progress};
   recipients.for_each([&](PrincipalId to) { outgoing.owed[to] = {repetition_pause_min}; });
@@ -74,7 +83,7 @@ void StatementParts::publish_parts(const Publish& whole, Effects& effects) {
     part.bytes = SharedBytes{rest.first(std::min(rest.size(), StatementPart::size_max))};
     rest = rest.subspan(part.bytes.size());
     effects.push_back(Publish{.id = id_of_part(whole.id, part.index),
-                              .verifiers = whole.verifiers,
+                              .verifiers = whole.verifiers - unsplit.verifiers,
                               .auditors = {},
                               .type = StatementPart::type,
                               .record = outgoing.parts.emplace_back(parley::encode(part)),
@@ -87,6 +96,10 @@ std::optional<Bytes> StatementParts::take(PrincipalId issuer, const StatementPar
   if (issuer == self_) return std::nullopt;
   OfIssuer& statements = incomplete_[issuer];
   const Note dropped{&runner_notes::parts_dropped, {issuer.value}};
+  if (part.count > held_parts_max) {
+    effects.push_back(dropped);
+    return std::nullopt;
+  }
   if (make_room(statements)) effects.push_back(dropped);
   const auto found = statements.try_emplace({part.publication, part.checksum}).first;
   Incomplete& statement = found->second;

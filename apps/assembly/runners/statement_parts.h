@@ -59,8 +59,9 @@ class StatementParts {
   explicit StatementParts(PrincipalId self) : self_(self) {}
 
   /// Replaces the oversized publications among the effects from `first` on, and their Progress.
-  /// Release 0.2.0 takes no parts, so unless `all_upgraded` only what fits no frame is split.
-  void split(Effects& effects, std::size_t first, bool all_upgraded);
+  /// Release 0.2.0 takes no parts, so `maybe_older` get the whole if any frame can hold it. Their
+  /// parts follow if they turn out to send heartbeats.
+  void split(Effects& effects, std::size_t first, const PrincipalSet& maybe_older);
   /// Returns the record once it is complete.
   std::optional<Bytes> take(PrincipalId issuer, const StatementPart& part, Effects& effects);
   /// Returns false if the record is no receipt.
@@ -87,8 +88,8 @@ class StatementParts {
     bool until_progress = false;
   };
 
-  bool is_replaced(const Effect& effect, bool all_upgraded) const;
-  void publish_parts(const Publish& whole, Effects& effects);
+  bool is_replaced(const Effect& effect) const;
+  void publish_parts(const Publish& whole, const PrincipalSet& maybe_older, Effects& effects);
   /// Returns whether it had to drop a statement.
   static bool make_room(OfIssuer& statements);
 

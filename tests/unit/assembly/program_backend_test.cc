@@ -311,6 +311,37 @@ TEST(ProgramSlotsTest, ADeposedLeaderDoesNotTakeEqualMethodsForItsOwn) {
   }
 }
 
+Effects split_statement(std::size_t size, const PrincipalSet& maybe_older) {
+  Effects effects;
+  effects.push_back(Publish{.id = PublicationId{1},
+                            .verifiers = {r1, r2},
+                            .auditors = {},
+                            .type = StatementType{1},
+                            .record = SharedBytes{Bytes(size)}});
+  StatementParts{r0}.split(effects, 0, maybe_older);
+  return effects;
+}
+
+TEST(ProgramSlotsTest, OnlyAMemberWithoutHeartbeatsIsSentALargeStatementWhole) {
+  LeaderWatch watch{r0, {r0, r1, r2}};
+  watch.on_beat(r1, encode(MemberBeat{.round = 1}));
+  int publications = 0;
+  for (const Effect& effect : split_statement(5 * StatementPart::size_max, watch.maybe_older())) {
+    const auto* const sent = std::get_if<Publish>(&effect);
+    if (sent == nullptr) continue;
+    ++publications;
+    EXPECT_EQ(sent->verifiers, PrincipalSet{sent->type == StatementPart::type ? r1 : r2});
+  }
+  EXPECT_EQ(publications, 6);
+}
+
+TEST(ProgramSlotsTest, AStatementThatNoRecipientCouldCollectIsRefused) {
+  const Effects effects =
+      split_statement((StatementParts::held_parts_max * StatementPart::size_max) + 1, {});
+  ASSERT_EQ(effects.size(), 1U);
+  EXPECT_STREQ(std::get<Note>(effects[0]).declaration->name, "object_role_statement_too_large");
+}
+
 TEST(ProgramSlotsTest, MalformedHeartbeatsAndPartsChangeNothing) {
   Replicas replicas{paxos};
   replicas.run_ticks(10);
