@@ -90,6 +90,7 @@ class Run final : public WorldObserver {
                    .change_members = [this](Prng& prng) { members_.ask(prng); },
                    .damage_disk = [this](FaultClass fault, PrincipalId node,
                                          Prng& prng) { return storage_.inject(fault, node, prng); },
+                   .may_tear = [this] { return storage_.may_tear(); },
                    .hosts = &hosts_}),
         processes_(world_, *simulator.tables_, plan_, seed, faulty_),
         ado_clients_(world_, *simulator.tables_, *simulator.ado_targets_, plan_, seed, faulty_,

@@ -119,7 +119,7 @@ void Injector::begin_episode(std::size_t index) {
       cut_links(entry);
       break;
     case FaultClass::CrashRestart:
-      world_.crash(node, entry.plan.torn_writes);
+      world_.crash(node, entry.plan.torn_writes && (!setting_.may_tear || setting_.may_tear()));
       break;
     case FaultClass::Pause:
       world_.pause(node, std::min(end, ticks(setting_.hurt_ticks)));

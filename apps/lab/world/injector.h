@@ -28,7 +28,8 @@ struct InjectorSetting {
   std::function<void(Prng&)> change_members{};
   /// Crashes the node and damages its disk; false if it did not. Empty: disks are sound.
   std::function<bool(FaultClass, PrincipalId, Prng&)> damage_disk{};
-  SimulatedHosts* hosts = nullptr;  ///< They have the wall clocks.
+  std::function<bool()> may_tear{};  ///< Whether a crash may tear an append now. Empty: always.
+  SimulatedHosts* hosts = nullptr;   ///< They have the wall clocks.
 };
 
 class Injector {

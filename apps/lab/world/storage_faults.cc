@@ -57,7 +57,7 @@ PrincipalSet StorageFaults::candidates(const Tables& tables) {
 bool StorageFaults::inject(FaultClass fault, PrincipalId node, Prng& prng) {
   if (!candidates_.contains(node) || damaged_.contains(node) || !is_minority(node)) return false;
   const std::uint64_t batches = world_.disk(node).synced();
-  if (batches == 0 || exceeds_byzantine_bound(node)) return false;
+  if (batches == 0 || exceeds_byzantine_bound(node) || awaits_torn_peer(node)) return false;
   if (fault == FaultClass::BitRot) {
     const std::uint64_t kind = prng.below(4);
     if (kind == 0) {
@@ -100,7 +100,7 @@ bool StorageFaults::inject(FaultClass fault, PrincipalId node, Prng& prng) {
 
 bool StorageFaults::wipe(PrincipalId node) {
   if (!candidates_.contains(node) || damaged_.contains(node)) return false;
-  if (exceeds_byzantine_bound(node)) return false;
+  if (exceeds_byzantine_bound(node) || awaits_torn_peer(node)) return false;
   ever_damaged_.insert(node);
   if (world_.alive(node)) world_.crash(node, false);
   damaged_.emplace(node, std::exchange(world_.disk(node), Disk{true}));
@@ -156,6 +156,20 @@ void StorageFaults::put_records_back() {
     records.put_back(world_.disk(node));
     if (runs) world_.restart(node);
   }
+}
+
+bool StorageFaults::has_master() const {
+  return std::ranges::any_of(tables_.deployment.objects, [&](const ObjectEntry& object) {
+    return (tables_.backend_guarantees(object) & PARLEY_GUARANTEE_NEEDS_CONFIGURATION) != 0;
+  });
+}
+
+bool StorageFaults::awaits_torn_peer(PrincipalId node) const {
+  return has_master() && std::ranges::any_of(peers_of(tables_, node), [&](PrincipalId peer) {
+           const Disk& disk = world_.disk(peer);
+           return !damaged_.contains(peer) && (disk.loss() != DataLoss::None ||
+                                               guard_from(tables_, peer, disk.recover()).loss());
+         });
 }
 
 bool StorageFaults::is_minority(PrincipalId node) const {

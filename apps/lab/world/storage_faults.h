@@ -46,6 +46,9 @@ class StorageFaults {
   /// Notices nodes that have recovered or refused. To be called from an alarm.
   void poll();
 
+  /// Whether a crash may tear an append now. Under a configuration master, an object may stay
+  /// unavailable if that coincides with the loss of another disk.
+  bool may_tear() const { return damaged_.empty() || !has_master(); }
   bool is_damaged(PrincipalId node) const { return damaged_.contains(node); }
   /// Until a damaged node learns of its loss, it promises ballots of a partition to itself, which
   /// its guard lets no peer see. Returns the other notes.
@@ -60,6 +63,8 @@ class StorageFaults {
   void request_checkpoints(PrincipalId node, Prng& prng);
   void lose_records(PrincipalId node, Prng& prng);
   void put_records_back();
+  bool has_master() const;
+  bool awaits_torn_peer(PrincipalId node) const;
   bool is_minority(PrincipalId node) const;
   bool exceeds_byzantine_bound(PrincipalId node) const;
   bool peers_would_notice(PrincipalId node, const Disk& older) const;

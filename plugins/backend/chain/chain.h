@@ -116,7 +116,7 @@ class Chain final : public mastered::EpochBackend {
   void ask_log_ends(const PrincipalSet& members, Effects& effects) const;
   void on_ask_log_end(PrincipalId issuer, AskLogEnd message, Effects& effects);
   void on_log_end(PrincipalId issuer, LogEnd message, Effects& effects);
-  void check_last_append(Effects& effects);
+  void check_last_append(const std::vector<Membership>& decided, Effects& effects);
 
   // Bypassing a cut link between neighbours (detours.cc).
   Send through_head(const Send& send) const;

@@ -70,7 +70,7 @@ void Chain::on_decided(const std::vector<Membership>& decided, Effects& effects)
     facts_.epoch.completed = facts.completed;
     facts_.epoch.eligible = facts.eligible;
   }
-  check_last_append(effects);
+  check_last_append(decided, effects);
   if (!head_ && leader_id() == self_ && holds_state()) lead(effects);
   // The answer shows that a restarted head could get a new epoch.
   if (head_ && options_.early_send) begin_early();

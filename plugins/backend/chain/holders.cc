@@ -39,9 +39,9 @@ void Chain::on_ask_log_end(PrincipalId issuer, AskLogEnd message, Effects& effec
   // After a restart, only the master can tell since when this node has been a member.
   if (!was_sent_all() && absent_in_ == 0) return look_for_epoch(effects);
   await_writes(effects);
-  const bool may_lead = was_sent_all() && loss() != Loss::Unbounded;
-  effects.push_back(
-      message_to(issuer, LogEnd{epoch(), holds_state(), may_lead ? log().tip() : Position{}}));
+  LogEnd end{epoch(), holds_state()};
+  if (was_sent_all() && loss() != Loss::Unbounded) end.last = log().tip();
+  effects.push_back(message_to(issuer, end));
 }
 
 void Chain::on_log_end(PrincipalId issuer, LogEnd message, Effects& effects) {
@@ -53,12 +53,19 @@ void Chain::on_log_end(PrincipalId issuer, LogEnd message, Effects& effects) {
 /// A power failure may tear the last append of every member, so that none of them could take over.
 /// Such a member has lost nothing that exists if no other member has a later log. They answer in an
 /// epoch after the loss, so no entry that this node has forgotten can still reach them.
-void Chain::check_last_append(Effects& effects) {
+/// The append may also have been acknowledged and then damaged. An emptied or new member cannot
+/// rule that out, so a second log must, unless an epoch kept only one copy.
+void Chain::check_last_append(const std::vector<Membership>& decided, Effects& effects) {
   if (loss() != Loss::LastAppend || abstains()) return;
-  PrincipalSet awaited = membership().members - PrincipalSet{self_};
+  const PrincipalSet others = membership().members - PrincipalSet{self_};
+  PrincipalSet awaited = others;
+  bool needs_second_log =
+      std::ranges::all_of(decided, [](const Membership& each) { return each.members.size() > 1; });
   for (const auto& [member, end] : log_ends_) {
-    if (end.last <= log().tip()) awaited.erase(member);
+    if (end.last) needs_second_log = false;
+    if (end.last.value_or(Position{}) <= log().tip()) awaited.erase(member);
   }
+  if (needs_second_log) return ask_log_ends(others, effects);
   if (!awaited.empty()) return ask_log_ends(awaited, effects);
   await_writes(effects);
   finish_recovery(effects);

@@ -123,13 +123,13 @@ struct LogEnd {
   static constexpr StatementType type{10};
   Time epoch = 0;
   bool holds = false;  ///< The issuer has every committed entry.
-  /// Where its log ends. Zero if it could not become the head even with the longest log.
-  Position last{};
+  /// Where its log ends. Absent if it could not become the head even with the longest log.
+  std::optional<Position> last{};
 
   static void fields(auto& message, auto&& field) {
     field(message.epoch, as_epoch);
     field(message.holds, as_flag);
-    field(message.last, PositionForm{epochs});
+    field(message.last, OptionalForm{PositionForm{epochs}});
   }
 };
 

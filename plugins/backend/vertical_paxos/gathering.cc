@@ -66,10 +66,12 @@ bool VerticalPaxos::covers_losses(const Gathering& gathering, const PrincipalSet
         if ((intact & each.members).size() >= read_size(write_quorum_, size)) return true;
         if (leaders_sync_first && intact.contains(leader)) return true;
         // A power failure may tear the last append of every member. No other copy exists once all
-        // have answered, so the leader goes on unless a whole write quorum has lost more than that.
-        return voters.includes(each.members) &&
-               (!gathering.lost.contains(leader) ||
-                (gathering.lost & each.members).size() < write_size(write_quorum_, size));
+        // have answered. One such append may also have been acknowledged and then damaged, so two
+        // logs of every write quorum must remain.
+        if (!voters.includes(each.members)) return false;
+        const std::size_t copies = write_size(write_quorum_, size);
+        if (copies == 1) return !gathering.lost.contains(leader);
+        return intact.contains(leader) || (gathering.lost & each.members).size() + 2 <= copies;
       });
 }
 

@@ -91,6 +91,16 @@ TEST_P(EpochBackendTest, AMemberWhoseRemovalWasInterruptedKeepsNoWantedNodeOut) 
   EXPECT_TRUE(members().contains(n2));
 }
 
+TEST_P(EpochBackendTest, AMemberWhoseRemovalWasInterruptedLetsNoStandbyIn) {
+  Cluster& cluster = start(3, 4);
+  cluster.store_roster({.wanted = {n0, n1}, .removed = {n2}});
+  cluster.propose({n0, n1, n2});
+  EXPECT_TRUE(writes());
+  cluster.crash(2);
+  EXPECT_TRUE(writes());
+  EXPECT_EQ(members(), (PrincipalSet{n0, n1}));
+}
+
 TEST_P(EpochBackendTest, AGrownClusterKeepsItsSize) {
   Cluster& cluster = start(3, 4);
   cluster.store_roster({.wanted = {n0, n1, n2, n3}});
@@ -143,6 +153,19 @@ TEST_P(EpochBackendTest, ALastAppendThatWasAcknowledgedSurvivesOnAnotherTornMemb
   }
 }
 
+TEST_P(EpochBackendTest, AnEmptiedMemberDoesNotVouchForATornLog) {
+  for (const std::uint32_t damaged : {0U, 1U}) {
+    Cluster& cluster = start(2, 2);
+    const Disk before = cluster.disk(damaged);
+    EXPECT_TRUE(writes());
+    for (const std::uint32_t node : {0U, 1U}) cluster.lose_data(node, node == damaged);
+    cluster.disk(damaged) = before;
+    for (const std::uint32_t node : {0U, 1U}) cluster.start(node);
+    EXPECT_FALSE(writes());
+    EXPECT_TRUE(cluster.recovers(damaged));
+  }
+}
+
 // Goal: the store may be an old copy, so the positions after its log may have been used.
 TEST_P(EpochBackendTest, ALeaderWhoseStartIsPartlyConfirmedWritesOnlyInANewEpoch) {
   Cluster& cluster = start();
@@ -159,7 +182,9 @@ TEST_P(EpochBackendTest, LostDisksLoseNoWriteAndEveryNodeRecovers) {
   for (std::uint32_t seed = 1; seed <= 24; ++seed) {
     SCOPED_TRACE(seed);
     const std::uint32_t size = 2 + (seed % 4);
-    const auto cluster = lost_disks(options(size, size + (seed / 4 % 2), seed % 3 == 0), seed);
+    const ClusterOptions chosen = options(size, size + (seed / 4 % 2), seed % 3 == 0);
+    ASSERT_EQ(lost_disks(chosen, seed)->fault(), "");
+    const auto cluster = lost_disks(chosen, seed, /*overlaps=*/false);
     EXPECT_TRUE(cluster->run(0, "last"));
     ASSERT_EQ(cluster->fault(), "");
     for (std::uint32_t node = 0; node < cluster->size(); ++node)

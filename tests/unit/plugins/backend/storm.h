@@ -146,22 +146,31 @@ inline std::unique_ptr<Cluster> restarts_during_syncs(const ClusterOptions& opti
 }
 
 /// One node at a time loses its disk, among crashes with torn appends and partitions. Afterwards
-/// all nodes run. The backend must keep two copies.
-inline std::unique_ptr<Cluster> lost_disks(const ClusterOptions& options, std::uint64_t seed) {
+/// all nodes run. The backend must keep two copies. With `overlaps`, a lost disk may coincide with
+/// torn appends on other nodes, after which the backend may stay unavailable.
+inline std::unique_ptr<Cluster> lost_disks(const ClusterOptions& options, std::uint64_t seed,
+                                           bool overlaps = true) {
   auto cluster = std::make_unique<Cluster>(options, seed);
   Prng random{seed};
   cluster->add_caller(0);
   cluster->add_caller(1);
   std::uint32_t emptied = 0;
+  bool is_empty = false;
   for (int round = 0; round < 16 && cluster->fault().empty(); ++round) {
     cluster->run_for(1ms * static_cast<std::int64_t>(random.below(round % 2 == 0 ? 600 : 30)));
     const auto node = static_cast<std::uint32_t>(random.below(cluster->size()));
     const std::uint64_t kind = random.below(4);
+    is_empty = is_empty && cluster->recovers(emptied);
+    bool must_wait = false;
+    for (std::uint32_t other = 0; other < cluster->size() && !overlaps; ++other) {
+      must_wait = must_wait || (other != node && cluster->recovers(other));
+    }
     if (kind == 0) {
       cluster->cut(random.chance(500'000) ? Cluster::Nodes{node} : Cluster::Nodes{});
-    } else if (kind == 1) {
+    } else if (kind == 1 && !(must_wait && is_empty)) {
       cluster->lose_data(node, /*last_append_only=*/true);
-    } else if (kind == 2 && !cluster->recovers(emptied)) {
+    } else if (kind == 2 && !cluster->recovers(emptied) && !must_wait) {
+      is_empty = true;
       emptied = node;
       cluster->lose_data(node);
     }
