@@ -14,7 +14,7 @@ MemberCommands::MemberCommands(const OperatedCluster& cluster) : cluster_(cluste
     if (wire_from(port_configuration, object.wires) == nullptr) {
       members_[object.id] = object.membership->members;
     } else {
-      mastered_[object.id] = {object.membership->members, object.membership->members};
+      mastered_[object.id] = {*object.membership, object.membership->members};
     }
   }
 }
@@ -77,7 +77,7 @@ void MemberCommands::on_answer(const MembersAnswer& answer) {
         std::exchange(members_[command_->object->id], answer.members.members);
   } else if (is_made) {
     auto& [now, before] = mastered_.at(command_->object->id);
-    before = std::exchange(now, answer.members.members);
+    before = std::exchange(now, answer.members).members;
   }
   if (const auto outcome = answer.outcome ? decode_outcome(*answer.outcome) : std::nullopt) {
     command_->leader = outcome->owner;
@@ -120,14 +120,33 @@ void MemberCommands::on_step(PrincipalId node, const NodeInput& input) {
                         " to wait for a quorum of the remaining members, found it submitted"});
 }
 
+/// Whether a replica of the master shows that the state is on as many members as `now` calls for.
+bool MemberCommands::has_reached_floor(InstanceId object, const Membership& now) const {
+  const InstanceId master =
+      wire_from(port_configuration, cluster_.tables.instance(object)->wires)->to;
+  return std::ranges::any_of(
+      cluster_.tables.instance(master)->hosts.members(), [&](PrincipalId node) {
+        const Object* const replica =
+            cluster_.votes(node, master) ? cluster_.hosts.service(node).replica(master) : nullptr;
+        if (replica == nullptr) return false;
+        const auto answer = decode_configuration_answer(
+            replica->clone()->apply(encode_configuration(ConfigurationCall{.instance = object})));
+        return answer && answer->completed >= now.epoch &&
+               std::ranges::all_of(answer->epochs, [&](const Membership& each) {
+                 return each.members.size() >= now.members.size();
+               });
+      });
+}
+
 /// Under a master, a write may be on only as many disks as the floor, and these may be any hosts.
 /// A member that was just added may have no data yet.
 bool MemberCommands::stays_above_floors(const PrincipalSet& lost) const {
   return std::ranges::all_of(mastered_, [&](const auto& entry) {
     const auto& [now, before] = entry.second;
     const bool removes = command_ && command_->object->id == entry.first && !command_->change.adds;
-    const std::size_t size = std::min(before.size(), now.size() - (removes ? 1 : 0));
-    if (size <= 1) return (lost & (now | before)).empty();
+    std::size_t size = now.members.size() - (removes ? 1 : 0);
+    if (before.size() < size && !has_reached_floor(entry.first, now)) size = before.size();
+    if (size <= 1) return (lost & (now.members | before)).empty();
     return (lost & cluster_.tables.instance(entry.first)->hosts).size() < majority(size);
   });
 }

@@ -34,14 +34,20 @@ class MemberCommands {
     bool is_done = false;
   };
 
+  /// An object under a master.
+  struct Mastered {
+    Membership now;  ///< After the last command.
+    PrincipalSet before;
+  };
+
+  bool has_reached_floor(InstanceId object, const Membership& now) const;
   bool stays_above_floors(const PrincipalSet& lost) const;
   MemberChanger& changer_of(PrincipalId node);
   void on_answer(const MembersAnswer& answer);
   std::optional<PrincipalSet> proposed_members(const Request& request) const;
 
   const OperatedCluster& cluster_;
-  /// Of objects under a master: the members after the last command, and before it.
-  std::map<InstanceId, std::pair<PrincipalSet, PrincipalSet>> mastered_;
+  std::map<InstanceId, Mastered> mastered_;
   std::map<PrincipalId, std::unique_ptr<MemberChanger>> changers_;
   /// Of the objects whose members only the operator changes.
   std::map<InstanceId, PrincipalSet> members_;
