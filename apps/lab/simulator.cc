@@ -19,6 +19,7 @@
 #include "apps/lab/world/simulated_hosts.h"
 #include "apps/lab/world/storage_faults.h"
 #include "apps/lab/world/workload.h"
+#include "apps/service/capabilities.h"
 #include "core/kernel/kernel_notes.h"
 #include "core/objects/engine_notes.h"
 
@@ -216,8 +217,10 @@ Status Simulator::check(const WorkloadPlan& workload) const {
   for (const std::size_t position : objects_of(workload, tables_->deployment)) {
     const ObjectEntry& object = tables_->deployment.objects[position];
     const history::Dialect* dialect = history::dialect_of(object.object.name, workload.variant);
-    if (!workload.variant.empty() && (dialect == nullptr || object.is_byzantine())) {
-      return wrong("name", "a kv object with a crash-tolerant log for '" + workload.variant + "'",
+    if (!workload.variant.empty() &&
+        (dialect == nullptr || !Capabilities{*tables_, object}.has(Capability::Scripts))) {
+      return wrong("name",
+                   "a kv object whose backend supports scripts for '" + workload.variant + "'",
                    object.name);
     }
     if (workload.asking == Asking::Submit || ado_definition_of(*tables_, position) != nullptr)
