@@ -62,6 +62,12 @@ bool answers(const std::string& address) {
              RespReply::Kind::Nil;
 }
 
+std::string text_of_file(const fs::path& path) {
+  std::ostringstream text;
+  text << std::ifstream{path}.rdbuf();
+  return text.str();
+}
+
 /// Puts a file where another may be read at the same time.
 void replace_file(const fs::path& file, const std::string& content) {
   const fs::path fresh = file.string() + ".new";
@@ -154,12 +160,14 @@ Status Cluster::await_serving() {
   return {};
 }
 
+bool Cluster::lacks_repair() const {
+  const fs::path log = folder_ / "check.log";
+  return run({.words = {options_.programs + "/parley", "config", "check", folder_ / "torture.toml"},
+              .output = log}) &&
+         text_of_file(log).find("does not support repairs") != std::string::npos;
+}
+
 std::string Cluster::compare_states() {
-  const auto text_of_file = [](const fs::path& path) {
-    std::ostringstream text;
-    text << std::ifstream{path}.rdbuf();
-    return text.str();
-  };
   const fs::path log = folder_ / "verify.log";
   const bool all_run = std::ranges::none_of(nodes_, &Node::retired);
   const auto end = std::chrono::steady_clock::now() + serving_patience;

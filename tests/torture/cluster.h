@@ -35,6 +35,8 @@ class Cluster {
   /// Asks every node to end and waits. Effect: unexpected statuses are noted.
   void stop_all();
 
+  /// Whether `parley config check` says that the backend cannot repair a disk.
+  bool lacks_repair() const;
   std::size_t size() const { return nodes_.size(); }
   /// The Redis ports of the nodes that are not retired.
   std::vector<std::string> addresses() const;

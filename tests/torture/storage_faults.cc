@@ -83,7 +83,7 @@ void StorageFaults::heal(const std::atomic<bool>& stopping) {
     // The files that the node set aside would fill a small disk.
     std::error_code ignored;
     std::filesystem::remove_all(cluster_.disk_of(node) / "damaged", ignored);
-  } else if (options_.backend != "multi_paxos" && found.status == refusal_status &&
+  } else if (found.status == refusal_status && cluster_.lacks_repair() &&
              cluster_.log_of_life(node).find("parley objects ") != std::string::npos) {
     ++refused_;
     undo_damage(node, stopping);

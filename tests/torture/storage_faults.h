@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Makes one node at a time lose data that it had synced, and checks what the node does about it.
-// With multi_paxos it must become ready again by itself. With another backend it may instead exit
+// It must become ready again by itself. If its backend declares no repair, it may instead exit
 // with status 74 and print a procedure.
 #pragma once
 
