@@ -57,6 +57,9 @@ TEST_P(EveryBackendTest, RefinesTheModelInEveryBehaviour) {
   const std::filesystem::path plugins = build_root() + "/plugins/backend";
   std::map<std::string, ConfigValue> keys;
   if (row.early_send) keys.emplace("early_send", true);
+  // A timer may change the epoch, which at the default floor has millions of states. Backends
+  // without a floor do not read the key.
+  if (row.timers > 0) keys.emplace("members_min", std::int64_t{1});
   const ExploredRegister deployed{plugins / (std::string{row.backend} + ".so"), row.members, keys};
   std::vector<std::string> methods{"put a", "put b"};
   methods.resize(row.clients);

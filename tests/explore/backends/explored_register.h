@@ -84,8 +84,6 @@ class ExploredRegister {
     const parley_plugin& descriptor = *loaded.descriptor;
     catalogue_.add(std::move(loaded));
     auto values = default_config(descriptor).values();
-    // At the default floor, an epoch change of two members has millions of states.
-    if (values.contains("members_min")) values["members_min"] = std::int64_t{1};
     for (const auto& [key, value] : changed) values.insert_or_assign(key, value);
     return {descriptor.name, Config{std::move(values)}};
   }
