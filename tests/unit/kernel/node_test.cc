@@ -115,15 +115,19 @@ TEST(NodeTest, AnUnacknowledgedPublicationIsSentAgainToThoseOwedOnly) {
 
 TEST(NodeTest, WhatAStepPublishesBeyondABurstWaitsForItsTimer) {
   FakeDeployment deployment{on_submit([](const Submit&, Effects& e) {
-    e.push_back(publish(PublicationId{5}, std::string(9'000'000, 'x')));
-    e.push_back(publish(PublicationId{6}, "y"));
-  })};
+                              e.push_back(publish(PublicationId{5}, std::string(9'000'000, 'x')));
+                              e.push_back(publish(PublicationId{6}, "y"));
+                            }),
+                            /*with_stage=*/true};
   Node sender = deployment.node(0);
   NodeOutput out;
-  sender.step(Boot{.recovered = {}, .founding = Founding::ByMajority}, out);
+  sender.step(Boot{}, out);
   sender.step(submit(), out);
-  EXPECT_EQ(destinations(out), (std::vector{r2, r3}));
+  EXPECT_EQ(destinations(out), std::vector{r2});
   EXPECT_EQ(out.timers.back().min, 225ms);
+  sender.step(NodeTimerFired{publication_timer(6)}, out);
+  EXPECT_EQ(destinations(out), std::vector{r2});
+  EXPECT_FALSE(noted(out, kernel_notes::stage_escalated));
   sender.step(NodeTimerFired{publication_timer(6)}, out);
   EXPECT_EQ(destinations(out), (std::vector{r2, r3}));
 }

@@ -111,6 +111,7 @@ class Engine {
       }
     }
   }
+  void on_peer_restarted(PrincipalId peer) { engine_.on_peer_restarted(peer); }
   /// For an input whose reply is no CallResult.
   void step_raw(const Input& input) { engine_.step(input, effects); }
   void call(std::uint64_t request, const Call& call) {
@@ -507,6 +508,24 @@ TEST(EngineTest, ARepeatedForwardIsNoSecondAttempt) {
   EXPECT_FALSE(owner.sent());
   engine.call(2, "get");
   EXPECT_EQ(engine.text(2), "1");
+}
+
+TEST(EngineTest, TheRefusalOfARepeatedForwardAfterARestartProvesNothing) {
+  for (const Outcome& refusal : {preempted(), preempted(third)}) {
+    Cluster cluster;
+    Engine engine{cluster};
+    cluster.next[port_pull] = {preempted(other)};
+    engine.call(1, "add", CallMode::AtMostOnce);
+    const Send request = *engine.sent();
+    Engine{cluster, other}.step(Deliver{me, request.type, request.record});
+    Engine restarted{cluster, other};
+    engine.on_peer_restarted(other);
+    cluster.next[port_pull] = {refusal};
+    restarted.step(Deliver{me, request.type, request.record});
+    const Send answer = *restarted.sent();
+    engine.step(Deliver{other, answer.type, answer.record});
+    EXPECT_EQ(engine.text(1), "unknown");
+  }
 }
 
 TEST(EngineTest, ForwardsMayOvertakeEachOther) {
