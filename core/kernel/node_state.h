@@ -178,6 +178,7 @@ struct Node::State final : RouterOutlet {
   const HeldFrame* released = nullptr;  ///< The confirmed frame that is being delivered.
 
   // The recovery guard (node_recovery.cc).
+  const RecoveryGuard* recovery_guard() const override { return guard; }
   void add_guard(const Boot& boot);
   void wake_guard_if(bool wanted);
   /// Whether a statement of the instance may go to the peer or come from it.

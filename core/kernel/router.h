@@ -11,6 +11,8 @@
 
 namespace parley {
 
+class RecoveryGuard;
+
 /// What a router can ask of its node. No function calls the router back.
 class RouterOutlet {
  public:
@@ -22,6 +24,7 @@ class RouterOutlet {
   virtual std::uint64_t set_bundle_timer(InstanceId instance, Duration delay) = 0;
   virtual void submit(InstanceId instance, PortId port, SharedBytes value) = 0;
   virtual void note(const NoteDeclaration& note, std::initializer_list<std::uint64_t> values) = 0;
+  virtual const RecoveryGuard* recovery_guard() const = 0;  ///< Null: the node has none.
 };
 
 class Router {

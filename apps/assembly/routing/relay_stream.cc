@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/history/history_exchange.h"
 #include "core/kernel/kernel_notes.h"
+#include "core/kernel/recovery/guard.h"
 
 namespace parley::routing {
 namespace {
@@ -13,6 +15,17 @@ namespace {
 constexpr std::size_t waiting_count_max = 256;
 constexpr std::size_t in_flight_count_max = 1'024;
 constexpr std::size_t in_flight_bytes_max = std::size_t{16} << 20;
+
+/// Release 0.2.0 accepts a relayed message from before its issuer's restart, which a backend's
+/// recovery need not tolerate. An object has no history id while a member may run that release.
+/// The cluster version would not tell, because it stays at 2 for an object without clients.
+bool may_have_earlier_release(const StreamSetting& setting) {
+  const RecoveryGuard* const guard = setting.outlet.recovery_guard();
+  if (guard == nullptr) return false;
+  const auto* const exchange = dynamic_cast<const histories::HistoryExchange*>(guard->histories());
+  const auto* const history = exchange == nullptr ? nullptr : exchange->find(setting.instance);
+  return history != nullptr && history->state().stage != histories::Stage::Identified;
+}
 
 }  // namespace
 
@@ -38,7 +51,8 @@ void RelayStream::send(Broadcast message, const PrincipalSet& members) {
 RelayStream::Path RelayStream::path_for(const Broadcast& message) const {
   const PrincipalSet avoided = health_.avoided();
   const PrincipalSet audience = message.to - avoided;
-  if (audience.size() < 2 || !setting_.covers(audience)) return {};
+  if (audience.size() < 2 || !setting_.covers(audience) || may_have_earlier_release(setting_))
+    return {};
   const PrincipalSet issuers =
       setting_.rule.issuers & setting_.tables.instance(setting_.instance)->hosts;
   for (const auto& [position, plugin] : plugins_) {

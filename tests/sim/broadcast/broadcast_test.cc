@@ -179,6 +179,29 @@ TEST(BroadcastTest, ARelayCannotDeliverWhatTheLeaderSentBeforeItsRestart) {
   }
 }
 
+TEST(BroadcastTest, RelayingBeginsWhenTheLastMemberIsUpgraded) {
+  StagedStore cluster{tables_of("multi_paxos", tree)};
+  const auto upgrade = [&](PrincipalId node) {
+    cluster.world.crash(node, false);
+    cluster.upgraded.insert(node);
+    cluster.world.restart(node);
+  };
+  const PrincipalId last = cluster.follower(members_count - 1);
+  cluster.world.crash(last, false);  // It must not become the leader.
+  for (std::uint32_t place = 0; place + 1 < members_count; ++place)
+    upgrade(cluster.follower(place));
+  cluster.run_for(2s);
+  cluster.await_leader();
+  cluster.world.restart(last);
+  for (const int copies : {6, 2}) {
+    cluster.run_for(3s);
+    cluster.write(50);
+    EXPECT_EQ(static_cast<int>(cluster.copies()), copies);
+    EXPECT_EQ(cluster.up_to_date(), 7);
+    upgrade(last);
+  }
+}
+
 /// The first violation in so many runs with all faults of the default plan; empty: none.
 std::string violation_under_faults(const Catalogue& catalogue, const std::string& backend,
                                    const std::string& keys, std::uint64_t seeds) {

@@ -80,6 +80,10 @@ class StagedStore : WorldObserver {
             },
             *this) {
     for (std::uint32_t i = 0; i <= members_count; ++i) world.boot(PrincipalId{i});
+    await_leader();
+  }
+
+  void await_leader() {
     run_for(1s);
     write(1);
     leader = world.machine(leader, store)->principal_named("leader").value_or(leader);
@@ -118,6 +122,9 @@ class StagedStore : WorldObserver {
   std::ptrdiff_t up_to_date() const { return std::ranges::count(applied_, applied_[leader.value]); }
 
  private:
+  std::optional<Founding> founding_of(PrincipalId node) override {
+    return upgraded.contains(node) ? std::optional{Founding::ByMajority} : std::nullopt;
+  }
   void on_step(PrincipalId node, const NodeInput& /*input*/,
                const std::vector<std::uint64_t>& /*chosen*/, const NodeOutput& output) override {
     for (const auto& outgoing : output.sends) {
@@ -145,6 +152,7 @@ class StagedStore : WorldObserver {
 
  public:
   World world;
+  PrincipalSet upgraded;  ///< The others start without history ids, like release 0.2.0.
   PrincipalId leader{0};
   std::array<std::size_t, members_count + 1> sent_bytes{};
   NodeOutput::Outgoing last_large{};  ///< The leader's latest frame with a value.
