@@ -11,6 +11,7 @@
 #include "core/api/reconfigure.h"
 #include "core/base/assert.h"
 #include "core/objects/engine_notes.h"
+#include "core/objects/method_partition.h"
 
 namespace parley {
 namespace {
@@ -318,7 +319,8 @@ std::optional<CallResult> ObjectEngine::refusal_of(const Call& call, Effects& ef
                    "too many calls are pending");
   }
   if (spec_.partitions &&
-      !spec_.object.partition(spec_.memoises ? plain_method(call.method) : call.method)) {
+      !method_partition(spec_.object, spec_.memoises ? plain_method(call.method) : call.method,
+                        replays_old_trace_)) {
     const char* const why = "it keeps one register for each key, so a command must name one key";
     // Traces of release 0.2.0 have no reason here.
     return refusal(CallResultKind::NotSupported,

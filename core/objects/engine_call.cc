@@ -8,6 +8,7 @@
 #include "core/base/digest.h"
 #include "core/objects/engine.h"
 #include "core/objects/engine_notes.h"
+#include "core/objects/method_partition.h"
 
 namespace parley {
 namespace {
@@ -68,7 +69,8 @@ void ObjectEngine::attempt(CallId id, ActiveCall& call, Effects& effects) {
   call.stage = Stage::Pulling;
   if (!spec_.partitions) return ask(id, call, port_pull, {});
   const PullCall pull{
-      .partition = spec_.object.partition(wrapped_method(id, call)).value_or(Bytes{}),
+      .partition = method_partition(spec_.object, wrapped_method(id, call), replays_old_trace_)
+                       .value_or(Bytes{}),
       .moves_owner = false};
   ask(id, call, port_pull, encode_call(pull));
 }
@@ -188,7 +190,8 @@ void ObjectEngine::session_forgotten(CallId id, ActiveCall& call, Effects& effec
   // This attempt was not applied. One before it may have been, which nothing
   // remembers any more: another could apply the method again. So may a copy of a forward
   // that arrived before its recipient restarted, if the partition was removed since.
-  call.pushed = call.pushed_before || (spec_.partitions && call.forward != 0);
+  call.pushed =
+      call.pushed_before || (spec_.partitions && call.forward != 0 && !replays_old_trace_);
   if (call.pushed) return end(id, failure_of(call), effects);
   call.session = 0;
   call.uploaded = 0;

@@ -4,13 +4,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "apps/assembly/runners/object_role.h"
-#include "apps/assembly/runners/runner_notes.h"
+#include "apps/lab/replay/earlier_release.h"
 #include "apps/lab/replay/recorded_components.h"
 #include "apps/text/quantity.h"
 #include "apps/trace/settings.h"
 #include "core/base/overloaded.h"
-#include "core/objects/engine.h"
 
 namespace parley {
 namespace {
@@ -72,21 +70,6 @@ bool fits(const Tables& tables, const Node& node, const NodeInput& input) {
     if (tables.instance(instance) == nullptr && !is_kernels) return false;
   }
   return true;
-}
-
-/// A program backend that started without heartbeats was recorded by release 0.2.0 or earlier.
-void match_recorded_runners(Node& node, const TraceEvent& boot) {
-  for (const InstanceRoute& route : node.tables().instances) {
-    const auto* engine = dynamic_cast<const ObjectEngine*>(node.machine(route.id));
-    const auto* runner =
-        engine == nullptr ? nullptr : dynamic_cast<const ObjectRole*>(&engine->backend());
-    const bool had_heartbeats = std::ranges::any_of(boot.notes, [&](const NamedNote& note) {
-      return note.instance == route.id && note.name == runner_notes::watch_started.name;
-    });
-    // The replay owns the node, which has not started yet.
-    if (runner != nullptr && !had_heartbeats)
-      const_cast<ObjectRole*>(runner)->act_as_earlier_release();
-  }
 }
 
 }  // namespace
@@ -207,6 +190,9 @@ Result<std::unique_ptr<ReplayedLife>> ReplayedLife::open(const Tables& tables, c
   Result<Reload> first = Reload{};
   if (resolve && !header.settings.empty()) first = resolve(header.principal, header.settings);
   if (!first) return first.error();
+  if (is_of_earlier_release(reader))
+    first->tables =
+        tables_of_earlier_release(first->tables ? *first->tables : tables, first->tables);
   return std::unique_ptr<ReplayedLife>{
       new ReplayedLife{tables, keys, std::move(reader), std::move(*first), std::move(resolve)}};
 }

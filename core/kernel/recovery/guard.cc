@@ -62,9 +62,6 @@ void RecoveryGuard::step(const Input& input, Effects& effects) {
   std::visit(overloaded{
                  [&](const Start& start) {
                    background_writes_ = start.background_writes;
-                   for (Guarded& each : objects_) {
-                     if (start.replays_old_trace && each.master) each.policy = OnDataLoss::Refuse;
-                   }
                    read_log(start.recovered);
                    effects.push_back(Draw{start_tokens});
                  },

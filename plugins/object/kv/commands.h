@@ -95,6 +95,8 @@ bool only_reads(Words words, std::uint32_t cluster_version = version_with_waits)
 /// The one key that the words, run as a command, are about; nullopt if they are
 /// about more than one, or all. Words that need no key count as being about the empty one.
 std::optional<std::string_view> only_key(Words words);
+/// The same as release 0.2.0 decided it. It found no key in a script or behind a database's number.
+std::optional<std::string_view> only_key_before_version_5(Words words);
 /// Whether a single command needs no key outside the partition.
 bool stays_within(std::string_view partition, Words words);
 /// The key itself. The empty key, and those that are too long to exist, share that of a zero byte.

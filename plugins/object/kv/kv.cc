@@ -162,6 +162,12 @@ std::optional<Bytes> KeyValues::partition(ByteView method) const {
   const auto read = read_method(method);
   const auto* command = std::get_if<CommandView>(&read);
   if (command == nullptr) return std::nullopt;
+  // The answer paces reads, so the traces of release 0.2.0 need that release's. Calls are routed by
+  // the initial state, which has version 1.
+  if (state_.cluster_version > 1 && state_.cluster_version < version_with_waits) {
+    const std::string_view name = only_key_before_version_5(command->words).value_or("");
+    return name.empty() ? std::nullopt : std::optional{to_bytes(name)};
+  }
   const std::optional<std::string_view> key = only_key(command->words);
   if (!key) return std::nullopt;
   return to_bytes(partition_of(*key));

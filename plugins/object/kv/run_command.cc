@@ -281,6 +281,29 @@ std::optional<std::string_view> only_key(Words words) {
   return seen.key.value_or("");
 }
 
+std::optional<std::string_view> only_key_before_version_5(Words words) {
+  KeysSeen seen;
+  const auto see_command = [&](Words command) {
+    const CommandSpec* const known = usable(command, version_with_collections);
+    if (known == nullptr || known->run == run_command_command) return;
+    if (known->run == run_parley_rewind && command.size() == 2) return seen.see(command[1]);
+    seen.several = seen.several || known->first_key == 0;
+    for_each_key(*known, command, [&](std::string_view key) { seen.see(key); });
+  };
+  const CommandSpec* spec = usable(words, version_with_collections);
+  if (spec != nullptr && spec->run == run_parley_tick) {
+    words = words.subspan(1);
+    spec = usable(words, version_with_collections);
+  }
+  if (spec == nullptr || (spec->flags & nests) == 0) {
+    see_command(words);
+  } else if (const auto transaction = parse_transaction(words)) {
+    for (const auto& watched : transaction->watched) seen.see(watched.key);
+    std::ranges::for_each(transaction->commands, see_command);
+  }
+  return seen.several ? std::nullopt : seen.key;
+}
+
 bool stays_within(std::string_view partition, Words words) {
   KeysSeen seen;
   seen.see_command(words);

@@ -110,6 +110,18 @@ TEST_F(KeyValuesTest, APartitionIsTheOneKey) {
   }
 }
 
+TEST_F(KeyValuesTest, EarlierClusterVersionsKeepTheirPartitions) {
+  for (const std::uint32_t version : {2U, 4U}) {
+    object.set_cluster_version(version);
+    for (const char* line : {"get ''", "time", "eval x 1 a", "parley.db 2 get a", "mget a b"}) {
+      EXPECT_EQ(partition(line), "(whole)") << line;
+    }
+    for (const char* line : {"get a", "parley.tick parley.exec 1 a 0 2 get a", "sort a by w*"}) {
+      EXPECT_EQ(partition(line), "a") << line;
+    }
+  }
+}
+
 TEST_F(KeyValuesTest, AWatchNoticesAKeyWhosePartitionWasRemovedMeanwhile) {
   object.set_cluster_version(5);
   say("set a 1");

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/lab/replay/earlier_release.h"
+
+#include <algorithm>
+#include <deque>
+#include <utility>
+
+#include "apps/assembly/runners/object_role.h"
+#include "apps/assembly/runners/runner_notes.h"
+#include "apps/service/capabilities.h"
+#include "core/base/limits.h"
+#include "core/objects/engine.h"
+
+namespace parley {
+namespace {
+
+struct EarlierTables {
+  std::shared_ptr<const Tables> original;
+  std::deque<parley_plugin> descriptors;
+  Catalogue catalogue;
+  Tables tables;
+};
+
+/// Recovery under a configuration master came with release 0.3.0. So did the upkeep of partitions,
+/// which gives a partitioned backend exports, recovery and membership changes.
+std::uint64_t guarantees_gained(const Capabilities& backend) {
+  if (backend.declares(PARLEY_GUARANTEE_NEEDS_CONFIGURATION)) return PARLEY_GUARANTEE_RECOVERS;
+  if (backend.declares(PARLEY_GUARANTEE_PARTITIONS) && backend.has(Capability::Export))
+    return PARLEY_GUARANTEE_RECOVERS | PARLEY_GUARANTEE_RECONFIGURES;
+  return 0;
+}
+
+/// Adds each plugin of `from` whose name `to` does not have yet.
+void add_remaining_plugins(const Catalogue& from, Catalogue& to) {
+  for (const parley_kind kind : {PARLEY_KIND_AUTHENTICATOR, PARLEY_KIND_DISSEMINATOR,
+                                 PARLEY_KIND_TOPOLOGY, PARLEY_KIND_BACKEND, PARLEY_KIND_STORE,
+                                 PARLEY_KIND_PROGRAM, PARLEY_KIND_OBJECT, PARLEY_KIND_COMPONENT}) {
+    for (const Plugin* plugin : from.of_kind(kind)) to.add(*plugin);
+  }
+}
+
+}  // namespace
+
+bool is_of_earlier_release(TraceReader reader) {
+  const Result<std::optional<TraceEvent>> event = reader.next();
+  if (!event || !*event) return false;
+  const auto input = decode_input((*event)->input, limits::principals_count_max);
+  const Boot* const boot = input ? std::get_if<Boot>(&*input) : nullptr;
+  return boot != nullptr && !boot->uses_router;
+}
+
+std::shared_ptr<const Tables> tables_of_earlier_release(const Tables& tables,
+                                                        std::shared_ptr<const Tables> owner) {
+  const auto earlier = std::make_shared<EarlierTables>();
+  earlier->original = std::move(owner);
+  earlier->tables = tables;
+  earlier->tables.catalogue = &earlier->catalogue;
+  for (std::size_t i = 0; i < tables.deployment.objects.size(); ++i) {
+    const ObjectEntry& object = tables.deployment.objects[i];
+    const std::uint64_t gained = guarantees_gained({tables, object});
+    if (gained == 0) continue;
+    Plugin backend = *tables.catalogue->find(PARLEY_KIND_BACKEND, object.backend.name);
+    parley_plugin& descriptor = earlier->descriptors.emplace_back(*backend.descriptor);
+    descriptor.guarantees &= ~gained;
+    backend.descriptor = &descriptor;
+    earlier->catalogue.add(std::move(backend));
+    earlier->tables.instances[i].on_data_loss = OnDataLoss::Refuse;
+  }
+  add_remaining_plugins(*tables.catalogue, earlier->catalogue);
+  return {earlier, &earlier->tables};
+}
+
+void match_recorded_runners(Node& node, const TraceEvent& boot) {
+  for (const InstanceRoute& route : node.tables().instances) {
+    const auto* engine = dynamic_cast<const ObjectEngine*>(node.machine(route.id));
+    const auto* runner =
+        engine == nullptr ? nullptr : dynamic_cast<const ObjectRole*>(&engine->backend());
+    const bool had_heartbeats = std::ranges::any_of(boot.notes, [&](const NamedNote& note) {
+      return note.instance == route.id && note.name == runner_notes::watch_started.name;
+    });
+    // The replay owns the node, which has not started yet.
+    if (runner != nullptr && !had_heartbeats)
+      const_cast<ObjectRole*>(runner)->act_as_earlier_release();
+  }
+}
+
+}  // namespace parley
