@@ -8,7 +8,7 @@ namespace {
 
 TEST(Traces020Test, EveryStepReplaysAsRecorded) {
   for (const std::string name :
-       {"simulated_caspaxos", "simulated_chain", "served_caspaxos", "served_multi_paxos"}) {
+       {"simulated_caspaxos", "simulated_chain", "served_caspaxos", "served_chain"}) {
     const RecordedCluster cluster{name, "traces_0_2_0"};
     std::string command = "replay " + cluster.file();
     for (const auto& trace : std::filesystem::directory_iterator{cluster.folder() / "traces"}) {
