@@ -165,11 +165,16 @@ bool StorageFaults::has_master() const {
 }
 
 bool StorageFaults::awaits_torn_peer(PrincipalId node) const {
-  return has_master() && std::ranges::any_of(peers_of(tables_, node), [&](PrincipalId peer) {
-           const Disk& disk = world_.disk(peer);
-           return !damaged_.contains(peer) && (disk.loss() != DataLoss::None ||
-                                               guard_from(tables_, peer, disk.recover()).loss());
-         });
+  const auto is_torn = [&](PrincipalId peer) {
+    if (damaged_.contains(peer)) return false;
+    const Disk& disk = world_.disk(peer);
+    if (disk.loss() != DataLoss::None) return true;
+    const RecoveryGuard guard = guard_from(tables_, peer, disk.recover());
+    return std::ranges::any_of(tables_.instances, [&](const InstanceRoute& route) {
+      return guard.participation(route.id) == Participation::Recovering;
+    });
+  };
+  return has_master() && std::ranges::any_of(peers_of(tables_, node), is_torn);
 }
 
 bool StorageFaults::is_minority(PrincipalId node) const {
