@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "plugins/kit/backend/partitions.h"
+#include "apps/service/partitions/partition_hints.h"
 
 namespace parley::resp {
 
@@ -50,11 +50,8 @@ void CallRouter::submit_parts(const std::weak_ptr<CallBatcher::Caller>& caller, 
     std::vector<SharedBytes> results;
     std::size_t missing;
   };
-  if (!ask.expected_partitions.empty() &&
-      facts_.capabilities.declares(guarantee_manages_partitions)) {
-    service_.driver().request(facts_.instance, port_expect_partitions, ask.expected_partitions,
-                              facts_.request_timeout, [](const std::optional<SharedBytes>&) {});
-  }
+  expect_partitions(service_.driver(), facts_.instance, facts_.capabilities,
+                    ask.expected_partitions, facts_.request_timeout);
   const std::size_t count = ask.parts.size();
   const auto gathered =
       std::make_shared<Gathered>(Gathered{std::vector<SharedBytes>(count), count});

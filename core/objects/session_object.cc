@@ -225,29 +225,6 @@ std::optional<MemoResult> decode_memo_result(ByteView result) {
   return MemoResult{static_cast<MemoKind>(result[0]), result.subspan(1)};
 }
 
-SessionObject::SessionObject(const SessionObject& other)
-    : Object(other),
-      watch_(other.watch_),
-      inner_(other.inner_->clone()),
-      supported_(other.supported_),
-      memory_(other.memory_),
-      upload_(other.upload_),
-      marks_(other.marks_),
-      results_(other.results_) {}
-
-std::unique_ptr<SessionObject> SessionObject::reporting_to(
-    std::shared_ptr<StateMarks> marks) const {
-  const WatchedCall call{watch_, PluginEvent::Copy};
-  std::unique_ptr<SessionObject> copy{new SessionObject(*this)};
-  copy->marks_ = std::move(marks);
-  return copy;
-}
-
-std::unique_ptr<Object> SessionObject::clone() const {
-  const WatchedCall call{watch_, PluginEvent::Copy};
-  return std::unique_ptr<Object>(new SessionObject(*this));
-}
-
 SessionObject::Memory& SessionObject::memory() {
   if (memory_.use_count() > 1) memory_ = std::make_shared<Memory>(*memory_);
   return *memory_;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Writes and reads the snapshots of a SessionObject.
+// Copies a SessionObject, and writes and reads its snapshots.
 #include "core/objects/session_object.h"
 
 namespace parley {
@@ -13,6 +13,29 @@ constexpr std::size_t described_whole_max = std::size_t{256} << 10;
 enum SnapshotSection : std::uint8_t { section_inner, section_upload, section_large };
 
 }  // namespace
+
+SessionObject::SessionObject(const SessionObject& other)
+    : Object(other),
+      watch_(other.watch_),
+      inner_(other.inner_->clone()),
+      supported_(other.supported_),
+      memory_(other.memory_),
+      upload_(other.upload_),
+      marks_(other.marks_),
+      results_(other.results_) {}
+
+std::unique_ptr<SessionObject> SessionObject::reporting_to(
+    std::shared_ptr<StateMarks> marks) const {
+  const WatchedCall call{watch_, PluginEvent::Copy};
+  std::unique_ptr<SessionObject> copy{new SessionObject(*this)};
+  copy->marks_ = std::move(marks);
+  return copy;
+}
+
+std::unique_ptr<Object> SessionObject::clone() const {
+  const WatchedCall call{watch_, PluginEvent::Copy};
+  return std::unique_ptr<Object>(new SessionObject(*this));
+}
 
 void SessionObject::write_memory(Bytes& out) const {
   Writer writer{out};

@@ -75,7 +75,7 @@ TEST_P(ByzantineBackendTest, ServesTheWholeStoreAlthoughOneReplicaNeverStarts) {
   for (int i = 0; i < 2; ++i) {
     EXPECT_EQ(cluster.answer("PARLEY.CALL ID client 1 kv HINCRBY hash field 5"), "5\n");
   }
-  EXPECT_THAT(cluster.answer("EVAL 'return 1' 0"), StartsWith("ERR scripts are not supported"));
+  EXPECT_THAT(cluster.answer("EVAL return 0"), StartsWith("ERR scripts are not supported"));
 
   const std::string value(2'000'000, 'v');
   std::ofstream{cluster.path("value")} << value;
