@@ -6,7 +6,6 @@
 
 #include "apps/parley/campaign/campaign.h"
 #include "tests/sim/smoke/simulated_deployment.h"
-#include "tests/support/repetitions.h"
 
 namespace parley {
 namespace {
@@ -30,7 +29,7 @@ CampaignReport hurt(const std::string& file, std::uint64_t seeds) {
 // Goal: no two maps have one number, nobody goes on by an old map for longer than its lease, all
 // are there in the end (apps/lab/world/hierarchy_watch.h), and the store serves all the while.
 TEST(HierarchySimulationTest, MapsHoldWhoeverIsHurt) {
-  const CampaignReport report = hurt("hierarchy.toml", campaign_seeds(120));
+  const CampaignReport report = hurt("hierarchy.toml", 120);  // Fewer seeds miss a required note.
   EXPECT_EQ(report.callers_done, report.callers);
   EXPECT_GT(report.callers, 0u);
   EXPECT_TRUE(report.notes.contains("chain_took_over"));
