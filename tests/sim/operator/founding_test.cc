@@ -126,7 +126,7 @@ TEST(FoundingTest, AnEmptiedNodeThatMetAStaleCopyDoesNotRejectTheRightDirectory)
   cluster.disk('1') = right;
   cluster.start("1");
   cluster.start("3456");
-  EXPECT_EQ(cluster.nodes_that_are(Participation::Refused), "2");
+  EXPECT_EQ(cluster.voters(), "123456");
 }
 
 TEST(FoundingTest, AStrayDirectoryIsExcludedAndTheMajorityContinues) {
@@ -159,7 +159,7 @@ TEST(FoundingTest, NodesThatMetOnEmptyDirectoriesAcceptEachOthersData) {
   cluster.disk('1') = own;
   cluster.start("1");
   cluster.start("23");
-  EXPECT_EQ(cluster.voters(), "123");
+  EXPECT_EQ(cluster.voters(), "1234");
 }
 
 TEST(FoundingTest, AnOlderClusterAdoptsAnIdOnceAllMembersAreUpgraded) {

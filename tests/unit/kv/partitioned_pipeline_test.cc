@@ -9,6 +9,12 @@
 namespace parley::resp::partitioned_pipeline_test {
 namespace {
 
+kv::KeyValues empty_store() {
+  kv::KeyValues store;
+  store.set_cluster_version(5);
+  return store;
+}
+
 class PartitionedPipelineTest : public test::SessionNode {
  protected:
   PartitionedPipelineTest() { raise_to_version_5(); }
@@ -40,11 +46,12 @@ class PartitionedPipelineTest : public test::SessionNode {
   void keep_order() { partitioned_.ordered_pipelines = true; }
 
  private:
-  kv::KeyValues store_;
+  const kv::KeyValues initial_ = empty_store();
+  kv::KeyValues store_ = initial_;
   PreparationCache compiled_;
   PortFacts partitioned_{.object_name = "kv",
                          .backend = "b",
-                         .object = store_,
+                         .object = initial_,
                          .replicated = store_,
                          .commands = DataCommands{store_},
                          .request_timeout = 5s,
@@ -96,7 +103,7 @@ TEST_F(PartitionedPipelineTest, TheNodeKeepsTheScriptsForEvalsha) {
 }
 
 TEST(ScriptCacheTest, EitherLimitEvictsTheLeastRecentlyUsedScript) {
-  const kv::KeyValues empty;
+  const kv::KeyValues empty = empty_store();
   for (const std::size_t size : {std::size_t{16}, ScriptCache::text_size_max}) {
     ScriptCache cache;
     const auto load = [&](std::size_t number) {
