@@ -114,19 +114,19 @@ TEST(FoundingTest, APeerThatNeverMetAnEmptiedNodeStillKnowsThatItHadData) {
 }
 
 TEST(FoundingTest, AnEmptiedNodeThatMetAStaleCopyDoesNotRejectTheRightDirectory) {
-  Cluster cluster{"operator/chain_3"};
-  cluster.start("123456");
+  Cluster cluster{"kv_program"};  // It cannot repair a member that was rejected.
+  cluster.start("123");
   const Disk stale = cluster.disk('1');
   cluster.start("1");
   cluster.start("1");
-  cluster.stop("123456");
+  cluster.stop("123");
   const Disk right = std::exchange(cluster.disk('1'), stale);
   cluster.disk('2') = Disk{};
   cluster.start("12");
   cluster.disk('1') = right;
   cluster.start("1");
-  cluster.start("3456");
-  EXPECT_EQ(cluster.voters(), "123456");
+  cluster.start("3");
+  EXPECT_EQ(cluster.nodes_that_are(Participation::Refused), "2");
 }
 
 TEST(FoundingTest, AStrayDirectoryIsExcludedAndTheMajorityContinues) {
