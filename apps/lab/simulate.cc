@@ -238,6 +238,7 @@ class Run final : public WorldObserver {
     if (redis_) redis_->on_crashed(node);
     if (operator_) operator_->on_crashed(node);
     hosts_.on_crashed(node);
+    storage_.on_crashed(node);
     if (faulty_.contains(node)) return;
     invariants_.on_restart(node);
     refinement_.on_restart(node);

@@ -33,6 +33,11 @@ std::vector<PrincipalId> peers_of(const Tables& tables, PrincipalId node) {
   return peers.members();
 }
 
+bool lacks_records(const RecoveryGuard& guard, const recovery::PeerMemory& memory) {
+  return std::ranges::any_of(
+      memory.records, [&](const auto& log) { return log.second > guard.records(log.first); });
+}
+
 }  // namespace
 
 StorageFaults::StorageFaults(World& world, const Tables& tables, bool members_change)
@@ -94,6 +99,7 @@ bool StorageFaults::inject(FaultClass fault, PrincipalId node, Prng& prng) {
   world_.crash(node, false);
   ever_damaged_.insert(node);
   damaged_.emplace(node, world_.disk(node));
+  if (only_peers_know) rolled_back_to_.insert_or_assign(node, after);
   world_.disk(node) = std::move(after);
   return true;
 }
@@ -205,10 +211,32 @@ bool StorageFaults::peers_would_notice(PrincipalId node, const Disk& older) cons
     if (memory == nullptr) return false;
     const recovery::NodeStart& met = memory->lineage.current();
     if (starts.empty() || met.number > starts.back().number) return true;
-    return met.token == starts.back().token &&
-           std::any_of(memory->records.begin(), memory->records.end(),
-                       [&](const auto& log) { return log.second > own.records(log.first); });
+    return met.token == starts.back().token && lacks_records(own, *memory);
   });
+}
+
+/// Whether starts that no peer has answered have made the logs as long as a peer remembers them.
+bool StorageFaults::hides_rollback(PrincipalId node, const Disk& older) const {
+  const RecoveryGuard before = guard_from(tables_, node, older.recover());
+  const RecoveryGuard now = guard_from(tables_, node, world_.disk(node).recover());
+  if (now.participation(guard_instance) == Participation::Refused) return false;
+  bool hides = false;
+  for (const PrincipalId peer : peers_of(tables_, node)) {
+    if (damaged_.contains(peer)) continue;
+    const RecoveryGuard theirs = guard_from(tables_, peer, world_.disk(peer).recover());
+    const recovery::PeerMemory* memory = theirs.memory_of(node);
+    if (memory == nullptr || !now.lineage().contains(memory->lineage.current().token)) continue;
+    // The peer has confirmed a later start. If that was wrong, the run must show it.
+    if (!before.lineage().contains(memory->lineage.current().token)) return false;
+    hides = hides || (lacks_records(before, *memory) && !lacks_records(now, *memory));
+  }
+  return hides;
+}
+
+void StorageFaults::on_crashed(PrincipalId node) {
+  const auto older = rolled_back_to_.find(node);
+  if (older != rolled_back_to_.end() && hides_rollback(node, older->second))
+    world_.disk(node) = older->second;
 }
 
 void StorageFaults::on_notes(const std::vector<NodeOutput::Noted>& notes) {
@@ -263,6 +291,7 @@ void StorageFaults::poll() {
         votes(node) && is_checked(node) && !must_refuse(node) && disk.synced() == disk.appended();
     entry = recovered ? damaged_.erase(entry) : std::next(entry);
   }
+  std::erase_if(rolled_back_to_, [&](const auto& each) { return !damaged_.contains(each.first); });
   put_records_back();
 }
 

@@ -43,6 +43,8 @@ class StorageFaults {
   /// The nodes that have not been repaired yet.
   PrincipalSet damaged() const;
   void on_notes(const std::vector<NodeOutput::Noted>& notes);
+  /// Repeats a rollback if the records that the node has appended since would hide it from a peer.
+  void on_crashed(PrincipalId node);
   /// Notices nodes that have recovered or refused. To be called from an alarm.
   void poll();
 
@@ -68,6 +70,7 @@ class StorageFaults {
   bool is_minority(PrincipalId node) const;
   bool exceeds_byzantine_bound(PrincipalId node) const;
   bool peers_would_notice(PrincipalId node, const Disk& older) const;
+  bool hides_rollback(PrincipalId node, const Disk& older) const;
   bool votes(PrincipalId node) const;
   bool is_checked(PrincipalId node) const;
 
@@ -80,6 +83,7 @@ class StorageFaults {
   bool has_shrunk_ = false;  ///< To fewer than three members, of which one is no minority.
   std::map<PrincipalId, Disk> damaged_;              ///< With the disk that each had before.
   std::map<PrincipalId, LostRecords> lost_records_;  ///< Only of more than a minority.
+  std::map<PrincipalId, Disk> rolled_back_to_;       ///< For losses that only peers can detect.
   unsigned polls_until_put_back_ = 0;
 };
 

@@ -165,5 +165,18 @@ TEST(RedisWorkloadTest, APlanThatCannotRunIsRefused) {
   EXPECT_FALSE(store.simulator->check(plan).ok());
 }
 
+// In these seeds a node loses one record, and restarts again before any peer has answered it.
+TEST(RedisWorkloadSeeds, TheSimulatorLetsNoUnansweredStartHideALostRecord) {
+  Plan plan = redis_plan();
+  for (const std::uint64_t seed : {562U, 1398U}) {
+    plan.first_seed = seed;
+    const CampaignReport report = run_seeds("kv_program.toml", plan, 1);
+    for (const RunReport& run : report.violations) {
+      ADD_FAILURE() << "seed " << seed << ": " << run.violation->message;
+    }
+    EXPECT_TRUE(report.notes.contains("kernel_refused"));
+  }
+}
+
 }  // namespace
 }  // namespace parley::redis_workload_test
