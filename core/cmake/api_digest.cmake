@@ -11,12 +11,12 @@ set(kinds authenticator disseminator topology backend store program object compo
 # The interface of each kind, its optional extensions, and the formats that it shares with the
 # host. A name stands for core/api/NAME.h, and kit/FAMILY for the headers in plugins/kit/FAMILY.
 set(authenticator_headers authenticator evidence_exchange)
-set(disseminator_headers disseminator membership kit/relay)
+set(disseminator_headers disseminator membership settings_advice kit/relay)
 set(topology_headers topology hierarchy kit/topology)
 set(backend_headers backend call checkpoint configuration direct_backend managed_object node_delays
     preparing_object reconfigure recovered_records recovery refinement replica_status kit/backend
     kit/role broadcast restart_observer roster settings_advice)
-set(store_headers store store_damage recovered_records)
+set(store_headers store store_damage recovered_records settings_advice)
 set(program_headers program agents_program recovered_records restart_observer kit/agent kit/role)
 set(object_headers object command configuration managed_object oracle presence role_object
     convertible_object preparing_object event_source reply_syntax kit/object partitioned_object

@@ -129,7 +129,8 @@ inline bool EpochBackend::overwrites_fork(EntryIndex previous,
                                           const std::vector<LogEntry>& entries) {
   if (!fork_) return false;
   for (EntryIndex index = previous; const LogEntry& entry : entries) {
-    const bool is_kept = ++index <= fork_->last && index > log().base() && log().reaches(index);
+    ++index;
+    const bool is_kept = index <= fork_->last && index > log().base() && log().reaches(index);
     if (is_kept && log().entry(index) != entry) fork_->is_evident = true;
   }
   return fork_->is_evident;

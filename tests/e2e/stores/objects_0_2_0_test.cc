@@ -47,9 +47,10 @@ TEST(Objects020Test, ByzantineStoresOpenUnderProgramsThatSucceedTheirs) {
       std::filesystem::copy(earlier, source.replace_filename(name + ".mommie"));
       replace_in_file(source, R"((PROGRAM \w+;)(\s*SUCCEEDS [^;]*;)?)",
                       "$1 SUCCEEDS \"" + earlier.filename().string() + "\";");
-      replace_in_file(source, "INPUT restored\\(Nat slot\\);",
-                      "$& VAR Nat " + name + " = 7; TRANSITION Keep" + name +
-                          " WHEN [ME, ME, NOONE] Checkpoint c @@{ " + name + " <- c.slot; @@}");
+      std::string added = "$& VAR Nat " + name + " = 7;";
+      added += " TRANSITION Keep" + name + " WHEN [ME, ME, NOONE] Checkpoint c";
+      added += " @@{ " + name + " <- c.slot; @@}";
+      replace_in_file(source, "INPUT restored\\(Nat slot\\);", added);
       replace_in_file(cluster.file(), "backend = .*",
                       "backend = { source = \"" + source.string() + "\" }");
       for (int run = 0; run < (name == "second" ? 1 : 2); ++run) {

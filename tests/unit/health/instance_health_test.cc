@@ -19,7 +19,7 @@ InstanceHealth::Time at(Duration since_start) {
 InstanceHealth::View view(std::optional<ReplicaStatus> replica) {
   return {.available = true,
           .membership = std::make_shared<const Membership>(Membership{.members = {r1, r2, r3}}),
-          .replica = replica};
+          .replica = std::move(replica)};
 }
 
 InstanceHealth::View leading(std::uint64_t round, std::uint64_t confirmed, std::uint64_t committed,
