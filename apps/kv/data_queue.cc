@@ -11,7 +11,7 @@
 namespace parley::resp {
 namespace {
 
-constexpr std::size_t entries_max = 128;
+constexpr std::size_t entries_max = 256;
 constexpr std::size_t queue_bytes_max = std::size_t{256} << 10;
 /// An empty queue keeps buffers of up to this size.
 constexpr std::size_t kept_queue_bytes_max = std::size_t{4} << 10;
