@@ -100,9 +100,9 @@ void Session::abandon_pop() {
   close();
 }
 
-/// The keys have an element that came after the last attempt began.
+/// The client may have left during the last attempt, and the next one could take a later element.
 void Session::attempt_again(Attempting attempting) {
-  if (host_.peer_has_closed(id_)) return abandon_pop();
+  if (!attempting.reads && host_.peer_has_closed(id_)) return abandon_pop();
   if (ticket_.value().is_exhausted()) {
     return unblock("CLUSTERDOWN this node's pops reach the leader too late, not applied");
   }
@@ -125,7 +125,7 @@ void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value)
       return unblock(host_.is_outside_members() ? not_a_member : cannot_block);
     }
     ensure_ticket();
-    if (ticket_ && !ticket_->is_used()) return attempt(std::move(asked));
+    if (ticket_ && !ticket_->is_used()) return attempt_again(std::move(asked));
     // Only a replica shows whether the earlier clients will leave an element.
     const bool polls = is_behind && (asked.is_retry || host_.replica() == nullptr);
     if (is_behind && !polls) host_.waiters.forget_attempt(id_);

@@ -31,6 +31,14 @@ CommandReply pattern_too_long() {
                  " bytes");
 }
 
+/// Whether the store has answered from below cluster version 4, where nothing can be published.
+bool lacks_revision(const std::optional<ByteView>& answer) {
+  const std::optional<ByteView> value = value_if(CallResultKind::Ok, answer);
+  const std::optional<CommandReply> reply = value ? decode_command_reply(*value) : std::nullopt;
+  const auto* const refusal = reply ? std::get_if<CommandReply::Failure>(&reply->value) : nullptr;
+  return refusal != nullptr && refusal->text.starts_with("ERR unknown command");
+}
+
 }  // namespace
 
 /// Like messages, these confirmations are sent even after CLIENT REPLY OFF.
@@ -61,7 +69,8 @@ void Session::subscribe(Subscriptions::Kind kind, const Words& words) {
   }
   host_.watch_replica();
   if (closing_) return;
-  const bool settles = host_.records_waits() && !subscribes_to_sentinel(words) &&
+  // The read is made at any cluster version, because a replica that lags also has an old version.
+  const bool settles = facts_.commands.has_wait() && !subscribes_to_sentinel(words) &&
                        facts_.mutation != ServiceMutation::DeliversEarlierMessages;
   const std::size_t start = output_.size();
   Words added = add_subscriptions(kind, words, settles ? Subscriptions::unsettled : 0);
@@ -69,7 +78,7 @@ void Session::subscribe(Subscriptions::Kind kind, const Words& words) {
   asked_ = PendingSubscription{kind, std::move(added), output_.substr(start)};
   output_.resize(start);
   ask_ = Ask{port_call, encode_call(call_of(facts_, revision_method(), true))};
-  ask_->batchable = 1;
+  ask_->batchable = host_.records_waits() ? 1 : 0;
   ask_->reads = ask_->scalar_replies = true;
 }
 
@@ -98,7 +107,9 @@ Words Session::add_subscriptions(Subscriptions::Kind kind, const Words& words,
 
 void Session::on_answer(PendingSubscription& asked, const std::optional<ByteView>& value) {
   const CommandReply answer =
-      reply_of(facts_, value ? decode_result(*value) : std::nullopt, true, host_);
+      lacks_revision(value)
+          ? number_reply(0)
+          : reply_of(facts_, value ? decode_result(*value) : std::nullopt, true, host_);
   Subscriptions& all = host_.subscriptions;
   const auto* const number = std::get_if<std::int64_t>(&answer.value);
   if (number == nullptr) {

@@ -213,6 +213,66 @@ TEST_F(BlockingTest, ClientsThatParkedBeforeAnUpgradeAreRecordedOnce) {
   EXPECT_EQ(heard(2), "*2 $1 q $1 b");
 }
 
+/// One session whose calls the test answers, so that the node can change during a call.
+class StaleNodeTest : public test::SessionNode {
+ protected:
+  static kv::KeyValues store_at(std::uint32_t version) {
+    kv::KeyValues store;
+    store.set_cluster_version(version);
+    return store;
+  }
+
+  void answer_from(kv::KeyValues store, Ask ask) {
+    stamp_call(ask.value, 1s, clock_ms);
+    client.answer(encode_result({.value = store.apply(decode_call(ask.value).value().method)}));
+  }
+
+  /// Returns the call that follows when the node finds its cluster version too low.
+  Ask subscribe() {
+    client.receive(view_of("SUBSCRIBE c\n"));
+    EXPECT_EQ(client.advance().value().port, port_await_version);
+    client.answer(encode_result({CallResultKind::NotSupported}));
+    return client.advance().value();
+  }
+
+  bool peer_has_closed(std::uint64_t /*client*/) override { return has_left; }
+
+  bool has_left = false;
+  const kv::KeyValues latest = store_at(5);
+  PortFacts facts{.object_name = "kv",
+                  .object = latest,
+                  .replicated = latest,
+                  .commands = DataCommands{latest},
+                  .request_timeout = 5s};
+  Session client{facts, *this, 9, "10.0.0.9:9"};
+};
+
+TEST_F(StaleNodeTest, ANodeThatRejoinsDoesNotPopAgainForAClientThatHasLeft) {
+  raise_to_version_5();
+  has_replica = false;
+  client.receive(view_of("BLPOP q 0\n"));
+  const Ask first = client.advance().value();
+  has_replica = has_left = true;
+  answer_from(latest, first);
+  EXPECT_FALSE(client.advance().has_value());
+  EXPECT_THAT(client.output(), StartsWith("-ERR the connection was closed"));
+}
+
+TEST_F(StaleNodeTest, ANodeThatMissedTheUpgradeDeliversNoEarlierMessage) {
+  kv::KeyValues leader = latest;
+  leader.apply(encode_words(clock_ms, {"PUBLISH", "c", "earlier"}, 0));
+  answer_from(leader, subscribe());
+  subscriptions.post("c", "earlier", UINT64_MAX, 1);
+  EXPECT_TRUE(subscriptions.take(UINT64_MAX, SIZE_MAX).by_client.empty());
+  subscriptions.post("c", "later", UINT64_MAX, 2);
+  EXPECT_EQ(subscriptions.take(UINT64_MAX, SIZE_MAX).by_client.size(), 1U);
+}
+
+TEST_F(StaleNodeTest, AClusterWithoutRevisionsStillConfirmsASubscription) {
+  answer_from(store_at(3), subscribe());
+  EXPECT_THAT(client.output(), StartsWith("*3\r\n$9\r\nsubscribe"));
+}
+
 class PubSubTest : public test::SessionNode {};
 
 TEST_F(PubSubTest, MessagesReachChannelsAndPatterns) {
