@@ -107,7 +107,12 @@ void ReplicaSupervisor::tell_engine(PortId port, ByteView value) {
 }
 
 bool ReplicaSupervisor::takes_commands() const {
-  return (!clock_ || clock_->source() != TimeSource::Unknown) && engine().settings().has_value();
+  if (clock_ && clock_->source() == TimeSource::Unknown) return false;
+  const std::optional<SettingsChange>& settings = engine().settings();
+  if (!settings) return false;
+  // Other hosts receive the members' offers together with the time. A gateway uses its own clock,
+  // so it has to wait for the offers: the log may have no quota yet.
+  return settings->quota.kind != QuotaProposal::Kind::None || !has_quota() || !is_byzantine();
 }
 
 std::uint64_t ReplicaSupervisor::current_stamp() const {

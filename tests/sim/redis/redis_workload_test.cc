@@ -178,5 +178,18 @@ TEST(RedisWorkloadSeeds, TheSimulatorLetsNoUnansweredStartHideALostRecord) {
   }
 }
 
+// In these seeds clients write through a gateway before 2f + 1 replicas have offered it a quota.
+TEST(RedisWorkloadSeeds, AGatewaySendsNoWriteBeforeItKnowsTheQuota) {
+  Plan plan = redis_plan();
+  for (const std::uint64_t seed : {678U, 1843U}) {
+    plan.first_seed = seed;
+    const CampaignReport report = run_seeds("byzantine/pbft.toml", plan, 1);
+    EXPECT_EQ(first_violation(report), "");
+    EXPECT_TRUE(std::ranges::any_of(report.checks, [](const CheckTally& check) {
+      return check.name == "redis_quota" && check.evaluations > 0;
+    })) << seed;
+  }
+}
+
 }  // namespace
 }  // namespace parley::redis_workload_test
