@@ -171,7 +171,7 @@ std::vector<Words> in_some_form(RedisWorkload& workload, Words command) {
 void run_pipeline(RedisWorkload& workload) {
   const std::string key = workload.unique("log");
   const bool is_long = workload.below(8) == 0;  // It exceeds one batch.
-  const std::size_t count = is_long ? 150 : 2 + workload.below(8);
+  const std::size_t count = is_long ? 300 : 2 + workload.below(8);
   std::vector<Words> commands;
   std::vector<PipelinedWrite> writes;
   for (std::size_t i = 0; i < count; ++i) {
@@ -180,7 +180,7 @@ void run_pipeline(RedisWorkload& workload) {
       commands.push_back(std::move(each));
     }
     writes.push_back({commands.size() - 1, commands.back() == append});
-    const std::uint64_t other = workload.below(is_long ? 400 : 8);
+    const std::uint64_t other = workload.below(is_long ? 800 : 8);
     if (other == 0) commands.push_back({"PING"});
     if (other == 1) commands.push_back({"GET", key});
     if (other == 2) commands.push_back({"INCRBY", key, "not a number"});
