@@ -85,12 +85,21 @@ Roster roster_after(const Roster& before, const PrincipalSet& members, const Mem
 }
 
 /// A backend without the key `members_min` keeps no floor.
-std::size_t floor_of(const Tables& tables, const InstanceRoute& instance, const Roster& roster) {
+std::size_t members_min_of(const Tables& tables, const InstanceRoute& instance) {
   const auto& keys = tables.deployment.objects[instance.id.value - 1U].backend.config.values();
   const auto key = keys.find("members_min");
   const auto* least = key == keys.end() ? nullptr : std::get_if<std::int64_t>(&key->second);
-  return least == nullptr ? 1
-                          : members_floor(roster.wanted.size(), static_cast<std::size_t>(*least));
+  return least == nullptr ? 1 : static_cast<std::size_t>(*least);
+}
+
+/// The floor follows the wanted size down, so that size needs a bound of its own.
+std::optional<Error> refuse_shrinking(const std::string& name, std::size_t wanted,
+                                      std::size_t members_min) {
+  if (wanted == 0) return no_change(name + " is the last wanted member");
+  if (wanted >= (members_min == 0 ? 2 : members_min)) return std::nullopt;
+  const std::string size = std::to_string(wanted);
+  return no_change("without " + name + ", a write would be on only " + size +
+                   " of the nodes' disks: add a member first, or set `members_min = " + size + '`');
 }
 
 MembersAnswer master_is_silent() {
@@ -223,8 +232,11 @@ void MemberChanger::change_at_master(const InstanceRoute& instance, const Member
     return done({.members = now});
   const Roster roster = roster_after(before, now.members, change);
   const std::string name = member_name(tables_, change.who);
-  if (roster.wanted.empty())
-    return done({MembersKind::Invalid, no_change(name + " is the last wanted member").message});
+  const std::size_t members_min = members_min_of(tables_, instance);
+  if (const auto refusal = refuse_shrinking(name, roster.wanted.size(), members_min);
+      refusal && roster.wanted.size() < before.wanted.size()) {
+    return done({MembersKind::Invalid, refusal->message});
+  }
   const bool shrinks = after->members.size() < now.members.size();
   // Until the epoch is completed, not every member has what earlier ones committed. A failed member
   // may be what keeps it from completing, so it can leave if the leader has the state, and a
@@ -240,7 +252,7 @@ void MemberChanger::change_at_master(const InstanceRoute& instance, const Member
   if (after->epoch != now.epoch && latest.completed != now.epoch && !may_unblock()) {
     return done({MembersKind::Busy, "the previous membership change is still in progress"});
   }
-  if (const std::size_t floor = floor_of(tables_, instance, roster);
+  if (const std::size_t floor = members_floor(roster.wanted.size(), members_min);
       shrinks && after->members.size() < floor) {
     return done({MembersKind::Unavailable,
                  "too few of its members respond: writes need " + std::to_string(floor) +

@@ -78,6 +78,11 @@ TEST_P(MembersTest, ARemovalLowersTheExpectedSizeAcrossARestart) {
     const std::string metrics = cluster.get("r1", "/metrics").body;
     return metrics.find("parley_members_expected{instance=\"kv\"} 2") != std::string::npos;
   }));
+  if (GetParam() != "multi_paxos") {
+    const Finished to_one = run_parley("objects members " + cluster.file() + " kv remove r2");
+    EXPECT_EQ(to_one.status, 78) << to_one.output;
+    EXPECT_NE(to_one.output.find("set `members_min = 1`"), std::string::npos) << to_one.output;
+  }
   EXPECT_TRUE(std::ranges::is_permutation(cluster.members(), Names{"r1", "r2"}));
 }
 
