@@ -14,7 +14,7 @@ constexpr auto all_capabilities = std::to_array<CapabilityName>({
     {Capability::WholeState, "whole_state", "commands on several keys or the whole state"},
     {Capability::Scripts, "scripts", "scripts"},
     {Capability::Events, "events", "blocking commands and subscriptions"},
-    {Capability::LargeValues, "large_values", "values above 1 MiB"},
+    {Capability::LargeValues, "large_values", "requests above 1 MiB"},
     {Capability::RequestIds, "request_ids", "request ids"},
     {Capability::Export, "export", "exports and imports"},
     {Capability::MembershipChange, "membership_change", "membership changes"},

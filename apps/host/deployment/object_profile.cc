@@ -72,7 +72,7 @@ std::string profiles_text(const Deployment& deployment, const Catalogue& catalog
     const ObjectProfile profile = profile_of(deployment, catalogue, object);
     text +=
         fmt::format("object '{}' on {} with {}\n", object.name, printable(backend_name_of(object)),
-                    quantity(object.membership.members.size(), "member"));
+                    quantity(object.membership.members.size(), "initial member"));
     text += tolerance_text(object, profile);
     text += limits_text(profile.capabilities, resp_of(deployment).object == object.name);
   }

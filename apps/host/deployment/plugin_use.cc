@@ -22,7 +22,11 @@ const PluginSchema* find_plugin(Reading& reading, parley_kind kind, const std::s
     error.suggest(
         "an ADO runs from its source with type = { source = \"FILE.ado\", ado = \"NAME\" }");
   }
-  error.suggest(did_you_mean(name, names));
+  if (kind == PARLEY_KIND_BACKEND && name.ends_with(".mommie")) {
+    error.suggest("a protocol runs from its source with backend = { source = \"FILE.mommie\" }");
+  } else {
+    error.suggest(did_you_mean(name, names));
+  }
   error.note(names.empty() ? std::string{"there are no plugins of this kind"}
                            : "known: " + listed(names));
   error.suggest("run `parley plugins list` to see every plugin found and why any was refused");

@@ -2,6 +2,7 @@
 #include "core/api/backend.h"
 #include "core/api/broadcast.h"
 #include "core/api/plugin_export.h"
+#include "core/api/settings_advice.h"
 #include "parley_version.h"
 #include "plugins/backend/caspaxos/caspaxos.h"
 #include "plugins/backend/caspaxos/notes.h"
@@ -9,8 +10,11 @@
 namespace parley::caspaxos {
 namespace {
 
-class Factory final : public BackendFactory {
+class Factory final : public BackendFactory, public SettingsAdvisor {
  public:
+  SettingsAdvice advise(const Config& /*config*/, std::size_t members) const override {
+    return {.tolerance = FaultTolerance::of_majority(members)};
+  }
   std::uint32_t invokes_per_pull_max() const override { return 1; }
   std::unique_ptr<Machine> create(const BackendSpec& spec) const override {
     const Config& config = spec.config;
