@@ -84,8 +84,8 @@ inline SettingsAdvice advise_on_epochs(const Config& config, std::size_t members
                                "the last member goes on alone, and the writes that it acknowledges "
                                "are lost with its disk"});
   } else if (members_min > members) {
-    advice.warnings.push_back({SettingWarning::Kind::NoEffect, "members_min",
-                               "it exceeds the number of members, so that number is the floor"});
+    advice.warnings.push_back({SettingWarning::Kind::Dangerous, "members_min",
+                               "it exceeds the number of members, so writes need all of them"});
   }
   return advice;
 }
