@@ -15,8 +15,8 @@ class Publisher {
  public:
   /// Records what the method at this position has added to the source since `before`.
   void record(std::uint64_t position, const EventSource& source, const EventCursor& before);
-  /// To be called when a snapshot has replaced the replica's state.
   std::uint64_t end() const { return journal_.end(); }
+  /// To be called when a snapshot has replaced the replica's state.
   void skip_to(std::uint64_t position) { journal_.skip_to(position); }
 
   void take(PrincipalId gateway, const Poll& poll) { polls_[gateway] = poll; }
