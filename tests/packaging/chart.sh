@@ -22,6 +22,23 @@ every_value=(--set 'replicas=5,store=rocksdb,antiAffinity=preferred'
   --set 'nodeSelector.disk=ssd,tolerations[0].operator=Exists,podAnnotations.team=a: b'
   --set 'imagePullSecrets[0].name=pull' --set-string keys.secretName=123
   --set $'extraConfig=[limits]\nframe_size_max = "8MiB"')
+optional_values=(--set 'zoneSpread=required,clientTlsSecret=tls,sourceVolume.configMap.name=sources'
+  --set 'pluginVolume.persistentVolumeClaim.claimName=plugins'
+  --set 'resp.ordered_pipelines=false,resp.serve={kv}')
+
+check_optional_values() {
+  local text
+  helm template parley "$chart" >default.yaml
+  helm template parley "$chart" "${optional_values[@]}" >optional.yaml
+  for text in DoNotSchedule 'ordered_pipelines = false' 'serve = ["kv"]' 'claimName: plugins' \
+    'tls_key_file = "/run/parley-tls/tls.key"' 'directories = ["/opt/parley/plugins"]' \
+    'mountPath: '{/run/parley-tls,/opt/parley/plugins,/opt/parley/sources}; do
+    grep -q -F "$text" optional.yaml || fail "expected $text"
+    if grep -q -F "$text" default.yaml; then fail "the defaults must not render $text"; fi
+  done
+  refuses zoneSpread helm template parley "$chart" --set zoneSpread=always
+  refuses pluginVolume helm template parley "$chart" --set pluginVolume.claimName=plugins
+}
 
 check_offline() {
   helm lint --strict "$chart"
@@ -92,6 +109,7 @@ check_against_server() {
   define_service_monitor
   helm template parley "$chart" | accepts
   helm template big "$chart" "${every_value[@]}" | accepts
+  accepts <optional.yaml
   accepts <"$source_dir/configs/kubernetes/simulate.yaml"
 }
 
@@ -111,6 +129,7 @@ install_and_upgrade() {
 }
 
 step "Helm accepts the chart and refuses wrong values; Parley accepts its TOML" check_offline
+step "optional values are rendered only when they are set" check_optional_values
 if ! available etcd kube-apiserver openssl; then
   skip "validation by the API server needs etcd, kube-apiserver and openssl"
   exit 0

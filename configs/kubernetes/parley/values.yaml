@@ -30,6 +30,14 @@ resp: {}
 # TOML that is appended to the deployment file, such as a [limits] table.
 extraConfig: ""
 
+# A Secret of type kubernetes.io/tls. With it, the Redis port accepts only TLS.
+clientTlsSecret: ""
+# A volume with your plugins, such as { persistentVolumeClaim: { claimName: plugins } }.
+pluginVolume: {}
+# A volume with sources, such as { configMap: { name: sources } }. It is mounted at
+# /opt/parley/sources, where extraConfig can refer to its files.
+sourceVolume: {}
+
 persistence:
   # At least four times the memory quota, plus 256Mi.
   size: 10Gi
@@ -45,6 +53,9 @@ resources:
 # "required" puts each pod on its own machine. With "preferred", pods may share a machine, whose
 # failure can then stop the store.
 antiAffinity: required
+# "required" or "preferred" spreads the pods evenly over zones. Surviving the loss of any one zone
+# takes at least three zones.
+zoneSpread: none
 nodeSelector: {}
 tolerations: []
 podAnnotations: {}

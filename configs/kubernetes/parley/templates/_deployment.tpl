@@ -10,6 +10,11 @@ data_dir = "/var/lib/parley"
 {{- if eq (toString .Values.allowFounding) "false" }}
 allow_founding = false
 {{- end }}
+{{- if .Values.pluginVolume }}
+
+[plugins]
+directories = ["/opt/parley/plugins"]
+{{- end }}
 
 [principals]
 {{- range $index := until (int .Values.replicas) }}
@@ -39,8 +44,12 @@ store = { use = "{{ .Values.store }}" }
 [resp]
 object = "kv"
 auth_file = "/run/parley/redis.password"
+{{- if .Values.clientTlsSecret }}
+tls_certificate_file = "/run/parley-tls/tls.crt"
+tls_key_file = "/run/parley-tls/tls.key"
+{{- end }}
 {{- range $key, $value := .Values.resp }}
-{{ $key }} = {{ if kindIs "string" $value }}{{ toJson $value }}{{ else }}{{ int64 $value }}{{ end }}
+{{ $key }} = {{ if kindIs "float64" $value }}{{ int64 $value }}{{ else }}{{ toJson $value }}{{ end }}
 {{- end }}
 
 [log]

@@ -34,6 +34,13 @@ spec:
           preferredDuringSchedulingIgnoredDuringExecution:
             - { weight: 100, podAffinityTerm: {{ toJson $term }} }
           {{- end }}
+      {{- if ne (.Values.zoneSpread | default "none") "none" }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: {{ eq .Values.zoneSpread "required" | ternary "DoNotSchedule" "ScheduleAnyway" }}
+          labelSelector: {{ toJson $term.labelSelector }}
+      {{- end }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -78,6 +85,15 @@ spec:
             - { name: config, mountPath: /etc/parley, readOnly: true }
             - { name: keys, mountPath: /run/parley, readOnly: true }
             - { name: data, mountPath: /var/lib/parley }
+            {{- if .Values.clientTlsSecret }}
+            - { name: client-tls, mountPath: /run/parley-tls, readOnly: true }
+            {{- end }}
+            {{- if .Values.pluginVolume }}
+            - { name: plugins, mountPath: /opt/parley/plugins, readOnly: true }
+            {{- end }}
+            {{- if .Values.sourceVolume }}
+            - { name: sources, mountPath: /opt/parley/sources, readOnly: true }
+            {{- end }}
       volumes:
         - name: config
           configMap: { name: {{ .Release.Name }} }
@@ -85,6 +101,18 @@ spec:
           secret: { secretName: {{ include "parley.secret" . | quote }}, defaultMode: 288 } # 0440
         - name: keys
           emptyDir: { medium: Memory, sizeLimit: 8Mi }
+        {{- with .Values.clientTlsSecret }}
+        - name: client-tls
+          secret: { secretName: {{ quote . }}, defaultMode: 288 } # 0440
+        {{- end }}
+        {{- with .Values.pluginVolume }}
+        - name: plugins
+          {{- toYaml . | nindent 10 }}
+        {{- end }}
+        {{- with .Values.sourceVolume }}
+        - name: sources
+          {{- toYaml . | nindent 10 }}
+        {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data
