@@ -71,6 +71,7 @@ export interface NodeStatus {
   reason: string;
   age_ms: number;
   report: NodeReport | null;
+  removed: boolean;
 }
 
 export interface Route {

@@ -117,6 +117,7 @@ struct NodeStatus {
   std::string reason{};      ///< Why it is not ready.
   std::uint64_t age_ms = 0;  ///< Since the report was asked for.
   std::optional<NodeReport> report{};
+  bool removed = false;  ///< The operator has removed it from all of its objects.
 
   bool answers() const { return state >= NodeState::Unready; }
 };

@@ -76,6 +76,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(NodeReport, version, config_hash
 
 void to_json(nlohmann::json& out, const NodeStatus& node) {
   out["name"] = node.name;
+  out["removed"] = node.removed;
   out["state"] = word_of(node.state);
   out["reason"] = node.reason;
   out["age_ms"] = node.age_ms;
@@ -84,6 +85,7 @@ void to_json(nlohmann::json& out, const NodeStatus& node) {
 
 void from_json(const nlohmann::json& in, NodeStatus& node) {
   in.at("name").get_to(node.name);
+  node.removed = in.value("removed", false);
   in.at("reason").get_to(node.reason);
   in.at("age_ms").get_to(node.age_ms);
   if (in.at("report").is_null()) return;

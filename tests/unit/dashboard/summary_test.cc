@@ -61,6 +61,15 @@ TEST(SummaryTest, TheLatestComparisonCountsAndADifferenceIsNotHealthy) {
   EXPECT_EQ(status_with({}, {"not_compared"}).instances[0].comparison.outcome, "not_compared");
 }
 
+TEST(SummaryTest, OnlyARemovedNodeMayBeSilentInAHealthyCluster) {
+  ClusterStatus status = summarized({{.name = "r2"}});
+  merge(status, summarized({node("r1", NodeState::Ready), {.name = "r2", .removed = true}}));
+  EXPECT_EQ(status.health, ClusterHealth::Healthy);
+  EXPECT_EQ(status.summary, "1 of 1 node is ready. Removed: r2.");
+  merge(status, summarized({{.name = "r3"}}));
+  EXPECT_EQ(status.health, ClusterHealth::Degraded);
+}
+
 TEST(SummaryTest, ADamagedStoreIsNotHealthy) {
   NodeStatus damaged = node("r1", NodeState::Ready, leading(1));
   damaged.report->store_damaged = true;
