@@ -533,7 +533,7 @@ TEST_F(TcpLinksTest, HearsAPeerOnceThatPeerHasDialled) {
   const auto links_b = open(b, at_b_, 2);
   links_a->dial({b});
   ASSERT_TRUE(run_until(loop_, [&] { return links_a->linked(b); }));
-  EXPECT_TRUE(links_b->hears(a));
+  EXPECT_TRUE(run_until(loop_, [&] { return links_b->hears(a); }));
   EXPECT_FALSE(links_a->hears(b));
   EXPECT_FALSE(links_b->linked(a));
 }
