@@ -70,35 +70,30 @@ void begin_effects(Call& call) {
   }
 }
 
-void end_effects(Call& call, Refusal refusal, std::size_t reply_size) {
+void end_effects(Call& call, bool over_quota, std::size_t reply_size) {
   call.meter.set_reply_room(call.meter.reply_room() -
                             std::min(call.meter.reply_room(), reply_size));
   // A transaction is refused as a whole.
-  call.moment.script_refused = refusal == Refusal::Budget;
-  if (refusal == Refusal::Quota && call.moment.memory_ceiling != no_memory_quota)
-    call.moment.over_ceiling = true;
+  if (over_quota && call.moment.memory_ceiling != no_memory_quota) call.moment.over_ceiling = true;
 }
 
-Bytes encode_effects(std::uint64_t version_read, Refusal refusal, ByteView changes,
+Bytes encode_effects(std::uint64_t version_read, bool over_quota, ByteView changes,
                      ByteView reply) {
   Bytes effects;
   effects.reserve(changes.size() + reply.size() + 21);
   Writer out{effects};
   out.varint(version_read);
-  out.u8(static_cast<std::uint8_t>(refusal));
+  out.flag(over_quota);
   out.bytes(changes);
   out.raw(reply);
   return effects;
 }
 
 CommandReply apply_effects(Call& call, ByteView effects) {
-  if (effects.empty()) {
-    call.moment.script_refused = call.state.cluster_version >= version_with_budgets;
-    return call.no_room();
-  }
+  if (effects.empty()) return call.no_room();
   Reader in{effects};
   const std::uint64_t version_read = in.varint();
-  const auto refusal = static_cast<Refusal>(in.u8());
+  const bool over_quota = in.u8() != 0;
   Reader changes{in.bytes()};
   const ByteView encoded_reply = in.rest();
   std::optional<CommandReply> reply = decode_command_reply(encoded_reply);
@@ -120,7 +115,7 @@ CommandReply apply_effects(Call& call, ByteView effects) {
     if (changes.ok()) apply_store_change(call.state, change);
   }
   reserve.extend_to(call.moment);
-  end_effects(call, refusal, encoded_reply.size());
+  end_effects(call, over_quota, encoded_reply.size());
   return *std::move(reply);
 }
 
