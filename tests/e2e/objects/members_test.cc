@@ -179,7 +179,12 @@ TEST(MembersVerbTest, SaysWhyThereIsNoSuchChange) {
   cluster.kill_hard("r3");
   // Without r2 there would be no majority, now or ever again.
   refused(" kv remove r2", 69, "'remove r2' failed: too few of its members respond");
+  EXPECT_NE(run_parley("status " + cluster.file()).status, 0);
   EXPECT_EQ(run_parley(members + " kv remove r3").status, 0);
+  EXPECT_TRUE(eventually([&] {
+    const Finished shown = run_parley("status " + cluster.file());
+    return shown.status == 0 && shown.output.find("Removed: r3.") != std::string::npos;
+  }));
   cluster.stop_all();
 }
 
