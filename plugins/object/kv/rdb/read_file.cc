@@ -65,6 +65,11 @@ class FileReader {
     }
     if (expired_count_ > 0)
       summary += ", without " + keys_text(expired_count_) + " that had expired";
+    if (is_append_only_base_) {
+      summary +=
+          "; warning: this file is only the base of an append-only directory, so later writes are "
+          "missing; a file from SAVE has them";
+    }
     return summary;
   }
 
@@ -100,7 +105,7 @@ class FileReader {
         deadline_ms_ = std::int64_t{static_cast<std::int32_t>(in_.little_endian(4))} * 1000;
         break;
       case Opcode::Auxiliary:
-        for (int i = 0; i < 2; ++i) in_.string(buffer_, large_value_size_max, "a header field");
+        read_header_field();
         break;
       case Opcode::Frequency:
         in_.byte();
@@ -129,6 +134,13 @@ class FileReader {
         if (in_.ok()) read_key(static_cast<Encoding>(first));
     }
     return true;
+  }
+
+  void read_header_field() {
+    const auto next = [&] { return in_.string(buffer_, large_value_size_max, "a header field"); };
+    const bool is_marker = next() == "aof-base";
+    const bool is_set = next() == "1";
+    if (in_.ok() && is_marker) is_append_only_base_ = is_set;
   }
 
   void skip_lengths(int count) {
@@ -228,6 +240,7 @@ class FileReader {
   std::int64_t now_ms_;
   State& state_;
   unsigned version_ = 0;
+  bool is_append_only_base_ = false;
   std::uint64_t database_ = 0;
   std::int64_t deadline_ms_ = no_deadline;  ///< Of the next key.
   std::uint64_t keys_count_ = 0;

@@ -200,6 +200,12 @@ TEST_F(KvRdbTest, NamesWhatItCannotHold) {
   EXPECT_THAT(read(fixture("redis_7_0.rdb")), HasSubstr("more than the 1000 bytes"));
 }
 
+TEST_F(KvRdbTest, WarnsThatTheBaseOfAnAppendOnlyDirectoryLacksLaterWrites) {
+  const std::string marker = binary("\xFA\x08") + "aof-base\xC0";
+  EXPECT_THAT(read(file_with(marker + '\1')), HasSubstr("later writes are missing"));
+  EXPECT_EQ(read(file_with(marker + '\0')), "0 keys");
+}
+
 TEST_F(KvRdbTest, KeepsLibrariesOfFunctions) {
   const std::string source = "#!lua name=l\nredis.register_function('f', function() end)";
   const std::string library = '\xF5' + (static_cast<char>(source.size()) + source);
