@@ -241,6 +241,7 @@ struct Deployment {
     std::uint64_t scrub_rate = 4 << 20;  ///< Bytes per second. 0: stores are not scrubbed.
   } check;
   std::shared_ptr<const RespSettings> resp{};  ///< Null: the deployment has no [resp] section.
+  std::shared_ptr<const struct BackupSettings> backup{};  ///< Likewise.
 };
 
 /// The instance of the deployment's object number `position`. Programs come after all objects,

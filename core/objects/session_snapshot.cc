@@ -177,7 +177,7 @@ bool SessionObject::restore_parts(const NextPart& next) {
   }
   watch_.report(memory.is_frozen ? PluginEvent::RestoredFrozen : PluginEvent::Restored);
   upload_ = std::move(upload);
-  if (marks_ != nullptr) marks_->upload = upload_.progress();
+  if (marks_ != nullptr) marks_->on_restore(upload_.progress());
   results_.since = ResultsDigest::unknown;
   memory_ = std::make_shared<Memory>(std::move(memory));
   adopt_settings();

@@ -59,6 +59,13 @@ struct MarkedState {
   std::uint64_t position = 0;
 };
 
+/// Is told of every change of a node's committed state, in the middle of a step.
+struct DecisionListener {
+  virtual ~DecisionListener() = default;
+  virtual void on_decide(std::uint64_t position, ByteView method) = 0;
+  virtual void on_restore() = 0;
+};
+
 /// Nothing here influences the engine's effects.
 struct StateMarks {
   /// The object guarantees canonical snapshots, so that its results need no digest.
@@ -70,8 +77,14 @@ struct StateMarks {
   std::uint64_t awaited = 0;           ///< The host's export mark, until it is decided.
   std::unique_ptr<Object> exported{};  ///< The state at that mark.
   UploadProgress upload{};             ///< Of the copy that last took a piece or was restored.
+  std::weak_ptr<DecisionListener> listener{};
 
+  void on_restore(const UploadProgress& progress) {
+    upload = progress;
+    if (const auto told = listener.lock()) told->on_restore();
+  }
   void on_decide(std::uint64_t position, ByteView method) {
+    if (const auto told = listener.lock()) told->on_decide(position, method);
     if (awaited != 0 && decode_mark(method) == awaited) awaited = 0;
     if (!is_watched) return;
     const std::optional<std::uint64_t> id = decode_mark(method);

@@ -255,6 +255,7 @@ void read_objects(Reading& reading, TableReader& root);
 void read_programs_and_dapps(Reading& reading, TableReader& root);
 void read_rules(Reading& reading, TableReader& root);
 void read_resp(Reading& reading, TableReader& root);
+void read_backup(Reading& reading, TableReader& root);
 void read_tls(Reading& reading, TableReader& root);
 void report_unknown_names(Reading& reading);
 /// What only the whole file can show. Precondition: nothing is doubtful.

@@ -232,6 +232,35 @@ bool InstanceHealth::can_spare_this_node(Time now) const {
   return (available & members).size() >= majority(members.size());
 }
 
+/// An acknowledged write has been applied by the leader, and under a Byzantine backend by more
+/// replicas than can be faulty.
+std::optional<InstanceHealth::Time> InstanceHealth::complete_at(Time now) const {
+  if (!view_.replica || view_.is_suspended || view_.recovering) return std::nullopt;
+  const PrincipalSet& members = view_.membership->members;
+  std::optional<Time> by_leader;
+  if (view_.replica->leads && has_heartbeats()) by_leader = confirmed_at_;
+  bool has_leader = view_.replica->leads;
+  std::vector<Time> not_ahead;
+  if (is_member()) not_ahead.push_back(now);
+  for (const auto& [peer, reply] : replies_) {
+    const InstanceReport& latest = reply.report;
+    if (!latest.available || latest.committed > view_.replica->committed) continue;
+    if (members.contains(peer)) not_ahead.push_back(reply.asked);
+    if (!latest.leads || !latest.quorum_age) continue;
+    has_leader = has_leader || is_recent(now, reply.asked);
+    by_leader = std::max(by_leader, std::optional{reply.asked - *latest.quorum_age});
+  }
+  if (has_heartbeats() && !view_.is_byzantine) return by_leader;
+  const std::size_t needed = view_.is_byzantine ? members.size() - faulty_max(members.size())
+                             : has_leader       ? majority(members.size())
+                                                : members.size();
+  if (needed == 0 || not_ahead.size() < needed) return std::nullopt;
+  std::sort(not_ahead.begin(), not_ahead.end(), std::greater<>{});
+  const std::optional<Time> by_members = not_ahead[needed - 1];
+  const bool follows = has_leader && !view_.replica->leads && !view_.is_byzantine;
+  return follows ? std::min(by_leader, by_members) : by_members;
+}
+
 PrincipalSet InstanceHealth::peers(Time now) const {
   PrincipalSet nodes = view_.membership->members;
   if (view_.is_byzantine) return nodes - PrincipalSet{self_};

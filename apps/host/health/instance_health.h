@@ -69,6 +69,8 @@ class InstanceHealth {
   Verdict verdict(Time now) const;
   /// Whether enough other members are available for this node to give up its data.
   bool can_spare_this_node(Time now) const;
+  /// A time before which every acknowledged write is known to be in this replica.
+  std::optional<Time> complete_at(Time now) const;
   /// The nodes to ping: the members, also those that only peers know of.
   PrincipalSet peers(Time now) const;
   /// The peer's latest reply, if it answers a ping from `since` or later. Otherwise null.

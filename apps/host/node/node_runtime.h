@@ -133,6 +133,7 @@ class NodeRuntime {
   std::shared_ptr<StoredProofs> proofs_;
   std::unique_ptr<ServiceHost> objects_;
   std::shared_ptr<DiskMonitor> disk_;
+  std::shared_ptr<BackupMonitor> backup_;
   std::unique_ptr<DivergenceGuard> divergence_;
   std::unique_ptr<NodeService> service_;
   std::unique_ptr<NodeReporter> reporter_;

@@ -35,6 +35,7 @@
 
 namespace parley {
 
+class BackupMonitor;
 class DiskMonitor;
 class DivergenceGuard;
 class NodeHealth;
@@ -81,6 +82,7 @@ class NodeService {
   void tell_of(const ReloadStatus& reloads) { reloads_ = &reloads; }
   void tell_of(const StoreScrubber& scrubber) { scrubber_ = &scrubber; }
   void tell_of(StoredProofs& proofs) { proofs_ = &proofs; }
+  void tell_of(const BackupMonitor& backup) { backup_ = &backup; }
   void tell_of(const DiskMonitor& disk) { disk_ = &disk; }
   /// Null before the node has booted.
   const DiskMonitor* disk() const { return disk_; }
@@ -125,6 +127,7 @@ class NodeService {
   bool running_ = false;
   const ClientPort* client_port_ = nullptr;
   const StoreScrubber* scrubber_ = nullptr;
+  const BackupMonitor* backup_ = nullptr;
   const DiskMonitor* disk_ = nullptr;
   StoredProofs* proofs_ = nullptr;
   const RecoveryMonitor* recovery_ = nullptr;

@@ -35,6 +35,7 @@ void add_keys(CLI::App& app, Action& action);
 void add_keys_rotate(CLI::App& keys, Action& action);
 void add_trace(CLI::App& app, Action& action);
 void add_objects(CLI::App& app, Action& action);
+void add_backup(CLI::App& app, Action& action);
 void add_store(CLI::App& app, Action& action);
 void add_oracle(CLI::App& app, Action& action);
 void add_monitor(CLI::App& app, Action& action);
