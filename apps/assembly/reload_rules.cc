@@ -384,13 +384,14 @@ std::vector<std::string> changed_tables(const Deployment& running, const Deploym
     return std::tie(d.limits.frame_bytes, d.limits.link_queue_bytes, d.limits.publications);
   });
   compare("check", [](D d) { return std::tie(d.check.compare_every, d.check.scrub_rate); });
+  compare("spread_leaders", [](D d) { return d.spread_leaders; });
   compare("log", [](D d) { return std::tie(d.log_level, d.log_format); });
   compare("resp", [](D d) {
     const RespSettings& r = resp_of(d);
     return std::tie(r.request_timeout, r.clients_max, r.bulk_bytes_max, r.idle_timeout,
-                    r.login_timeout, r.ordered_pipelines, r.auth_file, r.tls_certificate_file,
-                    r.tls_key_file, r.memory_quota, r.pipeline_bytes_max, r.replies_bytes_max,
-                    r.serve);
+                    r.login_timeout, r.ordered_pipelines, r.closes_on_outage, r.auth_file,
+                    r.tls_certificate_file, r.tls_key_file, r.memory_quota, r.pipeline_bytes_max,
+                    r.replies_bytes_max, r.serve);
   });
   return names;
 }

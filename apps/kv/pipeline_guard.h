@@ -5,9 +5,12 @@
 //
 // After such a failure, the session refuses every call of the commands that it has received. More
 // of the same pipeline may be on its way, and cannot be told from what the client sends after it
-// has read the error. The session is therefore closed if its client was still sending. Pure.
+// has read the error. The session is therefore closed if its client was still sending.
+//
+// With `on_outage = "close"` it is always closed, and the failed command gets no reply. Pure.
 #pragma once
 
+#include <optional>
 #include <utility>
 
 #include "core/base/duration.h"
@@ -28,6 +31,10 @@ class PipelineGuard {
 
   bool refuses_calls() const { return refuses_; }
 
+  /// Overrides the port's setting for this connection. nullopt: the port's applies again.
+  void choose_closing(std::optional<bool> closes) { closes_on_outage_ = closes; }
+  bool closes_on_outage(bool by_default) const { return closes_on_outage_.value_or(by_default); }
+
   void on_failure(const Client& client, Duration request_timeout) {
     refuses_ = true;
     closes_ = client.has_unread_requests || !client.reads_replies ||
@@ -42,6 +49,7 @@ class PipelineGuard {
  private:
   bool refuses_ = false;
   bool closes_ = false;
+  std::optional<bool> closes_on_outage_;
 };
 
 }  // namespace parley::resp

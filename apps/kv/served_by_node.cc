@@ -78,7 +78,8 @@ PortFacts facts_of_object(ObjectService& service, InstanceId object) {
           .instance = object,
           .mutation = service.mutation(),
           .capabilities = {service.tables(), entry},
-          .ordered_pipelines = resp_of(deployment).ordered_pipelines};
+          .ordered_pipelines = resp_of(deployment).ordered_pipelines,
+          .closes_on_outage = resp_of(deployment).closes_on_outage};
 }
 
 }  // namespace parley::resp

@@ -94,13 +94,20 @@ std::optional<Ask> Session::advance() {
   return std::nullopt;
 }
 
-void Session::stop_pipeline() {
-  if (pipeline_.refuses_calls() || facts_.mutation == ServiceMutation::PipelineContinues) return;
+/// Returns whether the connection is closed in place of the error reply.
+bool Session::stop_pipeline() {
+  if (pipeline_.refuses_calls() || facts_.mutation == ServiceMutation::PipelineContinues)
+    return false;
+  if (pipeline_.closes_on_outage(facts_.closes_on_outage)) {
+    closing_ = true;
+    return true;
+  }
   pipeline_.on_failure({.pipelines = data_.size() + (held_ ? 1 : 0) > 1 || parser_.held() > 0,
                         .has_unread_requests = host_.has_unread_requests(id_),
                         .reads_replies = replies_ != Replies::Off,
                         .idle_time = host_.idle_time(id_)},
                        facts_.request_timeout);
+  return false;
 }
 
 std::optional<Ask> Session::next_ask() {
@@ -351,7 +358,8 @@ void Session::reply(const CommandReply& reply) {
 
 void Session::refuse_command(ErrorKind kind, std::string text) {
   host_.count_error(kind);
-  if (text.starts_with("CLUSTERDOWN") || kind == ErrorKind::Unknown) stop_pipeline();
+  const bool is_outage = text.starts_with("CLUSTERDOWN") || kind == ErrorKind::Unknown;
+  if (is_outage && stop_pipeline()) return;
   reply(failure(std::move(text)));
 }
 
@@ -362,14 +370,16 @@ void Session::forget_skip() {
 
 void Session::answer(std::optional<ByteView> value) {
   // INFO answers even without its call.
-  if (!uses_branch() && !std::holds_alternative<CountingKeys>(asked_) &&
-      (is_cluster_failure(value) || data_.has_failed_part(value)))
-    stop_pipeline();
+  const bool is_outage = !uses_branch() && !std::holds_alternative<CountingKeys>(asked_) &&
+                         (is_cluster_failure(value) || data_.has_failed_part(value));
+  const bool closes = is_outage && stop_pipeline();
+  const std::size_t earlier_replies = output_.size();
   // Out of the way first: an answer may lead to the next question.
   auto asked = std::exchange(asked_, Idle{});
   const bool single =
       !std::holds_alternative<Data>(asked) && !std::holds_alternative<AwaitingVersion>(asked);
   std::visit([&](auto& each) { on_answer(each, value); }, asked);
+  if (closes) output_.resize(earlier_replies);
   if (single && !waiting()) end_command();
 }
 

@@ -150,7 +150,7 @@ class Session {
   // Flow, in session.cc.
   std::optional<Ask> next_ask();
   bool uses_branch() const;
-  void stop_pipeline();
+  bool stop_pipeline();
   bool take_request();
   void defer(WordViews words, const CommandInfo* info);
   Judged judge(WordViews words);

@@ -15,9 +15,10 @@ namespace {
 
 constexpr std::size_t names_bytes_max = 256;
 
-constexpr Subcommand client_commands[] = {
-    {"getname", 2},  {"id", 2},    {"info", 2},    {"kill", -3},   {"list", -2},   {"no-evict", 3},
-    {"no-touch", 3}, {"reply", 3}, {"setinfo", 4}, {"setname", 3}, {"unblock", -3}};
+constexpr Subcommand client_commands[] = {{"getname", 2},  {"id", 2},        {"info", 2},
+                                          {"kill", -3},    {"list", -2},     {"no-evict", 3},
+                                          {"no-touch", 3}, {"on-outage", 3}, {"reply", 3},
+                                          {"setinfo", 4},  {"setname", 3},   {"unblock", -3}};
 
 /// Names end up in lines of CLIENT LIST.
 bool is_plain(std::string_view text) {
@@ -118,6 +119,13 @@ CommandReply Session::client(const Words& words) {
   if (name == "setname") {
     if (!is_plain(words[2])) return not_plain("Client names", words[2]);
     name_ = words[2];
+    return ok_reply();
+  }
+  if (name == "on-outage") {
+    const bool closes = equal_words(words[2], "CLOSE");
+    if (!closes && !equal_words(words[2], "ERROR"))
+      return failure("ERR CLIENT ON-OUTAGE: expected CLOSE or ERROR");
+    pipeline_.choose_closing(closes);
     return ok_reply();
   }
   // Nothing is ever evicted.
@@ -231,6 +239,7 @@ void Session::reset() {
   unsubscribe_all();
   transaction_.end();
   used_.reset();
+  pipeline_.choose_closing(std::nullopt);
   branch_ = 0;
   database_ = 0;
   name_.clear();

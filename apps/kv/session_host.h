@@ -61,6 +61,7 @@ struct PortFacts {
   ServiceMutation mutation = ServiceMutation::None;
   Capabilities capabilities{backend, PARLEY_GUARANTEE_LOG};
   bool ordered_pipelines = true;
+  bool closes_on_outage = false;
 
   bool has_object() const { return !object_name.empty(); }
 };

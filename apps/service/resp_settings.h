@@ -30,6 +30,7 @@ struct RespSettings {
   std::vector<std::string> serve{};    ///< The objects and DApps that PARLEY.CALL reaches.
   bool ordered_pipelines =
       true;  ///< False: a partitioned backend keeps the order only on each key.
+  bool closes_on_outage = false;
 };
 
 /// The defaults, if the deployment has no such section.

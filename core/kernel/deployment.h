@@ -242,6 +242,7 @@ struct Deployment {
   } check;
   std::shared_ptr<const RespSettings> resp{};  ///< Null: the deployment has no [resp] section.
   std::shared_ptr<const struct BackupSettings> backup{};  ///< Likewise.
+  bool spread_leaders = true;
 };
 
 /// The instance of the deployment's object number `position`. Programs come after all objects,

@@ -19,6 +19,8 @@ constexpr parley_field deployment_fields[] = {
      "Directory for stores and keys, with one subdirectory per node."},
     {"allow_founding", PARLEY_FIELD_BOOL, 0, "true", 0, 0,
      "Whether nodes without data may found a new cluster. Set it to false once in service."},
+    {"spread_leaders", PARLEY_FIELD_BOOL, 0, "true", 0, 0,
+     "Whether the leaders of objects with the same members are spread evenly over them."},
 };
 
 constexpr parley_field plugins_fields[] = {
@@ -257,6 +259,8 @@ constexpr parley_field resp_fields[] = {
     {"request_timeout", PARLEY_FIELD_DURATION, 0, "5s", millisecond, hour,
      "Every command gets a reply within this time, even if its outcome is unknown. Time in a queue "
      "that advances does not count."},
+    {"on_outage", type_choice, 0, "error", 0, 0,
+     "Whether a command that the cluster cannot answer gets an error or closes its connection."},
     {"clients_max", PARLEY_FIELD_INT, 0, "10000", 1, 1'000'000,
      "Maximum number of client connections per node."},
     {"bulk_max", PARLEY_FIELD_SIZE, 0, "64MiB", 1024, std::int64_t{64} << 20,
@@ -315,6 +319,7 @@ constexpr std::string_view references_forms[] = {"digest", "nested"};
 constexpr std::string_view link_kinds[] = {"tcp", "tls", "udp", "multicast"};
 constexpr std::string_view log_levels[] = {"trace", "debug", "info", "warn", "error"};
 constexpr std::string_view log_formats[] = {"text", "json"};
+constexpr std::string_view outage_responses[] = {"error", "close"};
 
 }  // namespace
 
@@ -353,6 +358,7 @@ std::span<const std::string_view> choices_of(std::string_view key) {
   if (key == "kind") return link_kinds;
   if (key == "references") return references_forms;
   if (key == "format") return log_formats;
+  if (key == "on_outage") return outage_responses;
   PARLEY_ASSERT(key == "level");
   return log_levels;
 }

@@ -154,6 +154,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
     facts_.idle_timeout = resp.idle_timeout;
     facts_.login_timeout = resp.login_timeout;
     facts_.ordered_pipelines = resp.ordered_pipelines;
+    facts_.closes_on_outage = resp.closes_on_outage;
     facts_.password = secrets.password;
     tls_ = secrets.tls;
     facts_.served = served_by_node(parts_.objects, resp);

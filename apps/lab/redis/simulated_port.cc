@@ -89,6 +89,8 @@ SimulatedPort::SimulatedPort(ObjectService& service, InstanceId object, Duration
       check_(std::move(check)),
       check_timer_(driver_.make_timer([this] { check_parked_clients(); })) {
   facts_.request_timeout = request_timeout;
+  // Any connection can choose either response, so every deployment is run with both.
+  facts_.closes_on_outage = seed % 2 == 0;
   facts_.life = driver_.draw_number();
   facts_.served = served_by_node(service, {.object = facts_.object_name});
   check_timer_->start_after(parked_check_interval);
