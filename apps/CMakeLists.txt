@@ -59,9 +59,11 @@ parley_add_library(parley_replay lab/replay PURE LIBRARIES parley_trace parley_h
 parley_add_library(parley_lab lab PURE
   LIBRARIES parley_assembly parley_checkers parley_program_checkers parley_dapp parley_emitters
             parley_replay parley_resp parley_store_suite)
-# Each suite has its own numbers of members, seeds and steps, and is compiled alone.
-parley_glob(suites lab/conformance/*.cc)
-set_source_files_properties(${suites} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+# These suites have their own numbers of members, seeds and steps, so each is compiled alone.
+foreach(suite authenticator backend branches component contention disseminator object program
+              rehearsal topology)
+  set_property(SOURCE lab/conformance/${suite}.cc PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
+endforeach()
 parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" lab/conformance lab/conformance/disk lab/matrix)
 
 # Files that the command carries as strings: the templates of `parley plugins new`, and what
@@ -142,10 +144,5 @@ foreach(target parley parley_node parley_command parley_language)
   parley_set_optimization(${target} ${PARLEY_LESS_OPTIMIZED})
 endforeach()
 # Plugins carry their own copies of what they use; nothing is exported to them.
-
-# The first run of a new user waits for these.
-parley_group_whole_folders(parley_kernel parley_objects parley_pool parley_loader parley_hierarchy
-  parley_driver parley_management parley_resp parley_resp_port parley_command
-  backend_multi_paxos_objects object_kv_objects)
 
 add_subdirectory(demo)

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Most of a compiler's time goes to headers that files share, so the files of one folder are
-# compiled together, up to ten at a time: they take three times as long as one alone. Names
-# that stand outside of functions must therefore differ within a folder.
+# compiled together, and so are the folders that unity_groups.txt combines. File-local names must
+# therefore differ within such a unit.
 # -DCMAKE_UNITY_BUILD=OFF compiles every file alone, as compile_commands.json then says to editors.
 #
 # The unity files are written here, because those of CMake 3.25 hold absolute paths, which make
@@ -13,39 +13,33 @@ else()
   set(CMAKE_UNITY_BUILD ON)
 endif()
 
-# parley_group_whole_folders(TARGET...): lifts the limit of ten files. A large folder then compiles
-# in about two thirds of the time, but an edit recompiles all of it.
-function(parley_group_whole_folders)
-  set_property(TARGET ${ARGN} PROPERTY PARLEY_WHOLE_FOLDERS ON)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
+  ${CMAKE_CURRENT_LIST_DIR}/unity_groups.txt)
+file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/unity_groups.txt PARLEY_UNITY_GROUPS REGEX "^[^#]")
+
+# Sets OUTPUT to the pattern of unity_groups.txt that matches FOLDER, or else to FOLDER.
+function(parley_unit_of output folder)
+  foreach(pattern IN LISTS PARLEY_UNITY_GROUPS)
+    if(folder MATCHES "^${pattern}$")
+      set(folder "${pattern}")
+      break()
+    endif()
+  endforeach()
+  set(${output} "${folder}" PARENT_SCOPE)
 endfunction()
 
-# Replaces MEMBERS, which are paths from the project's root, with unity files named NAME_N.cc.
-# Appends the files to compile to the list `grouped`.
-function(parley_write_unity_files target name members options)
-  set(size 10)
-  get_target_property(whole ${target} PARLEY_WHOLE_FOLDERS)
-  if(whole)
-    list(LENGTH members size)
-  endif()
-  set(index 0)
-  while(members)
-    set(text "")
-    foreach(count RANGE 1 ${size})
-      list(POP_FRONT members member)
-      if(member)
-        string(APPEND text "#include \"${member}\"\n")
-      endif()
-    endforeach()
-    set(file ${PROJECT_BINARY_DIR}/unity/${target}/${name}_${index}.cc)
-    file(CONFIGURE OUTPUT ${file} CONTENT "${text}")
-    set_property(SOURCE ${file} TARGET_DIRECTORY ${target} PROPERTY COMPILE_OPTIONS ${options})
-    list(APPEND grouped ${file})
-    math(EXPR index "${index} + 1")
-  endwhile()
-  set(grouped ${grouped} PARENT_SCOPE)
+# Writes NAME.cc, which includes MEMBERS by their paths from the project's root, and appends it to
+# the list `grouped`.
+function(parley_write_unity_file target name members options)
+  list(TRANSFORM members REPLACE ".+" "#include \"\\0\"\n")
+  list(JOIN members "" text)
+  set(file ${PROJECT_BINARY_DIR}/unity/${target}/${name}.cc)
+  file(CONFIGURE OUTPUT ${file} CONTENT "${text}")
+  set_property(SOURCE ${file} TARGET_DIRECTORY ${target} PROPERTY COMPILE_OPTIONS ${options})
+  set(grouped ${grouped} ${file} PARENT_SCOPE)
 endfunction()
 
-# Groups the sources that have the same folder and the same COMPILE_OPTIONS.
+# Groups the sources that have the same unit and the same COMPILE_OPTIONS.
 function(parley_group_sources target)
   get_target_property(sources ${target} SOURCES)
   get_target_property(base ${target} SOURCE_DIR)
@@ -66,7 +60,8 @@ function(parley_group_sources target)
     get_property(options SOURCE ${path} TARGET_DIRECTORY ${target} PROPERTY COMPILE_OPTIONS)
     cmake_path(RELATIVE_PATH path BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
     cmake_path(GET path PARENT_PATH folder)
-    string(MAKE_C_IDENTIFIER "${folder}${options}" group)
+    parley_unit_of(unit ${folder})
+    string(MAKE_C_IDENTIFIER "${unit}${options}" group)
     list(APPEND groups ${group})
     list(APPEND members_${group} ${path})
     set(options_${group} ${options})
@@ -82,7 +77,7 @@ function(parley_group_sources target)
     endif()
   endforeach()
   foreach(group ${groups})
-    parley_write_unity_files(${target} ${group} "${members_${group}}" "${options_${group}}")
+    parley_write_unity_file(${target} ${group} "${members_${group}}" "${options_${group}}")
   endforeach()
   list(APPEND grouped ${compiled_alone})
   set_target_properties(${target} PROPERTIES SOURCES "${grouped}" UNITY_BUILD OFF)

@@ -42,14 +42,21 @@ check_exempt_list() {
 }
 
 # tidy_units FILE...: prints one line per translation unit, with its main file first.
-# clang-tidy spends most of its time in library headers, so the files of a folder share one unit,
-# as they do in the unity build. A file that defines main() or a plugin descriptor is on its own,
+# clang-tidy spends most of its time in library headers, so files share the units that they
+# have in the unity build. A file that defines main() or a plugin descriptor is on its own,
 # and so is directories.cc, which has its own compiler flags.
 tidy_units() {
-  local file key
+  local file key groups group
+  mapfile -t groups < <(grep -v '^#' core/cmake/unity_groups.txt)
   local -A units=()
   for file in "$@"; do
     key=$(dirname "$file")
+    for group in "${groups[@]}"; do
+      if [[ $key =~ ^$group$ ]]; then
+        key=$group
+        break
+      fi
+    done
     if [[ $file =~ (plugin|directories)\.cc$ ]] || grep -q '^int main(' "$file"; then key=$file; fi
     if [[ $file == *.cc ]]; then
       units[$key]="$file ${units[$key]:-}"

@@ -143,7 +143,7 @@ int read_trace(const std::string& file, bool json) {
   return exit_code::ok;
 }
 
-void add_export(CLI::App& trace, Action& action) {
+void add_trace_export(CLI::App& trace, Action& action) {
   CLI::App* verb =
       trace.add_subcommand("export", "Print a trace as JSON lines, one event per line");
   verb->footer("Example:\n  parley trace export --json var/register.r1.trace");
@@ -171,7 +171,7 @@ void add_trace(CLI::App& app, Action& action) {
   CLI::App* verb = app.add_subcommand("trace", "Inspect the trace of a node");
   verb->footer("Example:\n  parley trace show var/register.r1.trace");
   verb->require_subcommand(1);
-  add_export(*verb, action);
+  add_trace_export(*verb, action);
   add_show(*verb, action);
 }
 
