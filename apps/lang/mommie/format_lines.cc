@@ -20,8 +20,9 @@ bool is_any(const Token& token, std::initializer_list<std::string_view> texts) {
                      [&](std::string_view text) { return token.is(text); });
 }
 
-/// In the checks of a .pf source, a declaration has clauses that each end all quantifiers.
+/// USING, and the clauses of a declaration in the checks of a .pf source, each end all quantifiers.
 bool begins_clause(const std::vector<Token>& tokens, std::size_t at) {
+  if (tokens[at].text == "USING") return tokens[at + 1].kind == TokenKind::Name;
   if (tokens[at].is("WHEN")) return tokens[at - 1].text != "WORKLOAD";
   return tokens[at].is("UNLESS") && tokens[at + 1].is("LOSS");
 }
@@ -82,7 +83,7 @@ LineBreaker::Breaks LineBreaker::weakest(std::size_t begin, std::size_t end) con
   std::size_t depth = 0;
   std::vector<std::size_t> lets;  // Depths of those whose IN is still to come.
   bool defines = is_any(tokens_[begin], {"DEFINE", "INVARIANT", "PROPERTY", "AUDIT"}) ||
-                 joints_[begin].is_definition;
+                 tokens_[begin].text == "LEMMA" || joints_[begin].is_definition;
   for (std::size_t i = begin; i < end; ++i) {
     while (!open.empty() && open.back().partner < i) {
       depth = open.back().depth;

@@ -355,6 +355,8 @@ struct Property {
   /// LEADSTO: what is bound in the cause and used in the consequence; for all of them.
   std::vector<Binding> binders{};
   Frame frame{};
+  bool is_lemma = false;  ///< Declared with LEMMA. Only the prover tells it from an INVARIANT.
+  std::vector<std::uint32_t> hints{};  ///< USING: positions in Program::properties.
 };
 
 struct Audit {
@@ -413,6 +415,8 @@ struct Program {
   std::vector<Test> tests{};
   /// The imported files, by SourceSpan::source - 1, named from the folder of the main file.
   std::vector<std::string> imports{};
+  /// The ASSUME lines that mention FAULTY. No deployment can check them; the prover relies on them.
+  std::vector<Expr> fault_assumptions{};
 };
 
 inline bool has_trigger(const Program& program, TriggerForm form) {

@@ -31,6 +31,17 @@ TokenIterator end_of_declaration(TokenIterator at, TokenIterator end) {
   return at;
 }
 
+/// Whether a LEMMA, or an ASSUME about FAULTY, begins here.
+bool is_only_for_proofs(std::vector<Token>::const_iterator at,
+                        std::vector<Token>::const_iterator end) {
+  if (at->is("ASSUME")) {
+    return std::any_of(at, end_of_declaration(at, end),
+                       [](const Token& token) { return token.is("FAULTY"); });
+  }
+  return at->kind == TokenKind::Name && at->text == "LEMMA" && end - at > 2 &&
+         at[1].kind == TokenKind::Name && at[2].is("==");
+}
+
 /// A node recovers by running the program's transitions again, so only the program that wrote a
 /// log can read it. Its name, comments, layout, tests and properties do not count, and
 /// neither does the path of the program that it succeeds.
@@ -41,7 +52,8 @@ std::string digest_of_program(const SourceText& joined) {
     Diagnostics ignored;
     const std::vector<Token> tokens = mommie::tokenize(file, ignored).tokens;
     for (auto at = tokens.begin(); at != tokens.end(); ++at) {
-      if (at->is("PROGRAM") || at->is("TEST") || at->is("INVARIANT") || at->is("PROPERTY")) {
+      if (at->is("PROGRAM") || at->is("TEST") || at->is("INVARIANT") || at->is("PROPERTY") ||
+          is_only_for_proofs(at, tokens.end())) {
         at = end_of_declaration(at, tokens.end());
       } else if (at == tokens.begin() || at->kind != TokenKind::Text ||
                  (at - 1)->kind != TokenKind::Name || (at - 1)->text != "SUCCEEDS") {

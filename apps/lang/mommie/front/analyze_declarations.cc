@@ -34,6 +34,15 @@ bool looks_at_world(const Program& program, const Expr& part) {
   }
 }
 
+bool mentions_faulty(const syntax::Expression& tree) {
+  const auto in_binder = [](const syntax::Binder& binder) {
+    return std::ranges::any_of(binder.value, mentions_faulty);
+  };
+  return (tree.form == syntax::Form::Word && tree.text == "FAULTY") ||
+         std::ranges::any_of(tree.operands, mentions_faulty) ||
+         std::ranges::any_of(tree.binders, in_binder);
+}
+
 /// The type with a digest in the place of each record that is being measured.
 Type by_digest(Type type, const std::vector<std::size_t>& record_parts) {
   if (type.kind == TypeKind::Record && record_parts[type.index] == endless) {
@@ -170,10 +179,24 @@ void Analyzer::declare_constants() {
     program_.constants.push_back(std::move(constant));
   }
   for (const Tree& assumption : source_.assumptions) {
+    if (mentions_faulty(assumption) && !source_.roles.empty()) continue;
     Frame frame;
     Scope scope{.frame = &frame};
     program_.assumptions.push_back(typed(assumption, scope, boolean(), "an assumption"));
     refuse_digests(program_.assumptions.back(), "an assumption");
+  }
+}
+
+void Analyzer::fault_assumptions() {
+  for (const Tree& assumption : source_.assumptions) {
+    if (!mentions_faulty(assumption)) continue;
+    Frame frame;
+    Scope scope{.frame = &frame, .has_world = true};
+    program_.fault_assumptions.push_back(typed(assumption, scope, boolean(), "an assumption"));
+    for_each_expression(program_.fault_assumptions.back(), [&](const Expr& part) {
+      if (part.op == Op::Faulty || !looks_at_world(program_, part)) return;
+      diagnostics_.error("M0222", part.span, "an assumption may use only constants and FAULTY");
+    });
   }
 }
 

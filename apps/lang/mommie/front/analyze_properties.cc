@@ -33,8 +33,11 @@ bool has_no_end(const Program& program, const Type& type) {
 }  // namespace
 
 void Analyzer::properties() {
+  std::map<std::string, Named> invariants;
+  const std::size_t first = program_.properties.size();
   for (const syntax::PropertySource& source : source_.properties) {
-    Property property{.name = source.name.text, .span = source.name.span};
+    Property property{
+        .name = source.name.text, .span = source.name.span, .is_lemma = source.is_lemma};
     claim(global_names_, source.name);
     switch (source.form) {
       case syntax::PropertyForm::Invariant:
@@ -48,8 +51,9 @@ void Analyzer::properties() {
         break;
     }
     const bool invariant = property.kind == PropertyKind::Invariant;
-    declare(Symbol::Kind::Property, source.name,
-            (invariant ? "INVARIANT " : "PROPERTY ") + source.name.text);
+    const char* keyword = source.is_lemma ? "LEMMA " : invariant ? "INVARIANT " : "PROPERTY ";
+    const std::uint32_t symbol =
+        declare(Symbol::Kind::Property, source.name, keyword + source.name.text);
     Scope scope{.frame = &property.frame, .has_world = true, .may_prime = invariant};
     for (const Tree& part : source.parts) {
       const bool cause = property.kind == PropertyKind::LeadsTo && property.parts.empty();
@@ -61,7 +65,24 @@ void Analyzer::properties() {
         if (one.op == Op::Next) property.kind = PropertyKind::Step;
       });
     }
+    if (property.kind == PropertyKind::Invariant) {
+      invariants.emplace(property.name,
+                         Named{static_cast<std::uint32_t>(program_.properties.size()), symbol});
+    }
     program_.properties.push_back(std::move(property));
+  }
+  for (std::size_t i = 0; i < source_.properties.size(); ++i) {
+    for (const syntax::Name& hint : source_.properties[i].hints) {
+      if (const auto found = invariants.find(hint.text); found != invariants.end()) {
+        use(hint.span, found->second.symbol);
+        program_.properties[first + i].hints.push_back(found->second.index);
+        continue;
+      }
+      diagnostics_
+          .error("M0221", hint.span,
+                 "expected a LEMMA or an INVARIANT without primes, found '" + hint.text + "'")
+          .suggest(nearest(hint.text, invariants));
+    }
   }
 }
 

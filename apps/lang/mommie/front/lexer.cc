@@ -215,8 +215,8 @@ const std::vector<std::string>& keywords() {
 }
 
 const std::vector<std::string>& contextual_keywords() {
-  static const std::vector<std::string> list = {"CALLS", "IMPORT", "PROCEDURE", "PROOF",
-                                                "SUCCEEDS"};
+  static const std::vector<std::string> list = {"CALLS", "IMPORT",   "LEMMA", "PROCEDURE",
+                                                "PROOF", "SUCCEEDS", "USING"};
   return list;
 }
 

@@ -7,8 +7,13 @@
 
 namespace parley::mommie::syntax {
 
-/// Precondition: one of `declarations` is here.
+/// Precondition: a lemma or one of `declarations` is here.
 void Parser::declaration(Program& program) {
+  if (at_lemma()) {
+    take();
+    program.properties.emplace_back(property(true)).is_lemma = true;
+    return;
+  }
   capitalize(declarations);
   if (accept("CONSTANT")) return constant(program);
   if (accept("ASSUME")) {
@@ -149,6 +154,12 @@ PropertySource Parser::property(bool invariant) {
     if (expect("LEADSTO", "between cause and consequence (or SOMETIMES before the whole)")) {
       property.parts.push_back(expression());
     }
+  }
+  if (invariant && at_hints()) {
+    take();
+    do {
+      property.hints.push_back(name("the name of a lemma"));
+    } while (accept(","));
   }
   expect(";", "after the property");
   return property;

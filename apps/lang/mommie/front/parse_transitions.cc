@@ -159,7 +159,8 @@ Pattern Parser::pattern(bool may_omit_verifier) {
       peek(1).is("KNOWN")) {
     capitalize({"ANDWHEN", "WHERE", "UNLESS", "UNTIL", "BECAUSE", "AND", "OR"});
   }
-  const bool at_keyword = at_procedure() || (at_word("CALLS") && peek(1).is("OBJECT"));
+  const bool at_keyword =
+      at_procedure() || at_hints() || (at_word("CALLS") && peek(1).is("OBJECT"));
   if (peek().kind == TokenKind::Name && !at_keyword) pattern.name = name("a name");
   if (at_pair("{{")) pattern.constraints = constraints();
   pattern.span = since(begin);

@@ -185,7 +185,7 @@ void Parser::program(Program& program, const ParseOptions& options) {
   }
   recover();
   while (peek().kind != TokenKind::End) {
-    if (at_import() || at_line_with(declarations)) {
+    if (at_import() || at_lemma() || at_line_with(declarations)) {
       at_import() ? import_file(program, options) : declaration(program);
       recover();
       continue;
@@ -215,7 +215,7 @@ syntax::Program parse(const TokenList& tokens, Diagnostics& diagnostics) {
 
 bool begins_with_declaration(const TokenList& tokens) {
   const Token& first = tokens.tokens.front();
-  if (first.kind == TokenKind::Name) return first.text == "IMPORT";
+  if (first.kind == TokenKind::Name) return first.text == "IMPORT" || first.text == "LEMMA";
   return std::ranges::any_of(syntax::Parser::declarations,
                              [&](std::string_view word) { return first.is(word); });
 }

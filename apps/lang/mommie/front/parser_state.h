@@ -34,6 +34,11 @@ class Parser : protected TokenReader {
   // Declarations.
   void declaration(syntax::Program& program);
   bool at_import() const { return at_word("IMPORT") && peek(1).kind == TokenKind::Text; }
+  bool at_lemma() const { return at_word("LEMMA") && peek(1).kind == TokenKind::Name; }
+  bool at_hints() const {
+    return at_word("USING") && peek(1).kind == TokenKind::Name &&
+           (peek(2).is(",") || peek(2).is(";"));
+  }
   void import_file(syntax::Program& program, const ParseOptions& options);
   void constant(syntax::Program& program);
   void type_declaration(syntax::Program& program);

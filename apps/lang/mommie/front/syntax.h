@@ -230,6 +230,8 @@ struct PropertySource {
   PropertyForm form = PropertyForm::Invariant;
   Name name{};
   std::vector<Expression> parts{};  ///< Two of LEADSTO, else one.
+  bool is_lemma = false;
+  std::vector<Name> hints{};  ///< After USING.
 };
 
 struct AuditSource {
