@@ -362,7 +362,7 @@ std::vector<std::string> changed_tables(const Deployment& running, const Deploym
     if (!std::ranges::equal(running.*list, next.*list, same)) names.emplace_back(name);
   };
   using D = const Deployment&;
-  compare("deployment", [](D d) { return d.allow_founding; });
+  compare("deployment", [](D d) { return std::tie(d.allow_founding, d.spread_leaders); });
   compare("plugins", [](D d) { return d.plugin_directories; });
   compare_lists("principals", &Deployment::principals, [](const auto& a, const auto& b) {
     return a.address == b.address && a.metrics == b.metrics && a.resp == b.resp;
@@ -384,7 +384,6 @@ std::vector<std::string> changed_tables(const Deployment& running, const Deploym
     return std::tie(d.limits.frame_bytes, d.limits.link_queue_bytes, d.limits.publications);
   });
   compare("check", [](D d) { return std::tie(d.check.compare_every, d.check.scrub_rate); });
-  compare("spread_leaders", [](D d) { return d.spread_leaders; });
   compare("log", [](D d) { return std::tie(d.log_level, d.log_format); });
   compare("resp", [](D d) {
     const RespSettings& r = resp_of(d);

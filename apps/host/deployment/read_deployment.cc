@@ -98,7 +98,7 @@ void read_tree(Reading& reading, const TomlValue& tree) {
     reading.deployment.name = table.text("name");
     reading.deployment.data_dir = table.text("data_dir");
     reading.deployment.allow_founding = table.boolean("allow_founding");
-    deployment.spread_leaders = table.boolean("spread_leaders");
+    reading.deployment.spread_leaders = table.boolean("spread_leaders");
   });
   read_table(reading, root, "plugins", [&](TableReader& table) {
     read_plugin_directories(reading, table);
