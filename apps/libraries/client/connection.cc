@@ -216,9 +216,20 @@ void Connection::read_reply() {
     if (!plain_out_.empty() || !wire_out_.empty()) error_ = "the node did not read the request";
     return;
   }
+  if (outage_choice_ == OutageChoice::Sent) {
+    // An earlier release refuses the command, and replies with errors anyway.
+    outage_choice_ = OutageChoice::Answered;
+    state_ = State::Ready;
+    return;
+  }
   const Verdict verdict = verdict_of(reply_);
   // A node without a password says so, which lets clients get theirs before the nodes do.
   if (verdict == Verdict::Done || reply_.find("without any password") != std::string::npos) {
+    if (outage_choice_ == OutageChoice::Unsent) {
+      // An error tells whether the request was applied, and a closed connection does not.
+      outage_choice_ = OutageChoice::Sent;
+      return greet({"CLIENT", "ON-OUTAGE", "ERROR"});
+    }
     state_ = State::Ready;
     return;
   }

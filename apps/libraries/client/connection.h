@@ -67,6 +67,7 @@ class Connection {
   bool is_misconfigured() const { return misconfigured_; }
 
  private:
+  enum class OutageChoice { Unsent, Sent, Answered };
   struct Resolved {
     std::shared_ptr<addrinfo> addresses;
     int error = 0;
@@ -87,6 +88,7 @@ class Connection {
   const std::string& password_;
   const TlsTrust* trust_;
   State state_ = State::Resolving;
+  OutageChoice outage_choice_ = OutageChoice::Unsent;
   std::future<Resolved> lookup_;
   std::shared_ptr<addrinfo> addresses_;
   const addrinfo* untried_ = nullptr;

@@ -64,6 +64,8 @@ store = {{ use = "journal" }}
 
 [resp]
 object = "kv"
+# Redis clients look for another node only if the connection closes.
+on_outage = "close"
 {password}# Client traffic is not encrypted unless you set these:
 # tls_certificate_file = "redis-certificate.pem"
 # tls_key_file = "redis-key.pem"

@@ -122,7 +122,7 @@ TEST_F(AlertsTest, AnOutageWithOpenConnections) {
   for (const std::string node : {"r2", "r3"}) cluster.signal(node, SIGSTOP);
   ASSERT_TRUE(cluster.is_unready("r1", "1 of 3 members"));
   for (std::size_t minute = 0; minute < minutes; ++minute) {
-    EXPECT_TRUE(cluster.redis("r1", "GET key").starts_with('-'));
+    EXPECT_EQ(cluster.redis("r1", "GET key"), "") << "the connection closes without a reply";
     scrape(cluster, {"r1"}, 1);
   }
   expect_firing(cluster, {"ParleyNoLeader", "ParleyNodeDown", "ParleyNodeNotReady",

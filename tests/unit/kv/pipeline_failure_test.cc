@@ -30,6 +30,26 @@ TEST_F(PipelineFailureTest, TheRestOfThePipelineIsRefusedAndTheNextOneRuns) {
   }
 }
 
+TEST_F(PipelineFailureTest, AnOutageClosesTheConnectionWithoutAReplyAndNothingLaterRuns) {
+  const std::pair<std::string, std::string> rows[] = {
+      {"INCR n\r\n", ""}, {"GET n\r\n", ""}, {"WATCH n\r\n", ""},
+      {"MULTI\r\nINCR n\r\nEXEC\r\n", "+OK\r\n+QUEUED\r\n"}};
+  for (const CallResultKind kind : {CallResultKind::NotApplied, CallResultKind::Unknown}) {
+    for (const auto& [failing, replies] : rows) {
+      test::Client sender{object};
+      sender.next = {kind};
+      EXPECT_EQ(sender.say("CLIENT ON-OUTAGE CLOSE\r\n" + failing + "PING\r\nINCR later\r\n"),
+                "+OK\r\n" + replies);
+      EXPECT_TRUE(sender.session.closing()) << failing;
+      EXPECT_EQ(sender.say("GET later\r\n"), "");
+    }
+  }
+  client.next = {CallResultKind::NotApplied};
+  EXPECT_THAT(client.say("CLIENT ON-OUTAGE CLOSE\r\nCLIENT ON-OUTAGE ERROR\r\nINCR n\r\n"),
+              EndsWith("not applied\r\n"));
+  EXPECT_THAT(client.say("CLIENT ON-OUTAGE WAIT\r\n"), StartsWith("-ERR"));
+}
+
 TEST_F(PipelineFailureTest, ACommandsOwnErrorStopsNothing) {
   client.next = {CallResultKind::NotSupported};
   EXPECT_THAT(client.say("GET n\r\nPING\r\nSET t x\r\nINCR t\r\nNONE\r\nINCR n\r\n"),
