@@ -71,7 +71,6 @@ export interface NodeStatus {
   reason: string;
   age_ms: number;
   report: NodeReport | null;
-  removed: boolean;
 }
 
 export interface Route {
@@ -95,6 +94,7 @@ export interface ClusterStatus {
   nodes: NodeStatus[];
   instances: InstanceStatus[];
   routes: Route[];
+  removed: string[];
 }
 
 declare global {

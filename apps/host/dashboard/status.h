@@ -117,7 +117,6 @@ struct NodeStatus {
   std::string reason{};      ///< Why it is not ready.
   std::uint64_t age_ms = 0;  ///< Since the report was asked for.
   std::optional<NodeReport> report{};
-  bool removed = false;  ///< The operator has removed it from all of its objects.
 
   bool answers() const { return state >= NodeState::Unready; }
 };
@@ -175,6 +174,8 @@ struct ClusterStatus {
   std::vector<NodeStatus> nodes{};
   std::vector<InstanceStatus> instances{};
   std::vector<Route> routes{};  ///< Between the shown nodes, in the observer's configuration.
+  /// Nodes that the operator has removed from all objects. They are in `nodes` only if they answer.
+  std::vector<std::string> removed{};
 };
 
 }  // namespace parley::dashboard

@@ -76,7 +76,6 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(NodeReport, version, config_hash
 
 void to_json(nlohmann::json& out, const NodeStatus& node) {
   out["name"] = node.name;
-  out["removed"] = node.removed;
   out["state"] = word_of(node.state);
   out["reason"] = node.reason;
   out["age_ms"] = node.age_ms;
@@ -85,7 +84,6 @@ void to_json(nlohmann::json& out, const NodeStatus& node) {
 
 void from_json(const nlohmann::json& in, NodeStatus& node) {
   in.at("name").get_to(node.name);
-  node.removed = in.value("removed", false);
   in.at("reason").get_to(node.reason);
   in.at("age_ms").get_to(node.age_ms);
   if (in.at("report").is_null()) return;
@@ -101,7 +99,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(RouteStage, disseminator, escala
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Route, instance, from, to, link, mechanisms,
                                                 non_repudiation, dissemination)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ClusterStatus, deployment, observer, health,
-                                                summary, warnings, nodes_total, nodes, instances,
+                                                summary, warnings, nodes_total, removed, nodes, instances,
                                                 routes)
 
 std::string encode_report(const NodeReport& report) {

@@ -188,20 +188,18 @@ std::vector<std::string> frozen_objects(const ClusterStatus& status) {
 
 void assess_health(ClusterStatus& status) {
   std::vector<std::string> silent;
-  std::vector<std::string> removed;
   std::vector<std::string> unready;
   std::vector<std::string> damaged;
   std::string refusal;  // The longest one names the most nodes.
   for (const NodeStatus& node : status.nodes) {
-    if (!node.answers()) (node.removed ? removed : silent).push_back(node.name);
+    if (!node.answers()) silent.push_back(node.name);
     if (node.state == NodeState::Unready) unready.push_back(node.name);
     if (node.answers() && node.report->store_damaged) damaged.push_back(node.name);
     if (node.answers() && node.report->writes_refused_because.size() > refusal.size())
       refusal = node.report->writes_refused_because;
   }
   status.health = ClusterHealth::Unavailable;
-  const std::size_t expected = status.nodes.size() - removed.size();
-  if (silent.size() == expected) {
+  if (silent.size() == status.nodes.size()) {
     status.summary = "No node answers.";
     return;
   }
@@ -211,13 +209,16 @@ void assess_health(ClusterStatus& status) {
     if (!instance.available) unavailable.push_back(instance.name);
     if (instance.comparison.outcome == "different") diverged.push_back(instance.name);
   }
-  const std::size_t ready = expected - silent.size() - unready.size();
-  const bool partial = status.nodes_total > status.nodes.size();
+  const std::size_t ready = status.nodes.size() - silent.size() - unready.size();
+  std::size_t known = status.nodes.size();
+  for (const std::string& name : status.removed) {
+    if (std::ranges::count(status.nodes, name, &NodeStatus::name) == 0) ++known;
+  }
+  const bool partial = status.nodes_total > known;
   std::string& text = status.summary;
-  text = std::to_string(ready) + " of " + quantity(expected, "node") +
+  text = std::to_string(ready) + " of " + quantity(status.nodes.size(), "node") +
          (ready == 1 ? " is ready." : " are ready.");
   if (!silent.empty()) text += " No answer from " + listed(silent) + ".";
-  if (!removed.empty()) text += " Removed: " + listed(removed) + ".";
   if (!unready.empty()) text += " Not ready: " + listed(unready) + ".";
   if (!damaged.empty()) text += " A store is damaged on " + listed(damaged) + ".";
   if (!refusal.empty()) text += " Out of space: " + refusal + ".";
@@ -227,11 +228,11 @@ void assess_health(ClusterStatus& status) {
   if (!frozen.empty()) text += " Frozen for an upgrade: " + listed(frozen) + ".";
   if (partial) {
     text +=
-        " Not checked: " + quantity(status.nodes_total - status.nodes.size(), "other node") + ".";
+        " Not checked: " + quantity(status.nodes_total - known, "other node") + ".";
   }
   if (!unavailable.empty()) return;
-  status.health = ready < expected || !damaged.empty() || !frozen.empty() || !diverged.empty() ||
-                          !refusal.empty()
+  status.health = ready < status.nodes.size() || !damaged.empty() || !frozen.empty() ||
+                          !diverged.empty() || !refusal.empty()
                       ? ClusterHealth::Degraded
                   : partial ? ClusterHealth::Partial
                             : ClusterHealth::Healthy;
@@ -240,6 +241,9 @@ void assess_health(ClusterStatus& status) {
 }  // namespace
 
 void summarize(ClusterStatus& status) {
+  std::erase_if(status.nodes, [&](const NodeStatus& node) {
+    return !node.answers() && std::ranges::count(status.removed, node.name) > 0;
+  });
   for (NodeStatus& node : status.nodes) {
     if (!node.answers() && node.report) node.report->instances.clear();
   }
@@ -253,15 +257,16 @@ void merge(ClusterStatus& status, ClusterStatus other) {
     const auto known = std::ranges::find(status.nodes, node.name, &NodeStatus::name);
     if (known == status.nodes.end()) {
       status.nodes.push_back(std::move(node));
-    } else {
-      const bool removed = known->removed || node.removed;
-      if (!known->answers() && node.state > known->state) *known = std::move(node);
-      known->removed = removed;
+    } else if (!known->answers() && node.state > known->state) {
+      *known = std::move(node);
     }
   }
   for (InstanceStatus& instance : other.instances) {
     const auto known = std::ranges::find(status.instances, instance.name, &InstanceStatus::name);
     if (known == status.instances.end()) status.instances.push_back(std::move(instance));
+  }
+  for (std::string& name : other.removed) {
+    if (std::ranges::count(status.removed, name) == 0) status.removed.push_back(std::move(name));
   }
   status.nodes_total = std::max(status.nodes_total, other.nodes_total);
   summarize(status);

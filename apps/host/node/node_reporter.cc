@@ -15,9 +15,7 @@
 #include "apps/host/node/store_scrubber.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "apps/service/object_service.h"
-#include "core/api/configuration.h"
 #include "core/kernel/dapp_factory.h"
-#include "core/kernel/wires.h"
 #include "oracle/hierarchy/agent_machine.h"
 #include "oracle/hierarchy/hierarchy_route.h"
 #include "oracle/hierarchy/map.h"
@@ -53,27 +51,24 @@ dashboard::Comparison comparison_view(const ObjectService& objects, InstanceId o
           result.position, static_cast<std::uint64_t>(age)};
 }
 
-/// Whether `node` was an initial member and is no longer needed by any instance. Only a member
-/// with a quorum can tell. A configuration master also evicts failed nodes, so its epochs do not
-/// show what the operator wants.
-bool was_removed(const Tables& tables, const NodeHealth& health, PrincipalId self,
-                 PrincipalId node) {
-  bool removed = false;
+/// Whether `node` was an initial member and is no longer needed by any instance. Only a node with a
+/// quorum can tell. A member that a configuration master has evicted for a failure is still wanted.
+bool was_removed(const Tables& tables, const NodeHealth& health, PrincipalId node) {
+  bool was_member = false;
   for (const InstanceRoute& route : tables.instances) {
     if (!route.hosts.contains(node)) continue;
     const InstanceHealth* watched = health.find(route.id);
-    if (watched == nullptr || !route.roles.empty() || route.membership == nullptr ||
-        wire_from(port_configuration, route.wires) != nullptr) {
+    if (watched == nullptr || !route.roles.empty()) return false;
+    const InstanceHealth::View& view = watched->view();
+    const std::optional<InstanceHealth::Leader> leader = watched->verdict(SteadyClock::now()).leader;
+    if (!leader || !view.available || !view.replica || view.is_byzantine) return false;
+    // An Oracle that replaces failed members by itself does not record what the operator wants.
+    if (!route.wires.empty() && view.replica->wanted.empty()) return false;
+    if ((leader->members | view.membership->learners | view.replica->wanted).contains(node))
       return false;
-    }
-    const Membership& now = *watched->view().membership;
-    const bool is_current = now.members.contains(self) && watched->view().available &&
-                            watched->verdict(SteadyClock::now()).has_quorum;
-    removed = is_current && route.membership->members.contains(node) &&
-              !now.members.contains(node) && !now.learners.contains(node);
-    if (!removed) return false;
+    was_member = was_member || route.membership->members.contains(node);
   }
-  return removed;
+  return was_member;
 }
 
 }  // namespace
@@ -127,7 +122,7 @@ void NodeReporter::on_round_done(const PrincipalSet& shown) {
     status.nodes.push_back(node == parts_.self ? dashboard::answered_with(report())
                                                : exchange_.status_of(node));
     status.nodes.back().name = name(node);
-    status.nodes.back().removed = was_removed(tables, parts_.health, parts_.self, node);
+    if (was_removed(tables, parts_.health, node)) status.removed.push_back(name(node));
   });
   dashboard::summarize(status);
   const HttpResponse response{.content_type = "application/json",

@@ -15,6 +15,8 @@
 #include "apps/parley/monitor/monitoring_files.h"
 #include "apps/parley/monitor/prometheus_server.h"
 #include "apps/startup/failure.h"
+#include "apps/host/admin/admin_socket.h"
+#include "apps/parley/server/status_query.h"
 #include "core/text/text.h"
 
 namespace parley {
@@ -60,7 +62,30 @@ Status lock_for_prometheus(const fs::path& directory) {
                                   "; stop it, or name another directory with --out"};
 }
 
-Status write_monitoring(const OpenedDeployment& opened, const MonitoringOptions& options) {
+bool has_node_on_this_machine(const Deployment& deployment) {
+  std::error_code ignored;
+  for (std::uint32_t node = 0; node < deployment.principals.size(); ++node) {
+    if (fs::is_socket(admin_socket_path(deployment, PrincipalId{node}), ignored)) return true;
+  }
+  return false;
+}
+
+/// The targets stay as they are while the file has an error, as it may during an edit.
+void follow_deployment(const MonitorRequest& request, const fs::path& directory) {
+  const DeploymentReading reading = read_without_secrets(
+      request.deployment, {request.directories.begin(), request.directories.end()});
+  if (!reading.deployment) return;
+  MonitoringOptions options;
+  options.directory = directory;
+  options.removed_nodes = query_status(*reading.deployment).removed;
+  if (const Status updated = update_scrape_targets(*reading.deployment, options); !updated)
+    fmt::print(stderr, "warning: {}\n", updated.error().message);
+}
+
+Status write_monitoring(const OpenedDeployment& opened, MonitoringOptions options) {
+  // Elsewhere the cluster may not exist yet, and the command must not wait for it.
+  if (has_node_on_this_machine(opened.deployment))
+    options.removed_nodes = query_status(opened.deployment).removed;
   const Result<MonitoringFiles> files = monitoring_files(opened, options);
   if (!files) return files.error();
   for (const std::string& warning : files->warnings) fmt::print(stderr, "warning: {}\n", warning);
@@ -132,7 +157,7 @@ int monitor_up(const MonitorRequest& request) {
                                            .runbook_url = request.runbook_url,
                                            .prometheus_url = "http://" + *address});
   if (!written) return fail(written.error());
-  const Status ran = server.run(*address, directory, [&] { print_addresses(*address, directory); });
+  const Status ran = server.run(*address, directory, [&] { print_addresses(*address, directory); }, [&] { follow_deployment(request, directory); });
   return ran ? exit_code::ok : fail(ran.error());
 }
 

@@ -39,12 +39,13 @@ Status check_url(const char* option, std::string_view url) {
 }
 
 /// A target file for file_sd_configs. Each node's `instance` label is its name.
-Result<std::string> scrape_targets(const Deployment& deployment,
+Result<std::string> scrape_targets(const Deployment& deployment, const MonitoringOptions& options,
                                    std::vector<std::string>& warnings) {
   std::map<std::string, std::string> node_at;
   JsonWriter out;
   out.begin_array();
   for (const PrincipalEntry& node : deployment.principals) {
+    if (std::ranges::count(options.removed_nodes, node.name) > 0) continue;
     if (node.metrics.empty()) {
       warnings.push_back(node.name + " has no `metrics` address, so Prometheus cannot scrape it");
       continue;
@@ -144,7 +145,7 @@ Result<MonitoringFiles> monitoring_files(const OpenedDeployment& opened,
       return valid.error();
   }
   MonitoringFiles files;
-  const Result<std::string> targets = scrape_targets(opened.deployment, files.warnings);
+  const Result<std::string> targets = scrape_targets(opened.deployment, options, files.warnings);
   if (!targets) return targets.error();
   files.contents = {
       {"prometheus.yml", std::string{shipped_monitoring_file("prometheus.yml")}},
@@ -184,6 +185,13 @@ Status write_monitoring_files(const MonitoringFiles& files, const fs::path& dire
     if (Status written = publish_file(directory / path, content); !written) return written;
   }
   return {};
+}
+
+Status update_scrape_targets(const Deployment& deployment, const MonitoringOptions& options) {
+  std::vector<std::string> warnings;
+  const Result<std::string> targets = scrape_targets(deployment, options, warnings);
+  if (!targets) return targets.error();
+  return publish_file(options.directory / "targets.json", *targets);
 }
 
 }  // namespace parley

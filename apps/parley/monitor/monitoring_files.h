@@ -17,6 +17,7 @@ struct MonitoringOptions {
   std::filesystem::path directory;  ///< Absolute, because Grafana's provisioning names it.
   std::string runbook_url;          ///< Where www/ is published; empty: Prometheus serves it.
   std::string prometheus_url;
+  std::vector<std::string> removed_nodes{};  ///< These are not scraped.
 };
 
 struct MonitoringFiles {
@@ -30,5 +31,8 @@ Result<MonitoringFiles> monitoring_files(const OpenedDeployment& opened,
 /// Replaces the files of an earlier run, and removes those that are no longer generated. It writes
 /// nothing if it would have to replace a file that it did not write.
 Status write_monitoring_files(const MonitoringFiles& files, const std::filesystem::path& directory);
+
+/// Replaces only the targets, which a running Prometheus rereads by itself.
+Status update_scrape_targets(const Deployment& deployment, const MonitoringOptions& options);
 
 }  // namespace parley

@@ -30,8 +30,9 @@ class PrometheusServer {
 
   /// Starts Prometheus, calls `ready` once it serves queries, and returns on SIGINT, SIGTERM or
   /// SIGHUP. It returns an error if Prometheus cannot start or exits by itself.
+  /// It calls `refresh` every ten seconds meanwhile.
   Status run(const std::string& address, const std::filesystem::path& directory,
-             const std::function<void()>& ready);
+             const std::function<void()>& ready, const std::function<void()>& refresh);
 
  private:
   Status start(const std::string& address, const std::filesystem::path& directory);

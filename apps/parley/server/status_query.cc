@@ -82,7 +82,7 @@ Result<ClusterStatus> trusted_status_from(const Deployment& deployment, Principa
   if (!answer || !may_be_byzantine(deployment, node)) return answer;
   const std::string& name = deployment.principals[node.value].name;
   std::erase_if(answer->nodes, [&](const NodeStatus& each) { return each.name != name; });
-  for (NodeStatus& each : answer->nodes) each.removed = false;
+  answer->removed.clear();
   for (const ObjectEntry& object : deployment.objects) {
     std::erase_if(answer->instances, [&](const auto& each) { return each.name == object.name; });
     answer->instances.push_back(dashboard::describe_object(deployment, object));

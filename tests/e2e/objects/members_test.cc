@@ -183,7 +183,7 @@ TEST(MembersVerbTest, SaysWhyThereIsNoSuchChange) {
   EXPECT_EQ(run_parley(members + " kv remove r3").status, 0);
   EXPECT_TRUE(eventually([&] {
     const Finished shown = run_parley("status " + cluster.file());
-    return shown.status == 0 && shown.output.find("Removed: r3.") != std::string::npos;
+    return shown.status == 0 && shown.output.find("2 of 2 nodes are ready.") != std::string::npos;
   }));
   cluster.stop_all();
 }

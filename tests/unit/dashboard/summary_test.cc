@@ -63,9 +63,12 @@ TEST(SummaryTest, TheLatestComparisonCountsAndADifferenceIsNotHealthy) {
 
 TEST(SummaryTest, OnlyARemovedNodeMayBeSilentInAHealthyCluster) {
   ClusterStatus status = summarized({{.name = "r2"}});
-  merge(status, summarized({node("r1", NodeState::Ready), {.name = "r2", .removed = true}}));
+  ClusterStatus other = summarized({node("r1", NodeState::Ready), {.name = "r2"}});
+  other.removed = {"r2"};
+  merge(status, other);
+  EXPECT_EQ(status.nodes.size(), 1U);
   EXPECT_EQ(status.health, ClusterHealth::Healthy);
-  EXPECT_EQ(status.summary, "1 of 1 node is ready. Removed: r2.");
+  EXPECT_EQ(status.summary, "1 of 1 node is ready.");
   merge(status, summarized({{.name = "r3"}}));
   EXPECT_EQ(status.health, ClusterHealth::Degraded);
 }
