@@ -17,6 +17,8 @@ namespace {
 constexpr Duration health_tick = 100ms;
 /// A node with more peers than this pings them less often.
 constexpr std::size_t few_peers_max = 8;
+/// An Oracle may have hundreds of hosts, which must not all connect to each other.
+constexpr std::size_t searched_hosts_max = 32;
 
 std::uint32_t ticks_between_pings(bool ready, std::size_t peers) {
   if (peers > few_peers_max) return ready ? 8 : 4;
@@ -131,6 +133,11 @@ void NodeHealth::ping(Time now) {
     }
     peers |= watched.health.peers(now) & watched.route->hosts;
     const InstanceHealth::Verdict verdict = watched.health.verdict(now);
+    // So may those of a new standby, which knows only the initial members.
+    if (!verdict.has_quorum && watched.replica != nullptr && !watched.health.view().is_byzantine &&
+        watched.route->hosts.size() <= searched_hosts_max) {
+      peers |= watched.route->hosts - PrincipalSet{self_};
+    }
     ready = ready && verdict.has_quorum && !verdict.far_behind;
   }
   if (++ticks_since_ping_ < ticks_between_pings(ready, peers.size())) return;

@@ -25,10 +25,21 @@ MemberChanger::Progress pinged_progress(const NodeHealth& health, PrincipalId se
   };
 }
 
+/// No leader talks to a standby, so its backend reports no quorum. Its pings know better.
+std::optional<SharedBytes> naming_leader(const InstanceHealth* health,
+                                         const std::optional<SharedBytes>& refusal) {
+  const std::optional<Outcome> outcome = refusal ? decode_outcome(*refusal) : std::nullopt;
+  if (health == nullptr || !outcome || outcome->kind != OutcomeKind::NoQuorum) return refusal;
+  const InstanceHealth::Verdict verdict = health->verdict(SteadyClock::now());
+  if (!verdict.leader || verdict.is_leader) return refusal;
+  return SharedBytes{encode_outcome({.kind = OutcomeKind::Preempted, .owner = verdict.leader->node})};
+}
+
 }  // namespace
 
 ObjectMembers::ObjectMembers(ObjectService& service, const NodeHealth& health)
     : tables_(service.tables()),
+      health_(health),
       changer_(service.driver(), tables_, pinged_progress(health, service.self())) {}
 
 MemberChanger::Done ObjectMembers::responding(const InstanceRoute& instance,
@@ -49,7 +60,7 @@ MemberChanger::Done ObjectMembers::responding(const InstanceRoute& instance,
       case Kind::Unknown:
         return send(json_failure(504, answer.reason));
       case Kind::BackendRefused:
-        return send(refusal(instance, answer.outcome));
+        return send(refusal(instance, naming_leader(health_.find(instance.id), answer.outcome)));
     }
   };
 }

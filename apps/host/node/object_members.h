@@ -39,6 +39,7 @@ class ObjectMembers {
   HttpResponse members_response(const InstanceRoute& instance, const Membership& now) const;
 
   const Tables& tables_;
+  const NodeHealth& health_;
   MemberChanger changer_;
 };
 

@@ -103,6 +103,21 @@ void GrowthTest::grow(const Names& objects) {
   cluster.stop_all();
 }
 
+TEST_F(GrowthTest, ANewStandbyFindsTheLeaderAfterAllInitialMembersAreGone) {
+  add_standbys();
+  run("keys gen " + cluster.file());
+  ASSERT_NO_FATAL_FAILURE(reload({"r1", "r2", "r3"}));
+  start({"r4"});
+  for (const char* change : {"add r4", "remove r1", "remove r2", "remove r3"})
+    run("objects members " + cluster.file() + " kv " + change);
+  for (const char* node : {"r1", "r2", "r3"}) cluster.kill_hard(node);
+  start({"r5"});
+  EXPECT_NE(cluster.get("r5", "/objects/kv/members").body.find(R"("owner":"r4")"), std::string::npos);
+  run("monitor config " + cluster.file() + " --out " + (cluster.folder() / "monitor").string());
+  std::ifstream targets{cluster.folder() / "monitor/targets.json"};
+  EXPECT_EQ(nlohmann::json::parse(targets).size(), 2U);
+}
+
 TEST_F(GrowthTest, ThreeNodesBecomeFiveWithoutAFailedRequest) {
   grow({"kv"});
   start({"r1", "r2", "r3", "r4", "r5"});
