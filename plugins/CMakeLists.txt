@@ -52,6 +52,7 @@ parley_add_plugin(backend multi_paxos
   backend/multi_paxos/read_index.cc
   backend/multi_paxos/applied.cc backend/multi_paxos/calls.cc backend/multi_paxos/election.cc
   backend/multi_paxos/follower.cc backend/multi_paxos/leader.cc backend/multi_paxos/reconfiguration.cc
+  backend/multi_paxos/succession.cc
   backend/multi_paxos/recovery.cc backend/multi_paxos/state.cc backend/multi_paxos/transfer.cc
   backend/multi_paxos/durability.cc backend/multi_paxos/damaged_log.cc backend/multi_paxos/repair.cc)
 

@@ -99,8 +99,8 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(RouteStage, disseminator, escala
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Route, instance, from, to, link, mechanisms,
                                                 non_repudiation, dissemination)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ClusterStatus, deployment, observer, health,
-                                                summary, warnings, nodes_total, removed, nodes, instances,
-                                                routes)
+                                                summary, warnings, nodes_total, removed, nodes,
+                                                instances, routes)
 
 std::string encode_report(const NodeReport& report) {
   return one_line(report);

@@ -227,8 +227,7 @@ void assess_health(ClusterStatus& status) {
   const std::vector<std::string> frozen = frozen_objects(status);
   if (!frozen.empty()) text += " Frozen for an upgrade: " + listed(frozen) + ".";
   if (partial) {
-    text +=
-        " Not checked: " + quantity(status.nodes_total - known, "other node") + ".";
+    text += " Not checked: " + quantity(status.nodes_total - known, "other node") + ".";
   }
   if (!unavailable.empty()) return;
   status.health = ready < status.nodes.size() || !damaged.empty() || !frozen.empty() ||

@@ -60,7 +60,8 @@ bool was_removed(const Tables& tables, const NodeHealth& health, PrincipalId nod
     const InstanceHealth* watched = health.find(route.id);
     if (watched == nullptr || !route.roles.empty()) return false;
     const InstanceHealth::View& view = watched->view();
-    const std::optional<InstanceHealth::Leader> leader = watched->verdict(SteadyClock::now()).leader;
+    const std::optional<InstanceHealth::Leader> leader =
+        watched->verdict(SteadyClock::now()).leader;
     if (!leader || !view.available || !view.replica || view.is_byzantine) return false;
     // An Oracle that replaces failed members by itself does not record what the operator wants.
     if (!route.wires.empty() && view.replica->wanted.empty()) return false;

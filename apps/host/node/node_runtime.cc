@@ -8,6 +8,7 @@
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/node/disk_monitor.h"
 #include "apps/host/node/divergence_guard.h"
+#include "apps/host/node/leader_transfers.h"
 #include "apps/host/node/node_reporter.h"
 #include "apps/host/node/store_scrubber.h"
 #include "apps/host/node/stored_proofs.h"
@@ -24,6 +25,7 @@ constexpr auto stop_poll_interval = std::chrono::milliseconds{2};
 /// How long a stopping node waits for answers to requests, and for all the rest.
 constexpr auto answers_time_max = std::chrono::seconds{1};
 constexpr auto stop_time_max = std::chrono::seconds{3};
+constexpr auto leadership_transfer_time_max = std::chrono::seconds{2};
 
 }  // namespace
 
@@ -90,6 +92,7 @@ Status NodeRuntime::open_parts() {
   });
   objects_ =
       std::make_unique<ServiceHost>(loop_, tables_, setup_.self, *driver_, setup_.nodes_in_process);
+  transfers_ = std::make_unique<LeaderTransfers>(objects_->service(), *health_, *links_);
   service_ = std::make_unique<NodeService>(*objects_, *driver_, *links_, *health_, process_);
   recovery_ = std::make_unique<RecoveryMonitor>(loop_, tables_, *driver_, *stores_,
                                                 [this](const Error& error) { finish(error); });
@@ -237,6 +240,7 @@ PrincipalSet NodeRuntime::companions() const {
 void NodeRuntime::on_tick() {
   calls_->on_tick();
   if (!stopping_) links_->dial(companions());  // Members may be others by now.
+  if (!stopping_) transfers_->spread();
   if (trace_ != nullptr) trace_->flush();
   tick_.start_after(tick_interval);
 }
@@ -264,8 +268,11 @@ void NodeRuntime::begin_stop() {
 
 void NodeRuntime::continue_stop() {
   const auto waited = SteadyClock::now() - stop_began_;
+  // The nodes of one process stop together, so they cannot take over from each other.
+  const bool has_left = !receiving_ || setup_.nodes_in_process > 1 ||
+                        waited > leadership_transfer_time_max || transfers_->leave();
   // Answers may still need the peers; after them nothing is taken in.
-  if (receiving_ && (clients_idle() || waited > answers_time_max)) {
+  if (receiving_ && has_left && (clients_idle() || waited > answers_time_max)) {
     receiving_ = false;
     recovery_->flush();
     links_->stop_receiving();

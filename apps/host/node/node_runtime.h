@@ -27,6 +27,7 @@
 namespace parley {
 
 class CallMonitor;
+class LeaderTransfers;
 class NodeReporter;
 
 class NodeRuntime {
@@ -132,6 +133,7 @@ class NodeRuntime {
   std::shared_ptr<StoreScrubber> scrubber_;
   std::shared_ptr<StoredProofs> proofs_;
   std::unique_ptr<ServiceHost> objects_;
+  std::unique_ptr<LeaderTransfers> transfers_;
   std::shared_ptr<DiskMonitor> disk_;
   std::shared_ptr<BackupMonitor> backup_;
   std::unique_ptr<DivergenceGuard> divergence_;

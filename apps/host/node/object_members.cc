@@ -32,7 +32,8 @@ std::optional<SharedBytes> naming_leader(const InstanceHealth* health,
   if (health == nullptr || !outcome || outcome->kind != OutcomeKind::NoQuorum) return refusal;
   const InstanceHealth::Verdict verdict = health->verdict(SteadyClock::now());
   if (!verdict.leader || verdict.is_leader) return refusal;
-  return SharedBytes{encode_outcome({.kind = OutcomeKind::Preempted, .owner = verdict.leader->node})};
+  return SharedBytes{
+      encode_outcome({.kind = OutcomeKind::Preempted, .owner = verdict.leader->node})};
 }
 
 }  // namespace

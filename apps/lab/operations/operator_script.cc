@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "apps/lab/operations/simulated_operator.h"
+#include "apps/service/leader_placement.h"
 
 namespace parley::operations {
 namespace {
@@ -55,6 +56,7 @@ void SimulatedOperator::draw_script() {
   add_interlude();
   add_action(
       [this] { std::exchange(retired_, {}).for_each([&](PrincipalId node) { start(node); }); });
+  planned_members_.for_each([&](PrincipalId node) { add_graceful_restart(node); });
 }
 
 void SimulatedOperator::add_interlude() {
@@ -115,6 +117,29 @@ void SimulatedOperator::add_restart() {
     });
     if (prng_.below(2) == 0) add_pause(short_outage_max);
   }
+}
+
+/// As on SIGTERM. The node takes every peer that votes for reachable, which it may not be.
+void SimulatedOperator::add_graceful_restart(PrincipalId node) {
+  const auto has_left = [this, node] {
+    bool waits = false;
+    for (const InstanceRoute& object : cluster_.objects()) {
+      if (!object.hosts.contains(node) || !cluster_.votes(node, object.id)) continue;
+      LeadershipTransfer transfer{.is_stopping = true};
+      object.hosts.for_each([&](PrincipalId peer) {
+        if (peer != node && cluster_.votes(peer, object.id)) transfer.candidates.insert(peer);
+      });
+      if (pursue_transfer(cluster_.hosts.service(node).driver(), object.id, transfer)) waits = true;
+    }
+    return !waits || cluster_.world.now() >= step_began_ + short_outage_max;
+  };
+  script_.push_back({"stop " + cluster_.name(node), has_left});
+  add_action([this, node] {
+    stop(node);
+    start(node);
+  });
+  script_.push_back(
+      {"pause", [this] { return cluster_.world.now() >= step_began_ + short_outage_max; }});
 }
 
 void SimulatedOperator::add_upgrade() {

@@ -43,6 +43,7 @@ class SimulatedOperator {
   void add_change(PrincipalId node, bool adds);
   void add_removal_during_repair();
   void add_restart();
+  void add_graceful_restart(PrincipalId node);
   void add_upgrade();
   void add_emptied_disks();
   void add_stray_directory();

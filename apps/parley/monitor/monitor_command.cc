@@ -11,12 +11,12 @@
 #include <cstdlib>
 #include <system_error>
 
+#include "apps/host/admin/admin_socket.h"
 #include "apps/host/http/http_client.h"
 #include "apps/parley/monitor/monitoring_files.h"
 #include "apps/parley/monitor/prometheus_server.h"
-#include "apps/startup/failure.h"
-#include "apps/host/admin/admin_socket.h"
 #include "apps/parley/server/status_query.h"
+#include "apps/startup/failure.h"
 #include "core/text/text.h"
 
 namespace parley {
@@ -157,7 +157,9 @@ int monitor_up(const MonitorRequest& request) {
                                            .runbook_url = request.runbook_url,
                                            .prometheus_url = "http://" + *address});
   if (!written) return fail(written.error());
-  const Status ran = server.run(*address, directory, [&] { print_addresses(*address, directory); }, [&] { follow_deployment(request, directory); });
+  const Status ran = server.run(
+      *address, directory, [&] { print_addresses(*address, directory); },
+      [&] { follow_deployment(request, directory); });
   return ran ? exit_code::ok : fail(ran.error());
 }
 

@@ -110,21 +110,23 @@ Status PrometheusServer::start(const std::string& address, const std::filesystem
 }
 
 Status PrometheusServer::run(const std::string& address, const std::filesystem::path& directory,
-                             const std::function<void()>& ready, const std::function<void()>& refresh) {
+                             const std::function<void()>& ready,
+                             const std::function<void()>& refresh) {
   if (Status started = start(address, directory); !started) return started;
   const timespec poll_interval{.tv_sec = 0, .tv_nsec = 100'000'000};
   const timespec refresh_interval{.tv_sec = 10, .tv_nsec = 0};
   for (bool serves = false;;) {
-    const int number = ::sigtimedwait(&signals_, nullptr, serves ? &refresh_interval : &poll_interval);
+    const int number =
+        ::sigtimedwait(&signals_, nullptr, serves ? &refresh_interval : &poll_interval);
     if (number > 0 && number != SIGCHLD) return {};
     if (int status = 0; ::waitpid(child_, &status, WNOHANG) == child_) {
       child_ = -1;
       return exited_early(status);
     }
     if (serves) {
-refresh();
-continue;
-}
+      refresh();
+      continue;
+    }
     const Result<HttpAnswer> answer = ask_http(address, "GET", "/-/ready", {}, 1s);
     serves = answer && answer->status == 200;
     if (serves) ready();

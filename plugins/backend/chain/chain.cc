@@ -95,6 +95,7 @@ void Chain::on_start(ByteView kept, Effects& effects) {
 }
 
 void Chain::on_message(const Deliver& deliver, Effects& effects) {
+  if (has_left_to_stop()) return;
   note_path(deliver, /*is_detour=*/false, effects);
   dispatch(deliver, effects);
 }

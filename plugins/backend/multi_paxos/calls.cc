@@ -27,6 +27,7 @@ void MultiPaxos::on_submit(const Submit& submit, Effects& effects) {
   if (submit.port == port_push) return on_push(submit, effects);
   if (submit.port == port_abandon) return branches_.abandon(submit, effects);
   if (submit.port == port_reconfigure) return on_reconfigure(submit, effects);
+  if (submit.port == port_transfer_leadership) return on_transfer_request(submit, effects);
   if (submit.port == port_recovery) return on_recovery_request(submit, effects);
   if (submit.port == port_partly_confirmed) return skip_ballots(submit);
   if (submit.port == port_recovery_peers) {
@@ -56,6 +57,10 @@ void MultiPaxos::on_pull(const Submit& submit, Effects& effects) {
   }
   const Pull pull{{submit.request}, call->with_state, call->moves_owner};
   if (std::holds_alternative<Leader>(role_)) return open_branch(pull, effects);
+  // A campaign of this member could defeat the successor's.
+  if (successor_) {
+    return reply(submit.request, {.kind = OutcomeKind::Preempted, .owner = successor_}, effects);
+  }
   if (leader_ && (!pull.moves_owner || !is_member() || !may_lead())) {
     const PrincipalId owner = owner_of(*leader_);
     effects.push_back(Note{&notes::preempted, {owner.value}});

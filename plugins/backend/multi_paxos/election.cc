@@ -42,6 +42,7 @@ void MultiPaxos::on_wait_over(Effects& effects) {
 
 /// Effect: a new campaign begins; callers that wait go on waiting.
 void MultiPaxos::campaign(Effects& effects) {
+  successor_.reset();
   if (!may_lead()) return follow(effects);
   Candidate candidate{.ballot = next_ballot(std::max(promised_, seen_), self_)};
   if (candidate.ballot > ballot_max) {
@@ -265,25 +266,6 @@ bool MultiPaxos::resign(PrincipalId to, Effects& effects) {
   }
   effects.push_back(Note{&notes::resigned, {role.ballot, to.value}});
   step_down(effects);
-  return true;
-}
-
-/// Effect: a leader that is leaving makes way for whoever may follow it and is there, and
-/// tells it. False: nobody may, yet.
-bool MultiPaxos::make_way(Effects& effects) {
-  Leader& role = std::get<Leader>(role_);
-  if (role.leaving == 0) return false;
-  --role.leaving;
-  const auto heir = std::find_if(role.peers.begin(), role.peers.end(), [&](const auto& entry) {
-    return entry.second.heard && may_follow(entry.first);
-  });
-  if (heir == role.peers.end()) return false;
-  const PrincipalId to = heir->first;
-  const Ballot ballot = role.ballot;
-  resign(to, effects);
-  effects.push_back(message_to(to, ResignAnswer{ballot, true}));
-  // Calls go there from now on: asked for votes here, this member could win the next one, too.
-  leader_ = next_ballot(ballot, to);
   return true;
 }
 

@@ -50,6 +50,7 @@ bool MultiPaxos::obey(PrincipalId issuer, StatementType type, const Heartbeat& h
   }
   if (asked && std::get<Candidate>(role_).resigned.contains(ballot)) return true;
   leader_ = ballot;
+  successor_.reset();
   // Sent again, a round confirms no more than when it was sent first.
   if (held_ == ballot && heartbeat.round <= held_round_) return true;
   held_round_ = heartbeat.round;

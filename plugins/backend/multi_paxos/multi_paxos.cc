@@ -57,6 +57,9 @@ void MultiPaxos::step(const Input& input, Effects& effects) {
 void MultiPaxos::end_step(Effects& effects) {
   finish_recovery(effects);
   admit_changes(effects);
+  if (const Leader* role = std::get_if<Leader>(&role_); role && !role->candidates.empty()) {
+    appoint_successor(effects);
+  }
   // A leader says itself when it votes for its own entries.
   if (!std::holds_alternative<Leader>(role_)) replica_.persist(effects);
 }

@@ -27,6 +27,7 @@
 #include "plugins/backend/multi_paxos/options.h"
 #include "plugins/backend/multi_paxos/recovery_messages.h"
 #include "plugins/kit/backend/branches.h"
+#include "plugins/kit/backend/leadership_transfer.h"
 #include "plugins/kit/backend/log_replica.h"
 #include "plugins/kit/backend/pending_calls.h"
 
@@ -59,7 +60,8 @@ class MultiPaxos final : public Machine,
                          public ReplicaReporter,
                          public CheckpointBackend,
                          public ObservableBackend,
-                         public DirectBackend {
+                         public DirectBackend,
+                         public TransferringBackend {
  public:
   /// `initial` outlives the machine.
   MultiPaxos(const Object& initial, const Options& options);
@@ -74,6 +76,7 @@ class MultiPaxos final : public Machine,
   bool takes_calls() const override;
   bool takes_follower_reads() const override;
   void step_call(DirectCall call, Effects& effects) override;
+  bool awaits_transfer(const LeadershipTransfer& transfer) const override;
 
  private:
   /// A call that waits, and whether timer_calls saw it before.
@@ -134,6 +137,7 @@ class MultiPaxos final : public Machine,
     std::uint32_t silent_heartbeats = 0;
     /// Heartbeats for which it takes nothing new, to be done and make way for another.
     std::uint32_t leaving = 0;
+    PrincipalSet candidates{};  ///< While `leaving` for a LeadershipTransfer: who may take over.
     std::deque<Push> pushes{};  ///< Ascending indices.
     std::deque<Read> reads{};   ///< Neither indices nor rounds fall.
     std::vector<Change> changes{};
@@ -230,7 +234,6 @@ class MultiPaxos final : public Machine,
   void on_resign_answer(PrincipalId issuer, ResignAnswer message, Effects& effects);
   bool may_follow(PrincipalId to) const;
   bool resign(PrincipalId to, Effects& effects);
-  bool make_way(Effects& effects);
   void note_resigned(Ballot ballot, Effects& effects);
   void count_votes(Effects& effects);
   void lose_campaign(Ballot later, Effects& effects);
@@ -242,6 +245,12 @@ class MultiPaxos final : public Machine,
   void on_election_timer(Effects& effects);
   void wait(Ballot ballot, Duration silence, Effects& effects);
   void on_wait_over(Effects& effects);
+
+  // Leadership transfer (succession.cc).
+  PrincipalSet eligible_successors(const LeadershipTransfer& transfer) const;
+  void on_transfer_request(const Submit& submit, Effects& effects);
+  bool make_way(Effects& effects);
+  bool appoint_successor(Effects& effects);
 
   // Slow members and slow links (delays.cc).
   void on_delay(PrincipalId node, ByteView record, Effects& effects);
@@ -403,6 +412,8 @@ class MultiPaxos final : public Machine,
   std::optional<SuspectedFork> fork_{};
   Ballot seen_ = 0;                 ///< The latest ballot that anybody told of.
   std::optional<Ballot> leader_{};  ///< The ballot whose leader was heard of, lately.
+  /// The member to which this one has transferred the leadership, until an election has ended.
+  std::optional<PrincipalId> successor_{};
   /// The ballot whose leader may hold a lease because of this member, which votes
   /// for nobody else meanwhile.
   std::optional<Ballot> held_{};

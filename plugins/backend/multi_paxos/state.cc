@@ -43,7 +43,8 @@ void MultiPaxos::encode(StateWriter& out) const {
   out.flag(aligns_sends_);
   election_extension_.encode(out);
   branches_.encode(out);
-  out.u8(calls_timer_runs_ ? 1 : 0);
+  out.u8(static_cast<std::uint8_t>((calls_timer_runs_ ? 1 : 0) | (successor_ ? 2 : 0)));
+  if (successor_) out.principal(*successor_);
   encode_recovery(out);
   encode_read_index(out);
   out.u8(static_cast<std::uint8_t>(role_.index()));
@@ -115,6 +116,7 @@ void MultiPaxos::encode_role(StateWriter& out, const Leader& role) {
   write(out, role.offered);
   out.varint(role.silent_heartbeats);
   out.varint(role.leaving);
+  if (role.leaving > 0) out.principals(role.candidates);
   encode_pending(out, role.pushes);
   encode_pending(out, role.reads);
   out.varint(role.changes.size());

@@ -101,6 +101,7 @@ void VerticalPaxos::on_start(ByteView kept, Effects& effects) {
 }
 
 void VerticalPaxos::on_message(const Deliver& deliver, Effects& effects) {
+  if (has_left_to_stop() && deliver.type == Accept::type) return;
   const auto handle =
       [&]<class Message>(void (VerticalPaxos::*handler)(PrincipalId, Message, Effects&)) {
         std::optional<Message> message = decode<Message>(deliver.record);

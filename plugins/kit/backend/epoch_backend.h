@@ -18,6 +18,7 @@
 #include "core/api/recovery.h"
 #include "core/api/replica_status.h"
 #include "plugins/kit/backend/epoch_options.h"
+#include "plugins/kit/backend/leadership_transfer.h"
 #include "plugins/kit/backend/pending_calls.h"
 #include "plugins/kit/backend/roster_client.h"
 
@@ -48,13 +49,15 @@ class EpochBackend : public Machine,
                      public ReplicaReporter,
                      public CheckpointBackend,
                      public ObservableBackend,
-                     public DirectBackend {
+                     public DirectBackend,
+                     public TransferringBackend {
  public:
   void step(const Input& input, Effects& effects) override;
   const Object* committed_state() const final { return &replica_.state(); }
   ReplicaStatus replica_status() const final;
   bool takes_calls() const final;
   void step_call(DirectCall call, Effects& effects) final;
+  bool awaits_transfer(const LeadershipTransfer& transfer) const final;
 
  protected:
   /// `initial` outlives the machine.
@@ -94,6 +97,8 @@ class EpochBackend : public Machine,
   LogicalTime epoch() const { return membership().epoch.value; }
   PrincipalId leader_id() const { return membership().order.front(); }
   bool is_member() const { return membership().members.contains(self_); }
+  /// Such a node must acknowledge no entries, or the leader would take it back as a member.
+  bool has_left_to_stop() const { return is_stopping_ && !is_member(); }
   bool is_exhausted() const { return log().tip().version > version_max || leadership()->closed; }
 
   // The log (epoch_steps.h).
@@ -194,6 +199,7 @@ class EpochBackend : public Machine,
 
   bool is_below_floor() const { return membership().members.size() < floor(); }
   bool defers_proposal();
+  void on_transfer_request(const Submit& submit, Effects& effects);
   void on_answered(const Answered& answered, Effects& effects);
   void on_delay(PrincipalId node, ByteView record, Effects& effects);
 
@@ -212,6 +218,7 @@ class EpochBackend : public Machine,
   std::deque<PendingPush> pushes_;     ///< Ascending indices.
   std::uint64_t branches_opened_ = 0;  ///< Since the start.
   bool has_restarted_ = false;
+  bool is_stopping_ = false;
   bool calls_timer_runs_ = false;
   Extension watch_extension_;
   std::uint64_t deferrals_ = 0;  ///< Of proposals in this epoch.

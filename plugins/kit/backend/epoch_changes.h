@@ -95,6 +95,25 @@ inline void EpochBackend::propose(std::vector<PrincipalId> order, const Principa
              effects);
 }
 
+/// A member that stops leaves the epoch, as it would after `suspect_after`. A leader that keeps
+/// running also keeps its place, because the order of the members is the operator's choice.
+inline bool EpochBackend::awaits_transfer(const LeadershipTransfer& transfer) const {
+  const PrincipalSet others = membership().members - PrincipalSet{self_};
+  return transfer.is_stopping && is_member() && !recovery_ && !fork_ &&
+         transfer.candidates.includes(others) && others.size() >= std::max<std::size_t>(floor(), 2);
+}
+
+inline void EpochBackend::on_transfer_request(const Submit& submit, Effects& effects) {
+  const std::optional<LeadershipTransfer> transfer = decode<LeadershipTransfer>(submit.value);
+  if (!transfer) return branches_.refuse(submit, 0, effects);
+  effects.push_back(answer_to(submit.request, {}));
+  if (!awaits_transfer(*transfer) || master_.busy()) return;
+  is_stopping_ = true;
+  // Until the epoch is completed, the other members may lack committed entries.
+  if (completed() < epoch()) return look_for_epoch(effects);
+  propose(members_without(PrincipalSet{self_}), {}, effects);
+}
+
 inline void EpochBackend::on_answered(const Answered& answered, Effects& effects) {
   if (roster_.take(answered)) return;
   auto [answer, result_kind] = master_.on_answered(answered);

@@ -190,8 +190,8 @@ inline void EpochBackend::encode_shared(StateWriter& out) const {
   for (const std::uint64_t number : {life_, verified_, branches_opened_, deferrals_, kept_in_}) {
     out.varint(number);
   }
-  for (const bool flag :
-       {leader_heard_, suspecting_, calls_timer_runs_, recovery_.has_value(), fork_.has_value()}) {
+  for (const bool flag : {leader_heard_, suspecting_, calls_timer_runs_, is_stopping_,
+                          recovery_.has_value(), fork_.has_value()}) {
     out.flag(flag);
   }
   out.principals(kept_suspects_);

@@ -53,6 +53,17 @@ INSTANTIATE_TEST_SUITE_P(Backends, QuorumTest,
                                          "vertical_paxos"),
                          [](const auto& each) { return std::string{each.param}; });
 
+TEST(ReadinessTest, ALeaderThatStopsIsReplacedWithoutAnElectionTimeout) {
+  WatchedCluster cluster{
+      "kv.toml",
+      {{"backend = .*", R"(backend = { use = "multi_paxos", election_timeout = "1h" })"}}};
+  cluster.start_all();
+  const std::string leader = cluster.leader();
+  ASSERT_TRUE(eventually([&] { return cluster.of_kv(leader, "parley_members_available") == 3; }));
+  cluster.stop(leader);
+  for (const std::string& node : WatchedCluster::others(leader)) EXPECT_TRUE(cluster.writes(node));
+}
+
 TEST(ReadinessTest, ChecksOfAnIdleRegisterMakeNoCall) {
   WatchedCluster cluster{"register.toml",
                          {{"\\[groups\\]", "[resp]\nobject = \"kv\"\n[groups]"},

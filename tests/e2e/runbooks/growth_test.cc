@@ -112,7 +112,8 @@ TEST_F(GrowthTest, ANewStandbyFindsTheLeaderAfterAllInitialMembersAreGone) {
     run("objects members " + cluster.file() + " kv " + change);
   for (const char* node : {"r1", "r2", "r3"}) cluster.kill_hard(node);
   start({"r5"});
-  EXPECT_NE(cluster.get("r5", "/objects/kv/members").body.find(R"("owner":"r4")"), std::string::npos);
+  EXPECT_NE(cluster.get("r5", "/objects/kv/members").body.find(R"("owner":"r4")"),
+            std::string::npos);
   run("monitor config " + cluster.file() + " --out " + (cluster.folder() / "monitor").string());
   std::ifstream targets{cluster.folder() / "monitor/targets.json"};
   EXPECT_EQ(nlohmann::json::parse(targets).size(), 2U);

@@ -32,7 +32,9 @@ TEST_F(PipelineFailureTest, TheRestOfThePipelineIsRefusedAndTheNextOneRuns) {
 
 TEST_F(PipelineFailureTest, AnOutageClosesTheConnectionWithoutAReplyAndNothingLaterRuns) {
   const std::pair<std::string, std::string> rows[] = {
-      {"INCR n\r\n", ""}, {"GET n\r\n", ""}, {"WATCH n\r\n", ""},
+      {"INCR n\r\n", ""},
+      {"GET n\r\n", ""},
+      {"WATCH n\r\n", ""},
       {"MULTI\r\nINCR n\r\nEXEC\r\n", "+OK\r\n+QUEUED\r\n"}};
   for (const CallResultKind kind : {CallResultKind::NotApplied, CallResultKind::Unknown}) {
     for (const auto& [failing, replies] : rows) {

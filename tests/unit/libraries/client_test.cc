@@ -231,7 +231,8 @@ TEST(ClientTest, AWrongPasswordIsABadRequestThatDoesNotShowIt) {
   const CallReply reply = Client{options}.call(add);
   EXPECT_EQ(reply.status, CallStatus::BadRequest);
   EXPECT_THAT(reply.error, testing::AllOf(HasSubstr("WRONGPASS"), Not(HasSubstr("sesame"))));
-  EXPECT_THAT(node.greetings(), ElementsAre(Words{"AUTH", "sesame"}, Words{"CLIENT", "ON-OUTAGE", "ERROR"}));
+  EXPECT_THAT(node.greetings(),
+              ElementsAre(Words{"AUTH", "sesame"}, Words{"CLIENT", "ON-OUTAGE", "ERROR"}));
   EXPECT_TRUE(node.calls().empty());
 }
 

@@ -112,6 +112,42 @@ INSTANTIATE_TEST_SUITE_P(Backends, SlownessTest,
                                            "vertical_paxos"),
                          [](const auto& backend) { return backend.param; });
 
+TEST_P(SlownessTest, AMemberThatStopsGracefullyCausesNoTimeout) {
+  for (const std::uint32_t seat : {0U, 1U, 2U}) {
+    start();
+    const std::uint32_t stopping = (leader_ + seat) % 3;
+    const std::uint32_t staying = (stopping + 1) % 3;
+    cluster_->add_caller(staying);
+    cluster_->run_for(500ms);
+    const auto timeouts = [&] { return noted("leader_silent") + noted("suspected"); };
+    const std::uint64_t before = timeouts();
+    const LeadershipTransfer transfer{
+        cluster_->first_members() - PrincipalSet{PrincipalId{stopping}}, true};
+    for (int i = 0; i < 15; ++i) {
+      cluster_->call(stopping, port_transfer_leadership, encode(transfer));
+      cluster_->run_for(10ms);
+    }
+    EXPECT_NE(cluster_->leader(), stopping);
+    cluster_->crash(stopping);
+    EXPECT_TRUE(cluster_->run(staying, "without it"));
+    cluster_->run_for(2s);
+    EXPECT_EQ(timeouts(), before) << seat;
+    cluster_->start(stopping);
+    cluster_->run_for(3s);
+    EXPECT_EQ(members(), 3U);
+    EXPECT_EQ(cluster_->fault(), "");
+  }
+}
+
+TEST_P(SlownessTest, ATransferToAMemberThatHasJustFailedLeavesTheLeaderInPlace) {
+  start();
+  cluster_->crash(other_);
+  cluster_->call(leader_, port_transfer_leadership,
+                 encode(LeadershipTransfer{PrincipalSet{PrincipalId{other_}}}));
+  EXPECT_TRUE(cluster_->run(leader_, "later"));
+  EXPECT_EQ(cluster_->leader(), leader_);
+}
+
 TEST_P(SlownessTest, AnImageTakesAboutSizeOverBandwidthWhileWritesGoOn) {
   constexpr std::size_t size = 6 * mebibyte;
   for (const std::int64_t bandwidth : {400'000, 1'000'000, 10'000'000}) {
