@@ -6,6 +6,7 @@
 #include "apps/assembly/collect_stage.h"
 #include "apps/assembly/compression.h"
 #include "apps/assembly/node_roles.h"
+#include "apps/assembly/numbering.h"
 #include "apps/assembly/role_engines.h"
 #include "apps/assembly/routing/stage_router.h"
 #include "apps/assembly/runners/role_runner.h"
@@ -64,6 +65,7 @@ class TablesBuilder {
         checks_bodies_(checks_bodies),
         engines_(std::move(engines)) {
     tables_->deployment = deployment;
+    number_by_position(tables_->deployment);
     tables_->catalogue = &catalogue;
     tables_->hash = hash;
     tables_->clock = hooks.clock;
@@ -96,6 +98,12 @@ class TablesBuilder {
       }
     }
     for (const DAppEntry& dapp : tables_->deployment.dapps) add_dapp(dapp);
+    std::ranges::sort(tables_->instances, {}, &InstanceRoute::id);
+    const auto twice = std::ranges::adjacent_find(tables_->instances, {}, &InstanceRoute::id);
+    if (twice != tables_->instances.end()) {
+      return Error{ErrorCode::Configuration, twice->name + " and " + std::next(twice)->name +
+                                                 " have the same instance number"};
+    }
     return std::shared_ptr<const Tables>{tables_};
   }
 
@@ -179,9 +187,9 @@ class TablesBuilder {
     const Deployment& deployment = tables_->deployment;
     const auto hierarchy = hierarchy_of(entry, deployment.programs);
     PARLEY_ASSERT(hierarchy != deployment.programs.end() && "the deployment was not checked");
-    const auto position = static_cast<std::size_t>(hierarchy - deployment.programs.begin());
-    const Config& wanted = deployment.objects[oracle->to.value - 1u].object.config;
-    return CaretakerOptions{.hierarchy = object_instance(deployment.objects.size() + position),
+
+    const Config& wanted = deployment.object(oracle->to)->object.config;
+    return CaretakerOptions{.hierarchy = hierarchy->instance,
                             .hosts = entry.membership.members | entry.standby,
                             .members_count = entry.membership.members.size(),
                             .replace_after = wanted.duration("replace_after")};
@@ -189,16 +197,17 @@ class TablesBuilder {
 
   Status add_object(const ObjectEntry& entry) {
     const std::string user = "[[object]] " + entry.name;
-    const ObjectFactory* type = tables_->catalogue->object(entry.object.name);
+    const ObjectFactory* type = tables_->plugins_of(entry).object(entry.object.name);
     if (type == nullptr) return missing("object", entry.object.name, user);
-    const BackendFactory* backend = tables_->catalogue->backend(entry.backend.name);
+    const BackendFactory* backend = tables_->plugins_of(entry).backend(entry.backend.name);
     if (backend == nullptr) return missing("backend", entry.backend.name, user);
     if (tables_->catalogue->store(entry.store.name) == nullptr) {
       return missing("store", entry.store.name, user);
     }
     const std::uint64_t promises = tables_->backend_guarantees(entry);
-    const std::uint64_t needs =
-        tables_->catalogue->find(PARLEY_KIND_OBJECT, entry.object.name)->descriptor->guarantees;
+    const std::uint64_t needs = tables_->plugins_of(entry)
+                                    .find(PARLEY_KIND_OBJECT, entry.object.name)
+                                    ->descriptor->guarantees;
     const bool keeps_log = (promises & PARLEY_GUARANTEE_LOG) != 0;
     if ((needs & PARLEY_GUARANTEE_NEEDS_LOG) != 0 && !keeps_log) {
       return Error{ErrorCode::Configuration,
@@ -215,9 +224,8 @@ class TablesBuilder {
                    user + ": plugin '" + entry.object.name + "' did not create an object"};
     }
     if (keeps_log) {
-      object = std::make_unique<SessionObject>(
-          std::move(object), release_cluster_version(),
-          PluginWatch{tables_->observer, object_instance(tables_->objects.size())});
+      object = std::make_unique<SessionObject>(std::move(object), release_cluster_version(),
+                                               PluginWatch{tables_->observer, entry.instance});
     }
     if (PreparingObject* const preparing = object->preparing())
       preparing->use_clock(tables_->clock);
@@ -232,19 +240,19 @@ class TablesBuilder {
     const EngineSpec engine{.object = *tables_->objects.back(),
                             .memoises = (promises & PARLEY_GUARANTEE_LOG) != 0,
                             .partitions = (promises & PARLEY_GUARANTEE_PARTITIONS) != 0,
-                            .hosts = entry.hosts(),
+                            .hosts = entry.hosts() - tables_->deployment.removed(),
                             .caretaker = caretaker_of(entry),
                             .version_supported = release_cluster_version(),
                             .clients = entry.clients};
     const RoleBackend serve =
         engines_.instances.contains(entry.name) ? engines_.backend : &serve_object;
     InstanceRoute route{
-        .id = object_instance(tables_->instances.size()),
+        .id = entry.instance,
         .name = entry.name,
         .membership = std::make_shared<const Membership>(entry.membership),
-        .hosts = entry.hosts(),
+        .hosts = entry.hosts() - tables_->deployment.removed(),
         .create =
-            [backend, engine, serve, is_canonical, id = object_instance(tables_->instances.size()),
+            [backend, engine, serve, is_canonical, id = entry.instance,
              config = entry.backend.config, drift = clock_drift_max_ppm(tables_->deployment),
              hash = tables_->hash, members = entry.membership.members, lineage = entry.lineage,
              checks = checks_bodies_](PrincipalId self, Component*) {
@@ -292,11 +300,10 @@ class TablesBuilder {
                     .token_bytes_max = found->token_bytes_max,
                     .oracle = !entry.wires.empty(),
                     .fingerprint = fingerprint_of(found->topology),
-                    .instance = object_instance(tables_->instances.size())};
+                    .instance = entry.instance};
     if (!use.oracle) return use;
     // What the Oracle wants of its components.
-    const std::size_t oracle = entry.wires.front().to.value - 1u;
-    const Config& wanted = tables_->deployment.objects[oracle].object.config;
+    const Config& wanted = tables_->deployment.object(entry.wires.front().to)->object.config;
     use.domain = static_cast<std::uint32_t>(wanted.integer("domain"));
     use.lease = wanted.duration("lease");
     use.detector = {.heartbeat = wanted.duration("heartbeat"),
@@ -319,7 +326,7 @@ class TablesBuilder {
     if (!topology) return topology.error();
     const RoleEngine engine =
         engines_.instances.contains(entry.name) ? engines_.program : &run_role;
-    InstanceRoute route{.id = object_instance(tables_->instances.size()),
+    InstanceRoute route{.id = entry.instance,
                         .name = entry.name,
                         .create =
                             [program, engine, config = entry.program.config, hash = tables_->hash,
@@ -342,7 +349,7 @@ class TablesBuilder {
     Membership membership{.epoch = Epoch{1}};
     for (const RoleMembers& role : route.roles) membership.members |= role.members;
     membership.order = membership.members.members();
-    route.hosts = membership.members;
+    route.hosts = membership.members - tables_->deployment.removed();
     route.membership = std::make_shared<const Membership>(std::move(membership));
     if (component != nullptr) {
       route.create_component = [component, config = entry.component.config](PrincipalId self) {
@@ -357,16 +364,16 @@ class TablesBuilder {
   void add_dapp(const DAppEntry& entry) {
     const Deployment& deployment = tables_->deployment;
     tables_->dapps.emplace_back(entry.factory, &entry.factory->syntax());
-    tables_->instances.push_back({.id = object_instance(tables_->instances.size()),
-                                  .name = entry.name,
-                                  .membership = std::make_shared<const Membership>(),
-                                  .hosts = entry.hosts | hosts_of_pulled_parts(deployment, entry),
-                                  .create =
-                                      [&deployment, &entry](PrincipalId self, Component*) {
-                                        return entry.factory->create(deployment, entry, self);
-                                      },
-                                  .store = {},
-                                  .wires = entry.wires});
+    tables_->instances.push_back(
+        {.id = entry.instance,
+         .name = entry.name,
+         .membership = std::make_shared<const Membership>(),
+         .hosts = (entry.hosts | hosts_of_pulled_parts(deployment, entry)) - deployment.removed(),
+         .create = [&deployment, &entry](
+                       PrincipalId self,
+                       Component*) { return entry.factory->create(deployment, entry, self); },
+         .store = {},
+         .wires = entry.wires});
   }
 
   /// Effect: every node that has both the output and the input passes the one on to the other.

@@ -73,12 +73,13 @@ std::set<LinkKind> transports_of(const Deployment& deployment, PrincipalId self)
 
 class ReloadCheck {
  public:
-  ReloadCheck(const Tables& running, const Tables& next, PrincipalId self)
+  ReloadCheck(const Tables& running, const Tables& next, PrincipalId self, bool is_revision)
       : running_(running),
         next_(next),
         was_(running.deployment),
         now_(next.deployment),
-        self_(self) {}
+        self_(self),
+        is_revision_(is_revision) {}
 
   Status run() {
     check_process();
@@ -87,7 +88,7 @@ class ReloadCheck {
     check_programs();
     check_dapps();
     // These compare by number, which is meaningful only if the checks above passed.
-    if (reasons_.empty()) {
+    if (reasons_.empty() && !now_.principals[self_.value].removed) {
       check_links();
       check_interactive_mechanisms();
       check_routes();
@@ -119,12 +120,19 @@ class ReloadCheck {
     require(resp_of(was_).clock_skew_max == resp_of(now_).clock_skew_max, "[resp] clock_skew_max");
   }
 
+  /// The next version of a running instance. Null if it has none.
   template <class Entry>
-  bool require_same_names(const std::vector<Entry>& was, const std::vector<Entry>& now,
-                          const std::string& table) {
-    const bool same = std::ranges::equal(was, now, {}, &Entry::name, &Entry::name);
-    require(same, "the list of " + table);
-    return same;
+  const Entry* continued(const Entry& was, const std::vector<Entry>& all,
+                         const std::string& table) {
+    const Entry* const now = entry_numbered(all, was.instance);
+    if (now != nullptr && base_name(now->name) == base_name(was.name)) return now;
+    if (!is_revision_) {
+      refuse("the list of " + table + " tables has changed: " + was.name +
+             " was removed or renumbered, which needs `parley apply` or a restart");
+    } else if (next_.instance(was.instance) != nullptr) {
+      refuse(table + ' ' + was.name + ": its number was given to another instance");
+    }
+    return nullptr;
   }
 
   bool grows() const { return now_.principals.size() > was_.principals.size(); }
@@ -133,7 +141,8 @@ class ReloadCheck {
   void check_principals() {
     for (std::size_t i = 0; i < was_.principals.size(); ++i) {
       const bool listed = i < now_.principals.size();
-      if (listed && was_.principals[i].name == now_.principals[i].name) continue;
+      if (listed && base_name(was_.principals[i].name) == base_name(now_.principals[i].name))
+        continue;
       return refuse("[principals]: expected " + was_.principals[i].name + " as entry " +
                     std::to_string(i + 1) + ", found " +
                     (listed ? now_.principals[i].name : "none") +
@@ -142,6 +151,7 @@ class ReloadCheck {
     }
     const PrincipalEntry& was = was_.principals[self_.value];
     const PrincipalEntry& now = now_.principals[self_.value];
+    if (now.removed) return;
     const std::string place = "[principals] " + was.name + ": ";
     require(was.address == now.address, place + "address");
     require(was.listen == now.listen, place + "listen");
@@ -155,6 +165,10 @@ class ReloadCheck {
   /// Other nodes may become standbys. The learners of an Oracle that Parley adds by itself follow
   /// the hosts of the objects that it serves; such a node forwards its calls until it is a member.
   void check_hosts(const ObjectEntry& was, const ObjectEntry& now, const std::string& place) {
+    // Automatic replacement chooses among the hosts that the node started with.
+    require(wire_from(port_presence, was.wires) == nullptr || was.standby == now.standby,
+            place + "with automatic replacement, standby");
+    if (is_revision_) return;
     const PrincipalSet& learners = was.membership.learners;
     require(was.object.name == "oracle" ? now.membership.learners.includes(learners)
                                         : now.membership.learners == learners,
@@ -162,18 +176,15 @@ class ReloadCheck {
     if (!now.standby.includes(was.standby)) {
       refuse(place + "a node was removed from standby, which needs a restart");
     }
-    // Automatic replacement chooses among the hosts that the node started with.
-    require(wire_from(port_presence, was.wires) == nullptr || was.standby == now.standby,
-            place + "with automatic replacement, standby");
     require(was.hosts().contains(self_) || !now.hosts().contains(self_),
             place + "whether " + was_.principals[self_.value].name + " hosts it");
   }
 
   void check_objects() {
-    if (!require_same_names(was_.objects, now_.objects, "[[object]] tables")) return;
-    for (std::size_t i = 0; i < was_.objects.size(); ++i) {
-      const ObjectEntry& was = was_.objects[i];
-      const ObjectEntry& now = now_.objects[i];
+    for (const ObjectEntry& was : was_.objects) {
+      const ObjectEntry* const found = continued(was, now_.objects, "[[object]]");
+      if (found == nullptr) continue;
+      const ObjectEntry& now = *found;
       const std::string place = "[[object]] " + was.name + ": ";
       if (was.object.name != now.object.name && was.object.name.find('@') != std::string::npos) {
         refuse(place + "the code or the constants of its ADO have changed, from " +
@@ -209,11 +220,15 @@ class ReloadCheck {
     const auto same_feed = [](const FeedEntry& a, const FeedEntry& b) {
       return a.output == b.output && a.program == b.program && a.input == b.input;
     };
-    require(std::ranges::equal(was_.topologies, now_.topologies, same_topology), "[[topology]]");
-    if (!require_same_names(was_.programs, now_.programs, "[[program]] tables")) return;
-    for (std::size_t i = 0; i < was_.programs.size(); ++i) {
-      const ProgramEntry& was = was_.programs[i];
-      const ProgramEntry& now = now_.programs[i];
+    for (const ProgramEntry& was : was_.programs) {
+      const ProgramEntry* const found = continued(was, now_.programs, "[[program]]");
+      if (found == nullptr) continue;
+      const ProgramEntry& now = *found;
+      for (const TopologyEntry& used : was_.topologies) {
+        const auto is_same = [&](const TopologyEntry& each) { return same_topology(used, each); };
+        require(used.name != was.topology || std::ranges::any_of(now_.topologies, is_same),
+                "[[topology]]");
+      }
       const std::string place = "[[program]] " + was.name + ": ";
       require(same_use(was.program, now.program), place + "the program or one of its constants");
       require(running_.catalogue->program(was.program.name)->source() ==
@@ -222,15 +237,15 @@ class ReloadCheck {
       require(same_use(was.component, now.component), place + "component");
       require(same_use(was.store, now.store), place + "store");
       require(was.topology == now.topology && same_wires(was.wires, now.wires), place + "topology");
-      require(std::ranges::equal(was.feeds, now.feeds, same_feed), place + "feeds");
+      require(is_revision_ || std::ranges::equal(was.feeds, now.feeds, same_feed), place + "feeds");
     }
   }
 
   void check_dapps() {
-    if (!require_same_names(was_.dapps, now_.dapps, "[[dapp]] tables")) return;
-    for (std::size_t i = 0; i < was_.dapps.size(); ++i) {
-      const DAppEntry& was = was_.dapps[i];
-      const DAppEntry& now = now_.dapps[i];
+    for (const DAppEntry& was : was_.dapps) {
+      const DAppEntry* const found = continued(was, now_.dapps, "[[dapp]]");
+      if (found == nullptr) continue;
+      const DAppEntry& now = *found;
       const std::string place = "[[dapp]] " + was.name + ": ";
       require(was.factory->code_digest() == now.factory->code_digest(),
               place + "a procedure or one of its constants");
@@ -245,6 +260,7 @@ class ReloadCheck {
     require(clock_drift_max_ppm(was_) == clock_drift_max_ppm(now_), "[[link]] clock_drift_max");
     for (std::uint32_t i = 0; i < was_.principals.size(); ++i) {
       const PrincipalId peer{i};
+      if (now_.principals[i].removed) continue;
       require(transport_between(was_, self_, peer) == transport_between(now_, self_, peer) &&
                   transport_between(was_, peer, self_) == transport_between(now_, peer, self_),
               "[[link]] kind (to or from udp or multicast)");
@@ -271,7 +287,9 @@ class ReloadCheck {
 
   void check_routes() {
     std::vector<InstanceId> instances{guard_instance};
-    for (const InstanceRoute& route : running_.instances) instances.push_back(route.id);
+    for (const InstanceRoute& route : running_.instances) {
+      if (next_.instance(route.id) != nullptr) instances.push_back(route.id);
+    }
     for (std::uint32_t i = 0; i < was_.principals.size(); ++i) {
       if (PrincipalId{i} == self_) continue;
       for (const InstanceId instance : instances) {
@@ -326,13 +344,18 @@ class ReloadCheck {
   const Deployment& was_;
   const Deployment& now_;
   PrincipalId self_;
+  bool is_revision_;
   std::vector<std::string> reasons_;
 };
 
 }  // namespace
 
 Status check_reload(const Tables& running, const Tables& next, PrincipalId self) {
-  return ReloadCheck{running, next, self}.run();
+  return ReloadCheck{running, next, self, false}.run();
+}
+
+Status check_adoption(const Tables& running, const Tables& next, PrincipalId self) {
+  return ReloadCheck{running, next, self, true}.run();
 }
 
 std::vector<std::string> keep_outgoing_mechanisms(const Deployment& running, Deployment& next) {
@@ -376,6 +399,8 @@ std::vector<std::string> changed_tables(const Deployment& running, const Deploym
   compare_lists("dissemination", &Deployment::dissemination, same_dissemination);
   compare_lists("object", &Deployment::objects,
                 [](const ObjectEntry& a, const ObjectEntry& b) { return a.hosts() == b.hosts(); });
+  compare("program", [](D d) { return d.programs.size(); });
+  compare("dapp", [](D d) { return d.dapps.size(); });
   compare("keys", [](D d) { return std::tie(d.key_epoch, d.key_directory); });
   compare("tls", [](D d) {
     return std::tie(d.tls.ca_file, d.tls.certificate_file, d.tls.key_file, d.tls.accept_both);

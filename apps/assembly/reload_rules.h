@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What a reload may change in the deployment of a running node. The machines of objects and
-// programs keep running, so everything that they were created from must stay the same. Nodes
+// What a reload may change in the deployment of a running node. An instance that keeps its number
+// keeps running, so everything that it was created from must stay the same. Nodes
 // reload one at a time, so a reloaded node must also keep understanding the others.
 #pragma once
 
@@ -15,6 +15,10 @@ namespace parley {
 
 /// Whether node `self` can change from `running` to `next`. The error has one line per reason.
 Status check_reload(const Tables& running, const Tables& next, PrincipalId self);
+
+/// The same for a revision of `parley apply`, which may also remove instances, principals and
+/// hosts.
+Status check_adoption(const Tables& running, const Tables& next, PrincipalId self);
 
 /// If `next` drops the mechanism that a rule of `running` seals with, appends it to that rule,
 /// because peers that have not reloaded yet still use it. Returns the names of such mechanisms.

@@ -46,7 +46,7 @@ DAppMachine::DAppMachine(const Code& code, const Deployment& deployment, const D
       parts_(self, entry.wires, burst_of(deployment)) {
   for (const Wire& wire : entry.wires) {
     if (wire.port != port_pull) continue;
-    const ObjectEntry& object = deployment.objects[wire.to.value - 1U];
+    const ObjectEntry& object = *deployment.object(wire.to);
     std::vector<PrincipalId>& hosts = searches_[wire.to].hosts;
     hosts = object.membership.order;
     object.standby.for_each([&](PrincipalId node) { hosts.push_back(node); });

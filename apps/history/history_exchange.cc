@@ -14,13 +14,19 @@ namespace {
 constexpr Duration retry_step = 50ms;
 constexpr std::int64_t retry_steps_max = 10;
 constexpr recovery::ByInstanceForm<MessageForm<HistoryState>> as_stored_states{};
+constexpr recovery::ByInstanceForm<FlagForm> as_lost_objects{};
+
+/// An object in a volatile store is guarded only by the hosts that have no durable store.
+bool is_guarded_everywhere(const Tables& tables, const InstanceRoute& route) {
+  return tables.catalogue->store(route.store.name)->durable();
+}
 
 /// Hosts that can never become members do not count when a history is founded. Nor do the nodes
 /// that host an Oracle only to call it, because a hierarchy starts with any number of them.
 PrincipalSet bystanders_of(const Tables& tables, const InstanceRoute& route) {
   const std::vector<ObjectEntry>& objects = tables.deployment.objects;
   PrincipalSet bystanders;
-  if (const ObjectEntry& own = objects[route.id.value - 1U]; own.has_implied_standbys) {
+  if (const ObjectEntry& own = *tables.deployment.object(route.id); own.has_implied_standbys) {
     bystanders = own.standby;
     for (const ObjectEntry& other : objects) {
       if (!other.has_implied_standbys && !other.is_byzantine()) bystanders -= other.hosts();
@@ -54,26 +60,81 @@ void HistoryExchange::start(std::uint64_t token, ByteView stored,
   own_.token = token;
   if (Reader in{stored}; !stored.empty()) {
     stored_ = as_stored_states.read(in);
+    if (in.remaining() > 0) lost_ = as_lost_objects.read(in);
     PARLEY_ASSERT(in.finished() && "the stored history ids do not decode");
   }
+  add_objects(objects, false);
+}
+
+void HistoryExchange::on_reload(const Tables& tables, std::span<const ObjectView> objects) {
+  tables_ = &tables;
+  std::erase_if(objects_, [&](const auto& entry) {
+    return std::ranges::none_of(
+        objects, [&](const ObjectView& view) { return view.route->id == entry.first; });
+  });
+  for (const InstanceId deleted : tables.deployment.deleted) stored_.erase(deleted);
+  tables.deployment.removed().for_each([&](PrincipalId peer) {
+    peers_.erase(peer);
+    foreign_.erase(peer);
+  });
+  add_objects(objects, true);
+}
+
+bool HistoryExchange::cannot_recover(InstanceId instance) const {
+  return recovery::on_data_loss(*tables_, *tables_->instance(instance), self_) ==
+         OnDataLoss::Refuse;
+}
+
+void HistoryExchange::on_loss() {
+  if (!lost_) lost_.emplace();
+  for (const auto& [instance, history] : objects_) {
+    if (history.state().stage != Stage::Empty && cannot_recover(instance))
+      (*lost_)[instance] = true;
+  }
+}
+
+/// After a loss, an empty log does not show that the node never voted in an object. Whoever counted
+/// its vote has recorded it as joined, so all other members must report that it is not.
+bool HistoryExchange::may_take_part(const InstanceRoute& route, const Surroundings& peers) {
+  if (has_lost(route.id)) return false;
+  if (!lost_ || objects_.at(route.id).state().stage != Stage::Empty || !cannot_recover(route.id))
+    return true;
+  PrincipalSet silent = (route.hosts - bystanders_of(*tables_, route)) - PrincipalSet{self_};
+  for (const auto& [peer, report] : peers.reports) {
+    if (peers.foreign.contains(peer)) continue;
+    silent.erase(peer);
+    if (report.state.stage == Stage::Unidentified || report.state.joined.contains(self_))
+      (*lost_)[route.id] = true;
+  }
+  return silent.empty() && !has_lost(route.id);
+}
+
+void HistoryExchange::add_objects(std::span<const ObjectView> objects, bool is_running) {
+  // allow_founding = false forbids a new cluster, not a new object in an existing one.
+  const bool is_change = is_running || tables_->deployment.revision > 0;
+  const Founding founding =
+      is_change && founding_ == Founding::Forbidden ? Founding::ByMajority : founding_;
   for (const ObjectView& view : objects) {
     const InstanceRoute& route = *view.route;
     const HistoryState implied{.stage = view.had_records ? Stage::Unidentified : Stage::Empty};
     objects_.try_emplace(
         route.id,
         ObjectHistory::Setting{.self = self_,
-                               .founding = founding_,
-                               .proposal = token,
+                               .founding = founding,
+                               .proposal = own_.token,
                                .initial = route.membership->members,
-                               .bystanders = bystanders_of(tables_, route),
+                               .bystanders = bystanders_of(*tables_, route),
                                .recovers = route.on_data_loss == OnDataLoss::Recover},
         stored_.contains(route.id) ? stored_.at(route.id) : implied);
   }
 }
 
 SharedBytes HistoryExchange::durable_state() const {
-  if (stored_.empty()) return {};
-  return written([&](Writer& out) { as_stored_states.write(out, stored_); });
+  if (stored_.empty() && !lost_) return {};
+  return written([&](Writer& out) {
+    as_stored_states.write(out, stored_);
+    if (lost_) as_lost_objects.write(out, *lost_);
+  });
 }
 
 HistoryExchange::Peer& HistoryExchange::peer_in_start(PrincipalId peer, std::uint64_t token) {
@@ -153,6 +214,8 @@ Surroundings HistoryExchange::surroundings(const InstanceRoute& route,
     if (peer.finding) made.recognised.insert(id);
     if (peer.report && peer.report->objects.contains(route.id)) {
       made.reports.emplace(id, peer.report->objects.at(route.id));
+    } else if (peer.report && is_guarded_everywhere(*tables_, route)) {
+      made.absent.insert(id);
     } else if (peer.report || peer.legacy_records) {
       made.legacy.insert(id);
     }
@@ -173,7 +236,8 @@ std::map<InstanceId, PrincipalId> HistoryExchange::advance(std::span<const Objec
   for (const ObjectView& view : objects) {
     const InstanceId instance = view.route->id;
     ObjectHistory& history = objects_.at(instance);
-    const Surroundings peers = surroundings(*view.route, confirming, settled);
+    Surroundings peers = surroundings(*view.route, confirming, settled);
+    if (!may_take_part(*view.route, peers)) peers.settled = false;
     const Stage before = history.state().stage;
     if (const std::optional<PrincipalId> found = history.advance(view, peers))
       witnesses[instance] = *found;
@@ -197,8 +261,9 @@ void HistoryExchange::close_peers(const InstanceRoute& route) {
   closed = serves(route.id) ? foreign_ : route.hosts;
   for (const auto& [id, peer] : peers_) {
     if (peer.legacy_records) continue;
-    if (!peer.report || (peer.report->objects.contains(route.id) &&
-                         peer.report->objects.at(route.id).state.stage == Stage::Empty)) {
+    if (!peer.report || (peer.report->objects.contains(route.id)
+                             ? peer.report->objects.at(route.id).state.stage == Stage::Empty
+                             : is_guarded_everywhere(*tables_, route))) {
       closed.insert(id);
     }
   }
@@ -245,6 +310,7 @@ void HistoryExchange::encode(StateWriter& out) const {
   out.principals(foreign_);
   out.varint(static_cast<std::uint64_t>(retries_));
   out.flag(timer_runs_);
+  if (lost_) as_lost_objects.write(out, *lost_);
 }
 
 }  // namespace parley::histories

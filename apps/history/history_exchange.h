@@ -17,7 +17,7 @@ class HistoryExchange final : public HistoryCheck {
  public:
   /// `tables` outlives it.
   HistoryExchange(const Tables& tables, PrincipalId self, Founding founding)
-      : tables_(tables), self_(self), founding_(founding) {}
+      : tables_(&tables), self_(self), founding_(founding) {}
 
   /// Null if the node compares no histories.
   static const HistoryExchange* of(const Node& node);
@@ -31,11 +31,16 @@ class HistoryExchange final : public HistoryCheck {
               recovery::Finding finding) override;
   bool on_report(PrincipalId peer, ByteView record, Effects& effects) override;
   void on_timer() override;
+  void on_reload(const Tables& tables, std::span<const ObjectView> objects) override;
+  void on_loss() override;
+  bool has_lost(InstanceId instance) const override { return lost_ && lost_->contains(instance); }
   std::map<InstanceId, PrincipalId> advance(std::span<const ObjectView> objects,
                                             const PrincipalSet& confirming, bool settled,
                                             Effects& effects) override;
   SharedBytes durable_state() const override;
-  bool serves(InstanceId instance) const override { return objects_.at(instance).serves(); }
+  bool serves(InstanceId instance) const override {
+    return objects_.at(instance).serves() && !has_lost(instance);
+  }
   const PrincipalSet& closed_peers(InstanceId instance) const override {
     return closed_.at(instance);
   }
@@ -54,6 +59,9 @@ class HistoryExchange final : public HistoryCheck {
     std::optional<recovery::RecordCounts> legacy_records{};  ///< Set if it sends no reports.
   };
 
+  void add_objects(std::span<const ObjectView> objects, bool is_running);
+  bool cannot_recover(InstanceId instance) const;
+  bool may_take_part(const InstanceRoute& route, const Surroundings& peers);
   Peer& peer_in_start(PrincipalId peer, std::uint64_t token);
   bool is_foreign(const Peer& peer) const;
   void find_foreign_peers();
@@ -62,11 +70,13 @@ class HistoryExchange final : public HistoryCheck {
   void close_peers(const InstanceRoute& route);
   void send_reports(PrincipalSet awaited, Effects& effects);
 
-  const Tables& tables_;
+  const Tables* tables_;
   PrincipalId self_;
   Founding founding_;
   std::map<InstanceId, ObjectHistory> objects_;
   std::map<InstanceId, HistoryState> stored_;
+  /// Durable. Set once the node has run on after a loss: the objects that it had to give up.
+  std::optional<std::map<InstanceId, bool>> lost_;
   std::map<InstanceId, PrincipalSet> closed_;
   std::map<PrincipalId, Peer> peers_;
   PrincipalSet foreign_;

@@ -30,6 +30,8 @@ std::optional<PrincipalId> ObjectHistory::advance(const HistoryCheck::ObjectView
   members_ = view.members;
   electorate_ = view.route->hosts - setting_.bystanders;
   answered_ = peers.confirming | PrincipalSet{setting_.self};
+  absent_ = peers.absent;
+  is_unknown_ = at_stage(peers, Stage::Empty).size() == peers.reports.size();
   const HistoryState before = state_;
   const std::optional<PrincipalId> witness =
       peers.settled ? join(peers, view.has_lost_data) : std::nullopt;
@@ -47,6 +49,10 @@ std::optional<PrincipalId> ObjectHistory::advance(const HistoryCheck::ObjectView
       members_->epoch > view.route->membership->epoch) {
     state_.joined |= setting_.initial;
   }
+  // All members took part in choosing the id, so none of them can be new to the history.
+  if (before.stage == Stage::Unidentified && state_.stage == Stage::Identified &&
+      !setting_.recovers)
+    state_.joined |= members_->members;
   if (state_ != before) idle_ticks_ = 0;
   // The backend's first statements would be dropped for peers that are just about to join.
   const bool is_new = before.stage == Stage::Empty && state_.stage == Stage::Identified;
@@ -188,7 +194,7 @@ bool ObjectHistory::is_superseded(const Surroundings& peers) const {
 }
 
 PrincipalSet ObjectHistory::awaited(const Surroundings& peers) const {
-  PrincipalSet all = reporting(peers, [](const ObjectReport&) { return true; });
+  PrincipalSet all = reporting(peers, [](const ObjectReport&) { return true; }) | peers.absent;
   if (state_.stage != Stage::Identified) return all;
   const PrincipalSet equal =
       reporting(peers, [&](const ObjectReport& each) { return each.state == state_; });

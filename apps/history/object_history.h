@@ -25,6 +25,7 @@ struct Surroundings {
   PrincipalSet recognised{};        ///< This node has checked their directories.
   PrincipalSet foreign{};           ///< They hold another history.
   bool settled = false;             ///< All have had time to answer.
+  PrincipalSet absent{};            ///< They run, but have not started the object yet.
 };
 
 class ObjectHistory {
@@ -60,6 +61,11 @@ class ObjectHistory {
   }
   /// The hosts that have answered, including this node.
   const PrincipalSet& answered() const { return answered_; }
+  /// Whether the object is being added to a running cluster, and too few nodes have it yet.
+  bool awaits_rollout() const {
+    return state_.stage == Stage::Empty && is_unknown_ && !absent_.empty() &&
+           !is_quorum(answered_ - absent_);
+  }
 
  private:
   std::optional<PrincipalId> join(const Surroundings& peers, bool has_lost_data);
@@ -77,6 +83,8 @@ class ObjectHistory {
   SharedMembership members_ = std::make_shared<const Membership>();
   PrincipalSet electorate_;
   PrincipalSet answered_;
+  PrincipalSet absent_;
+  bool is_unknown_ = true;        ///< No peer reports a history.
   std::uint64_t idle_ticks_ = 0;  ///< Since the state last changed.
   bool yields_ = false;
   bool awaits_founders_ = false;

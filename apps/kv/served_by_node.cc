@@ -37,9 +37,8 @@ std::shared_ptr<const Served> resolve_served(ObjectService& service, const std::
                                            .target = service.target(route->id),
                                            .elsewhere = elsewhere(dapp->hosts)});
   }
-  const std::size_t position = route->id.value - 1U;
-  if (position >= deployment.objects.size()) return nullptr;
-  const ObjectEntry& entry = deployment.objects[position];
+  if (deployment.object(route->id) == nullptr) return nullptr;
+  const ObjectEntry& entry = *deployment.object(route->id);
   return std::make_shared<Served>(Served{.name = name,
                                          .instance = route->id,
                                          .target = service.target(route->id),
@@ -63,7 +62,7 @@ ServedNames served_by_node(ObjectService& service, const RespSettings& resp) {
 
 PortFacts facts_of_object(ObjectService& service, InstanceId object) {
   const Deployment& deployment = service.tables().deployment;
-  const ObjectEntry& entry = deployment.objects[object.value - 1U];
+  const ObjectEntry& entry = *deployment.object(object);
   const CallTarget& target = service.target(object);
   return {.node = deployment.principals[service.self().value].name,
           .deployment = deployment.name,

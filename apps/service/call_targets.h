@@ -26,7 +26,7 @@ class CallTargets {
  private:
   CallTarget build(InstanceId instance) const {
     const DAppEntry* const dapp = dapp_of(tables_.deployment, instance);
-    if (dapp == nullptr) return CallTarget::of_object(*tables_.objects[instance.value - 1U]);
+    if (dapp == nullptr) return CallTarget::of_object(*tables_.initial_state(instance));
     const auto position = static_cast<std::size_t>(dapp - tables_.deployment.dapps.data());
     return CallTarget::of_dapp(*tables_.dapps[position]);
   }

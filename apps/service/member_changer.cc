@@ -26,9 +26,9 @@ const Wire* master_of(const InstanceRoute& instance) {
 
 /// Whether the backend's log changes its members.
 bool changes_its_members(const Tables& tables, const InstanceRoute& instance) {
-  const std::string& backend = tables.deployment.objects[instance.id.value - 1u].backend.name;
-  const Plugin* plugin = tables.catalogue->find(PARLEY_KIND_BACKEND, backend);
-  return (plugin->descriptor->guarantees & PARLEY_GUARANTEE_RECONFIGURES) != 0;
+  const ObjectEntry* const object = tables.deployment.object(instance.id);
+  return object != nullptr &&
+         (tables.backend_guarantees(*object) & PARLEY_GUARANTEE_RECONFIGURES) != 0;
 }
 
 Membership latest_members(const InstanceRoute& instance, const ConfigurationAnswer& answer) {
@@ -86,7 +86,8 @@ Roster roster_after(const Roster& before, const PrincipalSet& members, const Mem
 
 /// A backend without the key `members_min` keeps no floor.
 std::size_t members_min_of(const Tables& tables, const InstanceRoute& instance) {
-  const auto& keys = tables.deployment.objects[instance.id.value - 1U].backend.config.values();
+  if (tables.deployment.object(instance.id) == nullptr) return 1;
+  const auto& keys = tables.deployment.object(instance.id)->backend.config.values();
   const auto key = keys.find("members_min");
   const auto* least = key == keys.end() ? nullptr : std::get_if<std::int64_t>(&key->second);
   return least == nullptr ? 1 : static_cast<std::size_t>(*least);

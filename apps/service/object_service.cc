@@ -76,12 +76,21 @@ ObjectService::ObjectService(ServiceDriver& driver, const Tables& tables, Princi
       options_(options),
       held_timer_(driver.make_timer([this] { release_held(); })),
       review_timer_(driver.make_timer([this] { review_queues(); })) {
-  for (std::size_t i = 0; i < tables.objects.size(); ++i) {
-    const InstanceRoute& route = tables.instances[i];
-    const auto* const object = dynamic_cast<const SessionObject*>(tables.objects[i].get());
-    if (object == nullptr || !route.hosts.contains(self)) continue;
+  follow_instances();
+}
+
+void ObjectService::follow_instances() {
+  for (std::unique_ptr<ReplicaSupervisor>& each : supervisors_) {
+    if (!each->follow_tables()) retired_.push_back(std::move(each));
+  }
+  std::erase(supervisors_, nullptr);
+  for (const InstanceRoute& route : tables_.instances) {
+    const auto* const object = dynamic_cast<const SessionObject*>(tables_.initial_state(route.id));
+    if (object == nullptr || !route.hosts.contains(self_) || supervisor_of(route.id) != nullptr)
+      continue;
     supervisors_.push_back(std::make_unique<ReplicaSupervisor>(
-        ReplicaSupervisor::Parts{driver, tables, self, options_, targets}, route, *object));
+        ReplicaSupervisor::Parts{driver_, tables_, self_, options_, targets_}, route, *object));
+    gates_.erase(route.id);
   }
 }
 
@@ -91,11 +100,12 @@ void ObjectService::start(std::uint64_t derived_quota) {
 }
 
 void ObjectService::reload(std::uint64_t derived_quota) {
+  follow_instances();
   // The engines forward calls and send reports only to nodes that they know as hosts.
-  for (std::size_t i = 0; i < tables_.deployment.objects.size(); ++i) {
-    const PrincipalSet hosts = tables_.deployment.objects[i].hosts();
+  for (const ObjectEntry& object : tables_.deployment.objects) {
+    const PrincipalSet hosts = tables_.instance(object.instance)->hosts;
     if (!hosts.contains(self_)) continue;
-    driver_.request(object_instance(i), port_engine_hosts, encode_engine_hosts(hosts), answer_grace,
+    driver_.request(object.instance, port_engine_hosts, encode_engine_hosts(hosts), answer_grace,
                     [](const std::optional<SharedBytes>&) {});
   }
   if (running_) start(derived_quota);
@@ -124,6 +134,7 @@ void ObjectService::submit(ServiceRequest request, Done done) {
 
 std::uint32_t ObjectService::version_needed(const ServiceRequest& request) {
   if (request.port != port_call && request.port != port_invoke) return 0;
+  if (tables_.instance(request.instance) == nullptr) return 0;
   const resp::CallTarget& called = target(request.instance);
   if (called.commands() == nullptr ||
       cluster_version(request.instance) >= cluster_version_supported) {
@@ -147,6 +158,7 @@ const char* ObjectService::outage_of(const ServiceRequest& request) const {
   if (!running_) return node_is_stopping;
   // An earlier push of the same branch may have been committed, so a push ends as unknown.
   if (request.port == port_push) return nullptr;
+  if (tables_.instance(request.instance) == nullptr) return "the object has been removed";
   if (driver_.suspension(request.instance) != nullptr)
     return "the object is suspended on this node";
   if (const DAppEntry* const dapp = dapp_of(tables_.deployment, request.instance)) {
@@ -416,7 +428,7 @@ const ObjectEngine* ObjectService::engine_of(InstanceId object) const {
 
 VersionGate& ObjectService::gate_of(InstanceId object) {
   if (const auto known = gates_.find(object); known != gates_.end()) return known->second;
-  const ObjectEntry& entry = tables_.deployment.objects[object.value - 1U];
+  const ObjectEntry& entry = *tables_.deployment.object(object);
   return gates_.try_emplace(object, supervisor_of(object), Capabilities{tables_, entry})
       .first->second;
 }
@@ -446,6 +458,7 @@ bool ObjectService::has_single_log(InstanceId object) const {
 }
 
 std::uint32_t ObjectService::cluster_version(InstanceId object) {
+  if (tables_.instance(object) == nullptr && !gates_.contains(object)) return 0;
   return gate_of(object).current();
 }
 

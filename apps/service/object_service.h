@@ -66,7 +66,8 @@ class ObjectService {
 
   /// Precondition: the node has booted. `derived_quota` applies unless the deployment sets one.
   void start(std::uint64_t derived_quota);
-  /// Acts on the hosts and the quota that a reload has put into the tables.
+  /// Acts on the instances, hosts and quota that a reload has put into the tables. Precondition:
+  /// the node has stepped with that reload.
   void reload(std::uint64_t derived_quota);
   /// Refuses the requests that are waiting, and all later ones.
   void stop();
@@ -132,6 +133,7 @@ class ObjectService {
   };
   using SharedPending = std::shared_ptr<Pending>;
 
+  void follow_instances();
   const ObjectEngine* engine_of(InstanceId object) const;
   VersionGate& gate_of(InstanceId object);
   const ReplicaSupervisor* part_without_ids(const ServiceRequest& request) const;
@@ -155,6 +157,7 @@ class ObjectService {
   resp::CallTargets& targets_;
   ServiceOptions options_;
   std::vector<std::unique_ptr<ReplicaSupervisor>> supervisors_;
+  std::vector<std::unique_ptr<ReplicaSupervisor>> retired_;  ///< Late tasks may still use them.
   std::map<InstanceId, VersionGate> gates_;
   std::vector<InstanceId> frozen_;
   std::deque<SharedPending> held_;

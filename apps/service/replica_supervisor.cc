@@ -40,7 +40,7 @@ ReplicaSupervisor::ReplicaSupervisor(const Parts& parts, const InstanceRoute& ro
                                 supervisor_poll_min, supervisor_poll_max)),
       timer_(parts.driver.make_timer([this] { on_timer(); })) {
   const RespSettings& resp = resp_of(parts.tables.deployment);
-  if (has_quota() || resp.object == route.name) {
+  if (has_quota() || resp.object == base_name(route.name)) {
     clock_.emplace(parts.self, parts.driver.draw_number() | 1, resp.clock_skew_max,
                    parts.options.clock_mutation);
     stamps_methods_ = managed_ != nullptr ? decode_command(managed_->tick_method(1)).has_value()
@@ -55,10 +55,22 @@ void ReplicaSupervisor::stop() {
   if (comparison_ != nullptr) comparison_->stop();
 }
 
+bool ReplicaSupervisor::follow_tables() {
+  const InstanceRoute* const now = parts_.tables.instance(route_.id);
+  if (now == nullptr || !now->hosts.contains(parts_.self)) {
+    stop();
+    return false;
+  }
+  route_.name = now->name;
+  route_.hosts = now->hosts;
+  return true;
+}
+
 void ReplicaSupervisor::start(std::uint64_t derived_quota) {
   const RespSettings& resp = resp_of(parts_.tables.deployment);
-  const bool configured = resp.object == route_.name && resp.memory_quota > 0;
+  const bool configured = resp.object == base_name(route_.name) && resp.memory_quota > 0;
   offers_.set_own(parts_.self, {configured ? resp.memory_quota : derived_quota, configured});
+  marks_owner_ = engine().marks_owner();
   if (comparison_ == nullptr && parts_.options.compares_states && engine().marks() != nullptr) {
     comparison_ =
         std::make_unique<StateComparison>(parts_.driver, parts_.tables, parts_.self, route_.id);
@@ -287,8 +299,9 @@ void ReplicaSupervisor::send_reports(const ClockReading& now, const PrincipalSet
 /// so that an earlier release can still read its log. A partitioned backend learns from the version
 /// that all members know its newer statements.
 std::uint32_t ReplicaSupervisor::version_to_offer() const {
-  const bool has_clients = is_callable(parts_.tables.deployment, route_.name) ||
-                           (parts_.options.serves_managed_objects && managed_ != nullptr);
+  const bool has_clients =
+      is_callable(parts_.tables.deployment, std::string{base_name(route_.name)}) ||
+      (parts_.options.serves_managed_objects && managed_ != nullptr);
   return has_clients || partitions_ != nullptr ? engine().version_supported()
                                                : cluster_version_baseline;
 }

@@ -46,6 +46,8 @@ class ReplicaSupervisor {
   /// Precondition: the node has booted. `derived_quota` counts unless the deployment sets one.
   void start(std::uint64_t derived_quota);
   void stop();
+  /// Call it after a reload. Stops, and returns false, if the node no longer hosts the instance.
+  bool follow_tables();
 
   const InstanceRoute& route() const { return route_; }
   const ObjectEngine& engine() const;
@@ -97,11 +99,12 @@ class ReplicaSupervisor {
   void tell_engine(PortId port, ByteView value);
 
   Parts parts_;
-  const InstanceRoute& route_;
+  InstanceRoute route_;
   const ManagedObject* managed_;
   Duration poll_interval_;
   std::optional<AgreedClock> clock_;
   QuotaOffers offers_;
+  std::shared_ptr<const void> marks_owner_;  ///< Users of the marks may outlive the engine.
   std::unique_ptr<StateComparison> comparison_;
   std::shared_ptr<UploadSweeper> sweeper_;
   std::unique_ptr<VersionCensus> census_;  ///< Only under a Byzantine backend.

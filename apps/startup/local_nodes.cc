@@ -31,6 +31,7 @@ Result<std::vector<PrincipalId>> chosen_nodes(const Deployment& deployment,
   std::vector<PrincipalId> found;
   std::string names;
   for (std::uint32_t i = 0; i < principals.size(); ++i) {
+    if (principals[i].removed) continue;
     const bool is_chosen =
         std::find(chosen.begin(), chosen.end(), principals[i].name) != chosen.end();
     if (is_chosen) found.push_back(PrincipalId{i});

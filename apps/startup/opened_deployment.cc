@@ -142,7 +142,8 @@ std::variant<OpenedDeployment, int> open_deployment(const std::filesystem::path&
   const PluginScan scan = scan_plugins(plugin_directories(
       options.directories.empty() ? configured_plugin_directories(file) : options.directories));
   const PluginSchemas schemas = schemas_of(scan);
-  DeploymentReading reading = read_deployment(file, schemas, {.exploration = options.exploration});
+  DeploymentReading reading = read_deployment(
+      file, schemas, {.exploration = options.exploration, .numbering = options.numbering});
   if (options.problems == nullptr) {
     say_what_is_wrong(reading.diagnostics, reading.sources, options.json && !reading.ok());
   } else if (!reading.ok()) {

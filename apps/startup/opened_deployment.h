@@ -39,6 +39,7 @@ struct OpenOptions {
   const ApplicationObjects* application = nullptr;
   /// Also warn of settings that have no effect or are unsafe. `warnings` implies it.
   bool reviews_settings = false;
+  const Numbering* numbering = nullptr;  ///< Null: as in the data directory, if there is one.
 };
 
 /// For people on stderr; with `json` on stdout as JSON, as `config check` has it.

@@ -139,6 +139,24 @@ PrincipalId read_principal(Reader& in, std::uint32_t principals_count) {
   return PrincipalId{static_cast<std::uint32_t>(id)};
 }
 
+void write_reload(Writer& out, const Reload& reload) {
+  out.bytes(reload.settings);
+  for (const auto& [instance, recovered] : reload.recovered) {
+    out.u16(instance.value);
+    write_recovered(out, recovered);
+  }
+}
+
+Reload read_reload(Reader& in) {
+  Reload reload{SharedBytes{in.bytes()}};
+  while (in.ok() && in.remaining() > 0) {
+    const InstanceId instance{in.u16()};
+    if (!reload.recovered.empty() && reload.recovered.rbegin()->first >= instance) in.fail();
+    reload.recovered.emplace(instance, read_recovered(in));
+  }
+  return reload;
+}
+
 /// The input of that tag.
 std::optional<NodeInput> read_input(Tag tag, Reader& in, std::uint32_t principals_count) {
   switch (tag) {
@@ -197,7 +215,7 @@ std::optional<NodeInput> read_input(Tag tag, Reader& in, std::uint32_t principal
       return NodeMembershipChanged{instance, read_membership(in, principals_count)};
     }
     case Tag::Reload:
-      return Reload{SharedBytes{in.bytes()}};
+      return read_reload(in);
   }
   return std::nullopt;
 }
@@ -315,7 +333,7 @@ Bytes encode_input(const NodeInput& input) {
                    out.u16(change.instance.value);
                    write_membership(out, *change.membership);
                  },
-                 [&](const Reload& reload) { out.bytes(reload.settings); },
+                 [&](const Reload& reload) { write_reload(out, reload); },
              },
              input);
   return bytes;
@@ -400,22 +418,21 @@ TraceHeader trace_header(const Tables& tables, PrincipalId node) {
   for (const PrincipalEntry& principal : deployment.principals) {
     header.principals.push_back(principal.name);
   }
-  for (std::size_t i = 0; i < tables.instances.size(); ++i) {
-    const InstanceRoute& route = tables.instances[i];
+  for (const InstanceRoute& route : tables.instances) {
     if (!route.hosts.contains(node)) continue;
     header.instances.push_back(
         {.id = route.id,
          .name = route.name,
          .members = route.membership->members,
          .epoch = route.membership->epoch.value,
-         .is_object = i < deployment.objects.size(),
+         .is_object = deployment.object(route.id) != nullptr,
          .has_master = wire_from(port_configuration, route.wires) != nullptr});
     TraceHeader::Instance& instance = header.instances.back();
-    if (i < deployment.objects.size()) {
-      const ObjectEntry& object = deployment.objects[i];
+    if (instance.is_object) {
+      const ObjectEntry& object = *deployment.object(route.id);
       instance.what = "a " + object.object.name + " by " + object.backend.name;
-    } else if (i - deployment.objects.size() < deployment.programs.size()) {
-      const PluginUse& program = deployment.programs[i - deployment.objects.size()].program;
+    } else if (deployment.program(route.id) != nullptr) {
+      const PluginUse& program = deployment.program(route.id)->program;
       instance.what = program.name;
       instance.source = tables.catalogue->program(program.name)->source();
       instance.constants = program.config;

@@ -28,16 +28,15 @@ class DAppFactory {
 inline PrincipalSet hosts_of_pulled_parts(const Deployment& deployment, const DAppEntry& entry) {
   PrincipalSet nodes;
   for (const Wire& wire : entry.wires) {
-    if (wire.port == port_pull) nodes |= deployment.objects[wire.to.value - 1U].hosts();
+    const ObjectEntry* const part = deployment.object(wire.to);
+    if (wire.port == port_pull && part != nullptr) nodes |= part->hosts();
   }
   return nodes;
 }
 
 /// Null if the instance is not a DApp.
 inline const DAppEntry* dapp_of(const Deployment& deployment, InstanceId instance) {
-  const std::size_t first = deployment.objects.size() + deployment.programs.size() + 1;
-  if (instance.value < first || instance.value - first >= deployment.dapps.size()) return nullptr;
-  return &deployment.dapps[instance.value - first];
+  return entry_numbered(deployment.dapps, instance);
 }
 
 }  // namespace parley

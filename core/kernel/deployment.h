@@ -2,7 +2,7 @@
 //
 // A deployment as a value: what the TOML file says, resolved and checked. Parsed
 // by the host, given to kernel and lab; nothing here reads a file. Principals
-// are interned by their position, instances by their position plus one.
+// are numbered by their position. An instance keeps its number wherever its entry stands.
 #pragma once
 
 #include <algorithm>
@@ -12,6 +12,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/api/config.h"
@@ -23,6 +24,15 @@
 #include "core/kernel/record_layout.h"
 
 namespace parley {
+
+class Catalogue;
+
+inline constexpr auto instance_number_max = static_cast<std::uint16_t>(limits::instances_count_max);
+
+/// A removed principal, and the second of an object's two instances, are named NAME#NUMBER.
+inline std::string_view base_name(std::string_view name) {
+  return name.substr(0, name.find('#'));
+}
 
 /// Where in the deployment file something was said, for `config explain`.
 struct FileLine {
@@ -36,6 +46,7 @@ struct PrincipalEntry {
   std::string metrics;   ///< "host:port" of its HTTP listener; empty: none.
   std::string resp;      ///< "host:port" of its Redis port; empty: none.
   std::string listen{};  ///< "host:port" that its link listener binds; empty: `address`.
+  bool removed = false;  ///< It has no address, and only keeps its number from being reused.
 };
 
 /// `use = "name"` and the keys beside it.
@@ -138,7 +149,17 @@ struct ObjectEntry {
   bool has_implied_standbys = false;  ///< Parley chose `standby`, and the file does not list it.
   /// The earlier programs whose directories this backend opens; null if there are none.
   std::shared_ptr<const struct ProgramLineage> lineage{};
+  InstanceId instance{};     ///< Unset: make_tables numbers the entry by its position.
+  InstanceId origin{};       ///< Set in a successor: the object's first instance,
+  InstanceId predecessor{};  ///< and the one that hands the object over to it.
+  std::shared_ptr<const Catalogue> plugins{};  ///< Null: those of the deployment.
 
+  InstanceId object_id() const { return origin == InstanceId{} ? instance : origin; }
+  /// Names the instance's files and records in a data directory. It never changes.
+  std::string storage_name() const {
+    const std::string base{base_name(name)};
+    return origin == InstanceId{} ? base : base + '.' + std::to_string(instance.value);
+  }
   PrincipalSet hosts() const {
     return membership.members | membership.learners | standby | clients;
   }
@@ -175,6 +196,7 @@ struct ProgramEntry {
   std::vector<Wire> wires{};
   std::shared_ptr<const ProgramLayout> layout{};  ///< Null: nobody knows its records.
   FileLine line{};
+  InstanceId instance{};
 };
 
 class DAppFactory;
@@ -196,7 +218,15 @@ struct DAppEntry {
   std::vector<Wire> wires{};  ///< To the ports of its parts.
   std::shared_ptr<const DAppFactory> factory{};
   FileLine line{};
+  InstanceId instance{};
 };
+
+/// Null if no entry has this number.
+template <class Entry>
+const Entry* entry_numbered(const std::vector<Entry>& entries, InstanceId instance) {
+  const auto found = std::ranges::find(entries, instance, &Entry::instance);
+  return found == entries.end() ? nullptr : &*found;
+}
 
 struct Deployment {
   std::string name;
@@ -211,7 +241,7 @@ struct Deployment {
   std::vector<TopologyEntry> topologies{};
   std::vector<ObjectEntry> objects;
   std::vector<ProgramEntry> programs;
-  std::vector<DAppEntry> dapps{};    ///< Their instances come after those of the programs.
+  std::vector<DAppEntry> dapps{};
   Duration plugin_call_limit = 20s;  ///< 0: a call may take any time.
   std::uint64_t key_epoch = 1;
   std::string key_directory{};  ///< Empty: `keys` in the data directory.
@@ -241,12 +271,24 @@ struct Deployment {
     std::uint64_t scrub_rate = 4 << 20;  ///< Bytes per second. 0: stores are not scrubbed.
   } check;
   std::shared_ptr<const RespSettings> resp{};  ///< Null: the deployment has no [resp] section.
+  std::uint64_t revision = 0;                  ///< 0: `parley apply` has never run.
+  std::vector<InstanceId> deleted{};           ///< The host erases their data.
+  bool isolates_loss = false;  ///< OnDataLoss::Refuse suspends an object, and the node runs on.
+
+  const ObjectEntry* object(InstanceId id) const { return entry_numbered(objects, id); }
+  const ProgramEntry* program(InstanceId id) const { return entry_numbered(programs, id); }
+  PrincipalSet removed() const {
+    PrincipalSet found;
+    for (std::uint32_t i = 0; i < principals.size(); ++i) {
+      if (principals[i].removed) found.insert(PrincipalId{i});
+    }
+    return found;
+  }
   std::shared_ptr<const struct BackupSettings> backup{};  ///< Likewise.
   bool spread_leaders = true;
 };
 
-/// The instance of the deployment's object number `position`. Programs come after all objects,
-/// as if they were more of them.
+/// The default number of the entry at `position`, counting objects, then programs, then DApps.
 inline InstanceId object_instance(std::size_t position) {
   return InstanceId{static_cast<std::uint16_t>(position + 1)};
 }

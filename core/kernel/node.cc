@@ -169,12 +169,7 @@ Node::State::State(const Tables& deployment_tables, PrincipalId principal, const
       witness(deployment_tables.hash),
       has_digests(deployment_tables.has_digests()) {
   for (const InstanceRoute& route : tables->instances) {
-    if (!route.hosts.contains(self)) continue;
-    std::unique_ptr<Component> component;
-    if (route.create_component) component = route.create_component(self);
-    std::unique_ptr<Machine> machine = route.create(self, component.get());
-    instances.push_back(
-        {route.id, &route, std::move(component), std::move(machine), route.membership});
+    if (route.hosts.contains(self)) add_instance(route);
   }
   for (std::size_t i = 0; i < tables->mechanisms.size(); ++i) {
     const auto index = static_cast<std::uint8_t>(i);
@@ -185,7 +180,7 @@ Node::State::State(const Tables& deployment_tables, PrincipalId principal, const
       everybody.members.insert(PrincipalId{p});
     }
     everybody.order = everybody.members.members();
-    instances.push_back({mechanism_instance(index), nullptr, nullptr, std::move(machine),
+    instances.push_back({mechanism_instance(index), nullptr, nullptr, nullptr, std::move(machine),
                          std::make_shared<const Membership>(std::move(everybody))});
   }
 }
@@ -212,6 +207,9 @@ void Node::State::boot(const Boot& boot) {
   paces_bursts = boot.uses_router;
   uses_router = boot.uses_router && tables->make_router != nullptr;
   if (uses_router) router = tables->make_router(*tables, self, *this);
+  later_boot = {.loss = boot.loss ? std::optional{DataLoss::None} : std::nullopt,
+                .background_writes = boot.background_writes,
+                .founding = boot.founding};
   add_guard(boot);
   for (Hosted& hosted : instances) {
     if (is_mechanism_instance(hosted.id)) start(hosted, boot, resumed);
@@ -219,6 +217,10 @@ void Node::State::boot(const Boot& boot) {
   for (Hosted& hosted : instances) {
     if (!is_mechanism_instance(hosted.id)) start(hosted, boot, resumed);
   }
+  resume(resumed);
+}
+
+void Node::State::resume(const std::vector<PublicationKey>& resumed) {
   for (const PublicationKey& key : resumed) {
     // Its machine may have finished or replaced it in its Start.
     const Publication* publication = dissemination.find(key);

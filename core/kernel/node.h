@@ -121,12 +121,15 @@ struct NodeMembershipChanged {
   SharedMembership membership;
 };
 
-/// The node continues under another version of its deployment. Its machines keep running.
+/// The node continues under another version of its deployment. It starts the instances that it
+/// now hosts. One that it no longer hosts drops its state and stays suspended, so that late inputs
+/// are harmless. All other machines keep running.
 /// Precondition: the new version differs only as apps/assembly/reload_rules.h permits.
 struct Reload {
-  SharedBytes settings;  ///< encode_settings of the new deployment. A trace records only these.
-  std::shared_ptr<const Tables> tables{};  ///< Null in an input that was decoded from a trace.
-  std::shared_ptr<const Keys> keys{};      ///< For `tables`.
+  SharedBytes settings;  ///< encode_settings of the new deployment. A trace records these.
+  std::shared_ptr<const Tables> tables{};       ///< Null in an input that was decoded from a trace.
+  std::shared_ptr<const Keys> keys{};           ///< For `tables`.
+  std::map<InstanceId, Recovered> recovered{};  ///< As in Boot, for the instances that start.
 };
 
 using NodeInput = std::variant<Boot, Arrived, Dropped, Request, NodeTimerFired, PeerRestarted,

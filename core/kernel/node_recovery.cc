@@ -20,20 +20,23 @@ const RecoveryGuard* Node::recovery_guard() const {
 }
 
 void Node::State::add_guard(const Boot& boot) {
-  const std::vector<const InstanceRoute*> objects = recovery::guarded_objects(*tables, self);
+  std::vector<const InstanceRoute*> objects = recovery::guarded_objects(*tables, self);
+  // The guard cannot count the records of an object that is running already.
+  std::erase_if(objects, [&](const auto* route) { return hosted(route->id)->origin != sealer; });
+  for (const InstanceRoute* route : objects) hosted(route->id)->guarded = boot.loss.has_value();
+  if (guard != nullptr) return wake_guard_if(guard->on_reload(*tables, objects, boot.recovered));
   if (!boot.loss || objects.empty()) return;
   auto machine = std::make_unique<RecoveryGuard>(
       *tables, self, objects, *boot.loss,
       boot.founding ? tables->make_history_check(*tables, self, *boot.founding) : nullptr);
   guard = machine.get();
   for (const InstanceRoute* route : objects) {
-    hosted(route->id)->guarded = true;
     const auto log = boot.recovered.find(route->id);
     if (log != boot.recovered.end()) guard->on_recovered(route->id, last_of(log->second));
   }
   const auto place = std::find_if(instances.begin(), instances.end(),
                                   [](const Hosted& each) { return each.id > guard_instance; });
-  instances.insert(place, {guard_instance, nullptr, nullptr, std::move(machine),
+  instances.insert(place, {guard_instance, nullptr, nullptr, nullptr, std::move(machine),
                            std::make_shared<const Membership>()});
 }
 
@@ -75,6 +78,10 @@ void Node::State::release_held() {
   });
   drain_locals();
   if (!std::exchange(may_release, false)) return;
+  for (Hosted& each : instances) {
+    if (each.guarded && !each.suspension && guard->has_lost(each.id))
+      each.suspension = "it lost data that it cannot restore; run `parley apply FILE --renew NAME`";
+  }
   // One by one, because a timer's step may cancel the next.
   const auto is_free = [&](const TimerKey& key) { return !is_held(*hosted(key.instance)); };
   while (std::any_of(held_timers.begin(), held_timers.end(), is_free)) {

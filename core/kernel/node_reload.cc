@@ -8,6 +8,32 @@
 
 namespace parley {
 
+void Node::State::add_instance(const InstanceRoute& route) {
+  std::unique_ptr<Component> component;
+  if (route.create_component) component = route.create_component(self);
+  std::unique_ptr<Machine> machine = route.create(self, component.get());
+  if (Hosted* const earlier = hosted(route.id)) earlier->machine.reset();  // Before its tables go.
+  std::erase_if(instances, [&](const Hosted& each) { return each.id == route.id; });
+  instances.insert(
+      std::ranges::lower_bound(instances, route.id, {}, &Hosted::id),
+      {route.id, &route, sealer, std::move(component), std::move(machine), route.membership});
+}
+
+void Node::State::stop(Hosted& hosted) {
+  hosted.route = hosted.first_route;
+  hosted.stopped = true;
+  hosted.guarded = false;
+  hosted.suspension = "the node no longer hosts it";
+  hosted.machine.reset();
+  hosted.component.reset();
+  may_release = true;
+  if (!hosted.route->roles.empty()) return;
+  // Calls that are still in flight inspect an empty machine.
+  hosted.machine = hosted.route->create(self, nullptr);
+  const Recovered nothing;
+  hosted.machine->step(Start{self, hosted.route->membership, nothing}, effects);
+}
+
 void Node::State::reload(const Reload& reload) {
   PARLEY_ASSERT(reload.tables != nullptr && reload.keys != nullptr);
   // What waits in batches refers to the previous rules.
@@ -20,14 +46,30 @@ void Node::State::reload(const Reload& reload) {
   has_digests = tables->has_digests();
   has_bundles = tables->has_bundles();
   for (Hosted& each : instances) {
-    if (each.route != nullptr) each.route = tables->instance(each.id);
+    if (each.route == nullptr || each.stopped) continue;
+    each.route = tables->instance(each.id);
+    if (each.route == nullptr || !each.route->hosts.contains(self)) stop(each);
   }
-  if (guard != nullptr) guard->on_reload(*tables);
+  for (const InstanceRoute& route : tables->instances) {
+    const Hosted* const running = hosted(route.id);
+    if (route.hosts.contains(self) && (running == nullptr || running->stopped)) add_instance(route);
+  }
+  Boot settings = later_boot;
+  settings.recovered = reload.recovered;
+  const bool had_guard = guard != nullptr;
+  add_guard(settings);
   renew_machine_parts();
   if (uses_router) router = tables->make_router(*tables, self, *this);
   // An unfinished publication is repeated until it is acknowledged. Under a seal that its
   // verifiers stop accepting, it would never finish.
-  for (const PublicationKey& key : dissemination.reload(*tables)) begin(key);
+  for (const PublicationKey& key : dissemination.reload(*tables))
+    hosted(key.instance)->stopped ? finish(key) : begin(key);
+  std::vector<PublicationKey> resumed;
+  for (Hosted& each : instances) {
+    if (each.id == guard_instance ? !had_guard : each.origin == sealer)
+      start(each, settings, resumed);
+  }
+  resume(resumed);
 }
 
 }  // namespace parley

@@ -36,16 +36,22 @@ struct Node::State final : RouterOutlet {
   struct Hosted {
     InstanceId id;
     const InstanceRoute* route;            ///< Null for the Machine part of a mechanism.
+    std::shared_ptr<const Sealer> origin;  ///< Owns the tables that the machine refers to.
     std::unique_ptr<Component> component;  ///< Null: it has none.
     std::unique_ptr<Machine> machine;
     SharedMembership membership;
     std::vector<PublicationId> finished{};  ///< Durable ones ended since its last record.
     bool guarded = false;                   ///< By the recovery guard.
     std::optional<std::string> suspension{};
+    const InstanceRoute* first_route = route;  ///< In the tables of `origin`.
+    bool stopped = false;
   };
 
   // Inputs.
   void boot(const Boot& boot);
+  void resume(const std::vector<PublicationKey>& resumed);
+  void add_instance(const InstanceRoute& route);
+  void stop(Hosted& hosted);
   void start(Hosted& hosted, const Boot& boot, std::vector<PublicationKey>& resumed);
   /// `unpacked`: the bytes of the frame, if it came inside another one.
   void arrived(const Arrived& arrived, const SharedBytes& unpacked = {});
@@ -220,6 +226,7 @@ struct Node::State final : RouterOutlet {
   std::vector<Hosted> instances;      ///< Sorted by id.
 
   bool uses_router = false;
+  Boot later_boot;  ///< The settings of Boot, for the instances that a Reload starts.
   std::unique_ptr<Router> router;  ///< Null: no rule has a stage.
   Batches batches;
   Gatherings gatherings;

@@ -11,8 +11,8 @@ bool names(const std::vector<std::string>& types, const InstanceRoute* route, St
   if (types.empty() || route == nullptr) return types.empty();
   const bool has_name = route->layout != nullptr && type.value < route->layout->names.size();
   return std::ranges::any_of(types, [&](std::string_view entry) {
-    if (!entry.starts_with(route->name)) return false;
-    entry.remove_prefix(route->name.size());
+    if (!entry.starts_with(base_name(route->name))) return false;
+    entry.remove_prefix(base_name(route->name).size());
     return entry.empty() ||
            (has_name && entry[0] == '.' && entry.substr(1) == route->layout->names[type.value]);
   });
@@ -28,8 +28,14 @@ const RoleMembers* InstanceRoute::role_of(PrincipalId principal) const {
 }
 
 const InstanceRoute* Tables::instance(InstanceId id) const {
-  if (id.value == 0 || id.value > instances.size()) return nullptr;
-  return &instances[id.value - 1u];
+  const auto found = std::ranges::lower_bound(instances, id, {}, &InstanceRoute::id);
+  return found == instances.end() || found->id != id ? nullptr : &*found;
+}
+
+const Object* Tables::initial_state(InstanceId id) const {
+  const ObjectEntry* const entry = deployment.object(id);
+  if (entry == nullptr) return nullptr;
+  return objects[static_cast<std::size_t>(entry - deployment.objects.data())].get();
 }
 
 const InstanceRoute* Tables::instance(std::string_view name) const {
@@ -39,7 +45,7 @@ const InstanceRoute* Tables::instance(std::string_view name) const {
 }
 
 std::uint64_t Tables::backend_guarantees(const ObjectEntry& object) const {
-  const Plugin* backend = catalogue->find(PARLEY_KIND_BACKEND, object.backend.name);
+  const Plugin* backend = plugins_of(object).find(PARLEY_KIND_BACKEND, object.backend.name);
   return backend == nullptr ? 0 : backend->descriptor->guarantees;
 }
 

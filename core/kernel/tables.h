@@ -153,13 +153,19 @@ struct Tables {
   std::unique_ptr<Router> (*make_router)(const Tables&, PrincipalId, RouterOutlet&) = nullptr;
   SealDomain seal_domain{"", 0};
   std::vector<Mechanism> mechanisms;
-  std::vector<InstanceRoute> instances;  ///< Sorted by id.
-  std::vector<std::shared_ptr<const Object>> objects;
+  std::vector<InstanceRoute> instances;                ///< Sorted by id.
+  std::vector<std::shared_ptr<const Object>> objects;  ///< By position in Deployment::objects.
   /// How each DApp's procedures are written, by position in Deployment::dapps.
   std::vector<std::shared_ptr<const CallSyntax>> dapps{};
 
   const InstanceRoute* instance(InstanceId id) const;
   const InstanceRoute* instance(std::string_view name) const;
+  /// Null if the instance is not an object.
+  const Object* initial_state(InstanceId id) const;
+  /// The catalogue with the object's type and backend.
+  const Catalogue& plugins_of(const ObjectEntry& object) const {
+    return object.plugins == nullptr ? *catalogue : *object.plugins;
+  }
   /// The parley_guarantee bits of the object's backend.
   std::uint64_t backend_guarantees(const ObjectEntry& object) const;
   /// What other programs give the instance.

@@ -162,6 +162,7 @@ class ObjectEngine final : public Machine, public RestartObserver {
   const SessionObject* committed_state() const;
   /// Null unless the backend keeps one log for the whole object.
   StateMarks* marks() const { return spec_.marked == nullptr ? nullptr : spec_.marked->marks(); }
+  std::shared_ptr<const void> marks_owner() const { return spec_.marked; }
   /// How much longer a call may take because this node's disk is slow.
   Duration disk_allowance() const { return disk_ticks_ * tick; }
   std::uint64_t uploaded_pieces() const { return uploaded_pieces_; }

@@ -124,6 +124,7 @@ const std::vector<Room>& rooms() {
 
 bool may_include(const Source& source, const Room& room, std::string_view target) {
   if (within(target, "core/base") || is_generated(target)) return true;
+  if (target == "apps/assembly/numbering.h" && source.in("apps")) return true;  // Only a value.
   // An application that may use the text functions of the core may also use apps/text.
   if (within(target, "apps/text") && source.in("apps")) target = "core/text/text.h";
   // Entry points reach an object only through apps/service.

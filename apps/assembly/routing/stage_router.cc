@@ -27,10 +27,9 @@ class StageRouter final : public Router {
  public:
   StageRouter(const Tables& tables, PrincipalId self, RouterOutlet& outlet)
       : tables_(tables), self_(self), outlet_(outlet) {
-    for (std::size_t i = 0; i < tables.deployment.objects.size(); ++i) {
-      const ObjectEntry& object = tables.deployment.objects[i];
+    for (const ObjectEntry& object : tables.deployment.objects) {
       if (object.layout == nullptr && object.hosts().contains(self)) {
-        add_backend(object_instance(i), object);
+        add_backend(object.instance, object);
       }
     }
     align_sends(true);

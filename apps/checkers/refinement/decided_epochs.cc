@@ -38,12 +38,12 @@ std::vector<MasteredInstance> mastered_instances(const Tables& tables) {
   std::vector<MasteredInstance> found;
   for (const InstanceRoute& route : tables.instances) {
     // Programs ask an Oracle as well, but nobody elects or commits in a hierarchy.
-    if (route.id.value > tables.deployment.objects.size()) break;
+    if (tables.deployment.object(route.id) == nullptr) continue;
     for (const Wire& wire : route.wires) {
       if (wire.from != port_configuration || tables.instance(wire.to) == nullptr) continue;
-      const ObjectEntry& object = tables.deployment.objects[route.id.value - 1u];
-      found.push_back({route.id, wire.to, tables.objects[wire.to.value - 1u].get(),
-                       route.membership, commits_of(object.backend.config)});
+      const ObjectEntry& object = *tables.deployment.object(route.id);
+      found.push_back({route.id, wire.to, tables.initial_state(wire.to), route.membership,
+                       commits_of(object.backend.config)});
     }
   }
   return found;

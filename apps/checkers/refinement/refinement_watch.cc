@@ -12,7 +12,7 @@ namespace {
 
 /// Without elections there is no tree.
 bool tells_refinement(const Tables& tables, const ObjectEntry& object) {
-  const Plugin* plugin = tables.catalogue->find(PARLEY_KIND_BACKEND, object.backend.name);
+  const Plugin* plugin = tables.plugins_of(object).find(PARLEY_KIND_BACKEND, object.backend.name);
   if (plugin == nullptr) return false;
   const auto* const notes = plugin->descriptor->notes;
   return std::any_of(notes, notes + plugin->descriptor->notes_count, [](const auto* note) {
@@ -23,9 +23,9 @@ bool tells_refinement(const Tables& tables, const ObjectEntry& object) {
 }  // namespace
 
 RefinementWatch::RefinementWatch(const Tables& tables) : epochs_(mastered_instances(tables)) {
-  for (std::size_t i = 0; i < tables.deployment.objects.size(); ++i) {
-    if (!tells_refinement(tables, tables.deployment.objects[i])) continue;
-    const InstanceId id = object_instance(i);
+  for (const ObjectEntry& object : tables.deployment.objects) {
+    if (!tells_refinement(tables, object)) continue;
+    const InstanceId id = object.instance;
     const InstanceRoute* route = tables.instance(id);
     if (route == nullptr) continue;
     RefinementSetting setting{.members = route->membership->members,

@@ -24,7 +24,7 @@ constinit thread_local CallMonitor* monitor_of_thread = nullptr;
 
 /// Parley's own backends, and those that it compiles, have the version of the release.
 bool has_user_backend(const Tables& tables, const ObjectEntry& object) {
-  const Plugin& backend = *tables.catalogue->find(PARLEY_KIND_BACKEND, object.backend.name);
+  const Plugin& backend = *tables.plugins_of(object).find(PARLEY_KIND_BACKEND, object.backend.name);
   const char* const version = backend.descriptor->version;
   return !backend.file.empty() &&
          (version == nullptr || std::string_view{version} != PARLEY_VERSION);

@@ -30,8 +30,9 @@ std::uint64_t build_of(const Tables& tables, const ObjectEntry& object) {
   Fingerprint sum;
   sum.add(written([&](Writer& out) { write_code(out, code_of(tables, object)); }));
   sum.add(static_cast<std::uint64_t>(tables.deployment.plugin_call_limit.count()));
-  for (const Plugin* plugin : {tables.catalogue->find(PARLEY_KIND_OBJECT, object.object.name),
-                               tables.catalogue->find(PARLEY_KIND_BACKEND, object.backend.name)}) {
+  for (const Plugin* plugin :
+       {tables.plugins_of(object).find(PARLEY_KIND_OBJECT, object.object.name),
+        tables.plugins_of(object).find(PARLEY_KIND_BACKEND, object.backend.name)}) {
     std::ifstream file{plugin->file, std::ios::binary};
     for (std::array<char, 16'384> part{}; file.read(part.data(), part.size()).gcount() > 0;) {
       sum.add(view_of({part.data(), static_cast<std::size_t>(file.gcount())}));

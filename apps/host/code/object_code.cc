@@ -25,7 +25,7 @@ std::string setting_text(const Deployment& deployment, const ConfigValue& value)
                                  std::string names;
                                  group.for_each([&](PrincipalId member) {
                                    names.append(names.empty() ? "" : " ")
-                                       .append(deployment.principals[member.value].name);
+                                       .append(base_name(deployment.principals[member.value].name));
                                  });
                                  return '[' + names + ']';
                                }},
@@ -46,9 +46,9 @@ bool has_settings_of(const ObjectCode& code, const ObjectCode& other) {
 ObjectCode code_of(const Tables& tables, const ObjectEntry& object) {
   const PluginUse& use = object.object;
   const LogCompatibility declared =
-      tables.catalogue->object(use.name)->log_compatibility(use.config);
+      tables.plugins_of(object).object(use.name)->log_compatibility(use.config);
   const char* const version =
-      tables.catalogue->find(PARLEY_KIND_OBJECT, use.name)->descriptor->version;
+      tables.plugins_of(object).find(PARLEY_KIND_OBJECT, use.name)->descriptor->version;
   ObjectCode code{use.name, version == nullptr ? "" : version, declared.version};
   if (code.compatible_version.empty()) code.compatible_version = code.version;
   // The descriptor of an application's classes has its name in place of a version.

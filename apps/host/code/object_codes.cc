@@ -289,7 +289,7 @@ ObjectCodes::Replica* ObjectCodes::find(InstanceId object) {
 }
 
 const ObjectEntry& ObjectCodes::entry_of(const Replica& replica) const {
-  return tables_.deployment.objects[replica.id.value - 1U];
+  return *tables_.deployment.object(replica.id);
 }
 
 const std::string& ObjectCodes::node_name() const {

@@ -104,14 +104,12 @@ std::string without_folder(const std::string& plugin) {
 }
 
 InstanceStatus describe_instance(const Deployment& deployment, const InstanceRoute& route) {
-  const std::size_t position = route.id.value - 1u;
-  if (position < deployment.objects.size()) {
-    return describe_object(deployment, deployment.objects[position]);
-  }
+  if (const ObjectEntry* object = deployment.object(route.id))
+    return describe_object(deployment, *object);
   if (const DAppEntry* dapp = dapp_of(deployment, route.id)) {
     return {.name = route.name, .kind = "dapp", .plugins = {dapp->dapp.name}};
   }
-  const ProgramEntry& program = deployment.programs[position - deployment.objects.size()];
+  const ProgramEntry& program = *deployment.program(route.id);
   InstanceStatus instance{.name = route.name,
                           .kind = program.topology.empty() ? "program" : "hierarchy",
                           .plugins = {without_folder(program.program.name)}};

@@ -128,6 +128,15 @@ constexpr parley_field use_fields_table[] = {
     {"use", type_name, 1, nullptr, 0, 0, "Name of a plugin."},
 };
 
+constexpr parley_field instance_field{
+    "instance",
+    PARLEY_FIELD_INT,
+    0,
+    "0",
+    0,
+    limits::instances_count_max,
+    "Its number in logs and messages; 0 takes it from the data directory, or from its position."};
+
 constexpr parley_field object_fields[] = {
     {"name", type_name, 1, nullptr, 0, 0, "Name of the object, unique in the deployment."},
     {"type", type_plugin, 1, nullptr, 0, 0,
@@ -143,6 +152,7 @@ constexpr parley_field object_fields[] = {
     {"configuration", PARLEY_FIELD_STRING, 0, "", 0, 0,
      "Object of type oracle that decides this object's members or detects their failures."},
     {"store", type_plugin, 1, nullptr, 0, 0, "Store plugin of each replica."},
+    instance_field,
 };
 
 constexpr parley_field program_fields[] = {
@@ -161,6 +171,7 @@ constexpr parley_field program_fields[] = {
     {"topology", type_name, 0, "", 0, 0, "Name of the [[topology]] that a .pf program runs on."},
     {"feeds", type_constants, 0, "{}", 0, 0,
      "Outputs that are inputs of other programs: OUTPUT = \"PROGRAM.INPUT\"."},
+    instance_field,
 };
 
 constexpr parley_field dapp_fields[] = {
@@ -172,6 +183,7 @@ constexpr parley_field dapp_fields[] = {
     {"constants", type_constants, 0, "{}", 0, 0, "The constants of the source."},
     {"calls_max", PARLEY_FIELD_INT, 0, "1024", 1, 4'096,
      "Maximum number of procedures that run on one node at a time."},
+    instance_field,
 };
 
 constexpr parley_field topology_fields[] = {

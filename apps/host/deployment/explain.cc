@@ -59,7 +59,7 @@ class Explainer {
  private:
   std::string master_of(const ObjectEntry& object) const {
     const Wire* wire = wire_from(port_configuration, object.wires);
-    return wire == nullptr ? std::string{} : deployment_.objects[wire->to.value - 1u].name;
+    return wire == nullptr ? std::string{} : deployment_.object(wire->to)->name;
   }
 
   /// Those who play its roles are named by its constants.

@@ -223,10 +223,7 @@ std::optional<ConfigValue> decode_default(const Reading& reading, const parley_f
   }
   if (field.type == PARLEY_FIELD_GROUP) {
     if (text.empty()) return PrincipalSet{};
-    PrincipalSet everybody;
-    for (std::uint32_t id = 0; id < reading.deployment.principals.size(); ++id) {
-      everybody.insert(PrincipalId{id});
-    }
+    const PrincipalSet everybody = set_of(current_principals(reading.deployment));
     // The only group that every deployment has.
     return text == "*" ? std::optional<ConfigValue>{everybody} : std::nullopt;
   }

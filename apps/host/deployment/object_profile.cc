@@ -63,7 +63,7 @@ ObjectProfile profile_of(const Deployment& deployment, const Catalogue& catalogu
           .backend = advice_from(catalogue.backend(object.backend.name), object.backend, members),
           .store = advice_from(store, object.store, members),
           .is_durable = store->durable(),
-          .master = master == nullptr ? nullptr : &deployment.objects[master->to.value - 1U]};
+          .master = master == nullptr ? nullptr : deployment.object(master->to)};
 }
 
 std::string profiles_text(const Deployment& deployment, const Catalogue& catalogue) {

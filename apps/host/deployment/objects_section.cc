@@ -23,6 +23,7 @@ class ObjectsSection {
     ObjectEntry object{.line = reading_.line_of(table.place())};
     object.name = table.text("name");
     claim_instance_name(table);
+    object.instance = read_instance_number(table, object.name);
     // All three are read, so that one's errors do not hide another's.
     const TomlEntry* type = table.entry("type");
     const bool has_object = type != nullptr && names_ado(reading_, type->value)
@@ -171,7 +172,8 @@ class ObjectsSection {
     const SourceSpan program = first_on_topology(root);
     has_hierarchy_ = program != SourceSpan{};
     const bool is_wanted = given != nullptr || program != SourceSpan{};
-    if (reading_.static_members || !is_wanted || reading_.deployment.principals.empty()) return;
+    if (reading_.static_members || !is_wanted || current_principals(reading_.deployment).empty())
+      return;
     if (given == nullptr && is_claimed(oracle_name)) return report_hidden_oracle(program);
     if (given == nullptr) table.span = program;
     complete_oracle(table);
@@ -252,7 +254,9 @@ class ObjectsSection {
       TomlValue standby = members;
       const std::size_t end = std::min(first + reading_.domain, principals.size());
       for (std::size_t i = first; i < end; ++i) {
-        (i - first < replicas ? members : standby).items.push_back(text(principals[i].name));
+        if (principals[i].removed) continue;
+        (members.items.size() < replicas ? members : standby)
+            .items.push_back(text(principals[i].name));
       }
       const std::string name =
           std::string{oracle_name} + '_' + std::to_string(first / reading_.domain + 1);
@@ -285,14 +289,15 @@ class ObjectsSection {
       if (table.find(key) == nullptr) table.entries.push_back({key, table.span, std::move(value)});
     };
     add("name", text(oracle_name));
-    add("members", text(reading_.deployment.principals.front().name));
+    const PrincipalId first = current_principals(reading_.deployment).front();
+    add("members", text(reading_.deployment.principals[first.value].name));
     add("backend", text("multi_paxos"));
     add("store", text("journal"));
     const PrincipalSet members =
         set_of(resolve_list(reading_, "members", table.find("members")->value));
     TomlValue others{.kind = TomlValue::Kind::Array, .span = table.span};
     for (std::uint32_t i = 0; i < reading_.deployment.principals.size(); ++i) {
-      if (members.contains(PrincipalId{i})) continue;
+      if (members.contains(PrincipalId{i}) || reading_.deployment.principals[i].removed) continue;
       others.items.push_back(text(reading_.deployment.principals[i].name));
     }
     add("standby", std::move(others));
@@ -397,10 +402,9 @@ class ObjectsSection {
       return;
     }
     if (!needs_master(position) && !check_caretaker(object, named, error)) return;
-    object.wires.push_back(
-        {.from = needs_master(position) ? port_configuration : port_presence,
-         .to = object_instance(static_cast<std::size_t>(master - objects.begin())),
-         .port = port_call});
+    object.wires.push_back({.from = needs_master(position) ? port_configuration : port_presence,
+                            .to = master->instance,
+                            .port = port_call});
   }
 
   /// Where the backend decides on its members, who is gone has to be known from a hierarchy.

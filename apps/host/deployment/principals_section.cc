@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 
+#include "apps/assembly/numbering.h"
 #include "apps/host/deployment/address.h"
 #include "apps/host/deployment/address_book.h"
 #include "apps/host/deployment/reading.h"
@@ -25,6 +26,17 @@ void check_advertised_address(Reading& reading, const PrincipalEntry& principal,
       .suggest("address = \"HOST" + port + "\", listen = \"" + principal.address + '"');
 }
 
+/// The number that the name already has, or else the next one.
+PrincipalId place_of_principal(Reading& reading, const std::string& name) {
+  if (const Numbering* const known = reading.options.numbering) {
+    const auto found = std::find(known->principals.rbegin(), known->principals.rend(), name);
+    if (found != known->principals.rend())
+      return PrincipalId{static_cast<std::uint32_t>(known->principals.rend() - found - 1)};
+  }
+  reading.deployment.principals.emplace_back();
+  return PrincipalId{static_cast<std::uint32_t>(reading.deployment.principals.size() - 1)};
+}
+
 void read_principal(Reading& reading, const TomlEntry& entry, AddressBook& addresses) {
   const std::string title = "principal '" + entry.key + '\'';
   check_name(reading, "principal", entry.key, entry.key_span);
@@ -34,7 +46,7 @@ void read_principal(Reading& reading, const TomlEntry& entry, AddressBook& addre
     reading.rules_doubtful = true;
     return;
   }
-  const PrincipalId id{static_cast<std::uint32_t>(reading.deployment.principals.size())};
+  const PrincipalId id = place_of_principal(reading, entry.key);
   reading.names.add(entry.key, {{id}, entry.key_span, false});
   TableReader reader{reading, entry.value,    "principals." + entry.key,
                      title,   entry.key_span, core_schema::table("principals").fields};
@@ -46,7 +58,7 @@ void read_principal(Reading& reading, const TomlEntry& entry, AddressBook& addre
   check_advertised_address(reading, principal, reader.entry("address"));
   addresses.add(principal, reader);
   reader.finish();
-  reading.deployment.principals.push_back(std::move(principal));
+  reading.deployment.principals[id.value] = std::move(principal);
 }
 
 /// Groups may name groups, in any order.
@@ -160,6 +172,13 @@ void read_principals(Reading& reading, TableReader& root) {
     reading.rules_doubtful = true;
     return;
   }
+  if (const Numbering* const known = reading.options.numbering) {
+    for (std::size_t i = 0; i < known->principals.size(); ++i) {
+      PrincipalEntry& unlisted = reading.deployment.principals.emplace_back();
+      unlisted.name = std::string{base_name(known->principals[i])} + '#' + std::to_string(i);
+      unlisted.removed = true;
+    }
+  }
   AddressBook addresses{reading};
   for (const TomlEntry& principal : entries) read_principal(reading, principal, addresses);
 }
@@ -194,13 +213,7 @@ void check_name(Reading& reading, std::string_view what, std::string_view name, 
 
 std::optional<std::vector<PrincipalId>> resolve(Reading& reading, const std::string& name,
                                                 SourceSpan span) {
-  if (name == "*") {
-    std::vector<PrincipalId> everybody;
-    for (std::uint32_t id = 0; id < reading.deployment.principals.size(); ++id) {
-      everybody.push_back(PrincipalId{id});
-    }
-    return everybody;
-  }
+  if (name == "*") return current_principals(reading.deployment);
   if (const Names::Known* known = reading.names.find(name)) return known->members;
   reading.unknown_names[name].push_back(span);
   reading.rules_doubtful = true;
@@ -243,6 +256,14 @@ std::vector<PrincipalId> resolve_list(Reading& reading, std::string_view what,
     }
   }
   return members;
+}
+
+std::vector<PrincipalId> current_principals(const Deployment& deployment) {
+  std::vector<PrincipalId> found;
+  for (std::uint32_t id = 0; id < deployment.principals.size(); ++id) {
+    if (!deployment.principals[id].removed) found.emplace_back(id);
+  }
+  return found;
 }
 
 PrincipalSet set_of(std::span<const PrincipalId> members) {

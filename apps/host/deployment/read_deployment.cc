@@ -108,6 +108,7 @@ void read_tree(Reading& reading, const TomlValue& tree) {
   read_principals(reading, root);
   read_groups(reading, root);
   read_topologies(reading, root);
+  reserve_instance_numbers(reading, tree);
   read_objects(reading, root);
   read_programs_and_dapps(reading, root);
   read_rules(reading, root);

@@ -30,11 +30,18 @@ struct AdoObjectUse {
   std::string plugin;  ///< The compiled form; empty if the source is interpreted.
 };
 
+struct Numbering;
+
 struct ReadOptions {
   /// Accept mechanisms that only `simulate` and `explore` may use.
   bool exploration = false;
   /// False for a command that uses no secret, and so also works where their files are missing.
   bool check_secrets = true;
+  /// The numbers that names already have. Null: entries are numbered by their position.
+  const Numbering* numbering = nullptr;
+  /// Without `numbering`, finds the numbers of the instances once data_dir and the principals are
+  /// read.
+  Numbering (*stored_numbering)(const Deployment& deployment) = nullptr;
 };
 
 /// One key with the value in force, for `config show`.

@@ -115,6 +115,9 @@ struct Reading {
   bool static_members = false;                ///< [oracle] says that there is none.
   std::size_t domain = 0;                     ///< As [oracle] says.
   std::vector<std::size_t> domain_oracles{};  ///< Positions of these objects.
+  /// The numbers that were known before the entries were read, and the last one that was given out.
+  std::map<std::string, InstanceId, std::less<>> reserved_numbers{};
+  std::uint16_t last_number = 0;
 
   FileLine line_of(SourceSpan span) const { return {file, span.begin.line}; }
   std::string resolved(const std::string& path) const {
@@ -236,6 +239,12 @@ bool read_plugin_key(TableReader& table, std::string_view key, PluginUse& use);
 bool read_program_topology(TableReader& table, ProgramEntry& program);
 /// Effect: reports the `name` of an instance that another one has.
 void claim_instance_name(TableReader& table);
+/// Reserves the numbers that the file or the options give to instances.
+void reserve_instance_numbers(Reading& reading, const TomlValue& tree);
+/// The reserved number of the table's instance, or else the lowest free one.
+InstanceId read_instance_number(TableReader& table, const std::string& name);
+/// All principals but the removed ones.
+std::vector<PrincipalId> current_principals(const Deployment& deployment);
 
 /// The keys of a [[dissemination]] rule that follow its scope.
 void read_dissemination_keys(TableReader& table, DisseminationRule& rule);

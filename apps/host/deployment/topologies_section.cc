@@ -81,12 +81,11 @@ bool read_program_topology(TableReader& table, ProgramEntry& program) {
   });
   if (oracle == objects.end() || reading.static_members) return true;
   const bool has_domains = !reading.domain_oracles.empty();
-  program.wires.push_back(
-      {.from = has_domains ? port_configuration_above : port_configuration,
-       .to = object_instance(static_cast<std::size_t>(oracle - objects.begin())),
-       .port = port_call});
+  program.wires.push_back({.from = has_domains ? port_configuration_above : port_configuration,
+                           .to = oracle->instance,
+                           .port = port_call});
   for (const std::size_t position : reading.domain_oracles) {
-    program.wires.push_back({port_configuration, object_instance(position), port_call});
+    program.wires.push_back({port_configuration, objects[position].instance, port_call});
   }
   return !has_domains || check_domain(table, program.topology);
 }

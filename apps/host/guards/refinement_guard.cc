@@ -18,8 +18,9 @@ RefinementGuard::RefinementGuard(const Tables& tables, const std::vector<Princip
     // What a configuration master decided before the nodes started is not known here.
     const bool has_master = wire_from(port_configuration, instance.wires) != nullptr;
     const bool checked = watch_.of(instance.id) != nullptr && !has_master;
-    is_whole_.push_back(here.includes(instance.hosts) && checked);
-    if (is_whole_.back() || dapp_of(tables.deployment, instance.id) != nullptr) continue;
+    if (here.includes(instance.hosts) && checked) whole_.insert(instance.id);
+    if (whole_.contains(instance.id) || dapp_of(tables.deployment, instance.id) != nullptr)
+      continue;
     log_warning("check",
                 "object " + instance.name +
                     " is not checked at run time: the check needs all of its nodes in one process, "
@@ -39,10 +40,7 @@ Status RefinementGuard::on_durable(PrincipalId node, const NodeOutput& output) {
   if (output.notes.empty()) return {};
   std::vector<NodeOutput::Noted> notes;
   for (const NodeOutput::Noted& noted : output.notes) {
-    const std::size_t position = noted.instance.value - 1u;
-    if (noted.instance.value > 0 && position < is_whole_.size() && is_whole_[position]) {
-      notes.push_back(noted);
-    }
+    if (whole_.contains(noted.instance)) notes.push_back(noted);
   }
   if (notes.empty()) return {};
   const std::lock_guard lock{mutex_};

@@ -7,6 +7,7 @@
 
 #include <atomic>
 #include <mutex>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -34,7 +35,7 @@ class RefinementGuard {
   const Tables& tables_;
   std::mutex mutex_;
   RefinementWatch watch_;
-  std::vector<bool> is_whole_;  ///< By position of the object: all its nodes are here.
+  std::set<InstanceId> whole_;  ///< The objects whose nodes are all here.
   std::atomic<bool> found_violation_{false};
   Status failure_;  ///< Every node stops with it, because any of them may be the first to report.
 };

@@ -24,7 +24,7 @@ class KeyGenerator {
   Status run() {
     for (std::uint32_t id = 0; id < deployment_.principals.size(); ++id) {
       const PrincipalId self{id};
-      if (node_ && *node_ != self) continue;
+      if ((node_ && *node_ != self) || deployment_.principals[id].removed) continue;
       Status made = for_node(self, key_peers(deployment_, mechanism_, self));
       if (!made) return made;
     }

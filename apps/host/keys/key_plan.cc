@@ -45,7 +45,7 @@ PrincipalSet key_peers(const Deployment& deployment, std::string_view mechanism,
     }
   });
   peers.erase(self);
-  return peers;
+  return peers - deployment.removed();
 }
 
 std::filesystem::path keys_directory(const Deployment& deployment) {

@@ -96,7 +96,7 @@ std::vector<ListedKey> list_keys(const Deployment& deployment, const Catalogue& 
                                  std::optional<PrincipalId> node) {
   KeyList list{deployment};
   for (std::uint32_t id = 0; id < deployment.principals.size(); ++id) {
-    if (node && node->value != id) continue;
+    if ((node && node->value != id) || deployment.principals[id].removed) continue;
     for (const std::string& mechanism : mechanism_names(deployment)) {
       const AuthenticatorFactory* factory = catalogue.authenticator(mechanism);
       if (factory != nullptr) list.add_node(mechanism, factory->key_material(), PrincipalId{id});

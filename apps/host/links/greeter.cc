@@ -24,22 +24,27 @@ std::vector<std::uint64_t> digests_of(const std::vector<Entry>& entries, Add&& a
 }
 
 std::vector<std::uint64_t> digests_of_principals(const Tables& tables) {
-  return digests_of(
-      tables.deployment.principals,
-      [](Fingerprint& sum, const PrincipalEntry& entry) { sum.add(view_of(entry.name)); });
+  return digests_of(tables.deployment.principals,
+                    [](Fingerprint& sum, const PrincipalEntry& entry) {
+                      sum.add(view_of(base_name(entry.name)));
+                    });
 }
 
 /// Nodes that disagree on who the first members are, or on what replicates an object, would
-/// each find a majority of their own.
+/// each find a majority of their own. A revision lists nothing: its nodes have agreed on every
+/// number, and one that lags behind must connect to catch up.
 std::vector<std::uint64_t> digests_of_objects(const Tables& tables) {
+  if (tables.deployment.revision > 0) return {Fingerprint{}.value()};
+  std::size_t position = 0;
   return digests_of(tables.instances, [&](Fingerprint& sum, const InstanceRoute& route) {
     sum.add(view_of(route.name));
+    if (route.id != object_instance(position++)) sum.add(route.id.value);
     for (const PrincipalId member : route.membership->order) sum.add(member.value);
-    const std::size_t position = route.id.value - 1u;
-    if (position >= tables.deployment.objects.size()) return;
-    sum.add(view_of(tables.deployment.objects[position].object.name));
+    const ObjectEntry* const object = tables.deployment.object(route.id);
+    if (object == nullptr) return;
+    sum.add(view_of(object->object.name));
     // A source may be in another folder on each machine, or be compiled under its own name.
-    const std::filesystem::path backend{tables.deployment.objects[position].backend.name};
+    const std::filesystem::path backend{object->backend.name};
     sum.add(view_of((backend.extension() == ".mommie" ? backend.stem() : backend).string()));
   });
 }
@@ -142,6 +147,8 @@ std::string Greeter::objection(const Hello& hello) const {
            std::to_string(principals_.size() - 1) +
            "; give this node the new file, and run `parley reload`";
   }
+  if (tables_.deployment.principals[hello.principal.value].removed)
+    return "it has been removed from the deployment";
   return {};
 }
 

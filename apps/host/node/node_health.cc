@@ -38,13 +38,13 @@ const std::string* code_objection(const Driver& driver, PrincipalId peer, Instan
 }
 
 bool is_byzantine_object(const Tables& tables, const InstanceRoute& route) {
-  const std::vector<ObjectEntry>& objects = tables.deployment.objects;
-  return route.id.value <= objects.size() && objects[route.id.value - 1U].is_byzantine();
+  const ObjectEntry* const object = tables.deployment.object(route.id);
+  return object != nullptr && object->is_byzantine();
 }
 
 bool has_configuration_master(const Tables& tables, const InstanceRoute& route) {
-  if (!route.roles.empty() || route.id.value > tables.deployment.objects.size()) return false;
-  const ObjectEntry& object = tables.deployment.objects[route.id.value - 1U];
+  if (!route.roles.empty() || tables.deployment.object(route.id) == nullptr) return false;
+  const ObjectEntry& object = *tables.deployment.object(route.id);
   return (tables.backend_guarantees(object) & PARLEY_GUARANTEE_NEEDS_CONFIGURATION) != 0;
 }
 

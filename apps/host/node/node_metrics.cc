@@ -87,28 +87,26 @@ std::set<std::pair<InstanceId, const NoteDeclaration*>> possible_notes(const Tab
                                                                        PrincipalId self) {
   std::set<std::pair<InstanceId, const NoteDeclaration*>> notes;
   for (const NoteDeclaration* note : kernel_notes::all) notes.emplace(InstanceId{}, note);
-  const auto add = [&](InstanceId instance, parley_kind kind, const std::string& name) {
-    const Plugin* plugin = tables.catalogue->find(kind, name);
+  const auto add = [&](InstanceId instance, const Plugin* plugin) {
     if (plugin == nullptr) return;
     for (std::uint32_t i = 0; i < plugin->descriptor->notes_count; ++i) {
       notes.emplace(instance, plugin->descriptor->notes[i]);
     }
   };
-  for (std::size_t i = 0; i < tables.deployment.objects.size(); ++i) {
-    const InstanceId instance = object_instance(i);
+  for (const ObjectEntry& object : tables.deployment.objects) {
+    const InstanceId instance = object.instance;
     if (!tables.instance(instance)->hosts.contains(self)) continue;
     for (const NoteDeclaration* note : engine_notes::all) notes.emplace(instance, note);
-    if (tables.deployment.objects[i].is_byzantine()) {
+    if (object.is_byzantine()) {
       for (const NoteDeclaration* note : runner_notes::byzantine) notes.emplace(instance, note);
     }
-    add(instance, PARLEY_KIND_BACKEND, tables.deployment.objects[i].backend.name);
+    add(instance, tables.plugins_of(object).find(PARLEY_KIND_BACKEND, object.backend.name));
   }
-  for (std::size_t i = 0; i < tables.deployment.programs.size(); ++i) {
-    const InstanceId instance = object_instance(tables.deployment.objects.size() + i);
+  for (const ProgramEntry& program : tables.deployment.programs) {
+    const InstanceId instance = program.instance;
     if (!tables.instance(instance)->hosts.contains(self)) continue;
-    const ProgramEntry& program = tables.deployment.programs[i];
     for (const NoteDeclaration* note : engine_notes_of(program)) notes.emplace(instance, note);
-    add(instance, PARLEY_KIND_PROGRAM, program.program.name);
+    add(instance, tables.catalogue->find(PARLEY_KIND_PROGRAM, program.program.name));
   }
   for (const DAppEntry& entry : tables.deployment.dapps) {
     const InstanceRoute& route = *tables.instance(entry.name);
@@ -118,8 +116,8 @@ std::set<std::pair<InstanceId, const NoteDeclaration*>> possible_notes(const Tab
     }
   }
   for (std::size_t i = 0; i < tables.mechanisms.size(); ++i) {
-    add(mechanism_instance(static_cast<std::uint8_t>(i)), PARLEY_KIND_AUTHENTICATOR,
-        tables.mechanisms[i].name);
+    add(mechanism_instance(static_cast<std::uint8_t>(i)),
+        tables.catalogue->find(PARLEY_KIND_AUTHENTICATOR, tables.mechanisms[i].name));
   }
   return notes;
 }

@@ -226,7 +226,7 @@ dashboard::InstanceView NodeReporter::view_of_instance(const InstanceRoute& rout
     }
     view.groups.push_back(std::move(group));
   }
-  if (route.id.value <= parts_.tables.objects.size() && route.hosts.contains(parts_.self)) {
+  if (parts_.tables.deployment.object(route.id) != nullptr && route.hosts.contains(parts_.self)) {
     view.comparison = comparison_view(parts_.objects, route.id);
     view.upgrade = parts_.service.codes()->upgrade_of(route.id);
     const ObjectStatus status = parts_.objects.status(route.id);

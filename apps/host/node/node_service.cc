@@ -86,7 +86,7 @@ HttpResponse NodeService::readiness(std::string_view query) const {
   std::optional<InstanceId> only;
   if (constexpr std::string_view key = "object="; query.starts_with(key)) {
     const InstanceRoute* const route = tables_.instance(query.substr(key.size()));
-    if (route == nullptr || route->id.value > tables_.objects.size() ||
+    if (route == nullptr || tables_.deployment.object(route->id) == nullptr ||
         !route->hosts.contains(self_)) {
       return json_failure(404, "expected the name of an object that this node hosts");
     }
@@ -116,7 +116,7 @@ void NodeService::serve_object(const HttpRequest& request, std::string_view rest
       slash == std::string_view::npos ? std::string_view{} : rest.substr(slash + 1);
   const std::optional<PortId> port = object_port(what);
   const bool manages = what == "members" || what == "state";
-  const bool is_object = instance != nullptr && instance->id.value <= tables_.objects.size();
+  const bool is_object = instance != nullptr && tables_.deployment.object(instance->id) != nullptr;
   if (!is_object ||
       (!port && !manages && what != "verify" && what != "rebuild" && what != "code")) {
     return respond(
@@ -173,11 +173,11 @@ void NodeService::serve_program(const HttpRequest& request, std::string_view res
 
 void NodeService::call_object(const InstanceRoute& instance, PortId port,
                               const HttpRequest& request, HttpListener::Respond respond) {
-  const Object& object = *tables_.objects[instance.id.value - 1u];
+  const Object& object = *tables_.initial_state(instance.id);
   Result<ObjectCall> call = read_object_call(object, port, request.query, request.body);
   if (!call) return respond(json_failure(400, call.error().message));
   // The client of a Byzantine backend has no replica, and learns the result only from the push.
-  const ObjectEntry& entry = tables_.deployment.objects[instance.id.value - 1U];
+  const ObjectEntry& entry = *tables_.deployment.object(instance.id);
   if (port == port_invoke && entry.is_byzantine()) call->answers_value = false;
   const auto name_of = [this](PrincipalId who) {
     const auto& principals = tables_.deployment.principals;

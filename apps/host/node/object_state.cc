@@ -46,8 +46,7 @@ void write_object_state(ObjectService& objects, const InstanceRoute& instance,
   const std::optional<StatePiece> decoded = decode_state_piece(view_of(piece));
   if (!decoded) return respond(json_failure(400, "expected a chunk of an object's state"));
   const InstanceId id = instance.id;
-  const auto& initial =
-      dynamic_cast<const SessionObject&>(*objects.tables().objects[id.value - 1U]);
+  const auto& initial = dynamic_cast<const SessionObject&>(*objects.tables().initial_state(id));
   if (const ObjectStatus status = objects.status(id);
       is_known_to_exceed(initial, status, *decoded)) {
     return respond(upload_response({UploadAnswer::Kind::OverQuota, status.memory_quota}));
@@ -67,7 +66,7 @@ void write_object_state(ObjectService& objects, const InstanceRoute& instance,
       if (failure && !failure->value.empty() && objects.supervisor_of(id)->partitions() != nullptr)
         return done(json_failure(500, text_of(failure->value)));
       return done(outcome_response(
-          *tables.objects[id.value - 1U], port_push, false, answer.value,
+          *tables.initial_state(id), port_push, false, answer.value,
           [&](PrincipalId who) { return tables.deployment.principals.at(who.value).name; }));
     }
     const std::optional<UploadAnswer> taken = decode_upload_answer(pushed->value);

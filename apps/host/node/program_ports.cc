@@ -84,7 +84,7 @@ ProgramPorts::ProgramPorts(const Tables& tables, PrincipalId self, Driver& drive
 }
 
 const ProgramEntry& ProgramPorts::entry_of(const InstanceRoute& route) const {
-  return tables_.deployment.programs[route.id.value - 1u - tables_.deployment.objects.size()];
+  return *tables_.deployment.program(route.id);
 }
 
 const ProgramFactory& ProgramPorts::program_of(const InstanceRoute& route) const {

@@ -138,7 +138,7 @@ bool RecoveryMonitor::has_conflict(InstanceId instance) const {
   }
   const auto& notes = driver_.statistics().notes;
   return std::any_of(notes.begin(), notes.end(), [&](const auto& count) {
-    return count.first.first == instance && instance.value <= tables_.deployment.objects.size() &&
+    return count.first.first == instance && tables_.deployment.object(instance) != nullptr &&
            std::string_view{count.first.second->name}.ends_with("_conflict");
   });
 }
@@ -153,7 +153,7 @@ std::string RecoveryMonitor::unready_because(std::optional<InstanceId> only) con
 void RecoveryMonitor::add_metrics(MetricsText& out) const {
   const auto for_each_object = [&](const char* metric, const char* help, const auto& holds) {
     for (const InstanceRoute& route : tables_.instances) {
-      if (!route.hosts.contains(self_) || route.id.value > tables_.objects.size()) continue;
+      if (!route.hosts.contains(self_) || tables_.deployment.object(route.id) == nullptr) continue;
       out.gauge(metric, help, {{"instance", route.name}}, holds(route.id) ? 1 : 0);
     }
   };

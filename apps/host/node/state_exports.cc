@@ -83,7 +83,7 @@ void StateExports::serve(InstanceId object, std::string_view query, HttpListener
   constexpr std::string_view key = "format=";
   const bool is_foreign = query.starts_with(key);
   const auto& initial =
-      dynamic_cast<const SessionObject&>(*objects_.tables().objects[object.value - 1U]);
+      dynamic_cast<const SessionObject&>(*objects_.tables().initial_state(object));
   if (is_foreign && !has_foreign_format(initial.inner(), query.substr(key.size()))) {
     return respond(json_failure(400, "the object cannot be exported in this format"));
   }

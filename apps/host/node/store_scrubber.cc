@@ -56,7 +56,7 @@ void StoreScrubber::request_checkpoint(InstanceId instance) {
                                                    : route->name] {
     log_warning(node_, name + " wrote no snapshot on request; the repair waits for its next one");
   };
-  if (route == nullptr || instance.value > tables_.objects.size()) return warn();
+  if (route == nullptr || tables_.deployment.object(instance) == nullptr) return warn();
   driver_.request(instance, port_checkpoint, view_of("in parts"), repair_backoff_max,
                   [warn](const std::optional<SharedBytes>& reply) {
                     const auto result = reply ? decode<CheckpointResult>(*reply) : std::nullopt;

@@ -103,7 +103,7 @@ std::optional<std::uint16_t> take_number(std::string_view& rest, std::string_vie
 std::string joined(const Deployment& deployment, const std::vector<PrincipalId>& ids) {
   std::string names;
   for (const PrincipalId id : ids) {
-    names += (names.empty() ? "" : " ") + deployment.principals[id.value].name;
+    names.append(names.empty() ? "" : " ").append(base_name(deployment.principals[id.value].name));
   }
   return names;
 }
@@ -326,7 +326,7 @@ Result<ClusterRecord> accepted_record(const std::filesystem::path& directory,
 }  // namespace
 
 ClusterRecord cluster_record(const Tables& tables, PrincipalId self) {
-  const std::string& node = tables.deployment.principals[self.value].name;
+  const std::string node{base_name(tables.deployment.principals[self.value].name)};
   ClusterRecord record{.deployment = tables.deployment.name,
                        .node = node,
                        .principals = {},
@@ -334,29 +334,28 @@ ClusterRecord cluster_record(const Tables& tables, PrincipalId self) {
                        .stores = {},
                        .objects = {}};
   for (const PrincipalEntry& principal : tables.deployment.principals) {
-    record.principals += (record.principals.empty() ? "" : " ") + principal.name;
+    record.principals.append(record.principals.empty() ? "" : " ")
+        .append(base_name(principal.name));
   }
-  const auto& objects = tables.deployment.objects;
-  for (std::size_t i = 0; i < objects.size(); ++i) {
-    const ObjectEntry& object = objects[i];
+  for (const ObjectEntry& object : tables.deployment.objects) {
     if (!object.hosts().contains(self)) continue;
-    record.objects[object.name] = {.instance = object_instance(i).value,
-                                   .members = joined(tables.deployment, object.membership.order),
-                                   .type = object.object.name,
-                                   .backend = backend_identity(object),
-                                   .store = object.store.name};
+    record.objects[object.storage_name()] = {
+        .instance = object.instance.value,
+        .members = joined(tables.deployment, object.membership.order),
+        .type = object.object.name,
+        .backend = backend_identity(object),
+        .store = object.store.name};
     if (object.lineage != nullptr) {
       for (const ProgramLineage::Earlier& program : object.lineage->earlier) {
-        record.earlier_backends[object.name].push_back("program " + program.digest);
+        record.earlier_backends[object.storage_name()].push_back("program " + program.digest);
       }
     }
     if (object.is_byzantine() && !object.clients.contains(self)) {
-      add_signatures(tables, *tables.instance(object_instance(i)), self, record);
+      add_signatures(tables, *tables.instance(object.instance), self, record);
     }
   }
-  const auto& programs = tables.deployment.programs;
-  for (std::size_t i = 0; i < programs.size(); ++i) {
-    const InstanceRoute& route = *tables.instance(object_instance(objects.size() + i));
+  for (const ProgramEntry& program : tables.deployment.programs) {
+    const InstanceRoute& route = *tables.instance(program.instance);
     if (!route.hosts.contains(self) || route.store.name.empty()) continue;
     record.objects[route.name] = {
         .instance = route.id.value,
@@ -365,7 +364,7 @@ ClusterRecord cluster_record(const Tables& tables, PrincipalId self) {
                        ? ""
                        : joined(tables.deployment, route.membership->order),
         .type = "program",
-        .backend = std::filesystem::path{programs[i].program.name}.stem().string(),
+        .backend = std::filesystem::path{program.program.name}.stem().string(),
         .store = route.store.name};
   }
   return record;

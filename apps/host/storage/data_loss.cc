@@ -109,11 +109,11 @@ std::optional<std::string> manual_recovery_steps(const Tables& tables, Principal
   }
   const InstanceRoute* route = recovery::first_unrecoverable(tables, self);
   if (route == nullptr) return std::nullopt;
-  if (route->id.value > deployment.objects.size()) {
+  if (deployment.object(route->id) == nullptr) {
     return text("program " + route->name + " cannot restore it from its peers",
                 steps_to_restart_program(route->name, node));
   }
-  const ObjectEntry& object = deployment.objects[route->id.value - 1U];
+  const ObjectEntry& object = *deployment.object(route->id);
   const std::string& backend = object.backend.name;
   const bool reconfigures = Capabilities{tables, object}.has(Capability::MembershipChange);
   return text(

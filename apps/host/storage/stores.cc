@@ -167,8 +167,8 @@ Result<bool> Stores::keep_remains(const StoreFactory& factory, const PluginUse& 
   std::map<InstanceId, LogRemains> logs{{guard_instance, {guard_instance}}};
   for (const InstanceRoute* route : guarded) {
     if (route->store.name != use.name) continue;
-    const ObjectEntry& object = tables_.deployment.objects[route->id.value - 1U];
-    if (!tables_.catalogue->backend(object.backend.name)->repairs_gaps()) return false;
+    const ObjectEntry& object = *tables_.deployment.object(route->id);
+    if (!tables_.plugins_of(object).backend(object.backend.name)->repairs_gaps()) return false;
     logs[route->id] = {route->id};
   }
   const std::filesystem::path place = directory_ / use.name;

@@ -313,9 +313,8 @@ Status check_resp_port(const Tables& tables) {
   if (!secrets) return secrets.error();
   if (Status valid = check_certificate_dates(resp, *secrets); !valid) return valid;
   if (instance == nullptr) return {};
-  const std::size_t position = instance->id.value - 1u;
-  if (CallTarget::of_object(*tables.objects[position]).commands() != nullptr) return {};
-  return lacks_commands(deployment.objects[position]);
+  if (CallTarget::of_object(*tables.initial_state(instance->id)).commands() != nullptr) return {};
+  return lacks_commands(*deployment.object(instance->id));
 }
 
 Result<std::unique_ptr<ClientPort>> make_resp_port(const ClientPortParts& parts) {
@@ -335,7 +334,7 @@ Result<std::unique_ptr<ClientPort>> make_resp_port(const ClientPortParts& parts)
                                                " hosts, found '" + resp.object + "'"};
   }
   if (parts.objects.target(instance->id).commands() == nullptr) {
-    return lacks_commands(deployment.objects[instance->id.value - 1u]);
+    return lacks_commands(*deployment.object(instance->id));
   }
   return std::unique_ptr<ClientPort>{
       std::make_unique<RespPort>(parts, facts_of_object(parts.objects, instance->id), *secrets)};

@@ -33,7 +33,8 @@ AdoPropertyWatch::AdoPropertyWatch(const Tables& tables, const AdoTarget& target
       tallies_(unevaluated_properties(target, "no call reached an object")) {
   for (const std::vector<InstanceId>& objects : target.objects) {
     for (const InstanceId id : objects) {
-      const std::size_t position = id.value - 1U;
+      const auto position =
+          static_cast<std::size_t>(tables.deployment.object(id) - tables.deployment.objects.data());
       replicas_[id] = {ado_definition_of(tables, position), tables.objects[position]->clone()};
     }
   }

@@ -70,12 +70,12 @@ std::vector<AdoTarget> find_ado_targets(const Tables& tables) {
     if (definition == nullptr) continue;
     const ObjectEntry& entry = tables.deployment.objects[i];
     targets.push_back({.name = entry.name,
-                       .instance = object_instance(i),
+                       .instance = entry.instance,
                        .module = &definition->module(),
                        .constants = &definition->constants(),
                        .codec = &definition->codec(),
                        .hosts = entry.callers(),
-                       .objects = {{object_instance(i)}},
+                       .objects = {{entry.instance}},
                        .specification = &definition->type()});
   }
   for (AdoTarget& target : targets) add_scripts(target);

@@ -80,7 +80,8 @@ bool ByzantineNode::receives(std::size_t twin, const NodeInput& input, std::uint
   }
   // Twins of a program diverge when they get different inputs. An object's come from its host.
   const auto* request = std::get_if<Request>(&input);
-  const bool is_input = request != nullptr && request->instance.value > tables_.objects.size();
+  const bool is_input =
+      request != nullptr && tables_.deployment.object(request->instance) == nullptr;
   return !is_input || lot > 2 || lot % 2 == twin;
 }
 

@@ -79,9 +79,8 @@ class SeenVariables final : public mommie::World {
 
 std::shared_ptr<const ExploredProgram> ExploredProgram::of(const Tables& tables,
                                                            InstanceId instance) {
-  const std::size_t objects = tables.deployment.objects.size();
-  if (instance.value <= objects) return nullptr;
-  const PluginUse& use = tables.deployment.programs[instance.value - 1u - objects].program;
+  if (tables.deployment.program(instance) == nullptr) return nullptr;
+  const PluginUse& use = tables.deployment.program(instance)->program;
   const SourceText source{use.name, std::string{tables.catalogue->program(use.name)->source()}};
   Diagnostics ignored;  // It was compiled before.
   mommie::CompiledSource compiled = mommie::compile(source, ignored);

@@ -86,8 +86,8 @@ System system_of(const Tables& tables, InstanceId instance) {
   for (const MasteredInstance& mastered : mastered_instances(tables)) {
     if (reached.contains(mastered.instance)) add_master(system, tables, mastered);
   }
-  if (instance.value <= tables.objects.size()) {
-    system.initial = tables.objects[instance.value - 1u].get();
+  if (tables.deployment.object(instance) != nullptr) {
+    system.initial = tables.initial_state(instance);
   }
   system.program = ExploredProgram::of(tables, instance);
   return system;

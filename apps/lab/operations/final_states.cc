@@ -23,7 +23,7 @@ std::optional<Bytes> get_method(const Object& object, std::uint64_t key) {
 }  // namespace
 
 const Object& FinalStates::initial_state(InstanceId object) const {
-  const Object& outer = *cluster_.tables.objects[object.value - 1U];
+  const Object& outer = *cluster_.tables.initial_state(object);
   const auto* sessions = dynamic_cast<const SessionObject*>(&outer);
   return sessions == nullptr ? outer : sessions->inner();
 }

@@ -143,11 +143,11 @@ void RedisWorkload::on_booted(PrincipalId node) {
              tables_.deployment.principals[node.value].name + " has an element for it";
     });
   };
-  ports_.try_emplace(node, hosts_.service(node), object_instance(position_), request_timeout(),
-                     prng_.next(), check);
+  ports_.try_emplace(node, hosts_.service(node), object_.instance, request_timeout(), prng_.next(),
+                     check);
   if (!object_.clients.contains(node)) return;
   ports_.at(node).check_against([this, node] {
-    const InstanceId id = object_instance(position_);
+    const InstanceId id = object_.instance;
     const auto member = replica_known_to(node, world_, id, object_.membership.members);
     return member ? hosts_.service(*member).replica(id) : nullptr;
   });

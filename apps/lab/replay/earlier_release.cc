@@ -55,8 +55,7 @@ std::shared_ptr<const Tables> tables_of_earlier_release(const Tables& tables,
   earlier->original = std::move(owner);
   earlier->tables = tables;
   earlier->tables.catalogue = &earlier->catalogue;
-  for (std::size_t i = 0; i < tables.deployment.objects.size(); ++i) {
-    const ObjectEntry& object = tables.deployment.objects[i];
+  for (const ObjectEntry& object : tables.deployment.objects) {
     const std::uint64_t gained = guarantees_gained({tables, object});
     if (gained == 0) continue;
     Plugin backend = *tables.catalogue->find(PARLEY_KIND_BACKEND, object.backend.name);
@@ -64,7 +63,8 @@ std::shared_ptr<const Tables> tables_of_earlier_release(const Tables& tables,
     descriptor.guarantees &= ~gained;
     backend.descriptor = &descriptor;
     earlier->catalogue.add(std::move(backend));
-    earlier->tables.instances[i].on_data_loss = OnDataLoss::Refuse;
+    std::ranges::find(earlier->tables.instances, object.instance, &InstanceRoute::id)
+        ->on_data_loss = OnDataLoss::Refuse;
   }
   add_remaining_plugins(*tables.catalogue, earlier->catalogue);
   return {earlier, &earlier->tables};

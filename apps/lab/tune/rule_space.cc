@@ -111,7 +111,7 @@ class StageOptions {
     // A stage that ends before its statement can have had an effect only adds traffic.
     patience_ =
         "escalate_after = " + json_quoted(duration_text(std::max<Duration>(50ms, 12 * longest)));
-    if (instance.id.value <= tables.objects.size()) {
+    if (tables.deployment.object(instance.id) != nullptr) {
       target_ = ", target = \"leader\"";
     } else if (program_source().find("DEFINE PRIMARY") != std::string_view::npos) {
       target_ = ", target = \"PRIMARY\"";
@@ -146,8 +146,8 @@ class StageOptions {
 
  private:
   std::string_view program_source() const {
-    const std::size_t position = instance_.id.value - 1U - tables_.objects.size();
-    return tables_.catalogue->program(tables_.deployment.programs[position].program.name)->source();
+    return tables_.catalogue->program(tables_.deployment.program(instance_.id)->program.name)
+        ->source();
   }
 
   Option stage(const std::string& name, const std::string& keys) const {
@@ -186,8 +186,8 @@ std::vector<std::pair<std::string, PrincipalSet>> senders_of(const Tables& table
     rest -= members;
   };
   for (const RoleMembers& role : instance.roles) add(role.name, role.members);
-  if (instance.id.value <= tables.objects.size()) {
-    add("clients", tables.deployment.objects[instance.id.value - 1U].clients);
+  if (tables.deployment.object(instance.id) != nullptr) {
+    add("clients", tables.deployment.object(instance.id)->clients);
   }
   add("replicas", PrincipalSet{rest});
   return groups;

@@ -66,12 +66,12 @@ class TimedRun {
     for (std::uint32_t i = 0; i < around_.nodes.size(); ++i) {
       around_.nodes[i]->boot();
       for (std::size_t object = 0; object < tables_.objects.size(); ++object) {
-        if (!tables_.instances[object].hosts.contains(PrincipalId{i}) ||
+        if (!tables_.deployment.objects[object].hosts().contains(PrincipalId{i}) ||
             dynamic_cast<const SessionObject*>(tables_.objects[object].get()) == nullptr) {
           continue;
         }
-        around_.nodes[i]->request(object_instance(object), unanswered_request, port_engine_settings,
-                                  SharedBytes{encode_engine_settings({})});
+        around_.nodes[i]->request(tables_.deployment.objects[object].instance, unanswered_request,
+                                  port_engine_settings, SharedBytes{encode_engine_settings({})});
       }
     }
   }

@@ -111,8 +111,8 @@ void Callers::call(std::uint32_t index) {
   std::optional<ObjectClient::Call> next = caller.client.next();
   if (!next) return;
   const RequestId request{(std::uint64_t{++caller.calls} << 32) | index};
-  world_.submit(caller.node, object_instance(caller.object), request, next->port,
-                SharedBytes{next->value});
+  world_.submit(caller.node, tables_.deployment.objects[caller.object].instance, request,
+                next->port, SharedBytes{next->value});
 }
 
 std::optional<Callers::Pushed> Callers::on_reply(const NodeOutput::Replied& reply) {
@@ -125,8 +125,8 @@ std::optional<Callers::Pushed> Callers::on_reply(const NodeOutput::Replied& repl
     ++done_count_;
     std::optional<Outcome> result = caller.client.result();
     if (result->kind != OutcomeKind::Ok) return std::nullopt;
-    return Pushed{object_instance(caller.object), caller.object, caller.client.method(),
-                  std::move(result->value)};
+    return Pushed{tables_.deployment.objects[caller.object].instance, caller.object,
+                  caller.client.method(), std::move(result->value)};
   }
   // Who would serve the call at once is asked next.
   const std::optional<Outcome> outcome = decode_outcome(reply.value);
@@ -160,7 +160,7 @@ void Callers::on_booted(PrincipalId node) {
 
 void Callers::on_decided(InstanceId instance, ByteView method) {
   for (Caller& caller : callers_) {
-    if (object_instance(caller.object) != instance) continue;
+    if (tables_.deployment.objects[caller.object].instance != instance) continue;
     caller.decided = caller.decided || equal(caller.client.method(), method);
   }
 }

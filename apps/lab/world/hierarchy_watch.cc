@@ -39,17 +39,16 @@ bool is_full(const HierarchyPart& part) {
 
 HierarchyWatch::HierarchyWatch(const Tables& tables) {
   for (const InstanceRoute& route : tables.instances) {
-    if (route.id.value <= tables.deployment.objects.size()) continue;
+    if (tables.deployment.object(route.id) != nullptr) continue;
     for (const Wire& wire : route.wires) {
       if (wire.from != port_configuration) continue;
-      oracles_.try_emplace(wire.to, *tables.objects[wire.to.value - 1u]);
+      oracles_.try_emplace(wire.to, *tables.initial_state(wire.to));
       Hierarchy& hierarchy = hierarchies_[{wire.to, route.id}];
       hierarchy.program = &route;
       hierarchy.is_domain = route.wires.size() > 1;
       const PrincipalSet& hosts = tables.instance(wire.to)->hosts;
       if (hierarchy.is_domain) hierarchy.first = hosts.members().front().value;
-      hierarchy.lease =
-          tables.deployment.objects[wire.to.value - 1u].object.config.duration("lease");
+      hierarchy.lease = tables.deployment.object(wire.to)->object.config.duration("lease");
       (route.hosts & hosts).for_each([&](PrincipalId node) { hierarchy.components[node]; });
     }
   }

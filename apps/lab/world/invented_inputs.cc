@@ -144,11 +144,10 @@ std::vector<bool> with_workload(const MethodPorts& ports, const checks::Protocol
 }  // namespace
 
 InventedInputs::InventedInputs(const Tables& tables) {
-  const std::size_t objects = tables.deployment.objects.size();
   for (std::size_t i = 0; i < tables.deployment.programs.size(); ++i) {
     const std::string& name = tables.deployment.programs[i].program.name;
     const ProgramFactory& factory = *tables.catalogue->program(name);
-    const InstanceId instance = object_instance(objects + i);
+    const InstanceId instance = tables.deployment.programs[i].instance;
     if (const Protocols protocols = factory.protocols(); !protocols.empty()) {
       const MethodPorts inputs = AgentPorts{protocols}.inputs;
       spoken_.push_back({tables.instance(instance), inputs,

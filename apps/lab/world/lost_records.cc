@@ -12,8 +12,8 @@ namespace parley {
 bool LostRecords::are_repairable(const Tables& tables, PrincipalId node) {
   const auto objects = recovery::guarded_objects(tables, node);
   return !objects.empty() && std::ranges::all_of(objects, [&](const InstanceRoute* route) {
-    const ObjectEntry& object = tables.deployment.objects[route->id.value - 1U];
-    return tables.catalogue->backend(object.backend.name)->repairs_gaps();
+    const ObjectEntry& object = *tables.deployment.object(route->id);
+    return tables.plugins_of(object).backend(object.backend.name)->repairs_gaps();
   });
 }
 

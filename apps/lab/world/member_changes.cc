@@ -20,7 +20,7 @@ constexpr RequestId nobody{UINT32_MAX};
 
 /// How a backend tells new members, which only one that changes its own does.
 const NoteDeclaration* note_of_change(const Tables& tables, const ObjectEntry& object) {
-  const Plugin* plugin = tables.catalogue->find(PARLEY_KIND_BACKEND, object.backend.name);
+  const Plugin* plugin = tables.plugins_of(object).find(PARLEY_KIND_BACKEND, object.backend.name);
   if (plugin == nullptr) return nullptr;
   const auto* const first = plugin->descriptor->notes;
   const auto* const last = first + plugin->descriptor->notes_count;
@@ -34,11 +34,10 @@ const NoteDeclaration* note_of_change(const Tables& tables, const ObjectEntry& o
 }  // namespace
 
 MemberChanges::MemberChanges(World& world, const Tables& tables) : world_(world) {
-  for (std::size_t i = 0; i < tables.deployment.objects.size(); ++i) {
-    const ObjectEntry& object = tables.deployment.objects[i];
+  for (const ObjectEntry& object : tables.deployment.objects) {
     const NoteDeclaration* tells = note_of_change(tables, object);
     if (tells == nullptr) continue;
-    objects_.push_back({object_instance(i), tells, object.hosts(), object.membership.members,
+    objects_.push_back({object.instance, tells, object.hosts(), object.membership.members,
                         object.membership.members, object.membership.epoch});
   }
 }

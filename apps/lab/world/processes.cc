@@ -131,8 +131,8 @@ void Processes::call(std::uint32_t index) {
   process.waiting = true;
   if (process.calls_left > 0) --process.calls_left;
   const RequestId request{(std::uint64_t{++process.calls} << 32) | process_bit | index};
-  world_.submit(process.node, object_instance(process.object), request, port_call,
-                SharedBytes{encode_call(call)});
+  world_.submit(process.node, tables_.deployment.objects[process.object].instance, request,
+                port_call, SharedBytes{encode_call(call)});
 }
 
 /// Effect: process.asked says what is asked.

@@ -19,8 +19,8 @@ constexpr std::uint64_t jump_doublings = 26;
 constexpr std::uint64_t host_request = 0xFFFF'FFF0;
 
 const SessionObject* session_object_of(const Tables& tables, const InstanceRoute& route) {
-  if (route.id.value > tables.objects.size()) return nullptr;
-  return dynamic_cast<const SessionObject*>(tables.objects[route.id.value - 1U].get());
+  if (tables.deployment.object(route.id) == nullptr) return nullptr;
+  return dynamic_cast<const SessionObject*>(tables.initial_state(route.id));
 }
 
 }  // namespace
@@ -113,7 +113,7 @@ const InstanceRoute* SimulatedHosts::timed_object(const Tables& tables) {
   for (const InstanceRoute& route : tables.instances) {
     const SessionObject* object = session_object_of(tables, route);
     if (object == nullptr || object->managed() == nullptr) continue;
-    if (!tables.deployment.objects[route.id.value - 1U].is_byzantine()) return &route;
+    if (!tables.deployment.object(route.id)->is_byzantine()) return &route;
   }
   return nullptr;
 }

@@ -48,12 +48,11 @@ StorageFaults::StorageFaults(World& world, const Tables& tables, bool members_ch
 
 PrincipalSet StorageFaults::candidates(const Tables& tables) {
   PrincipalSet nodes;
-  for (std::size_t position = 0; position < tables.deployment.objects.size(); ++position) {
-    nodes |= tables.instances[position].hosts;
-  }
+  for (const ObjectEntry& object : tables.deployment.objects)
+    nodes |= tables.instance(object.instance)->hosts;
   for (const InstanceRoute& route : tables.instances) {
     const StoreFactory* store = tables.catalogue->store(route.store.name);
-    const bool is_object = route.id.value <= tables.deployment.objects.size();
+    const bool is_object = tables.deployment.object(route.id) != nullptr;
     if (store != nullptr && (!is_object || !store->durable())) nodes -= route.hosts;
   }
   return nodes;

@@ -12,15 +12,17 @@ std::vector<std::size_t> objects_of(const WorkloadPlan& workload, const Deployme
   if (workload.asking == Asking::Redis) return {};  // RedisWorkload chooses its object.
   const auto& objects = deployment.objects;
   const auto serves_others = [&](std::size_t position) {
+    const InstanceId given = objects[position].instance;
+    const InstanceId id = given == InstanceId{} ? object_instance(position) : given;
     const auto asks = [&](const auto& entry) {
       return std::any_of(entry.wires.begin(), entry.wires.end(), [&](const Wire& wire) {
         const bool is_master =
             wire.from == port_configuration || wire.from == port_configuration_above;
-        return is_master && wire.to == object_instance(position);
+        return is_master && wire.to == id;
       });
     };
     const auto has_as_part = [&](const DAppEntry& dapp) {
-      return std::ranges::count(dapp.wires, object_instance(position), &Wire::to) > 0;
+      return std::ranges::count(dapp.wires, id, &Wire::to) > 0;
     };
     const auto& programs = deployment.programs;
     return std::any_of(objects.begin(), objects.end(), asks) ||

@@ -68,9 +68,7 @@ class DAppBinder {
 
  private:
   const mommie::Program& program() const { return source_.module->program; }
-  const ObjectEntry& object_at(InstanceId id) const {
-    return reading_.deployment.objects[id.value - 1U];
-  }
+  const ObjectEntry& object_at(InstanceId id) const { return *reading_.deployment.object(id); }
 
   Diagnostic& report(SourceSpan place, const std::string& message) {
     return reading_.diagnostics.error(codes::bad_part, place,
@@ -181,8 +179,7 @@ class DAppBinder {
       return false;
     }
     entry_.parts[part].objects.push_back(name.text);
-    binding_.objects[part].push_back(
-        object_instance(static_cast<std::size_t>(object - objects.begin())));
+    binding_.objects[part].push_back(object->instance);
     return has_type(dapp_.parts[part], *object, name.span) &&
            has_branches(part, *object, name.span);
   }
@@ -298,6 +295,7 @@ void read_dapp(TableReader& table) {
   Reading& reading = table.reading();
   DAppEntry entry{.name = table.text("name"), .line = reading.line_of(table.place())};
   claim_instance_name(table);
+  entry.instance = read_instance_number(table, entry.name);
   entry.calls_max = static_cast<std::size_t>(table.integer("calls_max"));
   const std::string use = table.text("use");
   const TomlEntry* path = table.entry("source");

@@ -21,6 +21,7 @@ class ProgramsSection {
     ProgramEntry program{.line = reading_.line_of(table.place())};
     program.name = table.text("name");
     claim_instance_name(table);
+    program.instance = read_instance_number(table, program.name);
     const TomlEntry* source = table.entry("source");
     const TomlEntry* use = table.entry("use");
     if ((source == nullptr) == (use == nullptr)) {

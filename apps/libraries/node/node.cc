@@ -78,8 +78,8 @@ std::optional<PrincipalSet> nodes_with(Access access, const Deployment& deployme
   if (const DAppEntry* const dapp = dapp_of(deployment, route.id)) {
     return access == Access::Call ? std::optional{dapp->hosts} : std::nullopt;
   }
-  if (route.id.value <= deployment.objects.size()) {
-    const ObjectEntry& object = deployment.objects[route.id.value - 1U];
+  if (deployment.object(route.id) != nullptr) {
+    const ObjectEntry& object = *deployment.object(route.id);
     if (access == Access::Input) return std::nullopt;
     if (!object.is_byzantine()) return object.hosts();
     return access == Access::Call ? object.clients : object.membership.members;

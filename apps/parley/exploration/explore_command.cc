@@ -166,17 +166,16 @@ Result<ExploreOptions> options_of(const ExploreRequest& request, const Tables& t
   options.depth_max = request.depth_max.value_or(options.depth_max);
   options.states_max = request.states_max.value_or(states_max_unasked);
   options.memory_max = request.memory_max;
-  const std::size_t position = instance.value - 1u;
-  if (position >= deployment.objects.size()) {
+  if (deployment.object(instance) == nullptr) {
     const Result<std::vector<PrincipalId>> clients = named_clients(request, deployment);
     if (!clients) return clients.error();
     Status given = choose_inputs(tables, system, *clients, request.methods, options);
     if (!given) return usage(given.error().message);
     return options;
   }
-  const ObjectEntry& object = deployment.objects[position];
+  const ObjectEntry& object = *deployment.object(instance);
   if (Status chosen =
-          choose_clients(request, deployment, object, *tables.objects[position], options);
+          choose_clients(request, deployment, object, *tables.initial_state(instance), options);
       !chosen) {
     return chosen.error();
   }
@@ -269,7 +268,7 @@ std::optional<int> open_and_search(const ExploreRequest& request, LimitWatchdog&
       report.backend = "program";
       report.left_out = system.program->left_out();
     } else {
-      report.backend = (*tables)->deployment.objects[instance.id.value - 1u].backend.name;
+      report.backend = (*tables)->deployment.object(instance.id)->backend.name;
     }
     report.clients = options->clients.size();
     for (const auto& [principal, inputs] : options->inputs) report.clients += inputs.size();

@@ -24,11 +24,10 @@ InstanceHealth::View SimulatedHealth::view_at(PrincipalId node, InstanceId objec
   const Node& kernel = *world_.kernel(node);
   if (kernel.suspension(object) != nullptr)
     return {.membership = kernel.membership(object), .is_suspended = true};
-  InstanceHealth::View view{
-      .available = kernel.participation(object) == Participation::Voting,
-      .membership = kernel.membership(object),
-      .recovering = kernel.participation(object) == Participation::Recovering,
-      .is_byzantine = tables_.deployment.objects[object.value - 1U].is_byzantine()};
+  InstanceHealth::View view{.available = kernel.participation(object) == Participation::Voting,
+                            .membership = kernel.membership(object),
+                            .recovering = kernel.participation(object) == Participation::Recovering,
+                            .is_byzantine = tables_.deployment.object(object)->is_byzantine()};
   const auto* reporter = dynamic_cast<const ReplicaReporter*>(backend_in(kernel.machine(object)));
   if (reporter != nullptr) view.replica = reporter->replica_status();
   return view;
@@ -54,7 +53,7 @@ void SimulatedHealth::ping_all() {
 std::string SimulatedHealth::unready_reason(PrincipalId node) const {
   const RecoveryGuard* guard = world_.kernel(node)->recovery_guard();
   for (const auto& [object, health] : nodes_.at(node)) {
-    const std::string label = "object " + tables_.deployment.objects[object.value - 1U].name;
+    const std::string label = "object " + tables_.deployment.object(object)->name;
     const InstanceHealth::Verdict verdict = health.verdict(time_at(node));
     if (!health.view().available) return label + ": this node does not vote";
     if (guard != nullptr && guard->suspects_fork(object)) return label + ": entries may conflict";

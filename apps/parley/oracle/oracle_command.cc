@@ -30,10 +30,7 @@ struct Reading {
   bool is_of_one_domain = false;
 
   /// Null: this file has fewer programs than the Oracle knows.
-  const ProgramEntry* entry(InstanceId program) const {
-    const std::size_t position = program.value - deployment.objects.size() - 1;
-    return position < deployment.programs.size() ? &deployment.programs[position] : nullptr;
-  }
+  const ProgramEntry* entry(InstanceId program) const { return deployment.program(program); }
   std::string name_of(InstanceId program) const {
     const ProgramEntry* one = entry(program);
     return one != nullptr ? one->name : "instance " + std::to_string(program.value);
@@ -69,7 +66,7 @@ struct Reading {
 /// Whom programs join first: the only one, or the one above the domains. Null: there are none.
 const ObjectEntry* joined_oracle(const Deployment& deployment) {
   for (const ProgramEntry& program : deployment.programs) {
-    if (!program.wires.empty()) return &deployment.objects[program.wires.front().to.value - 1u];
+    if (!program.wires.empty()) return deployment.object(program.wires.front().to);
   }
   return nullptr;
 }

@@ -53,7 +53,8 @@ Status check_backend(const Tables& tables, std::size_t number, bool has_register
         ErrorCode::Configuration,
         "object " + object.name + ": salvage is not supported by backend " + backend + ": " + why};
   };
-  if (sessions == nullptr || (!has_registers && !tables.instances[number].streams_recovery))
+  if (sessions == nullptr ||
+      (!has_registers && !tables.instance(object.instance)->streams_recovery))
     return refusal("only the backend itself can read its records");
   if (!has_registers) return {};
   if (!SessionPartitions{*sessions}.can_merge())
@@ -135,10 +136,10 @@ void print_limits(std::FILE* to, const StoreReport& report) {
 Result<SalvagedState> salvage_state(const SalvageRequest& request, const Tables& tables,
                                     std::size_t number, StoreReport& report) {
   const ObjectEntry& object = tables.deployment.objects[number];
-  const InstanceId instance = object_instance(number);
+  const InstanceId instance = object.instance;
   const std::unique_ptr<Machine> machine =
       Capabilities{tables, object}.declares(PARLEY_GUARANTEE_PARTITIONS)
-          ? tables.instances[number].create(object.membership.order.front(), nullptr)
+          ? tables.instance(object.instance)->create(object.membership.order.front(), nullptr)
           : nullptr;
   const auto* const registers = dynamic_cast<const PartitionedBackend*>(backend_in(machine.get()));
   const bool has_registers = registers != nullptr;

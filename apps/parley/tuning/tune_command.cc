@@ -136,11 +136,10 @@ class Tuning {
  private:
   std::string protocol_name() const {
     const Deployment& deployment = tables_.deployment;
-    const std::size_t position = testbed_.load.instance.value - 1U;
-    const std::size_t objects = deployment.objects.size();
-    const std::filesystem::path name = position < objects
-                                           ? deployment.objects[position].backend.name
-                                           : deployment.programs[position - objects].program.name;
+    const InstanceId id = testbed_.load.instance;
+    const ObjectEntry* const object = deployment.object(id);
+    const std::filesystem::path name =
+        object != nullptr ? object->backend.name : deployment.program(id)->program.name;
     return name.filename().string();
   }
 

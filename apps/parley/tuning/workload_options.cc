@@ -92,7 +92,7 @@ Status load_object(const TuneRequest& request, const Tables& tables, OperationWo
   if (!request.until.empty()) {
     return bad_option("--until: only a program has outputs; a call ends with its reply");
   }
-  const ObjectEntry& entry = tables.deployment.objects[load.instance.value - 1U];
+  const ObjectEntry& entry = *tables.deployment.object(load.instance);
   // The object in the tables would wrap each method for a session, which the engine does itself.
   const std::shared_ptr<const Object> object =
       tables.catalogue->object(entry.object.name)->create(entry.object.config);
@@ -180,7 +180,7 @@ Result<Workload> make_workload(const TuneRequest& request, const Tables& tables)
                       (*instance)->name + '\'');
   }
   OperationWords words{request.methods, request.value_size};
-  const Status made = load.instance.value <= tables.objects.size()
+  const Status made = tables.deployment.object(load.instance) != nullptr
                           ? load_object(request, tables, words, load)
                           : load_program(request, tables, words, load);
   if (!made) return made.error();

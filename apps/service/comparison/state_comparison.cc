@@ -24,9 +24,8 @@ constexpr Duration report_resend_min = 400ms;
 constexpr Duration report_resend_max = 8s;
 constexpr Duration initiator_stagger = 2s;
 
-std::uint64_t fingerprint_of_code(const Tables& tables, const PluginUse& use) {
-  return fingerprint(
-      view_of(tables.catalogue->find(PARLEY_KIND_OBJECT, use.name)->descriptor->version));
+std::uint64_t fingerprint_of_code(const Catalogue& plugins, const PluginUse& use) {
+  return fingerprint(view_of(plugins.find(PARLEY_KIND_OBJECT, use.name)->descriptor->version));
 }
 
 }  // namespace
@@ -38,7 +37,7 @@ StateComparison::StateComparison(ServiceDriver& driver, const Tables& tables, Pr
       self_(self),
       object_(object),
       marks_(*engine().marks()),
-      code_(fingerprint_of_code(tables, entry().object)),
+      code_(fingerprint_of_code(tables.plugins_of(entry()), entry().object)),
       digest_timer_(driver.make_timer([this] { digest_part(); })) {
   marks_.is_watched = true;
   marks_.has_writes = true;

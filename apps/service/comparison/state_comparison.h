@@ -94,7 +94,7 @@ class StateComparison {
   void log_mark();
 
   const ObjectEngine& engine() const;
-  const ObjectEntry& entry() const { return tables_.deployment.objects[object_.value - 1U]; }
+  const ObjectEntry& entry() const { return *tables_.deployment.object(object_); }
   PrincipalSet replicas() const;
   PrincipalSet initiators() const;
   PrincipalSet participants() const { return replicas() | entry().clients; }

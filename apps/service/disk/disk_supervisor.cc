@@ -30,10 +30,22 @@ std::optional<std::uint64_t> state_bytes_of(const ObjectEngine& engine) {
 
 DiskSupervisor::DiskSupervisor(ObjectService& service, ManagedDisk& disk)
     : service_(service), disk_(disk), timer_(service.driver().make_timer([this] { on_timer(); })) {
-  for (const auto& supervisor : service.supervisors()) {
-    Replica& replica = replicas_.emplace_back(Replica{*supervisor, SpaceGate{service.self()}});
+  follow_instances();
+}
+
+void DiskSupervisor::follow_instances() {
+  for (auto next = replicas_.begin(); next != replicas_.end();) {
+    const auto each = next++;
+    if (service_.supervisor_of(each->supervisor.route().id) != &each->supervisor)
+      retired_.splice(retired_.end(), replicas_, each);
+  }
+  if (replicas_.size() == service_.supervisors().size()) return;
+  for (const auto& supervisor : service_.supervisors()) {
+    const auto is_its = [&](const Replica& each) { return &each.supervisor == supervisor.get(); };
+    if (std::ranges::any_of(replicas_, is_its)) continue;
+    Replica& replica = replicas_.emplace_back(Replica{*supervisor, SpaceGate{service_.self()}});
     supervisor->attach(replica.gate);
-    const Machine* const backend = backend_in(service.driver().machine(supervisor->route().id));
+    const Machine* const backend = backend_in(service_.driver().machine(supervisor->route().id));
     if (dynamic_cast<const CheckpointBackend*>(backend) != nullptr)
       replica.control = Control::Orders;
   }
@@ -42,6 +54,7 @@ DiskSupervisor::DiskSupervisor(ObjectService& service, ManagedDisk& disk)
 void DiskSupervisor::on_timer() {
   constexpr ManagedDisk::Space unbounded{UINT64_MAX, UINT64_MAX};
   const Duration now = service_.driver().now();
+  follow_instances();
   for (Replica& replica : replicas_) observe(replica, now);
   decide(disk_.space().value_or(unbounded), now);
   bool is_busy = is_compacting_;

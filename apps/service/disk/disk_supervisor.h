@@ -5,7 +5,7 @@
 // SpaceGate the node's offer. Pure: a ManagedDisk supplies the measurements.
 #pragma once
 
-#include <deque>
+#include <list>
 
 #include "apps/service/disk/snapshot_schedule.h"
 #include "apps/service/disk/space_gate.h"
@@ -48,6 +48,8 @@ class DiskSupervisor {
   /// Precondition: the service has started.
   void start() { on_timer(); }
   void stop() { timer_->cancel(); }
+  /// Takes in the objects that have started or stopped. Each round does this too.
+  void follow_instances();
   const SpacePolicy::Plan& plan() const { return plan_; }
   /// The space that the node keeps from writes that add data.
   std::uint64_t needed_bytes() const { return needed_bytes_; }
@@ -88,7 +90,8 @@ class DiskSupervisor {
 
   ObjectService& service_;
   ManagedDisk& disk_;
-  std::deque<Replica> replicas_;
+  std::list<Replica> replicas_;
+  std::list<Replica> retired_;  ///< Late replies may still use them.
   SpacePolicy policy_;
   SpacePolicy::Plan plan_;
   std::uint64_t needed_bytes_ = 0;

@@ -15,7 +15,7 @@ std::unique_ptr<PartitionUpkeep> PartitionUpkeep::of(ReplicaSupervisor& supervis
                                                      ServiceDriver& driver, const Tables& tables) {
   if (dynamic_cast<const PartitionedBackend*>(&supervisor.engine().backend()) == nullptr)
     return nullptr;
-  const Object& initial = *tables.objects[supervisor.route().id.value - 1U];
+  const Object& initial = *tables.initial_state(supervisor.route().id);
   return std::make_unique<PartitionUpkeep>(supervisor, driver,
                                            dynamic_cast<const SessionObject&>(initial));
 }

@@ -30,7 +30,7 @@ std::optional<Outcome> successful_outcome(const ServiceAnswer& answer) {
 }
 
 std::string transfer_refusal(const ObjectService& objects, InstanceId object) {
-  const ObjectEntry& entry = objects.tables().deployment.objects[object.value - 1U];
+  const ObjectEntry& entry = *objects.tables().deployment.object(object);
   const Capabilities backend{objects.tables(), entry};
   if (!backend.has(Capability::Export)) return backend.refusal(Capability::Export);
   if (backend.has(Capability::WholeState)) return {};

@@ -32,13 +32,17 @@ constexpr std::uint64_t silent_request_bit = std::uint64_t{1} << 17;
 RecoveryGuard::RecoveryGuard(const Tables& tables, PrincipalId self,
                              const std::vector<const InstanceRoute*>& objects, DataLoss found,
                              std::unique_ptr<HistoryCheck> histories)
-    : tables_(tables), self_(self), found_(found), histories_(std::move(histories)) {
-  for (const InstanceRoute* route : objects) {
-    objects_.push_back({route, recovery::on_data_loss(tables, *route, self), route->membership});
-    objects_.back().has_history = !histories_;
-    if (const Wire* wire = wire_from(port_configuration, route->wires))
-      objects_.back().master = wire->to;
-  }
+    : tables_(&tables), self_(self), found_(found), histories_(std::move(histories)) {
+  for (const InstanceRoute* route : objects) add_object(*route);
+}
+
+void RecoveryGuard::add_object(const InstanceRoute& route) {
+  const auto is_later = [&](const Guarded& each) { return each.route->id > route.id; };
+  Guarded& added = *objects_.insert(
+      std::ranges::find_if(objects_, is_later),
+      Guarded{&route, recovery::on_data_loss(*tables_, route, self_), route.membership});
+  added.has_history = !histories_;
+  if (const Wire* wire = wire_from(port_configuration, route.wires)) added.master = wire->to;
 }
 
 void RecoveryGuard::step(const Input& input, Effects& effects) {
@@ -101,6 +105,7 @@ void RecoveryGuard::begin_start(std::uint64_t token, Effects& effects) {
   // Traces from before version 8 were recorded with those records counted.
   if (!background_writes_) at_start_ = record_counts();
   if (found_ != DataLoss::None) lose_data(found_ == DataLoss::LastAppend);
+  if (own_.refused && tables_->deployment.isolates_loss) lose_data(false);
   if (own_.refused) {
     loss_ = Loss{};
     return effects.push_back(Note{&kernel_notes::refused});
@@ -141,11 +146,13 @@ void RecoveryGuard::advance_histories(Effects& effects) {
   if (own_.refused) return;
   for (const auto& [id, witness] :
        histories_->advance(object_views(), confirming_, settled_, effects)) {
-    if (loss_) break;
+    // An object that has started since the loss was found was not covered by it.
+    if (loss_ && !own_.refused && object(id).policy == OnDataLoss::Refuse) lose_data(false);
+    const bool recovers = object(id).policy == OnDataLoss::Recover;
+    if (loss_ && (!recovers || own_.recoveries.contains(id))) continue;
     // After an upgrade, peers count every initial member, also one that had written nothing. That
     // is reason to recover this object, and for the others to wait until all members confirm.
-    if (object(id).policy == OnDataLoss::Recover &&
-        recovery::first_unrecoverable(tables_, self_) != nullptr) {
+    if (recovers && (loss_ || recovery::first_unrecoverable(*tables_, self_) != nullptr)) {
       own_.recoveries[id] = {own_.lineage.current().token + ++episodes_, false};
       own_changed_ = own_.torn = true;
       instruct_backends(effects);
@@ -195,7 +202,10 @@ void RecoveryGuard::lose_data(bool last_append_only) {
   }
   if (last_append_only) return;
   loss_ = Loss{};
-  own_.refused = recovery::first_unrecoverable(tables_, self_) != nullptr;
+  own_.refused = recovery::first_unrecoverable(*tables_, self_) != nullptr;
+  if (own_.refused || !tables_->deployment.isolates_loss) return;
+  if (histories_) return histories_->on_loss();
+  own_.refused = std::ranges::count(objects_, OnDataLoss::Refuse, &Guarded::policy) > 0;
 }
 
 void RecoveryGuard::instruct_backends(Effects& effects) const {
@@ -278,12 +288,14 @@ void RecoveryGuard::on_timer(TimerId timer, Effects& effects) {
 bool RecoveryGuard::on_peer_wanted(PrincipalId peer) {
   // A peer that was asked is asked again by the timer.
   if (own_.refused || asked_.contains(peer) || wanted_.contains(peer)) return false;
+  if (tables_->deployment.removed().contains(peer)) return false;
   wanted_.insert(peer);
   return true;
 }
 
 void RecoveryGuard::on_wake(Effects& effects) {
   confirm_objects(effects);  // The members may have changed.
+  if (std::exchange(resumes_recovery_, false)) instruct_backends(effects);
   if (wanted_.empty()) return;
   asked_ |= std::exchange(wanted_, {});
   retry_after_ = guard_retry_min;
@@ -376,7 +388,7 @@ bool RecoveryGuard::is_untrusted(PrincipalId peer) const {
     return object.is_byzantine() && object.membership.members.contains(peer);
   };
   const auto shares = [&](const Guarded& each) { return each.route->hosts.contains(peer); };
-  return std::ranges::any_of(tables_.deployment.objects, may_be_faulty) &&
+  return std::ranges::any_of(tables_->deployment.objects, may_be_faulty) &&
          std::ranges::none_of(objects_, shares);
 }
 
@@ -396,8 +408,25 @@ void RecoveryGuard::on_members(InstanceId instance, SharedMembership members) {
   object(instance).members = std::move(members);
 }
 
-void RecoveryGuard::on_reload(const Tables& tables) {
+bool RecoveryGuard::on_reload(const Tables& tables,
+                              const std::vector<const InstanceRoute*>& started,
+                              const std::map<InstanceId, Recovered>& logs) {
+  tables_ = &tables;
   for (Guarded& each : objects_) each.route = tables.instance(each.route->id);
+  const std::size_t stopped = std::erase_if(objects_, [&](const Guarded& each) {
+    return each.route == nullptr || !each.route->hosts.contains(self_);
+  });
+  for (const InstanceRoute* route : started) {
+    add_object(*route);
+    if (logs.contains(route->id)) on_recovered(route->id, last_of(logs.at(route->id)));
+    at_start_[route->id] = appended(object(route->id));
+    resumes_recovery_ = resumes_recovery_ || own_.recoveries.contains(route->id);
+  }
+  for (const InstanceId id : tables.deployment.deleted) own_.recoveries.erase(id);
+  asked_ -= tables.deployment.removed();
+  if (!started.empty()) wanted_ |= first_peers();
+  if (histories_) histories_->on_reload(tables, object_views());
+  return stopped > 0 || !started.empty();
 }
 
 /// A single member that a master chose could commit without any statement.

@@ -59,8 +59,9 @@ class RecoveryGuard final : public Machine {
   // What the node tells the guard about a guarded object. True: the node must submit port_wake.
   void on_recovered(InstanceId instance, LogIndex last);
   void on_members(InstanceId instance, SharedMembership members);
-  /// Takes the objects' hosts from `tables`, which must live until the next reload.
-  void on_reload(const Tables& tables);
+  /// Adds the objects that start, and drops those that stop. `tables` lives until the next reload.
+  bool on_reload(const Tables& tables, const std::vector<const InstanceRoute*>& started,
+                 const std::map<InstanceId, Recovered>& logs);
   bool on_persist(InstanceId instance, const Persist& persist);
   /// The oldest write that is WriteMode::Reported has become durable.
   bool on_durable(InstanceId instance);
@@ -84,6 +85,7 @@ class RecoveryGuard final : public Machine {
   PrincipalSet take_opened() { return std::exchange(opened_, {}); }
 
   Participation participation(InstanceId instance) const;
+  bool has_lost(InstanceId instance) const { return histories_ && histories_->has_lost(instance); }
   /// Set once a loss of more than the last append is known in this start.
   const std::optional<Loss>& loss() const { return loss_; }
   const std::map<PrincipalId, StalePeer>& stale_peers() const { return stale_peers_; }
@@ -137,6 +139,7 @@ class RecoveryGuard final : public Machine {
   };
 
   // This node's start (guard.cc).
+  void add_object(const InstanceRoute& route);
   void begin_start(std::uint64_t token, Effects& effects);
   void on_timer(TimerId timer, Effects& effects);
   void on_wake(Effects& effects);
@@ -172,7 +175,7 @@ class RecoveryGuard final : public Machine {
   const Guarded* find(InstanceId instance) const;
   Guarded& object(InstanceId instance);
 
-  const Tables& tables_;
+  const Tables* tables_;
   PrincipalId self_;
   DataLoss found_;
   std::vector<Guarded> objects_;
@@ -203,6 +206,7 @@ class RecoveryGuard final : public Machine {
   PrincipalSet peers_grown_{};    ///< and with the next report.
   bool has_grown_ = false;        ///< A log of this node, since the last report.
   bool report_wanted_ = false;
+  bool resumes_recovery_ = false;  ///< A reload has started an object that had not recovered.
   bool report_timer_runs_ = false;
 };
 

@@ -41,6 +41,12 @@ class HistoryCheck {
   /// Returns true for the first report of a start of the peer.
   virtual bool on_report(PrincipalId peer, ByteView record, Effects& effects) = 0;
   virtual void on_timer() = 0;
+  /// `tables` lives until the next call. `objects` are all that are guarded from now on.
+  virtual void on_reload(const Tables& tables, std::span<const ObjectView> objects) = 0;
+  /// The node has lost more than its last append, and runs on.
+  virtual void on_loss() = 0;
+  /// Whether the node must never take part in the object again (Deployment::isolates_loss).
+  virtual bool has_lost(InstanceId instance) const = 0;
   /// Ends each step of the guard. `settled`: the peers have had time to answer. For each history
   /// that the node has just joined and may have taken part in before, returns a peer that says so.
   virtual std::map<InstanceId, PrincipalId> advance(std::span<const ObjectView> objects,

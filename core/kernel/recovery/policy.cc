@@ -16,7 +16,7 @@ bool is_durable(const Tables& tables, const InstanceRoute& route) {
 
 /// Whether the node is a learner or standby of an object whose members are fixed.
 bool never_votes(const Tables& tables, const InstanceRoute& route, PrincipalId self) {
-  const ObjectEntry& object = tables.deployment.objects[route.id.value - 1U];
+  const ObjectEntry& object = *tables.deployment.object(route.id);
   const bool reconfigures =
       (tables.backend_guarantees(object) & PARLEY_GUARANTEE_RECONFIGURES) != 0 ||
       wire_from(port_configuration, route.wires) != nullptr;
@@ -26,11 +26,9 @@ bool never_votes(const Tables& tables, const InstanceRoute& route, PrincipalId s
 }  // namespace
 
 OnDataLoss on_data_loss(const Tables& tables, const InstanceRoute& route, PrincipalId self) {
-  const std::size_t position = route.id.value - 1U;
-  const std::size_t objects = tables.deployment.objects.size();
-  if (position >= objects) {
+  if (tables.deployment.object(route.id) == nullptr) {
     if (route.store.name.empty()) return OnDataLoss::Rejoin;  // This includes every DApp.
-    const bool in_hierarchy = !tables.deployment.programs[position - objects].topology.empty();
+    const bool in_hierarchy = !tables.deployment.program(route.id)->topology.empty();
     return in_hierarchy ? OnDataLoss::Rejoin : OnDataLoss::Refuse;
   }
   if (route.on_data_loss == OnDataLoss::Refuse && never_votes(tables, route, self)) {
@@ -46,6 +44,8 @@ const InstanceRoute* first_unrecoverable(const Tables& tables, PrincipalId self)
                   [&](const auto& route) { return hosted(route) && is_durable(tables, route); });
   for (const InstanceRoute& route : tables.instances) {
     if (!hosted(route) || is_durable(tables, route) != has_durable) continue;
+    const bool is_object = tables.deployment.object(route.id) != nullptr;
+    if (is_object && has_durable && tables.deployment.isolates_loss) continue;
     if (on_data_loss(tables, route, self) == OnDataLoss::Refuse) return &route;
   }
   return nullptr;
@@ -58,8 +58,8 @@ std::vector<const InstanceRoute*> guarded_objects(const Tables& tables, Principa
   for (const InstanceRoute& route : tables.instances) {
     if (!route.hosts.contains(self)) continue;
     has_durable = has_durable || is_durable(tables, route);
-    if (route.id.value > tables.deployment.objects.size()) continue;
-    if (tables.deployment.objects[route.id.value - 1U].is_byzantine()) continue;
+    if (tables.deployment.object(route.id) == nullptr) continue;
+    if (tables.deployment.object(route.id)->is_byzantine()) continue;
     all.push_back(&route);
     if (is_durable(tables, route)) durable.push_back(&route);
   }
