@@ -5,6 +5,7 @@
 #include <set>
 #include <tuple>
 
+#include "apps/service/backup/backup_settings.h"
 #include "apps/service/resp_settings.h"
 #include "core/kernel/clock_drift.h"
 #include "core/kernel/dapp_factory.h"
@@ -409,6 +410,7 @@ std::vector<std::string> changed_tables(const Deployment& running, const Deploym
     return std::tie(d.limits.frame_bytes, d.limits.link_queue_bytes, d.limits.publications);
   });
   compare("check", [](D d) { return std::tie(d.check.compare_every, d.check.scrub_rate); });
+  compare("backup", [](D d) { return d.backup == nullptr ? BackupSettings{} : *d.backup; });
   compare("log", [](D d) { return std::tie(d.log_level, d.log_format); });
   compare("resp", [](D d) {
     const RespSettings& r = resp_of(d);

@@ -22,6 +22,7 @@ void add_verbs(CLI::App& app, Action& action) {
   add_keys(app, action);
   add_trace(app, action);
   add_objects(app, action);
+  add_backup(app, action);
   add_store(app, action);
   add_oracle(app, action);
   add_monitor(app, action);

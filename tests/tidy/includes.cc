@@ -103,6 +103,7 @@ const std::vector<Room>& rooms() {
       {"apps/host/admin",
        {"core", "apps/service", "apps/host/os", "apps/host/http", "apps/host/keys",
         "apps/host/deployment"}},
+      {"apps/host/backup", {"core", "apps/service", "apps/host"}},
       {"apps/host/code", {"core", "apps/service", "apps/host"}},
       {"apps/host/node",
        {"core", "oracle/hierarchy", "apps/assembly", "apps/trace", "apps/service", "apps/host",

@@ -246,6 +246,19 @@ constexpr parley_field check_fields[] = {
      "Bytes per second that a node reads to find damage in its stores; 0 turns the scrub off."},
 };
 
+constexpr parley_field backup_fields[] = {
+    {"directory", type_path, 1, nullptr, 0, 0,
+     "Each replica writes its backup to OBJECT/NODE in this directory."},
+    {"interval", PARLEY_FIELD_DURATION, 0, "10s", 100 * millisecond, hour,
+     "Longest time that committed writes wait before they are written to the backup."},
+    {"base_every", PARLEY_FIELD_DURATION, 0, "24h", 1'000 * millisecond, 8'760 * hour,
+     "Longest time between two copies of the whole state."},
+    {"retention", PARLEY_FIELD_DURATION, 0, "72h", 1'000 * millisecond, 87'600 * hour,
+     "How far back a restore can go; files that only earlier times need are deleted."},
+    {"objects", type_instances, 0, "[]", 0, 0, "Objects to back up; omit it for all."},
+    {"nodes", type_groups, 0, "[]", 0, 0, "Nodes that write backups; omit it for all."},
+};
+
 constexpr parley_field keys_fields[] = {
     {"epoch", PARLEY_FIELD_INT, 0, "1", 1, 1'000'000,
      "Key generation number; raise it to replace all keys."},
@@ -322,6 +335,7 @@ constexpr CoreTable all_tables[] = {
     {"keys", TableForm::Table, false, keys_fields, "Key files."},
     {"tls", TableForm::Table, false, tls_fields, "Certificates of the links between nodes."},
     {"check", TableForm::Table, false, check_fields, "Online checking."},
+    {"backup", TableForm::Table, false, backup_fields, "Continuous backup."},
     {"resp", TableForm::Table, false, resp_fields, "Redis protocol."},
     {"topology", TableForm::Array, false, topology_fields, "How values travel in a hierarchy."},
     {"oracle", TableForm::Table, false, oracle_fields, "The membership service."},

@@ -115,6 +115,7 @@ void read_tree(Reading& reading, const TomlValue& tree) {
   read_settings(reading, root);
   read_resp(reading, root);
   read_tls(reading, root);
+  read_backup(reading, root);
   root.finish();
   report_unknown_names(reading);
   if (!reading.rules_doubtful) check_rules(reading);

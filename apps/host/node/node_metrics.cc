@@ -7,6 +7,7 @@
 
 #include "apps/assembly/engine_of_program.h"
 #include "apps/assembly/runners/runner_notes.h"
+#include "apps/host/backup/backup_monitor.h"
 #include "apps/host/code/object_codes.h"
 #include "apps/host/guards/program_guard.h"
 #include "apps/host/languages/languages.h"
@@ -256,6 +257,7 @@ std::string NodeService::metrics() const {
   if (recovery_ != nullptr) recovery_->add_metrics(out);
   if (reloads_ != nullptr) reloads_->add_metrics(out);
   if (disk_ != nullptr) disk_->add_metrics(out);
+  if (backup_ != nullptr) backup_->add_metrics(out);
   if (scrubber_ != nullptr) scrubber_->add_metrics(out);
   if (proofs_ != nullptr) proofs_->add_metrics(out);
   out.process();

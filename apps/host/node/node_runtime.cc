@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "apps/host/backup/backup_monitor.h"
 #include "apps/host/code/object_codes.h"
 #include "apps/host/deployment/secret_file.h"
 #include "apps/host/keys/certificate_files.h"
@@ -209,6 +210,8 @@ void NodeRuntime::boot(Boot boot) {
   service_->set_running(true);
   health_->start();
   divergence_->start();
+  backup_ = std::make_shared<BackupMonitor>(objects_->service(), *health_);
+  service_->tell_of(*backup_);
   reporter_->start(client_port_.get());
   tick_.start_after(tick_interval);
   setup_.ready();
@@ -285,6 +288,7 @@ void NodeRuntime::continue_stop() {
 
 void NodeRuntime::finish(const Status& status) {
   if (std::exchange(finished_, true)) return;
+  if (backup_ != nullptr) backup_->stop();
   if (trace_ != nullptr) trace_->flush();
   if (stores_->reserve() != nullptr) stores_->reserve()->stop_waiting();
   loop_.stop();

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // `parley objects import`: checks that the input suits the object, and uploads it.
+#include "apps/parley/objects/import_command.h"
+
 #include <chrono>
 #include <thread>
 
 #include <cstdio>
 #include "apps/lang/ado/object.h"
 #include "apps/parley/objects/interruption.h"
-#include "apps/parley/objects/served_object.h"
 #include "apps/parley/objects/state_file.h"
 #include "apps/parley/objects/state_uploader.h"
 #include "apps/parley/progress_line.h"
@@ -22,12 +23,6 @@ constexpr std::chrono::seconds version_patience{10};
 constexpr std::chrono::milliseconds version_pause{50};
 /// An object at this cluster version can hold every export.
 constexpr std::uint32_t version_of_exports = cluster_version_large_values;
-
-/// A state to import, and how the report names it.
-struct Imported {
-  std::unique_ptr<ImportedState> state;
-  std::string description;
-};
 
 /// The cluster version that the object gets to, as far as it matters for exports.
 std::uint32_t reachable_version(const Served& served) {
@@ -67,18 +62,6 @@ Status check_intact(ImportedState& state) {
   Status intact = with_progress("checking the file", [&] { return read_to_end(state, nullptr); });
   if (intact && !state.rewind()) return Error{ErrorCode::Io, "the file cannot be read again"};
   return intact;
-}
-
-Result<Imported> open_rdb_file(Served& served, ImportInput& input) {
-  const Result<RdbConverter> converter = served.rdb_converter();
-  if (!converter) return converter.error();
-  // The conversion depends on the cluster version, which only running nodes know.
-  if (const Status started = served.start_unless_running(); !started) return started.error();
-  auto parts = std::make_unique<SortedParts>(input.path());
-  const Result<std::string> summary = converter->read(input, await_cluster_version(served), *parts);
-  if (!summary) return summary.error();
-  if (const Status intact = check_intact(*parts); !intact) return intact.error();
-  return Imported{std::move(parts), "data of " + input.path() + ": " + *summary};
 }
 
 Result<Imported> open_state_file(const Served& served, ImportInput& input) {
@@ -133,6 +116,30 @@ int require_empty(Served& served) {
 
 }  // namespace
 
+std::unique_ptr<ImportedState> spool_export(const SessionObject& state) {
+  const ProgressLine progress{"writing the state"};
+  ExportParts parts{state};
+  while (parts.measure_part()) {
+  }
+  auto spooled = std::make_unique<SortedParts>("the state");
+  for (ByteView part = parts.next(); !part.empty(); part = parts.next())
+    spooled->add(fmt::format("{:016x}", spooled->size()), to_bytes(part));
+  spooled->rewind();
+  return spooled;
+}
+
+Result<Imported> open_rdb_file(Served& served, ImportInput& input) {
+  const Result<RdbConverter> converter = served.rdb_converter();
+  if (!converter) return converter.error();
+  // The conversion depends on the cluster version, which only running nodes know.
+  if (const Status started = served.start_unless_running(); !started) return started.error();
+  auto parts = std::make_unique<SortedParts>(input.path());
+  const Result<std::string> summary = converter->read(input, await_cluster_version(served), *parts);
+  if (!summary) return summary.error();
+  if (const Status intact = check_intact(*parts); !intact) return intact.error();
+  return Imported{std::move(parts), "data of " + input.path() + ": " + *summary};
+}
+
 int import_object(const ObjectRequest& request, const std::string& file, bool replace) {
   const auto opening = Served::open(request);
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
@@ -141,7 +148,10 @@ int import_object(const ObjectRequest& request, const std::string& file, bool re
   const bool is_rdb = text_of(input.peek(rdb_magic.size())) == rdb_magic;
   const Result<Imported> from =
       is_rdb ? open_rdb_file(served, input) : open_state_file(served, input);
-  if (!from) return fail(from.error());
+  return from ? import_state(served, *from, replace) : fail(from.error());
+}
+
+int import_state(Served& served, const Imported& from, bool replace) {
   if (const Status started = served.start_unless_running(); !started) return fail(started.error());
   if (const int exit = replace ? exit_code::ok : require_empty(served); exit != exit_code::ok)
     return exit;
@@ -150,7 +160,7 @@ int import_object(const ObjectRequest& request, const std::string& file, bool re
   const std::uint32_t reached = has_versions ? await_cluster_version(served) : version_of_exports;
   // A signal ends the command only after it has said whether the data was replaced.
   const Interruption interruption;
-  Result<HttpAnswer> done = upload_state(served.client(), *from->state);
+  Result<HttpAnswer> done = upload_state(served.client(), *from.state);
   if (!done) return fail(done.error());
   if (done->status == 400 && reached < version_of_exports) {
     done->body += fmt::format(
@@ -165,8 +175,8 @@ int import_object(const ObjectRequest& request, const std::string& file, bool re
   if (is_in_doubt && served.has_partitions() && !reason.ends_with("nothing was changed"))
     done->body = reason + ". Some keys may have been replaced; repeat the import with --replace";
   if (done->status != 200) return served.fail_with(*done, "the import failed");
-  fmt::print("object {} of deployment '{}' now has the {}\n", request.object,
-             served.deployment().name, from->description);
+  fmt::print("object {} of deployment '{}' now has the {}\n", served.object().name,
+             served.deployment().name, from.description);
   static_cast<void>(std::fflush(stdout));
   return exit_code::ok;
 }

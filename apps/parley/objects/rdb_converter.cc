@@ -25,12 +25,6 @@ std::uint64_t converted_size_max() {
          2;
 }
 
-std::uint64_t system_time_ms() {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return static_cast<std::uint64_t>(
-      std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
-}
-
 /// For an object that converts only whole files.
 Result<std::string> convert_whole_file(const NextPart& next, ManagedObject& object,
                                        SortedParts& out) {
@@ -51,6 +45,12 @@ Result<std::string> convert_whole_file(const NextPart& next, ManagedObject& obje
 }
 
 }  // namespace
+
+std::uint64_t system_time_ms() {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return static_cast<std::uint64_t>(
+      std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
+}
 
 std::optional<RdbConverter> RdbConverter::of(std::unique_ptr<Object> empty) {
   const auto* const convertible = dynamic_cast<const ConvertibleObject*>(empty.get());

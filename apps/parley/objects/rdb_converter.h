@@ -19,6 +19,9 @@ namespace parley {
 /// How every RDB file begins.
 inline constexpr std::string_view rdb_magic = "REDIS";
 
+/// This machine's time, in milliseconds since 1970.
+std::uint64_t system_time_ms();
+
 class RdbConverter {
  public:
   /// Takes a new instance of the object. nullopt: it does not know the format.

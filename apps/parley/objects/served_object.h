@@ -57,6 +57,7 @@ class Served {
 
   const Deployment& deployment() const { return opened_.deployment; }
   const ObjectEntry& object() const { return *object_; }
+  Result<std::shared_ptr<const Tables>> tables() const { return opened_.tables(); }
   HttpObjectClient& client() { return *client_; }
 
   bool is_of_application() const {

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The last steps of `parley objects import`, for every command that replaces an object's state.
+#pragma once
+
+#include "apps/parley/objects/served_object.h"
+#include "apps/service/transfer/export_parts.h"
+
+namespace parley {
+
+/// A state to import, and how the report names it.
+struct Imported {
+  std::unique_ptr<ImportedState> state;
+  std::string description;
+};
+
+/// The export of a state, in a temporary file. The state can be freed before the nodes need memory.
+std::unique_ptr<ImportedState> spool_export(const SessionObject& state);
+
+/// Starts the nodes unless they run, and converts the file.
+Result<Imported> open_rdb_file(Served& served, ImportInput& input);
+
+/// Prints the result, and returns the exit code.
+int import_state(Served& served, const Imported& from, bool replace);
+
+}  // namespace parley

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <memory>
+
+#include "apps/parley/objects/backup_commands.h"
+#include "apps/parley/verbs/verb.h"
+
+namespace parley::verbs {
+namespace {
+
+struct BackupOptions {
+  BackupRequest request;
+  std::vector<std::string> directories;
+
+  const BackupRequest& complete() {
+    request.object.directories = {directories.begin(), directories.end()};
+    return request;
+  }
+};
+
+std::shared_ptr<BackupOptions> add_backup_source(CLI::App& verb, bool needs_object) {
+  auto options = std::make_shared<BackupOptions>();
+  BackupRequest& request = options->request;
+  verb.add_option("deployment", request.object.deployment, "Deployment file (TOML)")->required();
+  verb.add_option("object", request.object.object, "Name of the object")->required(needs_object);
+  verb.add_option("--from", request.directory, "Backup directory (default: that of [backup])")
+      ->check(CLI::ExistingDirectory);
+  verb.add_option("--node", request.node, "Use only the files that this node wrote");
+  add_directories(verb, options->directories);
+  return options;
+}
+
+void add_backup_report(CLI::App& backup, Action& action, bool verifies) {
+  CLI::App* verb = verifies ? backup.add_subcommand("verify", "Check and replay every backup file")
+                            : backup.add_subcommand("list", "Show the times that a backup covers");
+  verb->footer("Example:\n  parley backup " + verb->get_name() + " parley.toml\n\n" +
+               (verifies ? "Exit codes: 0 intact, 1 a file is damaged or missing, or no time is "
+                           "covered,\n3 some files need other code and were not replayed."
+                         : "It reads only the files' headers. `verify` finds damage."));
+  const auto options = add_backup_source(*verb, false);
+  verb->add_flag("--json", options->request.object.json, "Print JSON");
+  verb->callback([&action, options, verifies] {
+    action = [options, verifies] { return report_backups(options->complete(), verifies); };
+  });
+}
+
+void add_backup_restore(CLI::App& backup, Action& action) {
+  CLI::App* verb = backup.add_subcommand("restore", "Bring back an object's state of a given time");
+  verb->footer(
+      "Examples:\n  parley backup restore parley.toml kv --to 2026-03-01T14:05:09Z --replace\n"
+      "  parley backup restore parley.toml kv --to '10m ago' --output earlier.rdb\n\n"
+      "Exit codes: 0 restored, 65 the backup does not cover the time, 69 the object is\n"
+      "unavailable, 78 the object is not empty or ran other code at that time.");
+  const auto options = add_backup_source(*verb, true);
+  BackupRequest& request = options->request;
+  verb->add_option("--to", request.time, "RFC 3339 time, @SECONDS, 'DURATION ago' or latest")
+      ->required();
+  CLI::Option* output = verb->add_option(
+      "--output", request.output, "Write an export or an .rdb file, and leave the cluster alone");
+  verb->add_flag("--replace", request.replace, "Overwrite the object's existing state")
+      ->excludes(output);
+  verb->callback(
+      [&action, options] { action = [options] { return restore_backup(options->complete()); }; });
+}
+
+}  // namespace
+
+void add_backup(CLI::App& app, Action& action) {
+  CLI::App* verb = app.add_subcommand("backup", "List, verify and restore continuous backups");
+  verb->footer("Example:\n  parley backup list parley.toml");
+  verb->require_subcommand(1);
+  add_backup_report(*verb, action, false);
+  add_backup_report(*verb, action, true);
+  add_backup_restore(*verb, action);
+}
+
+}  // namespace parley::verbs

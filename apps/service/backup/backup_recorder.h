@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Records one series of a continuous backup (docs/operating/continuous-backup.md): the unbroken
+// history of one replica. Its committed methods go into numbered tails, and base N is the state
+// before tail N. The state at a time T is a base from before T, with the methods up to the first
+// whose time is not before T. A method's time is its timestamp, or else when the replica applied
+// it.
+//
+// Nothing here is replicated, so a backup cannot hold up the log. Pure: the caller supplies the
+// time and stores the files.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "apps/service/backup/backup_settings.h"
+#include "core/objects/session_object.h"
+
+namespace parley {
+
+/// Milliseconds since 1970, both ends included.
+struct BackupSpan {
+  std::uint64_t from_ms = 0;
+  std::uint64_t to_ms = 0;
+
+  bool is_empty() const { return to_ms < from_ms; }
+  bool contains(std::uint64_t time_ms) const { return from_ms <= time_ms && time_ms <= to_ms; }
+  friend auto operator<=>(const BackupSpan&, const BackupSpan&) = default;
+};
+
+/// A whole tail, or the next bytes of a base.
+struct BackupChunk {
+  bool is_base = false;
+  std::uint64_t number = 0;
+  /// Of a base: when it was taken. Of a tail: times whose acknowledged writes are all in the series
+  /// up to here. A replica that is cut off cannot know that, so its span stops growing.
+  BackupSpan span{};
+  Bytes bytes{};
+  bool is_last = true;
+};
+
+enum class TailReplay : std::uint8_t { Applied, ReachedTime, Malformed };
+
+/// Applies the methods of a tail that precede `time_ms`.
+TailReplay replay_backup_tail(const NextPart& tail, std::uint64_t time_ms, Object& state);
+
+class BackupRecorder final : public DecisionListener {
+ public:
+  /// If the replica may lag by more, it does not know when a method without a timestamp committed.
+  static constexpr std::uint64_t lag_max_ms = 2'000;
+  static constexpr std::size_t tail_size = std::size_t{4} << 20;
+
+  struct Parts {
+    std::function<std::uint64_t()> now_ms;
+    /// Must not block. False: the chunk cannot be stored, which ends the series.
+    std::function<bool(BackupChunk)> store;
+    bool has_timestamps = false;  ///< The object's methods are Commands.
+  };
+
+  BackupRecorder(Parts parts, const SessionObject& committed);
+
+  void on_decide(std::uint64_t position, ByteView method) override;
+  void on_restore() override { end("the replica has installed a snapshot"); }
+  /// The replica has every write that was acknowledged before this time.
+  void on_complete_at(std::uint64_t time_ms);
+  /// Stores the tail and begins a base when they are due. Call it between the node's steps.
+  void poll(const SessionObject& committed, const BackupSettings& settings);
+
+  bool is_writing_base() const { return base_ != nullptr; }
+  /// Precondition: is_writing_base.
+  void write_base_part();
+
+  /// Stores the last tail. `reason` is a literal.
+  void end(std::string_view reason);
+  /// Empty while the series goes on.
+  std::string_view ended_because() const { return ended_because_; }
+
+ private:
+  std::uint64_t time_of(ByteView method);
+  void begin_base(const SessionObject& committed);
+  void store_tail();
+  void store(BackupChunk chunk);
+
+  Parts parts_;
+  std::string_view ended_because_;
+  std::uint64_t position_ = 0;  ///< 0 before the first method.
+
+  std::uint64_t number_ = 1;
+  Bytes tail_;
+  BackupSpan span_;
+  std::uint64_t stored_to_ms_ = 0;
+  std::uint64_t tail_began_ms_;
+
+  std::unique_ptr<Object> base_;
+  Bytes base_cursor_;
+  std::uint64_t base_number_ = 0;
+  std::uint64_t base_time_ms_ = 0;
+  std::uint64_t base_bytes_ = 0;
+  std::uint64_t bytes_since_base_ = 0;
+};
+
+}  // namespace parley
