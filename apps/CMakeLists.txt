@@ -14,7 +14,7 @@ parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" lang/*/front)
 parley_add_library(parley_trace trace PURE LIBRARIES parley_kernel)
 parley_add_library(parley_history history PURE LIBRARIES parley_kernel)
 parley_set_optimization(parley_history ${PARLEY_LESS_OPTIMIZED})
-parley_add_library(parley_service service PURE LIBRARIES parley_kernel parley_objects parley_text)
+parley_add_library(parley_service service handover PURE LIBRARIES parley_kernel parley_objects parley_text)
 parley_add_library(parley_program_checkers checkers/program PURE LIBRARIES parley_trace parley_pool)
 parley_add_library(parley_checkers checkers PURE LIBRARIES parley_trace parley_objects)
 parley_add_library(parley_assembly assembly PURE

@@ -10,6 +10,8 @@
 #include "apps/assembly/role_engines.h"
 #include "apps/assembly/routing/stage_router.h"
 #include "apps/assembly/runners/role_runner.h"
+#include "apps/handover/handover_object.h"
+#include "apps/handover/part_route.h"
 #include "apps/history/history_exchange.h"
 #include "apps/service/partitions/session_partitions.h"
 #include "apps/trace/config_codec.h"
@@ -44,6 +46,28 @@ std::uint64_t fingerprint_of(const PluginUse& topology) {
   out.text(topology.name);
   write_config(out, topology.config);
   return fingerprint(bytes);
+}
+
+/// Branches stay small enough to be exact as JSON numbers.
+Branch branch_offset_of(const ObjectEntry& entry) {
+  Fingerprint mixed;
+  mixed.add(entry.instance.value);
+  return entry.predecessor == InstanceId{} ? 0 : mixed.value() >> 14;
+}
+
+/// A DApp reaches every instance of its parts, because any of them may come to serve.
+std::vector<Wire> wires_to_all_instances(const Deployment& deployment, const DAppEntry& entry) {
+  std::vector<Wire> wires = entry.wires;
+  for (const Wire& wire : entry.wires) {
+    const ObjectEntry* const part = deployment.object(wire.to);
+    for (const ObjectEntry& other : deployment.objects) {
+      const PortId port = dapp::wired_port(other.instance, wire.port);
+      if (part != nullptr && other.object_id() == part->object_id() &&
+          wire_from(port, wires) == nullptr)
+        wires.push_back({port, other.instance, wire.port});
+    }
+  }
+  return wires;
 }
 
 /// Gives one node an initial state of its own, so that its host sees only its replica's marks.
@@ -223,9 +247,17 @@ class TablesBuilder {
       return Error{ErrorCode::Configuration,
                    user + ": plugin '" + entry.object.name + "' did not create an object"};
     }
-    if (keeps_log) {
-      object = std::make_unique<SessionObject>(std::move(object), release_cluster_version(),
-                                               PluginWatch{tables_->observer, entry.instance});
+    const PluginWatch watch{tables_->observer, entry.instance};
+    const bool is_successor = entry.predecessor != InstanceId{};
+    if (keeps_log && (promises & PARLEY_GUARANTEE_PARTITIONS) == 0) {
+      object = std::make_unique<HandoverObject>(std::move(object), is_successor,
+                                                release_cluster_version(), watch);
+    } else if (is_successor) {
+      return Error{
+          ErrorCode::Configuration,
+          user + ": expected a backend with one log for a handover, found " + entry.backend.name};
+    } else if (keeps_log) {
+      object = std::make_unique<SessionObject>(std::move(object), release_cluster_version(), watch);
     }
     if (PreparingObject* const preparing = object->preparing())
       preparing->use_clock(tables_->clock);
@@ -243,7 +275,8 @@ class TablesBuilder {
                             .hosts = entry.hosts() - tables_->deployment.removed(),
                             .caretaker = caretaker_of(entry),
                             .version_supported = release_cluster_version(),
-                            .clients = entry.clients};
+                            .clients = entry.clients,
+                            .branch_offset = branch_offset_of(entry)};
     const RoleBackend serve =
         engines_.instances.contains(entry.name) ? engines_.backend : &serve_object;
     InstanceRoute route{
@@ -373,7 +406,7 @@ class TablesBuilder {
                        PrincipalId self,
                        Component*) { return entry.factory->create(deployment, entry, self); },
          .store = {},
-         .wires = entry.wires});
+         .wires = wires_to_all_instances(deployment, entry)});
   }
 
   /// Effect: every node that has both the output and the input passes the one on to the other.

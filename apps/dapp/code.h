@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/handover/part_route.h"
 #include "apps/lang/ado/call_codec.h"
 #include "core/kernel/dapp_factory.h"
 
@@ -23,12 +24,6 @@ struct Binding {
   std::string ambiguous_constant{};
   std::uint64_t digest = 0;  ///< As DAppFactory::code_digest.
 };
-
-/// The port of the DApp that is wired to `port` of the object.
-constexpr PortId wired_port(InstanceId object, PortId port) {
-  static_assert(port_abandon.value < 8 && limits::instances_count_max * 8 < 0xF000);
-  return PortId{static_cast<std::uint16_t>(object.value * 8 + port.value)};
-}
 
 /// The first pull of the part in any procedure; null if there is none.
 const ado::Step* first_pull(const ado::DApp& dapp, std::uint32_t part);

@@ -7,6 +7,7 @@
 #include "apps/dapp/notes.h"
 #include "core/base/digest.h"
 #include "core/base/overloaded.h"
+#include "core/objects/diversion.h"
 
 namespace parley::dapp {
 namespace {
@@ -45,8 +46,12 @@ DAppMachine::DAppMachine(const Code& code, const Deployment& deployment, const D
       calls_max_(entry.calls_max),
       parts_(self, entry.wires, burst_of(deployment)) {
   for (const Wire& wire : entry.wires) {
-    if (wire.port != port_pull) continue;
     const ObjectEntry& object = *deployment.object(wire.to);
+    if (object.object_id() != wire.to) {
+      parts_.set_origin(wire.to, object.object_id());
+      parts_.set_serving(object.object_id(), wire.to);
+    }
+    if (wire.port != port_pull) continue;
     std::vector<PrincipalId>& hosts = searches_[wire.to].hosts;
     hosts = object.membership.order;
     object.standby.for_each([&](PrincipalId node) { hosts.push_back(node); });
@@ -69,7 +74,19 @@ void DAppMachine::step(const Input& input, Effects& effects) {
       input);
 }
 
+void DAppMachine::on_part_route(const Submit& submit, Effects& effects) {
+  effects.push_back(Reply{submit.request, {}});
+  const std::optional<PartRoute> route = PartRoute::decode(submit.value);
+  if (!route) return effects.push_back(Note{&notes::malformed, {self_.value}});
+  parts_.set_serving(route->object, route->serving);
+  for (auto& [object, search] : searches_) {
+    if (parts_.origin_of(object) == route->object)
+      search = {(route->hosts - PrincipalSet{self_}).members()};
+  }
+}
+
 void DAppMachine::on_submit(const Submit& submit, Effects& effects) {
+  if (submit.port == port_part_route) return on_part_route(submit, effects);
   const auto refuse = [&](CallResultKind kind, std::string_view reason) {
     effects.push_back(reply_with(submit.request, result_with_reason(kind, reason)));
   };
@@ -250,7 +267,13 @@ void DAppMachine::on_call_result(RunningCall& call, ByteView value, Effects& eff
   const std::optional<CallResult> result = decode_result(value);
   PARLEY_ASSERT(result.has_value() && "the object engine answers with a CallResult");
   if (result->kind == CallResultKind::Ok) return resume_with(call, result->value, effects);
-  const bool is_unknown = result->kind == CallResultKind::Unknown;
+  const bool is_unknown =
+      result->kind == CallResultKind::Unknown || call.step_in_doubt == call.steps;
+  // The step is repeated until the node has named the part's successor.
+  if (diversion_of(result->value) == Diversion::Moved) {
+    if (is_unknown) call.step_in_doubt = call.steps;
+    return wait(call, effects);
+  }
   if (call.step().kind == ado::StepKind::AtMostOnce) {
     return resume(call, is_unknown ? ado::AnswerStatus::Unknown : ado::AnswerStatus::NotApplied,
                   effects);

@@ -70,7 +70,8 @@ class DAppMachine final : public Machine {
     bool failed = false;  ///< A step has failed since the last wait.
     bool looped = false;  ///< An iteration has begun since the last wait.
     std::uint32_t waits = 0;
-    std::uint64_t last_result = 0;  ///< Its fingerprint, or 0 if the latest step had no result.
+    std::uint32_t step_in_doubt = 0;  ///< It may have been applied before its object moved.
+    std::uint64_t last_result = 0;    ///< Its fingerprint, or 0 if the latest step had no result.
     /// The fingerprint of the latest method and of the result before it, by step and object.
     std::map<std::pair<std::uint32_t, InstanceId>, std::uint64_t> sent{};
 
@@ -88,6 +89,7 @@ class DAppMachine final : public Machine {
   static TimerId deadline_timer(const RunningCall& call) { return TimerId{2 * call.number}; }
   static TimerId step_timer(const RunningCall& call) { return TimerId{2 * call.number + 1}; }
 
+  void on_part_route(const Submit& submit, Effects& effects);
   void on_submit(const Submit& submit, Effects& effects);
   void on_timer(TimerId timer, Effects& effects);
   void on_answer(const std::optional<PartAnswer>& answer, Effects& effects);

@@ -21,9 +21,9 @@ Send answer_for(PrincipalId peer, std::uint64_t life, Ticket ticket, ByteView ou
           })};
 }
 
-void write_request(Writer& out, const PartRequest& request) {
+void write_request(Writer& out, InstanceId object, const PartRequest& request) {
   out.varint(request.ticket);
-  out.u16(request.object.value);
+  out.u16(object.value);
   out.u16(request.port.value);
   out.varint(request.branch);
   out.varint(request.number);
@@ -32,16 +32,25 @@ void write_request(Writer& out, const PartRequest& request) {
 
 }  // namespace
 
+InstanceId PartAccess::origin_of(InstanceId object) const {
+  const auto found = origins_.find(object);
+  return found == origins_.end() ? object : found->second;
+}
+
+PortId PartAccess::port_of(const PartRequest& request) const {
+  const auto found = serving_.find(origin_of(request.object));
+  return wired_port(found == serving_.end() ? request.object : found->second, request.port);
+}
+
 void PartAccess::ask(PrincipalId node, const PartRequest& request, Effects& effects) {
   if (node == self_) {
-    return submit({wired_port(request.object, request.port), RequestId{request.ticket},
-                   SharedBytes{request.value}},
+    return submit({port_of(request), RequestId{request.ticket}, SharedBytes{request.value}},
                   effects);
   }
   effects.push_back(Note{&notes::forwarded, {request.object.value, node.value}});
   effects.push_back(Send{node, type_request, written([&](Writer& out) {
                            out.varint(life_);
-                           write_request(out, request);
+                           write_request(out, origin_of(request.object), request);
                          })});
 }
 
@@ -120,7 +129,8 @@ void PartAccess::on_request(const Deliver& deliver, Effects& effects) {
   const ByteView value = in.bytes();
   const PartRequest& request = relayed.request;
   const bool is_wired = std::ranges::any_of(wires_, [&](const Wire& wire) {
-    return wire.to == request.object && wire.port == request.port && wire.port != port_call;
+    return origin_of(wire.to) == request.object && wire.port == request.port &&
+           wire.port != port_call;
   });
   if (!in.finished() || !is_wired || deliver.issuer == self_) {
     return effects.push_back(Note{&notes::malformed, {deliver.issuer.value}});
@@ -129,7 +139,7 @@ void PartAccess::on_request(const Deliver& deliver, Effects& effects) {
   if (relayed_.size() >= relayed_max) relayed_.erase(relayed_.begin());
   const RequestId id{relayed_bit | (++relayed_count_ & (relayed_bit - 1))};
   relayed_.insert_or_assign(id.value, relayed);
-  submit({wired_port(request.object, request.port), id, SharedBytes{value}}, effects);
+  submit({port_of(request), id, SharedBytes{value}}, effects);
 }
 
 /// Whether the request goes to the object. Each invoke and each push does so at most once.
@@ -184,6 +194,7 @@ void PartAccess::encode(StateWriter& out) const {
   out.varint(emitted_);
   out.varint(relayed_count_);
   out.flag(sweeping_);
+  for (const auto& [origin, instance] : serving_) out.varint(instance.value);
   out.varint(deferred_.size());
   for (const Local& local : deferred_) {
     out.varint(local.port.value);
@@ -195,7 +206,7 @@ void PartAccess::encode(StateWriter& out) const {
     out.varint(id);
     out.principal(relayed.peer);
     out.varint(relayed.life);
-    write_request(out, relayed.request);
+    write_request(out, relayed.request.object, relayed.request);
   }
   out.varint(peer_branches_.size());
   for (const auto& [key, branch] : peer_branches_) {

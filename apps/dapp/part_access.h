@@ -56,6 +56,12 @@ class PartAccess {
   /// The node has a new input, which is not the answer to a Local effect.
   void begin_burst() { emitted_ = 0; }
 
+  /// A request names an object by the instance that this node's code was bound to. Nodes that
+  /// started before and after a handover differ in that, so messages use its first instance.
+  void set_origin(InstanceId bound, InstanceId origin) { origins_[bound] = origin; }
+  void set_serving(InstanceId origin, InstanceId serving) { serving_[origin] = serving; }
+  InstanceId origin_of(InstanceId object) const;
+
   void ask(PrincipalId node, const PartRequest& request, Effects& effects);
   void abandon(PrincipalId node, InstanceId object, Branch branch, Effects& effects);
 
@@ -81,6 +87,7 @@ class PartAccess {
   };
   using PeerBranches = std::map<std::pair<InstanceId, Branch>, PeerBranch>;
 
+  PortId port_of(const PartRequest& request) const;
   void submit(Local local, Effects& effects);
   void on_request(const Deliver& deliver, Effects& effects);
   bool admit(const Relayed& relayed, Effects& effects);
@@ -90,6 +97,8 @@ class PartAccess {
 
   PrincipalId self_;
   std::vector<Wire> wires_;
+  std::map<InstanceId, InstanceId> origins_;
+  std::map<InstanceId, InstanceId> serving_;
   std::uint32_t burst_;
   std::uint64_t life_ = 0;
   std::uint32_t emitted_ = 0;

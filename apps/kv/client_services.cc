@@ -3,10 +3,15 @@
 
 #include <utility>
 
+#include "apps/kv/served_by_node.h"
+#include "apps/service/handovers.h"
+#include "apps/service/resp_settings.h"
+
 namespace parley::resp {
 namespace {
 
 constexpr Duration listeners_health_interval = 100ms;
+constexpr Duration handover_poll_interval = 2ms;
 constexpr Duration streams_check_interval = 1s;
 /// The clients of a master that has crashed are reconnecting already, and ioredis closes for good
 /// if +switch-master arrives while it asks a Sentinel. After this time they have subscribed again.
@@ -24,6 +29,8 @@ ClientServices::ClientServices(ObjectService& service, PortFacts facts)
     : facts_(std::move(facts)),
       service_(service),
       router_(service, facts_, [this](Duration took) { observe_call(took); }),
+      instance_use_(service.handovers().use(facts_.instance)),
+      handover_timer_(service.driver().make_timer([this] { follow_handover(); })),
       deadline_timer_(service.driver().make_timer([this] {
         armed_for_.reset();
         review();
@@ -111,7 +118,37 @@ void ClientServices::watch_replica() {
   health_timer_->start_after(listeners_health_interval);
 }
 
+/// Moves on to the instance that serves the object now. Listeners first get the rest of the
+/// predecessor's events, while their calls already go to the successor.
+void ClientServices::follow_handover() {
+  Handovers& handovers = service_.handovers();
+  const InstanceId next = service_.serving(facts_.instance);
+  if (next == facts_.instance) return;
+  if (has_listeners()) {
+    moving_since_ = moving_since_.value_or(steady_time());
+    const std::optional<EventCursor> start = handovers.next_events(facts_.instance, next);
+    if (!start && steady_time() - *moving_since_ < facts_.request_timeout)
+      return handover_timer_->start_after(handover_poll_interval);
+    read_events();
+    cursor_ = start.value_or(EventCursor{.sequence = UINT64_MAX});
+    waiters.signal_all();
+  }
+  moving_since_.reset();
+  const ObjectEntry& entry = *service_.tables().deployment.object(next);
+  instance_use_ = handovers.use(next);
+  facts_.instance = next;
+  facts_.backend = backend_name_of(entry);
+  facts_.is_client = entry.is_byzantine();
+  facts_.capabilities = {service_.tables(), entry};
+  if (has_listeners()) review_soon();
+}
+
 void ClientServices::on_settled() {
+  const std::uint64_t generation = service_.handovers().generation();
+  if (std::exchange(routes_generation_, generation) != generation) {
+    facts_.served = served_by_node(service_, resp_of(service_.tables().deployment));
+    handover_timer_->start_after({});
+  }
   if (reviews_soon_ || !has_listeners()) return;
   const EventSource* const source = event_source();
   if (source != nullptr && source->events_end() != cursor_) review_soon();

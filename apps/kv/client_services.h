@@ -74,6 +74,7 @@ class ClientServices : public SessionHost {
   bool has_listeners() const { return !waiters.empty() || !subscriptions.empty(); }
   std::shared_ptr<ClientLink> find(std::uint64_t client) const;
   const EventSource* event_source();
+  void follow_handover();
   void review_soon();
   void review();
   void read_events();
@@ -90,6 +91,9 @@ class ClientServices : public SessionHost {
   ObjectService& service_;
   CallRouter router_;
   EventCursor cursor_;
+  std::shared_ptr<const void> instance_use_;
+  std::uint64_t routes_generation_ = 0;
+  std::optional<Duration> moving_since_;
   bool reviews_soon_ = false;
   std::uint64_t awaited_ = 0;  ///< The latest message for which the node was asked to sync.
   std::uint64_t durable_ = 0;  ///< The latest message that may be delivered.
@@ -101,6 +105,7 @@ class ClientServices : public SessionHost {
   bool checks_health_ = false;
   bool has_recorded_waits_ = false;
   bool stopping_ = false;
+  std::unique_ptr<ServiceDriver::Timer> handover_timer_;
   std::unique_ptr<ServiceDriver::Timer> deadline_timer_;
   std::unique_ptr<ServiceDriver::Timer> health_timer_;
 };

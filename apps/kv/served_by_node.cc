@@ -25,8 +25,9 @@ std::string where_to_connect(const Deployment& deployment, const PrincipalSet& c
 std::shared_ptr<const Served> resolve_served(ObjectService& service, const std::string& name) {
   const Tables& tables = service.tables();
   const Deployment& deployment = tables.deployment;
-  const InstanceRoute* const route = tables.instance(name);
-  if (route == nullptr) return nullptr;
+  const InstanceRoute* const named = tables.instance(name);
+  if (named == nullptr) return nullptr;
+  const InstanceRoute* const route = tables.instance(service.serving(named->id));
   const auto elsewhere = [&](const PrincipalSet& callable) {
     return callable.contains(service.self()) ? std::string{}
                                              : where_to_connect(deployment, callable);
@@ -61,12 +62,13 @@ ServedNames served_by_node(ObjectService& service, const RespSettings& resp) {
 }
 
 PortFacts facts_of_object(ObjectService& service, InstanceId object) {
+  object = service.serving(object);
   const Deployment& deployment = service.tables().deployment;
   const ObjectEntry& entry = *deployment.object(object);
   const CallTarget& target = service.target(object);
   return {.node = deployment.principals[service.self().value].name,
           .deployment = deployment.name,
-          .object_name = entry.name,
+          .object_name = std::string{base_name(entry.name)},
           .object_type = entry.object.name,
           .backend = backend_name_of(entry),
           .object = *target.empty_object(),

@@ -141,7 +141,12 @@ void Session::use(const std::string& name) {
 
 /// Whether there is an object to pull, invoke and push. Otherwise it replies with an error.
 bool Session::may_branch() {
-  if (used_ != nullptr) return find_served(used_->name) != nullptr;
+  if (used_ != nullptr) {
+    // A handover may have changed the object's backend or code.
+    const auto current = find_served(used_->name);
+    if (current != nullptr) used_ = current;
+    return current != nullptr;
+  }
   if (facts_.has_object()) return true;
   refuse_command(ErrorKind::Command, "ERR no object is in use: PARLEY.USE NAME first");
   return false;

@@ -14,4 +14,16 @@ enum class GatewayRules : std::uint8_t {
   TrustsOneReplica = 2,  ///< A seeded bug for the simulator: one replica's events are believed.
 };
 
+/// A second base class of a gateway's machine. A position counts the methods in the log.
+class GatewayFeed {
+ public:
+  /// Of the latest call that the replicas have answered.
+  virtual std::uint64_t answered_position() const = 0;
+  /// The gateway has read the events up to here.
+  virtual std::uint64_t followed_position() const = 0;
+
+ protected:
+  ~GatewayFeed() = default;
+};
+
 }  // namespace parley

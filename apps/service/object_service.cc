@@ -7,6 +7,8 @@
 #include "apps/service/comparison/state_comparison.h"
 #include "apps/service/disk/space_claim.h"
 #include "apps/service/encoded_call.h"
+#include "apps/service/handovers.h"
+#include "core/objects/diversion.h"
 #include "core/objects/engine.h"
 
 namespace parley {
@@ -58,12 +60,8 @@ std::uint32_t version_of_command(const resp::DataCommands& commands, ByteView me
 
 }  // namespace
 
-/// A deferral is not remembered under an id, so a delayed copy of that attempt may still apply.
 void ObjectService::Pending::finish(const ServiceAnswer& answer) const {
-  const bool is_in_doubt =
-      was_deferred_with_id &&
-      (!answer.refusal.empty() || resp::value_if(CallResultKind::AttemptNotApplied, answer.view()));
-  if (is_in_doubt) return done({});
+  if (is_in_doubt && !resp::value_if(CallResultKind::Ok, answer.view())) return done({});
   done(answer);
 }
 
@@ -74,10 +72,13 @@ ObjectService::ObjectService(ServiceDriver& driver, const Tables& tables, Princi
       self_(self),
       targets_(targets),
       options_(options),
+      handovers_(std::make_unique<Handovers>(*this, options.handover)),
       held_timer_(driver.make_timer([this] { release_held(); })),
       review_timer_(driver.make_timer([this] { review_queues(); })) {
   follow_instances();
 }
+
+ObjectService::~ObjectService() = default;
 
 void ObjectService::follow_instances() {
   for (std::unique_ptr<ReplicaSupervisor>& each : supervisors_) {
@@ -92,11 +93,13 @@ void ObjectService::follow_instances() {
         ReplicaSupervisor::Parts{driver_, tables_, self_, options_, targets_}, route, *object));
     gates_.erase(route.id);
   }
+  handovers_->follow_tables(running_);
 }
 
 void ObjectService::start(std::uint64_t derived_quota) {
   running_ = true;
   for (const auto& each : supervisors_) each->start(derived_quota);
+  handovers_->follow_tables(true);
 }
 
 void ObjectService::reload(std::uint64_t derived_quota) {
@@ -113,6 +116,7 @@ void ObjectService::reload(std::uint64_t derived_quota) {
 
 void ObjectService::stop() {
   running_ = false;
+  handovers_->follow_tables(false);
   for (const auto& each : supervisors_) each->stop();
   // The driver may run no further task.
   for (const SharedPending& pending : std::exchange(held_, {})) {
@@ -134,7 +138,7 @@ void ObjectService::submit(ServiceRequest request, Done done) {
 
 std::uint32_t ObjectService::version_needed(const ServiceRequest& request) {
   if (request.port != port_call && request.port != port_invoke) return 0;
-  if (tables_.instance(request.instance) == nullptr) return 0;
+  if (tables_.instance(serving(request.instance)) == nullptr) return 0;
   const resp::CallTarget& called = target(request.instance);
   if (called.commands() == nullptr ||
       cluster_version(request.instance) >= cluster_version_supported) {
@@ -163,7 +167,7 @@ const char* ObjectService::outage_of(const ServiceRequest& request) const {
     return "the object is suspended on this node";
   if (const DAppEntry* const dapp = dapp_of(tables_.deployment, request.instance)) {
     const auto is_suspended = [&](const Wire& wire) {
-      return driver_.suspension(wire.to) != nullptr;
+      return driver_.suspension(serving(wire.to)) != nullptr;
     };
     if (std::ranges::any_of(dapp->wires, is_suspended))
       return "a part of the DApp is suspended on this node";
@@ -174,11 +178,66 @@ const char* ObjectService::outage_of(const ServiceRequest& request) const {
   return is_frozen ? "the object is frozen for an upgrade" : nullptr;
 }
 
+InstanceId ObjectService::serving(InstanceId instance) const {
+  return handovers_->serving(instance);
+}
+
+InstanceId ObjectService::hosted(InstanceId instance) const {
+  const InstanceId now = serving(instance);
+  if (now == instance) return instance;
+  const InstanceRoute* const given = tables_.instance(instance);
+  return given != nullptr && given->hosts.contains(self_) ? instance : now;
+}
+
+/// Addresses the request to the serving instance. Returns why it must not go there, or null.
+const char* ObjectService::reroute(Pending& pending) {
+  ServiceRequest& request = pending.request;
+  const bool names_branch =
+      request.port == port_invoke || request.port == port_push || request.port == port_abandon;
+  const InstanceId next =
+      names_branch ? handovers_->holder_of(request.instance, Reader{request.value}.varint())
+                   : serving(request.instance);
+  if (next != request.instance) {
+    if ((request.port == port_call || request.port == port_invoke) &&
+        !handovers_->keeps_syntax(request.instance))
+      return "the object's code has just changed";
+    request.instance = next;
+    pending.disk_shares.clear();
+  }
+  pending.use = handovers_->use(next);
+  return nullptr;
+}
+
+/// False: the answer does not say that the object has moved.
+bool ObjectService::follow_move(const SharedPending& pending, const ServiceAnswer& answer) {
+  const ServiceRequest& request = pending->request;
+  Reader in{answer.view().value_or(ByteView{})};
+  if (request.port == port_pull)
+    handovers_->on_pulled(request.instance, read_outcome_head(in).branch);
+  const auto kind = static_cast<CallResultKind>(in.u8());
+  const ByteView value = in.bytes();
+  if (request.port != port_call || kind == CallResultKind::Ok ||
+      diversion_of(value) != Diversion::Moved)
+    return false;
+  handovers_->on_moved(value);
+  pending->is_in_doubt = pending->is_in_doubt || kind == CallResultKind::Unknown;
+  if (serving(request.instance) == request.instance) {
+    pending->finish(refusal_of(request, "the object has moved to other nodes"));
+  } else if (request.value.empty()) {
+    pending->finish(refusal_of(request, "the object has moved during the upload"));
+  } else {
+    advance(pending, driver_.now());
+  }
+  return true;
+}
+
 /// Sends the request, answers it, or holds it.
 void ObjectService::advance(const SharedPending& pending, Duration now, bool has_queued) {
   const ServiceRequest& request = pending->request;
   const Duration left = pending->deadline - now;
   if (request.caller && request.caller->expired()) return;
+  if (const char* const why = reroute(*pending))
+    return answer_soon(pending, refusal_of(request, why));
   if (const char* const why = outage_of(request)) {
     return answer_soon(pending, refusal_of(request, why));
   }
@@ -290,7 +349,7 @@ const ReplicaSupervisor* ObjectService::part_without_ids(const ServiceRequest& r
   if (dapp == nullptr || !resp::parts_of_call(request.value).has_id) return nullptr;
   for (const DAppEntry::Part& part : dapp->parts) {
     for (const std::string& name : part.objects) {
-      const InstanceId object = tables_.instance(name)->id;
+      const InstanceId object = serving(tables_.instance(name)->id);
       const ReplicaSupervisor* const supervisor = supervisor_of(object);
       if (supervisor == nullptr) continue;
       const ObjectEngine& engine = supervisor->engine();
@@ -346,7 +405,12 @@ void ObjectService::send(const SharedPending& pending, Duration left) {
                   [this, pending](std::optional<SharedBytes> value) {
                     on_answer(pending, {std::move(value)});
                   });
-  if (!may_repeat) request.value = Bytes{};
+  pending->may_repeat = may_repeat;
+  // A handover may begin at any time, but a large method is too costly to keep for that.
+  const bool may_move =
+      request.port == port_call &&
+      (request.value.size() <= call_method_size_max || handovers_->has_successor(request.instance));
+  if (!may_repeat && !may_move) request.value = Bytes{};
 }
 
 void ObjectService::stamp_invoked(ServiceRequest& request) {
@@ -372,14 +436,16 @@ void ObjectService::on_answer(const SharedPending& pending, const ServiceAnswer&
     queue->end(pending->ticket, reply ? std::optional{reply->size()} : std::nullopt,
                engine == nullptr ? Duration{} : engine->disk_allowance() / 2, driver_.now());
   }
+  if (follow_move(pending, answer)) return;
   Bytes& call = pending->request.value;
-  if (!call.empty() && resp::log_time_if_asked(call, answer.view())) {
+  if (pending->may_repeat && resp::log_time_if_asked(call, answer.view())) {
     return advance(pending, driver_.now());
   }
-  if (!call.empty() && pending->is_deferrable && resp::is_deferred(answer.view())) {
+  if (pending->may_repeat && pending->is_deferrable && resp::is_deferred(answer.view())) {
     const Duration now = driver_.now();
     pending->deferred_since = pending->deferred_since.value_or(now);
-    pending->was_deferred_with_id = resp::parts_of_call(call).has_id;
+    // A deferral is not remembered under an id, so a delayed copy of that attempt may still apply.
+    pending->is_in_doubt = pending->is_in_doubt || resp::parts_of_call(call).has_id;
     pending->deferred_until = now + std::min((now - pending->since) / 4, deferral_pause_max);
     return hold(pending);
   }
@@ -394,7 +460,7 @@ void ObjectService::answer_soon(const SharedPending& pending, ServiceAnswer answ
 /// The engine answers an empty list of reports at once, and the driver holds that answer back.
 void ObjectService::await_durable(InstanceId object, Duration timeout,
                                   std::function<void(bool)> done) {
-  driver_.request(object, port_host_reports, {}, timeout,
+  driver_.request(hosted(object), port_host_reports, {}, timeout,
                   [report = std::move(done)](const std::optional<SharedBytes>& answer) {
                     report(answer.has_value());
                   });
@@ -412,6 +478,7 @@ std::vector<ServiceRequest> ObjectService::overdue_reports(Duration now) {
 }
 
 ReplicaSupervisor* ObjectService::supervisor_of(InstanceId object) const {
+  object = hosted(object);
   const auto found = std::ranges::find_if(
       supervisors_, [&](const auto& each) { return each->route().id == object; });
   return found == supervisors_.end() ? nullptr : found->get();
@@ -423,6 +490,7 @@ StateComparison* ObjectService::comparison(InstanceId object) const {
 }
 
 const ObjectEngine* ObjectService::engine_of(InstanceId object) const {
+  object = hosted(object);
   return dynamic_cast<const ObjectEngine*>(driver_.machine(object));
 }
 
@@ -434,6 +502,7 @@ VersionGate& ObjectService::gate_of(InstanceId object) {
 }
 
 ObjectStatus ObjectService::status(InstanceId object) const {
+  object = hosted(object);
   const bool is_suspended = driver_.suspension(object) != nullptr;
   return object_status_of(tables_.deployment, self_,
                           is_suspended ? nullptr : driver_.machine(object),
@@ -441,6 +510,7 @@ ObjectStatus ObjectService::status(InstanceId object) const {
 }
 
 const Object* ObjectService::replica(InstanceId object) const {
+  object = hosted(object);
   if (driver_.suspension(object) != nullptr) return nullptr;
   const ObjectEngine* const engine = engine_of(object);
   const SessionObject* const state = engine == nullptr ? nullptr : engine->committed_state();
@@ -448,6 +518,7 @@ const Object* ObjectService::replica(InstanceId object) const {
 }
 
 bool ObjectService::follows_log(InstanceId object) const {
+  object = hosted(object);
   const SharedMembership membership = driver_.membership(object);
   return membership->members.contains(self_) || membership->learners.contains(self_);
 }
@@ -458,17 +529,20 @@ bool ObjectService::has_single_log(InstanceId object) const {
 }
 
 std::uint32_t ObjectService::cluster_version(InstanceId object) {
+  object = serving(object);
   if (tables_.instance(object) == nullptr && !gates_.contains(object)) return 0;
   return gate_of(object).current();
 }
 
 bool ObjectService::records_waits(InstanceId object) {
+  object = serving(object);
   const resp::DataCommands* const commands = target(object).commands();
   return commands != nullptr && commands->has_wait() && has_single_log(object) &&
          cluster_version(object) >= cluster_version_waits;
 }
 
 std::uint64_t ObjectService::stamp_ms(InstanceId object) {
+  object = serving(object);
   ReplicaSupervisor* const supervisor = supervisor_of(object);
   if (supervisor != nullptr && supervisor->clock() != nullptr) return supervisor->stamp_ms();
   return static_cast<std::uint64_t>(driver_.wall_clock() / 1ms);

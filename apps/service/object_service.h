@@ -8,7 +8,8 @@
 // - queues a call while too many bytes are in flight (admission_window.h);
 // - stamps a command with that time;
 // - repeats a read as a write if it finds a key that has expired;
-// - repeats a write that the object has deferred, because a blocked client comes first.
+// - repeats a write that the object has deferred, because a blocked client comes first;
+// - sends it to the instance that serves the object, also during a handover (handovers.h).
 //
 // Pure: its driver supplies the clocks, the timers and the node.
 #pragma once
@@ -26,6 +27,8 @@
 #include "apps/service/version_gate.h"
 
 namespace parley {
+
+class Handovers;
 
 /// Not a port of any instance. The result is Ok once the object has reached
 /// ServiceRequest::cluster_version, or NotSupported with the reason why it does not.
@@ -63,6 +66,7 @@ class ObjectService {
   /// The references outlive the service, which lives as long as the driver runs tasks.
   ObjectService(ServiceDriver& driver, const Tables& tables, PrincipalId self,
                 resp::CallTargets& targets, const ServiceOptions& options = {});
+  ~ObjectService();
 
   /// Precondition: the node has booted. `derived_quota` applies unless the deployment sets one.
   void start(std::uint64_t derived_quota);
@@ -82,6 +86,12 @@ class ObjectService {
   /// What the node must take before any other input, because it has stalled for so long that its
   /// engines would stamp commands with an outdated time. The requests need no answer.
   std::vector<ServiceRequest> overdue_reports(Duration now);
+
+  Handovers& handovers() const { return *handovers_; }
+  /// The instance that now serves the object which `instance` belongs or belonged to. Requests,
+  /// stamps and versions follow it. The other functions here describe the given instance while this
+  /// node hosts it, and the serving one otherwise.
+  InstanceId serving(InstanceId instance) const;
 
   /// The calls that wait for admission.
   std::size_t queued_calls(InstanceId object) const;
@@ -105,7 +115,7 @@ class ObjectService {
   /// Null if the replicas of the object cannot be compared.
   StateComparison* comparison(InstanceId object) const;
 
-  const resp::CallTarget& target(InstanceId instance) { return targets_.of(instance); }
+  const resp::CallTarget& target(InstanceId instance) { return targets_.of(hosted(instance)); }
   /// Of the objects with a log that this node hosts.
   const std::vector<std::unique_ptr<ReplicaSupervisor>>& supervisors() const {
     return supervisors_;
@@ -124,7 +134,9 @@ class ObjectService {
     bool is_deferrable = false;
     std::optional<Duration> deferred_since{};
     Duration deferred_until{};
-    bool was_deferred_with_id = false;
+    bool is_in_doubt = false;  ///< An earlier attempt may have been applied, or may still be.
+    bool may_repeat = false;
+    std::shared_ptr<const void> use{};                 ///< Of its instance.
     std::vector<std::shared_ptr<void>> disk_shares{};  ///< Of its SpaceClaim.
     AdmissionQueue* queue = nullptr;                   ///< That admitted the attempt in flight.
     AdmissionWindow::Ticket ticket{};
@@ -134,6 +146,9 @@ class ObjectService {
   using SharedPending = std::shared_ptr<Pending>;
 
   void follow_instances();
+  InstanceId hosted(InstanceId instance) const;
+  const char* reroute(Pending& pending);
+  bool follow_move(const SharedPending& pending, const ServiceAnswer& answer);
   const ObjectEngine* engine_of(InstanceId object) const;
   VersionGate& gate_of(InstanceId object);
   const ReplicaSupervisor* part_without_ids(const ServiceRequest& request) const;
@@ -156,6 +171,7 @@ class ObjectService {
   PrincipalId self_;
   resp::CallTargets& targets_;
   ServiceOptions options_;
+  std::unique_ptr<Handovers> handovers_;
   std::vector<std::unique_ptr<ReplicaSupervisor>> supervisors_;
   std::vector<std::unique_ptr<ReplicaSupervisor>> retired_;  ///< Late tasks may still use them.
   std::map<InstanceId, VersionGate> gates_;

@@ -71,6 +71,13 @@ void ReplicaSupervisor::start(std::uint64_t derived_quota) {
   const bool configured = resp.object == base_name(route_.name) && resp.memory_quota > 0;
   offers_.set_own(parts_.self, {configured ? resp.memory_quota : derived_quota, configured});
   marks_owner_ = engine().marks_owner();
+  // A revision with a handover is adopted only if the nodes support this version. The members need
+  // not announce it, which a damaged one could not.
+  for (const ObjectEntry& entry : parts_.tables.deployment.objects) {
+    if (entry.predecessor == route_.id ||
+        (entry.instance == route_.id && entry.predecessor != InstanceId{}))
+      reported_version_ = std::max(reported_version_, cluster_version_waits);
+  }
   if (comparison_ == nullptr && parts_.options.compares_states && engine().marks() != nullptr) {
     comparison_ =
         std::make_unique<StateComparison>(parts_.driver, parts_.tables, parts_.self, route_.id);
@@ -302,8 +309,9 @@ std::uint32_t ReplicaSupervisor::version_to_offer() const {
   const bool has_clients =
       is_callable(parts_.tables.deployment, std::string{base_name(route_.name)}) ||
       (parts_.options.serves_managed_objects && managed_ != nullptr);
-  return has_clients || partitions_ != nullptr ? engine().version_supported()
-                                               : cluster_version_baseline;
+  return has_clients || partitions_ != nullptr || reported_version_ >= cluster_version_waits
+             ? engine().version_supported()
+             : cluster_version_baseline;
 }
 
 /// The members that a new cluster's version does not wait for. A cluster is new if all its running

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 
+#include "apps/handover/options.h"
 #include "apps/service/agreed_clock.h"
 #include "core/api/machine.h"
 #include "core/api/membership.h"
@@ -82,6 +83,7 @@ struct ServiceOptions {
   std::size_t admitted_calls_max = 1'024;
   ClockMutation clock_mutation = ClockMutation::None;
   ServiceMutation mutation = ServiceMutation::None;
+  HandoverOptions handover{};
 };
 
 }  // namespace parley

@@ -29,7 +29,10 @@ inline PrincipalSet hosts_of_pulled_parts(const Deployment& deployment, const DA
   PrincipalSet nodes;
   for (const Wire& wire : entry.wires) {
     const ObjectEntry* const part = deployment.object(wire.to);
-    if (wire.port == port_pull && part != nullptr) nodes |= part->hosts();
+    if (wire.port != port_pull || part == nullptr) continue;
+    for (const ObjectEntry& each : deployment.objects) {
+      if (each.object_id() == part->object_id()) nodes |= each.hosts();
+    }
   }
   return nodes;
 }

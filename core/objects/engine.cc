@@ -10,6 +10,7 @@
 #include "core/api/node_delays.h"
 #include "core/api/reconfigure.h"
 #include "core/base/assert.h"
+#include "core/objects/diversion.h"
 #include "core/objects/engine_notes.h"
 #include "core/objects/method_partition.h"
 
@@ -103,8 +104,17 @@ void ObjectEngine::step(const Input& input, Effects& effects) {
   drain(effects);
 }
 
-void ObjectEngine::on_submit(const Submit& submit, Effects& effects) {
-  if (submit.port == port_call) return on_call(submit, effects);
+void ObjectEngine::on_submit(Submit submit, Effects& effects) {
+  if (submit.port == port_call || submit.port == port_engine_unwrapped)
+    return on_call(submit, effects);
+  Bytes shifted;
+  if (spec_.branch_offset != 0 &&
+      (submit.port == port_invoke || submit.port == port_push || submit.port == port_abandon)) {
+    Reader in{submit.value};
+    Writer{shifted}.varint(in.varint() - spec_.branch_offset);
+    Writer{shifted}.raw(in.rest());
+    submit.value = shifted;
+  }
   if (pushes_.answers(submit, effects)) return;
   if (submit.port == port_invoke) return on_invoke(submit, effects);
   if (submit.port == port_engine_settings) return on_settings(submit, effects);
@@ -189,7 +199,7 @@ void ObjectEngine::sort_out(Effects& from_backend, Effects& effects) {
       on_outcome(reply->request, reply->value, effects);
       continue;
     }
-    if (reply != nullptr) pushes_.on_reply(*reply);
+    if (reply != nullptr) pushes_.on_reply(*reply, supports_ids(), spec_.branch_offset);
     if (const Note* note = std::get_if<Note>(&effect)) standing_.on_note(self_, *note);
     if (const Decide* decide = std::get_if<Decide>(&effect); decide && marks() != nullptr) {
       marks()->on_decide(decide->position, decide->value);
@@ -343,8 +353,9 @@ void ObjectEngine::on_call(const Submit& submit, Effects& effects) {
   // Pieces belong to a session, so a large method is logged and memoised in every mode.
   const bool uploads = call->method.size() > call_method_size_max;
   const bool once = spec_.memoises && call->mode == CallMode::ExactlyOnce && !call->id;
+  const bool wrapped = submit.port == port_engine_unwrapped;
   const bool only_reads = (once || direct_ != nullptr) && !uploads && !call->id &&
-                          bare_object_->reads_only(call->method);
+                          (wrapped ? &spec_.object : bare_object_)->reads_only(call->method);
   // Reads are idempotent, so they need no memory of them.
   const bool memoised = uploads || (once && !only_reads);
   add({.asker = {.request = submit.request},
@@ -355,6 +366,7 @@ void ObjectEngine::on_call(const Submit& submit, Effects& effects) {
        .ticks_left = ticks_of(call->timeout),
        .method = std::move(call->method),
        .memoised = memoised,
+       .wrapped = wrapped,
        .id = call->id ? std::make_shared<const ClientCallId>(*std::move(call->id)) : nullptr,
        .only_reads = only_reads},
       effects);
@@ -366,6 +378,7 @@ bool ObjectEngine::understands(const ActiveCall& call, ByteView result) const {
     return announced && (!is_byzantine() || announced->version <= spec_.version_supported);
   }
   if (call.opens) return decode_session(result).has_value();
+  if (supports_ids() && diversion_of(result) >= Diversion::Wait) return true;
   if (call.id) return decode_identified_result(result).has_value();
   return !call.memoised || decode_memo_result(result).has_value();
 }

@@ -56,6 +56,8 @@ inline constexpr PortId port_engine_time{0xFE14};  ///< Takes a varint, for Meth
 /// Takes a u64, and makes one attempt to log a mark with that id. The answer is a CallResult.
 inline constexpr PortId port_engine_mark{0xFE1A};
 inline constexpr PortId port_engine_freeze{0xFE41};  ///< Likewise for a method with freeze_prefix.
+/// Takes a Call of an idempotent method of the replicated object itself, which is not wrapped.
+inline constexpr PortId port_engine_unwrapped{0xFE42};
 inline constexpr std::size_t host_report_size_max = 256;
 /// The engine's own timer; a backend uses lower ones.
 inline constexpr TimerId timer_engine_tick{0x8000'0000};
@@ -83,6 +85,8 @@ struct EngineSpec {
   PrincipalSet clients{};
   /// This node's own copy of `object`, if the backend was made with one that reports marks.
   std::shared_ptr<const SessionObject> marked{};
+  /// Added to the branches that callers see, so that a successor takes none of its predecessor's.
+  Branch branch_offset = 0;
 };
 
 /// `quota`: what this node proposes from now on. `offered_version`: the cluster version that it
@@ -241,7 +245,7 @@ class ObjectEngine final : public Machine, public RestartObserver {
   };
 
   // Inputs.
-  void on_submit(const Submit& submit, Effects& effects);
+  void on_submit(Submit submit, Effects& effects);
   void on_call(const Submit& submit, Effects& effects);
   void on_forward(const Deliver& deliver, Effects& effects);
   void on_forward_answer(const Deliver& deliver, Effects& effects);
@@ -319,6 +323,7 @@ class ObjectEngine final : public Machine, public RestartObserver {
                   Effects& effects);
   void forward(CallId id, ActiveCall& call, PrincipalId owner, Effects& effects);
   void succeed(CallId id, ActiveCall& call, ByteView result, Effects& effects);
+  void divert(CallId id, ActiveCall& call, ByteView result, Effects& effects);
   void attempt_failed(CallId id, ActiveCall& call, OutcomeKind why, Effects& effects);
   void end(CallId id, CallResultKind kind, ByteView value, Effects& effects);
   void end(CallId id, const CallResult& result, Effects& effects) {

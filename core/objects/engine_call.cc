@@ -6,6 +6,7 @@
 #include "core/api/node_delays.h"
 #include "core/base/assert.h"
 #include "core/base/digest.h"
+#include "core/objects/diversion.h"
 #include "core/objects/engine.h"
 #include "core/objects/engine_notes.h"
 #include "core/objects/method_partition.h"
@@ -171,6 +172,8 @@ void ObjectEngine::succeed(CallId id, ActiveCall& call, ByteView result, Effects
     on_version_learned(effects);
     return resume_waiting(effects);
   }
+  if (diversion_of(result) != Diversion::None && supports_ids() && !call.asker.member)
+    return divert(id, call, result, effects);
   if (call.id) return end_identified(id, call, result, effects);
   if (!call.memoised) return end(id, CallResultKind::Ok, result, effects);
   const std::optional<MemoResult> memo = decode_memo_result(result);
@@ -179,6 +182,21 @@ void ObjectEngine::succeed(CallId id, ActiveCall& call, ByteView result, Effects
   if (memo->kind == MemoKind::Incomplete) return continue_upload(id, call, memo->value, effects);
   const bool kept = memo->kind == MemoKind::Applied;
   end(id, kept ? CallResultKind::Ok : CallResultKind::Unknown, memo->value, effects);
+}
+
+/// A call that may be repeated at the successor fails with the Moved result as its value.
+void ObjectEngine::divert(CallId id, ActiveCall& call, ByteView result, Effects& effects) {
+  const Diversion kind = diversion_of(result);
+  if (kind == Diversion::Escaped)
+    return end(id, CallResultKind::Ok, result.subspan(diversion_size), effects);
+  // The object looks for a remembered result first, so Moved covers all attempts of such a call.
+  call.pushed = call.pushed_before && !(kind == Diversion::Moved && call.memoised);
+  if (call.pushed && call.attempts_left == 0) return end(id, failure_of(call), effects);
+  if (kind == Diversion::Moved) return end(id, failure_of(call).kind, result, effects);
+  call.attempts_left = std::max(call.attempts_left, std::uint32_t{1});
+  call.stage = Stage::Waiting;
+  // Every attempt is logged, so they become rarer during a long pause.
+  call.wait_ticks = 1 + std::min(call.failures++ / 8, std::uint32_t{9});
 }
 
 void ObjectEngine::session_forgotten(CallId id, ActiveCall& call, Effects& effects) {

@@ -1,11 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/objects/push_history.h"
 
+#include "core/objects/diversion.h"
+
 namespace parley {
 namespace {
 
 SharedBytes unknown_outcome() {
   return SharedBytes{encode_outcome({.kind = OutcomeKind::Unknown})};
+}
+
+/// The methods of a branch are consecutive in the log, so all were turned away if the last one was.
+void resolve_diversion(Reply& reply, OutcomeKind failure) {
+  Reader in{reply.value};
+  Outcome outcome = read_outcome_head(in);
+  const ByteView result = in.bytes();
+  if (!in.finished() || diversion_of(result) == Diversion::None) return;
+  outcome.value = to_bytes(result.subspan(diversion_size));
+  if (diversion_of(result) != Diversion::Escaped) outcome = {.kind = failure};
+  reply.value = SharedBytes{encode_outcome(outcome)};
 }
 
 }  // namespace
@@ -28,9 +41,10 @@ bool PushHistory::answers(const Submit& submit, Effects& effects) {
   return false;
 }
 
-void PushHistory::on_reply(Reply& reply) {
+void PushHistory::on_reply(Reply& reply, bool may_divert, Branch offset) {
   const bool pulled = pulls_.erase(reply.request) > 0;
   const auto pushed = pushes_.extract(reply.request);
+  if (may_divert) resolve_diversion(reply, pulled ? OutcomeKind::NoQuorum : OutcomeKind::Stale);
   if (!pulled && pushed.empty()) return;
   // Only the head of the Outcome is read, since its value may be a whole state.
   Reader reader{reply.value};
@@ -39,6 +53,10 @@ void PushHistory::on_reply(Reply& reply) {
   if (!reader.ok()) return;
   if (pushed.empty()) {
     if (kind == OutcomeKind::Ok) mark_uncommitted(opened);
+    if (kind != OutcomeKind::Ok || offset == 0) return;
+    Bytes head{static_cast<std::uint8_t>(kind)};
+    Writer{head}.varint(opened + offset);
+    reply.value = SharedBytes{head, reader.rest()};
     return;
   }
   const PendingPush& push = pushed.mapped();

@@ -28,7 +28,8 @@ class PushHistory {
   /// Call with each request of a client. True if it is answered, and must not reach the backend.
   bool answers(const Submit& submit, Effects& effects);
   /// Call with each reply of the backend to a client. It may replace the value.
-  void on_reply(Reply& reply);
+  /// `may_divert`: results are as in diversion.h. `offset` is added to a pulled branch.
+  void on_reply(Reply& reply, bool may_divert = false, Branch offset = 0);
 
  private:
   struct PendingPush {

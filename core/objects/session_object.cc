@@ -255,7 +255,7 @@ Prepared SessionObject::prepare(ByteView method, std::size_t size_max, Preparati
   const ByteView change = method.first(method.size() - bare.size());
   Preparation preparation{bare, size_max - change.size(), cache};
   if (preparing_ != nullptr) preparation_ = &preparation;
-  Prepared prepared{.result = apply(method)};
+  Prepared prepared{.result = SessionObject::apply(method)};
   preparation_ = nullptr;
   if (!preparation.replacement) return prepared;
   Bytes& replacement = *preparation.replacement;
@@ -439,7 +439,8 @@ Bytes SessionObject::apply_prepared_piece(const MethodPiece& piece) {
   if (have == 0 || have < piece.size) return incomplete_result(have);
   Bytes whole;
   memory().large.take_method(piece.call, whole);
-  return decode_piece_method(without_settings(whole)) ? incomplete_result(0) : apply(whole);
+  return decode_piece_method(without_settings(whole)) ? incomplete_result(0)
+                                                      : SessionObject::apply(whole);
 }
 
 Bytes SessionObject::apply_identified(IdentifiedCall call) {
@@ -526,6 +527,18 @@ void SessionObject::Memory::forget(Sessions::iterator session) {
   forgotten_up_to = std::max(forgotten_up_to, session->first);
   drop_below(session->second, {session->first, UINT64_MAX});
   sessions.erase(session);
+}
+
+bool SessionObject::is_bookkeeping(ByteView method) const {
+  const ByteView bare = without_settings(method);
+  if (equal(bare, open_session_method()) || decode_announce_method(bare)) return true;
+  const std::optional<MethodPiece> piece = decode_piece_method(bare);
+  const std::optional<SessionCall> call = piece ? piece->call : session_call_of(method);
+  if (!call || call->session == 0) return false;
+  const auto found = memory_->sessions.find(call->session);
+  if (found == memory_->sessions.end()) return call->session <= memory_->forgotten_up_to;
+  const Session& session = found->second;
+  return call->sequence < session.answered_below || session.results.contains(call->sequence);
 }
 
 bool SessionObject::is_unused() const {

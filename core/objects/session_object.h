@@ -99,7 +99,7 @@ struct MemoResult {
 };
 std::optional<MemoResult> decode_memo_result(ByteView result);
 
-class SessionObject final : public Object, public PreparingObject {
+class SessionObject : public Object, public PreparingObject {
  public:
   static constexpr std::size_t sessions_max = 1'024;
   static constexpr std::size_t results_per_session_max = 8'192;
@@ -128,7 +128,7 @@ class SessionObject final : public Object, public PreparingObject {
   std::optional<Bytes> parse_method(std::string_view words) const override;
   std::string describe(ByteView result) const override;
   /// The wrapped object's words for its part of a snapshot of this one.
-  std::string describe_state(ByteView snapshot) const;
+  virtual std::string describe_state(ByteView snapshot) const;
   std::vector<std::string> examples() const override { return inner_->examples(); }
 
   bool needs_preparing(ByteView method) const override;
@@ -149,7 +149,7 @@ class SessionObject final : public Object, public PreparingObject {
   std::uint64_t logged_quota() const override { return settings().quota(); }
   const LargeValues& large_values() const { return memory_->large; }
   /// About how many bytes a snapshot takes for small results and an incomplete import.
-  auto extra_bytes() const { return memory_->bytes + upload_.progress().have; }
+  virtual std::uint64_t extra_bytes() const { return memory_->bytes + upload_.progress().have; }
   /// Whether the wrapped object is a ManagedObject that no client has written to yet.
   bool is_unused() const;
   /// A copy that reports marks to `marks`, as do its own copies. Null: it reports none.
@@ -157,6 +157,7 @@ class SessionObject final : public Object, public PreparingObject {
   StateMarks* marks() const { return marks_.get(); }
 
  private:
+  friend class HandoverObject;
   friend class SessionPartitions;
 
   struct Session {
@@ -198,6 +199,9 @@ class SessionObject final : public Object, public PreparingObject {
   };
 
   SessionObject(const SessionObject& other);
+  /// Whether the method cannot reach the wrapped object: it manages sessions, or its call is
+  /// answered from memory.
+  bool is_bookkeeping(ByteView method) const;
   /// Passes the end of the current method to the wrapped object.
   Bytes apply_inner(ByteView method);
   Bytes apply_bare(ByteView method);

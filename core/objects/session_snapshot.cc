@@ -26,8 +26,7 @@ SessionObject::SessionObject(const SessionObject& other)
 
 std::unique_ptr<SessionObject> SessionObject::reporting_to(
     std::shared_ptr<StateMarks> marks) const {
-  const WatchedCall call{watch_, PluginEvent::Copy};
-  std::unique_ptr<SessionObject> copy{new SessionObject(*this)};
+  std::unique_ptr<SessionObject> copy{static_cast<SessionObject*>(clone().release())};
   copy->marks_ = std::move(marks);
   return copy;
 }
@@ -187,7 +186,7 @@ bool SessionObject::restore_parts(const NextPart& next) {
 void SessionObject::snapshot_to_describe(Bytes& out) const {
   const std::uint64_t used = managed() == nullptr ? 0 : managed()->memory_used();
   const std::uint64_t kept = memory_->bytes + memory_->large.bytes() + upload_.progress().have;
-  if (used + kept <= described_whole_max) return snapshot(out);
+  if (used + kept <= described_whole_max) return SessionObject::snapshot(out);
   const WatchedCall call{watch_, PluginEvent::Copy};
   SessionObject{inner_->clone()}.write_memory(out);
   inner_->snapshot_to_describe(out);

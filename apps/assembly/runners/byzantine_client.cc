@@ -108,6 +108,7 @@ ByzantineClient::ByzantineClient(std::unique_ptr<Role> role, const BackendSpec& 
 ByzantineClient::ByzantineClient(const ByzantineClient& other)
     : RoleRunner(other),
       EventSource(other),
+      GatewayFeed(other),
       initial_(other.initial_),
       replicas_(other.replicas_),
       ports_(other.ports_),
@@ -378,6 +379,7 @@ std::uint32_t ByzantineClient::timeout_of(const OpenCall& call) const {
 
 /// The feed begins before the first caller is answered, so that no caller misses a later event.
 void ByzantineClient::follow_events(std::uint64_t position, Effects& effects) {
+  now_.answered_position = std::max(now_.answered_position, position);
   if (now_.events || feed::source_in(initial_) == nullptr) return;
   const std::size_t distrusted =
       now_.rules == GatewayRules::TrustsOneReplica ? 0 : faulty_max(replicas_.size());

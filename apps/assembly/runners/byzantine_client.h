@@ -21,7 +21,7 @@
 
 namespace parley {
 
-class ByzantineClient final : public RoleRunner, public EventSource {
+class ByzantineClient final : public RoleRunner, public EventSource, public GatewayFeed {
  public:
   static constexpr TimerId timer_send{0xFFFFFFFE};
   static constexpr TimerId timer_tick{0xFFFFFFFD};
@@ -42,6 +42,10 @@ class ByzantineClient final : public RoleRunner, public EventSource {
     return std::make_unique<ByzantineClient>(*this);
   }
   ReplicaStatus replica_status() const override;
+  std::uint64_t answered_position() const override { return now_.answered_position; }
+  std::uint64_t followed_position() const override {
+    return now_.events ? now_.events->position() : 0;
+  }
   /// The events that f + 1 replicas have reported, from cluster version 5 on.
   EventCursor events_end() const override;
   bool read_events(const EventCursor& cursor,
@@ -89,6 +93,7 @@ class ByzantineClient final : public RoleRunner, public EventSource {
     std::map<std::uint64_t, OpenCall> open{};                  ///< By id.
     std::map<std::uint64_t, std::vector<Push>> downloading{};  ///< By the id of their call.
     std::optional<feed::Follower> events{};
+    std::uint64_t answered_position = 0;  ///< Only the host reads it.
     GatewayRules rules = GatewayRules::FixedTimeouts;
     std::vector<LargeRead> large_reads{};
     std::uint64_t next_id = 0;         ///< 0: no ids are reserved in this life yet.

@@ -236,7 +236,9 @@ Bytes ByzantineReplica::apply_and_publish(ByteView method) {
   const EventCursor before = source == nullptr ? EventCursor{} : source->events_end();
   Bytes result = state_.object->apply(method);
   from_execute_.push_back(Decide{++state_.head.methods, SharedBytes{method}});
-  if (source != nullptr) events_.record(state_.head.methods, *source, before);
+  // The opening of a successor may replace the object, whose earlier events are not new.
+  if (source != nullptr && source == feed::source_in(*state_.object))
+    events_.record(state_.head.methods, *source, before);
   return result;
 }
 

@@ -26,6 +26,8 @@ class Follower {
 
   /// The events that enough replicas have confirmed.
   const Journal& journal() const { return journal_; }
+  /// The last position whose events are all settled.
+  std::uint64_t position() const { return (cursor_ + 1) / parts_max - 1; }
   void encode(StateWriter& out) const;
 
  private:

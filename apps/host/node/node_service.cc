@@ -90,7 +90,7 @@ HttpResponse NodeService::readiness(std::string_view query) const {
         !route->hosts.contains(self_)) {
       return json_failure(404, "expected the name of an object that this node hosts");
     }
-    only = route->id;
+    only = objects_.service().serving(route->id);
   }
   const std::string because = unready_because(only);
   if (!because.empty()) return {.status = 503, .body = because + "\n"};
@@ -112,6 +112,7 @@ void NodeService::serve_object(const HttpRequest& request, std::string_view rest
                                HttpListener::Respond respond) {
   const std::size_t slash = rest.find('/');
   const InstanceRoute* instance = tables_.instance(rest.substr(0, slash));
+  if (instance != nullptr) instance = tables_.instance(objects_.service().serving(instance->id));
   const std::string_view what =
       slash == std::string_view::npos ? std::string_view{} : rest.substr(slash + 1);
   const std::optional<PortId> port = object_port(what);

@@ -8,6 +8,7 @@
 #include "apps/kv/reply_encoder.h"
 #include "apps/libraries/client/resp.h"
 #include "apps/libraries/node/object_adapter.h"
+#include "apps/service/handovers.h"
 
 namespace parley::node {
 namespace {
@@ -81,6 +82,7 @@ std::size_t LocalPort::take_caller() {
 
 void LocalPort::call(InstanceId instance, const std::vector<std::string>& words,
                      const SharedReply& reply) {
+  instance = parts_.objects.serving(instance);
   const LocalCall local{take_caller(), reply};
   const resp::CallTarget& target = parts_.objects.target(instance);
   const resp::CallTarget::Method method = target.parse(words, callers_[local.caller]);
@@ -122,6 +124,7 @@ void LocalPort::submit(InstanceId program, const NamedArguments& input, const Sh
 }
 
 std::optional<std::string> LocalPort::leader(InstanceId object) const {
+  object = parts_.objects.serving(object);
   if (parts_.driver.node().suspension(object) != nullptr) return std::nullopt;
   const Machine* const machine = parts_.driver.node().machine(object);
   const std::optional<PrincipalId> found =
@@ -132,7 +135,8 @@ std::optional<std::string> LocalPort::leader(InstanceId object) const {
 }
 
 const ObjectAdapter* LocalPort::replica_of(InstanceId object) const {
-  return dynamic_cast<const ObjectAdapter*>(parts_.objects.replica(object));
+  return dynamic_cast<const ObjectAdapter*>(
+      parts_.objects.replica(parts_.objects.handovers().latest_replica(object)));
 }
 
 void LocalPort::read_committed(InstanceId object, Duration timeout,

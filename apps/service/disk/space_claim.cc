@@ -38,7 +38,7 @@ SpaceClaim claim_space(ObjectService& service, const ServiceRequest& request, bo
   };
   add_gate(request.instance);
   if (const DAppEntry* const dapp = dapp_of(deployment, request.instance)) {
-    for (const Wire& wire : dapp->wires) add_gate(wire.to);
+    for (const Wire& wire : dapp->wires) add_gate(service.serving(wire.to));
   }
   const std::uint64_t bytes = request.value.size() + logged_overhead_bytes;
   for (SpaceGate* const gate : gates) {

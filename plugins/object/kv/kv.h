@@ -15,6 +15,7 @@
 #include "core/api/managed_object.h"
 #include "core/api/partitioned_object.h"
 #include "core/api/preparing_object.h"
+#include "plugins/kit/object/divisible_object.h"
 #include "plugins/object/kv/rdb/file.h"
 #include "plugins/object/kv/snapshot.h"
 
@@ -22,6 +23,7 @@ namespace parley::kv {
 
 class KeyValues final : public ManagedObject,
                         public ConvertibleObject,
+                        public DivisibleObject,
                         public EventSource,
                         public PartitionedObject,
                         public PreparingObject {
@@ -76,6 +78,11 @@ class KeyValues final : public ManagedObject,
   bool defragment(Bytes& cursor, const Defragmentation::Test& should_move) const override {
     return Defragmentation::step(state_, cursor, should_move);
   }
+
+  std::unique_ptr<Object> clone_without_parts() const override;
+  bool write_part(Bytes& cursor, std::size_t size, Bytes& out) const override;
+  bool absorb_part(ByteView part) override;
+  void adopt_state(const Object& copy) override;
 
   EventCursor events_end() const override { return state_.events.end(); }
   bool read_events(const EventCursor& cursor,

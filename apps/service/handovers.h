@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// One node's part in the handovers of its deployment. It runs a Mover for each successor whose
+// predecessor is still in the tables, and knows which instance serves each object. It stores
+// nothing: after a restart it asks the instances again. Pure.
+#pragma once
+
+#include <deque>
+#include <map>
+
+#include "apps/handover/mover.h"
+#include "apps/service/service_driver.h"
+#include "core/api/event_source.h"
+#include "core/api/object.h"
+
+namespace parley {
+
+class HandoverObject;
+class ObjectService;
+struct ObjectEntry;
+
+class Handovers {
+ public:
+  using Observer = std::function<void(InstanceId successor, HandoverStep step)>;
+
+  Handovers(ObjectService& service, const HandoverOptions& options);
+
+  /// Acts on the instances in the tables. Movers make calls only if `is_running`.
+  void follow_tables(bool is_running);
+
+  // These three are idempotent, and ignore an unknown successor.
+  /// Precondition: all nodes that take the object's calls run the successor.
+  void begin(InstanceId successor);
+  /// The handover may still end as opened.
+  void cancel(InstanceId successor);
+  /// Precondition: some node has seen the successor opened.
+  void set_opened(InstanceId successor);
+  HandoverProgress progress(InstanceId successor) const;
+  /// The observer is called after each answered call of this node's movers.
+  void observe(Observer observer) { observer_ = std::move(observer); }
+
+  /// Takes any number that the object has had since the node started, or its first one.
+  InstanceId serving(InstanceId instance) const;
+  /// The same, but the predecessor until this node's replica has applied the opening.
+  InstanceId latest_replica(InstanceId instance) const;
+  /// Changes whenever `serving` does.
+  std::uint64_t generation() const { return generation_; }
+  bool has_successor(InstanceId source) const;
+  /// Takes the Moved result of a call.
+  void on_moved(ByteView result);
+  /// Whether the serving instance encodes the example methods as this one does.
+  bool keeps_syntax(InstanceId instance) const;
+
+  void on_pulled(InstanceId instance, Branch branch);
+  /// The instance at which the object's branch was pulled.
+  InstanceId holder_of(InstanceId instance, Branch branch) const;
+
+  /// Marks the instance as in use while the result lives.
+  std::shared_ptr<const void> use(InstanceId instance);
+  /// Whether no call, blocked client or subscriber of this node needs a released source any more.
+  bool is_drained(InstanceId source) const;
+  /// Where a reader of the source's events continues at the successor. nullopt: this node has not
+  /// seen the source's last event or the opening yet. Reading from it fails if events were missed.
+  std::optional<EventCursor> next_events(InstanceId source, InstanceId successor) const;
+
+ private:
+  struct Run {
+    InstanceId source;
+    Mover mover;
+    bool keeps_syntax = true;
+    std::unique_ptr<ServiceDriver::Timer> timer{};
+    bool is_calling = false;
+    std::optional<Duration> released_at{};
+    // Of a gateway, which reads events from the replicas.
+    bool follows_successor = false;  ///< It began to before the opening.
+    std::optional<std::uint64_t> source_end{};
+  };
+
+  void add_run(const ObjectEntry& source, const ObjectEntry& successor);
+  Run* run_of(InstanceId successor);
+  const HandoverObject* replica_of(InstanceId instance) const;
+  void step(InstanceId successor);
+  void call(InstanceId successor, const Mover::Request& request);
+  void update_routes();
+  void tell_dapps();
+
+  ObjectService& service_;
+  HandoverOptions options_;
+  bool is_running_ = false;
+  Observer observer_;
+  std::map<InstanceId, Run> runs_;            ///< By successor.
+  std::map<InstanceId, InstanceId> objects_;  ///< The first instance of each later one.
+  std::map<InstanceId, InstanceId> serving_;  ///< By first instance.
+  std::uint64_t generation_ = 0;
+  std::deque<std::pair<InstanceId, Branch>> branches_;  ///< The latest that were pulled.
+  std::map<InstanceId, std::shared_ptr<const void>> uses_;
+  std::unique_ptr<ServiceDriver::Timer> dapp_timer_;
+};
+
+}  // namespace parley
