@@ -118,6 +118,7 @@ struct Moment {
   Reserve reserve = Reserve::None;  ///< Of the command or transaction.
   bool has_added = false;           ///< A command has added data.
   bool has_removed = false;         ///< A command that cannot add data has removed some.
+  bool script_refused = false;      ///< A script exceeded a budget, which undoes its transaction.
 };
 
 /// A collection that a command reads.

@@ -158,9 +158,14 @@ CommandReply run_transaction(Call& call, const Transaction& transaction) {
                                           meter.memory_max() / cost::reply_item + 1));
   for (const Words words : transaction.commands) {
     if (call.moment.over_ceiling) break;
+    call.moment.script_refused = false;
     const std::size_t room = meter.reply_room();
     const CommandReply& reply = replies.emplace_back(
         run_command(call.state, call.moment, words, Within::Transaction, call.keys.database()));
+    if (call.moment.script_refused && before) {
+      call.state = *std::move(before);
+      return reply;
+    }
     const bool is_kept = meter.hold(memory_to_keep(reply, room - meter.reply_room()));
     if (!is_kept || (call.moment.has_reply_limit && is_failure(reply) && reply == call.no_room())) {
       call.state = *std::move(before);

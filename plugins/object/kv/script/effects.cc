@@ -70,30 +70,35 @@ void begin_effects(Call& call) {
   }
 }
 
-void end_effects(Call& call, bool over_quota, std::size_t reply_size) {
+void end_effects(Call& call, Refusal refusal, std::size_t reply_size) {
   call.meter.set_reply_room(call.meter.reply_room() -
                             std::min(call.meter.reply_room(), reply_size));
   // A transaction is refused as a whole.
-  if (over_quota && call.moment.memory_ceiling != no_memory_quota) call.moment.over_ceiling = true;
+  call.moment.script_refused = refusal == Refusal::Budget;
+  if (refusal == Refusal::Quota && call.moment.memory_ceiling != no_memory_quota)
+    call.moment.over_ceiling = true;
 }
 
-Bytes encode_effects(std::uint64_t version_read, bool over_quota, ByteView changes,
+Bytes encode_effects(std::uint64_t version_read, Refusal refusal, ByteView changes,
                      ByteView reply) {
   Bytes effects;
   effects.reserve(changes.size() + reply.size() + 21);
   Writer out{effects};
   out.varint(version_read);
-  out.flag(over_quota);
+  out.u8(static_cast<std::uint8_t>(refusal));
   out.bytes(changes);
   out.raw(reply);
   return effects;
 }
 
 CommandReply apply_effects(Call& call, ByteView effects) {
-  if (effects.empty()) return call.no_room();
+  if (effects.empty()) {
+    call.moment.script_refused = call.state.cluster_version >= version_with_budgets;
+    return call.no_room();
+  }
   Reader in{effects};
   const std::uint64_t version_read = in.varint();
-  const bool over_quota = in.u8() != 0;
+  const auto refusal = static_cast<Refusal>(in.u8());
   Reader changes{in.bytes()};
   const ByteView encoded_reply = in.rest();
   std::optional<CommandReply> reply = decode_command_reply(encoded_reply);
@@ -115,7 +120,7 @@ CommandReply apply_effects(Call& call, ByteView effects) {
     if (changes.ok()) apply_store_change(call.state, change);
   }
   reserve.extend_to(call.moment);
-  end_effects(call, over_quota, encoded_reply.size());
+  end_effects(call, refusal, encoded_reply.size());
   return *std::move(reply);
 }
 

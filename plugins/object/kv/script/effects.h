@@ -3,7 +3,7 @@
 // What the log holds in place of a script: its changes and its reply. Applying them needs no Lua.
 // This format is stored, and belongs to cluster version 4.
 //
-//   effects = version_read:varint over_quota:flag changes:bytes reply
+//   effects = version_read:varint refusal:byte changes:bytes reply
 //   change  = 0 database:varint count:varint word:bytes...     a command that may write
 //           | kind key:bytes value:bytes version:varint        a change of State::scripts
 #pragma once
@@ -13,6 +13,9 @@
 namespace parley::kv::script {
 
 enum class ChangeKind : std::uint8_t { Command, Put, SetVersion, Erase, EraseScripts };
+
+/// Why a script applied nothing. Before version_with_budgets, Budget is logged as None.
+enum class Refusal : std::uint8_t { None, Quota, Budget };
 
 struct StoreChange {
   ChangeKind kind;
@@ -64,9 +67,9 @@ class ScriptReserve {
 /// What the leader and the other replicas both do before the changes,
 void begin_effects(Call& call);
 /// and after them.
-void end_effects(Call& call, bool over_quota, std::size_t reply_size);
+void end_effects(Call& call, Refusal refusal, std::size_t reply_size);
 
-Bytes encode_effects(std::uint64_t version_read, bool over_quota, ByteView changes, ByteView reply);
+Bytes encode_effects(std::uint64_t version_read, Refusal refusal, ByteView changes, ByteView reply);
 /// Total. Empty effects stand for a script that did not run because its method was full.
 CommandReply apply_effects(Call& call, ByteView effects);
 

@@ -65,6 +65,12 @@ CommandReply refusal_of(const Budget& budget, std::size_t room) {
   return error("script exceeded its budget of " + limit + ". Nothing was applied");
 }
 
+Refusal logged_refusal(const Budget& budget, std::uint32_t cluster_version) {
+  if (budget.excess == Excess::Quota) return Refusal::Quota;
+  return budget.is_exceeded() && cluster_version >= version_with_budgets ? Refusal::Budget
+                                                                         : Refusal::None;
+}
+
 /// A batch and the port repeat a command that gets one of these errors, and a script can return
 /// them after it has written.
 void prevent_retry(const Call& call, CommandReply& reply) {
@@ -109,9 +115,9 @@ Execution::Outcome Execution::run_body(Body body, bool may_defer) {
     encoded = encode_command_reply(reply);
   }
   if (!budget_.is_exceeded()) reserve_.extend_to(call_.moment);
-  const bool over_quota = budget_.excess == Excess::Quota;
-  end_effects(call_, over_quota, encoded.size());
-  return {std::move(reply), encode_effects(version_read, over_quota, changes_, encoded)};
+  const Refusal refusal = logged_refusal(budget_, state.cluster_version);
+  end_effects(call_, refusal, encoded.size());
+  return {std::move(reply), encode_effects(version_read, refusal, changes_, encoded)};
 }
 
 EntryPointer Execution::stored(std::string_view key) const {

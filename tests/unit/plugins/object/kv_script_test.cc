@@ -134,6 +134,20 @@ TEST_F(KvScriptTest, AScriptOverTheQuotaAppliesNothingAndNeitherDoesItsTransacti
   EXPECT_EQ(say("DBSIZE"), integer(0));
 }
 
+TEST_F(KvScriptTest, AScriptOverItsBudgetUndoesItsTransactionFromVersion5) {
+  const auto count_after = [&](const Line& head, const char* script) {
+    say("SET n 0");
+    together(head, {{"INCR", "n"}, {"EVAL", script, "0"}, {"INCR", "n"}});
+    return say("GET n");
+  };
+  EXPECT_EQ(count_after({"PARLEY.EXEC", "0"}, greedy), text("2"));
+  leader.set_cluster_version(version_with_budgets);
+  follower.set_cluster_version(version_with_budgets);
+  EXPECT_EQ(count_after({"PARLEY.EXEC", "0"}, greedy), text("0"));
+  EXPECT_EQ(count_after({"PARLEY.EXEC", "0"}, "error('its own')"), text("2"));
+  EXPECT_EQ(count_after({"PARLEY.BATCH"}, greedy), text("2"));
+}
+
 TEST_F(KvScriptTest, AFullStoreStillLoadsAndRunsAScriptThatDeletes) {
   say("SETRANGE lock 5000 x");
   set_quota(1'000);
