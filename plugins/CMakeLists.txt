@@ -117,7 +117,15 @@ target_sources(object_kv_objects PRIVATE
   object/kv/rdb/commands.cc object/kv/rdb/crc64.cc object/kv/rdb/input.cc object/kv/rdb/output.cc
   object/kv/rdb/read_file.cc object/kv/rdb/read_stream.cc object/kv/rdb/read_value.cc
   object/kv/rdb/write_file.cc object/kv/rdb/write_stream.cc object/kv/rdb/write_value.cc)
-target_link_libraries(object_kv_objects PUBLIC PkgConfig::lzf PkgConfig::lua PkgConfig::botan)
+target_sources(object_kv_objects PRIVATE
+  object/kv/conditions.cc object/kv/expiry_options.cc object/kv/notifications.cc
+  object/kv/settings.cc object/kv/hash/expiry.cc object/kv/stream/references.cc
+  object/kv/script/string_list.cc object/kv/geo/commands.cc object/kv/geo/search.cc
+  object/kv/geo/sphere.cc object/kv/hyperloglog/commands.cc object/kv/hyperloglog/sketch.cc)
+# Replicas must compute equal distances and estimates, with or without fused multiply-add.
+target_compile_options(object_kv_objects PRIVATE -ffp-contract=off)
+target_link_libraries(object_kv_objects PUBLIC PkgConfig::xxhash
+  PkgConfig::lzf PkgConfig::lua PkgConfig::botan)
 
 parley_add_plugin(store memory
   store/memory/plugin.cc store/memory/memory.cc)

@@ -177,7 +177,7 @@ const std::vector<Library>& libraries() {
       {"openssl/", "OpenSSL", {"apps/host/tls", "apps/libraries/client", "tests"}},
       {"rocksdb/", "RocksDB", {"plugins/store/rocksdb", "tests"}},
       {"zstd.h", "Zstandard", {"apps/assembly"}},
-      {"xxhash.h", "xxHash", {"apps/host/links", "plugins/store", "tests"}},
+      {"xxhash.h", "xxHash", {"apps/host/links", "plugins/object/kv", "plugins/store", "tests"}},
       {"toml++/", "toml++", {"apps/host/deployment", "tests"}},
       {"prometheus/", "prometheus-cpp", {"apps/host/os", "tests"}},
       {"spdlog/", "spdlog", {"apps/host", "tests"}},

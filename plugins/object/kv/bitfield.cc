@@ -155,6 +155,7 @@ CommandReply run_bitfield(Call& call) {
     replies.clear();
   }
   Entry& changed = call.keys.resize_string(call.words[1], size);
+  call.keys.notify(EventClass::String, "setbit", call.words[1]);
   for (const FieldOperation& operation : operations) {
     std::string bytes = operation.bytes_of(changed.string());
     replies.push_back(operation.run(bytes));

@@ -98,6 +98,53 @@ void combine(std::string& result, StringValue operand, Operation operation) {
   operand.for_each_piece(add, 0, result.size());
 }
 
+/// AND, OR, XOR and NOT.
+std::string fold_bits(std::string_view operation, std::span<const StringValue> operands,
+                      std::size_t size) {
+  std::string result(size, operation == "and" || operation == "not" ? '\xFF' : '\0');
+  for (const StringValue operand : operands) {
+    if (operation == "and") {
+      result.resize(std::min(result.size(), operand.size()));
+      combine(result, operand, std::bit_and<char>{});
+    } else if (operation == "or") {
+      combine(result, operand, std::bit_or<char>{});
+    } else {
+      combine(result, operand, std::bit_xor<char>{});
+    }
+  }
+  result.resize(size);
+  return result;
+}
+
+/// ONE keeps the bits of exactly one operand. DIFF, DIFF1 and ANDOR compare the first operand with
+/// the union of the others.
+std::string select_bits(std::string_view operation, std::span<const StringValue> operands,
+                        std::size_t size) {
+  const auto only_left = [](char left, char right) { return static_cast<char>(left & ~right); };
+  if (operation == "one") {
+    std::string seen(size, '\0');
+    std::string repeated(size, '\0');
+    for (const StringValue operand : operands) {
+      std::size_t at = 0;
+      operand.for_each_piece([&](std::string_view piece) {
+        for (const char byte : piece) {
+          repeated[at] = static_cast<char>(repeated[at] | (seen[at] & byte));
+          seen[at] = static_cast<char>(seen[at] | byte);
+          ++at;
+        }
+      });
+    }
+    combine(seen, StringValue{repeated}, only_left);
+    return seen;
+  }
+  std::string first = fold_bits("or", operands.first(1), size);
+  std::string others = fold_bits("or", operands.subspan(1), size);
+  if (operation == "diff1") first.swap(others);
+  operation == "andor" ? combine(first, StringValue{others}, std::bit_and<char>{})
+                       : combine(first, StringValue{others}, only_left);
+  return first;
+}
+
 }  // namespace
 
 CommandReply run_getbit(Call& call) {
@@ -124,6 +171,7 @@ CommandReply run_setbit(Call& call) {
   if ((old != bit || size > value.size()) && call.may_grow(size - value.size())) {
     set_bit_at(byte, *offset % 8, bit);
     call.keys.resize_string(call.words[1], size).write(*offset / 8, byte);
+    call.keys.notify(EventClass::String, "setbit", call.words[1]);
   }
   return number_reply(old ? 1 : 0);
 }
@@ -172,9 +220,14 @@ CommandReply run_bitpos(Call& call) {
 
 CommandReply run_bitop(Call& call) {
   const std::string operation = lower_case(printable(call.words[1]));
-  if (operation != "and" && operation != "or" && operation != "xor" && operation != "not") {
+  const bool sets_first_apart = operation == "diff" || operation == "diff1" || operation == "andor";
+  const bool is_newer = call.state.has_newer_options() && (sets_first_apart || operation == "one");
+  if (operation != "and" && operation != "or" && operation != "xor" && operation != "not" &&
+      !is_newer)
     return syntax_error();
-  }
+  if (sets_first_apart && call.words.size() < 5)
+    return error("BITOP " + printable(call.words[1]) +
+                 " must be called with at least two source keys.");
   if (operation == "not" && call.words.size() != 4) {
     return error("BITOP NOT must be called with a single source key.");
   }
@@ -191,21 +244,13 @@ CommandReply run_bitop(Call& call) {
   }
   constexpr std::size_t operand_bytes_max = std::size_t{1} << 30;
   if (total > operand_bytes_max) return error("the operands of BITOP exceed 1 GiB");
-  if (size == 0) return call.keys.erase(call.words[2]), number_reply(0);
+  if (size == 0) return call.keys.erase_and_notify(call.words[2]), number_reply(0);
   if (!call.meter.hold(size) || !call.meter.spend(cost::of_bytes(2 * total))) return {};
-  std::string result(size, operation == "and" || operation == "not" ? '\xFF' : '\0');
-  for (const StringValue operand : operands) {
-    if (operation == "and") {
-      result.resize(std::min(result.size(), operand.size()));
-      combine(result, operand, std::bit_and<char>{});
-    } else if (operation == "or") {
-      combine(result, operand, std::bit_or<char>{});
-    } else {
-      combine(result, operand, std::bit_xor<char>{});
-    }
-  }
-  result.resize(size);
+  if (is_newer && !(call.meter.hold(size) && call.meter.spend(cost::of_parsing(total)))) return {};
+  const std::string result =
+      is_newer ? select_bits(operation, operands, size) : fold_bits(operation, operands, size);
   call.keys.put(call.words[2], result);
+  call.keys.notify(EventClass::String, "set", call.words[2]);
   return number_reply(size);
 }
 

@@ -51,6 +51,16 @@ class Collection {
   /// Passes its trees to Defragmentation::visit until that returns false, and returns the result.
   virtual bool defragment(Defragmentation& run) = 0;
 
+  /// The elements that have a deadline, ordered by it. Null if there are none.
+  virtual const Tree* by_deadline() const { return nullptr; }
+  /// The number of elements that have expired. `size` includes them until they are removed.
+  std::size_t expired_count(std::int64_t now_ms) const {
+    const Tree* const expiring = by_deadline();
+    return expiring == nullptr
+               ? 0
+               : expiring->lower_bound(static_cast<std::uint64_t>(now_ms) + 1).rank();
+  }
+
  protected:
   Collection() = default;
   Collection(const Collection&) = default;

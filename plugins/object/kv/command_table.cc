@@ -3,7 +3,9 @@
 #include <array>
 
 #include "plugins/object/kv/commands.h"
+#include "plugins/object/kv/geo/commands.h"
 #include "plugins/object/kv/hash/commands.h"
+#include "plugins/object/kv/hyperloglog/commands.h"
 #include "plugins/object/kv/list/commands.h"
 #include "plugins/object/kv/rdb/commands.h"
 #include "plugins/object/kv/script/commands.h"
@@ -66,6 +68,12 @@ constexpr std::array basic_commands = std::to_array<CommandSpec>({
     {"decr", 2, writes | grows | fast, 1, 1, 1, run_decr, string, "Decrements a number by one."},
     {"decrby", 3, writes | grows | fast, 1, 1, 1, run_decrby, string, "Decrements a number."},
     {"del", -2, writes, 1, -1, 1, run_del, generic, "Deletes keys."},
+    {"delex", -2, writes | fast, 1, 1, 1, run_delex, string,
+     "Deletes a key if its value meets a condition.", 5},
+    {"delifeq", 3, writes | fast, 1, 1, 1, run_delifeq, string,
+     "Deletes a key if it has the given value.", 5},
+    {"digest", 2, reads | fast, 1, 1, 1, run_digest, string, "Returns the XXH3 hash of a value.",
+     5},
     {"exists", -2, reads | fast, 1, -1, 1, run_exists, generic, "Counts the keys that exist."},
     {"expire", -3, writes | fast, 1, 1, 1, run_expire, generic,
      "Sets the time to live of a key in seconds."},
@@ -88,11 +96,21 @@ constexpr std::array basic_commands = std::to_array<CommandSpec>({
     {"keys", 2, reads, 0, 0, 0, run_keys, generic, "Returns the keys that match a pattern."},
     {"mget", -2, reads | fast, 1, -1, 1, run_mget, string, "Returns the values of keys."},
     {"mset", -3, writes | grows, 1, -1, 2, run_mset, string, "Sets the values of keys."},
+    {"msetex", -4, writes | grows, 0, 0, 2, run_msetex, string,
+     "Sets the values of keys and their deadline.", 5, "", 1},
     {"msetnx", -3, writes | grows, 1, -1, 2, run_msetnx, string,
      "Sets the values of keys if none of them exists."},
     {"parley.batch", -1, writes | nests, 0, 0, 0, run_parley_batch, transactions, "Runs commands."},
     {"parley.exec", -2, writes | nests, 0, 0, 0, run_parley_exec, transactions,
      "Runs commands as one if keys still have the versions watched."},
+    {"parley.configure", -3, writes, 0, 0, 0, run_parley_configure, server,
+     "Changes replicated settings.", 5},
+    {"parley.settings", 1, reads | fast, 0, 0, 0, run_parley_settings, server,
+     "Returns the replicated settings.", 5},
+    {"parley.nextexpiry", 1, reads | fast, 0, 0, 0, run_parley_nextexpiry, server,
+     "Returns the earliest deadline of a key or a field.", 5},
+    {"parley.reclaim", 1, writes, 0, 0, 0, run_parley_reclaim, server,
+     "Removes expired keys and fields.", 5},
     {"parley.rewind", -1, writes, 0, 0, 0, run_parley_rewind, server,
      "Sets a logged time that is in the future back to the present.", 2},
     {"parley.tick", -2, writes | nests, 0, 0, 0, run_parley_tick, transactions,
@@ -147,6 +165,8 @@ constexpr auto merged(const std::array<CommandSpec, sizes>&... tables) {
 
 // clang-format off
 constexpr std::array all_commands = merged(
+    geo::commands,
+    hyperloglog::commands,
     hashes::commands,
     sets::commands,
     lists::commands,

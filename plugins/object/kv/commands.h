@@ -64,8 +64,11 @@ struct CommandSpec {
   /// How it differs from Redis 7.0, as a sentence; empty if it does not.
   std::string_view difference{};
   /// The position of a word that counts further keys, which follow it; 0: none. If it is -1, the
-  /// keys are the first half of the words after STREAMS.
+  /// keys are the first half of the words after STREAMS. Without a first key, `key_step` applies to
+  /// the counted ones.
   std::int8_t key_count_at = 0;
+  /// Finds the keys that an option names. It may be null.
+  Words (*more_keys)(Words words) = nullptr;
 };
 
 /// By name.
@@ -146,6 +149,10 @@ CommandReply run_setrange(Call& call);
 CommandReply run_cas(Call& call);
 CommandReply run_incrbyfloat(Call& call);
 CommandReply run_lcs(Call& call);
+CommandReply run_msetex(Call& call);
+CommandReply run_digest(Call& call);
+CommandReply run_delex(Call& call);
+CommandReply run_delifeq(Call& call);
 
 // Strings as arrays of bits.
 CommandReply run_getbit(Call& call);
@@ -188,6 +195,12 @@ CommandReply run_expiretime(Call& call);
 CommandReply run_pexpiretime(Call& call);
 CommandReply run_persist(Call& call);
 CommandReply run_parley_rewind(Call& call);
+CommandReply run_parley_nextexpiry(Call& call);
+CommandReply run_parley_reclaim(Call& call);
+
+// Settings.
+CommandReply run_parley_settings(Call& call);
+CommandReply run_parley_configure(Call& call);
 
 // About commands, and several as one.
 CommandReply run_command_command(Call& call);

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "plugins/object/kv/commands.h"
+#include "plugins/object/kv/expiry_options.h"
 
 namespace parley::kv {
 namespace {
@@ -12,44 +13,9 @@ namespace {
 constexpr std::int64_t key_is_absent = -2;
 constexpr std::int64_t key_stays = -1;
 
-struct Condition {
-  bool nx = false;
-  bool xx = false;
-  bool gt = false;
-  bool lt = false;
-
-  /// A key that stays is one that expires after every other.
-  bool allows(std::int64_t old_deadline, std::int64_t deadline) const {
-    const bool expires = old_deadline != no_deadline;
-    return !(nx && expires) && !(xx && !expires) && !(gt && deadline <= old_deadline) &&
-           !(lt && deadline >= old_deadline);
-  }
-};
-
-/// The condition, or what is wrong with it.
-std::variant<Condition, CommandReply> parse_condition(Words words) {
-  Condition condition;
-  for (const std::string_view word : words) {
-    bool* const set = is_word(word, "nx")   ? &condition.nx
-                      : is_word(word, "xx") ? &condition.xx
-                      : is_word(word, "gt") ? &condition.gt
-                      : is_word(word, "lt") ? &condition.lt
-                                            : nullptr;
-    if (set == nullptr) return error("Unsupported option " + std::string{word});
-    *set = true;
-  }
-  if (condition.nx && (condition.xx || condition.gt || condition.lt)) {
-    return error("NX and XX, GT or LT options at the same time are not compatible");
-  }
-  if (condition.gt && condition.lt) {
-    return error("GT and LT options at the same time are not compatible");
-  }
-  return condition;
-}
-
 CommandReply expire(Call& call, std::int64_t unit_ms, std::int64_t base_ms) {
-  const auto parsed = parse_condition(call.words.subspan(3));
-  if (const auto* wrong = std::get_if<CommandReply>(&parsed)) return *wrong;
+  ExpiryCondition condition;
+  if (auto wrong = condition.parse(call.words.subspan(3))) return *std::move(wrong);
   const std::optional<std::int64_t> time = parse_integer(call.words[2]);
   if (!time) return not_an_integer();
   std::int64_t deadline = 0;
@@ -60,8 +26,8 @@ CommandReply expire(Call& call, std::int64_t unit_ms, std::int64_t base_ms) {
   deadline = std::min(deadline, no_deadline - 1);
   const Entry* const entry = call.keys.find(call.words[1]);
   if (entry == nullptr) return number_reply(0);
-  if (!std::get<Condition>(parsed).allows(entry->deadline_ms(), deadline)) return number_reply(0);
-  call.keys.put_like(call.words[1], *entry, deadline);
+  if (!condition.allows(entry->deadline_ms(), deadline)) return number_reply(0);
+  call.keys.set_deadline(call.words[1], *entry, deadline);
   return number_reply(1);
 }
 
@@ -116,7 +82,7 @@ CommandReply run_pexpiretime(Call& call) {
 CommandReply run_persist(Call& call) {
   const Entry* const entry = call.keys.find(call.words[1]);
   if (entry == nullptr || !entry->expires()) return number_reply(0);
-  call.keys.put_like(call.words[1], *entry, no_deadline);
+  call.keys.set_deadline(call.words[1], *entry, no_deadline);
   return number_reply(1);
 }
 
@@ -136,6 +102,20 @@ CommandReply run_parley_rewind(Call& call) {
   call.state.provisional.reset();
   call.state.now_ms = call.moment.now_ms = present;
   return {ahead};
+}
+
+CommandReply run_parley_nextexpiry(Call& call) {
+  std::int64_t first_ms = no_deadline;
+  for (std::size_t number = 0; number < call.state.databases_in_use(); ++number)
+    first_ms = std::min(first_ms, call.state.database(number).first_deadline_ms());
+  return {first_ms == no_deadline ? key_stays : first_ms};
+}
+
+CommandReply run_parley_reclaim(Call& call) {
+  constexpr std::size_t reclaimed_max = 1'000;
+  std::size_t count = 0;
+  while (count < reclaimed_max && call.keys.reclaim_one()) ++count;
+  return number_reply(count);
 }
 
 }  // namespace parley::kv

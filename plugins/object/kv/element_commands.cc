@@ -99,14 +99,16 @@ CommandReply scan_elements(Call& call, const Scanned& scanned) {
   if (scanned.wrong_type) return wrong_type();
   CommandReply::Array items;
   if (scanned.by_hash == nullptr) return pair_reply(text_reply("0"), {std::move(items)});
-  const std::variant<Scan, CommandReply> parsed = parse_scan(call.words.subspan(2));
+  const std::variant<Scan, CommandReply> parsed = parse_scan(
+      call.words.subspan(2), false, call.state.has_newer_options() ? scanned.keys_only_option : "");
   if (const auto* const refusal = std::get_if<CommandReply>(&parsed)) return *refusal;
   const Scan& scan = std::get<Scan>(parsed);
   const auto add = [&](const Entry& element, CommandReply::Array& found) {
+    if (element.deadline_ms() <= call.keys.now_ms()) return true;
     if (!call.take_room(2 * reply_item_charge + element.bytes(), scanned.second ? 4 : 2))
       return false;
     found.push_back(text_reply(element.key()));
-    if (scanned.second) found.push_back({scanned.second(element)});
+    if (scanned.second && !scan.keys_only) found.push_back({scanned.second(element)});
     return true;
   };
   if (scanned.all.empty()) return scan_tree(call, scan, *scanned.by_hash, add);

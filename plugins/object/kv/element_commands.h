@@ -41,13 +41,15 @@ template <class T>
 CommandReply run_size(Call& call) {
   const Found<T> found = call.keys.find_as<T>(call.words[1]);
   if (found.wrong_type) return wrong_type();
-  return number_reply(found.value == nullptr ? 0 : found.value->size());
+  return number_reply(found.value == nullptr
+                          ? 0
+                          : found.value->size() - found.value->expired_count(call.keys.now_ms()));
 }
 
 /// HDEL, SREM and ZREM.
 template <class T>
 CommandReply run_erase(Call& call) {
-  Edit<T> collection = call.keys.edit<T>(call.words[1]);
+  Edit<T> collection = call.keys.edit<T>(call.words[1], call.name);
   if (collection.wrong_type()) return wrong_type();
   std::size_t erased = 0;
   for (const std::string_view element : call.words.subspan(2)) {
@@ -77,6 +79,7 @@ struct Scanned {
   Elements all{};
   /// The string that follows each key in the reply, if there is one.
   std::function<std::string(const Entry&)> second{};
+  std::string_view keys_only_option{};  ///< Leaves that string out.
 };
 CommandReply scan_elements(Call& call, const Scanned& scanned);
 

@@ -51,16 +51,20 @@ CommandReply elements_reply(Call& call, const Elements& elements, Shown shown = 
 CommandReply pair_reply(CommandReply first, CommandReply second);
 
 /// Stores the result of a command, and replies with its size. `make` is called only if the quota
-/// has room for a collection whose elements are charged `charge`.
+/// has room for a collection whose elements are charged `charge`. The default event is the
+/// command's name.
 template <class Make>
-CommandReply store_result(Call& call, std::string_view key, std::uint64_t charge, Make&& make) {
+CommandReply store_result(Call& call, std::string_view key, std::uint64_t charge, Make&& make,
+                          std::string_view event = {}) {
   const Entry* const replaced = call.keys.find(key);
   const std::uint64_t freed = replaced == nullptr ? 0 : replaced->bytes();
   if (charge > freed && !call.may_grow(charge - freed)) return {};
   if (!call.meter.spend(charge / element_charge * cost::insertion)) return {};
   std::unique_ptr<Collection> result = make();
   const std::size_t size = result->size();
+  const EventClass kind = event_class_of(result->type());
   call.keys.store(key, std::move(result));
+  if (size > 0) call.keys.notify(kind, event.empty() ? call.name : event, key);
   return number_reply(size);
 }
 

@@ -27,10 +27,26 @@ std::uint64_t hash_of(std::string_view key) {
   return (mixed ^ (mixed >> 31)) >> 16;
 }
 
+std::int64_t shifted_deadline(std::int64_t deadline_ms, std::int64_t by_ms) {
+  if (__builtin_add_overflow(deadline_ms, by_ms, &deadline_ms)) deadline_ms = no_deadline;
+  return std::clamp<std::int64_t>(deadline_ms, 1, no_deadline - 1);
+}
+
 std::uint64_t Entry::bytes() const {
   const Collection* const elements = collection();
   return std::uint64_t{key_size_} + value_size_ +
          (elements == nullptr ? 0 : elements->charged_bytes());
+}
+
+std::int64_t Entry::first_deadline_of_collection() const {
+  const Tree* const expiring = collection()->by_deadline();
+  return std::min(deadline_ms(), expiring == nullptr ? no_deadline : expiring->first_deadline_ms());
+}
+
+std::int64_t Entry::last_deadline_ms() const {
+  const Tree* const expiring = has_collection_ == 0 ? nullptr : collection()->by_deadline();
+  if (expiring == nullptr || expiring->size() < collection()->size()) return deadline_ms();
+  return std::min(deadline_ms(), expiring->at(expiring->size() - 1)->deadline_ms());
 }
 
 bool Entry::resize_value(std::size_t size) {

@@ -29,6 +29,8 @@ std::uint64_t hash_of(std::string_view key);
 inline constexpr std::uint64_t hash_max = (std::uint64_t{1} << 48) - 1;
 
 inline constexpr std::int64_t no_deadline = std::numeric_limits<std::int64_t>::max();
+/// The sum, kept within the range of deadlines.
+std::int64_t shifted_deadline(std::int64_t deadline_ms, std::int64_t by_ms);
 
 /// The header is followed by the deadline and the collection or the pages, if it has them, and then
 /// by the key and any other value.
@@ -57,6 +59,12 @@ class Entry {
     if (expires()) std::memcpy(&deadline, tail(), field_size);
     return deadline;
   }
+  /// When the entry or the first of its elements expires.
+  std::int64_t first_deadline_ms() const {
+    return has_collection_ == 0 ? deadline_ms() : first_deadline_of_collection();
+  }
+  /// When the entry or the last of its elements expires, which removes the key.
+  std::int64_t last_deadline_ms() const;
   /// The sizes of key and value, and what its collection is charged.
   std::uint64_t bytes() const;
 
@@ -77,6 +85,7 @@ class Entry {
   static constexpr std::size_t field_size = 8;
 
   Entry() = default;
+  std::int64_t first_deadline_of_collection() const;
   const char* tail() const { return reinterpret_cast<const char*>(this + 1); }
   std::size_t fields_size() const {
     return field_size * expires_ + field_size * (has_collection_ | has_pages_);

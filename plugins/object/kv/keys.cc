@@ -3,6 +3,7 @@
 
 #include <vector>
 
+#include "plugins/object/kv/hash/hash.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/stream/stream.h"
 
@@ -15,14 +16,22 @@ bool keeps_key(const Collection& collection) {
   return collection.size() > 0 || collection.type() == Type::Stream;
 }
 
-void shift_streams(Tree& keys, std::int64_t by_ms, std::uint64_t after_version) {
+/// Moves the times within streams and hashes.
+void shift_collections(Tree& keys, std::int64_t by_ms, std::uint64_t after_version) {
   std::vector<std::size_t> positions;
   for (Tree::Cursor at = keys.begin(); at; at.next()) {
-    if (type_of(*at) == Type::Stream && at->version() > after_version)
+    if (at->collection() == nullptr || at->version() <= after_version) continue;
+    if (type_of(*at) == Type::Stream || at->collection()->by_deadline() != nullptr)
       positions.push_back(at.rank());
   }
   for (const std::size_t position : positions) {
-    static_cast<streams::Stream*>(keys.own(keys.at(position)).collection())->shift_times(by_ms);
+    Collection& collection = *keys.own(keys.at(position)).collection();
+    if (collection.type() == Type::Stream) {
+      static_cast<streams::Stream&>(collection).shift_times(by_ms);
+    } else {
+      static_cast<Hash&>(collection).shift_deadlines(by_ms);
+      keys.refresh_deadline(keys.at(position));
+    }
   }
 }
 
@@ -39,6 +48,28 @@ Tree& State::database_to_change(std::size_t number) {
   return more_databases[number - 1];
 }
 
+bool Keys::outlives_first_deadline(const Entry& entry) const {
+  if (const std::int64_t last_ms = entry.last_deadline_ms(); last_ms <= now_ms()) {
+    moment_.ahead_of_state |= last_ms > state_.now_ms;
+    return false;
+  }
+  const Collection& fields = *entry.collection();
+  moment_.ahead_of_state |= fields.expired_count(now_ms()) > fields.expired_count(state_.now_ms);
+  return true;
+}
+
+std::uint64_t Keys::version_of(std::string_view key) const {
+  const Entry* const entry = find(key);
+  if (entry == nullptr) return 0;
+  // A field that expires changes its hash before a write removes it. The step is far larger than
+  // the number of versions that can be given out during a WATCH.
+  constexpr std::uint64_t expired_field_step = std::uint64_t{1} << 36;
+  const std::size_t expired =
+      holds_collection(entry) ? entry->collection()->expired_count(now_ms()) : 0;
+  return (std::max(entry->version(), state_.swap_version) + expired * expired_field_step) &
+         INT64_MAX;
+}
+
 std::size_t Keys::count() const {
   const std::size_t expired = tree().expired_count(now_ms());
   moment_.ahead_of_state |= expired > tree().expired_count(state_.now_ms);
@@ -50,8 +81,11 @@ std::size_t Keys::count() const {
 template <class Make>
 void Keys::put_made(std::string_view key, std::int64_t deadline_ms, Make&& make) {
   if (deadline_ms <= now_ms()) {
-    if (const Entry* const entry = tree().find(hash_of(key), key)) remove(*entry);
-    return;
+    const Entry* const old = tree().find(hash_of(key), key);
+    if (old == nullptr) return;
+    if (old->last_deadline_ms() <= now_ms()) return remove_expired(*old);
+    remove(*old);
+    return notify(EventClass::Generic, "del", key);
   }
   if (moment_.over_ceiling) return;
   note_change(key);
@@ -61,6 +95,9 @@ void Keys::put_made(std::string_view key, std::int64_t deadline_ms, Make&& make)
   const Tree::Cursor at = keys.lower_bound(hash, key);
   const bool replaces = at.is(hash, key);
   const bool was_stream = replaces && type_of(*at) == Type::Stream;
+  const bool has_expired = replaces && at->last_deadline_ms() <= now_ms();
+  if (has_expired) notify_expired(*at);
+  if (has_expired || !replaces) notify(EventClass::New, "new", key);
   replaces ? keys.replace(at, entry) : keys.insert(at, hash, entry);
   if (was_stream || entry->collection() != nullptr) signal(entry->key());
   moment_.over_ceiling =
@@ -79,9 +116,15 @@ void Keys::put_like(std::string_view key, const Entry& source, std::int64_t dead
   });
 }
 
+void Keys::set_deadline(std::string_view key, const Entry& entry, std::int64_t deadline_ms) {
+  put_like(key, entry, deadline_ms);
+  if (deadline_ms > now_ms())
+    notify(EventClass::Generic, deadline_ms == no_deadline ? "persist" : "expire", key);
+}
+
 void Keys::store(std::string_view key, std::unique_ptr<Collection> collection,
                  std::int64_t deadline_ms) {
-  if (!keeps_key(*collection)) return static_cast<void>(erase(key));
+  if (!keeps_key(*collection)) return static_cast<void>(erase_and_notify(key));
   put_made(key, deadline_ms, [&](std::uint64_t version) {
     return EntryPointer::make(key, std::move(collection), version, deadline_ms);
   });
@@ -90,7 +133,35 @@ void Keys::store(std::string_view key, std::unique_ptr<Collection> collection,
 Entry* Keys::own(std::string_view key) {
   const std::uint64_t hash = hash_of(key);
   const Tree::Cursor at = tree().lower_bound(hash, key);
-  return at.is(hash, key) && is_live(*at) ? &tree_to_change().own(at) : nullptr;
+  if (!at.is(hash, key) || !is_live(*at)) return nullptr;
+  Entry& owned = tree_to_change().own(at);
+  if (owned.first_deadline_ms() <= now_ms()) remove_expired_fields(owned, SIZE_MAX);
+  return &owned;
+}
+
+void Keys::refresh_deadline(const Entry& owned) {
+  tree_to_change().refresh_deadline(tree().lower_bound(hash_of(owned.key()), owned.key()));
+}
+
+void Keys::remove_expired_fields(Entry& owned, std::size_t count_max) {
+  const std::uint64_t bytes_before = owned.bytes();
+  static_cast<Hash*>(owned.collection())->erase_expired(now_ms(), count_max);
+  refresh_deadline(owned);
+  finish_change(owned, bytes_before);
+  notify(EventClass::Hash, "hexpired", owned.key());
+}
+
+void Keys::remove_expired(const Entry& entry) {
+  const EntryPointer kept{entry};
+  remove(entry);
+  notify_expired(*kept);
+}
+
+void Keys::notify_expired(const Entry& entry) {
+  if (entry.deadline_ms() == entry.last_deadline_ms())
+    return notify(EventClass::Expired, "expired", entry.key());
+  notify(EventClass::Hash, "hexpired", entry.key());
+  notify(EventClass::Generic, "del", entry.key());
 }
 
 void Keys::finish_change(Entry& owned, std::uint64_t bytes_before) {
@@ -113,11 +184,16 @@ Entry& Keys::resize_string(std::string_view key, std::size_t size) {
   }
   const std::uint64_t hash = hash_of(key);
   Tree& keys = tree_to_change();
-  keys.put(hash, entry == nullptr ? EntryPointer::make_sized(key, {}, size, 0, no_deadline)
-                                  : EntryPointer::make_sized(key, entry->value(), size, 0,
-                                                             entry->deadline_ms()));
+  const bool is_new = entry == nullptr;
+  const Entry* const old = is_new ? keys.find(hash, key) : nullptr;
+  const EntryPointer expired = old == nullptr ? EntryPointer{} : EntryPointer{*old};
+  keys.put(hash,
+           is_new ? EntryPointer::make_sized(key, {}, size, 0, no_deadline)
+                  : EntryPointer::make_sized(key, entry->value(), size, 0, entry->deadline_ms()));
   Entry& made = keys.own(keys.lower_bound(hash, key));
   finish_change(made, made.bytes());
+  if (expired.get() != nullptr) notify_expired(*expired);
+  if (is_new) notify(EventClass::New, "new", key);
   return made;
 }
 
@@ -125,8 +201,14 @@ bool Keys::erase(std::string_view key) {
   const Entry* const entry = tree().find(hash_of(key), key);
   if (entry == nullptr) return false;
   const bool was_there = is_live(*entry);
-  remove(*entry);
+  was_there ? remove(*entry) : remove_expired(*entry);
   return was_there;
+}
+
+bool Keys::erase_and_notify(std::string_view key) {
+  if (!erase(key)) return false;
+  notify(EventClass::Generic, "del", key);
+  return true;
 }
 
 void Keys::note_change(std::string_view key) {
@@ -183,7 +265,13 @@ bool Keys::reclaim_one() {
   for (std::size_t number = 0; number < state_.databases_in_use(); ++number) {
     const Entry* const expired = state_.database(number).first_expired(now_ms());
     if (expired == nullptr) continue;
-    in(number).remove(*expired);
+    if (expired->last_deadline_ms() <= now_ms()) {
+      in(number).remove_expired(*expired);
+    } else {
+      Tree& keys = state_.database_to_change(number);
+      Entry& owned = keys.own(keys.lower_bound(hash_of(expired->key()), expired->key()));
+      in(number).remove_expired_fields(owned, expired_fields_per_key);
+    }
     return true;
   }
   return false;
@@ -193,18 +281,16 @@ void Keys::shift_times(std::int64_t by_ms, std::uint64_t after_version) {
   state_.waits.shift(by_ms);
   for (std::size_t number = 0; number < state_.databases_in_use(); ++number) {
     Tree& keys = state_.database_to_change(number);
-    if (state_.cluster_version >= version_with_waits) shift_streams(keys, by_ms, after_version);
+    if (state_.cluster_version >= version_with_waits) shift_collections(keys, by_ms, after_version);
     // An entry stays where it is until its own key is replaced.
     std::vector<const Entry*> entries;
     for (Tree::Cursor at = keys.begin(); at; at.next()) {
       if (at->expires() && at->version() > after_version) entries.push_back(&*at);
     }
     for (const Entry* const entry : entries) {
-      std::int64_t deadline = 0;
-      if (__builtin_add_overflow(entry->deadline_ms(), by_ms, &deadline)) deadline = no_deadline;
       keys.put(hash_of(entry->key()),
                EntryPointer::make_like(entry->key(), *entry, entry->version(),
-                                       std::clamp<std::int64_t>(deadline, 1, no_deadline - 1)));
+                                       shifted_deadline(entry->deadline_ms(), by_ms)));
     }
   }
 }

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -21,6 +22,7 @@
 #include "plugins/object/kv/deletions.h"
 #include "plugins/object/kv/events.h"
 #include "plugins/object/kv/limits.h"
+#include "plugins/object/kv/settings.h"
 #include "plugins/object/kv/tree.h"
 #include "plugins/object/kv/waits.h"
 
@@ -51,6 +53,7 @@ struct State {
   /// The version of the last SWAPDB, which counts as a change of every key. 0: there was none.
   std::uint64_t swap_version = 0;
   Waits waits{};  ///< Empty before version_with_waits.
+  Settings settings{};
   // Set from outside, and not in snapshots.
   std::uint32_t cluster_version = 1;
   std::uint64_t quota = no_memory_quota;
@@ -85,6 +88,7 @@ struct State {
   }
   bool has_collections() const { return cluster_version >= version_with_collections; }
 
+  bool has_newer_options() const { return cluster_version >= version_with_newer_options; }
   /// Databases from this number on are empty.
   std::size_t databases_in_use() const { return 1 + more_databases.size(); }
   const Tree& database(std::size_t number) const;
@@ -147,9 +151,7 @@ class Keys {
   }
   bool is_live(const Entry& entry) const {
     ++moment_.looked_at;
-    if (entry.deadline_ms() > now_ms()) return true;
-    moment_.ahead_of_state |= entry.deadline_ms() > state_.now_ms;
-    return false;
+    return entry.first_deadline_ms() > now_ms() || outlives_first_deadline(entry);
   }
   /// Null if it is not there. The entry lives until the next change.
   const Entry* find(std::string_view key) const {
@@ -165,10 +167,7 @@ class Keys {
   }
   std::size_t count() const;
   /// 0 of a key that is not there; else changed by every change of the key.
-  std::uint64_t version_of(std::string_view key) const {
-    const Entry* const entry = find(key);
-    return entry == nullptr ? 0 : std::max(entry->version(), state_.swap_version);
-  }
+  std::uint64_t version_of(std::string_view key) const;
   /// A number that differs between states and moments.
   std::uint64_t chance() const {
     return state_.version * 0x9E3779B97F4A7C15 + static_cast<std::uint64_t>(now_ms());
@@ -188,26 +187,36 @@ class Keys {
   /// The same with a collection. An empty one erases the key, unless it is a stream.
   void store(std::string_view key, std::unique_ptr<Collection> collection,
              std::int64_t deadline_ms = no_deadline);
-  /// Opens the key's collection for a change, or an empty one if the key is absent.
+  /// Opens the key's collection for a change, or an empty one if the key is absent. A change
+  /// publishes `event`, unless that is empty.
   template <class T>
-  Edit<T> edit(std::string_view key) {
-    return Edit<T>{*this, key};
+  Edit<T> edit(std::string_view key, std::string_view event = {}) {
+    return Edit<T>{*this, key, event};
   }
   /// Pads the key's string with zeros to that size, and returns it for Entry::write. It is
   /// valid until the next change. Precondition: the key is absent or holds a string.
   Entry& resize_string(std::string_view key, std::size_t size);
   /// Whether it was there.
   bool erase(std::string_view key);
+  /// The same, with the notification `del`.
+  bool erase_and_notify(std::string_view key);
   /// Empties this database.
   void clear();
   void swap_with(std::size_t other_database);
   /// Tells clients that are blocked on the key to try again.
   void signal(std::string_view key);
+  /// Publishes a keyspace notification, after the change. Keys itself publishes those of new,
+  /// expired and emptied keys.
+  void notify(EventClass kind, std::string_view event, std::string_view key) {
+    if (state_.settings.notifies(kind)) publish_notification(state_, database_, event, key);
+  }
+  /// Changes only the deadline, and publishes `expire`, `persist` or `del`.
+  void set_deadline(std::string_view key, const Entry& entry, std::int64_t deadline_ms);
 
   // These concern all databases.
   /// Effect: the state's time is that of these keys, and some that expired are gone.
   void begin_write();
-  /// Removes one expired key. False if there is none.
+  /// Removes one expired key, or some expired fields of one hash. False if there is none.
   bool reclaim_one();
   /// Moves every time in the keys whose version is above `after_version`, and keeps versions.
   void shift_times(std::int64_t by_ms, std::uint64_t after_version);
@@ -222,7 +231,15 @@ class Keys {
   void note_change(std::string_view key);
   void note_change_of_all();
   void remove(const Entry& entry);
-  /// The live entry of the key, which nothing shares any more; null if there is none.
+  bool outlives_first_deadline(const Entry& entry) const;
+  /// Removes a key that is no longer live.
+  void remove_expired(const Entry& entry);
+  void notify_expired(const Entry& entry);
+  /// Precondition: the entry is a live hash with expired fields.
+  void remove_expired_fields(Entry& owned, std::size_t count_max);
+  void refresh_deadline(const Entry& owned);
+  /// The live entry of the key, which nothing shares any more, without expired fields; null if
+  /// there is none.
   Entry* own(std::string_view key);
   void finish_change(Entry& owned, std::uint64_t bytes_before);
 
@@ -237,24 +254,33 @@ class Keys {
 template <class T>
 class Edit {
  public:
-  Edit(const Keys& keys, std::string_view key) : keys_(keys), key_(key), entry_(keys_.own(key)) {
+  Edit(const Keys& keys, std::string_view key, std::string_view event)
+      : keys_(keys), key_(key), entry_(keys_.own(key)), events_{event} {
     if (entry_ == nullptr) {
       created_ = std::make_unique<T>();
       value_ = created_.get();
     } else if (type_of(*entry_) == T::type_id) {
       value_ = static_cast<T*>(entry_->collection());
       bytes_before_ = entry_->bytes();
+      deadline_before_ms_ = entry_->first_deadline_ms();
     }
   }
   Edit(const Edit&) = delete;
   Edit& operator=(const Edit&) = delete;
   ~Edit() {
     if (wrong_type() || !changed_) return;
+    const bool remains = value_->size() > 0 || T::type_id == Type::Stream;
+    if (!existed() && !remains) return;
     if (existed()) {
+      if (entry_->first_deadline_ms() != deadline_before_ms_) keys_.refresh_deadline(*entry_);
       keys_.finish_change(*entry_, bytes_before_);
-    } else if (value_->size() > 0 || T::type_id == Type::Stream) {
+    } else {
       keys_.store(key_, std::move(created_));
     }
+    for (const std::string_view event : events_) {
+      if (!event.empty()) keys_.notify(event_class_of(T::type_id), event, key_);
+    }
+    if (!remains) keys_.notify(EventClass::Generic, "del", key_);
   }
 
   /// If so, there is no collection to change.
@@ -265,14 +291,18 @@ class Edit {
   /// With false, the caller says that it changed nothing: the key keeps its version, or stays
   /// absent.
   void set_changed(bool changed) { changed_ = changed; }
+  /// Publishes this event after the one that the edit began with.
+  void also_notify(std::string_view event) { events_[1] = event; }
 
  private:
   Keys keys_;
   std::string_view key_;
   Entry* entry_;
+  std::array<std::string_view, 2> events_;
   std::unique_ptr<T> created_{};
   T* value_ = nullptr;
   std::uint64_t bytes_before_ = 0;
+  std::int64_t deadline_before_ms_ = no_deadline;
   bool changed_ = true;
 };
 

@@ -31,6 +31,9 @@ void move_entry(Call& call, const Entry& entry, Keys to, std::string_view key) {
   const EntryPointer kept{entry};
   call.keys.erase(entry.key());
   to.put_like(key, *kept, kept->deadline_ms());
+  const bool renames = to.database() == call.keys.database();
+  call.keys.notify(EventClass::Generic, renames ? "rename_from" : "move_from", kept->key());
+  to.notify(EventClass::Generic, renames ? "rename_to" : "move_to", key);
 }
 
 /// Renames, unless that would replace a key that may not be.
@@ -52,7 +55,8 @@ CommandReply rename(Call& call, bool replaces, CommandReply done) {
 
 CommandReply run_del(Call& call) {
   std::size_t count = 0;
-  for (const std::string_view key : call.words.subspan(1)) count += call.keys.erase(key) ? 1 : 0;
+  for (const std::string_view key : call.words.subspan(1))
+    count += call.keys.erase_and_notify(key) ? 1 : 0;
   return number_reply(count);
 }
 
@@ -97,6 +101,7 @@ CommandReply run_copy(Call& call) {
   if (entry == nullptr) return number_reply(0);
   if (!replaces && target.find(call.words[2]) != nullptr) return number_reply(0);
   target.put_like(call.words[2], *entry, entry->deadline_ms());
+  target.notify(EventClass::Generic, "copy_to", call.words[2]);
   return number_reply(1);
 }
 

@@ -74,7 +74,7 @@ std::string print_state(const State& state, std::size_t bytes_max = reply_size_m
     bytes += at->key().size() + at->string().size();
     if (bytes > bytes_max) break;
     --left;
-    if (at->deadline_ms() <= state.now_ms) continue;
+    if (at->last_deadline_ms() <= state.now_ms) continue;
     entries.emplace_back(text_reply(at->key()), summary_of(*at));
   }
   const std::string more = left == 0 ? "" : "\n(and " + std::to_string(left) + " more)";

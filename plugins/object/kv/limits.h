@@ -16,6 +16,10 @@ inline constexpr std::uint32_t version_with_collections = 4;
 inline constexpr std::uint32_t version_with_waits = 5;
 /// From this one on, commands have a budget (budget.h), and workers have a reserve (quota.h).
 inline constexpr std::uint32_t version_with_budgets = 5;
+/// From this one on, the fields of a hash may have deadlines.
+inline constexpr std::uint32_t version_with_field_expiry = 5;
+/// From this one on, older commands take the options that Redis and Valkey added after 7.0.
+inline constexpr std::uint32_t version_with_newer_options = 5;
 
 inline constexpr std::size_t key_size_max = std::size_t{64} << 10;
 inline constexpr std::size_t value_size_max = std::size_t{512} << 10;
@@ -39,6 +43,8 @@ inline constexpr std::int64_t stamp_ms_max = std::int64_t{1} << 48;
 /// Expired keys that one writing command really removes. A command adds at most
 /// one key that expires, so that more than one keeps memory bounded.
 inline constexpr std::size_t expired_per_write_max = 16;
+/// This many expired fields of one hash count as one such key.
+inline constexpr std::size_t expired_fields_per_key = 16;
 /// What a key is charged on top of the bytes of its name and value, under cluster version 2.
 inline constexpr std::uint64_t key_charge = 96;
 /// A command or transaction may exceed the quota by this much while it runs, so that one which

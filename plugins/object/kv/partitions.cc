@@ -13,7 +13,7 @@ template <class Visit>
 void for_each_live_entry(const State& state, Visit&& visit) {
   for (std::size_t database = 0; database < state.databases_in_use(); ++database) {
     for (Tree::Cursor at = state.database(database).begin(); at; at.next()) {
-      if (at->deadline_ms() > state.now_ms) visit(database, *at);
+      if (at->last_deadline_ms() > state.now_ms) visit(database, *at);
     }
   }
 }
@@ -33,7 +33,7 @@ std::string_view partition_of(std::string_view key) {
 std::uint64_t KeyValues::vacant_from_ms() const {
   std::int64_t latest = 0;
   for_each_live_entry(state_, [&](std::size_t, const Entry& entry) {
-    latest = std::max(latest, entry.deadline_ms());
+    latest = std::max(latest, entry.last_deadline_ms());
   });
   return latest == no_deadline ? UINT64_MAX : static_cast<std::uint64_t>(latest);
 }

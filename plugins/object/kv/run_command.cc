@@ -36,7 +36,11 @@ CommandReply nested_call(std::string_view name) {
   return error(upper + " calls can not be nested");
 }
 
-/// The keys whose positions depend on the other words.
+std::size_t counted_key_step(const CommandSpec& spec) {
+  return spec.first_key == 0 && spec.key_step == 2 ? 2 : 1;
+}
+
+/// The keys whose positions depend on the other words, with any values between them.
 Words movable_keys(const CommandSpec& spec, Words words) {
   if (spec.key_count_at < 0) {
     auto streams = words.begin();
@@ -49,7 +53,8 @@ Words movable_keys(const CommandSpec& spec, Words words) {
   const auto at = static_cast<std::size_t>(spec.key_count_at);
   if (at == 0 || at >= words.size()) return {};
   const auto count = static_cast<std::size_t>(parse_integer(words[at]).value_or(0));
-  return count < words.size() - at ? words.subspan(at + 1, count) : Words{};
+  const std::size_t step = counted_key_step(spec);
+  return count <= (words.size() - at - 1) / step ? words.subspan(at + 1, count * step) : Words{};
 }
 
 /// Visits the words that are keys. Precondition: their number is right.
@@ -60,7 +65,9 @@ void for_each_key(const CommandSpec& spec, Words words, Visit&& visit) {
   for (std::int64_t i = spec.first_key; i > 0 && i <= last; i += spec.key_step) {
     visit(words[static_cast<std::size_t>(i)]);
   }
-  for (const std::string_view key : movable_keys(spec, words)) visit(key);
+  const Words movable = movable_keys(spec, words);
+  for (std::size_t i = 0; i < movable.size(); i += counted_key_step(spec)) visit(movable[i]);
+  if (spec.more_keys != nullptr) std::ranges::for_each(spec.more_keys(words), visit);
 }
 
 /// What of a writing command is larger than may be kept; nullopt if nothing is.

@@ -13,19 +13,25 @@ std::optional<std::uint64_t> parse_cursor(std::string_view word) {
   return cursor;
 }
 
-std::variant<Scan, CommandReply> parse_scan(Words words, bool takes_type) {
+std::variant<Scan, CommandReply> parse_scan(Words words, bool takes_type,
+                                            std::string_view keys_only_option) {
   Scan scan;
   const std::optional<std::uint64_t> cursor = parse_cursor(words[0]);
   if (!cursor) return error("invalid cursor");
   scan.from = *cursor;
-  for (std::size_t i = 1; i < words.size(); i += 2) {
-    if (i + 1 == words.size()) return syntax_error();
-    const std::string_view argument = words[i + 1];
-    if (is_word(words[i], "match")) {
+  for (std::size_t i = 1; i < words.size(); ++i) {
+    const std::string_view option = words[i];
+    if (!keys_only_option.empty() && is_word(option, keys_only_option)) {
+      scan.keys_only = true;
+      continue;
+    }
+    if (++i == words.size()) return syntax_error();
+    const std::string_view argument = words[i];
+    if (is_word(option, "match")) {
       scan.pattern = argument;
-    } else if (takes_type && is_word(words[i], "type")) {
+    } else if (takes_type && is_word(option, "type")) {
       scan.type = argument;
-    } else if (is_word(words[i], "count")) {
+    } else if (is_word(option, "count")) {
       const std::optional<std::int64_t> count = parse_integer(argument);
       if (!count) return not_an_integer();
       if (*count < 1) return syntax_error();

@@ -34,11 +34,13 @@ struct Scan {
   std::string_view pattern = "*";
   std::optional<std::string_view> type{};
   std::size_t count = 10;
+  bool keys_only = false;
 };
 
 std::optional<std::uint64_t> parse_cursor(std::string_view word);
 /// The scan, or the error. `words` start with the cursor. Only SCAN itself takes the option TYPE.
-std::variant<Scan, CommandReply> parse_scan(Words words, bool takes_type = false);
+std::variant<Scan, CommandReply> parse_scan(Words words, bool takes_type = false,
+                                            std::string_view keys_only_option = {});
 
 /// Appends what the reply has for one entry whose key matches. False if the reply has no room.
 using AddScanned = std::function<bool(const Entry& entry, CommandReply::Array& found)>;

@@ -15,21 +15,25 @@ constexpr std::uint8_t first_form = 0x81;
 constexpr std::uint8_t second_form = 0x82;
 constexpr std::uint8_t third_form = 0x83;
 constexpr std::uint8_t fourth_form = 0x84;
+constexpr std::uint8_t fifth_form = 0x85;
 
 /// A snapshot has a table for each database, and then these.
 constexpr std::size_t scripts_table = databases_count;
 constexpr std::size_t waits_table = scripts_table + 1;
+constexpr std::size_t settings_table = waits_table + 1;
 
 /// The most that an entry takes beyond its key and value: two sizes, type, version and deadline.
 constexpr std::uint64_t entry_fields_size_max = 4 + 4 + 1 + 10 + 10;
 static_assert(key_charge >= entry_fields_size_max);
 
 const Tree& table_of(const State& state, std::size_t table) {
+  if (table == settings_table) return state.settings.entries();
   if (table == waits_table) return state.waits.entries();
   return table == scripts_table ? state.scripts : state.database(table);
 }
 
 std::uint8_t form_of(const State& state) {
+  if (!state.settings.entries().empty()) return fifth_form;
   if (!state.waits.empty()) return fourth_form;
   const bool more_keys = !std::ranges::all_of(state.more_databases, &Tree::empty);
   if (state.swap_version > 0) return third_form;
@@ -38,6 +42,7 @@ std::uint8_t form_of(const State& state) {
 }
 
 std::size_t tables_count(std::uint8_t form) {
+  if (form == fifth_form) return settings_table + 1;
   if (form == fourth_form) return waits_table + 1;
   return form == third_form ? scripts_table + 1 : 1;
 }
@@ -96,7 +101,8 @@ class StateReader {
       : in_(next),
         state_(state),
         version_offset_(version_offset),
-        is_large_(cluster_version >= version_with_collections) {}
+        is_large_(cluster_version >= version_with_collections),
+        has_field_expiry_(cluster_version >= version_with_field_expiry) {}
 
   /// `unfetched` counts down bytes that are known to follow the parts that were fetched.
   ImportResult read(const std::uint64_t& unfetched = 0) {
@@ -109,7 +115,9 @@ class StateReader {
     for (std::size_t table = 0; table < counts.size(); ++table) {
       for (std::uint64_t left = counts[table]; left > 0; --left) {
         if (will_exceed_quota(unfetched, entries_left--)) return ImportResult::OverQuota;
-        const ImportResult result = table == waits_table ? read_wait() : read_entry(table);
+        const ImportResult result = table == settings_table ? read_setting()
+                                    : table == waits_table  ? read_wait()
+                                                            : read_entry(table);
         if (result != ImportResult::Done) return result;
       }
     }
@@ -121,13 +129,16 @@ class StateReader {
  private:
   /// Each entry is charged more than its size. The waits of the fourth form are not charged.
   bool will_exceed_quota(std::uint64_t bytes_left, std::uint64_t entries_left) const {
-    return bytes_left > 0 && form_ != fourth_form &&
+    return bytes_left > 0 && form_ < fourth_form &&
            bytes_left + entries_left * (key_charge - entry_fields_size_max) > state_.quota - used_;
   }
 
   bool read_head() {
     form_ = in_.u8();
-    if (form_ < first_form || form_ > (is_large_ ? fourth_form : second_form)) return false;
+    const std::uint8_t last_form = has_field_expiry_ ? fifth_form
+                                   : is_large_       ? fourth_form
+                                                     : second_form;
+    if (form_ < first_form || form_ > last_form) return false;
     if (form_ != first_form) {
       if (const std::uint64_t provisional = in_.varint(); provisional > 0) {
         state_.provisional = ProvisionalTime{provisional - 1};
@@ -155,6 +166,8 @@ class StateReader {
       if (is_script) return ImportResult::Malformed;
       collection = read_collection(type, in_, state_.quota - used_);
       if (!collection) return in_.ok() ? ImportResult::OverQuota : ImportResult::Malformed;
+      if (collection->by_deadline() != nullptr && !has_field_expiry_)
+        return ImportResult::Malformed;
       if (collection->size() == 0 && type != Type::Stream) return ImportResult::Malformed;
     }
     std::uint64_t version = in_.varint();
@@ -189,10 +202,20 @@ class StateReader {
     return is_read ? ImportResult::Done : ImportResult::Malformed;
   }
 
+  ImportResult read_setting() {
+    key_ = text_of(in_.bytes(key_size_max));
+    const bool has_no_text = in_.u8() == 0 && in_.varint() == 0;
+    const std::uint64_t value = in_.varint();
+    const bool is_read =
+        has_no_text && in_.varint() == 0 && in_.ok() && state_.settings.append(key_, value);
+    return is_read ? ImportResult::Done : ImportResult::Malformed;
+  }
+
   PartReader in_;
   State& state_;
   std::uint64_t version_offset_;
   bool is_large_;
+  bool has_field_expiry_;
   std::uint8_t form_ = 0;
   std::uint64_t used_ = 0;
   std::string key_;
@@ -243,6 +266,7 @@ State exported_state(const State& state) {
   State exported = state;
   exported.deletions = {};
   exported.waits = {};
+  exported.settings = {};
   exported.provisional.reset();
   exported.swap_version = 0;
   exported.events = {};
@@ -258,7 +282,7 @@ void write_export(const State& state, Bytes& out) {
 
 bool read_snapshot(const NextPart& next, State& state) {
   State read{.cluster_version = state.cluster_version};
-  if (StateReader{next, read, 0, version_with_collections}.read() != ImportResult::Done) {
+  if (StateReader{next, read, 0, version_with_field_expiry}.read() != ImportResult::Done) {
     return false;
   }
   read.quota = state.quota;
@@ -286,6 +310,7 @@ ImportResult read_export(const NextPart& next, State& state, std::uint64_t size)
   // Subscribers miss no message through an import, so the history of events goes on.
   read.events = state.events;
   read.events.signal_all();
+  read.settings = state.settings;
   read.waits = state.waits;
   read.waits.shift(read.now_ms - state.now_ms);
   state = std::move(read);

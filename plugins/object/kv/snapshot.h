@@ -6,14 +6,15 @@
 //            | 0x82 provisional:varint deletions time count entry*
 //            | 0x83 provisional:varint deletions swap_version:varint time count{17} typed*
 //            | 0x84 provisional:varint deletions swap_version:varint time count{18} typed*
+//            | 0x85 provisional:varint deletions swap_version:varint time count{19} typed*
 //   time     = now:varint version:varint
 //   entry    = key value version:varint deadline:varint                    0 for no deadline
 //   typed    = key type:u8 (value | collection) version:varint deadline:varint
 //
 // Entries are in the order of their trees. The third form has the 16 databases and then the
-// scripts, to which the fourth adds the waits of blocked clients. A state is written in the lowest
-// form that can hold it. The first is that of release 0.1.0, and of every export that has only
-// strings in database 0.
+// scripts, to which the fourth adds the waits of blocked clients, and the fifth the settings. A
+// state is written in the lowest form that can hold it. The first is that of release 0.1.0, and of
+// every export that has only strings in database 0.
 #pragma once
 
 #include "core/api/convertible_object.h"
@@ -29,7 +30,7 @@ void write_snapshot(const State& state, Bytes& out);
 bool write_snapshot_part(const State& state, Bytes& cursor, std::size_t size, Bytes& out);
 /// As Object::discard_before.
 void discard_written(State& state, ByteView cursor);
-/// Without the deletions, the waits, the last SWAPDB and the provisional time.
+/// Without the deletions, the waits, the settings, the last SWAPDB and the provisional time.
 State exported_state(const State& state);
 void write_export(const State& state, Bytes& out);
 

@@ -5,70 +5,58 @@
 #include <string>
 
 #include "plugins/object/kv/commands.h"
+#include "plugins/object/kv/conditions.h"
+#include "plugins/object/kv/expiry_options.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/numbers.h"
 
 namespace parley::kv {
 namespace {
 
-/// What may follow the value of SET, and the key of GETEX.
-struct Options {
+/// What may follow the values of SET and MSETEX.
+struct SetOptions {
   bool nx = false;
   bool xx = false;
   bool get = false;
-  bool keep_ttl = false;
-  bool persist = false;
-  std::string_view expiry{};  ///< The option's word; empty: none.
-  std::string_view time{};    ///< The word behind it.
+  std::optional<ValueCondition> condition{};
+  ExpiryOption expiry{};
 
-  /// Whether another option says already when the key is to expire.
-  bool has_expiry_but(std::string_view option) const {
-    return keep_ttl || persist || (!expiry.empty() && expiry != option);
+  /// Returns false for an unknown option, and for options that exclude each other.
+  bool parse(Words words, bool takes_condition) {
+    for (std::size_t taken = 0; !words.empty(); words = words.subspan(taken)) {
+      taken = take(words, takes_condition);
+      if (taken == 0) return false;
+    }
+    return int{nx} + int{xx} + int{condition.has_value()} <= 1;
+  }
+
+  /// Returns the number of words of the first option, or 0.
+  std::size_t take(Words words, bool takes_condition) {
+    if (is_word(words[0], "nx")) return nx = true, 1;
+    if (is_word(words[0], "xx")) return xx = true, 1;
+    if (is_word(words[0], "get")) return get = true, 1;
+    if (const std::size_t taken = expiry.take(words, "keepttl")) return taken;
+    if (!takes_condition || condition || words.size() < 2) return 0;
+    condition = ValueCondition::parse(words[0], words[1]);
+    return condition ? 2 : 0;
   }
 };
 
-/// Effect: sets the option that stands first. Returns the words it takes; 0 if
-/// there is no such option, or not beside those before it.
-std::size_t take_option(Words words, bool of_set, Options& options) {
-  const std::string_view word = words.front();
-  if (of_set && is_word(word, "nx") && !options.xx) return options.nx = true, 1;
-  if (of_set && is_word(word, "xx") && !options.nx) return options.xx = true, 1;
-  if (of_set && is_word(word, "get")) return options.get = true, 1;
-  const bool free = !options.has_expiry_but("");
-  if (of_set && is_word(word, "keepttl") && (free || options.keep_ttl)) {
-    return options.keep_ttl = true, 1;
-  }
-  if (!of_set && is_word(word, "persist") && (free || options.persist)) {
-    return options.persist = true, 1;
-  }
-  for (const std::string_view option : {"ex", "px", "exat", "pxat"}) {
-    if (!is_word(word, option) || words.size() < 2 || options.has_expiry_but(option)) continue;
-    options.expiry = option;
-    options.time = words[1];
-    return 2;
-  }
-  return 0;
+void set_string(Call& call, std::string_view key, std::string_view value,
+                std::int64_t kept_deadline_ms = no_deadline) {
+  call.keys.put(key, value, kept_deadline_ms);
+  call.keys.notify(EventClass::String, "set", key);
 }
 
-std::optional<Options> parse_options(Words words, bool of_set) {
-  Options options;
-  while (!words.empty()) {
-    const std::size_t taken = take_option(words, of_set, options);
-    if (taken == 0) return std::nullopt;
-    words = words.subspan(taken);
+void set_string_until(Call& call, std::string_view key, std::string_view value,
+                      std::int64_t deadline_ms) {
+  if (deadline_ms <= call.keys.now_ms()) {
+    // The key exists for an instant, so that a WATCH of the absent key notices it.
+    if (call.state.cluster_version >= version_with_waits) set_string(call, key, {});
+    return call.keys.put(key, value, deadline_ms);
   }
-  return options;
-}
-
-/// What the option says, or what is wrong with it. Precondition: it is there.
-std::variant<std::int64_t, CommandReply> deadline_of_option(const Call& call,
-                                                            const Options& options) {
-  const std::optional<std::int64_t> time = parse_integer(options.time);
-  if (!time) return not_an_integer();
-  const std::int64_t unit_ms = options.expiry.starts_with('p') ? 1 : 1000;
-  const std::int64_t base_ms = options.expiry.ends_with("at") ? 0 : call.keys.now_ms();
-  if (const auto deadline = deadline_of(*time, unit_ms, base_ms)) return *deadline;
-  return invalid_expire_time(call.name);
+  set_string(call, key, value, deadline_ms);
+  if (deadline_ms != no_deadline) call.keys.notify(EventClass::Generic, "expire", key);
 }
 
 /// The value as a reply, if there is room for it.
@@ -88,7 +76,7 @@ CommandReply set_expiring(Call& call, std::int64_t unit_ms) {
   if (!time) return not_an_integer();
   const auto deadline = deadline_of(*time, unit_ms, call.keys.now_ms());
   if (!deadline) return invalid_expire_time(call.name);
-  call.keys.put(call.words[1], call.words[3], *deadline);
+  set_string_until(call, call.words[1], call.words[3], *deadline);
   return ok_reply();
 }
 
@@ -105,6 +93,7 @@ CommandReply add(Call& call, std::int64_t change) {
     return error("increment or decrement would overflow");
   }
   call.keys.put(call.words[1], std::to_string(number), deadline_of_entry(entry));
+  call.keys.notify(EventClass::String, "incrby", call.words[1]);
   return {number};
 }
 
@@ -116,6 +105,7 @@ CommandReply overwrite(Call& call, std::size_t size, std::size_t start, std::str
   const std::size_t grown = std::max(size, start + part.size());
   if (!call.may_grow(grown - size)) return {};
   call.keys.resize_string(call.words[1], grown).write(start, part);
+  call.keys.notify(EventClass::String, call.name, call.words[1]);
   return number_reply(grown);
 }
 
@@ -126,7 +116,7 @@ bool has_pairs(const Call& call) {
 
 void put_pairs(Call& call) {
   for (std::size_t i = 1; i < call.words.size(); i += 2) {
-    call.keys.put(call.words[i], call.words[i + 1]);
+    set_string(call, call.words[i], call.words[i + 1]);
   }
 }
 
@@ -145,37 +135,60 @@ CommandReply run_get(Call& call) {
 
 CommandReply run_set(Call& call) {
   if (call.words.size() == 3 && call.state.has_collections()) {
-    call.keys.put(call.words[1], call.words[2]);
+    set_string(call, call.words[1], call.words[2]);
     return ok_reply();
   }
-  const std::optional<Options> options = parse_options(call.words.subspan(3), true);
-  if (!options) return syntax_error();
+  SetOptions options;
+  if (!options.parse(call.words.subspan(3), call.state.has_newer_options())) return syntax_error();
   std::int64_t deadline = no_deadline;
-  if (!options->expiry.empty()) {
-    auto said = deadline_of_option(call, *options);
-    if (auto* wrong = std::get_if<CommandReply>(&said)) return std::move(*wrong);
-    deadline = std::get<std::int64_t>(said);
-  }
+  if (auto wrong = options.expiry.resolve(call, deadline)) return *std::move(wrong);
   // A write has logged its time already, so a plain SET need not look at the old entry.
-  const bool reads_old = options->nx || options->xx || options->get || options->keep_ttl ||
-                         !call.state.has_collections();
+  const bool reads_old = options.nx || options.xx || options.get || options.condition ||
+                         options.expiry.keeps_deadline() || !call.state.has_collections();
   const Entry* const entry = reads_old ? call.keys.find(call.words[1]) : nullptr;
-  CommandReply old;
-  if (options->get) old = value_reply(call, entry);
-  const bool refused = (options->nx && entry != nullptr) || (options->xx && entry == nullptr);
-  if (refused || is_failure(old)) return old;
-  if (options->keep_ttl) deadline = deadline_of_entry(entry);
-  if (deadline <= call.keys.now_ms() && call.state.cluster_version >= version_with_waits) {
-    // The key exists for an instant, so that a WATCH of the absent key notices it.
-    call.keys.put(call.words[1], {});
+  bool sets = entry == nullptr ? !options.xx : !options.nx;
+  if (options.condition) {
+    if (auto wrong = options.condition->test(call, entry, sets)) return *std::move(wrong);
   }
-  call.keys.put(call.words[1], call.words[2], deadline);
-  return options->get ? std::move(old) : ok_reply();
+  CommandReply old;
+  if (options.get) old = value_reply(call, entry);
+  if (!sets || is_failure(old)) return old;
+  if (options.expiry.keeps_deadline()) {
+    set_string(call, call.words[1], call.words[2], deadline_of_entry(entry));
+  } else {
+    set_string_until(call, call.words[1], call.words[2], deadline);
+  }
+  return options.get ? std::move(old) : ok_reply();
+}
+
+CommandReply run_msetex(Call& call) {
+  const std::int64_t count = parse_integer(call.words[1]).value_or(0);
+  if (count < 1) return error("invalid numkeys value");
+  if (count > std::ssize(call.words) / 2 - 1) return error("wrong number of key-value pairs");
+  const Words pairs = call.words.subspan(2, 2 * static_cast<std::size_t>(count));
+  SetOptions options;
+  if (!options.parse(call.words.subspan(2 + pairs.size()), false) || options.get)
+    return syntax_error();
+  std::int64_t deadline = no_deadline;
+  if (auto wrong = options.expiry.resolve(call, deadline)) return *std::move(wrong);
+  for (std::size_t i = 0; (options.nx || options.xx) && i < pairs.size(); i += 2) {
+    if (call.keys.find(pairs[i]) == nullptr ? options.xx : options.nx) return number_reply(0);
+  }
+  for (std::size_t i = 0; i < pairs.size(); i += 2) {
+    // The command may add more expiring keys than the start of a write removes.
+    call.keys.reclaim_one();
+    if (options.expiry.keeps_deadline()) {
+      set_string(call, pairs[i], pairs[i + 1], deadline_of_entry(call.keys.find(pairs[i])));
+    } else {
+      set_string_until(call, pairs[i], pairs[i + 1], deadline);
+    }
+  }
+  return number_reply(1);
 }
 
 CommandReply run_setnx(Call& call) {
   const bool sets = call.keys.find(call.words[1]) == nullptr;
-  if (sets) call.keys.put(call.words[1], call.words[2]);
+  if (sets) set_string(call, call.words[1], call.words[2]);
   return number_reply(sets ? 1 : 0);
 }
 
@@ -189,33 +202,33 @@ CommandReply run_psetex(Call& call) {
 
 CommandReply run_getset(Call& call) {
   CommandReply old = run_get(call);
-  if (!is_failure(old)) call.keys.put(call.words[1], call.words[2]);
+  if (!is_failure(old)) set_string(call, call.words[1], call.words[2]);
   return old;
 }
 
 CommandReply run_getdel(Call& call) {
   CommandReply old = run_get(call);
-  if (!is_failure(old)) call.keys.erase(call.words[1]);
+  if (!is_failure(old)) call.keys.erase_and_notify(call.words[1]);
   return old;
 }
 
 CommandReply run_getex(Call& call) {
-  const std::optional<Options> options = parse_options(call.words.subspan(2), false);
-  if (!options) return syntax_error();
+  ExpiryOption expiry;
+  for (Words rest = call.words.subspan(2); !rest.empty();) {
+    const std::size_t taken = expiry.take(rest, "persist");
+    if (taken == 0) return syntax_error();
+    rest = rest.subspan(taken);
+  }
   const Entry* const entry = call.keys.find(call.words[1]);
   if (entry == nullptr) return {};
   if (holds_collection(entry)) return wrong_type();
-  std::int64_t deadline = options->persist ? no_deadline : entry->deadline_ms();
-  if (!options->expiry.empty()) {
-    auto said = deadline_of_option(call, *options);
-    if (auto* wrong = std::get_if<CommandReply>(&said)) return std::move(*wrong);
-    deadline = std::get<std::int64_t>(said);
-  }
+  std::int64_t deadline = expiry.name.empty() ? entry->deadline_ms() : no_deadline;
+  if (auto wrong = expiry.resolve(call, deadline)) return *std::move(wrong);
   CommandReply value = value_reply(call, entry);
   // For WATCH, Redis counts a deadline as a change even if the key already has it.
-  const bool sets = !options->expiry.empty() && call.state.cluster_version >= version_with_waits;
+  const bool sets = expiry.time && call.state.cluster_version >= version_with_waits;
   if (!is_failure(value) && (sets || deadline != entry->deadline_ms())) {
-    call.keys.put_like(call.words[1], *entry, deadline);
+    call.keys.set_deadline(call.words[1], *entry, deadline);
   }
   return value;
 }
@@ -277,6 +290,7 @@ CommandReply run_incrbyfloat(Call& call) {
   }
   if (sum.status != FloatSum::Status::Ok) return not_a_float();
   call.keys.put(call.words[1], sum.text, deadline_of_entry(entry));
+  call.keys.notify(EventClass::String, call.name, call.words[1]);
   return text_reply(sum.text);
 }
 
@@ -327,7 +341,7 @@ CommandReply run_cas(Call& call) {
   const Entry* const entry = call.keys.find(call.words[1]);
   if (holds_collection(entry)) return wrong_type();
   if (entry == nullptr || entry->string() != StringValue{call.words[2]}) return number_reply(0);
-  call.keys.put(call.words[1], call.words[3], entry->deadline_ms());
+  set_string(call, call.words[1], call.words[3], entry->deadline_ms());
   return number_reply(1);
 }
 

@@ -94,7 +94,7 @@ struct Tree::Algorithms {
   static std::int64_t first_deadline(Node* node) {
     std::int64_t first = no_deadline;
     if (node->height == 0) {
-      for (const Slot& slot : slots(node)) first = std::min(first, slot.entry->deadline_ms());
+      for (const Slot& slot : slots(node)) first = std::min(first, slot.entry->first_deadline_ms());
     } else {
       for (const Child& child : children(node)) first = std::min(first, child.first_deadline_ms);
     }
@@ -108,6 +108,12 @@ struct Tree::Algorithms {
     child.size = 0;
     for (const Child& below : children(node)) child.size += below.size;
     return child;
+  }
+
+  static void refresh_deadline(Child& child, const Cursor& at) {
+    Node* const node = own(child);
+    if (node->height > 0) refresh_deadline(children(node)[at.slots_[node->height]], at);
+    child.first_deadline_ms = first_deadline(node);
   }
 
   /// An entry with that deadline is no longer below the child.
@@ -159,7 +165,7 @@ struct Tree::Algorithms {
     Node* const node = own(child);
     const std::size_t index = at.slots_[node->height];
     ++child.size;
-    child.first_deadline_ms = std::min(child.first_deadline_ms, slot.entry->deadline_ms());
+    child.first_deadline_ms = std::min(child.first_deadline_ms, slot.entry->first_deadline_ms());
     if (node->height == 0) return add(child, index, slot, edge);
     const std::optional<Child> split = insert(children(node)[index], at, slot, edge);
     if (split) return add(child, index + 1, *split, edge);
@@ -173,10 +179,10 @@ struct Tree::Algorithms {
     const std::size_t index = at.slots_[node->height];
     const Entry* const old = node->height == 0 ? std::exchange(slots(node)[index].entry, entry)
                                                : replace(children(node)[index], at, entry);
-    if (entry->deadline_ms() <= child.first_deadline_ms) {
-      child.first_deadline_ms = entry->deadline_ms();
+    if (entry->first_deadline_ms() <= child.first_deadline_ms) {
+      child.first_deadline_ms = entry->first_deadline_ms();
     } else {
-      forget_deadline(child, old->deadline_ms());
+      forget_deadline(child, old->first_deadline_ms());
     }
     return old;
   }
@@ -300,7 +306,8 @@ struct Tree::Algorithms {
       for (const Child& below : children(child.node)) count += expired_count(below, now_ms);
       return count;
     }
-    for (const Slot& slot : slots(child.node)) count += slot.entry->deadline_ms() <= now_ms ? 1 : 0;
+    for (const Slot& slot : slots(child.node))
+      count += slot.entry->last_deadline_ms() <= now_ms ? 1 : 0;
     return count;
   }
 
@@ -492,7 +499,7 @@ void Tree::erase(const Cursor& at) {
     return;
   }
   totals_.subtract(*at);
-  Algorithms::erase(root_, at, at->deadline_ms());
+  Algorithms::erase(root_, at, at->first_deadline_ms());
   while (root_.node->height > 0 && root_.node->count == 1) {
     Node* const old = Algorithms::own(root_);
     root_ = Algorithms::children(old).front();
@@ -538,6 +545,10 @@ Entry& Tree::own(const Cursor& at) {
   return *const_cast<Entry*>(entry);
 }
 
+void Tree::refresh_deadline(const Cursor& at) {
+  Algorithms::refresh_deadline(root_, at);
+}
+
 const Entry* Tree::first_expired(std::int64_t now_ms) const {
   if (empty() || root_.first_deadline_ms > now_ms) return nullptr;
   Node* node = root_.node;
@@ -546,8 +557,9 @@ const Entry* Tree::first_expired(std::int64_t now_ms) const {
              return child.first_deadline_ms <= now_ms;
            })->node;
   }
-  return std::ranges::find_if(Algorithms::slots(node),
-                              [&](const Slot& slot) { return slot.entry->deadline_ms() <= now_ms; })
+  return std::ranges::find_if(
+             Algorithms::slots(node),
+             [&](const Slot& slot) { return slot.entry->first_deadline_ms() <= now_ms; })
       ->entry;
 }
 

@@ -147,8 +147,13 @@ class Tree {
   /// Moves nodes and entries from the index on (defragmentation.h). Returns where to continue.
   std::size_t defragment(std::size_t index, Defragmentation& run, const Twin& twin);
 
-  /// The first entry whose deadline is not after `now_ms`; null if there is none.
+  /// The least Entry::first_deadline_ms.
+  std::int64_t first_deadline_ms() const { return root_.first_deadline_ms; }
+  /// Must follow a change of the first deadline of an entry that `own` returned.
+  void refresh_deadline(const Cursor& at);
+  /// The first entry that has expired or has an expired element; null if there is none.
   const Entry* first_expired(std::int64_t now_ms) const;
+  /// The number of entries that have expired entirely.
   std::size_t expired_count(std::int64_t now_ms) const;
 
  private:

@@ -10,24 +10,31 @@ namespace parley::kv::hashes {
 namespace {
 
 /// Null if the key or the field is absent.
-const Entry* field_of(const Found<Hash>& hash, std::string_view field) {
-  return hash.value == nullptr ? nullptr : hash.value->find(field);
+const Entry* field_of(const Call& call, const Found<Hash>& hash, std::string_view field) {
+  return hash.value == nullptr ? nullptr : hash.value->find_live(field, call.keys.now_ms());
 }
 
 /// Calls `reply` with the command's field, or with null if it is absent.
 template <class Reply>
 CommandReply with_field(Call& call, Reply&& reply) {
   const Found<Hash> hash = call.keys.find_as<Hash>(call.words[1]);
-  return hash.wrong_type ? wrong_type() : reply(field_of(hash, call.words[2]));
+  return hash.wrong_type ? wrong_type() : reply(field_of(call, hash, call.words[2]));
 }
 
 /// Precondition: the command's key is absent or holds a hash.
-void put_field(Call& call, std::string_view value) {
-  call.keys.edit<Hash>(call.words[1])->put(call.words[2], value);
+/// The field keeps the deadline of `old`, which is null for a new field.
+void put_field(Call& call, const Entry* old, std::string_view value, std::string_view event) {
+  const std::int64_t deadline_ms = old == nullptr ? no_deadline : old->deadline_ms();
+  call.keys.edit<Hash>(call.words[1], event)->put(call.words[2], value, deadline_ms);
 }
 
 Elements all_fields(Call& call, const Found<Hash>& hash) {
-  return hash.value == nullptr ? Elements{} : hash.value->in_order(call.meter);
+  if (hash.value == nullptr) return {};
+  Elements fields = hash.value->in_order(call.meter);
+  const std::int64_t now_ms = call.keys.now_ms();
+  if (hash.value->expired_count(now_ms) > 0)
+    std::erase_if(fields, [&](const Entry* field) { return field->deadline_ms() <= now_ms; });
+  return fields;
 }
 
 CommandReply list_fields(Call& call, Shown shown) {
@@ -39,7 +46,7 @@ CommandReply list_fields(Call& call, Shown shown) {
 
 CommandReply run_hset(Call& call) {
   if (call.words.size() % 2 != 0) return wrong_arity(call.name);
-  Edit<Hash> hash = call.keys.edit<Hash>(call.words[1]);
+  Edit<Hash> hash = call.keys.edit<Hash>(call.words[1], "hset");
   if (hash.wrong_type()) return wrong_type();
   const std::size_t size_before = hash->size();
   for (std::size_t i = 2; i < call.words.size(); i += 2)
@@ -55,7 +62,7 @@ CommandReply run_hmset(Call& call) {
 CommandReply run_hsetnx(Call& call) {
   return with_field(call, [&](const Entry* field) {
     if (field != nullptr) return number_reply(0);
-    put_field(call, call.words[3]);
+    put_field(call, field, call.words[3], "hset");
     return number_reply(1);
   });
 }
@@ -70,7 +77,7 @@ CommandReply run_hincrby(Call& call) {
     if (__builtin_add_overflow(*value, *increment, &sum)) {
       return error("increment or decrement would overflow");
     }
-    put_field(call, std::to_string(sum));
+    put_field(call, field, std::to_string(sum), call.name);
     return CommandReply{sum};
   });
 }
@@ -86,7 +93,7 @@ CommandReply run_hincrbyfloat(Call& call) {
     if (sum.status == FloatSum::Status::BadValue) return error("hash value is not a float");
     if (sum.status != FloatSum::Status::Ok) return error("increment would produce NaN or Infinity");
     CommandReply reply = element_reply(call, sum.text);
-    if (!is_failure(reply)) put_field(call, sum.text);
+    if (!is_failure(reply)) put_field(call, field, sum.text, call.name);
     return reply;
   });
 }
@@ -114,7 +121,7 @@ CommandReply run_hmget(Call& call) {
   Elements fields;
   std::size_t size = 0;
   for (const std::string_view name : call.words.subspan(2)) {
-    const Entry* const field = fields.emplace_back(field_of(hash, name));
+    const Entry* const field = fields.emplace_back(field_of(call, hash, name));
     size += reply_item_charge + (field == nullptr ? 0 : field->value().size());
   }
   if (!call.take_room(size, fields.size())) return call.no_room();
@@ -153,8 +160,15 @@ CommandReply run_hrandfield(Call& call) {
   const Found<Hash> hash = call.keys.find_as<Hash>(call.words[1]);
   if (hash.wrong_type) return wrong_type();
   if (hash.value == nullptr) return choice.reply(call, nullptr);
-  if (!choice.takes_all(hash.value->size())) return choice.reply(call, &hash.value->tree());
-  return elements_reply(call, hash.value->in_order(call.meter), choice.shown);
+  // A read must not change the hash, so it chooses from a copy without the expired fields.
+  Hash live = *hash.value;
+  const std::size_t expired = live.expired_count(call.keys.now_ms());
+  if (!call.meter.spend(2 * cost::insertion * expired) ||
+      !call.meter.hold(element_charge * std::min(live.size(), 32 * expired)))
+    return {};
+  live.erase_expired(call.keys.now_ms());
+  if (!choice.takes_all(live.size())) return choice.reply(call, &live.tree());
+  return elements_reply(call, live.in_order(call.meter), choice.shown);
 }
 
 CommandReply run_hscan(Call& call) {
@@ -163,7 +177,8 @@ CommandReply run_hscan(Call& call) {
   return scan_elements(
       call, {.by_hash = &hash.value->tree(),
              .all = hash.value->is_small() ? hash.value->in_order(call.meter) : Elements{},
-             .second = [](const Entry& field) { return std::string{field.value()}; }});
+             .second = [](const Entry& field) { return std::string{field.value()}; },
+             .keys_only_option = "novalues"});
 }
 
 }  // namespace parley::kv::hashes

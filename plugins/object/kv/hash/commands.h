@@ -26,6 +26,14 @@ CommandReply run_hsetnx(Call& call);
 CommandReply run_hstrlen(Call& call);
 CommandReply run_hvals(Call& call);
 
+// Deadlines of fields, with the replies of Redis 8.
+CommandReply run_hexpire(Call& call);
+CommandReply run_hgetdel(Call& call);
+CommandReply run_hgetex(Call& call);
+CommandReply run_hpersist(Call& call);
+CommandReply run_hsetex(Call& call);
+CommandReply run_httl(Call& call);
+
 inline constexpr const char* group = "hash";
 
 inline constexpr std::array commands = std::to_array<CommandSpec>({
@@ -51,6 +59,30 @@ inline constexpr std::array commands = std::to_array<CommandSpec>({
     {"hstrlen", 3, reads | fast, 1, 1, 1, run_hstrlen, group,
      "Returns the length of a field's value.", 4},
     {"hvals", 2, reads, 1, 1, 1, run_hvals, group, "Returns all values.", 4},
+    {"hexpire", -6, writes | grows | fast, 1, 1, 1, run_hexpire, group,
+     "Sets the time to live of fields in seconds.", 5},
+    {"hpexpire", -6, writes | grows | fast, 1, 1, 1, run_hexpire, group,
+     "Sets the time to live of fields in milliseconds.", 5},
+    {"hexpireat", -6, writes | grows | fast, 1, 1, 1, run_hexpire, group,
+     "Sets the deadline of fields as a Unix time.", 5},
+    {"hpexpireat", -6, writes | grows | fast, 1, 1, 1, run_hexpire, group,
+     "Sets the deadline of fields as a Unix time in milliseconds.", 5},
+    {"httl", -5, reads | fast, 1, 1, 1, run_httl, group,
+     "Returns the time to live of fields in seconds.", 5},
+    {"hpttl", -5, reads | fast, 1, 1, 1, run_httl, group,
+     "Returns the time to live of fields in milliseconds.", 5},
+    {"hexpiretime", -5, reads | fast, 1, 1, 1, run_httl, group,
+     "Returns the deadlines of fields as Unix times.", 5},
+    {"hpexpiretime", -5, reads | fast, 1, 1, 1, run_httl, group,
+     "Returns the deadlines of fields as Unix times in milliseconds.", 5},
+    {"hpersist", -5, writes | fast, 1, 1, 1, run_hpersist, group,
+     "Removes the deadlines of fields.", 5},
+    {"hgetdel", -5, writes | fast, 1, 1, 1, run_hgetdel, group,
+     "Returns the values of fields and deletes them.", 5},
+    {"hgetex", -5, writes | grows | fast, 1, 1, 1, run_hgetex, group,
+     "Returns the values of fields and changes their deadlines.", 5},
+    {"hsetex", -6, writes | grows | fast, 1, 1, 1, run_hsetex, group,
+     "Sets fields and their deadlines.", 5},
 });
 
 }  // namespace parley::kv::hashes

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // A Redis hash: a tree of fields, ordered by hash_of(field). The version of each entry is a
-// sequence number, from which a small hash recovers the order of insertion.
+// sequence number, from which a small hash recovers the order of insertion. A second tree orders
+// the fields that have a deadline. Expired fields stay until a write removes them, so a read must
+// skip them.
 #pragma once
 
 #include <vector>
@@ -16,16 +18,23 @@ class Hash final : public Collection {
   /// Redis's default for hash-max-listpack-entries.
   static constexpr std::size_t small_size_max = 512;
 
+  Hash() = default;
+  Hash(const Hash& other);
+  Hash& operator=(const Hash&) = delete;
+
   /// See read_collection.
   static std::unique_ptr<Hash> read(PartReader& in, std::uint64_t charge_max);
 
   Type type() const override { return type_id; }
   std::unique_ptr<Collection> clone() const override { return std::make_unique<Hash>(*this); }
   std::size_t size() const override { return fields_.size(); }
-  std::uint64_t charged_bytes() const override { return collection_charge + charge_of(fields_); }
+  std::uint64_t charged_bytes() const override {
+    return collection_charge + charge_of(fields_) + element_charge * fields_.expiring_count();
+  }
   std::string_view encoding() const override { return "btree"; }
   std::uint64_t write(Writer& out, std::uint64_t position, std::size_t size) const override;
-  bool defragment(Defragmentation& run) override { return run.visit(0, fields_); }
+  bool defragment(Defragmentation& run) override;
+  const Tree* by_deadline() const override { return by_deadline_.get(); }
 
   /// The key of each entry is a field.
   const Tree& tree() const { return fields_; }
@@ -35,12 +44,24 @@ class Hash final : public Collection {
   /// Null if there is no such field.
   const Entry* find(std::string_view field) const { return fields_.find(hash_of(field), field); }
 
-  /// Sets the field's value. True if the field is new.
-  bool put(std::string_view field, std::string_view value);
-  bool erase(std::string_view field) { return fields_.erase(hash_of(field), field); }
+  /// Also null if the field has expired.
+  const Entry* find_live(std::string_view field, std::int64_t now_ms) const {
+    const Entry* const entry = find(field);
+    return entry != nullptr && entry->deadline_ms() > now_ms ? entry : nullptr;
+  }
+  /// Sets the field's value and deadline. True if the field is new.
+  bool put(std::string_view field, std::string_view value, std::int64_t deadline_ms = no_deadline);
+  bool erase(std::string_view field);
+  /// Removes at most `count_max` expired fields, the earliest first.
+  void erase_expired(std::int64_t now_ms, std::size_t count_max = SIZE_MAX);
+  void shift_deadlines(std::int64_t by_ms);
 
  private:
+  void index_deadline(const EntryPointer& field);
+  void forget_deadline(const Entry& field);
+
   Tree fields_;
+  std::unique_ptr<Tree> by_deadline_;  ///< Null instead of empty, which keeps most hashes small.
   std::uint64_t next_sequence_ = 0;
 };
 

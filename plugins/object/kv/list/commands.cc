@@ -21,8 +21,15 @@ std::size_t index_beyond(const List& list, End end) {
   return end == End::Left ? 0 : list.size();
 }
 
+std::string_view push_event(End end) {
+  return end == End::Left ? "lpush" : "rpush";
+}
+std::string_view pop_event(End end) {
+  return end == End::Left ? "lpop" : "rpop";
+}
+
 CommandReply push(Call& call, End end, bool creates) {
-  Edit<List> list = call.keys.edit<List>(call.words[1]);
+  Edit<List> list = call.keys.edit<List>(call.words[1], push_event(end));
   if (list.wrong_type()) return wrong_type();
   if (!creates && !list.existed()) return number_reply(0);
   for (const std::string_view element : call.words.subspan(2)) {
@@ -39,7 +46,7 @@ CommandReply take(Call& call, std::string_view key, const List& list, End end,
       count ? elements_reply(call, elements_of(call.meter, list.tree(), range, end == End::Right))
             : element_reply(call, list.tree().at(range.first)->key());
   if (!is_failure(reply) && range.count > 0) {
-    call.keys.edit<List>(key)->erase(range.first, range.count);
+    call.keys.edit<List>(key, pop_event(end))->erase(range.first, range.count);
   }
   return reply;
 }
@@ -84,10 +91,12 @@ CommandReply move_element(Call& call, End from, End to) {
   CommandReply reply = element_reply(call, element->key());
   if (is_failure(reply)) return reply;
   // A rotation is one change, so that a list of one element keeps its deadline.
-  if (source_key != target_key) call.keys.edit<List>(source_key)->erase(index, 1);
-  Edit<List> target = call.keys.edit<List>(target_key);
-  if (source_key == target_key) target->erase(index, 1);
+  const bool rotates = source_key == target_key;
+  if (!rotates) call.keys.edit<List>(source_key, pop_event(from))->erase(index, 1);
+  Edit<List> target = call.keys.edit<List>(target_key, rotates ? pop_event(from) : "");
+  if (rotates) target->erase(index, 1);
   target->insert(index_beyond(*target, to), element);
+  target.also_notify(push_event(to));
   return reply;
 }
 
@@ -231,7 +240,7 @@ CommandReply run_lset(Call& call) {
   if (!index) return not_an_integer();
   const std::optional<std::size_t> position = position_of(*index, *list.value);
   if (!position) return error("index out of range");
-  call.keys.edit<List>(call.words[1])->replace(*position, call.words[3]);
+  call.keys.edit<List>(call.words[1], call.name)->replace(*position, call.words[3]);
   return ok_reply();
 }
 
@@ -245,7 +254,7 @@ CommandReply run_lrange(Call& call) {
 CommandReply run_ltrim(Call& call) {
   return with_range(call, [&](const List* found, IndexRange kept) {
     if (found == nullptr) return ok_reply();
-    Edit<List> list = call.keys.edit<List>(call.words[1]);
+    Edit<List> list = call.keys.edit<List>(call.words[1], call.name);
     const std::size_t end = kept.first + kept.count;
     list->erase(end, list->size() - end);
     list->erase(0, kept.first);
@@ -261,7 +270,7 @@ CommandReply run_linsert(Call& call) {
   const std::vector<std::size_t> pivot =
       find_matches(call.meter, *found.value, {.element = call.words[3], .matches_max = 1});
   if (pivot.empty()) return {std::int64_t{-1}};
-  Edit<List> list = call.keys.edit<List>(call.words[1]);
+  Edit<List> list = call.keys.edit<List>(call.words[1], call.name);
   list->insert(pivot.front() + (after ? 1 : 0), EntryPointer::make(call.words[4]));
   return number_reply(list->size());
 }
@@ -277,7 +286,7 @@ CommandReply run_lrem(Call& call) {
   if (indexes.empty()) return number_reply(0);
   // Erasing from the back leaves the other indexes valid.
   if (*count >= 0) std::ranges::reverse(indexes);
-  Edit<List> list = call.keys.edit<List>(call.words[1]);
+  Edit<List> list = call.keys.edit<List>(call.words[1], call.name);
   for (const std::size_t index : indexes) list->erase(index, 1);
   return number_reply(indexes.size());
 }

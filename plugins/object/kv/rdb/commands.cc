@@ -77,6 +77,7 @@ CommandReply restore_payload(Call& call, ByteView body, std::int64_t deadline_ms
   } else {
     call.keys.store(key, std::move(value.collection), deadline_ms);
   }
+  if (deadline_ms > call.keys.now_ms()) call.keys.notify(EventClass::Generic, "restore", key);
   return ok_reply();
 }
 

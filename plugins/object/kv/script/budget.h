@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What a script may use. The leader serves nobody while a script runs, so every budget is small.
-// Only the leader applies these limits, and a release may change them without a cluster version.
+// What a script may use. The leader serves nobody while a script runs, so it has budgets.
+// Only the leader applies them. From cluster version 5 on they are settings (settings.h), and
+// `steps_max` and `time_max` are those of version 4.
 #pragma once
 
 #include <algorithm>
@@ -38,6 +39,8 @@ struct Budget {
   ProcessorClock clock = nullptr;  ///< Null: time is not limited.
   Duration started{};
   std::size_t memory = memory_max;
+  std::uint64_t steps_allowed = steps_max;
+  Duration time_allowed = time_max;
   std::uint64_t steps = 0;
   /// Counted apart from `steps`, because it depends on what the interpreter ran before.
   std::uint64_t allocation_steps = 0;

@@ -37,7 +37,7 @@ inline constexpr std::array script_commands = std::to_array<CommandSpec>({
      "Calls a function that may not write.", 4, fcall_difference, 2},
     {"function", -2, script_flags, 0, 0, 0, run_function, "scripting",
      "Loads, lists and deletes libraries of functions.", 4,
-     "DUMP, RESTORE and STATS are missing, and KILL always answers NOTBUSY."},
+     "STATS never shows a running function, and KILL always answers NOTBUSY."},
     {"script", -2, script_flags, 0, 0, 0, run_script, "scripting", "Loads and removes scripts.", 4,
      "Scripts are replicated and durable. There is no debugger, and KILL always answers NOTBUSY."},
 });

@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "plugins/object/kv/script/redis_library.h"
+#include "plugins/object/kv/script/string_list.h"
 
 namespace parley::kv::script {
 namespace {
@@ -20,6 +21,19 @@ void wrap_in_field(lua_State* lua, const char* name) {
   lua_createtable(lua, 0, 1);
   lua_insert(lua, -2);
   lua_setfield(lua, -2, name);
+}
+
+/// Pushes nothing and returns false unless all items are plain strings.
+bool push_if_strings(lua_State* lua, const CommandReply::Array& items) {
+  std::vector<std::string_view> strings;
+  strings.reserve(items.size());
+  for (const CommandReply& item : items) {
+    const auto* const text = std::get_if<std::string>(&item.value);
+    if (text == nullptr || item.shape != Shape::Plain) return false;
+    strings.emplace_back(*text);
+  }
+  push_string_list(lua, strings);
+  return true;
 }
 
 struct ReplyPusher {
@@ -62,6 +76,7 @@ struct ReplyPusher {
       for (const CommandReply& item : items) set_entry(item, {true});
       return wrap_in_field(lua, "set");
     }
+    if (items.size() >= grouped_strings_min && push_if_strings(lua, items)) return;
     lua_createtable(lua, static_cast<int>(items.size()), 0);
     int length = 0;
     for (const CommandReply& item : items) {

@@ -15,11 +15,11 @@ constexpr std::uint64_t stored_beyond_quota_max = std::uint64_t{256} << 10;
 /// Commands of the Redis port, which the object does not have.
 bool is_port_command(std::string_view name) {
   constexpr std::string_view names[] = {
-      "acl",        "auth",  "client",    "cluster",      "config",  "debug",
-      "discard",    "exec",  "hello",     "info",         "monitor", "multi",
-      "psubscribe", "psync", "pubsub",    "punsubscribe", "quit",    "reset",
-      "role",       "save",  "sentinel",  "shutdown",     "slowlog", "sync",
-      "unwatch",    "wait",  "subscribe", "unsubscribe",  "watch"};
+      "acl",        "auth",  "client",   "cluster",      "config",      "debug",
+      "discard",    "exec",  "hello",    "info",         "monitor",     "multi",
+      "psubscribe", "psync", "pubsub",   "punsubscribe", "quit",        "reset",
+      "role",       "save",  "sentinel", "shutdown",     "slowlog",     "sync",
+      "unwatch",    "wait",  "waitaof",  "subscribe",    "unsubscribe", "watch"};
   return std::ranges::any_of(names, [&](std::string_view known) { return is_word(name, known); });
 }
 
@@ -58,10 +58,10 @@ CommandReply refusal_of(const Budget& budget, std::size_t room) {
         "a command of the script exceeded its budget of memory or work. Nothing was applied");
   }
   const std::string limit =
-      excess == Excess::Steps    ? std::to_string(steps_max) + " instructions"
+      excess == Excess::Steps    ? std::to_string(budget.steps_allowed) + " instructions"
       : excess == Excess::Memory ? std::to_string(budget.memory) + " bytes of memory"
-      : excess == Excess::Time   ? std::to_string(time_max / 1ms) + " ms of processor time"
-                                 : std::to_string(room) + " bytes for its writes and its reply";
+      : excess == Excess::Time ? std::to_string(budget.time_allowed / 1ms) + " ms of processor time"
+                               : std::to_string(room) + " bytes for its writes and its reply";
   return error("script exceeded its budget of " + limit + ". Nothing was applied");
 }
 
@@ -108,8 +108,7 @@ Execution::Outcome Execution::run_body(Body body, bool may_defer) {
     may_defer = true;
   }
   if (budget_.is_exceeded()) {
-    if (before_) state = *std::move(before_);
-    changes_.clear();
+    undo();
     const bool defers = may_defer && budget_.excess == Excess::Effects;
     reply = defers ? call_.no_room() : refusal_of(budget_, room_);
     encoded = encode_command_reply(reply);
@@ -118,6 +117,11 @@ Execution::Outcome Execution::run_body(Body body, bool may_defer) {
   const Refusal refusal = logged_refusal(budget_, state.cluster_version);
   end_effects(call_, refusal, encoded.size());
   return {std::move(reply), encode_effects(version_read, refusal, changes_, encoded)};
+}
+
+void Execution::undo() {
+  if (before_) call_.state = *std::exchange(before_, std::nullopt);
+  changes_.clear();
 }
 
 EntryPointer Execution::stored(std::string_view key) const {
@@ -239,7 +243,7 @@ CommandReply Execution::run_data_command(const CommandSpec& spec, Words words) {
       std::min<std::uint64_t>(growth, large_value_size_max) / bytes_per_step;
   // One command may use its whole budget, for example to delete a large key.
   const std::uint64_t metered =
-      moment.meter.is_limited() ? std::min(moment.meter.steps() / 2, steps_max / 4) : 0;
+      moment.meter.is_limited() ? std::min(moment.meter.steps() / 2, budget_.steps_allowed / 4) : 0;
   budget_.steps += std::max(estimate, metered);
   return reply;
 }

@@ -37,6 +37,8 @@ class Execution final : private CommandRunner {
   /// Charges memory that the body takes outside of Lua. False if the budget is exceeded.
   bool hold(std::uint64_t bytes);
   void change_store(const StoreChange& change);
+  /// Takes back all changes so far.
+  void undo();
   /// Runs a script or function with the keys and arguments of the command, which has their count
   /// as its third word. `flags` is nullopt for a script without a shebang.
   CommandReply invoke(const Script& script, std::optional<Flags> flags);

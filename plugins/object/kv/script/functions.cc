@@ -5,6 +5,9 @@
 #include <algorithm>
 #include <map>
 
+#include "plugins/object/kv/rdb/format.h"
+#include "plugins/object/kv/rdb/input.h"
+#include "plugins/object/kv/rdb/output.h"
 #include "plugins/object/kv/script/commands.h"
 #include "plugins/object/kv/script/preparation.h"
 #include "plugins/object/kv/script/source.h"
@@ -74,13 +77,18 @@ std::optional<CommandReply> read_library_name(const Source& source, std::string&
   }
   if (source.shebang.size() == 1) return error("Library name was not given");
   const std::string_view option = source.shebang.back();
+  if (source.shebang.size() > 2 && option.starts_with("name=") &&
+      source.shebang[1].starts_with("name="))
+    return error("Invalid metadata value, name argument was given multiple times");
   if (source.shebang.size() > 2 || !option.starts_with("name=")) {
     return error("Invalid metadata value given: " + printable(option));
   }
-  if (!is_valid_name(option.substr(5))) {
-    return error("a library's name must have 1 to 256 letters, digits or underscores");
-  }
-  name = option.substr(5);
+  std::string_view given = option.substr(5);
+  if (given.size() > 1 && given.front() == given.back() &&
+      (given.front() == '"' || given.front() == '\''))
+    given = given.substr(1, given.size() - 2);
+  if (!is_valid_name(given)) return error(invalid_name_error);
+  name = given;
   return std::nullopt;
 }
 
@@ -162,6 +170,105 @@ CommandReply list_libraries(Execution& execution, Words options) {
   return {std::move(listed)};
 }
 
+void erase_all_libraries(Execution& execution) {
+  for (const auto& [name, functions] : all_libraries(execution))
+    erase_library(execution, name, functions);
+}
+
+CommandReply too_many_arguments(std::string_view subcommand) {
+  return error("unknown subcommand or wrong number of arguments for '" + printable(subcommand) +
+               "'. Try FUNCTION HELP.");
+}
+
+CommandReply function_statistics(Execution& execution) {
+  const auto libraries = all_libraries(execution);
+  std::size_t functions_count = 0;
+  for (const auto& [name, functions] : libraries) functions_count += functions.size();
+  const CommandReply counts{
+      CommandReply::Map{{text_reply("libraries_count"), number_reply(libraries.size())},
+                        {text_reply("functions_count"), number_reply(functions_count)}}};
+  const CommandReply engines{CommandReply::Map{{text_reply("LUA"), counts}}};
+  return {CommandReply::Map{{text_reply("running_script"), CommandReply{}},
+                            {text_reply("engines"), engines}}};
+}
+
+// A payload has the libraries as an RDB file holds them, then the version and a checksum.
+constexpr std::size_t libraries_version_size = 2;
+
+CommandReply dump_libraries(Execution& execution) {
+  Bytes payload;
+  rdb::Output out{payload};
+  for (const auto& [name, functions] : all_libraries(execution)) {
+    const EntryPointer library = execution.stored(library_key(name));
+    if (library.get() == nullptr) continue;
+    if (!execution.hold(cost::growing(library->value().size()))) return {};
+    out.opcode(rdb::Opcode::Function);
+    out.string(library->value());
+  }
+  out.little_endian(rdb::version_written, libraries_version_size);
+  out.little_endian(rdb::crc64(0, payload), rdb::checksum_size);
+  return text_reply(text_of(payload));
+}
+
+/// Every RDB version encodes a library in the same way, so the version is not checked.
+std::optional<CommandReply> read_libraries(Execution& execution, ByteView payload,
+                                           std::vector<std::string>& sources) {
+  const ByteView covered =
+      payload.first(payload.size() - std::min(payload.size(), rdb::checksum_size));
+  if (covered.size() < libraries_version_size ||
+      rdb::Input{payload.last(rdb::checksum_size)}.little_endian(rdb::checksum_size) !=
+          rdb::crc64(0, covered)) {
+    return error("DUMP payload version or checksum are wrong");
+  }
+  rdb::Input in{covered.first(covered.size() - libraries_version_size)};
+  const std::size_t size_max = std::min(execution.budget().memory / 2, large_value_size_max);
+  for (std::string buffer; in.remaining() > 0;) {
+    if (static_cast<rdb::Opcode>(in.byte()) != rdb::Opcode::Function)
+      return error("given type is not a function");
+    const std::string_view source = in.string(buffer, size_max, "a library");
+    if (!in.ok()) return error("Bad data format: " + in.fault()->cause);
+    if (!execution.hold(key_charge + 2 * source.size())) return CommandReply{};
+    sources.emplace_back(source);
+  }
+  return std::nullopt;
+}
+
+/// After an error, the caller must undo the changes.
+CommandReply add_libraries(Execution& execution, const std::vector<std::string>& sources,
+                           bool replaces) {
+  // The old libraries go first, because a function may have moved from one to another.
+  auto libraries = all_libraries(execution);
+  for (const std::string& source : sources) {
+    std::string name;
+    if (auto wrong = read_library_name(Source{source}, name)) return *std::move(wrong);
+    const auto old = libraries.extract(name);
+    if (old.empty()) continue;
+    if (!replaces) return error("Library " + name + " already exists");
+    erase_library(execution, name, old.mapped());
+  }
+  for (const std::string& source : sources) {
+    CommandReply reply = load_library(execution, source, false);
+    if (is_failure(reply)) return reply;
+  }
+  return ok_reply();
+}
+
+CommandReply restore_libraries(Execution& execution, Words arguments) {
+  if (arguments.empty()) return wrong_arity("function|restore");
+  if (arguments.size() > 2) return too_many_arguments(execution.call().words[1]);
+  const std::string_view policy = arguments.size() == 2 ? arguments[1] : "append";
+  if (!is_word(policy, "append") && !is_word(policy, "replace") && !is_word(policy, "flush")) {
+    return error("Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
+  }
+  std::vector<std::string> sources;
+  if (auto wrong = read_libraries(execution, view_of(arguments[0]), sources))
+    return *std::move(wrong);
+  if (is_word(policy, "flush")) erase_all_libraries(execution);
+  CommandReply reply = add_libraries(execution, sources, is_word(policy, "replace"));
+  if (is_failure(reply)) execution.undo();
+  return reply;
+}
+
 CommandReply manage_functions(Execution& execution) {
   const std::string_view what = execution.call().words[1];
   const Words rest = execution.call().words.subspan(2);
@@ -180,21 +287,32 @@ CommandReply manage_functions(Execution& execution) {
     return ok_reply();
   }
   if (is_word(what, "flush")) {
+    if (rest.size() > 1) return too_many_arguments(what);
     if (!is_flush_mode(rest)) return error("FUNCTION FLUSH only supports SYNC|ASYNC option");
-    for (const auto& [name, functions] : all_libraries(execution))
-      erase_library(execution, name, functions);
+    erase_all_libraries(execution);
     return ok_reply();
   }
   if (is_word(what, "list")) return list_libraries(execution, rest);
+  if (execution.call().state.has_newer_options()) {
+    if (is_word(what, "restore")) return restore_libraries(execution, rest);
+    if (is_word(what, "dump"))
+      return rest.empty() ? dump_libraries(execution) : wrong_arity("function|dump");
+    if (is_word(what, "stats"))
+      return rest.empty() ? function_statistics(execution) : wrong_arity("function|stats");
+  }
   if (is_word(what, "kill")) return rest.empty() ? not_busy() : wrong_arity("function|kill");
   if (!is_word(what, "help")) return unknown_subcommand("FUNCTION", what);
-  return help_lines({"FUNCTION <subcommand> [<argument> ...]. The subcommands are:",
-                     "LOAD [REPLACE] <source>", "    Stores a library on all replicas.",
-                     "DELETE <library>", "    Removes a library.", "FLUSH [ASYNC|SYNC]",
-                     "    Removes all libraries.", "LIST [LIBRARYNAME <pattern>] [WITHCODE]",
-                     "    Describes the libraries and their functions.", "KILL",
-                     "    Answers NOTBUSY, because a function stops when it exceeds a budget.",
-                     "HELP", "    Prints this text."});
+  return help_lines(
+      {"FUNCTION <subcommand> [<argument> ...]. The subcommands are:", "LOAD [REPLACE] <source>",
+       "    Stores a library on all replicas.", "DELETE <library>", "    Removes a library.",
+       "FLUSH [ASYNC|SYNC]", "    Removes all libraries.",
+       "LIST [LIBRARYNAME <pattern>] [WITHCODE]",
+       "    Describes the libraries and their functions.", "DUMP",
+       "    Returns all libraries as a payload.", "RESTORE <payload> [APPEND|REPLACE|FLUSH]",
+       "    Loads all libraries of a payload, or none.", "STATS",
+       "    Counts the libraries and functions.", "KILL",
+       "    Answers NOTBUSY, because a function stops when it exceeds a budget.", "HELP",
+       "    Prints this text."});
 }
 
 CommandReply call_function(Execution& execution) {

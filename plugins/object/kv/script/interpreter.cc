@@ -9,6 +9,7 @@
 #include "core/base/digest.h"
 #include "plugins/object/kv/script/libraries.h"
 #include "plugins/object/kv/script/redis_library.h"
+#include "plugins/object/kv/script/string_list.h"
 
 namespace parley::kv::script {
 namespace {
@@ -20,15 +21,6 @@ constexpr std::size_t error_size_max = std::size_t{64} << 10;
 int refuse_unknown_global(lua_State* lua) {
   const char* const name = lua_isstring(lua, 2) != 0 ? lua_tostring(lua, 2) : "?";
   return luaL_error(lua, "Script attempted to access nonexistent global variable '%s'", name);
-}
-
-void push_list(lua_State* lua, Words words) {
-  lua_createtable(lua, static_cast<int>(words.size()), 0);
-  int index = 0;
-  for (const std::string_view word : words) {
-    push_text(lua, word);
-    lua_rawseti(lua, -2, ++index);
-  }
 }
 
 /// The error on top of the stack, with its code. No code of the script runs.
@@ -231,8 +223,8 @@ CommandReply Interpreter::Impl::run(const Invocation& invocation, Budget& budget
     reset(invocation.seed);
     if (auto refusal = push_function(script, false, budget)) return *std::move(refusal);
   }
-  push_list(lua_, invocation.keys);
-  push_list(lua_, invocation.arguments);
+  push_string_list(lua_, invocation.keys);
+  push_string_list(lua_, invocation.arguments);
   if (!is_function) set_keys_and_arguments();
   redis_ = {.commands = &invocation.commands};
   if (meter_.succeeded(lua_pcall(lua_, is_function ? 2 : 0, 1, handler))) {

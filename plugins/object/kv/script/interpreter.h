@@ -60,6 +60,10 @@ struct Function {
 
 /// Whether a function or a library may have this name.
 bool is_valid_name(std::string_view name);
+/// Redis's error for both kinds of name, with Parley's limit.
+inline constexpr const char* invalid_name_error =
+    "Library names can only contain letters, numbers, or underscores(_) and must be at least one "
+    "character long, and at most 256";
 
 struct Invocation {
   Script script;

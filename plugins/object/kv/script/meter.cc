@@ -67,13 +67,14 @@ void Meter::on_instructions(lua_State* lua, lua_Debug* /*event*/) {
 
 bool Meter::spend(std::uint64_t steps) {
   if (budget_ == nullptr) return true;
-  steps = std::min(steps, steps_max + 1);
+  steps = std::min(steps, budget_->steps_allowed + 1);
   budget_->steps += steps;
-  if (budget_->steps + budget_->allocation_steps > steps_max) budget_->exceed(Excess::Steps);
+  if (budget_->steps + budget_->allocation_steps > budget_->steps_allowed)
+    budget_->exceed(Excess::Steps);
   steps_since_clock_ += steps;
   if (steps_since_clock_ >= hook_interval_max) {
     steps_since_clock_ = 0;
-    if (budget_->elapsed() > time_max) budget_->exceed(Excess::Time);
+    if (budget_->elapsed() > budget_->time_allowed) budget_->exceed(Excess::Time);
   }
   return !budget_->is_exceeded();
 }

@@ -30,6 +30,20 @@ Interpreter& interpreter_in(PreparationCache& cache) {
   return *static_cast<Interpreter*>(cache.content.get());
 }
 
+std::size_t configured_size(const State& state, Setting setting, std::size_t derived) {
+  const std::uint64_t size = state.settings.get(setting);
+  return size == 0 ? derived : size;
+}
+
+void set_limits(const State& state, Budget& budget) {
+  budget.memory = configured_size(state, Setting::ScriptMemory,
+                                  memory_budget(std::min(state.quota, state.working_memory())));
+  if (state.cluster_version < version_with_budgets) return;
+  budget.steps_allowed = state.settings.get(Setting::ScriptInstructions);
+  budget.time_allowed =
+      1ms * static_cast<std::int64_t>(state.settings.get(Setting::ScriptMilliseconds));
+}
+
 bool is_batch(Words words) {
   words = without_options(version_with_collections, words);
   while (words.size() > 1) {
@@ -61,7 +75,8 @@ Preparation::Preparation(const CommandView& command, std::size_t room, Preparati
 
 CommandReply Preparation::run(Call& call, Execution::Body body) {
   const std::size_t taken = effects_size_ + (replacements_.size() + 2) * number_size_max;
-  const std::size_t room_max = std::min(room_, effects_budget(call.state.quota));
+  const std::size_t room_max = std::min(
+      room_, configured_size(call.state, Setting::ScriptEffects, effects_budget(call.state.quota)));
   const std::size_t room = room_max - std::min(room_max, taken);
   const bool follows_others = is_batch_ && !replacements_.empty();
   const bool batch_is_over =
@@ -73,10 +88,10 @@ CommandReply Preparation::run(Call& call, Execution::Body body) {
   if (batch_is_over || room < Execution::room_min) return apply_effects(call, effects);
 
   Budget own = Budget::starting_now(budget_.clock);
-  own.memory = budget_.memory =
-      memory_budget(std::min(call.state.quota, call.state.working_memory()));
+  Budget& budget = is_batch_ ? own : budget_;
+  set_limits(call.state, budget);
   Execution::Outcome outcome =
-      Execution{call, interpreter_, is_batch_ ? own : budget_, room}.run_body(body, follows_others);
+      Execution{call, interpreter_, budget, room}.run_body(body, follows_others);
   budget_.steps += own.is_exceeded() && own.excess != Excess::Quota ? steps_max : own.steps;
   effects = std::move(outcome.effects);
   effects_size_ += effects.size();

@@ -133,11 +133,21 @@ void take_named_arguments(lua_State* lua, Function& function) {
   };
   push_field("function_name");
   push_field("callback");
+  if (lua_isnil(lua, 2))
+    raise_reply(lua, "redis.register_function must get a function name argument");
+  if (lua_isstring(lua, 2) == 0)
+    raise_reply(lua, "function_name argument given to redis.register_function must be a string");
+  if (lua_isnil(lua, 3)) raise_reply(lua, "redis.register_function must get a callback argument");
+  if (!lua_isfunction(lua, 3))
+    raise_reply(lua, "callback argument given to redis.register_function must be a function");
   push_field("description");
   if (lua_isstring(lua, 4) != 0)
     function.description = text_at(lua, 4).substr(0, description_size_max);
   push_field("flags");
-  if (!lua_isnil(lua, 5) && !lua_istable(lua, 5)) raise_reply(lua, "flags must be a table");
+  if (!lua_isnil(lua, 5) && !lua_istable(lua, 5))
+    raise_reply(
+        lua,
+        "flags argument to redis.register_function must be a table representing function flags");
   for (int i = 1; lua_istable(lua, 5); ++i, lua_pop(lua, 1)) {
     charge(lua, 16);
     lua_rawgeti(lua, 5, i);
@@ -156,11 +166,18 @@ int register_function(lua_State* lua) {
   charge(lua, 1'000);
   Function function;
   if (lua_gettop(lua) == 1 && lua_istable(lua, 1)) take_named_arguments(lua, function);
-  if (lua_gettop(lua) != 2 || lua_isstring(lua, 1) == 0 || !lua_isfunction(lua, 2)) {
-    raise_reply(lua, "redis.register_function takes a name and a function");
-  }
+  if (lua_gettop(lua) == 1)
+    raise_reply(lua,
+                "calling redis.register_function with a single argument is only applicable to Lua "
+                "table (representing named arguments).");
+  if (lua_gettop(lua) != 2)
+    raise_reply(lua, "wrong number of arguments to redis.register_function");
+  if (lua_isstring(lua, 1) == 0)
+    raise_reply(lua, "first argument to redis.register_function must be a string");
+  if (!lua_isfunction(lua, 2))
+    raise_reply(lua, "second argument to redis.register_function must be a function");
   if (!is_valid_name(text_at(lua, 1))) {
-    raise_reply(lua, "a function's name must have 1 to 256 letters, digits or underscores");
+    raise_reply(lua, invalid_name_error);
   }
   function.name = text_at(lua, 1);
   lua_getfield(lua, LUA_REGISTRYINDEX, callbacks_key);

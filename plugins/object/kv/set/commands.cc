@@ -71,7 +71,7 @@ CommandReply store_combined(Call& call, Operation operation) {
 }  // namespace
 
 CommandReply run_sadd(Call& call) {
-  Edit<Set> set = call.keys.edit<Set>(call.words[1]);
+  Edit<Set> set = call.keys.edit<Set>(call.words[1], call.name);
   if (set.wrong_type()) return wrong_type();
   const std::size_t size_before = set->size();
   for (const std::string_view member : call.words.subspan(2)) set->add(member);
@@ -109,8 +109,8 @@ CommandReply run_smove(Call& call) {
   const std::string_view member = call.words[3];
   if (!source.value->contains(member)) return number_reply(0);
   if (call.words[1] == call.words[2]) return number_reply(1);
-  call.keys.edit<Set>(call.words[1])->erase(member);
-  Edit<Set> target = call.keys.edit<Set>(call.words[2]);
+  call.keys.edit<Set>(call.words[1], "srem")->erase(member);
+  Edit<Set> target = call.keys.edit<Set>(call.words[2], "sadd");
   target.set_changed(target->add(member));
   return number_reply(1);
 }
@@ -134,8 +134,10 @@ CommandReply run_spop(Call& call) {
   if (is_failure(reply)) return reply;
   if (takes_all) {
     call.keys.erase(call.words[1]);
+    call.keys.notify(EventClass::Set, call.name, call.words[1]);
+    call.keys.notify(EventClass::Generic, "del", call.words[1]);
   } else {
-    Edit<Set> set = call.keys.edit<Set>(call.words[1]);
+    Edit<Set> set = call.keys.edit<Set>(call.words[1], call.name);
     for (const Entry* const member : members) set->erase(EntryPointer { *member } -> key());
   }
   return reply;

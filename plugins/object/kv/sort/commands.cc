@@ -62,7 +62,7 @@ class Pattern {
     if (field_.empty()) {
       entry = keys.find(key);
     } else if (const Hash* const hash = keys.find_as<Hash>(key).value) {
-      entry = hash->find(field_);
+      entry = hash->find_live(field_, keys.now_ms());
     }
     return entry != nullptr && entry->collection() == nullptr ? Text{entry->string()}
                                                               : std::nullopt;
@@ -231,13 +231,15 @@ CommandReply deliver_sorted(Call& call, const SortOptions& options, std::size_t 
   std::size_t bytes = 0;
   for (std::size_t i = 0; i < count; ++i) bytes += text_at(i).value_or(StringValue{}).size();
   if (options.destination) {
-    return store_result(call, *options.destination, bytes + element_charge * count, [&] {
+    const auto make = [&] {
       auto list = std::make_unique<List>();
       std::string buffer;
       for (std::size_t i = 0; i < count; ++i)
         list->push_back(text_at(i).value_or(StringValue{}).joined(buffer));
       return list;
-    });
+    };
+    return store_result(call, *options.destination, bytes + element_charge * count, make,
+                        "sortstore");
   }
   if (!call.take_room(bytes + reply_item_charge * count, count)) return call.no_room();
   CommandReply::Array items;

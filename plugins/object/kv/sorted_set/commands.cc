@@ -47,7 +47,7 @@ struct AddOptions {
 /// Precondition: `pairs` has a score and a member for each of `scores`.
 CommandReply add_members(Call& call, const AddOptions& options, Words pairs,
                          const std::vector<double>& scores) {
-  Edit<SortedSet> set = call.keys.edit<SortedSet>(call.words[1]);
+  Edit<SortedSet> set = call.keys.edit<SortedSet>(call.words[1], options.incr ? "zincr" : "zadd");
   if (set.wrong_type()) return wrong_type();
   set.set_changed(false);
   std::size_t counted = 0;
@@ -79,12 +79,17 @@ CommandReply member_score_reply(const SortedSet* set, std::string_view member) {
 }
 
 CommandReply rank_reply(const Call& call, bool reversed) {
+  if (call.words.size() > (call.state.has_newer_options() ? 4U : 3U)) return wrong_arity(call.name);
+  const bool with_score = call.words.size() == 4;
+  if (with_score && !is_word(call.words[3], "withscore")) return syntax_error();
   const Found<SortedSet> set = call.keys.find_as<SortedSet>(call.words[1]);
   if (set.wrong_type) return wrong_type();
   const Entry* const entry = set.value == nullptr ? nullptr : set.value->find(call.words[2]);
-  if (entry == nullptr) return {};
+  if (entry == nullptr) return with_score ? null_array_reply() : CommandReply{};
   const std::size_t rank = set.value->rank_of(*entry);
-  return number_reply(reversed ? set.value->size() - 1 - rank : rank);
+  CommandReply reply = number_reply(reversed ? set.value->size() - 1 - rank : rank);
+  if (!with_score) return reply;
+  return pair_reply(std::move(reply), score_reply(SortedSet::score_of(*entry)));
 }
 
 /// Removes members from the key's set, and replies with them as pairs.
@@ -94,7 +99,8 @@ CommandReply take_members(Call& call, std::string_view key, const SortedSet& set
   CommandReply reply =
       elements_reply(call, elements_of(call.meter, set.tree(), range, !lowest), Shown::KeyAndScore);
   if (!is_failure(reply) && range.count > 0) {
-    call.keys.edit<SortedSet>(key)->erase_ranks(range.first, range.count);
+    call.keys.edit<SortedSet>(key, lowest ? "zpopmin" : "zpopmax")
+        ->erase_ranks(range.first, range.count);
   }
   return reply;
 }
@@ -224,7 +230,8 @@ CommandReply run_zscan(Call& call) {
   return scan_elements(
       call, {.by_hash = &set.value->by_member(),
              .all = elements_of(call.meter, set.value->tree(), {0, is_small ? size : 0}),
-             .second = [&](const Entry& member) { return scanned_score(member, is_small); }});
+             .second = [&](const Entry& member) { return scanned_score(member, is_small); },
+             .keys_only_option = "noscores"});
 }
 
 }  // namespace parley::kv::sorted_sets

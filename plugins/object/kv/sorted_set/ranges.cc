@@ -176,7 +176,7 @@ CommandReply count_range(Call& call, By by, bool removes) {
   if (set.wrong_type) return wrong_type();
   const IndexRange ranks = set.value == nullptr ? IndexRange{} : ranks_of(*set.value, range);
   if (removes && ranks.count > 0) {
-    call.keys.edit<SortedSet>(call.words[1])->erase_ranks(ranks.first, ranks.count);
+    call.keys.edit<SortedSet>(call.words[1], call.name)->erase_ranks(ranks.first, ranks.count);
   }
   return number_reply(ranks.count);
 }

@@ -15,6 +15,7 @@ namespace parley::kv::streams {
 CommandReply run_xadd(Call& call);
 CommandReply run_xtrim(Call& call);
 CommandReply run_xdel(Call& call);
+CommandReply run_xdelex(Call& call);
 CommandReply run_xsetid(Call& call);
 CommandReply run_xlen(Call& call);
 CommandReply run_xrange(Call& call);
@@ -38,6 +39,8 @@ inline constexpr std::array commands = std::to_array<CommandSpec>({
      "Returns the ID that $ stands for in each stream.", 4},
     {"xack", -4, writes | fast, 1, 1, 1, run_xack, "stream",
      "Removes entries from the pending entries of a group.", 4, of_groups},
+    {"xackdel", -6, writes | fast, 1, 1, 1, run_xdelex, "stream",
+     "Acknowledges entries and deletes them.", 5, of_groups},
     {"xadd", -5, writes | grows | fast, 1, 1, 1, run_xadd, "stream",
      "Appends an entry, and optionally trims the stream.", 4, of_trimming},
     {"xautoclaim", -6, writes | takes_job | fast | amplifies, 1, 1, 1, run_xautoclaim, "stream",
@@ -45,6 +48,8 @@ inline constexpr std::array commands = std::to_array<CommandSpec>({
     {"xclaim", -6, writes | takes_job | fast | amplifies, 1, 1, 1, run_xclaim, "stream",
      "Gives pending entries to a consumer.", 4, of_names},
     {"xdel", -3, writes | fast, 1, 1, 1, run_xdel, "stream", "Deletes entries by their IDs.", 4},
+    {"xdelex", -5, writes | fast, 1, 1, 1, run_xdelex, "stream",
+     "Deletes entries, depending on the groups that refer to them.", 5, of_groups},
     {"xgroup", -2, writes | grows | amplifies, 2, 2, 1, run_xgroup, "stream",
      "Creates, changes and removes groups and consumers.", 4, of_names},
     {"xinfo", -2, reads, 2, 2, 1, run_xinfo, "stream",
@@ -102,6 +107,22 @@ CommandReply subcommand_syntax_error(std::string_view command, std::string_view 
 /// Reads the start or the end of a range, which `(` excludes. Returns the error, if there is one.
 std::optional<CommandReply> parse_start(std::string_view word, Id& start);
 std::optional<CommandReply> parse_end(std::string_view word, Id& end);
+
+/// Publishes the event of a new consumer, if the group has more of them when this object ends.
+class NewConsumerNotifier {
+ public:
+  NewConsumerNotifier(Edit<Stream>& stream, std::uint64_t group)
+      : stream_(stream), group_(group), count_(stream->consumers(group).size()) {}
+  NewConsumerNotifier(const NewConsumerNotifier&) = delete;
+  ~NewConsumerNotifier() {
+    if (stream_->consumers(group_).size() > count_) stream_.also_notify("xgroup-createconsumer");
+  }
+
+ private:
+  Edit<Stream>& stream_;
+  std::uint64_t group_;
+  std::size_t count_;
+};
 
 /// What an XREAD or XREADGROUP reads. A malformed one has no keys.
 struct Sources {

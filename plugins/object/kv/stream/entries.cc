@@ -5,6 +5,7 @@
 #include <string>
 
 #include "plugins/object/kv/stream/commands.h"
+#include "plugins/object/kv/stream/references.h"
 
 namespace parley::kv::streams {
 namespace {
@@ -20,10 +21,12 @@ struct Trimming {
   std::optional<Id> id_min{};
   bool approximate = false;
   std::optional<std::int64_t> limit{};
+  std::optional<References> references{};
   bool creates = true;
   std::size_t end = 2;  ///< The first word after the options.
 
   bool trims() const { return length_max || id_min; }
+  bool visits_groups() const { return references.value_or(References::Keep) != References::Keep; }
 };
 
 /// Precondition: `trimming.end` is at MAXLEN or MINID, and a word follows.
@@ -49,7 +52,8 @@ std::optional<CommandReply> parse_threshold(Words words, Trimming& trimming) {
 }
 
 /// Stops at the first word that is no option.
-std::optional<CommandReply> parse_trimming(Words words, bool adds, Trimming& trimming) {
+std::optional<CommandReply> parse_trimming(const Call& call, bool adds, Trimming& trimming) {
+  const Words words = call.words;
   for (std::size_t& at = trimming.end; at < words.size();) {
     const bool has_argument = at + 1 < words.size();
     if (has_argument && (is_word(words[at], "maxlen") || is_word(words[at], "minid"))) {
@@ -62,6 +66,9 @@ std::optional<CommandReply> parse_trimming(Words words, bool adds, Trimming& tri
     } else if (adds && is_word(words[at], "nomkstream")) {
       trimming.creates = false;
       ++at;
+    } else if (call.state.has_newer_options() && !trimming.references &&
+               parse_references(words[at])) {
+      trimming.references = parse_references(words[at++]);
     } else {
       break;
     }
@@ -82,11 +89,12 @@ std::optional<CommandReply> check_trimming(const Trimming& trimming, bool adds) 
   return std::nullopt;
 }
 
-/// Returns the number of entries that it deleted.
-std::size_t trim(Stream& stream, const Trimming& trimming) {
+/// Returns the number of entries that it deleted. If it visits groups, it may exceed the meter.
+std::size_t trim(Meter& meter, Stream& stream, const Trimming& trimming) {
   const std::size_t size = stream.size();
   std::size_t count = size - std::min(size, trimming.length_max.value_or(size));
   if (trimming.id_min) count = size - stream.items(*trimming.id_min).size();
+  const std::size_t candidates = trimming.id_min ? count : size;
   if (trimming.approximate && count > 0) {
     const auto limit = static_cast<std::size_t>(trimming.limit.value_or(default_trim_limit));
     if (limit > 0) count = std::min(count, limit);
@@ -96,6 +104,8 @@ std::size_t trim(Stream& stream, const Trimming& trimming) {
     const std::size_t partial = (stream.counters().entries_added - size + count) % block;
     if (count < size) count -= std::min(count, partial);
   }
+  if (trimming.visits_groups())
+    return trim_referenced(meter, stream, *trimming.references, candidates, count);
   if (count > 0) stream.erase_first(count);
   return count;
 }
@@ -160,7 +170,7 @@ std::optional<CommandReply> parse_counters(Words words, Counters& counters, bool
 
 CommandReply run_xadd(Call& call) {
   Trimming trimming;
-  if (auto wrong = parse_trimming(call.words, true, trimming)) return *std::move(wrong);
+  if (auto wrong = parse_trimming(call, true, trimming)) return *std::move(wrong);
   const Words rest = call.words.subspan(trimming.end);
   const std::optional<WantedId> wanted = rest.empty() ? WantedId{} : parse_wanted_id(rest.front());
   if (!wanted) return invalid_id();
@@ -174,7 +184,7 @@ CommandReply run_xadd(Call& call) {
     return error("stream entry exceeds maximum allowed size (" + std::to_string(fields_size_max) +
                  " bytes)");
   }
-  Edit<Stream> stream = call.keys.edit<Stream>(call.words[1]);
+  Edit<Stream> stream = call.keys.edit<Stream>(call.words[1], call.name);
   if (stream.wrong_type()) return wrong_type();
   stream.set_changed(false);
   if (!stream.existed() && !trimming.creates) return {};
@@ -186,27 +196,40 @@ CommandReply run_xadd(Call& call) {
   if (!id) {
     return error("The ID specified in XADD is equal or smaller than the target stream top item");
   }
-  stream.set_changed(true);
+  const std::optional<Stream> before =
+      trimming.visits_groups() ? std::optional{*stream} : std::nullopt;
   stream->append(*id, text_of(fields), rest.size() - 1);
-  trim(*stream, trimming);
+  if (trim(call.meter, *stream, trimming) > 0) stream.also_notify("xtrim");
+  if (before && call.meter.is_exceeded()) {
+    *stream = *before;
+    return {};
+  }
+  stream.set_changed(true);
   if (stream.existed()) call.keys.signal(call.words[1]);
   return id_reply(*id);
 }
 
 CommandReply run_xtrim(Call& call) {
   Trimming trimming;
-  if (auto wrong = parse_trimming(call.words, false, trimming)) return *std::move(wrong);
+  if (auto wrong = parse_trimming(call, false, trimming)) return *std::move(wrong);
   if (trimming.end < call.words.size()) return syntax_error();
   if (auto wrong = check_trimming(trimming, false)) return *std::move(wrong);
-  Edit<Stream> stream = call.keys.edit<Stream>(call.words[1]);
+  Edit<Stream> stream = call.keys.edit<Stream>(call.words[1], call.name);
   if (stream.wrong_type()) return wrong_type();
-  const std::size_t count = trim(*stream, trimming);
+  const std::optional<Stream> before =
+      trimming.visits_groups() ? std::optional{*stream} : std::nullopt;
+  const std::size_t count = trim(call.meter, *stream, trimming);
+  if (before && call.meter.is_exceeded()) {
+    *stream = *before;
+    stream.set_changed(false);
+    return {};
+  }
   stream.set_changed(count > 0);
   return number_reply(count);
 }
 
 CommandReply run_xdel(Call& call) {
-  Edit<Stream> stream = call.keys.edit<Stream>(call.words[1]);
+  Edit<Stream> stream = call.keys.edit<Stream>(call.words[1], call.name);
   if (stream.wrong_type()) return wrong_type();
   stream.set_changed(false);
   if (!stream.existed()) return number_reply(0);
@@ -224,7 +247,7 @@ CommandReply run_xsetid(Call& call) {
   Counters counters;
   bool sets_added = false;
   if (auto wrong = parse_counters(call.words, counters, sets_added)) return *std::move(wrong);
-  Edit<Stream> stream = call.keys.edit<Stream>(call.words[1]);
+  Edit<Stream> stream = call.keys.edit<Stream>(call.words[1], call.name);
   if (stream.wrong_type()) return wrong_type();
   stream.set_changed(false);
   if (!stream.existed()) return no_such_key();

@@ -137,7 +137,8 @@ CommandReply run_xgroup(Call& call) {
   if (subcommand->run == nullptr) return help_reply(call, xgroup_help);
   GroupOptions options;
   if (auto wrong = parse_group_options(words, options)) return *std::move(wrong);
-  Edit<Stream> stream = call.keys.edit<Stream>(words[2]);
+  const std::string event = "xgroup-" + std::string{subcommand->name};
+  Edit<Stream> stream = call.keys.edit<Stream>(words[2], event);
   if (stream.wrong_type()) return wrong_type();
   stream.set_changed(false);
   if (!stream.existed() && !options.creates_stream) {

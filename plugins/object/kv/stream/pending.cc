@@ -266,6 +266,7 @@ CommandReply run_xclaim(Call& call) {
     return *std::move(wrong);
   }
   if (claim.consumer.size() > name_size_max) return name_too_large();
+  const NewConsumerNotifier notifier{stream, group->number};
   return claim_listed(call, stream, *group, claim, ids);
 }
 
@@ -294,6 +295,7 @@ CommandReply run_xautoclaim(Call& call) {
   const std::optional<Group> group = stream->find_group(words[2]);
   if (!group) return no_key_or_group(words[1], words[2]);
   if (claim.consumer.size() > name_size_max) return name_too_large();
+  const NewConsumerNotifier notifier{stream, group->number};
   return claim_idle(call, stream, group->number, claim, {start, count});
 }
 

@@ -83,6 +83,7 @@ std::optional<CommandReply> check_source(const Call& call, const Reading& readin
         "The > ID can be specified only when calling XREADGROUP using the GROUP <group> "
         "<consumer> option.");
   }
+  if (id == "+" && !reading.in_group && call.state.has_newer_options()) return std::nullopt;
   if (id != "$" && id != ">" && !is_id(id)) return invalid_id();
   return std::nullopt;
 }
@@ -157,10 +158,13 @@ CommandReply read_source(Call& call, const Reading& reading, std::string_view ke
   const Id after = parse_id(id).value_or(id_max);
   if (!reading.group) {
     const Stream* const stream = call.keys.find_as<Stream>(key).value;
+    if (id == "+" && stream != nullptr && stream->size() > 0)
+      return items_reply(call, stream->items().without_first(stream->size() - 1));
     return stream == nullptr ? CommandReply{} : read_after(call, *stream, after, reading.count);
   }
   Edit<Stream> stream = call.keys.edit<Stream>(key);
   const Group group = stream->find_group(*reading.group).value_or(Group{});
+  const NewConsumerNotifier notifier{stream, group.number};
   const std::optional<Id> start = successor(after);
   CommandReply reply = start ? deliver_again(call, reading, *stream, group, *start)
                              : deliver_new(call, reading, *stream, group);

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "plugins/object/kv/hyperloglog/commands.h"
+
+#include "plugins/object/kv/budget.h"
+#include "plugins/object/kv/element_commands.h"
+#include "plugins/object/kv/hyperloglog/sketch.h"
+
+namespace parley::kv::hyperloglog {
+namespace {
+
+/// Sets `text` to the key's sketch, and leaves it empty if the key is absent.
+Refusal find_sketch(const Call& call, std::string_view key, std::string_view& text) {
+  const Entry* const entry = call.keys.find(key);
+  if (entry == nullptr) return std::nullopt;
+  if (holds_collection(entry)) return wrong_type();
+  // No sketch is long enough to have pages.
+  if (entry->string().size() <= flat_string_size_max) text = entry->string().piece_at(0);
+  if (is_sketch(text)) return std::nullopt;
+  return CommandReply{
+      CommandReply::Failure{"WRONGTYPE Key is not a valid HyperLogLog string value."}};
+}
+
+Refusal merge_sketches(Call& call, Words keys, Sketch& sketch) {
+  if (!call.meter.spend(cost::of_bytes(registers_count))) return over_budget(call.meter);
+  for (const std::string_view key : keys) {
+    std::string_view text;
+    if (Refusal refusal = find_sketch(call, key, text)) return refusal;
+    if (!call.meter.spend(cost::of_parsing(text.size()))) return over_budget(call.meter);
+    if (!text.empty() && !sketch.merge(text))
+      return CommandReply{CommandReply::Failure{"INVALIDOBJ Corrupted HLL object detected"}};
+  }
+  return std::nullopt;
+}
+
+void store_sketch(Call& call, std::string_view text) {
+  const Entry* const old = call.keys.find(call.words[1]);
+  call.keys.put(call.words[1], text, old == nullptr ? no_deadline : old->deadline_ms());
+  call.keys.notify(EventClass::String, "pfadd", call.words[1]);
+}
+
+}  // namespace
+
+CommandReply run_pfadd(Call& call) {
+  std::string_view stored;
+  if (Refusal refusal = find_sketch(call, call.words[1], stored)) return *refusal;
+  const Words elements = call.words.subspan(2);
+  bool changed = stored.empty();
+  if (!stored.empty() && is_dense(stored)) {
+    if (!call.meter.spend(cost::of_bytes(dense_size))) return {};
+    std::string text{stored};
+    for (const std::string_view element : elements)
+      changed |= observe_dense(text, Observation::of(element));
+    if (changed) store_sketch(call, text);
+  } else {
+    Sketch sketch;
+    if (Refusal refusal = merge_sketches(call, call.words.subspan(1, 1), sketch)) return *refusal;
+    for (const std::string_view element : elements)
+      changed |= sketch.observe(Observation::of(element));
+    if (changed) store_sketch(call, sketch.encode());
+  }
+  return number_reply(changed ? 1 : 0);
+}
+
+CommandReply run_pfcount(Call& call) {
+  Sketch sketch;
+  if (Refusal refusal = merge_sketches(call, call.words.subspan(1), sketch)) return *refusal;
+  return {sketch.estimate()};
+}
+
+CommandReply run_pfmerge(Call& call) {
+  Sketch sketch;
+  if (Refusal refusal = merge_sketches(call, call.words.subspan(1), sketch)) return *refusal;
+  store_sketch(call, sketch.encode());
+  return ok_reply();
+}
+
+}  // namespace parley::kv::hyperloglog
