@@ -22,14 +22,12 @@ from pathlib import Path
 
 from servers import HOST, Parley, Redis, Servers, running
 
-TYPE_FILES = ["string", "incr", "hash", "list", "set", "zset", "stream"]
-OTHER_FILES = "keyspace expire multi scan protocol other bitops pubsub scripting".split()
 PASSED = "passed"
-TARGET = 0.9
+TARGET = 0.95
 TEST_SECONDS_MAX = 600
 
 # The options of the suite that leave out what only Redis's implementation can show.
-PORTABLE = "--ignore-encoding --tags '-needs:debug -needs:repl'"
+PORTABLE = "--ignore-encoding --tags '-needs:debug -needs:pfdebug -needs:repl'"
 
 # Runs in the suite's process before a file, so that a failure does not hide later tests.
 ISOLATION = r"""
@@ -145,11 +143,16 @@ def run_once(options: argparse.Namespace, unit: str, port: int, flags: list[str]
     return outcome
 
 
+def suite_files(source: Path) -> dict[str, str]:
+    """The paths of all files of the suite, by name. Many have no test for an external server."""
+    script = (source / "tests/test_helper.tcl").read_text()
+    units = script.partition("set ::all_tests {")[2].partition("}")[0].split()
+    return {Path(unit).name: unit for unit in units}
+
+
 def run_file(options: argparse.Namespace, name: str, make: Callable[[], Servers]) -> Outcome:
     """Starts again on fresh servers, without that test, if a test never ends."""
-    unit = f"unit/type/{name}"
-    if not (options.source / "tests" / f"{unit}.tcl").exists():
-        unit = f"unit/{name}"
+    unit = suite_files(options.source)[name]
     flags = shlex.split(options.options)
     for pattern in options.only:
         flags += ["--only", "/" + pattern]
@@ -178,7 +181,7 @@ def passed_by_redis(options: argparse.Namespace, name: str) -> list[str]:
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     add = parser.add_argument
-    add("files", nargs="*", default=TYPE_FILES + OTHER_FILES, help="such as: list pubsub")
+    add("files", nargs="*", help="such as: list pubsub (default: all)")
     add("--source", type=Path, required=True, help="the source tree of Redis 7.0")
     add("--build", type=Path, default=Path("build"), help="the folder with bin/ and plugins/")
     add("--cache", type=Path, default=Path("build/redis_suite"), help="for redis-server's results")
@@ -189,24 +192,28 @@ def parse_options() -> argparse.Namespace:
     add("--timeout", type=int, default=30, metavar="SECONDS", help="the limit for one reply")
     add("--failures", action="store_true", help="print each failed test with the reason")
     options = parser.parse_args()
+    known = suite_files(options.source)
     for name in options.files:
-        if not any((options.source / "tests/unit").glob(f"**/{name}.tcl")):
-            parser.error(f"{options.source}/tests/unit has no file {name}.tcl")
+        if name not in known:
+            parser.error(f"the suite in {options.source} has no file {name}.tcl")
+    options.files = options.files or list(known)
     return options
 
 
 def main() -> int:
     options = parse_options()
     print("options of the suite: --durable", options.options)
-    print(f"{'file':<14}{'redis-server':>12}{'Parley':>8}{'seconds':>9}", flush=True)
+    print(f"{'file':<18}{'redis-server':>12}{'Parley':>8}{'seconds':>9}", flush=True)
     expected_total = passed_total = 0
     for name in options.files:
         expected = passed_by_redis(options, name)
+        if not expected:
+            continue
         start = time.monotonic()
         outcome = run_file(options, name, lambda: Parley(options.build))
         failed = [test for test in expected if outcome.tests.get(test) != PASSED]
         passed = len(expected) - len(failed)
-        print(f"{name:<14}{len(expected):>12}{passed:>8}{time.monotonic() - start:>9.0f}")
+        print(f"{name:<18}{len(expected):>12}{passed:>8}{time.monotonic() - start:>9.0f}")
         for remark in dict.fromkeys(outcome.remarks):
             print("  outside a test:", " ".join(remark.split()))
         started = [test for test in failed if test in outcome.tests]
@@ -218,7 +225,7 @@ def main() -> int:
         expected_total += len(expected)
         passed_total += passed
     share = passed_total / max(expected_total, 1)
-    print(f"{'total':<14}{expected_total:>12}{passed_total:>8}  {share:.1%}")
+    print(f"{'total':<18}{expected_total:>12}{passed_total:>8}  {share:.1%}")
     return 0 if share >= TARGET else 1
 
 

@@ -194,6 +194,18 @@ ensure_redis_server() {
   disable_service redis-server
 }
 
+# Debian has neither Redis 8 nor Valkey 9. Without micromamba, the tests that need them are skipped.
+ensure_current_servers() {
+  local package folder
+  command -v micromamba >/dev/null || return 0
+  for package in redis-server=8.8 valkey-server=9.1; do
+    folder=build/current_servers/${package%-*}
+    [[ ! -x $folder/bin/${package%=*} ]] || continue
+    say "installing $package in $folder"
+    micromamba create -y -q -p "$PWD/$folder" -c conda-forge "$package"
+  done
+}
+
 # ensure_node_packages FOLDER PACKAGE@VERSION...: installs them under build/FOLDER.
 ensure_node_packages() {
   local folder=build/$1 package missing=()

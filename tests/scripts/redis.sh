@@ -49,6 +49,7 @@ verb_redis() {
     suite)
       ensure_packages tcl
       ensure_redis_source
+      ln -sf "$(command -v redis-cli)" "$redis_source/src/redis-cli" # The suite tests it too.
       options=(--source "$redis_source")
       ;;
     applications)
