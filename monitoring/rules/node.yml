@@ -399,3 +399,11 @@ groups:
           summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its file descriptors open"
           description: "Raise LimitNOFILE, or find the clients that hold the connections."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleydescriptorsscarce"
+
+      - alert: ParleyBackupStale
+        expr: parley_backup_age_seconds > parley_backup_interval_seconds + 300
+        labels: { severity: warning }
+        annotations:
+          summary: "the backup of {{ $labels.object }} at {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
+          description: "Later writes cannot be restored from this node's files. Its log names the cause."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleybackupstale"

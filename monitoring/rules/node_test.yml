@@ -456,3 +456,15 @@ tests:
         exp_samples:
           - { labels: '{alertname="ParleyHistoryConflict", severity="critical"}', value: 1 }
           - { labels: '{alertname="ParleyHierarchyStateLost", severity="critical"}', value: 1 }
+
+  - name: a backup that has stopped
+    interval: 1m
+    input_series:
+      - { series: 'parley_backup_age_seconds{job="parley", instance="r1", object="kv"}', values: "5+60x10" }
+      - { series: 'parley_backup_interval_seconds{job="parley", instance="r1", object="kv"}', values: "10x10" }
+    promql_expr_test:
+      - { expr: ALERTS, eval_time: 5m, exp_samples: [] }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - { labels: '{alertname="ParleyBackupStale"}', value: 1 }

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Continuous backups of real nodes.
+#include <gmock/gmock.h>
+
+#include "tests/e2e/kv/kv_cluster.h"
+
+namespace parley::e2e::backup_test {
+namespace {
+
+using ::testing::HasSubstr;
+
+class ContinuousBackupTest : public KvCluster {
+ protected:
+  ContinuousBackupTest()
+      : KvCluster("[backup]\ndirectory = \"backup\"\ninterval = \"200ms\"\nbase_every = \"2s\"\n") {
+  }
+
+  /// Seconds since 1970.
+  static std::string now() { return run_shell("date +%s.%N | head -c 14").output; }
+  bool covers(const std::string& node, const std::string& time) const {
+    const std::string name = "parley_backup_restorable_timestamp_seconds{object=\"kv\"} ";
+    return eventually([&] {
+      const std::string page = http(metrics_.at(node), "GET", "/metrics").body;
+      const std::size_t at = page.find(name);
+      return at != std::string::npos && std::stod(page.substr(at + name.size())) > std::stod(time);
+    });
+  }
+  /// A time that lies between the earlier and the later writes by any node's clock.
+  std::string quiet_moment(const std::string& node) const {
+    EXPECT_TRUE(covers(node, now()));
+    const std::string time = now();
+    EXPECT_TRUE(covers(node, time));
+    return '@' + time;
+  }
+  Finished restore(const std::string& arguments) const {
+    return run_parley("backup restore " + file() + " kv --to " + arguments);
+  }
+  void expect_restores(const std::string& arguments, const std::string& values) const {
+    const Finished restored = restore(arguments + " --replace");
+    EXPECT_EQ(restored.status, 0) << restored.output;
+    EXPECT_EQ(cli("r1", "MGET a b").output, values) << arguments;
+  }
+};
+
+TEST_F(ContinuousBackupTest, UndoesFlushallAndARestoreAcrossTheFailureOfEveryNode) {
+  std::vector<std::string> moments;
+  for (const std::string& victim : names) {
+    const std::string survivor = victim == "r1" ? "r2" : "r1";
+    kill_hard(victim);
+    ASSERT_TRUE(serves(survivor));
+    cli(survivor, "INCR a");
+    cli(survivor, "EVAL \"return redis.call([[incrby]], [[b]], 10)\" 0");
+    moments.push_back(quiet_moment(survivor));
+    start(victim);
+    ASSERT_TRUE(serves(victim));
+  }
+  ASSERT_EQ(cli("r1", "FLUSHALL").output, "OK\n");
+  const std::string flushed = quiet_moment("r1");
+  EXPECT_EQ(restore(moments[0]).status, 78) << "without --replace";
+  EXPECT_EQ(restore(moments[0] + " --node r1 --replace").status, 65) << "it was down";
+  expect_restores(moments[0], "1\n10\n");
+  const std::string restored = quiet_moment("r1");
+  expect_restores(moments[2], "3\n30\n");
+  expect_restores(flushed, "\n\n");
+  expect_restores(restored, "1\n10\n");
+  const Finished verified = run_parley("backup verify " + file());
+  EXPECT_EQ(verified.status, 0) << verified.output;
+}
+
+TEST_F(ContinuousBackupTest, TheStoreServesWhileItsBackupFailsAndTheBackupResumes) {
+  const std::string uncovered = quiet_moment("r1");
+  ASSERT_TRUE(eventually([&] {
+    return run_shell("cd " + folder().string() + " && rm -rf backup && echo >backup").status == 0;
+  }));
+  ASSERT_TRUE(eventually([&] { return log_of("r1").find("is interrupted") != std::string::npos; }));
+  EXPECT_EQ(cli("r1", "MSET a 1 b 2").output, "OK\n");
+  EXPECT_EQ(run_parley("backup verify " + file()).status, 1);
+  std::filesystem::remove(folder() / "backup");
+  const std::string resumed = quiet_moment("r1");
+  EXPECT_THAT(restore(uncovered + " --replace").output, HasSubstr("does not cover"));
+  cli("r1", "FLUSHALL");
+  expect_restores(resumed, "1\n2\n");
+}
+
+}  // namespace
+}  // namespace parley::e2e::backup_test
