@@ -85,7 +85,7 @@ Cluster::Cluster(const Options& options, fs::path folder, Network& network)
     node.name = "r" + std::to_string(i + 1);
     node.address = network.new_address(i);
     node.metrics = network.new_address(i);
-    node.resp = network.new_address(i);
+    if (options.tour.empty() || i < 2) node.resp = network.new_address(i);
     nodes_.push_back(std::move(node));
   }
   if (options.has(FaultClass::ClockJump)) has_clocks_ = !faketime_library().empty();
@@ -97,7 +97,7 @@ Cluster::~Cluster() {
 }
 
 Status Cluster::start_all() {
-  if (Status written = write_deployment(); !written) return written;
+  if (Status written = write_deployment("torture.toml", options_.backend); !written) return written;
   if (options_.has(FaultClass::Disk) && options_.store != "faulty") mount_small_disk();
   const fs::path log = folder_ / "keys.log";
   if (!run({.words = {options_.programs + "/parley", "keys", "gen", folder_ / "torture.toml"},
@@ -111,25 +111,42 @@ Status Cluster::start_all() {
   return {};
 }
 
-Status Cluster::write_deployment() const {
-  std::ofstream out{folder_ / "torture.toml"};
+/// On a tour, the two nodes with Redis ports are members, or the gateways of a Byzantine backend.
+std::string Cluster::placement_text(const std::string& backend) const {
+  const auto names = [this](std::size_t first, std::size_t end) {
+    std::string list;
+    for (std::size_t i = first; i < end; ++i)
+      list += (list.empty() ? "\"" : ", \"") + nodes_[i].name + "\"";
+    return "[" + list + "]\n";
+  };
+  if (options_.tour.empty()) {
+    return fmt::format("members = {}backend = {}\nstore = {}\n[check]\ncompare_every = \"2s\"\n",
+                       names(0, size()), backend_text(backend), store_text(options_.store));
+  }
+  const bool is_byzantine = backend == "pbft" || backend == "hotstuff";
+  return fmt::format(
+      "members = {}backend = \"{}\"\nstore = \"{}\"\n"
+      "[[non_repudiation]]\nfrom = \"*\"\nto = \"*\"\nmechanism = \"ed25519\"\n",
+      is_byzantine ? names(2, size()) + "clients = " + names(0, 2)
+                   : names(0, 3) + "standby = " + names(3, size()),
+      backend, options_.store);
+}
+
+Status Cluster::write_deployment(const std::string& file, const std::string& backend) const {
+  std::ofstream out{folder_ / file};
   out << "schema = 1\n[deployment]\nname = \"torture\"\ndata_dir = \"data\"\n[plugins]\n"
       << "directories = [\"" << options_.programs << "/../plugins\"]\n[principals]\n";
-  std::string members;
   for (const Node& node : nodes_) {
-    out << fmt::format("{} = {{ address = \"{}\", metrics = \"{}\", resp = \"{}\" }}\n", node.name,
-                       node.address, node.metrics, node.resp);
-    members += (members.empty() ? "\"" : ", \"") + node.name + "\"";
+    out << fmt::format("{} = {{ address = \"{}\", metrics = \"{}\"{} }}\n", node.name, node.address,
+                       node.metrics, node.resp.empty() ? "" : ", resp = \"" + node.resp + "\"");
   }
   out << "[[authentication]]\nbetween = \"* <-> *\"\nmechanisms = [\"hmac_sha256\"]\n"
-      << "[[object]]\nname = \"kv\"\ntype = \"kv\"\nmembers = [" << members << "]\n"
-      << "backend = " << backend_text(options_.backend) << "\n"
-      << "store = " << store_text(options_.store) << "\n"
-      << "[check]\ncompare_every = \"2s\"\n"
-      << "[resp]\nobject = \"kv\"\nrequest_timeout = \"2s\"\n";
+      << "[[object]]\nname = \"kv\"\ntype = \"kv\"\n"
+      << placement_text(backend) << "[resp]\nobject = \"kv\"\nrequest_timeout = \""
+      << options_.request_timeout().count() << "s\"\n";
   out.flush();
   if (out.good()) return {};
-  return Error{ErrorCode::Io, (folder_ / "torture.toml").string() + ": cannot be written"};
+  return Error{ErrorCode::Io, (folder_ / file).string() + ": cannot be written"};
 }
 
 void Cluster::mount_small_disk() {
@@ -146,7 +163,7 @@ void Cluster::mount_small_disk() {
 Status Cluster::await_serving() {
   const auto end = std::chrono::steady_clock::now() + serving_patience;
   for (std::size_t i = 0; i < size(); ++i) {
-    while (!nodes_[i].retired && !answers(nodes_[i].resp)) {
+    while (!nodes_[i].retired && !nodes_[i].resp.empty() && !answers(nodes_[i].resp)) {
       if (std::chrono::steady_clock::now() > end) {
         return Error{
             ErrorCode::Unavailable,
@@ -250,7 +267,7 @@ std::vector<pid_t> Cluster::processes() const {
 std::vector<std::string> Cluster::addresses() const {
   std::vector<std::string> list;
   for (const Node& node : nodes_) {
-    if (!node.retired) list.push_back(node.resp);
+    if (!node.retired && !node.resp.empty()) list.push_back(node.resp);
   }
   return list;
 }

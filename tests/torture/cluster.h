@@ -26,6 +26,8 @@ class Cluster {
   Cluster(const Cluster&) = delete;
   Cluster& operator=(const Cluster&) = delete;
 
+  /// Writes a file into the cluster's folder. The nodes run from torture.toml.
+  Status write_deployment(const std::string& file, const std::string& backend) const;
   /// Writes the deployment, makes keys, mounts the small disk, starts every node.
   Status start_all();
   /// Whether every node answers a read in time.
@@ -97,7 +99,7 @@ class Cluster {
     bool retired = false;
   };
 
-  Status write_deployment() const;
+  std::string placement_text(const std::string& backend) const;
   void mount_small_disk();
   std::filesystem::path log_of(std::size_t node) const;
   void await_clean_exit(std::size_t node);

@@ -61,11 +61,18 @@ void Ledger::watch() {
   const std::lock_guard lock{mutex_};
   watched_since_ = Clock::now();
   recovered_.reset();
+  longest_write_ = {};
 }
 
 void Ledger::wrote(Clock::time_point asked) {
   const std::lock_guard lock{mutex_};
   if (!recovered_ && asked >= watched_since_) recovered_ = Clock::now();
+  longest_write_ = std::max(longest_write_, Clock::now() - asked);
+}
+
+Clock::duration Ledger::longest_write() const {
+  const std::lock_guard lock{mutex_};
+  return longest_write_;
 }
 
 std::optional<Clock::duration> Ledger::recovered_after() const {

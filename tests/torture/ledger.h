@@ -33,6 +33,8 @@ class Ledger {
   void wrote(Clock::time_point asked);
   /// How long that took since `watch`; none so far.
   std::optional<Clock::duration> recovered_after() const;
+  /// The longest time that a successful write has taken since `watch`.
+  Clock::duration longest_write() const;
 
   void note_error(const std::string& message);
   /// Failures that no reply of the documentation explains, and how often.
@@ -45,6 +47,7 @@ class Ledger {
   std::map<std::string, std::uint64_t> errors_;
   Clock::time_point watched_since_{};
   std::optional<Clock::time_point> recovered_;
+  Clock::duration longest_write_{};
 };
 
 /// Tokens are words without a comma; contents are tokens, each with a comma after it.

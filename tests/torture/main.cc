@@ -14,6 +14,7 @@
 
 #include "apps/startup/exit_codes.h"
 #include "core/text/text.h"
+#include "tests/torture/backend_tour.h"
 #include "tests/torture/cluster.h"
 #include "tests/torture/judge.h"
 #include "tests/torture/nemesis.h"
@@ -160,10 +161,33 @@ struct Campaign {
   bool hurt = false;   ///< There was a fault.
 };
 
+Campaign finish(const Options& options, Cluster& cluster, Histories& histories, Ledger& ledger) {
+  Campaign campaign;
+  if (Status serving = cluster.await_serving(); !serving) cluster.note(serving.error().message);
+  const auto process = static_cast<std::int64_t>(options.clients) + 1;
+  campaign.reads = read_everything(cluster.addresses(), process, histories.keys, ledger);
+  for (std::string& key : drain_queues(cluster.addresses(), process, histories.queues, ledger)) {
+    campaign.reads.unread.push_back(std::move(key));
+  }
+  fmt::print("comparison of the replicas: {}", cluster.compare_states());
+  cluster.stop_all();
+  campaign.whole = true;
+  print_operations(histories);
+  return campaign;
+}
+
+Campaign tour(const Options& options, Cluster& cluster, Histories& histories, Ledger& ledger) {
+  run_backend_tour(options, cluster, histories.keys, ledger, interrupted);
+  if (interrupted) return {};
+  Campaign campaign = finish(options, cluster, histories, ledger);
+  campaign.hurt = true;
+  return campaign;
+}
+
 Campaign hurt(const Options& options, Cluster& cluster, Network& network, Histories& histories,
               Ledger& ledger) {
+  if (!options.tour.empty()) return tour(options, cluster, histories, ledger);
   Prng prng{options.seed};
-  Campaign campaign;
   Nemesis nemesis{options, cluster, network, ledger, prng.fork()};
   Workload workload{{.clients = options.clients,
                      .addresses = cluster.addresses(),
@@ -174,18 +198,9 @@ Campaign hurt(const Options& options, Cluster& cluster, Network& network, Histor
                     ledger};
   nemesis.run(Clock::now() + std::chrono::seconds{options.seconds}, interrupted);
   workload.stop();
-  if (interrupted) return campaign;
-  if (Status serving = cluster.await_serving(); !serving) cluster.note(serving.error().message);
-  const auto process = static_cast<std::int64_t>(options.clients) + 1;
-  campaign.reads = read_everything(cluster.addresses(), process, histories.keys, ledger);
-  for (std::string& key : drain_queues(cluster.addresses(), process, histories.queues, ledger)) {
-    campaign.reads.unread.push_back(std::move(key));
-  }
-  fmt::print("comparison of the replicas: {}", cluster.compare_states());
-  cluster.stop_all();
-  campaign.whole = true;
+  if (interrupted) return {};
+  Campaign campaign = finish(options, cluster, histories, ledger);
   campaign.hurt = !nemesis.records().empty();
-  print_operations(histories);
   if (!options.has_collections()) {
     fmt::print("only strings were used, because {} has no collections\n", options.backend);
   }

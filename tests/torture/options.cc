@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <charconv>
 #include <filesystem>
+#include <sstream>
 
 #include "apps/text/suggestion.h"
 #include "core/text/text.h"
@@ -89,6 +90,12 @@ Status read_option(const std::string& option, const std::string& value, Options&
     return read;
   }
   if (option == "--faults") return read_faults(value, options);
+  if (option == "--keys") return read_number(option, value, 0, 100'000'000, options.keys);
+  if (option == "--handover") {
+    std::istringstream names{value};
+    for (std::string name; std::getline(names, name, ',');) options.tour.push_back(name);
+    if (options.tour.empty()) return wrong(option, "backends, separated by commas", value);
+  }
   if (option == "--backend") options.backend = value;
   if (option == "--store") options.store = value;
   // Nodes are started in a folder of their own.
@@ -118,6 +125,13 @@ bool Options::needs_network() const {
 
 std::string Options::as_command() const {
   std::string list;
+  for (const std::string& name : tour) list += (list.empty() ? "" : ",") + name;
+  if (!tour.empty()) {
+    return fmt::format(
+        "{} --seed {} --clients {} --backend {} --store {} --handover {} --keys {}{}",
+        shell_word(programs + "/parley_torture"), seed, clients, shell_word(backend),
+        shell_word(store), shell_word(list), keys, kills ? " --kills" : "");
+  }
   for (const FaultClass one : faults) list += (list.empty() ? "" : ",") + name_of(one);
   return fmt::format(
       "{} --seed {} {} {} --nodes {} --clients {} --backend {} --store {} "
@@ -128,9 +142,9 @@ std::string Options::as_command() const {
 
 Result<Options> parse_options(const std::vector<std::string>& arguments,
                               const std::string& own_folder) {
-  static const std::vector<std::string> known = {"--seconds", "--rounds",  "--seed",
-                                                 "--nodes",   "--clients", "--faults",
-                                                 "--backend", "--store",   "--programs"};
+  static const std::vector<std::string> known = {"--seconds",  "--rounds",   "--seed",    "--nodes",
+                                                 "--clients",  "--faults",   "--backend", "--store",
+                                                 "--programs", "--handover", "--keys"};
   Options options;
   options.programs = own_folder;
   for (const Named& one : fault_names) options.faults.push_back(one.fault);
@@ -140,8 +154,8 @@ Result<Options> parse_options(const std::vector<std::string>& arguments,
       options.help = true;
       return options;
     }
-    if (option == "--keep") {
-      options.keep = true;
+    if (option == "--keep" || option == "--kills") {
+      (option == "--keep" ? options.keep : options.kills) = true;
       continue;
     }
     if (std::find(known.begin(), known.end(), option) == known.end()) {
@@ -152,17 +166,23 @@ Result<Options> parse_options(const std::vector<std::string>& arguments,
     if (i + 1 == arguments.size()) return wrong(option, "a value", "none");
     if (Status read = read_option(option, arguments[++i], options); !read) return read.error();
   }
+  if (!options.tour.empty()) {
+    options.nodes = 6;
+    options.faults.clear();
+  }
   return options;
 }
 
 std::string usage() {
   return "Usage: parley_torture [--seconds N | --rounds N] [--seed N] [--nodes N] [--clients N]\n"
          "                      [--backend NAME] [--store journal|rocksdb|faulty] [--faults LIST]\n"
-         "                      [--programs FOLDER] [--keep]\n\n"
+         "                      [--programs FOLDER] [--keep]\n"
+         "                      [--handover BACKEND,... [--keys N] [--kills]]\n\n"
          "Runs a replicated key-value store as real processes, injects faults while clients\n"
          "write and read, and then checks the client history.\n"
          "Faults: kill crash_all pause partition disk slow_disk clock bit_rot lost_file\n"
          "rollback wipe one_way black_hole bandwidth (default: all of them).\n"
+         "--handover moves the store through these backends on six nodes, in place of the faults.\n"
          "Exit status: 0 all checks passed, 1 a check failed, 2 usage error, 3 undecided.\n";
 }
 

@@ -3,6 +3,7 @@
 // The command line of parley_torture.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -44,7 +45,15 @@ struct Options {
   std::string programs;            ///< The folder of `parley`; plugins are at ../plugins.
   bool keep = false;               ///< The data, whatever the outcome.
   bool help = false;
+  /// The backends that the store is handed over to, in place of the faults (backend_tour.h).
+  std::vector<std::string> tour{};
+  std::uint64_t keys = 100'000;  ///< Loaded before a tour.
+  bool kills = false;            ///< During a tour.
 
+  /// No call of a tour may fail, not even on a busy machine.
+  std::chrono::seconds request_timeout() const {
+    return std::chrono::seconds{tour.empty() ? 2 : 15};
+  }
   bool has(FaultClass one) const;
   /// Whether a fault needs a network namespace for each node.
   bool needs_network() const;

@@ -58,8 +58,7 @@ void RespClient::close() {
   buffer_.clear();
 }
 
-RespReply RespClient::commands(const std::vector<Words>& commands,
-                               std::chrono::milliseconds patience) {
+bool RespClient::send(const std::vector<Words>& commands, std::chrono::milliseconds patience) {
   end_ = std::chrono::steady_clock::now() + patience;
   std::string request;
   for (const Words& words : commands) {
@@ -68,8 +67,18 @@ RespReply RespClient::commands(const std::vector<Words>& commands,
       request += "$" + std::to_string(word.size()) + "\r\n" + word + "\r\n";
     }
   }
+  return send_all(request);
+}
+
+RespReply RespClient::next_reply(std::chrono::milliseconds patience) {
+  end_ = std::chrono::steady_clock::now() + patience;
+  return receive_reply();
+}
+
+RespReply RespClient::commands(const std::vector<Words>& commands,
+                               std::chrono::milliseconds patience) {
   RespReply reply;
-  bool whole = send_all(request);
+  bool whole = send(commands, patience);
   for (std::size_t i = 0; whole && i < commands.size(); ++i) {
     reply = receive_reply();
     whole = reply.kind != RespReply::Kind::Broken;

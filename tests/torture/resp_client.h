@@ -35,6 +35,9 @@ class RespClient {
   /// The reply to the last of the commands, which are sent together. Precondition:
   /// connected. Broken closes the connection, and says nothing of what became of them.
   RespReply commands(const std::vector<Words>& commands, std::chrono::milliseconds patience);
+  /// The two halves of `commands`, for a client that blocks or subscribes.
+  bool send(const std::vector<Words>& commands, std::chrono::milliseconds patience);
+  RespReply next_reply(std::chrono::milliseconds patience);
 
  private:
   bool send_all(std::string_view bytes);

@@ -15,8 +15,8 @@ using history::Scalar;
 using history::Value;
 
 constexpr std::chrono::milliseconds connect_patience{500};
-/// More than the port's request_timeout, so that silence is the exception.
-constexpr std::chrono::milliseconds reply_patience{3'000};
+/// Added to the port's request_timeout, so that silence is the exception.
+constexpr std::chrono::seconds reply_grace{1};
 constexpr std::chrono::seconds keys_live{4};
 constexpr std::int64_t first_collection_process = 10'001;
 constexpr std::uint64_t think_time_max_us = 8'000;
@@ -133,7 +133,7 @@ Outcome perform(const Operation& operation, std::int64_t process, RespClient& cl
   set_argument(operation, event);
   file.write(event);
   const Clock::time_point asked = Clock::now();
-  reply = client.commands(commands_of(operation), reply_patience);
+  reply = client.commands(commands_of(operation), operation.request_timeout + reply_grace);
   const Outcome outcome = outcome_of(reply, ledger);
   event.value.reset();
   event.type = outcome == Outcome::Ok     ? EventType::Ok
@@ -203,9 +203,10 @@ void Workload::run(std::int64_t process, Prng prng, bool uses_collections) {
     if (!client.connected() && !client.connect(node, connect_patience)) continue;
     const std::int64_t epoch = (Clock::now() - begin_) / keys_live;
     std::string unique = std::to_string(process) + "." + std::to_string(number);
-    const Operation operation =
-        uses_collections ? random_collection_operation(prng, std::move(unique), epoch, seen)
-                         : random_operation(prng, std::move(unique), epoch, seen);
+    Operation operation = uses_collections
+                              ? random_collection_operation(prng, std::move(unique), epoch, seen)
+                              : random_operation(prng, std::move(unique), epoch, seen);
+    operation.request_timeout = setting_.request_timeout;
     ledger_.use_key(operation.key);
     RespReply reply;
     const Outcome outcome = perform_and_expire(operation, process, client, reply);

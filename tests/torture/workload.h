@@ -27,6 +27,7 @@ struct Operation {
   std::chrono::milliseconds lives{0};
   /// Selects among the commands that perform an operation on a collection. 0 never blocks.
   std::uint64_t variant = 0;
+  std::chrono::seconds request_timeout{2};  ///< Of the port.
 };
 
 enum class Outcome : std::uint8_t { Ok, Fail, Info };
@@ -43,6 +44,7 @@ struct WorkloadSetting {
   bool clocks_jump = false;
   /// If it is set, further clients use collections.h, and write the history of queues there.
   HistoryFile* queues = nullptr;
+  std::chrono::seconds request_timeout{2};
 };
 
 class Workload {
