@@ -70,4 +70,19 @@ CommandReply answer_wait(const ClusterView& view, const Words& words) {
   return number_reply(view.members_count / 2);
 }
 
+CommandReply answer_waitaof(const ClusterView& view, const Words& words) {
+  const std::optional<std::int64_t> local = integer_of(words[1]);
+  if (!local) return not_an_integer();
+  if (*local != 0 && *local != 1)
+    return failure("ERR value is out of range, value must between 0 and 1");
+  if (integer_of(words[2]).value_or(-1) < 0)
+    return failure("ERR value is out of range, must be positive");
+  CommandReply replicas = answer_wait(view, {words.begin() + 1, words.end()});
+  if (std::holds_alternative<CommandReply::Failure>(replicas.value)) return replicas;
+  if (view.is_durable) return {CommandReply::Array{number_reply(1), replicas}};
+  if (*local == 1)
+    return failure("ERR WAITAOF cannot be used when numlocal is set but the store is not durable");
+  return {CommandReply::Array{number_reply(0), number_reply(0)}};
+}
+
 }  // namespace parley::resp

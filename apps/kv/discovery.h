@@ -31,6 +31,7 @@ struct ClusterView {
   std::optional<std::size_t> leader{};
   std::string unready_because{};  ///< Empty: this node can serve.
   std::size_t members_count = 1;  ///< With those that have no port.
+  bool is_durable = false;        ///< The object's store survives a power failure.
   std::uint64_t term = 0;
   std::uint64_t offset = 0;  ///< The log entries that this node has applied.
 
@@ -61,5 +62,6 @@ CommandReply answer_sentinel(const ClusterView& view, const Words& words);
 CommandReply answer_cluster(const ClusterView& view, const Words& words);
 CommandReply answer_role(const ClusterView& view);
 CommandReply answer_wait(const ClusterView& view, const Words& words);
+CommandReply answer_waitaof(const ClusterView& view, const Words& words);
 
 }  // namespace parley::resp

@@ -69,6 +69,9 @@ constexpr OwnCommand table[] = {
     {Own::Unwatch, "unwatch", 1, false, true, "Watches no key any more."},
     {Own::Wait, "wait", 3, false, true, "Counts the replicas that have all acknowledged writes.",
      "It answers at once with the size of a majority, minus one."},
+    {Own::WaitForSync, "waitaof", 4, false, true,
+     "Counts the nodes that have synced all acknowledged writes.",
+     "It answers at once, with 1 for the leader and the rest of a majority as replicas."},
     {Own::Watch, "watch", -2, false, false, "Makes EXEC depend on keys being as they are."},
 };
 

@@ -46,6 +46,7 @@ enum class OwnCommandId : std::uint8_t {
   ReadMode,
   Role,
   Wait,
+  WaitForSync,
   SlowLog,
   ReplConf,
   Sync,

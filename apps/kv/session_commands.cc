@@ -77,6 +77,8 @@ CommandReply Session::answer_own(const OwnCommand& command, const Words& words) 
       return answer_role(host_.cluster_view());
     case Id::Wait:
       return answer_wait(host_.cluster_view(), words);
+    case Id::WaitForSync:
+      return answer_waitaof(host_.cluster_view(), words);
     case Id::ReadMode:
       return ok_reply();
     case Id::Status:

@@ -4,6 +4,7 @@
 #include "apps/host/node/node_health.h"
 #include "apps/host/node/node_service.h"
 #include "apps/kv/command_words.h"
+#include "core/api/store.h"
 
 namespace parley::resp {
 namespace {
@@ -29,6 +30,11 @@ ClusterView view_of_cluster(const ClientPortParts& parts, const PortFacts& facts
   const auto only = facts.has_object() ? std::optional{object} : std::nullopt;
   ClusterView view{.deployment = facts.deployment,
                    .unready_because = parts.service.unready_because(only)};
+  const Tables& tables = parts.driver.node().tables();
+  if (const InstanceRoute* const route = tables.instance(facts.object_name)) {
+    const auto* const store = tables.catalogue->store(route->store.name);
+    view.is_durable = store != nullptr && store->durable();
+  }
   PrincipalSet listed{parts.self};
   InstanceHealth::Verdict verdict;
   if (const InstanceHealth* health =

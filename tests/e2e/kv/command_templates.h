@@ -50,6 +50,11 @@ inline const std::map<std::string_view, Lines> symbols = {
     {"$bad_ttl", {"0", "-1", "9223372036854775807", "soon", ""}},
     // Far in the future, both as seconds and as milliseconds.
     {"$moment", {"4102444800000", "4202444800000", "4302444800000"}},
+    {"$sketch", {"sketch:a", "sketch:b", "sketch:c"}},
+    {"$longitude", {"13.#", "13.3#", "15.#", "-73.#", "179.9#", "-179.9#", "181"}},
+    {"$latitude", {"38.#1", "38.1#", "37.#7", "-33.#3", "70.#9"}},
+    {"$distance", {"0", "5", "90", "300", "2000", "-1"}},
+    {"$unit", {"km", "km", "KM", "mi", "m", "ft", "yards"}},
     {"$pattern", {"*", "key:?", "key:[ab]", "*:a", "[^k]*", "key:", "a*"}},
 };
 
@@ -240,6 +245,73 @@ inline const Lines blocking = {
     "BZMPOP $timeout 2 $zset $zset MIN|MAX [ COUNT $count ]",
     "XREAD BLOCK 0|10|-1 STREAMS $stream $id|$",
     "XREADGROUP GROUP $group $consumer BLOCK 0 STREAMS $stream >",
+};
+
+// Redis orders equal distances and unsorted results arbitrarily, so searches for many members
+// store them.
+inline const Lines sketches_and_places = {
+    "PFADD $sketch|$sketch|$sketch|$any { $value|#|element:#|a-longer-element-number-# }",
+    "PFCOUNT { $sketch } [ $any ]",
+    "PFMERGE $sketch [ { $sketch } ]",
+    "GEOADD places [ NX|XX ] [ CH ] { $longitude $latitude $member|# }",
+    "GEODIST places|places|absent $member $member [ $unit ]",
+    "GEOHASH places|places|key:a { $member }",
+    "GEOSEARCH places FROMLONLAT $longitude $latitude BYRADIUS $distance $unit ASC|DESC [ WITHDIST "
+    "] [ WITHHASH ]",
+    "GEOSEARCHSTORE near places FROMMEMBER $member BYBOX $distance $distance $unit",
+    "GEORADIUS places $longitude $latitude $distance $unit STORE near",
+    "GEORADIUSBYMEMBER_RO places $member $distance $unit ASC WITHDIST",
+    "ZRANGE near 0 9 WITHSCORES",
+};
+
+/// What both Redis 8 and Valkey 9 have added.
+inline const Lines newer = {
+    "HSET $hash { $member $value }",
+    "HINCRBY $hash $member 1",
+    "HGETALL|HLEN $hash",
+    "HSCAN $hash 0 COUNT 10000 NOVALUES",
+    "HPEXPIREAT $hash $moment|$moment|1 [ NX|XX|GT|LT ] FIELDS 2 $member $member",
+    "HEXPIREAT $hash 4102444800|1 FIELDS 1 $member",
+    "HEXPIRE|HPEXPIRE $hash 0|-1 FIELDS 1 $member",
+    "HEXPIRETIME|HPEXPIRETIME|HPERSIST|HGETDEL $hash FIELDS 2 $member $member",
+    "HGETEX $hash [ PXAT $moment|1 ] FIELDS 2 $member $member",
+    "HGETEX $hash PERSIST FIELDS 1 $member",
+    "HSETEX $hash [ FNX|FXX ] [ PXAT $moment ] FIELDS 2 $member $value $member $value",
+    "HSETEX $hash KEEPTTL FIELDS 1 $member $value",
+    "SET $key $value IFEQ $value [ GET ]",
+    "MSETEX 2 $key $value $key $value [ NX|XX ] [ PXAT $moment ]",
+    "ZADD $zset $score $member",
+    "ZRANK|ZREVRANK $zset $member WITHSCORE",
+    "XADD last #-* f v",
+    "XREAD STREAMS last|absent +",
+    "GEOADD places $longitude $latitude $member",
+    "GEOPOS places { $member }",
+};
+
+inline const Lines only_in_valkey = {
+    "SET $key $value",
+    "DELIFEQ $key $value",
+    "HSETEX $hash NX|XX FIELDS 1 $member $value",
+    "ZSCAN $zset 0 COUNT 10000 MATCH a NOSCORES",
+};
+
+// The digest is that of "w".
+inline const Lines only_in_redis_8 = {
+    "SET|APPEND $key $value|w",
+    "SET $key $value IFEQ|IFNE $value",
+    "DELEX $key [ IFEQ|IFNE $value ]",
+    "DELEX $key IFDEQ|IFDNE aceee8f5de193e29",
+    "DIGEST|GET $key",
+    "BITOP DIFF|DIFF1|ANDOR|ONE $key { $key }",
+    "XADD jobs [ KEEPREF|DELREF|ACKED MAXLEN 9 ] #-* f v",
+    "XADD jobs #-* f v",
+    "XGROUP CREATE jobs $group 0",
+    "XREADGROUP GROUP $group $consumer [ NOACK ] STREAMS jobs >",
+    "XDELEX jobs [ KEEPREF|DELREF|ACKED ] IDS 2 # $id",
+    "XACKDEL jobs $group [ KEEPREF|DELREF|ACKED ] IDS 2 # $id",
+    "XTRIM jobs MAXLEN 3|5 KEEPREF|DELREF|ACKED",
+    "XPENDING jobs $group",
+    "XRANGE jobs - +",
 };
 
 /// Each runs the command in ARGV, so that every kind of reply passes through Lua.

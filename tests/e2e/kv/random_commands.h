@@ -18,7 +18,8 @@ class RandomCommands {
  public:
   /// `focus` gets most of the commands, so that its keys grow. Without it, the commands are those
   /// that every cluster version has.
-  RandomCommands(std::uint64_t seed, const templates::Lines* focus) : prng_(seed), focus_(focus) {}
+  RandomCommands(std::uint64_t seed, const templates::Lines* focus, Peer peer = Peer::Redis7)
+      : prng_(seed), focus_(focus), peer_(peer) {}
 
   /// One command, or a transaction.
   std::vector<Request> next() {
@@ -34,15 +35,20 @@ class RandomCommands {
       const bool blocks = focus_ != nullptr && prng_.below(4) == 0;
       transaction.push_back(blocks ? make(pick(templates::blocking)) : command());
     }
-    if (prng_.below(10) == 0) transaction.push_back(expand("MULTI"));
-    if (prng_.below(20) == 0) transaction.push_back(expand("WATCH key:b"));
+    // Valkey aborts the transaction after these errors.
+    if (peer_ == Peer::Redis7) {
+      if (prng_.below(10) == 0) transaction.push_back(expand("MULTI"));
+      if (prng_.below(20) == 0) transaction.push_back(expand("WATCH key:b"));
+    }
     transaction.push_back(expand("EXEC|EXEC|EXEC|DISCARD"));
     return transaction;
   }
 
   inline static const std::vector<const templates::Lines*> types = {
-      &templates::strings, &templates::bits_and_floats, &templates::hashes, &templates::lists,
-      &templates::sets,    &templates::sorted_sets,     &templates::streams};
+      &templates::strings, &templates::bits_and_floats,
+      &templates::hashes,  &templates::lists,
+      &templates::sets,    &templates::sorted_sets,
+      &templates::streams, &templates::sketches_and_places};
 
  private:
   using Tokens = std::span<const std::string_view>;
@@ -62,7 +68,7 @@ class RandomCommands {
                              : choice < 16 ? templates::databases
                              : choice < 30 ? *pick(types)
                                            : *focus_));
-    if (prng_.below(6) > 0 || !has_exact_reply(data.front())) return data;
+    if (prng_.below(6) > 0 || peer_ == Peer::Newer || !has_exact_reply(data.front())) return data;
     Request wrapped = expand("EVAL|EVAL|EVAL|EVAL_RO");
     wrapped.insert(wrapped.end(), {std::string{pick(templates::wrappers)}, "0"});
     wrapped.insert(wrapped.end(), data.begin(), data.end());
@@ -132,11 +138,14 @@ class RandomCommands {
 
   Request make(std::string_view line) {
     Request words = expand(line);
+    if (peer_ == Peer::Newer) return words;  // They check their arguments in another order.
     // Without their last word, these would pop a random member or scan only a part.
     if (words[0] == "SPOP" || words[0].ends_with("SCAN")) return words;
     // Parley checks the arguments of a subcommand when it runs, and Redis before it is queued.
     if (is_one_of(words[0], " xgroup xinfo ")) return words;
     if (is_one_of(words[0], " exec discard ")) return words;
+    // Redis 7.0 lacks their option WITHSCORE, so it counts their words differently.
+    if (is_one_of(words[0], " zrank zrevrank ")) return words;
     const std::uint64_t fault = prng_.below(60);
     if (fault == 0 && words.size() > 1) words.pop_back();
     // A huge timeout overflows in Redis.
@@ -149,6 +158,7 @@ class RandomCommands {
                                                      "$set", "$zset", "$stream"};
   Prng prng_;
   const templates::Lines* focus_;
+  Peer peer_;
   std::uint64_t numbers_ = 0;
 };
 

@@ -58,12 +58,13 @@ class DifferentialRun {
   /// Sends the requests to Parley, and returns one reply for each.
   using Send = std::function<std::vector<std::string>(const std::vector<Request>&)>;
 
-  DifferentialRun(RedisServer& redis, Send send) : redis_(redis), send_(std::move(send)) {}
+  DifferentialRun(RedisServer& redis, Send send, Peer peer = Peer::Redis7)
+      : redis_(redis), send_(std::move(send)), peer_(peer) {}
 
   /// Even seeds use RESP2. Returns the difference with the latest commands, or an empty string.
   std::string find_difference(std::uint64_t seed, const templates::Lines* focus,
                               std::size_t count) {
-    RandomCommands commands{seed, focus};
+    RandomCommands commands{seed, focus, peer_};
     Prng pipeline_sizes{seed};
     std::vector<Request> requests = {{"RESET"}, {"HELLO", seed % 2 == 0 ? "2" : "3"}, {"FLUSHALL"}};
     if (focus != nullptr) requests.push_back({"SCRIPT", "FLUSH"});
@@ -100,7 +101,8 @@ class DifferentialRun {
 
   RedisServer& redis_;
   Send send_;
-  ReplyComparison comparison_;
+  Peer peer_;
+  ReplyComparison comparison_{peer_};
   std::vector<Request> history_;
 };
 
@@ -125,31 +127,58 @@ class NodeConnection {
   int socket_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 };
 
-class RedisTypesDifferenceTest : public KvCluster {};
+class RedisTypesDifferenceTest : public KvCluster {
+ protected:
+  void compare_with(const std::string& program, Peer peer,
+                    const std::vector<const templates::Lines*>& types, std::size_t rounds) {
+    RedisServer redis{directory_, program};
+    ASSERT_TRUE(redis.serves());
+    std::set<std::string> succeeded;
+    // Each type gets both protocols. With --gtest_repeat, each repetition takes the next seeds.
+    static std::map<std::string, std::uint64_t> seeds;
+    std::uint64_t& seed = seeds[program];
+    for (std::size_t i = 0; i < 2 * types.size() * rounds; ++i, ++seed) {
+      const NodeConnection node{port(names[seed % names.size()])};
+      DifferentialRun run{
+          redis, [&](const auto& requests) { return send_pipeline(node.socket(), requests); },
+          peer};
+      const std::string difference = run.find_difference(seed, types[i / 2 % types.size()], 2'000);
+      EXPECT_TRUE(difference.empty()) << "seed " << seed << ":\n" << difference;
+      succeeded.merge(run.succeeded);
+    }
+    if (HasFailure()) return;
+    for (const templates::Lines* type : types) {
+      for (const std::string_view line : *type) {
+        const std::string name{line.substr(0, line.find_first_of(" |"))};
+        EXPECT_TRUE(succeeded.contains(name)) << "only errors were compared for " << name;
+      }
+    }
+  }
+
+  void compare_with_current(const std::string& name,
+                            const std::vector<const templates::Lines*>& types) {
+    const std::string program =
+        build_root() + "/current_servers/" + name + "/bin/" + name + "-server";
+    if (!std::filesystem::exists(program))
+      GTEST_SKIP() << "SKIPPED: " << program
+                   << " is missing; ./dev test installs it with micromamba";
+    compare_with(program, Peer::Newer, types, 1);
+  }
+};
 
 TEST_F(RedisTypesDifferenceTest, CommandsOfEveryTypeAndScriptsHaveTheSameReplies) {
   if (!has_program("redis-server")) GTEST_SKIP() << redis_server_missing;
-  RedisServer redis{directory_};
-  ASSERT_TRUE(redis.serves());
-  const auto& types = RandomCommands::types;
-  std::set<std::string> succeeded;
-  // Each type gets both protocols. With --gtest_repeat, each repetition takes the next seeds.
-  static std::uint64_t seed = 0;
-  for (std::size_t i = 0; i < 2 * types.size() * repetitions(2); ++i, ++seed) {
-    const NodeConnection node{port(names[seed % names.size()])};
-    DifferentialRun run{
-        redis, [&](const auto& requests) { return send_pipeline(node.socket(), requests); }};
-    const std::string difference = run.find_difference(seed, types[i / 2 % types.size()], 2'000);
-    EXPECT_TRUE(difference.empty()) << "seed " << seed << ":\n" << difference;
-    succeeded.merge(run.succeeded);
-  }
-  if (HasFailure()) return;
-  for (const templates::Lines* type : types) {
-    for (const std::string_view line : *type) {
-      const std::string name{line.substr(0, line.find_first_of(" |"))};
-      EXPECT_TRUE(succeeded.contains(name)) << "only errors were compared for " << name;
-    }
-  }
+  compare_with("redis-server", Peer::Redis7, RandomCommands::types, repetitions(2));
+}
+
+TEST_F(RedisTypesDifferenceTest, Valkey9HasTheSameReplies) {
+  std::vector<const templates::Lines*> types = RandomCommands::types;
+  types.insert(types.end(), {&templates::newer, &templates::only_in_valkey});
+  compare_with_current("valkey", types);
+}
+
+TEST_F(RedisTypesDifferenceTest, TheNewerCommandsOfRedis8HaveTheSameReplies) {
+  compare_with_current("redis", {&templates::newer, &templates::only_in_redis_8});
 }
 
 std::uint64_t wall_clock_ms() {

@@ -55,13 +55,14 @@ inline std::optional<std::size_t> reply_end(std::string_view bytes, std::size_t 
 
 class RedisServer {
  public:
-  explicit RedisServer(const std::filesystem::path& directory)
+  explicit RedisServer(const std::filesystem::path& directory,
+                       const std::string& program = "redis-server")
       : socket_file_((directory / "redis.sock").string()) {
     const std::string folder = directory.string();
     pid_ = ::fork();
     if (pid_ == 0) {
       // SORT ... ALPHA follows the server's locale.
-      ::execlp("env", "env", "LC_ALL=C", "redis-server", "--port", "0", "--unixsocket",
+      ::execlp("env", "env", "LC_ALL=C", program.c_str(), "--port", "0", "--unixsocket",
                socket_file_.c_str(), "--dir", folder.c_str(), "--save", "", "--appendonly", "no",
                "--logfile", (folder + "/redis.log").c_str(), nullptr);
       ::_exit(127);

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <charconv>
 #include <cstdlib>
 #include <string>
 #include <vector>
@@ -15,6 +16,9 @@
 namespace parley::e2e {
 
 using Request = std::vector<std::string>;
+
+/// Parley has the error texts and number formats of Redis 7.0, which newer servers have changed.
+enum class Peer { Redis7, Newer };
 
 inline std::string lowered(std::string text) {
   for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
@@ -67,6 +71,8 @@ inline std::string sorted_reply(std::string_view reply, bool has_pairs) {
 /// Keeps the types and the lengths of arrays.
 inline std::string shape_of(std::string_view reply) {
   SplitReply split{reply};
+  if (reply.starts_with("+$") || reply.starts_with("+,"))
+    return std::string{reply.substr(1, 1)};  // From without_wording.
   if (split.items.empty() && !reply.starts_with("$-1")) return std::string{reply.substr(0, 1)};
   for (std::string& item : split.items) item = shape_of(item);
   return split.joined();
@@ -92,7 +98,8 @@ inline std::string canonical_reply(const Request& request, std::string_view repl
   if (is_one_of(name, random_commands)) return shape_of(reply);
   SplitReply split{reply};
   if (name.ends_with("scan") && split.items.size() == 2) {
-    split.items[1] = sorted_reply(split.items[1], name == "hscan" || name == "zscan");
+    split.items[1] = sorted_reply(
+        split.items[1], (name == "hscan" || name == "zscan") && request.back() != "NOVALUES");
   } else if (is_one_of(name, unordered_commands)) {
     return sorted_reply(reply, name == "hgetall");
   } else if (name == "xpending" && request.size() > 3) {
@@ -105,16 +112,36 @@ inline std::string canonical_reply(const Request& request, std::string_view repl
   return split.joined();
 }
 
+/// Drops the text of errors, and prints each fraction in its shortest form.
+inline std::string without_wording(std::string_view reply) {
+  if (reply.starts_with('-')) return "-\r\n";
+  SplitReply split{reply};
+  for (std::string& item : split.items) item = without_wording(item);
+  if (!reply.starts_with(',') && !reply.starts_with('$')) return split.joined();
+  const std::string_view text = reply.substr(reply[0] == ',' ? 1 : reply.find('\n') + 1);
+  double number = 0;
+  const auto [end, failure] = std::from_chars(text.begin(), text.end(), number);
+  if (failure != std::errc{} || text.end() - end != 2 ||
+      (text.find_first_of(".e") == std::string_view::npos && std::abs(number) < 1e19))
+    return split.joined();
+  std::array<char, 32> digits{};
+  return std::string{'+', reply[0]}
+      .append(digits.data(), std::to_chars(digits.begin(), digits.end(), number).ptr)
+      .append("\r\n");
+}
+
 /// Compares the replies of one connection, in order, so that it knows the commands of an EXEC.
 class ReplyComparison {
  public:
+  explicit ReplyComparison(Peer peer) : peer_(peer) {}
+
   bool agree(const Request& request, const std::string& theirs, const std::string& ours) {
     if (theirs == "+QUEUED\r\n") queued_.push_back(request);
     if (!is_one_of(request[0], " exec discard ")) return agree_alone(request, theirs, ours);
     const std::vector<Request> queued = std::exchange(queued_, {});
     const SplitReply one{theirs};
     const SplitReply other{ours};
-    if (one.head != other.head) return false;
+    if (one.head != other.head) return agree_alone(request, theirs, ours);
     for (std::size_t i = 0; i < one.items.size(); ++i) {
       if (!agree_alone(queued.at(i), one.items[i], other.items.at(i))) return false;
     }
@@ -122,8 +149,17 @@ class ReplyComparison {
   }
 
  private:
-  static bool agree_alone(const Request& request, const std::string& theirs,
-                          const std::string& ours) {
+  bool agree_alone(const Request& request, const std::string& theirs,
+                   const std::string& ours) const {
+    if (peer_ == Peer::Redis7) return agree_exactly(request, theirs, ours);
+    // Newer servers describe streams with more fields, and create consumers earlier.
+    return is_one_of(request[0], " xinfo ") ||
+           (request.size() > 1 && request[1] == "CREATECONSUMER") ||
+           agree_exactly(request, without_wording(theirs), without_wording(ours));
+  }
+
+  static bool agree_exactly(const Request& request, const std::string& theirs,
+                            const std::string& ours) {
     if (canonical_reply(request, theirs) == canonical_reply(request, ours)) return true;
     if (!is_one_of(request[0], timed_commands) || theirs[0] != ':' || ours[0] != ':') return false;
     // The servers read their clocks at different moments. The TTLs in use are further apart.
@@ -133,6 +169,7 @@ class ReplyComparison {
     return one > 0 && other > 0 && std::abs(one - other) < tolerance;
   }
 
+  Peer peer_;
   std::vector<Request> queued_;
 };
 

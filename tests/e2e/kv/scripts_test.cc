@@ -34,6 +34,7 @@ TEST_F(ScriptsTest, ScriptsOnOneKeyLoseNoUpdateAndSurviveTheLossOfAnyNode) {
   }
   for (std::future<Finished>& client : clients) EXPECT_EQ(client.get().status, 0);
   EXPECT_EQ(cli("r2", "GET n").output, "600\n");
+  EXPECT_EQ(cli("r2", "WAITAOF 1 1 0").output, "1\n1\n");
   for (std::size_t i = 0; i < 3; ++i) {
     kill_hard(names[i]);
     const std::string& survivor = names[(i + 1) % 3];
@@ -46,12 +47,14 @@ TEST_F(ScriptsTest, ScriptsOnOneKeyLoseNoUpdateAndSurviveTheLossOfAnyNode) {
 
 TEST_F(ScriptsTest, AScriptThatOnlyTheClockStopsAppliesNothing) {
   const std::string call = "EVALSHA " + load_counter() + " 0";
+  ASSERT_EQ(cli("r1", "CONFIG SET script-max-milliseconds 500").output, "OK\n");
   const std::string reply = cli("r2",
                                 "EVAL \"redis.call([[set]], [[n]], 7) local a = ([[1]]):rep(1e7) "
                                 "while a + 0 > 0 do end\" 0")
                                 .output;
-  // On a loaded machine the port may give up before the leader has had its second.
-  EXPECT_TRUE(reply.find("processor time") != std::string::npos || reply.starts_with("UNKNOWN"))
+  // On a loaded machine the port may give up before the leader has had its time.
+  EXPECT_TRUE(reply.find("500 ms of processor time") != std::string::npos ||
+              reply.starts_with("UNKNOWN"))
       << reply;
   ASSERT_TRUE(serves("r3"));
   EXPECT_EQ(cli("r3", call).output, "1\n");

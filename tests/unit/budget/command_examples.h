@@ -60,6 +60,16 @@ inline constexpr std::string_view constant[] = {
     "xreadgroup group idle c count 9 streams stream >",
     "xreadgroup group busy c count 9 streams stream 0", "xrevrange stream + - count 9",
     "xsetid stream 99999999", "xtrim stream minid 9", "eval $script 0 setbit string 7 1",
+    "delex k:1 ifeq 1", "delifeq k:1 1", "msetex 1 out v ex 9", "hexpire hash 9 fields 1 1",
+    "hpexpire hash 9 fields 1 1", "hexpireat hash 9999 fields 1 1",
+    "hpexpireat hash 9999 fields 1 1", "httl hash fields 1 1", "hpttl hash fields 1 1",
+    "hexpiretime hash fields 1 1", "hpexpiretime hash fields 1 1", "hpersist hash fields 1 1",
+    "hgetdel hash fields 1 1", "hgetex hash ex 9 fields 1 1", "hsetex hash ex 9 fields 1 f v",
+    "pfadd sketch v", "pfcount sketch", "pfmerge out sketch", "geoadd zset 1 1 v",
+    "geodist zset 1 2", "geohash zset 1", "geopos zset 1", "xdelex stream delref ids 1 1",
+    "xackdel stream busy acked ids 1 1", "xtrim stream minid 9 delref", "function dump",
+    "parley.configure script-max-memory 0", "parley.settings", "parley.nextexpiry",
+    "parley.reclaim",
     "eval_ro $script 0 strlen string", "evalsha $sha 0 expire string 9",
     "evalsha_ro $sha 0 llen list", "fcall f 0 v", "fcall_ro f 0 v",
     "function list libraryname l* withcode", "script exists $sha", "parley.batch 2 object help",
@@ -84,6 +94,10 @@ inline constexpr std::string_view linear[] = {
     "zunion 1 zset withscores", "zunionstore out 1 zset", "xgroup destroy stream busy",
     "xpending stream busy idle 9 - + 9", "parley.batch 3 sunionstore out set",
     "parley.exec 0 2 incr k:1 3 sunionstore out set",
+    "digest string", "bitop one out string", "georadius zset -180 -85 9 km store out",
+    "georadius_ro zset -180 -85 9 km withcoord", "georadiusbymember zset 1 9 m",
+    "georadiusbymember_ro zset 1 9 m count 9", "geosearch zset frommember 1 bybox 9 9 m asc",
+    "geosearchstore out zset frommember 1 byradius 9 m",
 };
 // clang-format on
 
@@ -104,6 +118,7 @@ class Store {
     write({"set", "string", std::string(100 * size, 'x'), "ex", "999"});
     const std::string text(10 * static_cast<std::size_t>(std::sqrt(size)), 'x');
     write({"mset", "text", text, "text1", text});
+    write({"pfadd", "sketch", "1"});
     write(words_of("xgroup create stream idle 0"));
     write(words_of("xgroup create stream busy 0"));
     write(words_of("xreadgroup group busy c streams stream >"));
