@@ -10,6 +10,7 @@
 #include "apps/startup/failure.h"
 #include "core/loader/sha256.h"
 #include "core/text/text.h"
+#include "apps/host/storage/cluster_record.h"
 
 namespace parley {
 namespace {
@@ -46,6 +47,10 @@ std::vector<PluginKey> named_plugins(const DeploymentReading& reading) {
     if (!is_source) keys.emplace_back(PARLEY_KIND_BACKEND, object.backend.name);
     keys.emplace_back(PARLEY_KIND_STORE, object.store.name);
   }
+  // A store that the objects have left may still hold the recovery guard's log.
+  for (const ClusterRecord& record : local_records(deployment)) {
+    for (const auto& [store, number] : record.stores) keys.emplace_back(PARLEY_KIND_STORE, store);
+  }
   for (std::size_t i = 0; i < reading.programs.size(); ++i) {
     const ProgramEntry& program = deployment.programs[i];
     if (!program.store.name.empty()) keys.emplace_back(PARLEY_KIND_STORE, program.store.name);
@@ -55,6 +60,32 @@ std::vector<PluginKey> named_plugins(const DeploymentReading& reading) {
     }
   }
   return keys;
+}
+
+PluginScan scan_for(const std::filesystem::path& file, const OpenOptions& options) {
+  // Without this warning, a built-in plugin would silently take the place of the user's version.
+  for (const std::filesystem::path& directory : options.directories) {
+    if (std::error_code ignored; std::filesystem::is_directory(directory, ignored)) continue;
+    fmt::print(stderr, "parley: warning: --directory: no directory at {}\n", directory.string());
+  }
+  PluginScan scan = scan_plugins(plugin_directories(
+      options.directories.empty() ? configured_plugin_directories(file) : options.directories));
+  if (options.kept_plugins.empty()) return scan;
+  for (PluginFile& kept : scan_plugins(PluginSearchPath{{options.kept_plugins}}).files) {
+    if (!kept.usable()) continue;  // A C++ plugin has been rebuilt for this release.
+    std::erase_if(scan.files, [&](const PluginFile& each) {
+      return each.facts && each.facts->kind == kept.facts->kind && each.facts->name == kept.facts->name;
+    });
+    scan.files.push_back(std::move(kept));
+  }
+  return scan;
+}
+
+DeploymentReading read_for(const std::filesystem::path& file, const PluginSchemas& schemas, const OpenOptions& options) {
+  const ReadOptions read{.exploration = options.exploration, .numbering = options.numbering,
+                         .stored_numbering = options.exploration ? nullptr : stored_numbering};
+  if (options.text == nullptr) return read_deployment(file, schemas, read);
+  return read_deployment(SourceText{file.string(), *options.text}, schemas, read);
 }
 
 /// Adds the application's classes. A command has none, and gets a second catalogue with stand-ins.
@@ -115,7 +146,7 @@ DeploymentReading read_without_secrets(const std::filesystem::path& file,
   std::vector<std::filesystem::path> directories{plugin_folders.begin(), plugin_folders.end()};
   if (directories.empty()) directories = configured_plugin_directories(file);
   const PluginScan scan = scan_plugins(plugin_directories(directories));
-  return read_deployment(file, schemas_of(scan), {.check_secrets = false});
+  return read_deployment(file, schemas_of(scan), {.check_secrets = false, .stored_numbering = stored_numbering});
 }
 
 int exit_code_of(const DeploymentReading& reading) {
@@ -134,16 +165,9 @@ Result<std::shared_ptr<const Tables>> OpenedDeployment::tables_to_inspect() cons
 
 std::variant<OpenedDeployment, int> open_deployment(const std::filesystem::path& file,
                                                     const OpenOptions& options) {
-  // Without this warning, a built-in plugin would silently take the place of the user's version.
-  for (const std::filesystem::path& directory : options.directories) {
-    if (std::error_code ignored; std::filesystem::is_directory(directory, ignored)) continue;
-    fmt::print(stderr, "parley: warning: --directory: no directory at {}\n", directory.string());
-  }
-  const PluginScan scan = scan_plugins(plugin_directories(
-      options.directories.empty() ? configured_plugin_directories(file) : options.directories));
+  const PluginScan scan = scan_for(file, options);
   const PluginSchemas schemas = schemas_of(scan);
-  DeploymentReading reading = read_deployment(
-      file, schemas, {.exploration = options.exploration, .numbering = options.numbering});
+  DeploymentReading reading = read_for(file, schemas, options);
   if (options.problems == nullptr) {
     say_what_is_wrong(reading.diagnostics, reading.sources, options.json && !reading.ok());
   } else if (!reading.ok()) {

@@ -4,9 +4,13 @@
 #include <algorithm>
 #include <set>
 #include <utility>
+#include <fstream>
+#include <sstream>
 
 #include "core/loader/plugin_file.h"
 #include "core/loader/sha256.h"
+#include "core/loader/private_copy.h"
+#include "apps/host/os/replace_file.h"
 
 namespace parley {
 namespace {
@@ -18,6 +22,20 @@ Digest digest_of_plugin(const std::filesystem::path& file) {
   return bytes == nullptr ? Digest{} : sha256(*bytes);
 }
 
+/// Other kinds serve a whole node, which can run only one version of each.
+bool belongs_to_instance(parley_kind kind) {
+  return kind == PARLEY_KIND_OBJECT || kind == PARLEY_KIND_BACKEND || kind == PARLEY_KIND_PROGRAM || kind == PARLEY_KIND_COMPONENT;
+}
+
+Result<RereadDeployment> as_reread(std::variant<OpenedDeployment, int> opening, std::string& problems) {
+  OpenedDeployment* opened = std::get_if<OpenedDeployment>(&opening);
+  if (opened == nullptr) {
+    while (problems.ends_with('\n')) problems.pop_back();
+    return Error{ErrorCode::Configuration, problems};
+  }
+  return RereadDeployment{std::move(opened->deployment), std::move(opened->catalogue), std::move(opened->config_hash)};
+}
+
 }  // namespace
 
 std::variant<OpenedDeployment, int> ReloadableDeployment::open(std::string* problems,
@@ -27,60 +45,85 @@ std::variant<OpenedDeployment, int> ReloadableDeployment::open(std::string* prob
   options.warnings = warnings;
   options.application = application_;
   options.reviews_settings = problems == nullptr;
-  options.load = [this](const PluginScan& scan, const std::vector<PluginKey>& wanted) {
-    return load(scan, wanted);
+  if (numbering_) options.numbering = &*numbering_;
+ options.load = [this](const PluginScan& scan, const std::vector<PluginKey>& wanted) {
+    return load(scan, wanted, false);
   };
   return open_deployment(file_, options);
 }
 
-LoadedPlugins ReloadableDeployment::load(const PluginScan& scan,
-                                         const std::vector<PluginKey>& wanted) {
-  std::map<PluginKey, LoadedFile> fresh;
-  std::vector<PluginKey> fresh_keys;
-  LoadedPlugins replaced;
+LoadedPlugins ReloadableDeployment::load(const PluginScan& scan, const std::vector<PluginKey>& wanted, bool takes_new_code) {
+  LoadedPlugins all;
   for (const PluginKey& key : std::set<PluginKey>{wanted.begin(), wanted.end()}) {
     const PluginFile* file = scan.find(key.first, key.second);
     if (file == nullptr) continue;
-    const LoadedFile found{file->path, digest_of_plugin(file->path)};
+    LoadedFile found{key, file->path, digest_of_plugin(file->path)};
+    if (const auto same = std::ranges::find(files_, found.digest, &LoadedFile::digest); same != files_.end()) {
+      all.catalogue.add(same->plugin);
+      continue;
+    }
+    if (file->load_copy) found.copy = private_copy(file->path);
     // For a path that it has loaded before, the dynamic linker would return the old code.
-    const auto known = std::ranges::find_if(files_, [&](const auto& entry) {
-      return entry.first == key || entry.second.path == found.path;
-    });
-    if (known == files_.end()) {
-      fresh.emplace(key, found);
-      fresh_keys.push_back(key);
-    } else if (known->second.digest != found.digest) {
-      replaced.refusals.push_back(
-          {found.path,
+    const auto replaced = std::ranges::find_if(files_, [&](const LoadedFile& each) { return each.key == key || each.path == found.path; });
+    if (replaced != files_.end() && (!takes_new_code || !belongs_to_instance(key.first) || found.copy.empty())) {
+      all.refusals.push_back({found.path,
            {RefusalReason::ChangedSinceScan,
-            "the file of " + known->first.second + " that is loaded", "a different one",
+            "the file of " + replaced->key.second + " that is loaded", "a different one",
             "replacing a loaded plugin needs a restart; restart the nodes one at a time, or give "
-            "the new plugin another name and file; another version of an object plugin may need "
-            "`parley objects freeze` first"}});
+            "the new plugin another name and file; `parley apply` upgrades an object plugin without a restart"}});
+      continue;
+    }
+    const LoadedPlugins one = load_plugins(scan, std::span{&key, 1});
+    all.refusals.insert(all.refusals.end(), one.refusals.begin(), one.refusals.end());
+    all.warnings.insert(all.warnings.end(), one.warnings.begin(), one.warnings.end());
+    if (const Plugin* plugin = one.catalogue.find(key.first, key.second)) {
+      found.plugin = *plugin;
+      all.catalogue.add(*plugin);
+      files_.push_back(std::move(found));
     }
   }
-  if (!replaced.refusals.empty()) return replaced;
-  LoadedPlugins plugins = load_plugins(scan, fresh_keys);
-  for (const auto& [key, file] : fresh) {
-    const Plugin* plugin = plugins.catalogue.find(key.first, key.second);
-    if (plugin == nullptr) continue;
-    loaded_.add(*plugin);
-    files_.emplace(key, file);
-  }
-  plugins.catalogue = loaded_;
-  return plugins;
+  for (const LoadedFile& earlier : files_) all.catalogue.add(earlier.plugin);
+  return all;
 }
 
 Result<RereadDeployment> ReloadableDeployment::reread() {
   std::string problems;
-  std::variant<OpenedDeployment, int> opening = open(&problems);
-  OpenedDeployment* opened = std::get_if<OpenedDeployment>(&opening);
-  if (opened == nullptr) {
-    while (problems.ends_with('\n')) problems.pop_back();
-    return Error{ErrorCode::Configuration, problems};
+  return as_reread(open(&problems), problems);
+}
+
+OpenOptions ReloadableDeployment::revision_options() {
+  OpenOptions options{.directories = directories_};
+  options.application = application_;
+  options.load = [this](const PluginScan& scan, const std::vector<PluginKey>& wanted) { return load(scan, wanted, true); };
+  return options;
+}
+
+Result<RereadDeployment> ReloadableDeployment::read(const RevisionText& revision) {
+  std::string problems;
+  OpenOptions options = revision_options();
+  options.problems = &problems;
+  options.numbering = &revision.numbering;
+  options.text = &revision.text;
+  options.kept_plugins = revision.kept_plugins;
+  return as_reread(open_deployment(file_, options), problems);
+}
+
+Status ReloadableDeployment::keep_plugins(const Catalogue& catalogue, const std::filesystem::path& directory) const {
+  for (const LoadedFile& file : files_) {
+    const auto& [kind, name] = file.key;
+    const Plugin* const used = catalogue.find(kind, name);
+    if (used == nullptr || used->factory != file.plugin.factory || file.copy.empty() ||
+        (kind != PARLEY_KIND_OBJECT && kind != PARLEY_KIND_BACKEND)) continue;
+    std::ostringstream content;
+    content << std::ifstream{file.copy, std::ios::binary}.rdbuf();
+    if (sha256(view_of(content.view())) != file.digest) {
+      return Error{ErrorCode::Io, file.path.string() + ": the loaded code cannot be read back"};
+    }
+    const std::filesystem::path folder = directory / kind_name(kind);
+    if (Status made = make_directory_durably(folder); !made) return made;
+    if (Status kept = replace_file(folder / (name + ".so"), view_of(content.view())); !kept) return kept;
   }
-  return RereadDeployment{std::move(opened->deployment), std::move(opened->catalogue),
-                          std::move(opened->config_hash)};
+  return {};
 }
 
 }  // namespace parley

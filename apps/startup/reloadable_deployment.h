@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // A deployment file that a process opens when it starts and again at each reload. A library cannot
-// be unloaded, so each plugin is loaded once and kept, and a reload is refused if the file of a
-// plugin that it uses has been replaced since.
+// be unloaded, so each plugin file is loaded once and kept. A reload is refused if the file of a
+// plugin that it uses has been replaced, and a revision loads the new code beside the old.
 #pragma once
 
 #include <filesystem>
@@ -13,8 +13,16 @@
 
 #include "apps/host/node/reloader.h"
 #include "apps/startup/opened_deployment.h"
+#include "apps/assembly/numbering.h"
 
 namespace parley {
+
+/// As the fields of OpenOptions with these names.
+struct RevisionText {
+  std::string text;
+  Numbering numbering;
+  std::filesystem::path kept_plugins{};
+};
 
 class ReloadableDeployment {
  public:
@@ -29,20 +37,32 @@ class ReloadableDeployment {
                                            std::string* warnings = nullptr);
   /// Prints nothing. The error has the whole report.
   Result<RereadDeployment> reread();
+  /// The same for a revision, whose objects and programs may have new code.
+  Result<RereadDeployment> read(const RevisionText& revision);
+  /// The options with which `read` opens a deployment.
+  OpenOptions revision_options();
+  /// Later reloads keep the instance numbers of these tables.
+  void on_applied(const Tables& tables) { numbering_ = Numbering{.instances = numbering_of(tables.deployment).instances}; }
+  /// Durably writes the user's objects and backends in the catalogue as they were loaded, even if
+  /// their files have been overwritten since.
+  Status keep_plugins(const Catalogue& catalogue, const std::filesystem::path& directory) const;
 
  private:
   struct LoadedFile {
+    PluginKey key;
     std::filesystem::path path;
     Digest digest;
+    std::filesystem::path copy{};  ///< Of private_copy. Empty: the file itself is mapped.
+    Plugin plugin{};
   };
 
-  LoadedPlugins load(const PluginScan& scan, const std::vector<PluginKey>& wanted);
+  LoadedPlugins load(const PluginScan& scan, const std::vector<PluginKey>& wanted, bool takes_new_code);
 
   std::filesystem::path file_;
   std::vector<std::filesystem::path> directories_;
   const ApplicationObjects* application_;
-  Catalogue loaded_;
-  std::map<PluginKey, LoadedFile> files_;
+  std::vector<LoadedFile> files_;
+ std::optional<Numbering> numbering_;
 };
 
 }  // namespace parley

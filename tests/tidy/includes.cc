@@ -94,7 +94,7 @@ const std::vector<Room>& rooms() {
        {"core", "apps/host/os", "apps/host/http", "apps/host/links", "apps/host/health"}},
       {"apps/host/storage",
        {"core", "apps/trace", "apps/service", "oracle/hierarchy", "apps/host/os",
-        "apps/host/keys"}},
+        "apps/host/keys", "apps/host/deployment"}},
       {"apps/host/languages", {"core", "apps/trace"}},
       {"apps/host/deployment", {"core", "apps/service", "apps/host/languages", "apps/host/os"}},
       {"apps/host/guards",

@@ -42,41 +42,52 @@ bool observe_plugin(InstanceId instance, PluginEvent event, ByteView detail) {
   return monitor_of_thread == nullptr || monitor_of_thread->on_event(instance, event, detail);
 }
 
-CallMonitor::CallMonitor(const Driver& driver, const std::filesystem::path& directory)
-    : driver_(driver) {
+CallMonitor::CallMonitor(const Driver& driver, std::filesystem::path directory) : driver_(driver), directory_(std::move(directory)) {
   const Node& node = driver.node();
   const Deployment& deployment = node.tables().deployment;
   node_name_ = deployment.principals[node.self().value].name;
-  for (const ObjectEntry& object : deployment.objects) {
-    const Machine* const machine = node.machine(object_instance(watched_.size()));
-    const ObjectCode code = code_of(node.tables(), object);
-    Watched& watched = watched_.emplace_back();
-    watched.in_object = fmt::format("object {}: the plugin {}", object.name, describe_code(code));
+  add_instances(node.tables());
+  find_replicas();
+}
+
+void CallMonitor::add_instances(const Tables& tables) {
+  const std::lock_guard lock{mutex_};
+  for (auto& [id, watched] : watched_) watched.replica = nullptr;  // Its machine may stop.
+  for (const ObjectEntry& object : tables.deployment.objects) {
+    Watched& watched = watched_[object.instance];
+    if (watched.faults) continue;
+    const ObjectCode code = code_of(tables, object);
+    watched.in_object = fmt::format("object {}: the plugin {}", base_name(object.name), describe_code(code));
     watched.in_step = fmt::format("{} or its backend {}", watched.in_object, object.backend.name);
-    if (machine == nullptr) continue;
-    watched.faults.emplace(directory, node.tables(), object);
-    watched.replica = dynamic_cast<const ReplicaReporter*>(backend_in(machine));
+    if (!object.hosts().contains(driver_.node().self())) continue;
+    watched.faults.emplace(directory_, tables, object);
     watched.is_user_code = !code.is_built_in();
-    watched.step_is_user_code = watched.is_user_code || has_user_backend(node.tables(), object);
+    watched.step_is_user_code = watched.is_user_code || has_user_backend(tables, object);
   }
-  for (const ProgramEntry& program : deployment.programs) {
+  for (const ProgramEntry& program : tables.deployment.programs) {
     const std::string& component = program.component.name;
-    watched_.push_back({fmt::format("program {}: {}{}{}", program.name, program.program.name,
-                                    component.empty() ? "" : " or its component ", component)});
+    watched_[program.instance].in_step = fmt::format("program {}: {}{}{}", program.name, program.program.name,
+                                    component.empty() ? "" : " or its component ", component);
   }
-  for (const DAppEntry& dapp : deployment.dapps) watched_.push_back({"DApp " + dapp.name});
+  for (const DAppEntry& dapp : tables.deployment.dapps) watched_[dapp.instance].in_step = "DApp " + dapp.name;
+}
+
+void CallMonitor::find_replicas() {
+  for (auto& [id, watched] : watched_) {
+    if (watched.faults) watched.replica = dynamic_cast<const ReplicaReporter*>(backend_in(driver_.node().machine(id)));
+  }
 }
 
 void CallMonitor::suspend_faulty(Boot& boot) {
-  for (std::size_t i = 0; i < watched_.size(); ++i) {
-    std::string reason = watched_[i].faults ? watched_[i].faults->suspension() : "";
-    watched_[i].is_suspended = !reason.empty();
-    if (!reason.empty()) boot.suspended[object_instance(i)] = std::move(reason);
+  for (auto& [id, watched] : watched_) {
+    std::string reason = watched.faults ? watched.faults->suspension() : "";
+    watched.is_suspended = !reason.empty();
+    if (!reason.empty()) boot.suspended[id] = std::move(reason);
   }
 }
 
 bool CallMonitor::has_user_code() const {
-  return std::ranges::any_of(watched_, &Watched::step_is_user_code);
+  return std::ranges::any_of(watched_, [](const auto& each) { return each.second.step_is_user_code; });
 }
 
 void CallMonitor::catch_crashes() {
@@ -119,7 +130,7 @@ void CallMonitor::publish() {
 void CallMonitor::on_tick() {
   publish();
   if (++ticks_ != fault_memory_ticks) return;
-  for (const Watched& watched : watched_) {
+  for (const auto& [id, watched] : watched_) {
     if (watched.faults && !watched.is_suspended) watched.faults->clear();
   }
 }
@@ -129,7 +140,8 @@ void CallMonitor::record_rejected_snapshot(InstanceId object) const {
 }
 
 CallMonitor::Sample CallMonitor::sample() const {
-  const std::uint64_t progress = progress_.load();
+  const std::lock_guard lock{mutex_};
+ const std::uint64_t progress = progress_.load();
   const Callee callee = running_.load();
   const Watched* const watched = find(callee.instance);
   if (watched == nullptr) return {progress};
@@ -183,8 +195,8 @@ std::uint64_t CallMonitor::position_of(InstanceId object) const {
 }
 
 const CallMonitor::Watched* CallMonitor::find(InstanceId instance) const {
-  const std::size_t position = instance.value - 1U;
-  return position < watched_.size() ? &watched_[position] : nullptr;
+  const auto found = watched_.find(instance);
+ return found == watched_.end() ? nullptr : &found->second;
 }
 
 }  // namespace parley

@@ -12,6 +12,8 @@
 #include <atomic>
 #include <optional>
 #include <vector>
+#include <map>
+#include <mutex>
 
 #include "apps/host/code/fault_record.h"
 #include "apps/host/node/driver.h"
@@ -30,7 +32,7 @@ class StateListener {
 class CallMonitor {
  public:
   /// `driver` outlives it, and has not booted yet.
-  CallMonitor(const Driver& driver, const std::filesystem::path& directory);
+  CallMonitor(const Driver& driver, std::filesystem::path directory);
 
   /// Adds the objects whose faults have repeated to Boot::suspended.
   void suspend_faulty(Boot& boot);
@@ -42,6 +44,9 @@ class CallMonitor {
 
   // For the threads that run the node.
   void enter_thread();
+ /// Call these before and after the node steps with a reload.
+ void add_instances(const Tables& tables);
+ void find_replicas();
   bool on_event(InstanceId instance, PluginEvent event, ByteView detail);
   /// Call it after the boot, and then every second.
   void on_tick();
@@ -86,7 +91,9 @@ class CallMonitor {
 
   const Driver& driver_;
   std::string node_name_;
-  std::vector<Watched> watched_;  ///< By position in Tables::instances.
+  std::filesystem::path directory_;
+ mutable std::mutex mutex_;  ///< Held to change `watched_`, and by other threads to read it.
+ std::map<InstanceId, Watched> watched_;
   StateListener* listener_ = nullptr;
   std::array<RunningCall, 16> calls_{};  ///< The first one stands for no call.
   std::size_t depth_ = 0;

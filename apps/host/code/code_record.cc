@@ -75,11 +75,11 @@ Status write_code_record(const std::filesystem::path& directory, const CodeRecor
 Status check_recorded_code(const std::filesystem::path& directory, const Tables& tables,
                            const ObjectEntry& object) {
   const Result<CodeRecord> record = read_code_record(directory);
-  if (!record || !record->contains(object.name) ||
+  if (!record || !record->contains(object.storage_name()) ||
       (tables.backend_guarantees(object) & PARLEY_GUARANTEE_PARTITIONS) != 0) {
     return {};
   }
-  const ObjectCode& written = record->at(object.name);
+  const ObjectCode& written = record->at(object.storage_name());
   return are_compatible(written, code_of(tables, object))
              ? Status{}
              : other_code_error(tables, object, written);

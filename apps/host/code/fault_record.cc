@@ -50,7 +50,7 @@ std::uint64_t build_of(const Tables& tables, const ObjectEntry& object) {
 
 FaultRecord::FaultRecord(const std::filesystem::path& directory, const Tables& tables,
                          const ObjectEntry& object)
-    : path_(directory / (object.name + ".faults")),
+    : path_(directory / (object.storage_name() + ".faults")),
       code_(describe_code(code_of(tables, object))),
       is_built_in_(code_of(tables, object).is_built_in()),
       build_(build_of(tables, object)) {}

@@ -26,27 +26,40 @@ ObjectCodes::ObjectCodes(const Parts& parts, std::filesystem::path directory)
       self_(parts.service.self()),
       directory_(std::move(directory)),
       peers_(tables_, self_),
-      timer_(parts.loop, [this] { on_timer(); }) {
-  for (const ObjectEntry& object : tables_.deployment.objects) {
-    replicas_.push_back({object_instance(replicas_.size()), code_of(tables_, object)});
-  }
-}
+      timer_(parts.loop, [this] { on_timer(); }) {}
 
 Status ObjectCodes::open(const Boot& boot) {
-  if (directory_.empty()) return {};
-  Result<CodeRecord> found = read_code_record(directory_);
+  Result<CodeRecord> found = CodeRecord{};
+  if (!directory_.empty() && record_.empty()) found = read_code_record(directory_);
   if (!found) return found.error();
-  record_ = std::move(*found);
-  for (Replica& replica : replicas_) {
-    const ObjectEntry& object = entry_of(replica);
-    if (!(object.hosts() - object.clients).contains(self_) || boot.suspended.contains(replica.id))
+  record_.merge(*found);
+  const std::size_t known = replicas_.size();
+  for (const ObjectEntry& object : tables_.deployment.objects) {
+    if (!object.hosts().contains(self_) || find(object.instance) != nullptr) continue;
+    Replica& replica = replicas_.emplace_back(Replica{object.instance, code_of(tables_, object)});
+    if (directory_.empty() || object.clients.contains(self_) || boot.suspended.contains(replica.id))
       continue;
     const auto log = boot.recovered.find(replica.id);
     const bool has_data = log != boot.recovered.end() &&
                           (last_of(log->second).value > 0 || !log->second.snapshot_chunks.empty());
     if (Status claimed = claim(replica, has_data); !claimed) return claimed;
   }
+  if (directory_.empty() || replicas_.size() == known) return {};
   return write_code_record(directory_, record_);
+}
+
+Result<bool> ObjectCodes::follow_tables(const Reload& next, std::filesystem::path directory) {
+  directory_ = std::move(directory);
+  for (auto later = replicas_.begin(); later != replicas_.end();) {
+    const auto each = later++;
+    const ObjectEntry* const object = tables_.deployment.object(each->id);
+    if (object != nullptr && object->hosts().contains(self_)) continue;
+    ++each->changes;
+    retired_.splice(retired_.end(), replicas_, each);
+  }
+  const bool has_news = peers_.follow_tables();
+  if (Status opened = open({next.recovered}); !opened) return opened.error();
+  return has_news;
 }
 
 Status ObjectCodes::claim(Replica& replica, bool has_data) {
@@ -54,9 +67,9 @@ Status ObjectCodes::claim(Replica& replica, bool has_data) {
   const std::uint64_t guarantees = tables_.backend_guarantees(object);
   const bool is_observed = tables_.observer != nullptr && (guarantees & PARLEY_GUARANTEE_LOG) != 0;
   // A backend that keeps partitions apart stores their states, and never applies a method again.
-  if (!has_data || (guarantees & PARLEY_GUARANTEE_PARTITIONS) != 0) record_.erase(object.name);
-  const auto written = record_.find(object.name);
-  replica.has_checkpoint = is_marked_frozen(directory_, object.name);
+  if (!has_data || (guarantees & PARLEY_GUARANTEE_PARTITIONS) != 0) record_.erase(object.storage_name());
+  const auto written = record_.find(object.storage_name());
+  replica.has_checkpoint = is_marked_frozen(directory_, object.storage_name());
   // An upgrade that turns out to be compatible also ends the freeze.
   replica.unfreezes =
       replica.has_checkpoint && written != record_.end() && written->second != replica.code;
@@ -65,7 +78,7 @@ Status ObjectCodes::claim(Replica& replica, bool has_data) {
       return other_code_error(tables_, object, written->second);
     replica.claim = Claim::Unverified;
   } else if (!is_observed || replica.code.is_built_in()) {
-    record_[object.name] = replica.code;
+    record_[object.storage_name()] = replica.code;
   } else if (written == record_.end() || written->second != replica.code) {
     replica.claim = Claim::Unrecorded;
   }
@@ -75,14 +88,14 @@ Status ObjectCodes::claim(Replica& replica, bool has_data) {
 void ObjectCodes::start() {
   has_booted_ = true;
   for (const Replica& replica : replicas_) {
-    if (replica.claim == Claim::Unverified) refuse(replica, record_.at(entry_of(replica).name));
+    if (replica.claim == Claim::Unverified) refuse(replica, record_.at(entry_of(replica).storage_name()));
   }
   on_timer();
 }
 
 void ObjectCodes::record(Replica& replica) {
   if (std::exchange(replica.claim, Claim::Settled) == Claim::Settled) return;
-  record_[entry_of(replica).name] = replica.code;
+  record_[entry_of(replica).storage_name()] = replica.code;
   if (const Status stored = write_code_record(directory_, record_); !stored)
     parts_.driver.fail(stored.error());
 }
@@ -114,12 +127,14 @@ const std::string* ObjectCodes::objection(PrincipalId peer, InstanceId instance)
 }
 
 void ObjectCodes::on_state(InstanceId object, PluginEvent event, ByteView detail) {
-  Replica& replica = *find(object);
-  if (event == PluginEvent::Apply && replica.claim == Claim::Settled) return;
+  Replica* const hosted = find(object);
+ if (hosted == nullptr) return;
+ Replica& replica = *hosted;
+ if (event == PluginEvent::Apply && replica.claim == Claim::Settled) return;
   if (event == PluginEvent::Rejected) return on_rejected(replica);
   if (replica.claim == Claim::Unverified) {
     if (event != PluginEvent::RestoredFrozen)
-      return refuse(replica, record_.at(entry_of(replica).name));
+      return refuse(replica, record_.at(entry_of(replica).storage_name()));
     replica.claim = Claim::TakingOver;
   }
   if (event == PluginEvent::Frozen || event == PluginEvent::Unfrozen) {
@@ -165,7 +180,7 @@ void ObjectCodes::drop_checkpoint(Replica& replica) {
   if (replica.claim == Claim::TakingOver) return;
   if (!std::exchange(replica.has_checkpoint, false) || directory_.empty()) return;
   std::error_code ignored;
-  std::filesystem::remove(frozen_marker(directory_, entry_of(replica).name), ignored);
+  std::filesystem::remove(frozen_marker(directory_, entry_of(replica).storage_name()), ignored);
 }
 
 void ObjectCodes::on_timer() {
@@ -212,7 +227,7 @@ void ObjectCodes::take_checkpoint(Replica& replica) {
     if (!result || !result->written || changes != replica.changes) return;
     const std::string& name = entry_of(replica).name;
     const Status marked =
-        directory_.empty() ? Status{} : replace_file(frozen_marker(directory_, name), {});
+        directory_.empty() ? Status{} : replace_file(frozen_marker(directory_, entry_of(replica).storage_name()), {});
     if (!marked) return parts_.driver.fail(marked.error());
     replica.has_checkpoint = true;
     log_info(node_name(), "object " + name + ": frozen on a snapshot");
@@ -268,8 +283,9 @@ void ObjectCodes::serve(InstanceId object, std::string_view body, HttpListener::
 }
 
 const char* ObjectCodes::upgrade_of(InstanceId object) const {
-  if (object.value > replicas_.size() || !parts_.service.follows_log(object)) return "";
-  const Replica& replica = replicas_[object.value - 1U];
+  const auto found = std::ranges::find(replicas_, object, &Replica::id);
+ if (found == replicas_.end() || !parts_.service.follows_log(object)) return "";
+  const Replica& replica = *found;
   if (!is_committed_frozen(parts_.driver.node().machine(object)).value_or(replica.is_frozen))
     return "";
   return replica.has_checkpoint ? "frozen" : "freezing";
@@ -284,8 +300,8 @@ void ObjectCodes::add_metrics(MetricsText& out) const {
 }
 
 ObjectCodes::Replica* ObjectCodes::find(InstanceId object) {
-  const std::size_t position = object.value - 1U;
-  return position < replicas_.size() ? &replicas_[position] : nullptr;
+  const auto found = std::ranges::find(replicas_, object, &Replica::id);
+ return found == replicas_.end() ? nullptr : &*found;
 }
 
 const ObjectEntry& ObjectCodes::entry_of(const Replica& replica) const {

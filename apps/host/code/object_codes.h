@@ -18,6 +18,7 @@
 #include "apps/host/node/driver.h"
 #include "apps/host/os/metrics.h"
 #include "apps/service/object_service.h"
+#include <list>
 
 namespace parley {
 
@@ -37,6 +38,9 @@ class ObjectCodes final : public PeerFilter, public StateListener {
   Status open(const Boot& boot);
   /// Precondition: the node has booted.
   void start();
+  /// Like `open`, for the objects that a reload is about to start. Returns whether peers must hear
+  /// the new announcement.
+  Result<bool> follow_tables(const Reload& next, std::filesystem::path directory);
   Bytes announcement() const { return peers_.announcement(); }
 
   /// POST /objects/NAME/code, with the body "freeze" or "unfreeze".
@@ -90,7 +94,8 @@ class ObjectCodes final : public PeerFilter, public StateListener {
   std::filesystem::path directory_;
   PeerCodes peers_;
   CodeRecord record_;
-  std::vector<Replica> replicas_;  ///< By position in the deployment.
+  std::list<Replica> replicas_;  ///< Of the objects that this node hosts.
+ std::list<Replica> retired_;  ///< Late replies may still use them.
   LoopTimer timer_;
   bool has_booted_ = false;
 };

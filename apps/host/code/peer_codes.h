@@ -4,7 +4,9 @@
 // with incompatible code for one object stay linked for all others. A node of release 0.2.0
 // announces nothing, and is accepted.
 //
-//   extensions = objects:varint { is_built_in:flag [code] }      later releases may append to it
+//   extensions = objects:varint { instance:u16 is_built_in:flag [code] }
+//
+// Later releases may append to it.
 #pragma once
 
 #include <vector>
@@ -18,8 +20,11 @@ class PeerCodes {
   /// `tables` outlives it.
   PeerCodes(const Tables& tables, PrincipalId self);
 
-  Bytes announcement() const;
-  /// Replaces what is known of the peer, and logs each difference. Accepts any bytes.
+  /// Takes in the objects that a reload has put into the tables. Returns whether one of the new
+  /// ones has code that peers cannot assume.
+ bool follow_tables();
+ Bytes announcement() const;
+  /// Updates what is known of the peer, and logs each difference. Accepts any bytes.
   void on_announcement(PrincipalId peer, ByteView extensions);
 
   /// How the peer's code differs; null if it does not, or is unknown.
@@ -29,9 +34,13 @@ class PeerCodes {
   const PrincipalSet& outdated() const { return outdated_; }
 
  private:
+ void compare(PrincipalId peer, const ObjectEntry& object);
+
   const Tables& tables_;
   PrincipalId self_;
-  std::vector<ObjectCode> own_;
+  std::map<InstanceId, ObjectCode> own_;
+ /// nullopt: the built-in plugin. A peer may announce an object before this node has it.
+ std::map<std::pair<PrincipalId, InstanceId>, std::optional<ObjectCode>> theirs_;
   PrincipalSet announced_;
   PrincipalSet outdated_;
   std::map<std::pair<PrincipalId, InstanceId>, std::string> differences_;

@@ -3,6 +3,7 @@
 // `use = "name"` and the plugin's own keys beside it.
 #include "apps/host/deployment/reading.h"
 #include "apps/text/suggestion.h"
+#include "apps/host/deployment/default_config.h"
 
 namespace parley {
 namespace {
@@ -104,6 +105,18 @@ const PluginSchema* named_plugin(const Reading& reading, parley_kind kind, const
   const TomlEntry* use = value.kind == TomlValue::Kind::Table ? value.find("use") : nullptr;
   const TomlValue& name = use == nullptr ? value : use->value;
   return name.kind == TomlValue::Kind::String ? reading.plugins.find(kind, name.text) : nullptr;
+}
+
+std::optional<Config> default_config(const parley_plugin& plugin) {
+  const PluginSchemas none;
+  const Reading reading{.plugins = none, .options = {}, .file = {}, .directory = {}};
+  std::map<std::string, ConfigValue, std::less<>> values;
+  for (const parley_field& field : std::span{plugin.fields, plugin.fields_count}) {
+    const auto value = field.required == 0 ? decode_default(reading, field) : std::nullopt;
+    if (!value) return std::nullopt;
+    values.emplace(field.name, *value);
+  }
+  return Config{std::move(values)};
 }
 
 bool read_plugin_key(TableReader& table, std::string_view key, PluginUse& use) {

@@ -12,9 +12,14 @@ namespace parley {
 
 ProgramGuard::ProgramGuard(const Tables& tables, PrincipalId self)
     : tables_(tables), name_(tables.deployment.principals[self.value].name) {
-  const TraceHeader header = trace_header(tables, self);
+  add_programs(self);
+}
+
+std::set<InstanceId> ProgramGuard::add_programs(PrincipalId self) {
+ std::set<InstanceId> added;
+ const TraceHeader header = trace_header(tables_, self);
   for (const TraceHeader::Instance& instance : header.instances) {
-    if (instance.is_object) continue;
+    if (instance.is_object || !known_.insert(instance.id).second) continue;
     Result<std::unique_ptr<ProgramCheck>> watch = loaded_languages().check_of(header, instance);
     if (!watch) {
       log_warning(name_, watch.error().message);
@@ -22,7 +27,9 @@ ProgramGuard::ProgramGuard(const Tables& tables, PrincipalId self)
     }
     watched_.emplace(instance.id, std::move(*watch));
     violations_.emplace(instance.id, 0);
-  }
+ added.insert(instance.id);
+ }
+ return added;
 }
 
 void ProgramGuard::on_step(const Node& node, const NodeInput& input,
@@ -30,8 +37,17 @@ void ProgramGuard::on_step(const Node& node, const NodeInput& input,
   notes_.clear();
   for (const NodeOutput::Noted& one : noted) notes_.push_back(named(one));
   if (const Boot* boot = std::get_if<Boot>(&input)) drop_unknowable(*boot);
+  const auto is_removed = [&](const auto& each) { return tables_.instance(each.first) == nullptr; };
+  std::erase_if(watched_, is_removed);
+  std::erase_if(violations_, is_removed);
+  std::set<InstanceId> started;
+  NodeInput start;
+  if (const Reload* reload = std::get_if<Reload>(&input)) {
+    started = add_programs(node.self());
+    drop_unknowable(start.emplace<Boot>(Boot{reload->recovered}));
+  }
   for (auto watched = watched_.begin(); watched != watched_.end();) {
-    const std::optional<ProgramFinding> found = look(*watched->second, node, input);
+    const std::optional<ProgramFinding> found = look(*watched->second, node, started.contains(watched->first) ? start : input);
     if (!found) {
       ++watched;
       continue;

@@ -7,6 +7,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 
 #include "apps/host/languages/program_check.h"
 #include "core/kernel/tables.h"
@@ -27,13 +28,16 @@ class ProgramGuard {
 
  private:
   std::optional<ProgramFinding> look(ProgramCheck& watch, const Node& node, const NodeInput& input);
-  void drop_unknowable(const Boot& boot);
+  /// Returns the programs that it begins to watch.
+ std::set<InstanceId> add_programs(PrincipalId self);
+ void drop_unknowable(const Boot& boot);
 
   const Tables& tables_;
   const std::string name_;
   std::map<InstanceId, std::unique_ptr<ProgramCheck>> watched_;
   std::map<InstanceId, std::uint64_t> violations_;
   std::vector<NamedNote> notes_;
+ std::set<InstanceId> known_;
 };
 
 }  // namespace parley

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "apps/host/os/log.h"
+#include "core/base/digest.h"
 
 namespace parley {
 namespace {
@@ -17,8 +18,12 @@ constexpr std::size_t tls_failures_count_max = 64;
 
 bool LinkContext::met(PrincipalId peer, std::uint64_t its_incarnation, ByteView extensions) const {
   PeerLife& life = lives[peer.value];
-  if (life.current == its_incarnation) return true;
-  if (life.previous == its_incarnation) return false;
+  if (life.current != its_incarnation && life.previous == its_incarnation) return false;
+  const std::uint64_t before = std::exchange(life.extensions, fingerprint(extensions));
+  if (life.current == its_incarnation) {
+    if (before != life.extensions) receiver.on_peer_greeted(peer, extensions);
+    return true;
+  }
   life.previous = std::exchange(life.current, its_incarnation);
   receiver.on_peer_greeted(peer, extensions);
   if (life.previous == 0) return true;
@@ -103,10 +108,21 @@ void Links::reload(const Reload& next) {
   for (PrincipalId peer{0}; peer.value < address_of_peer_.size(); ++peer.value) {
     const std::string& address = context_.address(peer);
     if (std::exchange(address_of_peer_[peer.value], address) == address) continue;
-    log_info(context_.self_name(), context_.name(peer) + " has moved to " + address);
+    log_info(context_.self_name(), std::string{base_name(context_.name(peer))} + (address.empty() ? " has been removed" : " has moved to " + address));
     for (auto& transport : transports_) {
       if (transport != nullptr) transport->forget_address(peer);
     }
+  }
+}
+
+/// Datagram links repeat their hellos anyway.
+void Links::greet_again() {
+  flush();
+  Transport& tcp = transport(LinkKind::Tcp);
+  for (PrincipalId peer{0}; peer.value < address_of_peer_.size(); ++peer.value) {
+    const bool was_linked = tcp.linked(peer);
+    tcp.forget_address(peer);
+    if (was_linked) tcp.dial(peer);
   }
 }
 
@@ -157,12 +173,13 @@ Status Links::listen() {
 
 void Links::dial(const PrincipalSet& peers) {
   peers.for_each([&](PrincipalId peer) {
-    if (peer != context_.self) transport(kind_of_peer_[peer.value]).dial(peer);
+    if (peer != context_.self && !context_.deployment.principals[peer.value].removed) transport(kind_of_peer_[peer.value]).dial(peer);
   });
 }
 
 void Links::send(PrincipalId to, const Frame& frame) {
-  const bool fits = frame_size(frame) <= datagram_frame_size_max;
+  if (context_.deployment.principals[to.value].removed) return;
+ const bool fits = frame_size(frame) <= datagram_frame_size_max;
   transport(fits ? kind_of_peer_[to.value] : LinkKind::Tcp).send(to, frame);
 }
 

@@ -28,7 +28,7 @@ class LinkReceiver {
   /// `frame` is valid during the call.
   virtual void on_frame(PrincipalId from, ByteView frame) = 0;
   virtual void on_peer_restarted(PrincipalId peer) = 0;
-  /// The extensions of a peer's authenticated hello, before any frame of that incarnation.
+  /// The extensions of a peer's authenticated hello, before any frame that depends on them.
   virtual void on_peer_greeted(PrincipalId /*peer*/, ByteView /*extensions*/) {}
   /// The frames of one wake-up have been given.
   virtual void settle() = 0;
@@ -77,6 +77,7 @@ struct LinkStatistics {
 struct PeerLife {
   std::uint64_t current = 0;   ///< Incarnations; 0: never heard.
   std::uint64_t previous = 0;  ///< Whatever still comes of it is outdated.
+ std::uint64_t extensions = 0;  ///< The fingerprint of those of its latest hello.
 };
 
 /// How long the other end of a link may take, and is left alone where it cannot be reached.
@@ -187,14 +188,16 @@ class Links final : public FrameOutlet {
   /// listen(). Later calls keep every connection whose kind has not changed.
   void use_tls(LinkTls tls);
   const LinkTls& tls() const { return tls_; }
-  /// Sets the extensions of this node's hellos. Precondition: before listen().
+  /// Sets the extensions of this node's next hellos.
   void announce(Bytes extensions) { greeter_.set_extensions(std::move(extensions)); }
   /// Effect: listens on every kind of link that leads to this node.
   Status listen();
   /// Takes in appended principals, and redials peers whose address has changed. Other connections
   /// stay. Precondition: `tables` has been updated to `next.tables`.
   void reload(const Reload& next);
-  void dial(const PrincipalSet& peers);
+  /// Repeats the handshake with every peer before the next frame. Queued frames may be lost.
+ void greet_again();
+ void dial(const PrincipalSet& peers);
   void send(PrincipalId to, const Frame& frame) override;
   void flush() override;
   void resume(PrincipalId peer) override;

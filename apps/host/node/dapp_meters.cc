@@ -20,8 +20,10 @@ std::size_t outcome_position(CallResultKind kind) {
 
 void DAppMeters::watch(const Tables& tables, const Node& node) {
   node_name_ = tables.deployment.principals[node.self().value].name;
+  std::erase_if(watched_, [&](const auto& each) { return node.suspension(each.first) != nullptr; });
   for (const DAppEntry& entry : tables.deployment.dapps) {
-    const InstanceId id = tables.instance(entry.name)->id;
+    const InstanceId id = entry.instance;
+    if (watched_.contains(id)) continue;
     std::unique_ptr<const DAppView> view = loaded_languages().view_of_dapp(node.machine(id));
     if (view == nullptr || !entry.hosts.contains(node.self())) continue;
     Watched& watched = watched_[id] = {.name = entry.name, .view = std::move(view)};

@@ -19,7 +19,7 @@ class MetricsText;
 
 class DAppMeters {
  public:
-  /// Finds the node's DApps, which must outlive this object.
+  /// Finds the node's DApps. Call it again after each reload.
   void watch(const Tables& tables, const Node& node);
   void on_notes(const std::vector<NodeOutput::Noted>& notes);
   void add_metrics(MetricsText& out) const;

@@ -21,13 +21,24 @@ constexpr Duration credit_per_mebibyte = 100ms;
 DelayReporter::DelayReporter(const Tables& tables, PrincipalId self, const Keys& keys,
                              const Committer& committer)
     : tables_(tables), self_(self), keys_(keys), committer_(committer) {
-  takes_reports_.push_back(false);  // Objects are the instances from 1 on.
+  find_takers(tables);
+}
+
+void DelayReporter::reload(const Reload& next) {
+  sealer_.emplace(next, self_);
+  find_takers(*next.tables);
+  std::erase_if(instances_, [&](const auto& each) { return !takes_reports(each.first); });
+}
+
+void DelayReporter::find_takers(const Tables& tables) {
+  takes_reports_.assign(tables.instances.empty() ? 0 : tables.instances.back().id.value + 1U, false);
   for (const ObjectEntry& object : tables.deployment.objects) {
+    if (!object.hosts().contains(self_)) continue;
     // The runner of a crash-tolerant program takes them, whatever the program's plugin declares.
     const std::uint64_t guarantees = tables.backend_guarantees(object);
     const bool has_runner =
         object.layout != nullptr && (guarantees & PARLEY_GUARANTEE_BYZANTINE) == 0;
-    takes_reports_.push_back(has_runner || (guarantees & guarantee_takes_delay_reports) != 0);
+    takes_reports_[object.instance.value] = has_runner || (guarantees & guarantee_takes_delay_reports) != 0;
   }
 }
 

@@ -39,8 +39,8 @@ class DelayReporter {
   void report_to(InstanceId instance, SharedMembership membership, FrameOutlet& outlet);
   const std::map<InstanceId, SharedMembership>& instances() const { return instances_; }
 
-  /// Seals with the new keys and rules from now on.
-  void reload(const Reload& next) { sealer_.emplace(next, self_); }
+  /// Follows the new instances, keys and rules.
+ void reload(const Reload& next);
 
   /// A larger batch may take longer before the disk counts as slow.
   void on_sync_begun(std::size_t bytes);
@@ -57,7 +57,8 @@ class DelayReporter {
  private:
   enum class Holder { Loop, Nobody, Thread };
 
-  bool is_late(TimePoint now) const;
+  void find_takers(const Tables& tables);
+ bool is_late(TimePoint now) const;
   DelayReport measure(TimePoint now) const;
   void send(const DelayReport& report, TimePoint now);
   void watch_loop();

@@ -10,14 +10,20 @@ namespace parley {
 
 DiskMonitor::DiskMonitor(ObjectService& objects, const Driver& driver, const Stores& stores)
     : objects_(objects), driver_(driver), stores_(stores), supervisor_(objects, *this) {
-  for (const InstanceRoute& route : objects.tables().instances) {
-    const bool is_durable =
-        std::ranges::count(stores.repairable(), route.store.name, &RepairableStore::name) > 0;
-    if (is_durable && route.hosts.contains(objects.self())) durable_.insert(route.id);
-  }
-  if (stores.reserve() != nullptr)
-    thread_ = std::jthread{[this](const std::stop_token& stop) { run(stop); }};
+  follow_instances();
   supervisor_.start();
+}
+
+void DiskMonitor::follow_instances() {
+  const std::vector<RepairableStore*> stores = stores_.repairable();
+  durable_.clear();
+  for (const InstanceRoute& route : objects_.tables().instances) {
+    const bool is_durable = std::ranges::count(stores, route.store.name, &RepairableStore::name) > 0;
+    if (is_durable && route.hosts.contains(objects_.self())) durable_.insert(route.id);
+  }
+  if (stores_.reserve() != nullptr && !thread_.joinable())
+    thread_ = std::jthread{[this](const std::stop_token& stop) { run(stop); }};
+  supervisor_.follow_instances();
 }
 
 std::optional<ManagedDisk::Space> DiskMonitor::space() {

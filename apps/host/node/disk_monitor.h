@@ -21,7 +21,9 @@ class DiskMonitor final : private ManagedDisk {
   /// The arguments outlive it. Precondition: the service has started.
   DiskMonitor(ObjectService& objects, const Driver& driver, const Stores& stores);
 
-  void stop() { supervisor_.stop(); }
+  /// Takes in the instances and stores that a reload has started or stopped.
+ void follow_instances();
+ void stop() { supervisor_.stop(); }
   bool is_full() const { return supervisor_.plan().offer.is_full(); }
   /// Whether this node's own disk cannot take a write to the instance.
   bool lacks_room_for(InstanceId instance) const { return is_full() && log_of(instance); }

@@ -8,6 +8,7 @@
 
 #include "apps/host/os/log.h"
 #include "apps/host/storage/data_loss.h"
+#include "core/kernel/recovery/policy.h"
 
 namespace parley {
 namespace {
@@ -26,9 +27,23 @@ DivergenceGuard::DivergenceGuard(Parts parts)
       tables_(parts_.objects.tables()),
       self_(parts_.objects.self()),
       timer_(parts_.loop, [this] { poll(); }) {
+  for (const auto& each : parts_.objects.supervisors()) add(each->route());
+}
+
+DivergenceGuard::Replica& DivergenceGuard::add(const InstanceRoute& route) {
+  const std::string stored = tables_.deployment.object(route.id)->storage_name();
+  return replicas_.emplace_back(Replica{route.id, route.name, {parts_.directory, stored}});
+}
+
+void DivergenceGuard::follow_instances() {
+  std::erase_if(replicas_, [&](const Replica& each) { return parts_.objects.supervisor_of(each.id) == nullptr; });
   for (const auto& each : parts_.objects.supervisors()) {
     const InstanceRoute& route = each->route();
-    replicas_.push_back({route.id, route.name, {parts_.directory, route.name}});
+    if (const auto known = std::ranges::find(replicas_, route.id, &Replica::id); known != replicas_.end()) {
+      known->name = route.name;
+    } else if (Replica& added = add(route); added.is_out()) {
+      take_out(added, added.stage);
+    }
   }
 }
 
@@ -136,7 +151,8 @@ std::string DivergenceGuard::why_out(const Replica& replica) const {
 
 /// The objects of a node share its stores, and the nodes of a process restart together.
 std::string DivergenceGuard::why_never_rebuilt() const {
-  if (manual_recovery_steps(tables_, self_)) {
+  const auto would_be_lost = [&](const InstanceRoute* route) { return recovery::on_data_loss(tables_, *route, self_) == OnDataLoss::Refuse; };
+  if (manual_recovery_steps(tables_, self_) || std::ranges::any_of(recovery::guarded_objects(tables_, self_), would_be_lost)) {
     return "a backend or program of this node cannot recover its data from its peers";
   }
   for (const InstanceRoute& route : tables_.instances) {

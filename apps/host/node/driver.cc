@@ -63,6 +63,14 @@ void count_work(const NodeOutput& output, Duration took, DriverStatistics& stati
   }
 }
 
+void count_recovered(const std::map<InstanceId, Recovered>& logs, DriverStatistics& statistics) {
+  for (const auto& [instance, recovered] : logs) {
+    LogGrowth& log = statistics.logs[instance];
+    for (const Bytes& chunk : recovered.snapshot_chunks) log.snapshot_bytes += chunk.size();
+    for (const auto& record : recovered.records) log.appended_bytes += record.bytes.size();
+  }
+}
+
 void count_write(const StoreChange& change, LogGrowth& log) {
   if (std::holds_alternative<Snapshot>(change.persist.change)) {
     ++log.snapshots;
@@ -99,12 +107,8 @@ void Driver::boot(const Boot& boot) {
   // Who takes part is known once the log has been read, and the boot may have effects.
   if (parts_.guard != nullptr) parts_.guard->on_boot(node_);
   meters_.watch(parts_.tables, node_);
-  for (const auto& [instance, recovered] : boot.recovered) {
-    LogGrowth& log = statistics_.logs[instance];
-    for (const Bytes& chunk : recovered.snapshot_chunks) log.snapshot_bytes += chunk.size();
-    for (const auto& record : recovered.records) log.appended_bytes += record.bytes.size();
-  }
-  step(boot);
+  count_recovered(boot.recovered, statistics_);
+ step(boot);
   if (parts_.guard != nullptr) parts_.guard->on_boot(node_);
   for (const InstanceRoute& instance : parts_.tables.instances) {
     const SharedMembership membership = node_.membership(instance.id);
@@ -171,8 +175,13 @@ void Driver::change_membership(InstanceId instance, SharedMembership membership)
 void Driver::reload(const Reload& next) {
   checks_.grow(next.tables->deployment.principals.size());
   reporter_->reload(next);
+  count_recovered(next.recovered, statistics_);
   step(next);
-  settle();
+  for (const InstanceRoute& instance : next.tables->instances) {
+    const SharedMembership membership = node_.membership(instance.id);
+    if (membership && membership->members.contains(parts_.self)) begin_reports(instance.id);
+  }
+  settle_soon();  // The other parts of the node follow the reload first.
 }
 
 void Driver::request(InstanceId instance, PortId port, ByteView value, Duration deadline,
@@ -233,6 +242,7 @@ void Driver::step_now(const NodeInput& input) {
   if (number % steps_per_sample == 0) statistics_.step_seconds.observe(SteadyClock::now() - start);
   if (!output_.decides.empty()) count_work(output_, SteadyClock::now() - start, statistics_);
   reporter_->reclaim();
+ if (std::holds_alternative<Reload>(input)) meters_.watch(node_.tables(), node_);
   if (failed_) return;
   if (parts_.trace != nullptr) record(recorded);
   if (parts_.programs != nullptr) parts_.programs->on_step(node_, input, output_.notes);

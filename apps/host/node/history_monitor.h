@@ -13,6 +13,10 @@
 
 namespace parley {
 
+/// False for a new object that most running nodes do not have yet, because a rollout that waits for
+/// each node would never finish. Also false for the spare instance of an object in a handover.
+bool decides_readiness(const Node& node, const InstanceRoute& route);
+
 class HistoryMonitor {
  public:
   /// `node` outlives the monitor.

@@ -10,6 +10,7 @@
 #include "core/kernel/dapp_factory.h"
 #include "oracle/hierarchy/hierarchy_health.h"
 #include "oracle/hierarchy/hierarchy_route.h"
+#include "apps/host/node/history_monitor.h"
 
 namespace parley {
 namespace {
@@ -56,17 +57,28 @@ NodeHealth::NodeHealth(const Tables& tables, PrincipalId self, EventLoop& loop,
         on_tick();
       }) {}
 
-void NodeHealth::start() {
+void NodeHealth::follow_tables() {
+ std::vector<Watched> earlier = std::exchange(watched_, {});
   for (const InstanceRoute& route : tables_.instances) {
     if (!route.hosts.contains(self_) || has_open_membership(tables_, route)) continue;
     // A DApp has no quorum of its own. It can serve when its parts can.
     if (dapp_of(tables_.deployment, route.id) != nullptr) continue;
+    const auto known = std::ranges::find_if(earlier, [&](const Watched& each) { return each.route->id == route.id; });
+    if (known != earlier.end()) {
+      watched_.emplace_back(std::move(*known)).route = &route;
+      continue;
+    }
     watched_.push_back({.route = &route,
                         .replica = reporter_of(driver_.node().machine(route.id)),
                         .has_master = has_configuration_master(tables_, route),
                         .health = InstanceHealth{route.id, self_}});
   }
-  running_ = true;
+  if (running_) observe(SteadyClock::now());
+}
+
+void NodeHealth::start() {
+ follow_tables();
+ running_ = true;
   disk_worked_at_ = SteadyClock::now();
   on_tick();
 }
@@ -266,7 +278,7 @@ std::string NodeHealth::quorum_fault(const Watched& watched,
 
 std::string NodeHealth::unready_because(std::optional<InstanceId> only) {
   if (!running_) return "not running";
-  const auto counts = [&](const InstanceRoute& route) { return !only || route.id == *only; };
+  const auto counts = [&](const InstanceRoute& route) { return only ? route.id == *only : decides_readiness(driver_.node(), route); };
   for (const InstanceRoute& route : tables_.instances) {
     if (!route.hosts.contains(self_) || !counts(route)) continue;
     const std::string fault = participation_fault(route);

@@ -22,6 +22,8 @@ class NodeHealth {
 
   /// Precondition: the node has booted.
   void start();
+ /// Takes in the instances that a reload has started or stopped.
+ void follow_tables();
   /// From now on the node reports itself as unavailable.
   void stop();
   /// Takes a frame for which is_heartbeat holds.

@@ -133,7 +133,10 @@ std::string instance_word(const Tables& tables, InstanceId instance) {
 void add_notes(MetricsText& out, const Tables& tables, PrincipalId self,
                const DriverStatistics& driver) {
   auto notes = possible_notes(tables, self);
-  for (const auto& [key, count] : driver.notes) notes.insert(key);
+  for (const auto& [key, count] : driver.notes) {
+    const bool is_kernels = key.first == InstanceId{} || key.first >= guard_instance;
+    if (is_kernels || tables.instance(key.first) != nullptr) notes.insert(key);
+  }
   // By name first: samples of one family must follow each other.
   std::map<std::pair<std::string, InstanceId>, const NoteDeclaration*> ordered;
   for (const auto& [instance, note] : notes) ordered.emplace(std::pair{note->name, instance}, note);
@@ -176,7 +179,7 @@ void add_links(MetricsText& out, const Tables& tables, PrincipalId self, const L
   const bool labelled = statistics.peers.size() <= labelled_peers_max;
   const auto each_peer = [&](auto&& visit) {
     for (std::uint32_t peer = 0; peer < statistics.peers.size(); ++peer) {
-      if (PrincipalId{peer} != self) visit(peer, tables.deployment.principals[peer].name);
+      if (PrincipalId{peer} != self && !tables.deployment.principals[peer].removed) visit(peer, tables.deployment.principals[peer].name);
     }
   };
   const auto sum_of = [&](std::uint64_t LinkCounters::*value) {

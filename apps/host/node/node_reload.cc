@@ -18,26 +18,20 @@
 #include "apps/host/node/stored_proofs.h"
 #include "apps/host/os/log.h"
 #include "apps/service/resp_settings.h"
+#include "apps/host/code/call_monitor.h"
+#include "apps/host/code/object_codes.h"
+#include "apps/host/node/disk_monitor.h"
+#include "apps/host/node/divergence_guard.h"
+#include "apps/host/node/node_health.h"
+#include "apps/host/node/program_ports.h"
+#include "apps/host/node/recovery_monitor.h"
+#include "apps/host/node/store_scrubber.h"
+#include "apps/assembly/numbering.h"
 
 namespace parley {
-namespace {
 
-/// Changes `live` in place, so that references to it and to its instances stay valid. The
-/// instances keep the objects and factories that their machines were made from.
-void adopt(Tables& live, const Tables& next) {
-  live.deployment = next.deployment;
-  live.catalogue = next.catalogue;
-  live.seal_domain = next.seal_domain;
-  live.mechanisms = next.mechanisms;
-  live.authentication_rules = next.authentication_rules;
-  live.dissemination_rules = next.dissemination_rules;
-  for (InstanceRoute& route : live.instances) route.hosts = next.instance(route.id)->hosts;
-}
 
-}  // namespace
-
-Result<Task> NodeRuntime::prepare_reload(const Reload& next, const std::string& config_hash) {
-  const Deployment& deployment = next.tables->deployment;
+Result<NodeRuntime::ApplyReload> NodeRuntime::prepare_reload(const Deployment& deployment, const std::string& config_hash) {
   std::vector<Task> parts;
   const Result<LinkTls> tls = load_link_tls(deployment, setup_.self);
   if (!tls) return tls.error();
@@ -50,26 +44,59 @@ Result<Task> NodeRuntime::prepare_reload(const Reload& next, const std::string& 
   // As at the start, a node without a Redis port does not need the password.
   const Result<std::string> password = read_password_file(resp_of(deployment).auth_file);
   parts.emplace_back([this, password] { use_password(password); });
-  return Task{[this, next, config_hash, parts = std::move(parts)] {
+  return ApplyReload{[this, config_hash, parts = std::move(parts)](const Reload& next) {
     process_.config_hash = config_hash;
-    use_keys(next);
+    use_tables(next);
+ if (driver_->has_failed()) return;
+ objects_->reload();
+ disk_->follow_instances();
+ divergence_->follow_instances();
     for (const Task& part : parts) part();
     after_reload();
   }};
 }
 
-void NodeRuntime::use_keys(const Reload& next) {
-  adopt(tables_, *next.tables);
-  current_ = next;
+void NodeRuntime::use_tables(const Reload& next) {
+  if (driver_->has_failed()) return;
+  // Without a revision, only the handshake shows that a peer has added the same instances.
+  const bool has_grown = next.tables->deployment.revision == 0 && next.tables->instances.size() > tables_.instances.size();
+  live_.follow(next.tables);
+  current_ = {next.settings, next.tables, next.keys};
   links_->reload(next);
-  driver_->reload(next);
+  calls_->add_instances(tables_);
+  programs_->follow_tables();
+  const Result<bool> has_new_code = codes_->follow_tables(next, stores_->durable() ? directory() : "");
+  if (!has_new_code) {
+    driver_->fail(has_new_code.error());
+    return finish(has_new_code.error());  // At once, because the kernel lacks the new instances.
+  }
+    links_->announce(codes_->announcement());
+    if (has_grown || *has_new_code) links_->greet_again();
+    driver_->reload(next);
+  calls_->find_replicas();
+  codes_->start();
+  health_->follow_tables();
+  recovery_->start();
+  scrubber_->follow(*stores_);
+  links_->dial(companions());
   proofs_->on_keys();
   reload_status_.on_keys(*next.keys);
-  // The next start recognises the data directory by a secret that the node has now.
+  if (has_grown) log_instance_numbers();
+ // The next start recognises the data directory by a secret that the node has now.
   const ClusterRecord record = cluster_record(tables_, setup_.self);
   if (const Result<ClusterRecord> claimed = claim_directory(directory(), record); !claimed) {
     log_warning(name(), claimed.error().message);
   }
+}
+
+/// A node that starts with an empty directory cannot derive these numbers from the file.
+void NodeRuntime::log_instance_numbers() const {
+  if (tables_.deployment.revision > 0 || is_numbered_by_position(tables_.deployment)) return;
+  std::string keys;
+  for (const InstanceRoute& route : tables_.instances) {
+    keys += (keys.empty() ? "" : ", ") + route.name + " has instance = " + std::to_string(route.id.value);
+  }
+  log_info(name(), keys + "; a node with an empty directory needs these keys in its file");
 }
 
 void NodeRuntime::refresh_proof_keys() {
@@ -85,8 +112,7 @@ void NodeRuntime::after_reload() {
       ::chmod(trace_path(deployment.trace.file, name()).c_str(), S_IRUSR | S_IWUSR);
     }
   }
-  objects_->reload();
-  reload_status_.on_reload(true);
+ reload_status_.on_reload(true);
 }
 
 void NodeRuntime::serve_reload(const HttpRequest& request, HttpListener::Respond respond) {

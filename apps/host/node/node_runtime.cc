@@ -58,8 +58,7 @@ Status NodeRuntime::open_parts() {
   recovered_.recovered = std::move(*recovered);
   recovered_.loss = stores_->loss();
   recovered_.founding = setup_.founding;
-  committer_ = stores_->durable() ? make_threaded_committer(*stores_, loop_)
-                                  : make_inline_committer(*stores_);
+  committer_ = make_committer(*stores_, loop_);
   if (!deployment.trace.file.empty()) {
     // A trace contains the data that the password protects.
     Result<std::unique_ptr<TraceWriter>> trace = TraceWriter::create(
@@ -201,7 +200,8 @@ void NodeRuntime::boot(Boot boot) {
   calls_->on_tick();
   codes_->start();
   if (driver_->has_failed()) return;
-  watch_stored_data();
+  log_instance_numbers();
+ watch_stored_data();
   recovery_->start();
   links_->dial(companions());
   objects_->start();

@@ -23,6 +23,7 @@
 #include "apps/host/node/service_host.h"
 #include "apps/host/storage/stores.h"
 #include "apps/host/storage/trace_writer.h"
+#include "apps/assembly/live_tables.h"
 
 namespace parley {
 
@@ -74,11 +75,14 @@ class NodeRuntime {
   ProgramPorts& programs() { return *programs_; }
   CallMonitor& calls() { return *calls_; }
 
-  /// Any thread. Does all of a reload that can fail, and changes nothing. The returned task applies
-  /// the reload on the node's thread.
-  Result<Task> prepare_reload(const Reload& next, const std::string& config_hash);
-  /// On the node's thread. Gives the kernel and the links the tables and keys of `next`.
-  void use_keys(const Reload& next);
+  /// Any thread. Does all of a reload that can fail, and changes nothing. The result applies the
+  /// reload on the node's thread.
+  using ApplyReload = std::function<void(const Reload& next)>;
+  Result<ApplyReload> prepare_reload(const Deployment& deployment, const std::string& config_hash);
+  /// For Stores::add_instances and Stores::erase_deleted, on the host's thread.
+  Stores& stores() { return *stores_; }
+  /// On the node's thread. Gives all parts of the node the tables and keys of `next`.
+ void use_tables(const Reload& next);
   /// On the node's thread.
   void count_refused_reload() { reload_status_.on_reload(false); }
   /// On the node's thread. Updates the list of keys that a reload must keep.
@@ -92,6 +96,7 @@ class NodeRuntime {
   Status open_http();
   void use_password(const Result<std::string>& password);
   void after_reload();
+ void log_instance_numbers() const;
   void serve_reload(const HttpRequest& request, HttpListener::Respond respond);
   void boot(Boot boot);
   void watch_stored_data();
@@ -111,10 +116,11 @@ class NodeRuntime {
   }
 
   Setup setup_;
-  Reload current_;  // The latest one. It owns the plugins that `tables_` refers to.
+  Reload current_;  // The latest one.
   /// Copies for the parts of this node, which a reload updates in place on the node's thread. The
   /// kernel and the stores use the immutable originals.
-  Tables tables_{setup_.tables};
+  LiveTables live_{setup_.tables};
+ const Tables& tables_ = live_.get();
   ProcessFacts process_{setup_.process};
   ReloadStatus reload_status_{tables_, setup_.self, *setup_.keys};
   EventLoop loop_;  // Outlives all that is registered with it.

@@ -71,12 +71,24 @@ ProgramPorts::ProgramPorts(const Tables& tables, PrincipalId self, Driver& drive
     : tables_(tables), self_(self), driver_(driver), loop_(loop), patience_(loop, [this] {
         answer_all();
       }) {
-  for (const PrincipalEntry& principal : tables.deployment.principals) {
-    principals_.push_back(principal.name);
+  follow_tables();
+}
+
+void ProgramPorts::follow_tables() {
+  const std::vector<PrincipalEntry>& nodes = tables_.deployment.principals;
+  while (principals_.size() < nodes.size()) principals_.push_back(nodes[principals_.size()].name);
+  for (auto later = played_.begin(); later != played_.end();) {
+    const auto each = later++;
+    if (const InstanceRoute* const route = tables_.instance(each->first)) {
+      each->second.route = route;
+    } else {
+      answer_waiting(each->second);
+      retired_.insert(played_.extract(each));
+    }
   }
-  for (const InstanceRoute& route : tables.instances) {
-    const RoleMembers* role = route.role_of(self);
-    if (role == nullptr) continue;
+  for (const InstanceRoute& route : tables_.instances) {
+    const RoleMembers* role = route.role_of(self_);
+    if (role == nullptr || played_.contains(route.id)) continue;
     Played played = play(route);
     played.role = role;
     played_.emplace(route.id, std::move(played));
@@ -239,9 +251,10 @@ void ProgramPorts::keep_evidence(const NodeOutput::Told& told) {
 
 /// From a task of its own: the component may have an input at once.
 void ProgramPorts::give_component(const Played& played, const NodeOutput::Told& told) {
-  Component* component = driver_.node().component(told.instance);
-  if (component == nullptr) return;
-  loop_.post([this, component, &played, told] {
+  if (driver_.node().component(told.instance) == nullptr) return;
+  loop_.post([this, &played, told] {
+    Component* const component = driver_.node().component(told.instance);
+    if (component == nullptr) return;  // The program has been removed.
     upcall(*component, *played.role, told, [&](PortId port, ByteView arguments) {
       driver_.request(told.instance, port, arguments, input_time_max, [](const auto&) {});
     });

@@ -31,7 +31,7 @@ class ProtocolMeters {
     DurationHistogram waited{std::chrono::microseconds{100}};
   };
 
-  /// Finds the node's roles, which must outlive this object. Precondition: before the first step.
+  /// Finds the node's roles. Call it before the first step, and after each reload.
   void watch(const Tables& tables, const Node& node);
   void on_step(const NodeInput& input, const NodeOutput& output);
 

@@ -23,7 +23,7 @@ class RecoveryMonitor {
   RecoveryMonitor(EventLoop& loop, const Tables& tables, Driver& driver, const Stores& stores,
                   std::function<void(const Error&)> refuse);
 
-  /// After the node's boot.
+  /// After the node's boot, and after each reload.
   void start() { poll(); }
   /// Makes the guard report the length of the logs to the peers now, before the node stops.
   void flush();

@@ -37,19 +37,36 @@ std::string as_one_line(const std::string& report) {
   return line;
 }
 
-/// The tables to run with, which keep their catalogue alive. It has the running plugins, because
-/// the machines refer to those and not to programs that were compiled again.
+/// The type and the backend of the object, apart from other versions with the same names.
+std::shared_ptr<const Catalogue> own_plugins(const Tables& tables, const ObjectEntry& object) {
+  const auto plugins = std::make_shared<Catalogue>();
+  plugins->add(*tables.plugins_of(object).find(PARLEY_KIND_OBJECT, object.object.name));
+  plugins->add(*tables.plugins_of(object).find(PARLEY_KIND_BACKEND, object.backend.name));
+  return plugins;
+}
+
+/// The tables to run with, which keep their catalogue alive. Running instances keep their plugins,
+/// because their machines refer to those and not to programs that were compiled again.
 Result<std::shared_ptr<const Tables>> tables_to_run(const Tables& running, const Tables& next) {
   struct Owner {
-    Catalogue catalogue;
+    Catalogue catalogue{};
     std::shared_ptr<const Tables> tables{};
   };
-  const auto owner = std::make_shared<Owner>(Owner{*running.catalogue});
-  for (const parley_kind kind :
-       {PARLEY_KIND_AUTHENTICATOR, PARLEY_KIND_DISSEMINATOR, PARLEY_KIND_TOPOLOGY}) {
-    for (const Plugin* plugin : next.catalogue->of_kind(kind)) owner->catalogue.add(*plugin);
+  const auto owner = std::make_shared<Owner>();
+  Deployment deployment = next.deployment;
+  for (ObjectEntry& object : deployment.objects) {
+    const ObjectEntry* const known = running.deployment.object(object.instance);
+    object.plugins = known != nullptr ? own_plugins(running, *known) : own_plugins(next, object);
   }
-  const auto tables = make_tables(next.deployment, owner->catalogue, running.hash, false,
+  for (const ProgramEntry& program : deployment.programs) {
+    if (running.instance(program.instance) != nullptr) owner->catalogue.add(*running.catalogue->find(PARLEY_KIND_PROGRAM, program.program.name));
+  }
+  for (const Catalogue* source : {next.catalogue, running.catalogue}) {
+    for (unsigned kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_COMPONENT; ++kind) {
+      for (const Plugin* plugin : source->of_kind(static_cast<parley_kind>(kind))) owner->catalogue.add(*plugin);
+    }
+  }
+  const auto tables = make_tables(deployment, owner->catalogue, running.hash, false,
                                   {running.clock, running.observer});
   if (!tables) return tables.error();
   owner->tables = *tables;
@@ -66,7 +83,8 @@ Result<Reload> with_keys(const std::shared_ptr<const Tables>& tables, PrincipalI
   if (Status own = check_directory(directory, cluster_record(*tables, node)); !own) {
     return own.error();
   }
-  if (Status kept = check_proof_keys(deployment, node); !kept) return kept.error();
+  if (Status same = check_store_settings(*tables, node); !same) return same.error();
+ if (Status kept = check_proof_keys(deployment, node); !kept) return kept.error();
   return Reload{encode_settings(tables->deployment), tables, std::move(*keys)};
 }
 
@@ -80,25 +98,34 @@ Reloader::Reloader(EventLoop& loop, const Nodes& nodes, std::shared_ptr<const Ta
       source_(std::move(source)),
       key_timer_(loop, [this] { on_key_timer(); }) {}
 
+std::map<PrincipalId, NodeRuntime*> Reloader::nodes_in(const Tables& tables) const {
+  const PrincipalSet removed = tables.deployment.removed();
+  std::map<PrincipalId, NodeRuntime*> found;
+  for (const auto& [id, node] : nodes_) {
+    if (!removed.contains(id)) found.emplace(id, node.get());
+  }
+  return found;
+}
+
 void Reloader::watch_keys() {
   key_timer_.start_after(key_poll_interval);
 }
 
 std::string Reloader::keys_stamp() const {
   std::string stamp;
-  for (const auto& [id, node] : nodes_) stamp += other_epochs_stamp(tables_->deployment, id);
+  for (const auto& [id, node] : nodes_in(*tables_)) stamp += other_epochs_stamp(tables_->deployment, id);
   return stamp;
 }
 
 void Reloader::on_key_timer() {
   if (stopped_) return;
   key_timer_.start_after(key_poll_interval);
-  if (keys_stamp() != keys_stamp_) reload_keys([](const ReloadOutcome&) {});
+  if (requests_.empty() && keys_stamp() != keys_stamp_) reload({.keys_only = true}, [](const ReloadOutcome&) {});
 }
 
 ReloadOutcome Reloader::outcome(bool applied, std::string message) const {
   std::string names;
-  for (const auto& [id, node] : nodes_) {
+  for (const auto& [id, node] : nodes_in(*tables_)) {
     names += (names.empty() ? "" : " ") + tables_->deployment.principals[id.value].name;
   }
   return {.applied = applied, .nodes = std::move(names), .message = std::move(message)};
@@ -106,36 +133,47 @@ ReloadOutcome Reloader::outcome(bool applied, std::string message) const {
 
 void Reloader::reload(const ReloadRequest& request, Done done) {
   if (stopped_) return done(outcome(false, "the node is stopping"));
+  requests_.emplace_back(request, std::move(done));
+  if (requests_.size() == 1) begin_next();
+}
+
+void Reloader::begin_next() {
+  const ReloadRequest request = requests_.front().first;
+  const Done done = [this](const ReloadOutcome& result) {
+    requests_.front().second(result);
+    requests_.pop_front();
+    if (!requests_.empty()) begin_next();
+  };
   Tasks tasks;
-  for (const auto& [id, node] : nodes_) {
-    tasks[id] = [runtime = node.get()] { runtime->refresh_proof_keys(); };
+  for (const auto& [id, node] : nodes_in(*tables_)) {
+    tasks[id] = [runtime = node] { runtime->refresh_proof_keys(); };
   }
-  run_on_nodes(std::move(tasks), [this, request, done = std::move(done)] {
+  run_on_nodes(std::move(tasks), [this, request, done] {
     if (stopped_) return done(outcome(false, "the node is stopping"));
     if (request.keys_only) return reload_keys(done);
-    reload_file(request.expected_hash, done);
+    reload_file(request, done);
   });
 }
 
 void Reloader::reload_keys(Done done) {
   keys_stamp_ = keys_stamp();
   Tasks tasks;
-  for (const auto& [id, node] : nodes_) {
+  for (const auto& [id, node] : nodes_in(*tables_)) {
     const Result<Reload> next = with_keys(tables_, id);
     if (!next) {
       const ReloadOutcome refused = outcome(false, next.error().message);
       log_error(refused.nodes, "the keys were not reloaded: " + refused.message);
       return done(refused);
     }
-    tasks[id] = [runtime = node.get(), reload = *next] { runtime->use_keys(reload); };
+    tasks[id] = [runtime = node, reload = *next] { runtime->use_tables(reload); };
   }
   run_on_nodes(std::move(tasks), [this, done = std::move(done)] { done(outcome(true, "")); });
 }
 
-Result<Reloader::Prepared> Reloader::prepare(const std::string& expected_hash) const {
-  Result<RereadDeployment> read = source_.reread();
+Result<Reloader::Prepared> Reloader::prepare(const ReloadRequest& request) const {
+ Result<RereadDeployment> read = request.adoption ? request.adoption() : source_.reread();
   if (!read) return read.error();
-  if (!expected_hash.empty() && expected_hash != read->config_hash) {
+  if (!request.expected_hash.empty() && request.expected_hash != read->config_hash) {
     return Error{ErrorCode::Configuration,
                  "the node runs from " + source_.file +
                      ", whose content differs from the given file; put the changes there"};
@@ -145,8 +183,9 @@ Result<Reloader::Prepared> Reloader::prepare(const std::string& expected_hash) c
   const auto as_read = make_tables(read->deployment, *read->catalogue, tables_->hash);
   if (!as_read) return as_read.error();
   const Tables& next = **as_read;
-  for (const auto& [id, node] : nodes_) {
-    if (Status fits = check_reload(*tables_, next, id); !fits) return fits.error();
+  const auto check = request.adoption ? check_adoption : check_reload;
+ for (const auto& [id, node] : nodes_in(next)) {
+ if (Status fits = check(*tables_, next, id); !fits) return fits.error();
     if (Status live = check_epoch_not_retired(next.deployment, id); !live) return live.error();
   }
   const auto tables = tables_to_run(*tables_, next);
@@ -163,27 +202,60 @@ Result<Reloader::Prepared> Reloader::prepare(const std::string& expected_hash) c
     prepared.message += "; " + comma_separated(kept) +
                         " stays accepted until the next reload, for nodes that have not switched";
   }
-  for (const auto& [id, node] : nodes_) {
-    const Result<Reload> reload = with_keys(*tables, id);
+  for (const auto& [id, node] : nodes_in(next)) {
+ const Result<Reload> reload = with_keys(*tables, id);
     if (!reload) return reload.error();
-    Result<Task> apply = node->prepare_reload(*reload, read->config_hash);
+    auto apply = node->prepare_reload((*tables)->deployment, read->config_hash);
     if (!apply) return apply.error();
-    prepared.tasks[id] = std::move(*apply);
+    prepared.reloads[id] = *reload;
+ prepared.appliers[id] = std::move(*apply);
   }
   return prepared;
 }
 
-void Reloader::reload_file(const std::string& expected_hash, Done done) {
-  Result<Prepared> prepared = prepare(expected_hash);
-  if (!prepared) return refuse(prepared.error(), std::move(done));
+/// Stores are opened and synced here, so that the nodes keep serving meanwhile.
+Result<Reloader::Tasks> Reloader::open_stores(Prepared& prepared) const {
+  Tasks tasks;
+  for (auto& [id, next] : prepared.reloads) {
+    auto logs = nodes_.at(id)->stores().add_instances(*tables_, prepared.tables);
+    if (!logs) return logs.error();
+    next.recovered = std::move(*logs);
+    tasks[id] = [apply = prepared.appliers.at(id), input = std::move(next)] { apply(input); };
+  }
+  return tasks;
+}
+
+void Reloader::reload_file(const ReloadRequest& request, Done done) {
+  Result<Prepared> prepared = prepare(request);
+  if (prepared && request.check_only) return done(outcome(true, prepared->message));
+  Result<Tasks> tasks = prepared ? open_stores(*prepared) : Result<Tasks>{prepared.error()};
+  if (!tasks && (request.adoption || request.check_only)) return done(outcome(false, tasks.error().message));
+  if (!tasks) return refuse(tasks.error(), std::move(done));
+  const ReloadOutcome applied = outcome(true, prepared->message);
+  for (const ObjectEntry& object : prepared->tables->deployment.objects) {
+    if (tables_->deployment.check.refinement && tables_->instance(object.instance) == nullptr)
+      log_warning("check", "object " + object.name + " is not checked until the next start");
+  }
   tables_ = prepared->tables;
-  run_on_nodes(std::move(prepared->tasks), [this, tables = tables_, done = std::move(done),
-                                            applied = outcome(true, prepared->message)] {
-    set_log_level(tables->deployment.log_level);
-    set_log_format(tables->deployment.log_format);
-    log_info(applied.nodes, "reloaded " + source_.file + ": " + applied.message);
-    done(applied);
+  run_on_nodes(std::move(*tasks), [this, request, applied, answer = std::move(done)] {
+    finish_reload(request, applied);
+    answer(applied);
   });
+}
+
+void Reloader::finish_reload(const ReloadRequest& request, const ReloadOutcome& applied) {
+  const Deployment& deployment = tables_->deployment;
+  set_log_level(deployment.log_level);
+  set_log_format(deployment.log_format);
+  if (!request.adoption) log_info(applied.nodes, "reloaded " + source_.file + ": " + applied.message);
+  if (source_.applied) source_.applied(tables_);
+  for (const auto& [id, node] : nodes_) {
+    if (deployment.principals[id.value].removed) {
+      node->stop();
+    } else if (const Status erased = node->stores().erase_deleted(); !erased) {
+      log_error(deployment.principals[id.value].name, "deleted data was not erased: " + erased.error().message);
+    }
+  }
 }
 
 void Reloader::refuse(const Error& error, Done done) {
@@ -193,14 +265,15 @@ void Reloader::refuse(const Error& error, Done done) {
                       "refused to reload " + source_.file + " and kept the running configuration",
                       ": " + as_one_line(error.message));
   Tasks tasks;
-  for (const auto& [id, node] : nodes_) {
-    tasks[id] = [runtime = node.get()] { runtime->count_refused_reload(); };
+  for (const auto& [id, node] : nodes_in(*tables_)) {
+    tasks[id] = [runtime = node] { runtime->count_refused_reload(); };
   }
   run_on_nodes(std::move(tasks), [refused, done = std::move(done)] { done(refused); });
 }
 
 void Reloader::run_on_nodes(Tasks tasks, Task done) {
-  const auto count_down =
+  if (tasks.empty()) return done();
+ const auto count_down =
       std::make_shared<Task>([left = tasks.size(), done = std::move(done)]() mutable {
         if (--left == 0) done();
       });

@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <deque>
 
 #include "apps/host/os/event_loop.h"
 #include "core/base/result.h"
@@ -33,11 +34,17 @@ struct ReloadSource {
   std::function<Result<RereadDeployment>()> reread{};
   /// Called for a new version that passed its checks, before its keys are read. May be empty.
   std::function<Status(const Tables& next)> make_keys{};
+ /// Hears of each version that the nodes have taken. May be empty.
+ std::function<void(const std::shared_ptr<const Tables>& tables)> applied{};
 };
 
 struct ReloadRequest {
   bool keys_only = false;       ///< Read the key directories again, but not the file.
   std::string expected_hash{};  ///< Refuse a file with another digest. Empty: accept any.
+  /// Supplies a revision in place of the file, on the host's thread. It may also remove instances
+  /// and nodes; a removed node of this process stops.
+  std::function<Result<RereadDeployment>()> adoption{};
+  bool check_only = false;  ///< `applied` then says whether the nodes could take it.
 };
 
 struct ReloadOutcome {
@@ -56,7 +63,7 @@ class Reloader {
            ReloadSource source);
 
   void watch_keys();
-  /// Calls `done` on the loop once every node has taken the result.
+  /// Calls `done` on the loop once every node has taken the result. Requests take turns.
   void reload(const ReloadRequest& request, Done done);
   /// Refuses all later reloads.
   void stop() { stopped_ = true; }
@@ -66,12 +73,18 @@ class Reloader {
   struct Prepared {
     std::shared_ptr<const Tables> tables;
     std::string message;
-    Tasks tasks{};
+    std::map<PrincipalId, Reload> reloads{};
+ std::map<PrincipalId, std::function<void(const Reload&)>> appliers{};
   };
 
-  void reload_file(const std::string& expected_hash, Done done);
+  void begin_next();
+ void reload_file(const ReloadRequest& request, Done done);
+ Result<Tasks> open_stores(Prepared& prepared) const;
+ void finish_reload(const ReloadRequest& request, const ReloadOutcome& applied);
+ /// The nodes of the process that `tables` has not removed.
+ std::map<PrincipalId, NodeRuntime*> nodes_in(const Tables& tables) const;
   void reload_keys(Done done);
-  Result<Prepared> prepare(const std::string& expected_hash) const;
+  Result<Prepared> prepare(const ReloadRequest& request) const;
   void refuse(const Error& error, Done done);
   /// Runs each task on its node's thread, and then `done` on the loop.
   void run_on_nodes(Tasks tasks, Task done);
@@ -83,7 +96,8 @@ class Reloader {
   const Nodes& nodes_;
   std::shared_ptr<const Tables> tables_;  ///< The latest that were applied.
   ReloadSource source_;
-  std::string keys_stamp_;
+  std::deque<std::pair<ReloadRequest, Done>> requests_;  ///< The first one is in progress.
+ std::string keys_stamp_;
   LoopTimer key_timer_;
   bool stopped_ = false;
 };

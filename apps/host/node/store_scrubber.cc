@@ -44,6 +44,15 @@ void StoreScrubber::start() {
   }};
 }
 
+void StoreScrubber::follow(const Stores& stores) {
+  const std::vector<RepairableStore*> all = stores.repairable();
+  if (all.size() == stores_.size()) return;
+  thread_ = {};
+  has_ended_ = false;
+  for (RepairableStore* store : std::span{all}.subspan(stores_.size())) stores_.emplace_back().store = store;
+  start();
+}
+
 void StoreScrubber::on_tick() {
   rate_ = tables_.deployment.check.scrub_rate;
   record_.check();

@@ -6,6 +6,7 @@
 #include <fstream>
 #include <iterator>
 #include <sstream>
+#include <utility>
 
 #include "apps/host/keys/list_keys.h"
 #include "apps/host/os/log.h"
@@ -14,6 +15,7 @@
 #include "core/kernel/program_lineage.h"
 #include "core/text/text.h"
 #include "oracle/hierarchy/hierarchy_route.h"
+#include "apps/assembly/numbering.h"
 
 namespace parley {
 namespace {
@@ -171,9 +173,7 @@ std::string misread_because(const ClusterRecord::Written& wanted,
   if (wanted.instance != written.instance) {
     return "expected object number " + std::to_string(wanted.instance) +
            " as in the deployment file, found number " + std::to_string(written.instance) +
-           "; keep the objects in their order and add new ones last (also after an implicitly "
-           "added object: declare that one explicitly in its old position, see `parley config "
-           "show`)";
+           "; set instance = " + std::to_string(written.instance) + " in its table";
   }
   if (wanted.members == written.members) return {};
   return "expected initial members " + wanted.members + ", found " + written.members +
@@ -268,14 +268,24 @@ std::optional<std::string> read_record_file(const std::filesystem::path& path) {
   return text.str();
 }
 
+/// A new instance may take the name of a deleted one whose data has yet to be erased.
+void free_deleted_names(ClusterRecord& record, const std::vector<InstanceId>& deleted) {
+  for (const auto& [name, object] : std::exchange(record.objects, {})) {
+    const bool is_deleted = std::ranges::count(deleted, InstanceId{object.instance}) > 0;
+    record.objects[is_deleted ? std::string{base_name(name)} + '#' + std::to_string(object.instance) : name] = object;
+  }
+}
+
 /// The wanted record with what the file's adds to it, or why the two do not go together.
 Result<ClusterRecord> merged_record(const std::filesystem::path& directory,
                                     const ClusterRecord& wanted, const std::string& text) {
-  const auto found = decode_cluster_record(text);
+  auto found = decode_cluster_record(text);
   if (!found) return unfit(directory, std::string{file_name} + " is damaged");
   if (Status ours = check_owner(directory, wanted, *found); !ours) return ours.error();
   ClusterRecord kept = wanted;
   kept.stores = found->stores;
+ kept.guard_store = found->guard_store;
+ free_deleted_names(*found, wanted.deleted);
   for (const auto& [name, object] : wanted.objects) {
     const std::string* before = predecessor_of(name, object, *found);
     if (before == nullptr) continue;
@@ -332,7 +342,10 @@ ClusterRecord cluster_record(const Tables& tables, PrincipalId self) {
                        .principals = {},
                        .fingerprints = secret_fingerprints(tables.deployment, node),
                        .stores = {},
-                       .objects = {}};
+                       .objects = {}, .deleted = tables.deployment.deleted};
+  if (tables.deployment.revision == 0 && !is_numbered_by_position(tables.deployment)) {
+    for (const InstanceRoute& route : tables.instances) record.numbers[route.name] = std::to_string(route.id.value);
+  }
   for (const PrincipalEntry& principal : tables.deployment.principals) {
     record.principals.append(record.principals.empty() ? "" : " ")
         .append(base_name(principal.name));
@@ -380,6 +393,8 @@ std::string encode_cluster_record(const ClusterRecord& record) {
   if (!record.signatures.empty()) {
     out << "\nsignatures = " << in_quotes(encode_fingerprints(record.signatures));
   }
+  if (!record.numbers.empty()) out << "\nnumbers = " << in_quotes(encode_stores(record.numbers));
+  if (!record.guard_store.empty()) out << "\nguard_store = " << in_quotes(record.guard_store);
   out << "\n[objects]\n";
   for (const auto& [name, object] : record.objects) {
     out << in_quotes(name) << " = { instance = " << object.instance
@@ -401,14 +416,16 @@ std::optional<ClusterRecord> decode_cluster_record(std::string_view text) {
   const auto fingerprints = take_value(text, "\nfingerprints = ");
   const auto stores = take_value(text, "\nstores = ");
   const auto signatures = take_value(text, "\nsignatures = ");
-  if (!deployment || !node || !principals || !skip(text, "\n[objects]\n")) return std::nullopt;
+  const auto numbers = take_value(text, "\nnumbers = ");
+ const auto guard_store = take_value(text, "\nguard_store = ");
+ if (!deployment || !node || !principals || !skip(text, "\n[objects]\n")) return std::nullopt;
   ClusterRecord record{.deployment = *deployment,
                        .node = *node,
                        .principals = *principals,
                        .fingerprints = decode_fingerprints(fingerprints.value_or("")),
                        .stores = decode_stores(stores.value_or("")),
                        .objects = {},
-                       .signatures = decode_fingerprints(signatures.value_or(""))};
+                       .signatures = decode_fingerprints(signatures.value_or("")), .numbers = decode_stores(numbers.value_or("")), .guard_store = guard_store.value_or("")};
   while (!text.empty()) {
     const auto name = take_quoted(text);
     const auto instance = take_number(text, " = { instance = ");
@@ -434,6 +451,35 @@ std::optional<ClusterRecord> read_intact_record(const std::filesystem::path& dir
   const std::optional<std::string> text = read_record_file(directory / file_name);
   if (!text || text != read_record_file(directory / spare_file_name)) return std::nullopt;
   return decode_cluster_record(*text);
+}
+
+std::vector<ClusterRecord> local_records(const Deployment& deployment) {
+  std::vector<ClusterRecord> records;
+  for (const PrincipalEntry& node : deployment.principals) {
+    for (const char* name : {file_name, spare_file_name}) {
+      const auto text = read_record_file(std::filesystem::path{deployment.data_dir} / node.name / name);
+      std::optional<ClusterRecord> record = text ? decode_cluster_record(*text) : std::nullopt;
+      if (!record || record->deployment != deployment.name) continue;
+      records.push_back(*std::move(record));
+      break;
+    }
+  }
+  return records;
+}
+
+Numbering stored_numbering(const Deployment& deployment) {
+  Numbering found;
+  const auto add = [&](const std::string& name, std::uint16_t number) {
+    if (number > 0 && number <= instance_number_max) found.instances.emplace(name, InstanceId{number});
+  };
+  for (const ClusterRecord& record : local_records(deployment)) {
+    for (const auto& [name, object] : record.objects) add(name, object.instance);
+    for (const auto& [name, text] : record.numbers) {
+      std::string_view digits = text;
+      add(name, take_number(digits, "").value_or(0));
+    }
+  }
+  return found;
 }
 
 Status check_directory(const std::filesystem::path& directory, const ClusterRecord& wanted) {

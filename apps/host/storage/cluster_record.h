@@ -23,6 +23,8 @@
 
 namespace parley {
 
+struct Numbering;
+
 struct ClusterRecord {
   std::string deployment;
   std::string node;
@@ -44,6 +46,12 @@ struct ClusterRecord {
   std::set<std::string> accepted_signatures{};  ///< Those that it can verify. Not stored.
   /// By object: the backends whose data its program takes over. Not stored.
   std::map<std::string, std::vector<std::string>> earlier_backends{};
+  /// The numbers of all instances by name, once they differ from the positions in the file.
+  std::map<std::string, std::string> numbers{};
+  /// The store with the recovery guard's log. Empty: that of the first guarded object.
+  std::string guard_store{};
+  /// Not stored. Until their data is erased, these objects are recorded as NAME#NUMBER.
+  std::vector<InstanceId> deleted{};
   friend bool operator==(const ClusterRecord&, const ClusterRecord&) = default;
 };
 
@@ -65,6 +73,11 @@ Status check_directory(const std::filesystem::path& directory, const ClusterReco
 
 /// The directory's record, if its two copies are equal and well formed.
 std::optional<ClusterRecord> read_intact_record(const std::filesystem::path& directory);
+
+/// The records of the deployment's nodes that have a directory on this machine.
+std::vector<ClusterRecord> local_records(const Deployment& deployment);
+/// The numbers that those records give to instances. For ReadOptions::stored_numbering.
+Numbering stored_numbering(const Deployment& deployment);
 
 /// Effect: durable, and whole or not at all.
 Status write_cluster_record(const std::filesystem::path& directory, const ClusterRecord& record);

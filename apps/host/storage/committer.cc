@@ -135,7 +135,32 @@ class ThreadedCommitter final : public Committer {
   std::thread thread_;
 };
 
+/// For a node that may open its first durable store while it runs.
+class SwitchingCommitter final : public Committer {
+ public:
+  SwitchingCommitter(Stores& stores, EventLoop& loop) : stores_(stores), loop_(loop) {}
+
+  void commit(std::vector<StoreChange> batch, Done done) override {
+    if (!threaded_ && stores_.durable()) current_ = &threaded_.emplace(stores_, loop_);
+    current_.load()->commit(std::move(batch), std::move(done));
+  }
+  bool is_quick() const override { return current_.load()->is_quick(); }
+  Duration writing_for() const override { return current_.load()->writing_for(); }
+
+ private:
+  Stores& stores_;
+  EventLoop& loop_;
+  InlineCommitter inline_{stores_};
+  std::optional<ThreadedCommitter> threaded_;
+  std::atomic<Committer*> current_{&inline_};
+};
+
 }  // namespace
+
+std::unique_ptr<Committer> make_committer(Stores& stores, EventLoop& loop) {
+  if (stores.durable()) return make_threaded_committer(stores, loop);
+  return std::make_unique<SwitchingCommitter>(stores, loop);
+}
 
 std::unique_ptr<Committer> make_inline_committer(Stores& stores) {
   return std::make_unique<InlineCommitter>(stores);

@@ -36,6 +36,8 @@ class Committer {
   virtual Duration writing_for() const { return {}; }
 };
 
+/// The inline one while no store is durable, and the threaded one from then on.
+std::unique_ptr<Committer> make_committer(Stores& stores, EventLoop& loop);
 /// Where a sync means nothing: on the caller's thread.
 std::unique_ptr<Committer> make_inline_committer(Stores& stores);
 /// With a thread for what takes long, which hands back through `loop`. While the disk is quick,

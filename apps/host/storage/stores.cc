@@ -23,6 +23,9 @@
 #include "apps/service/resp_settings.h"
 #include "core/api/store_damage.h"
 #include "core/kernel/recovery/policy.h"
+#include "apps/host/deployment/default_config.h"
+#include "apps/host/storage/frozen_marker.h"
+#include "apps/host/storage/log_mirror.h"
 
 namespace parley {
 namespace {
@@ -87,11 +90,9 @@ Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId s
   // The records below may need space that only the reserve has.
   if (std::error_code none; std::filesystem::exists(directory / "reserve", none))
     stores->reserve_ = std::make_shared<DiskReserve>(directory);
-  const Result<ClusterRecord> record = claim_directory(directory, cluster_record(tables, self));
-  if (!record) return record.error();
+  if (Status claimed = stores->claim(); !claimed) return claimed.error();
   if (Status kept = check_proof_keys(tables.deployment, self); !kept) return kept.error();
-  stores->record_ = *record;
-  for (const auto& [name, number] : record->stores) {
+  for (const auto& [name, number] : stores->record_.stores) {
     if (Status resumed = resume_replacement(directory / name); !resumed) return resumed.error();
   }
   stores->loss_ = read_loss_marker(directory);
@@ -99,7 +100,7 @@ Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId s
   if (Status moved = stores->give_up_diverged(); !moved) return moved.error();
   for (const InstanceRoute& instance : tables.instances) {
     if (!instance.hosts.contains(self) || instance.store.name.empty()) continue;
-    const Result<std::size_t> place = stores->open_store(instance);
+    const Result<std::size_t> place = stores->open_store(instance.store);
     if (!place) return place.error();
     stores->store_of_instance_[instance.id] = *place;
     // A trace holds all that a node starts from.
@@ -107,31 +108,168 @@ Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId s
       stores->streamed_.insert(instance.id);
     }
   }
-  if (const auto guarded = recovery::guarded_objects(tables, self); !guarded.empty()) {
-    stores->store_of_instance_[guard_instance] = *stores->place_of(guarded.front()->id);
-  }
+  if (Status opened = stores->open_former_stores(); !opened) return opened.error();
+  if (Status placed = stores->place_guard(tables.deployment.revision > 0); !placed) return placed.error();
+  if (Status erased = stores->erase_deleted(); !erased) return erased.error();
   // Machine parts of mechanisms have no store of their own: they use the first.
   for (std::size_t i = 0; i < tables.mechanisms.size() && !stores->stores_.empty(); ++i) {
     if (!tables.mechanisms[i].interactive()) continue;
-    stores->store_of_instance_[mechanism_instance(static_cast<std::uint8_t>(i))] = 0;
+    stores->store_of_instance_[mechanism_instance(static_cast<std::uint8_t>(i))] = stores->place_named(stores->record_.guard_store).value_or(0);
   }
   return stores;
 }
 
-Result<std::size_t> Stores::open_store(const InstanceRoute& instance) {
-  for (std::size_t i = 0; i < stores_.size(); ++i) {
-    if (stores_[i].use.name == instance.store.name) return i;
+Status Stores::claim() {
+  Result<ClusterRecord> record = claim_directory(directory_, cluster_record(*tables_, self_));
+  if (!record) return record.error();
+  record_ = std::move(*record);
+  for (const auto& [name, object] : record_.objects) {
+    const std::string deleted{base_name(name)};
+    if (deleted == name) continue;
+    std::error_code missing;
+    std::filesystem::remove(frozen_marker(directory_, deleted), missing);
+    std::filesystem::remove(DivergenceRecord{directory_, deleted}.path(), missing);
+    std::filesystem::remove(directory_ / (deleted + ".faults"), missing);
   }
-  const StoreFactory* factory = tables_.catalogue->store(instance.store.name);
-  const std::filesystem::path place = directory_ / instance.store.name;
+  return {};
+}
+
+std::optional<std::size_t> Stores::place_named(const std::string& name) const {
+  for (std::size_t i = 0; i < stores_.size(); ++i) {
+    if (stores_[i].use.name == name) return i;
+  }
+  return std::nullopt;
+}
+
+Result<std::size_t> Stores::open_store(const PluginUse& use) {
+  if (const std::optional<std::size_t> known = place_named(use.name)) return *known;
+  const StoreFactory* factory = tables_->catalogue->store(use.name);
+  const std::filesystem::path place = directory_ / use.name;
   if (Status made = make_directory_durably(place); !made) return made.error();
-  Result<std::unique_ptr<Store>> store = factory->durable()
-                                             ? open_durable(*factory, instance.store)
-                                             : factory->open(place, instance.store.config);
+  Result<std::unique_ptr<Store>> store = factory->durable() ? open_durable(*factory, use) : factory->open(place, use.config);
   if (!store) return store.error();
-  stores_.push_back({instance.store, std::move(*store)});
-  durable_ = durable_ || factory->durable();
+  const std::lock_guard lock{commit_mutex_};
+  stores_.push_back({use, std::move(*store)});
+  if (factory->durable()) durable_ = true;
   return stores_.size() - 1;
+}
+
+/// A store that no instance names any more may hold the guard's log, or logs that are to be erased.
+Status Stores::open_former_stores() {
+  std::set<std::string> names{record_.guard_store};
+  for (const auto& [name, object] : record_.objects) {
+    if (tables_->deployment.revision > 0) names.insert(object.store);
+  }
+  for (const std::string& name : names) {
+    if (!record_.stores.contains(name) || place_named(name)) continue;
+    const Plugin* const plugin = tables_->catalogue->find(PARLEY_KIND_STORE, name);
+    const auto config = plugin == nullptr ? std::nullopt : default_config(*plugin->descriptor);
+    if (!config) {
+      return Error{ErrorCode::Configuration, (directory_ / name).string() +
+          ": this store still holds data of the node, so its plugin must stay installed and have a default for every key"};
+    }
+    if (const Result<std::size_t> place = open_store({name, *config}); !place) return place.error();
+  }
+  return {};
+}
+
+/// The guard's log stays in its durable store when the objects leave it. Peers would take an empty
+/// log for a loss of data.
+Status Stores::place_guard(bool pins) {
+  const auto guarded = recovery::guarded_objects(*tables_, self_);
+  const auto is_durable = [&](std::size_t i) { return record_.stores.contains(stores_[i].use.name); };
+  const std::optional<std::size_t> current = place_of(guard_instance);
+  std::optional<std::size_t> place = current && is_durable(*current) ? current : place_named(record_.guard_store);
+  for (std::size_t i = 0; pins && !place && !current && i < stores_.size(); ++i) {
+    const std::lock_guard lock{commit_mutex_};
+    const Result<Recovered> log = stores_[i].store->recover(guard_instance);
+    if (!log) return log.error();
+    if (last_of(*log).value > 0) place = i;
+  }
+  if (!place && !guarded.empty()) place = place_of(guarded.front()->id);
+  if (!place) return {};
+  if (Status moved = move_guard_log(*place); !moved) return moved;
+  if (!pins || !is_durable(*place) || record_.guard_store == stores_[*place].use.name) return {};
+  record_.guard_store = stores_[*place].use.name;
+  return write_cluster_record(directory_, record_);
+}
+
+/// There is a log to copy only if the node has just opened its first durable store.
+Status Stores::move_guard_log(std::size_t to) {
+  const std::lock_guard lock{commit_mutex_};
+  if (const std::size_t from = place_of(guard_instance).value_or(to); from != to) {
+    Store& target = *stores_[to].store;
+    const Result<Recovered> log = stores_[from].store->recover(guard_instance);
+    const Result<Recovered> present = target.recover(guard_instance);
+    if (!log || !present) return log ? present.error() : log.error();
+    if (last_of(*present).value > 0) {
+      return Error{ErrorCode::Configuration, "store " + stores_[to].use.name + " holds earlier data of this node, which needs a restart"};
+    }
+    if (Status done = target.append(LogMirror{*log}.as_changes(guard_instance)); !done) return done;
+    if (Status done = target.sync(); !done) return done;
+  }
+  store_of_instance_[guard_instance] = to;
+  return {};
+}
+
+Result<std::map<InstanceId, Recovered>> Stores::add_instances(const Tables& running, std::shared_ptr<const Tables> next) {
+  later_tables_ = std::move(next);
+  tables_ = later_tables_.get();
+  if (Status claimed = claim(); !claimed) return claimed.error();
+  std::map<InstanceId, Recovered> logs;
+  for (const InstanceRoute& route : tables_->instances) {
+    const InstanceRoute* const before = running.instance(route.id);
+    const bool is_running = before != nullptr && before->hosts.contains(self_);
+    if (is_running || !route.hosts.contains(self_) || route.store.name.empty()) continue;
+    const Result<std::size_t> place = open_store(route.store);
+    if (!place) return place.error();
+    if (needs_restart_) return Error{ErrorCode::Io, directory_.string() + ": a store that was not in use has lost data; restart the node to recover"};
+    const std::lock_guard lock{commit_mutex_};
+    store_of_instance_[route.id] = *place;
+    logs[route.id];
+  }
+  if (Status placed = place_guard(tables_->deployment.revision > 0); !placed) return placed.error();
+  if (!logs.empty() && place_of(guard_instance) && recovery::guarded_objects(running, self_).empty()) logs[guard_instance];
+  const std::lock_guard lock{commit_mutex_};
+  for (auto& [instance, log] : logs) {
+    Result<Recovered> read = stores_[store_of_instance_.at(instance)].store->recover(instance);
+    if (!read) return read.error();
+    log = std::move(*read);
+  }
+  return logs;
+}
+
+Status Stores::erase_deleted() {
+  const auto is_deleted = [&](const auto& each) { return std::ranges::count(record_.deleted, InstanceId{each.second.instance}) > 0; };
+  for (const auto& each : record_.objects) {
+    const std::optional<std::size_t> place = place_named(each.second.store);
+    if (!is_deleted(each) || !place) continue;
+    if (Status done = erase_log(InstanceId{each.second.instance}, *place); !done) return done;
+  }
+  return std::erase_if(record_.objects, is_deleted) == 0 ? Status{} : write_cluster_record(directory_, record_);
+}
+
+Status Stores::erase_log(InstanceId instance, std::size_t place) {
+  const std::lock_guard lock{commit_mutex_};
+  Store& store = *stores_[place].store;
+  LogIndex end;
+  if (auto* const durable = dynamic_cast<RepairableStore*>(&store)) {
+    const Result<LogIndex> last = durable->last(instance);
+ if (!last) return last.error();
+ end = *last;
+  } else if (const Result<Recovered> log = store.recover(instance)) {
+    end = last_of(*log);
+  }
+  ++end.value;
+  erased_.insert(instance);
+  const StoreChange changes[] = {{instance, {Snapshot{end, {}}}}, {instance, {TrimPrefix{end}}}};
+  if (Status written = store.append(changes); !written) return written;
+  return store.sync();
+}
+
+std::vector<RepairableStore*> Stores::repairable() const {
+  const std::lock_guard lock{repairable_mutex_};
+  return repairable_;
 }
 
 Result<std::unique_ptr<Store>> Stores::open_durable(const StoreFactory& factory,
@@ -144,14 +282,15 @@ Result<std::unique_ptr<Store>> Stores::open_durable(const StoreFactory& factory,
   // A repair must also keep the logs that no machine recovers.
   std::vector<InstanceId> unused{host_instance};
   for (const auto& [name, object] : record_.objects) {
-    const InstanceRoute* route = tables_.instance(name);
+    const InstanceRoute* route = tables_->instance(InstanceId{object.instance});
     if (object.store == use.name && (route == nullptr || !route->hosts.contains(self_)))
       unused.push_back(InstanceId{object.instance});
   }
   for (const InstanceId instance : unused) {
     if (const Result<Recovered> log = store->recover_as_stream(instance); !log) return log.error();
   }
-  repairable_.push_back(store.get());
+  const std::lock_guard lock{repairable_mutex_};
+ repairable_.push_back(store.get());
   return std::unique_ptr<Store>{std::move(store)};
 }
 
@@ -159,16 +298,16 @@ Result<std::unique_ptr<Store>> Stores::open_durable(const StoreFactory& factory,
 /// fill the gaps. Returns false, and changes nothing, otherwise.
 Result<bool> Stores::keep_remains(const StoreFactory& factory, const PluginUse& use,
                                   const std::string& why) {
-  const auto guarded = recovery::guarded_objects(tables_, self_);
+  const auto guarded = recovery::guarded_objects(*tables_, self_);
   const auto number = record_.stores.find(use.name);
-  if (guarded.empty() || guarded.front()->store.name != use.name ||
-      number == record_.stores.end() || manual_recovery_steps(tables_, self_))
+  if (guarded.empty() || (record_.guard_store.empty() ? guarded.front()->store.name : record_.guard_store) != use.name ||
+      number == record_.stores.end() || manual_recovery_steps(*tables_, self_))
     return false;
   std::map<InstanceId, LogRemains> logs{{guard_instance, {guard_instance}}};
   for (const InstanceRoute* route : guarded) {
     if (route->store.name != use.name) continue;
-    const ObjectEntry& object = *tables_.deployment.object(route->id);
-    if (!tables_.plugins_of(object).backend(object.backend.name)->repairs_gaps()) return false;
+    const ObjectEntry& object = *tables_->deployment.object(route->id);
+    if (!tables_->plugins_of(object).backend(object.backend.name)->repairs_gaps()) return false;
     logs[route->id] = {route->id};
   }
   const std::filesystem::path place = directory_ / use.name;
@@ -213,7 +352,7 @@ Result<std::unique_ptr<Store>> Stores::open_checked(const StoreFactory& factory,
   if (!report) return report.error();
   // The rest of such a store is kept: the same power failure may have hit the other members too.
   const bool repairs_tail =
-      only_last_append_damaged(*report) && !manual_recovery_steps(tables_, self_);
+      only_last_append_damaged(*report) && !manual_recovery_steps(*tables_, self_);
   if (report->condition == StoreReport::Condition::Damaged && !repairs_tail) {
     reserve_->make_room(2 * report->bytes);
     const Result<bool> kept = keep_remains(factory, use, report->detail);
@@ -264,8 +403,8 @@ Result<std::unique_ptr<Store>> Stores::open_numbered(const StoreFactory& factory
 
 /// Sets the stores of the replicas aside whose rebuild the previous start has approved.
 Status Stores::give_up_diverged() {
-  for (const ObjectEntry& object : tables_.deployment.objects) {
-    const DivergenceRecord divergence{directory_, object.name};
+  for (const ObjectEntry& object : tables_->deployment.objects) {
+    const DivergenceRecord divergence{directory_, object.storage_name()};
     if (divergence.read() != Divergence::Approved) continue;
     if (record_.stores.contains(object.store.name)) {
       const std::string why = "object " + object.name + " is rebuilt from the other members";
@@ -278,13 +417,14 @@ Status Stores::give_up_diverged() {
 
 Status Stores::note_loss(DataLoss loss) {
   loss_ = std::max(loss_, loss);
-  has_marker_ = true;
+  // Only a boot tells the guard about a loss, so a later finding keeps its marker until then.
+ (later_tables_ == nullptr ? has_marker_ : needs_restart_) = true;
   return write_loss_marker(directory_, loss_);
 }
 
 /// Replaces the store by an empty one, unless the node could not recover from that.
 Status Stores::give_up_store(const std::string& name, const std::string& why) {
-  if (const std::optional<std::string> steps = manual_recovery_steps(tables_, self_)) {
+  if (const std::optional<std::string> steps = manual_recovery_steps(*tables_, self_)) {
     return Error{ErrorCode::Io, why + '\n' + *steps};
   }
   if (Status noted = note_loss(DataLoss::Unbounded); !noted) return noted;
@@ -323,6 +463,14 @@ std::optional<std::size_t> Stores::place_of(InstanceId instance) const {
 
 /// The recovery guard writes down that a backend's recovery is durable, so its store comes last.
 Status Stores::commit(std::span<const StoreChange> changes) {
+  const std::lock_guard lock{commit_mutex_};
+  // The last writes of a deleted instance may have waited for an earlier sync.
+  const auto is_erased = [&](const StoreChange& each) { return erased_.contains(each.instance); };
+  std::vector<StoreChange> kept;
+  if (!erased_.empty() && std::ranges::any_of(changes, is_erased)) {
+    std::ranges::remove_copy_if(changes, std::back_inserter(kept), is_erased);
+    changes = kept;
+  }
   if (stores_.size() > 1) {
     if (Status done = write(changes, false); !done) return done;
   }

@@ -15,6 +15,8 @@
 #include <span>
 #include <thread>
 #include <vector>
+#include <atomic>
+#include <mutex>
 
 #include "apps/host/storage/cluster_record.h"
 #include "core/api/store.h"
@@ -40,30 +42,41 @@ class Stores {
 
   /// Everything durable, for Boot.
   Result<std::map<InstanceId, Recovered>> recover();
+  /// Opens what the instances need that `next` newly hosts here, and returns their logs. It may run
+  /// beside `commit`, as may erase_deleted.
+  Result<std::map<InstanceId, Recovered>> add_instances(const Tables& running, std::shared_ptr<const Tables> next);
+  /// Erases the logs of Deployment::deleted. Precondition: the node has stopped those instances.
+  Status erase_deleted();
   /// What opening the stores found, for Boot.
   DataLoss loss() const { return loss_; }
   struct Faults {
-    unsigned torn_tails = 0;
-    unsigned damaged = 0;  ///< Stores that were damaged, emptied or exchanged.
+    std::atomic<unsigned> torn_tails = 0;
+    std::atomic<unsigned> damaged = 0;  ///< Stores that were damaged, emptied or exchanged.
   };
   const Faults& faults() const { return faults_; }
   /// Whether a sync means anything; false when all stores are in memory.
   bool durable() const { return durable_; }
   /// The durable stores. They live as long as this.
-  const std::vector<RepairableStore*>& repairable() const { return repairable_; }
+  std::vector<RepairableStore*> repairable() const;
 
   /// Null if no store is durable.
-  DiskReserve* reserve() const { return reserve_.get(); }
+  DiskReserve* reserve() const { return durable_ ? reserve_.get() : nullptr; }
 
   /// Effect: applies the changes to their stores, in order, and syncs those.
   Status commit(std::span<const StoreChange> changes);
 
  private:
   Stores(const Tables& tables, PrincipalId self, std::filesystem::path directory)
-      : tables_(tables), self_(self), directory_(std::move(directory)) {}
+      : tables_(&tables), self_(self), directory_(std::move(directory)) {}
   /// Which store keeps the instance; nullopt when the node has none.
   std::optional<std::size_t> place_of(InstanceId instance) const;
-  Result<std::size_t> open_store(const InstanceRoute& instance);
+  std::optional<std::size_t> place_named(const std::string& name) const;
+  Status claim();
+  Result<std::size_t> open_store(const PluginUse& use);
+  Status open_former_stores();
+  Status place_guard(bool pins);
+  Status move_guard_log(std::size_t to);
+  Status erase_log(InstanceId instance, std::size_t place);
   Result<std::unique_ptr<Store>> open_checked(const StoreFactory& factory, const PluginUse& use);
   Result<std::unique_ptr<Store>> open_numbered(const StoreFactory& factory, const PluginUse& use);
   Status give_up_diverged();
@@ -79,7 +92,8 @@ class Stores {
     std::unique_ptr<Store> store;
     bool touched = false;
   };
-  const Tables& tables_;
+  const Tables* tables_;
+ std::shared_ptr<const Tables> later_tables_;  ///< Null before add_instances.
   PrincipalId self_;
   std::filesystem::path directory_;
   ClusterRecord record_;
@@ -88,7 +102,11 @@ class Stores {
   Faults faults_;
   int lock_ = -1;
   std::jthread reclaimer_;  ///< Destroys what Store::take_garbage returned last.
-  bool durable_ = false;
+  std::atomic<bool> durable_ = false;
+  bool needs_restart_ = false;  ///< A store that was opened after the boot had lost data.
+  std::mutex commit_mutex_;     ///< For the stores and `store_of_instance_`.
+  mutable std::mutex repairable_mutex_;
+  std::set<InstanceId> erased_;
   std::shared_ptr<DiskReserve> reserve_;
   std::vector<Opened> stores_;
   std::vector<RepairableStore*> repairable_;
