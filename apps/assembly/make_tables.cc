@@ -70,6 +70,20 @@ std::vector<Wire> wires_to_all_instances(const Deployment& deployment, const DAp
   return wires;
 }
 
+/// A deployment that was put together from a revision or a trace may lack an Oracle.
+Status check_wires(const Deployment& deployment) {
+  Status found;
+  for_each_instance(deployment, [&](const auto& entry) {
+    for (const Wire& wire : entry.wires) {
+      const bool is_oracle = wire.from == port_configuration || wire.from == port_presence;
+      if (is_oracle && dapp_of(deployment, entry.instance) == nullptr &&
+          deployment.object(wire.to) == nullptr)
+        found = Error{ErrorCode::Configuration, entry.name + ": the deployment lacks its Oracle"};
+    }
+  });
+  return found;
+}
+
 /// Gives one node an initial state of its own, so that its host sees only its replica's marks.
 EngineSpec with_marks(EngineSpec spec, bool is_canonical) {
   if (!spec.memoises || spec.partitions) return spec;
@@ -101,6 +115,7 @@ class TablesBuilder {
   }
 
   Result<std::shared_ptr<const Tables>> build() {
+    if (Status wired = check_wires(tables_->deployment); !wired) return wired.error();
     for (const AuthenticationRule& rule : tables_->deployment.authentication) {
       if (Status added = add_authentication(rule, false); !added) return added.error();
     }

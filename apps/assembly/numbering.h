@@ -56,9 +56,4 @@ inline Numbering numbering_of(const Deployment& deployment) {
   return made;
 }
 
-/// Adds the objects and principals that only `other` has, and its rules behind those of `current`.
-/// An object whose name is taken becomes NAME#NUMBER. Both deployments have the same numbering.
-Deployment overlay(Deployment current, const Deployment& other,
-                   const std::shared_ptr<const Catalogue>& others_plugins = nullptr);
-
 }  // namespace parley

@@ -39,8 +39,10 @@ Result<HostOptions> host_options(ReloadableDeployment& file, const OpenedDeploym
       .make_client_port = resp::make_resp_port,
       .reload = {.file = file.path().string(), .reread = [&file] { return file.reread(); }}};
   file.on_applied(*options.tables);
- options.reload.applied = [&file](const std::shared_ptr<const Tables>& next) { file.on_applied(*next); };
- if (!generates_keys) return options;
+  options.reload.applied = [&file](const std::shared_ptr<const Tables>& next) {
+    file.on_applied(*next);
+  };
+  if (!generates_keys) return options;
   if (const Status made = make_missing_keys(opened); !made) return made.error();
   options.reload.make_keys = make_keys_of;
   return options;

@@ -7,10 +7,10 @@
 
 #include "apps/assembly/make_tables.h"
 #include "apps/host/deployment/setting_warnings.h"
+#include "apps/host/storage/cluster_record.h"
 #include "apps/startup/failure.h"
 #include "core/loader/sha256.h"
 #include "core/text/text.h"
-#include "apps/host/storage/cluster_record.h"
 
 namespace parley {
 namespace {
@@ -74,15 +74,18 @@ PluginScan scan_for(const std::filesystem::path& file, const OpenOptions& option
   for (PluginFile& kept : scan_plugins(PluginSearchPath{{options.kept_plugins}}).files) {
     if (!kept.usable()) continue;  // A C++ plugin has been rebuilt for this release.
     std::erase_if(scan.files, [&](const PluginFile& each) {
-      return each.facts && each.facts->kind == kept.facts->kind && each.facts->name == kept.facts->name;
+      return each.facts && each.facts->kind == kept.facts->kind &&
+             each.facts->name == kept.facts->name;
     });
     scan.files.push_back(std::move(kept));
   }
   return scan;
 }
 
-DeploymentReading read_for(const std::filesystem::path& file, const PluginSchemas& schemas, const OpenOptions& options) {
-  const ReadOptions read{.exploration = options.exploration, .numbering = options.numbering,
+DeploymentReading read_for(const std::filesystem::path& file, const PluginSchemas& schemas,
+                           const OpenOptions& options) {
+  const ReadOptions read{.exploration = options.exploration,
+                         .numbering = options.numbering,
                          .stored_numbering = options.exploration ? nullptr : stored_numbering};
   if (options.text == nullptr) return read_deployment(file, schemas, read);
   return read_deployment(SourceText{file.string(), *options.text}, schemas, read);
@@ -146,7 +149,8 @@ DeploymentReading read_without_secrets(const std::filesystem::path& file,
   std::vector<std::filesystem::path> directories{plugin_folders.begin(), plugin_folders.end()};
   if (directories.empty()) directories = configured_plugin_directories(file);
   const PluginScan scan = scan_plugins(plugin_directories(directories));
-  return read_deployment(file, schemas_of(scan), {.check_secrets = false, .stored_numbering = stored_numbering});
+  return read_deployment(file, schemas_of(scan),
+                         {.check_secrets = false, .stored_numbering = stored_numbering});
 }
 
 int exit_code_of(const DeploymentReading& reading) {

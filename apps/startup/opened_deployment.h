@@ -40,8 +40,9 @@ struct OpenOptions {
   /// Also warn of settings that have no effect or are unsafe. `warnings` implies it.
   bool reviews_settings = false;
   const Numbering* numbering = nullptr;  ///< Null: as in the data directory, if there is one.
-  const std::string* text = nullptr;  ///< Takes the place of the file's content.
-  std::filesystem::path kept_plugins{};  ///< Its plugins take the place of those with the same names.
+  const std::string* text = nullptr;     ///< Takes the place of the file's content.
+  std::filesystem::path
+      kept_plugins{};  ///< Its plugins take the place of those with the same names.
 };
 
 /// For people on stderr; with `json` on stdout as JSON, as `config check` has it.

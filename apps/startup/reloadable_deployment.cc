@@ -2,15 +2,15 @@
 #include "apps/startup/reloadable_deployment.h"
 
 #include <algorithm>
-#include <set>
-#include <utility>
 #include <fstream>
+#include <set>
 #include <sstream>
+#include <utility>
 
-#include "core/loader/plugin_file.h"
-#include "core/loader/sha256.h"
-#include "core/loader/private_copy.h"
 #include "apps/host/os/replace_file.h"
+#include "core/loader/plugin_file.h"
+#include "core/loader/private_copy.h"
+#include "core/loader/sha256.h"
 
 namespace parley {
 namespace {
@@ -24,16 +24,19 @@ Digest digest_of_plugin(const std::filesystem::path& file) {
 
 /// Other kinds serve a whole node, which can run only one version of each.
 bool belongs_to_instance(parley_kind kind) {
-  return kind == PARLEY_KIND_OBJECT || kind == PARLEY_KIND_BACKEND || kind == PARLEY_KIND_PROGRAM || kind == PARLEY_KIND_COMPONENT;
+  return kind == PARLEY_KIND_OBJECT || kind == PARLEY_KIND_BACKEND || kind == PARLEY_KIND_PROGRAM ||
+         kind == PARLEY_KIND_COMPONENT;
 }
 
-Result<RereadDeployment> as_reread(std::variant<OpenedDeployment, int> opening, std::string& problems) {
+Result<RereadDeployment> as_reread(std::variant<OpenedDeployment, int> opening,
+                                   std::string& problems) {
   OpenedDeployment* opened = std::get_if<OpenedDeployment>(&opening);
   if (opened == nullptr) {
     while (problems.ends_with('\n')) problems.pop_back();
     return Error{ErrorCode::Configuration, problems};
   }
-  return RereadDeployment{std::move(opened->deployment), std::move(opened->catalogue), std::move(opened->config_hash)};
+  return RereadDeployment{std::move(opened->deployment), std::move(opened->catalogue),
+                          std::move(opened->config_hash)};
 }
 
 }  // namespace
@@ -46,31 +49,38 @@ std::variant<OpenedDeployment, int> ReloadableDeployment::open(std::string* prob
   options.application = application_;
   options.reviews_settings = problems == nullptr;
   if (numbering_) options.numbering = &*numbering_;
- options.load = [this](const PluginScan& scan, const std::vector<PluginKey>& wanted) {
+  options.load = [this](const PluginScan& scan, const std::vector<PluginKey>& wanted) {
     return load(scan, wanted, false);
   };
   return open_deployment(file_, options);
 }
 
-LoadedPlugins ReloadableDeployment::load(const PluginScan& scan, const std::vector<PluginKey>& wanted, bool takes_new_code) {
+LoadedPlugins ReloadableDeployment::load(const PluginScan& scan,
+                                         const std::vector<PluginKey>& wanted,
+                                         bool takes_new_code) {
   LoadedPlugins all;
   for (const PluginKey& key : std::set<PluginKey>{wanted.begin(), wanted.end()}) {
     const PluginFile* file = scan.find(key.first, key.second);
     if (file == nullptr) continue;
     LoadedFile found{key, file->path, digest_of_plugin(file->path)};
-    if (const auto same = std::ranges::find(files_, found.digest, &LoadedFile::digest); same != files_.end()) {
+    if (const auto same = std::ranges::find(files_, found.digest, &LoadedFile::digest);
+        same != files_.end()) {
       all.catalogue.add(same->plugin);
       continue;
     }
     if (file->load_copy) found.copy = private_copy(file->path);
     // For a path that it has loaded before, the dynamic linker would return the old code.
-    const auto replaced = std::ranges::find_if(files_, [&](const LoadedFile& each) { return each.key == key || each.path == found.path; });
-    if (replaced != files_.end() && (!takes_new_code || !belongs_to_instance(key.first) || found.copy.empty())) {
-      all.refusals.push_back({found.path,
+    const auto replaced = std::ranges::find_if(
+        files_, [&](const LoadedFile& each) { return each.key == key || each.path == found.path; });
+    if (replaced != files_.end() &&
+        (!takes_new_code || !belongs_to_instance(key.first) || found.copy.empty())) {
+      all.refusals.push_back(
+          {found.path,
            {RefusalReason::ChangedSinceScan,
             "the file of " + replaced->key.second + " that is loaded", "a different one",
             "replacing a loaded plugin needs a restart; restart the nodes one at a time, or give "
-            "the new plugin another name and file; `parley apply` upgrades an object plugin without a restart"}});
+            "the new plugin another name and file; `parley apply` upgrades an object plugin "
+            "without a restart"}});
       continue;
     }
     const LoadedPlugins one = load_plugins(scan, std::span{&key, 1});
@@ -94,7 +104,9 @@ Result<RereadDeployment> ReloadableDeployment::reread() {
 OpenOptions ReloadableDeployment::revision_options() {
   OpenOptions options{.directories = directories_};
   options.application = application_;
-  options.load = [this](const PluginScan& scan, const std::vector<PluginKey>& wanted) { return load(scan, wanted, true); };
+  options.load = [this](const PluginScan& scan, const std::vector<PluginKey>& wanted) {
+    return load(scan, wanted, true);
+  };
   return options;
 }
 
@@ -108,12 +120,20 @@ Result<RereadDeployment> ReloadableDeployment::read(const RevisionText& revision
   return as_reread(open_deployment(file_, options), problems);
 }
 
-Status ReloadableDeployment::keep_plugins(const Catalogue& catalogue, const std::filesystem::path& directory) const {
+bool ReloadableDeployment::is_users(const Plugin& plugin) const {
+  return std::ranges::any_of(files_, [&](const LoadedFile& each) {
+    return each.plugin.factory == plugin.factory && !each.copy.empty();
+  });
+}
+
+Status ReloadableDeployment::keep_plugins(const Catalogue& catalogue,
+                                          const std::filesystem::path& directory) const {
   for (const LoadedFile& file : files_) {
     const auto& [kind, name] = file.key;
     const Plugin* const used = catalogue.find(kind, name);
     if (used == nullptr || used->factory != file.plugin.factory || file.copy.empty() ||
-        (kind != PARLEY_KIND_OBJECT && kind != PARLEY_KIND_BACKEND)) continue;
+        (kind != PARLEY_KIND_OBJECT && kind != PARLEY_KIND_BACKEND))
+      continue;
     std::ostringstream content;
     content << std::ifstream{file.copy, std::ios::binary}.rdbuf();
     if (sha256(view_of(content.view())) != file.digest) {
@@ -121,7 +141,8 @@ Status ReloadableDeployment::keep_plugins(const Catalogue& catalogue, const std:
     }
     const std::filesystem::path folder = directory / kind_name(kind);
     if (Status made = make_directory_durably(folder); !made) return made;
-    if (Status kept = replace_file(folder / (name + ".so"), view_of(content.view())); !kept) return kept;
+    if (Status kept = replace_file(folder / (name + ".so"), view_of(content.view())); !kept)
+      return kept;
   }
   return {};
 }

@@ -11,9 +11,9 @@
 #include <variant>
 #include <vector>
 
+#include "apps/assembly/numbering.h"
 #include "apps/host/node/reloader.h"
 #include "apps/startup/opened_deployment.h"
-#include "apps/assembly/numbering.h"
 
 namespace parley {
 
@@ -42,7 +42,11 @@ class ReloadableDeployment {
   /// The options with which `read` opens a deployment.
   OpenOptions revision_options();
   /// Later reloads keep the instance numbers of these tables.
-  void on_applied(const Tables& tables) { numbering_ = Numbering{.instances = numbering_of(tables.deployment).instances}; }
+  void on_applied(const Tables& tables) {
+    numbering_ = Numbering{.instances = numbering_of(tables.deployment).instances};
+  }
+  /// Whether the plugin comes from a file of the user, which `keep_plugins` can keep.
+  bool is_users(const Plugin& plugin) const;
   /// Durably writes the user's objects and backends in the catalogue as they were loaded, even if
   /// their files have been overwritten since.
   Status keep_plugins(const Catalogue& catalogue, const std::filesystem::path& directory) const;
@@ -56,13 +60,14 @@ class ReloadableDeployment {
     Plugin plugin{};
   };
 
-  LoadedPlugins load(const PluginScan& scan, const std::vector<PluginKey>& wanted, bool takes_new_code);
+  LoadedPlugins load(const PluginScan& scan, const std::vector<PluginKey>& wanted,
+                     bool takes_new_code);
 
   std::filesystem::path file_;
   std::vector<std::filesystem::path> directories_;
   const ApplicationObjects* application_;
   std::vector<LoadedFile> files_;
- std::optional<Numbering> numbering_;
+  std::optional<Numbering> numbering_;
 };
 
 }  // namespace parley

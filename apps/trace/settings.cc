@@ -3,23 +3,16 @@
 
 #include <utility>
 
-#include "apps/trace/config_codec.h"
+#include "apps/trace/recorded_instances.h"
+#include "apps/trace/settings_codec.h"
 
 namespace parley {
 namespace {
 
-template <class Entry, class Write>
-void write_list(Writer& out, const std::vector<Entry>& list, Write&& write) {
-  out.varint(list.size());
-  for (const Entry& entry : list) write(entry);
-}
-
-template <class Read>
-auto read_list(Reader& in, Read&& read) {
-  std::vector<decltype(read())> list;
-  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) list.push_back(read());
-  return list;
-}
+using trace_forms::read_list;
+using trace_forms::read_use;
+using trace_forms::write_list;
+using trace_forms::write_use;
 
 void write_scope(Writer& out, const RuleScope& scope) {
   out.principals(scope.from);
@@ -36,16 +29,7 @@ RuleScope read_scope(Reader& in, std::uint32_t principals_count) {
           .line = {}};
 }
 
-void write_use(Writer& out, const PluginUse& use) {
-  out.text(use.name);
-  write_config(out, use.config);
-}
-
-PluginUse read_use(Reader& in, std::uint32_t principals_count) {
-  return {.name = std::string{in.text()}, .config = read_config(in, principals_count)};
-}
-
-/// The last part of the settings, which earlier releases did not write.
+/// A part of the settings, which earlier releases did not write.
 void write_transport(Writer& out, const DisseminationRule& rule) {
   const BatchLimits batch = rule.batch.value_or(BatchLimits{});
   out.varint(batch.count);
@@ -101,6 +85,7 @@ SharedBytes encode_settings(const Deployment& deployment) {
     out.varint(deployment.key_epoch);
     out.varint(deployment.limits.publications);
     for (const DisseminationRule& rule : deployment.dissemination) write_transport(out, rule);
+    write_instances(out, deployment);
   });
 }
 
@@ -114,10 +99,6 @@ std::optional<Deployment> with_settings(Deployment deployment, ByteView settings
   const auto hosts = read_list(in, [&] {
     return std::pair{in.principals(count), in.principals(count)};
   });
-  for (std::size_t i = 0; i < hosts.size() && i < deployment.objects.size(); ++i) {
-    deployment.objects[i].standby = hosts[i].first;
-    deployment.objects[i].membership.learners = hosts[i].second;
-  }
   for (auto* rules : {&deployment.authentication, &deployment.non_repudiation}) {
     *rules = read_list(in, [&] {
       return AuthenticationRule{read_scope(in, count),
@@ -136,6 +117,11 @@ std::optional<Deployment> with_settings(Deployment deployment, ByteView settings
   if (is_legacy != nullptr) *is_legacy = !deployment.dissemination.empty() && in.remaining() == 0;
   if (in.remaining() > 0) {
     for (DisseminationRule& rule : deployment.dissemination) read_transport(in, rule, count);
+  }
+  if (in.remaining() > 0) read_instances(in, deployment);
+  for (std::size_t i = 0; i < hosts.size() && i < deployment.objects.size(); ++i) {
+    deployment.objects[i].standby = hosts[i].first;
+    deployment.objects[i].membership.learners = hosts[i].second;
   }
   return in.finished(std::move(deployment));
 }

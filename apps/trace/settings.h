@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The settings of a deployment are those parts that a reload may change and that determine what a
-// node outputs: principals, standbys, rules, the key epoch and the limit on publications. Traces
+// node outputs: principals, instances, rules, the key epoch and the limit on publications. Traces
 // record them, so that a replay can repeat a reload. They contain no keys.
 #pragma once
 

@@ -6,6 +6,7 @@
 
 #include "apps/trace/config_codec.h"
 #include "apps/trace/settings.h"
+#include "apps/trace/settings_codec.h"
 #include "core/api/configuration.h"
 #include "core/api/undefined_expression.h"
 #include "core/base/codec.h"
@@ -112,27 +113,6 @@ std::uint64_t number_of(const NoteDeclaration* reason) {
   return static_cast<std::uint64_t>(at - std::begin(kernel_notes::all));
 }
 
-void write_membership(Writer& out, const Membership& membership) {
-  out.varint(membership.epoch.value);
-  out.principals(membership.members);
-  out.principals(membership.learners);
-  out.varint(membership.order.size());
-  for (const PrincipalId member : membership.order) out.varint(member.value);
-}
-
-SharedMembership read_membership(Reader& in, std::uint32_t principals_count) {
-  Membership membership;
-  membership.epoch = Epoch{in.varint()};
-  membership.members = in.principals(principals_count);
-  membership.learners = in.principals(principals_count);
-  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
-    const std::uint64_t member = in.varint();
-    if (member >= principals_count) in.fail();
-    membership.order.push_back(PrincipalId{static_cast<std::uint32_t>(member)});
-  }
-  return std::make_shared<const Membership>(std::move(membership));
-}
-
 PrincipalId read_principal(Reader& in, std::uint32_t principals_count) {
   const std::uint64_t id = in.varint();
   if (id >= principals_count) in.fail();
@@ -212,7 +192,7 @@ std::optional<NodeInput> read_input(Tag tag, Reader& in, std::uint32_t principal
       return PeerRestarted{read_principal(in, principals_count)};
     case Tag::Membership: {
       const InstanceId instance{in.u16()};
-      return NodeMembershipChanged{instance, read_membership(in, principals_count)};
+      return NodeMembershipChanged{instance, trace_forms::read_membership(in, principals_count)};
     }
     case Tag::Reload:
       return read_reload(in);
@@ -331,7 +311,7 @@ Bytes encode_input(const NodeInput& input) {
                  [&](const PeerRestarted& restarted) { out.varint(restarted.peer.value); },
                  [&](const NodeMembershipChanged& change) {
                    out.u16(change.instance.value);
-                   write_membership(out, *change.membership);
+                   trace_forms::write_membership(out, *change.membership);
                  },
                  [&](const Reload& reload) { write_reload(out, reload); },
              },

@@ -42,7 +42,8 @@ bool observe_plugin(InstanceId instance, PluginEvent event, ByteView detail) {
   return monitor_of_thread == nullptr || monitor_of_thread->on_event(instance, event, detail);
 }
 
-CallMonitor::CallMonitor(const Driver& driver, std::filesystem::path directory) : driver_(driver), directory_(std::move(directory)) {
+CallMonitor::CallMonitor(const Driver& driver, std::filesystem::path directory)
+    : driver_(driver), directory_(std::move(directory)) {
   const Node& node = driver.node();
   const Deployment& deployment = node.tables().deployment;
   node_name_ = deployment.principals[node.self().value].name;
@@ -57,7 +58,8 @@ void CallMonitor::add_instances(const Tables& tables) {
     Watched& watched = watched_[object.instance];
     if (watched.faults) continue;
     const ObjectCode code = code_of(tables, object);
-    watched.in_object = fmt::format("object {}: the plugin {}", base_name(object.name), describe_code(code));
+    watched.in_object =
+        fmt::format("object {}: the plugin {}", base_name(object.name), describe_code(code));
     watched.in_step = fmt::format("{} or its backend {}", watched.in_object, object.backend.name);
     if (!object.hosts().contains(driver_.node().self())) continue;
     watched.faults.emplace(directory_, tables, object);
@@ -66,15 +68,19 @@ void CallMonitor::add_instances(const Tables& tables) {
   }
   for (const ProgramEntry& program : tables.deployment.programs) {
     const std::string& component = program.component.name;
-    watched_[program.instance].in_step = fmt::format("program {}: {}{}{}", program.name, program.program.name,
-                                    component.empty() ? "" : " or its component ", component);
+    watched_[program.instance].in_step =
+        fmt::format("program {}: {}{}{}", program.name, program.program.name,
+                    component.empty() ? "" : " or its component ", component);
   }
-  for (const DAppEntry& dapp : tables.deployment.dapps) watched_[dapp.instance].in_step = "DApp " + dapp.name;
+  for (const DAppEntry& dapp : tables.deployment.dapps)
+    watched_[dapp.instance].in_step = "DApp " + dapp.name;
 }
 
 void CallMonitor::find_replicas() {
   for (auto& [id, watched] : watched_) {
-    if (watched.faults) watched.replica = dynamic_cast<const ReplicaReporter*>(backend_in(driver_.node().machine(id)));
+    if (watched.faults)
+      watched.replica =
+          dynamic_cast<const ReplicaReporter*>(backend_in(driver_.node().machine(id)));
   }
 }
 
@@ -87,7 +93,8 @@ void CallMonitor::suspend_faulty(Boot& boot) {
 }
 
 bool CallMonitor::has_user_code() const {
-  return std::ranges::any_of(watched_, [](const auto& each) { return each.second.step_is_user_code; });
+  return std::ranges::any_of(watched_,
+                             [](const auto& each) { return each.second.step_is_user_code; });
 }
 
 void CallMonitor::catch_crashes() {
@@ -141,7 +148,7 @@ void CallMonitor::record_rejected_snapshot(InstanceId object) const {
 
 CallMonitor::Sample CallMonitor::sample() const {
   const std::lock_guard lock{mutex_};
- const std::uint64_t progress = progress_.load();
+  const std::uint64_t progress = progress_.load();
   const Callee callee = running_.load();
   const Watched* const watched = find(callee.instance);
   if (watched == nullptr) return {progress};
@@ -196,7 +203,7 @@ std::uint64_t CallMonitor::position_of(InstanceId object) const {
 
 const CallMonitor::Watched* CallMonitor::find(InstanceId instance) const {
   const auto found = watched_.find(instance);
- return found == watched_.end() ? nullptr : &found->second;
+  return found == watched_.end() ? nullptr : &found->second;
 }
 
 }  // namespace parley

@@ -10,10 +10,10 @@
 
 #include <array>
 #include <atomic>
-#include <optional>
-#include <vector>
 #include <map>
 #include <mutex>
+#include <optional>
+#include <vector>
 
 #include "apps/host/code/fault_record.h"
 #include "apps/host/node/driver.h"
@@ -44,9 +44,9 @@ class CallMonitor {
 
   // For the threads that run the node.
   void enter_thread();
- /// Call these before and after the node steps with a reload.
- void add_instances(const Tables& tables);
- void find_replicas();
+  /// Call these before and after the node steps with a reload.
+  void add_instances(const Tables& tables);
+  void find_replicas();
   bool on_event(InstanceId instance, PluginEvent event, ByteView detail);
   /// Call it after the boot, and then every second.
   void on_tick();
@@ -92,8 +92,8 @@ class CallMonitor {
   const Driver& driver_;
   std::string node_name_;
   std::filesystem::path directory_;
- mutable std::mutex mutex_;  ///< Held to change `watched_`, and by other threads to read it.
- std::map<InstanceId, Watched> watched_;
+  mutable std::mutex mutex_;  ///< Held to change `watched_`, and by other threads to read it.
+  std::map<InstanceId, Watched> watched_;
   StateListener* listener_ = nullptr;
   std::array<RunningCall, 16> calls_{};  ///< The first one stands for no call.
   std::size_t depth_ = 0;

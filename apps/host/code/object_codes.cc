@@ -67,7 +67,8 @@ Status ObjectCodes::claim(Replica& replica, bool has_data) {
   const std::uint64_t guarantees = tables_.backend_guarantees(object);
   const bool is_observed = tables_.observer != nullptr && (guarantees & PARLEY_GUARANTEE_LOG) != 0;
   // A backend that keeps partitions apart stores their states, and never applies a method again.
-  if (!has_data || (guarantees & PARLEY_GUARANTEE_PARTITIONS) != 0) record_.erase(object.storage_name());
+  if (!has_data || (guarantees & PARLEY_GUARANTEE_PARTITIONS) != 0)
+    record_.erase(object.storage_name());
   const auto written = record_.find(object.storage_name());
   replica.has_checkpoint = is_marked_frozen(directory_, object.storage_name());
   // An upgrade that turns out to be compatible also ends the freeze.
@@ -88,7 +89,8 @@ Status ObjectCodes::claim(Replica& replica, bool has_data) {
 void ObjectCodes::start() {
   has_booted_ = true;
   for (const Replica& replica : replicas_) {
-    if (replica.claim == Claim::Unverified) refuse(replica, record_.at(entry_of(replica).storage_name()));
+    if (replica.claim == Claim::Unverified)
+      refuse(replica, record_.at(entry_of(replica).storage_name()));
   }
   on_timer();
 }
@@ -128,9 +130,9 @@ const std::string* ObjectCodes::objection(PrincipalId peer, InstanceId instance)
 
 void ObjectCodes::on_state(InstanceId object, PluginEvent event, ByteView detail) {
   Replica* const hosted = find(object);
- if (hosted == nullptr) return;
- Replica& replica = *hosted;
- if (event == PluginEvent::Apply && replica.claim == Claim::Settled) return;
+  if (hosted == nullptr) return;
+  Replica& replica = *hosted;
+  if (event == PluginEvent::Apply && replica.claim == Claim::Settled) return;
   if (event == PluginEvent::Rejected) return on_rejected(replica);
   if (replica.claim == Claim::Unverified) {
     if (event != PluginEvent::RestoredFrozen)
@@ -227,7 +229,9 @@ void ObjectCodes::take_checkpoint(Replica& replica) {
     if (!result || !result->written || changes != replica.changes) return;
     const std::string& name = entry_of(replica).name;
     const Status marked =
-        directory_.empty() ? Status{} : replace_file(frozen_marker(directory_, entry_of(replica).storage_name()), {});
+        directory_.empty()
+            ? Status{}
+            : replace_file(frozen_marker(directory_, entry_of(replica).storage_name()), {});
     if (!marked) return parts_.driver.fail(marked.error());
     replica.has_checkpoint = true;
     log_info(node_name(), "object " + name + ": frozen on a snapshot");
@@ -284,7 +288,7 @@ void ObjectCodes::serve(InstanceId object, std::string_view body, HttpListener::
 
 const char* ObjectCodes::upgrade_of(InstanceId object) const {
   const auto found = std::ranges::find(replicas_, object, &Replica::id);
- if (found == replicas_.end() || !parts_.service.follows_log(object)) return "";
+  if (found == replicas_.end() || !parts_.service.follows_log(object)) return "";
   const Replica& replica = *found;
   if (!is_committed_frozen(parts_.driver.node().machine(object)).value_or(replica.is_frozen))
     return "";
@@ -301,7 +305,7 @@ void ObjectCodes::add_metrics(MetricsText& out) const {
 
 ObjectCodes::Replica* ObjectCodes::find(InstanceId object) {
   const auto found = std::ranges::find(replicas_, object, &Replica::id);
- return found == replicas_.end() ? nullptr : &*found;
+  return found == replicas_.end() ? nullptr : &*found;
 }
 
 const ObjectEntry& ObjectCodes::entry_of(const Replica& replica) const {

@@ -11,6 +11,7 @@
 // effect of that step. Belongs to the node's thread.
 #pragma once
 
+#include <list>
 #include "apps/host/code/call_monitor.h"
 #include "apps/host/code/code_record.h"
 #include "apps/host/code/peer_codes.h"
@@ -18,7 +19,6 @@
 #include "apps/host/node/driver.h"
 #include "apps/host/os/metrics.h"
 #include "apps/service/object_service.h"
-#include <list>
 
 namespace parley {
 
@@ -95,7 +95,7 @@ class ObjectCodes final : public PeerFilter, public StateListener {
   PeerCodes peers_;
   CodeRecord record_;
   std::list<Replica> replicas_;  ///< Of the objects that this node hosts.
- std::list<Replica> retired_;  ///< Late replies may still use them.
+  std::list<Replica> retired_;   ///< Late replies may still use them.
   LoopTimer timer_;
   bool has_booted_ = false;
 };

@@ -13,7 +13,7 @@ ObjectCode built_in_code(const std::string& plugin) {
 }
 
 bool is_implied_code(const ObjectCode& code) {
- return code.is_built_in() && are_compatible(code, built_in_code(code.plugin));
+  return code.is_built_in() && are_compatible(code, built_in_code(code.plugin));
 }
 
 }  // namespace
@@ -39,8 +39,8 @@ Bytes PeerCodes::announcement() const {
   Writer out{bytes};
   out.varint(own_.size());
   for (const auto& [instance, code] : own_) {
- const bool is_implied = is_implied_code(code);
- out.u16(instance.value);
+    const bool is_implied = is_implied_code(code);
+    out.u16(instance.value);
     out.flag(is_implied);
     if (!is_implied) write_code(out, code);
   }
@@ -52,7 +52,8 @@ void PeerCodes::on_announcement(PrincipalId peer, ByteView extensions) {
   (extensions.empty() ? announced_ : outdated_).erase(peer);
   (extensions.empty() ? outdated_ : announced_).insert(peer);
   // Otherwise nothing is forgotten, because the two links of a pair may greet in either order.
-  if (extensions.empty()) std::erase_if(theirs_, [&](const auto& each) { return each.first.first == peer; });
+  if (extensions.empty())
+    std::erase_if(theirs_, [&](const auto& each) { return each.first.first == peer; });
   Reader in{extensions};
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
     const InstanceId instance{in.u16()};
@@ -60,7 +61,8 @@ void PeerCodes::on_announcement(PrincipalId peer, ByteView extensions) {
     if (instance.value <= instance_number_max) theirs_[{peer, instance}] = code;
   }
   for (const ObjectEntry& object : tables_.deployment.objects) {
-    if (!extensions.empty() && !in.ok()) theirs_[{peer, object.instance}] = ObjectCode{"unknown", "code"};
+    if (!extensions.empty() && !in.ok())
+      theirs_[{peer, object.instance}] = ObjectCode{"unknown", "code"};
     compare(peer, object);
   }
 }
@@ -72,10 +74,13 @@ void PeerCodes::compare(PrincipalId peer, const ObjectEntry& object) {
   const ObjectCode code = found->second.value_or(built_in_code(own.plugin));
   if (are_compatible(code, own)) return;
   const std::vector<PrincipalEntry>& nodes = tables_.deployment.principals;
-  const std::string& text = differences_[found->first] = nodes[peer.value].name + " runs " +
-      describe_code(code).substr(0, peer_description_size_max) + " and this node " + describe_code(own);
+  const std::string& text = differences_[found->first] =
+      nodes[peer.value].name + " runs " + describe_code(code).substr(0, peer_description_size_max) +
+      " and this node " + describe_code(own);
   if (!object.hosts().contains(self_) || !object.hosts().contains(peer)) return;
-  log_error(nodes[self_.value].name, "object " + object.name + ": " + text + ", so the two do not replicate it. " + how_to_change_code(tables_, object));
+  log_error(nodes[self_.value].name, "object " + object.name + ": " + text +
+                                         ", so the two do not replicate it. " +
+                                         how_to_change_code(tables_, object));
 }
 
 const std::string* PeerCodes::difference(PrincipalId peer, InstanceId object) const {

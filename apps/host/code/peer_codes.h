@@ -22,8 +22,8 @@ class PeerCodes {
 
   /// Takes in the objects that a reload has put into the tables. Returns whether one of the new
   /// ones has code that peers cannot assume.
- bool follow_tables();
- Bytes announcement() const;
+  bool follow_tables();
+  Bytes announcement() const;
   /// Updates what is known of the peer, and logs each difference. Accepts any bytes.
   void on_announcement(PrincipalId peer, ByteView extensions);
 
@@ -34,13 +34,13 @@ class PeerCodes {
   const PrincipalSet& outdated() const { return outdated_; }
 
  private:
- void compare(PrincipalId peer, const ObjectEntry& object);
+  void compare(PrincipalId peer, const ObjectEntry& object);
 
   const Tables& tables_;
   PrincipalId self_;
   std::map<InstanceId, ObjectCode> own_;
- /// nullopt: the built-in plugin. A peer may announce an object before this node has it.
- std::map<std::pair<PrincipalId, InstanceId>, std::optional<ObjectCode>> theirs_;
+  /// nullopt: the built-in plugin. A peer may announce an object before this node has it.
+  std::map<std::pair<PrincipalId, InstanceId>, std::optional<ObjectCode>> theirs_;
   PrincipalSet announced_;
   PrincipalSet outdated_;
   std::map<std::pair<PrincipalId, InstanceId>, std::string> differences_;

@@ -36,11 +36,12 @@ void reserve_instance_numbers(Reading& reading, const TomlValue& tree) {
   if (options.numbering != nullptr) {
     reading.reserved_numbers = options.numbering->instances;
     reading.last_number = options.numbering->used_through;
- }
+  }
   const std::map<std::string, const TomlValue*> tables = instance_tables(tree);
   for (const auto& [name, table] : tables) {
     const TomlEntry* const key = table->find("instance");
-    if (key == nullptr || reading.reserved_numbers.contains(name) || key->value.integer <= reading.last_number || key->value.integer > instance_number_max)
+    if (key == nullptr || reading.reserved_numbers.contains(name) ||
+        key->value.integer <= reading.last_number || key->value.integer > instance_number_max)
       continue;
     if (is_reserved_number(reading, key->value.integer)) {
       reading.diagnostics.error(
@@ -50,7 +51,9 @@ void reserve_instance_numbers(Reading& reading, const TomlValue& tree) {
     }
     reading.reserved_numbers[name] = InstanceId{static_cast<std::uint16_t>(key->value.integer)};
   }
-  if (options.numbering != nullptr || options.stored_numbering == nullptr || reading.diagnostics.has_errors()) return;
+  if (options.numbering != nullptr || options.stored_numbering == nullptr ||
+      reading.diagnostics.has_errors())
+    return;
   // A name that has left the file reserves nothing. If it was only misspelled, the new name gets
   // its number, and the node refuses the directory instead of serving an empty object.
   for (const auto& [name, number] : options.stored_numbering(reading.deployment).instances) {

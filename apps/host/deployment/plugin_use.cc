@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // `use = "name"` and the plugin's own keys beside it.
+#include "apps/host/deployment/default_config.h"
 #include "apps/host/deployment/reading.h"
 #include "apps/text/suggestion.h"
-#include "apps/host/deployment/default_config.h"
 
 namespace parley {
 namespace {

@@ -16,8 +16,8 @@ ProgramGuard::ProgramGuard(const Tables& tables, PrincipalId self)
 }
 
 std::set<InstanceId> ProgramGuard::add_programs(PrincipalId self) {
- std::set<InstanceId> added;
- const TraceHeader header = trace_header(tables_, self);
+  std::set<InstanceId> added;
+  const TraceHeader header = trace_header(tables_, self);
   for (const TraceHeader::Instance& instance : header.instances) {
     if (instance.is_object || !known_.insert(instance.id).second) continue;
     Result<std::unique_ptr<ProgramCheck>> watch = loaded_languages().check_of(header, instance);
@@ -27,9 +27,9 @@ std::set<InstanceId> ProgramGuard::add_programs(PrincipalId self) {
     }
     watched_.emplace(instance.id, std::move(*watch));
     violations_.emplace(instance.id, 0);
- added.insert(instance.id);
- }
- return added;
+    added.insert(instance.id);
+  }
+  return added;
 }
 
 void ProgramGuard::on_step(const Node& node, const NodeInput& input,
@@ -47,7 +47,8 @@ void ProgramGuard::on_step(const Node& node, const NodeInput& input,
     drop_unknowable(start.emplace<Boot>(Boot{reload->recovered}));
   }
   for (auto watched = watched_.begin(); watched != watched_.end();) {
-    const std::optional<ProgramFinding> found = look(*watched->second, node, started.contains(watched->first) ? start : input);
+    const std::optional<ProgramFinding> found =
+        look(*watched->second, node, started.contains(watched->first) ? start : input);
     if (!found) {
       ++watched;
       continue;

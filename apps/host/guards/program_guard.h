@@ -29,15 +29,15 @@ class ProgramGuard {
  private:
   std::optional<ProgramFinding> look(ProgramCheck& watch, const Node& node, const NodeInput& input);
   /// Returns the programs that it begins to watch.
- std::set<InstanceId> add_programs(PrincipalId self);
- void drop_unknowable(const Boot& boot);
+  std::set<InstanceId> add_programs(PrincipalId self);
+  void drop_unknowable(const Boot& boot);
 
   const Tables& tables_;
   const std::string name_;
   std::map<InstanceId, std::unique_ptr<ProgramCheck>> watched_;
   std::map<InstanceId, std::uint64_t> violations_;
   std::vector<NamedNote> notes_;
- std::set<InstanceId> known_;
+  std::set<InstanceId> known_;
 };
 
 }  // namespace parley

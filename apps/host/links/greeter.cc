@@ -139,8 +139,11 @@ std::string Greeter::objection(const Hello& hello) const {
     return std::string{"its deployment file has different "} +
            (alike ? "objects, .ado sources, members or backends" : "[principals]") +
            ", or lists them in another order; give all nodes the same file, and add new entries "
-           "last" + (alike ? ". After an entry was added, a new directory needs the `instance` keys that the other nodes log at their start" : "");
- }
+           "last" +
+           (alike ? ". After an entry was added, a new directory needs the `instance` keys that "
+                    "the other nodes log at their start"
+                  : "");
+  }
   if (hello.principal.value >= all_of(principals_).count) {
     return "it is entry " + std::to_string(hello.principal.value + 1) +
            " of [principals], but this node's file has only " +

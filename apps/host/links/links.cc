@@ -108,7 +108,9 @@ void Links::reload(const Reload& next) {
   for (PrincipalId peer{0}; peer.value < address_of_peer_.size(); ++peer.value) {
     const std::string& address = context_.address(peer);
     if (std::exchange(address_of_peer_[peer.value], address) == address) continue;
-    log_info(context_.self_name(), std::string{base_name(context_.name(peer))} + (address.empty() ? " has been removed" : " has moved to " + address));
+    log_info(context_.self_name(),
+             std::string{base_name(context_.name(peer))} +
+                 (address.empty() ? " has been removed" : " has moved to " + address));
     for (auto& transport : transports_) {
       if (transport != nullptr) transport->forget_address(peer);
     }
@@ -173,13 +175,14 @@ Status Links::listen() {
 
 void Links::dial(const PrincipalSet& peers) {
   peers.for_each([&](PrincipalId peer) {
-    if (peer != context_.self && !context_.deployment.principals[peer.value].removed) transport(kind_of_peer_[peer.value]).dial(peer);
+    if (peer != context_.self && !context_.deployment.principals[peer.value].removed)
+      transport(kind_of_peer_[peer.value]).dial(peer);
   });
 }
 
 void Links::send(PrincipalId to, const Frame& frame) {
   if (context_.deployment.principals[to.value].removed) return;
- const bool fits = frame_size(frame) <= datagram_frame_size_max;
+  const bool fits = frame_size(frame) <= datagram_frame_size_max;
   transport(fits ? kind_of_peer_[to.value] : LinkKind::Tcp).send(to, frame);
 }
 

@@ -75,9 +75,9 @@ struct LinkStatistics {
 
 /// Which start of its process a peer is in, as its hellos have proven.
 struct PeerLife {
-  std::uint64_t current = 0;   ///< Incarnations; 0: never heard.
-  std::uint64_t previous = 0;  ///< Whatever still comes of it is outdated.
- std::uint64_t extensions = 0;  ///< The fingerprint of those of its latest hello.
+  std::uint64_t current = 0;     ///< Incarnations; 0: never heard.
+  std::uint64_t previous = 0;    ///< Whatever still comes of it is outdated.
+  std::uint64_t extensions = 0;  ///< The fingerprint of those of its latest hello.
 };
 
 /// How long the other end of a link may take, and is left alone where it cannot be reached.
@@ -196,8 +196,8 @@ class Links final : public FrameOutlet {
   /// stay. Precondition: `tables` has been updated to `next.tables`.
   void reload(const Reload& next);
   /// Repeats the handshake with every peer before the next frame. Queued frames may be lost.
- void greet_again();
- void dial(const PrincipalSet& peers);
+  void greet_again();
+  void dial(const PrincipalSet& peers);
   void send(PrincipalId to, const Frame& frame) override;
   void flush() override;
   void resume(PrincipalId peer) override;

@@ -31,14 +31,16 @@ void DelayReporter::reload(const Reload& next) {
 }
 
 void DelayReporter::find_takers(const Tables& tables) {
-  takes_reports_.assign(tables.instances.empty() ? 0 : tables.instances.back().id.value + 1U, false);
+  takes_reports_.assign(tables.instances.empty() ? 0 : tables.instances.back().id.value + 1U,
+                        false);
   for (const ObjectEntry& object : tables.deployment.objects) {
     if (!object.hosts().contains(self_)) continue;
     // The runner of a crash-tolerant program takes them, whatever the program's plugin declares.
     const std::uint64_t guarantees = tables.backend_guarantees(object);
     const bool has_runner =
         object.layout != nullptr && (guarantees & PARLEY_GUARANTEE_BYZANTINE) == 0;
-    takes_reports_[object.instance.value] = has_runner || (guarantees & guarantee_takes_delay_reports) != 0;
+    takes_reports_[object.instance.value] =
+        has_runner || (guarantees & guarantee_takes_delay_reports) != 0;
   }
 }
 

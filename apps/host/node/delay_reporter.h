@@ -40,7 +40,7 @@ class DelayReporter {
   const std::map<InstanceId, SharedMembership>& instances() const { return instances_; }
 
   /// Follows the new instances, keys and rules.
- void reload(const Reload& next);
+  void reload(const Reload& next);
 
   /// A larger batch may take longer before the disk counts as slow.
   void on_sync_begun(std::size_t bytes);
@@ -58,7 +58,7 @@ class DelayReporter {
   enum class Holder { Loop, Nobody, Thread };
 
   void find_takers(const Tables& tables);
- bool is_late(TimePoint now) const;
+  bool is_late(TimePoint now) const;
   DelayReport measure(TimePoint now) const;
   void send(const DelayReport& report, TimePoint now);
   void watch_loop();

@@ -22,8 +22,8 @@ class DiskMonitor final : private ManagedDisk {
   DiskMonitor(ObjectService& objects, const Driver& driver, const Stores& stores);
 
   /// Takes in the instances and stores that a reload has started or stopped.
- void follow_instances();
- void stop() { supervisor_.stop(); }
+  void follow_instances();
+  void stop() { supervisor_.stop(); }
   bool is_full() const { return supervisor_.plan().offer.is_full(); }
   /// Whether this node's own disk cannot take a write to the instance.
   bool lacks_room_for(InstanceId instance) const { return is_full() && log_of(instance); }

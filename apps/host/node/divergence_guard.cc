@@ -36,10 +36,13 @@ DivergenceGuard::Replica& DivergenceGuard::add(const InstanceRoute& route) {
 }
 
 void DivergenceGuard::follow_instances() {
-  std::erase_if(replicas_, [&](const Replica& each) { return parts_.objects.supervisor_of(each.id) == nullptr; });
+  std::erase_if(replicas_, [&](const Replica& each) {
+    return parts_.objects.supervisor_of(each.id) == nullptr;
+  });
   for (const auto& each : parts_.objects.supervisors()) {
     const InstanceRoute& route = each->route();
-    if (const auto known = std::ranges::find(replicas_, route.id, &Replica::id); known != replicas_.end()) {
+    if (const auto known = std::ranges::find(replicas_, route.id, &Replica::id);
+        known != replicas_.end()) {
       known->name = route.name;
     } else if (Replica& added = add(route); added.is_out()) {
       take_out(added, added.stage);
@@ -151,8 +154,11 @@ std::string DivergenceGuard::why_out(const Replica& replica) const {
 
 /// The objects of a node share its stores, and the nodes of a process restart together.
 std::string DivergenceGuard::why_never_rebuilt() const {
-  const auto would_be_lost = [&](const InstanceRoute* route) { return recovery::on_data_loss(tables_, *route, self_) == OnDataLoss::Refuse; };
-  if (manual_recovery_steps(tables_, self_) || std::ranges::any_of(recovery::guarded_objects(tables_, self_), would_be_lost)) {
+  const auto would_be_lost = [&](const InstanceRoute* route) {
+    return recovery::on_data_loss(tables_, *route, self_) == OnDataLoss::Refuse;
+  };
+  if (manual_recovery_steps(tables_, self_) ||
+      std::ranges::any_of(recovery::guarded_objects(tables_, self_), would_be_lost)) {
     return "a backend or program of this node cannot recover its data from its peers";
   }
   for (const InstanceRoute& route : tables_.instances) {

@@ -32,8 +32,8 @@ class DivergenceGuard {
   /// Keeps the replicas out that an earlier start has found to differ.
   void prepare(Boot& boot) const;
   /// Takes in the objects that a reload has started or stopped.
- void follow_instances();
- void start() { poll(); }
+  void follow_instances();
+  void start() { poll(); }
   void stop() { timer_.cancel(); }
   /// An operator's request to rebuild the replica as soon as that is safe.
   Status rebuild(InstanceId object);
@@ -53,7 +53,7 @@ class DivergenceGuard {
   };
 
   Replica& add(const InstanceRoute& route);
- void poll();
+  void poll();
   void follow_comparison(Replica& replica, const ComparisonResult& result);
   void take_out(Replica& replica, Divergence stage);
   void advance_rebuild(Replica& replica);

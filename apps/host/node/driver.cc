@@ -108,7 +108,7 @@ void Driver::boot(const Boot& boot) {
   if (parts_.guard != nullptr) parts_.guard->on_boot(node_);
   meters_.watch(parts_.tables, node_);
   count_recovered(boot.recovered, statistics_);
- step(boot);
+  step(boot);
   if (parts_.guard != nullptr) parts_.guard->on_boot(node_);
   for (const InstanceRoute& instance : parts_.tables.instances) {
     const SharedMembership membership = node_.membership(instance.id);
@@ -242,7 +242,7 @@ void Driver::step_now(const NodeInput& input) {
   if (number % steps_per_sample == 0) statistics_.step_seconds.observe(SteadyClock::now() - start);
   if (!output_.decides.empty()) count_work(output_, SteadyClock::now() - start, statistics_);
   reporter_->reclaim();
- if (std::holds_alternative<Reload>(input)) meters_.watch(node_.tables(), node_);
+  if (std::holds_alternative<Reload>(input)) meters_.watch(node_.tables(), node_);
   if (failed_) return;
   if (parts_.trace != nullptr) record(recorded);
   if (parts_.programs != nullptr) parts_.programs->on_step(node_, input, output_.notes);

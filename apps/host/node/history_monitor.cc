@@ -32,9 +32,9 @@ PrincipalSet foreign_peers_of(const Node& node) {
 
 }  // namespace
 
-bool decides_readiness(const Node& node, const InstanceRoute& route) {
-  const histories::ObjectHistory* history = history_on(node, route.id);
-  return base_name(route.name) == route.name && (history == nullptr || !history->awaits_rollout());
+bool awaits_rollout(const Node& node, InstanceId object) {
+  const histories::ObjectHistory* history = history_on(node, object);
+  return history != nullptr && history->awaits_rollout();
 }
 
 std::string HistoryMonitor::names(const PrincipalSet& nodes) const {
@@ -57,8 +57,9 @@ bool HistoryMonitor::is_excluded(InstanceId instance) const {
 
 std::string HistoryMonitor::waiting_reason(const InstanceRoute& route) const {
   const histories::ObjectHistory& history = *history_on(node_, route.id);
-  if (history.awaits_rollout()) return "it is new, and waits until a majority of its hosts has it too";
- if (history.founding() == Founding::Forbidden) {
+  if (history.awaits_rollout())
+    return "it is new, and waits until a majority of its hosts has it too";
+  if (history.founding() == Founding::Forbidden) {
     return "this node has no data, and is waiting for peers that have, because [deployment] "
            "allow_founding = false forbids a new cluster. If the object is new, start its hosts "
            "once without that key";
@@ -89,14 +90,17 @@ std::string HistoryMonitor::obstacle_of(const InstanceRoute& route) const {
         "docs/operating/histories.md",
         route.name, names(foreign_peers_of(node_) & route.hosts));
   }
-  const bool waits = history != nullptr && node_.suspension(route.id) == nullptr && history->state().stage == histories::Stage::Empty &&
+  const bool waits = history != nullptr && node_.suspension(route.id) == nullptr &&
+                     history->state().stage == histories::Stage::Empty &&
                      node_.participation(route.id) == Participation::Unconfirmed;
   return waits ? "object " + route.name + ": " + waiting_reason(route) : "";
 }
 
 std::string HistoryMonitor::unready_because(std::optional<InstanceId> only) const {
   for (const InstanceRoute& route : node_.tables().instances) {
-    if (only ? route.id != *only : !decides_readiness(node_, route)) continue;
+    // If a successor serves without a history here, NodeHealth reports it.
+    const bool is_spare = base_name(route.name) != route.name;
+    if (only ? route.id != *only : is_spare || awaits_rollout(node_, route.id)) continue;
     if (std::string obstacle = obstacle_of(route); !obstacle.empty()) return obstacle;
   }
   return {};

@@ -13,9 +13,9 @@
 
 namespace parley {
 
-/// False for a new object that most running nodes do not have yet, because a rollout that waits for
-/// each node would never finish. Also false for the spare instance of an object in a handover.
-bool decides_readiness(const Node& node, const InstanceRoute& route);
+/// Whether the object is new, and most running nodes do not have it yet. The node is ready without
+/// it, because a rollout that waits for each node would never finish.
+bool awaits_rollout(const Node& node, InstanceId object);
 
 class HistoryMonitor {
  public:

@@ -67,7 +67,8 @@ struct Host::State {
 
   void reload(const ReloadRequest& request, Reloader::Done done) {
     // Before the first READY, the service manager expects no notice of a reload.
-    const bool notifies = !request.keys_only && !request.adoption && ready_count == nodes.size() && !stopping;
+    const bool notifies =
+        !request.keys_only && !request.adoption && ready_count == nodes.size() && !stopping;
     if (notifies) {
       const auto now = std::chrono::steady_clock::now().time_since_epoch();
       notify("RELOADING=1\nMONOTONIC_USEC=" + std::to_string(now / 1us));

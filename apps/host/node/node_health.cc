@@ -4,13 +4,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/host/node/history_monitor.h"
 #include "apps/host/os/log.h"
 #include "apps/service/object_status.h"
 #include "apps/text/quantity.h"
 #include "core/kernel/dapp_factory.h"
 #include "oracle/hierarchy/hierarchy_health.h"
 #include "oracle/hierarchy/hierarchy_route.h"
-#include "apps/host/node/history_monitor.h"
 
 namespace parley {
 namespace {
@@ -58,12 +58,13 @@ NodeHealth::NodeHealth(const Tables& tables, PrincipalId self, EventLoop& loop,
       }) {}
 
 void NodeHealth::follow_tables() {
- std::vector<Watched> earlier = std::exchange(watched_, {});
+  std::vector<Watched> earlier = std::exchange(watched_, {});
   for (const InstanceRoute& route : tables_.instances) {
     if (!route.hosts.contains(self_) || has_open_membership(tables_, route)) continue;
     // A DApp has no quorum of its own. It can serve when its parts can.
     if (dapp_of(tables_.deployment, route.id) != nullptr) continue;
-    const auto known = std::ranges::find_if(earlier, [&](const Watched& each) { return each.route->id == route.id; });
+    const auto known = std::ranges::find_if(
+        earlier, [&](const Watched& each) { return each.route->id == route.id; });
     if (known != earlier.end()) {
       watched_.emplace_back(std::move(*known)).route = &route;
       continue;
@@ -77,8 +78,8 @@ void NodeHealth::follow_tables() {
 }
 
 void NodeHealth::start() {
- follow_tables();
- running_ = true;
+  follow_tables();
+  running_ = true;
   disk_worked_at_ = SteadyClock::now();
   on_tick();
 }
@@ -278,7 +279,10 @@ std::string NodeHealth::quorum_fault(const Watched& watched,
 
 std::string NodeHealth::unready_because(std::optional<InstanceId> only) {
   if (!running_) return "not running";
-  const auto counts = [&](const InstanceRoute& route) { return only ? route.id == *only : decides_readiness(driver_.node(), route); };
+  const auto counts = [&](const InstanceRoute& route) {
+    return only ? route.id == *only
+                : !is_spare_(route.id) && !awaits_rollout(driver_.node(), route.id);
+  };
   for (const InstanceRoute& route : tables_.instances) {
     if (!route.hosts.contains(self_) || !counts(route)) continue;
     const std::string fault = participation_fault(route);

@@ -22,8 +22,10 @@ class NodeHealth {
 
   /// Precondition: the node has booted.
   void start();
- /// Takes in the instances that a reload has started or stopped.
- void follow_tables();
+  /// Takes in the instances that a reload has started or stopped.
+  void follow_tables();
+  /// The node is ready without the instances for which this holds, as they serve no client.
+  void ignore_spares(std::function<bool(InstanceId)> is_spare) { is_spare_ = std::move(is_spare); }
   /// From now on the node reports itself as unavailable.
   void stop();
   /// Takes a frame for which is_heartbeat holds.
@@ -71,6 +73,7 @@ class NodeHealth {
   Links& links_;
   LoopTimer tick_;
   std::vector<Watched> watched_;
+  std::function<bool(InstanceId)> is_spare_ = [](InstanceId) { return false; };
   bool running_ = false;
   std::uint32_t ticks_since_ping_ = 0;
   std::uint64_t syncs_ = 0;  ///< Completed when the disk was last seen to work,

@@ -179,7 +179,8 @@ void add_links(MetricsText& out, const Tables& tables, PrincipalId self, const L
   const bool labelled = statistics.peers.size() <= labelled_peers_max;
   const auto each_peer = [&](auto&& visit) {
     for (std::uint32_t peer = 0; peer < statistics.peers.size(); ++peer) {
-      if (PrincipalId{peer} != self && !tables.deployment.principals[peer].removed) visit(peer, tables.deployment.principals[peer].name);
+      if (PrincipalId{peer} != self && !tables.deployment.principals[peer].removed)
+        visit(peer, tables.deployment.principals[peer].name);
     }
   };
   const auto sum_of = [&](std::uint64_t LinkCounters::*value) {

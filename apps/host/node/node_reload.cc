@@ -11,27 +11,27 @@
 
 #include <utility>
 
-#include "apps/host/deployment/secret_file.h"
-#include "apps/host/keys/certificate_files.h"
-#include "apps/host/node/node_runtime.h"
-#include "apps/host/node/object_call.h"
-#include "apps/host/node/stored_proofs.h"
-#include "apps/host/os/log.h"
-#include "apps/service/resp_settings.h"
+#include "apps/assembly/numbering.h"
 #include "apps/host/code/call_monitor.h"
 #include "apps/host/code/object_codes.h"
+#include "apps/host/deployment/secret_file.h"
+#include "apps/host/keys/certificate_files.h"
 #include "apps/host/node/disk_monitor.h"
 #include "apps/host/node/divergence_guard.h"
 #include "apps/host/node/node_health.h"
+#include "apps/host/node/node_runtime.h"
+#include "apps/host/node/object_call.h"
 #include "apps/host/node/program_ports.h"
 #include "apps/host/node/recovery_monitor.h"
 #include "apps/host/node/store_scrubber.h"
-#include "apps/assembly/numbering.h"
+#include "apps/host/node/stored_proofs.h"
+#include "apps/host/os/log.h"
+#include "apps/service/resp_settings.h"
 
 namespace parley {
 
-
-Result<NodeRuntime::ApplyReload> NodeRuntime::prepare_reload(const Deployment& deployment, const std::string& config_hash) {
+Result<NodeRuntime::ApplyReload> NodeRuntime::prepare_reload(const Deployment& deployment,
+                                                             const std::string& config_hash) {
   std::vector<Task> parts;
   const Result<LinkTls> tls = load_link_tls(deployment, setup_.self);
   if (!tls) return tls.error();
@@ -47,10 +47,10 @@ Result<NodeRuntime::ApplyReload> NodeRuntime::prepare_reload(const Deployment& d
   return ApplyReload{[this, config_hash, parts = std::move(parts)](const Reload& next) {
     process_.config_hash = config_hash;
     use_tables(next);
- if (driver_->has_failed()) return;
- objects_->reload();
- disk_->follow_instances();
- divergence_->follow_instances();
+    if (driver_->has_failed()) return;
+    objects_->reload();
+    disk_->follow_instances();
+    divergence_->follow_instances();
     for (const Task& part : parts) part();
     after_reload();
   }};
@@ -59,20 +59,22 @@ Result<NodeRuntime::ApplyReload> NodeRuntime::prepare_reload(const Deployment& d
 void NodeRuntime::use_tables(const Reload& next) {
   if (driver_->has_failed()) return;
   // Without a revision, only the handshake shows that a peer has added the same instances.
-  const bool has_grown = next.tables->deployment.revision == 0 && next.tables->instances.size() > tables_.instances.size();
+  const bool has_grown = next.tables->deployment.revision == 0 &&
+                         next.tables->instances.size() > tables_.instances.size();
   live_.follow(next.tables);
   current_ = {next.settings, next.tables, next.keys};
   links_->reload(next);
   calls_->add_instances(tables_);
   programs_->follow_tables();
-  const Result<bool> has_new_code = codes_->follow_tables(next, stores_->durable() ? directory() : "");
+  const Result<bool> has_new_code =
+      codes_->follow_tables(next, stores_->durable() ? directory() : "");
   if (!has_new_code) {
     driver_->fail(has_new_code.error());
     return finish(has_new_code.error());  // At once, because the kernel lacks the new instances.
   }
-    links_->announce(codes_->announcement());
-    if (has_grown || *has_new_code) links_->greet_again();
-    driver_->reload(next);
+  links_->announce(codes_->announcement());
+  if (has_grown || *has_new_code) links_->greet_again();
+  driver_->reload(next);
   calls_->find_replicas();
   codes_->start();
   health_->follow_tables();
@@ -82,7 +84,7 @@ void NodeRuntime::use_tables(const Reload& next) {
   proofs_->on_keys();
   reload_status_.on_keys(*next.keys);
   if (has_grown) log_instance_numbers();
- // The next start recognises the data directory by a secret that the node has now.
+  // The next start recognises the data directory by a secret that the node has now.
   const ClusterRecord record = cluster_record(tables_, setup_.self);
   if (const Result<ClusterRecord> claimed = claim_directory(directory(), record); !claimed) {
     log_warning(name(), claimed.error().message);
@@ -94,7 +96,8 @@ void NodeRuntime::log_instance_numbers() const {
   if (tables_.deployment.revision > 0 || is_numbered_by_position(tables_.deployment)) return;
   std::string keys;
   for (const InstanceRoute& route : tables_.instances) {
-    keys += (keys.empty() ? "" : ", ") + route.name + " has instance = " + std::to_string(route.id.value);
+    keys += (keys.empty() ? "" : ", ") + route.name +
+            " has instance = " + std::to_string(route.id.value);
   }
   log_info(name(), keys + "; a node with an empty directory needs these keys in its file");
 }
@@ -112,7 +115,7 @@ void NodeRuntime::after_reload() {
       ::chmod(trace_path(deployment.trace.file, name()).c_str(), S_IRUSR | S_IWUSR);
     }
   }
- reload_status_.on_reload(true);
+  reload_status_.on_reload(true);
 }
 
 void NodeRuntime::serve_reload(const HttpRequest& request, HttpListener::Respond respond) {

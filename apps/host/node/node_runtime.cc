@@ -201,13 +201,14 @@ void NodeRuntime::boot(Boot boot) {
   codes_->start();
   if (driver_->has_failed()) return;
   log_instance_numbers();
- watch_stored_data();
+  watch_stored_data();
   recovery_->start();
   links_->dial(companions());
   objects_->start();
   disk_ = std::make_shared<DiskMonitor>(objects_->service(), *driver_, *stores_);
   service_->tell_of(*disk_);
   service_->set_running(true);
+  health_->ignore_spares([this](InstanceId id) { return objects_->service().serving(id) != id; });
   health_->start();
   divergence_->start();
   backup_ = std::make_shared<BackupMonitor>(objects_->service(), *health_);

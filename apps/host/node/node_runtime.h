@@ -10,6 +10,7 @@
 #include <memory>
 #include <thread>
 
+#include "apps/assembly/live_tables.h"
 #include "apps/host/admin/admin_socket.h"
 #include "apps/host/guards/program_guard.h"
 #include "apps/host/http/http_listener.h"
@@ -23,7 +24,6 @@
 #include "apps/host/node/service_host.h"
 #include "apps/host/storage/stores.h"
 #include "apps/host/storage/trace_writer.h"
-#include "apps/assembly/live_tables.h"
 
 namespace parley {
 
@@ -82,7 +82,7 @@ class NodeRuntime {
   /// For Stores::add_instances and Stores::erase_deleted, on the host's thread.
   Stores& stores() { return *stores_; }
   /// On the node's thread. Gives all parts of the node the tables and keys of `next`.
- void use_tables(const Reload& next);
+  void use_tables(const Reload& next);
   /// On the node's thread.
   void count_refused_reload() { reload_status_.on_reload(false); }
   /// On the node's thread. Updates the list of keys that a reload must keep.
@@ -96,7 +96,7 @@ class NodeRuntime {
   Status open_http();
   void use_password(const Result<std::string>& password);
   void after_reload();
- void log_instance_numbers() const;
+  void log_instance_numbers() const;
   void serve_reload(const HttpRequest& request, HttpListener::Respond respond);
   void boot(Boot boot);
   void watch_stored_data();
@@ -120,7 +120,7 @@ class NodeRuntime {
   /// Copies for the parts of this node, which a reload updates in place on the node's thread. The
   /// kernel and the stores use the immutable originals.
   LiveTables live_{setup_.tables};
- const Tables& tables_ = live_.get();
+  const Tables& tables_ = live_.get();
   ProcessFacts process_{setup_.process};
   ReloadStatus reload_status_{tables_, setup_.self, *setup_.keys};
   EventLoop loop_;  // Outlives all that is registered with it.

@@ -68,8 +68,9 @@ MemberChanger::Done ObjectMembers::responding(const InstanceRoute& instance,
 
 HttpResponse ObjectMembers::refusal(const InstanceRoute& instance,
                                     const std::optional<SharedBytes>& value) const {
-  if (tables_.instance(instance.id) == nullptr) return json_failure(504, "the object has moved or was removed");
- return outcome_response(*tables_.initial_state(instance.id), port_reconfigure, false, value,
+  if (tables_.instance(instance.id) == nullptr)
+    return json_failure(504, "the object has moved or was removed");
+  return outcome_response(*tables_.initial_state(instance.id), port_reconfigure, false, value,
                           [this](PrincipalId who) { return member_name(tables_, who); });
 }
 
@@ -83,7 +84,7 @@ HttpResponse ObjectMembers::members_response(const InstanceRoute& instance,
     return '[' + text + ']';
   };
   if (tables_.instance(instance.id) == nullptr) return refusal(instance, std::nullopt);
- const PrincipalSet& clients = tables_.deployment.object(instance.id)->clients;
+  const PrincipalSet& clients = tables_.deployment.object(instance.id)->clients;
   const PrincipalSet others = instance.hosts - now.members - now.learners - clients;
   const std::string of_clients = clients.empty() ? "" : ",\"clients\":" + names(clients.members());
   return {.content_type = "application/json",

@@ -13,8 +13,9 @@ namespace parley {
 
 Result<EncodedInput> ProgramPorts::encode_input(InstanceId program,
                                                 const NamedArguments& input) const {
-  if (!played_.contains(program)) return Error{ErrorCode::Configuration, "the program has been removed"};
- const Played& played = played_.at(program);
+  if (!played_.contains(program))
+    return Error{ErrorCode::Configuration, "the program has been removed"};
+  const Played& played = played_.at(program);
   if (played.syntax != nullptr) return played.syntax->encode_input(input);
   const std::vector<const char*>& names = played.role->inputs;
   const auto found = std::ranges::find(names, input.name);

@@ -35,8 +35,8 @@ class ProgramPorts final : public ProgramWatcher {
   ProgramPorts(const Tables& tables, PrincipalId self, Driver& driver, EventLoop& loop);
 
   /// Takes in the programs that a reload is about to start or stop.
- void follow_tables();
- void on_notes(const std::vector<NodeOutput::Noted>& notes) override;
+  void follow_tables();
+  void on_notes(const std::vector<NodeOutput::Noted>& notes) override;
   void on_outputs(const std::vector<NodeOutput::Told>& outputs) override;
 
   /// Precondition: the instance is a program that this node hosts.
@@ -109,7 +109,7 @@ class ProgramPorts final : public ProgramWatcher {
   EventLoop& loop_;
   std::vector<std::string> principals_;
   std::map<InstanceId, Played> played_;
- std::multimap<InstanceId, Played> retired_;  ///< Posted tasks may still use them.
+  std::multimap<InstanceId, Played> retired_;  ///< Posted tasks may still use them.
   std::function<void(const NodeOutput::Told&)> listener_;
   std::size_t leaving_ = 0;  ///< Hierarchies that have not heard.
   LoopTimer patience_;

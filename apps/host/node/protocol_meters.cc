@@ -31,14 +31,16 @@ std::size_t stages_count_of(const Tables& tables, PrincipalId self) {
 
 void ProtocolMeters::watch(const Tables& tables, const Node& node) {
   dapps_.watch(tables, node);
- const std::vector<WatchedRole> earlier_roles = std::exchange(roles_, {});
- const std::vector<Transition> earlier = std::exchange(transitions_, {});
+  const std::vector<WatchedRole> earlier_roles = std::exchange(roles_, {});
+  const std::vector<Transition> earlier = std::exchange(transitions_, {});
   for (const InstanceRoute& route : tables.instances) {
     const RoleMachine* machine = role_machine_of(node.machine(route.id));
     if (machine == nullptr || !route.hosts.contains(node.self())) continue;
-    if (const auto known = std::ranges::find(earlier_roles, route.id, &WatchedRole::instance); known != earlier_roles.end()) {
+    if (const auto known = std::ranges::find(earlier_roles, route.id, &WatchedRole::instance);
+        known != earlier_roles.end()) {
       roles_.emplace_back(*known).first_transition = transitions_.size();
-      std::ranges::copy_if(earlier, std::back_inserter(transitions_), [&](const Transition& each) { return each.instance == route.id; });
+      std::ranges::copy_if(earlier, std::back_inserter(transitions_),
+                           [&](const Transition& each) { return each.instance == route.id; });
       continue;
     }
     roles_.push_back(

@@ -54,8 +54,9 @@ std::string RecoveryMonitor::describe_loss(const RecoveryGuard::Loss& loss) cons
 void RecoveryMonitor::poll() {
   const RecoveryGuard* guard = driver_.node().recovery_guard();
   if (guard == nullptr) return;
-  std::erase_if(suspected_since_, [&](const auto& each) { return tables_.instance(each.first) == nullptr; });
- const std::optional<RecoveryGuard::Loss>& loss = guard->loss();
+  std::erase_if(suspected_since_,
+                [&](const auto& each) { return tables_.instance(each.first) == nullptr; });
+  const std::optional<RecoveryGuard::Loss>& loss = guard->loss();
   // Not before the refusal is durable, or a restart could find peers that do not object.
   if (guard->participation(guard_instance) == Participation::Refused && driver_.idle()) {
     return refuse_({ErrorCode::Io, describe_loss(*loss) + '\n' +
@@ -170,9 +171,10 @@ void RecoveryMonitor::add_metrics(MetricsText& out) const {
   histories_.add_metrics(out);
   const RecoveryGuard* guard = driver_.node().recovery_guard();
   const bool rolled_back = guard != nullptr && guard->loss() && guard->loss()->reporter;
-  const std::pair<const char*, unsigned> faults[] = {{"torn_tail", stores_.faults().torn_tails.load()},
-                                                     {"damaged", stores_.faults().damaged.load()},
-                                                     {"rolled_back", rolled_back ? 1 : 0}};
+  const std::pair<const char*, unsigned> faults[] = {
+      {"torn_tail", stores_.faults().torn_tails.load()},
+      {"damaged", stores_.faults().damaged.load()},
+      {"rolled_back", rolled_back ? 1 : 0}};
   for (const auto& [kind, count] : faults) {
     out.counter("parley_store_faults_total", "Faults found in the node's stores since it started.",
                 {{"kind", kind}}, count);

@@ -59,11 +59,13 @@ Result<std::shared_ptr<const Tables>> tables_to_run(const Tables& running, const
     object.plugins = known != nullptr ? own_plugins(running, *known) : own_plugins(next, object);
   }
   for (const ProgramEntry& program : deployment.programs) {
-    if (running.instance(program.instance) != nullptr) owner->catalogue.add(*running.catalogue->find(PARLEY_KIND_PROGRAM, program.program.name));
+    if (running.instance(program.instance) != nullptr)
+      owner->catalogue.add(*running.catalogue->find(PARLEY_KIND_PROGRAM, program.program.name));
   }
   for (const Catalogue* source : {next.catalogue, running.catalogue}) {
     for (unsigned kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_COMPONENT; ++kind) {
-      for (const Plugin* plugin : source->of_kind(static_cast<parley_kind>(kind))) owner->catalogue.add(*plugin);
+      for (const Plugin* plugin : source->of_kind(static_cast<parley_kind>(kind)))
+        owner->catalogue.add(*plugin);
     }
   }
   const auto tables = make_tables(deployment, owner->catalogue, running.hash, false,
@@ -84,7 +86,7 @@ Result<Reload> with_keys(const std::shared_ptr<const Tables>& tables, PrincipalI
     return own.error();
   }
   if (Status same = check_store_settings(*tables, node); !same) return same.error();
- if (Status kept = check_proof_keys(deployment, node); !kept) return kept.error();
+  if (Status kept = check_proof_keys(deployment, node); !kept) return kept.error();
   return Reload{encode_settings(tables->deployment), tables, std::move(*keys)};
 }
 
@@ -113,14 +115,16 @@ void Reloader::watch_keys() {
 
 std::string Reloader::keys_stamp() const {
   std::string stamp;
-  for (const auto& [id, node] : nodes_in(*tables_)) stamp += other_epochs_stamp(tables_->deployment, id);
+  for (const auto& [id, node] : nodes_in(*tables_))
+    stamp += other_epochs_stamp(tables_->deployment, id);
   return stamp;
 }
 
 void Reloader::on_key_timer() {
   if (stopped_) return;
   key_timer_.start_after(key_poll_interval);
-  if (requests_.empty() && keys_stamp() != keys_stamp_) reload({.keys_only = true}, [](const ReloadOutcome&) {});
+  if (requests_.empty() && keys_stamp() != keys_stamp_)
+    reload({.keys_only = true}, [](const ReloadOutcome&) {});
 }
 
 ReloadOutcome Reloader::outcome(bool applied, std::string message) const {
@@ -171,7 +175,7 @@ void Reloader::reload_keys(Done done) {
 }
 
 Result<Reloader::Prepared> Reloader::prepare(const ReloadRequest& request) const {
- Result<RereadDeployment> read = request.adoption ? request.adoption() : source_.reread();
+  Result<RereadDeployment> read = request.adoption ? request.adoption() : source_.reread();
   if (!read) return read.error();
   if (!request.expected_hash.empty() && request.expected_hash != read->config_hash) {
     return Error{ErrorCode::Configuration,
@@ -184,8 +188,8 @@ Result<Reloader::Prepared> Reloader::prepare(const ReloadRequest& request) const
   if (!as_read) return as_read.error();
   const Tables& next = **as_read;
   const auto check = request.adoption ? check_adoption : check_reload;
- for (const auto& [id, node] : nodes_in(next)) {
- if (Status fits = check(*tables_, next, id); !fits) return fits.error();
+  for (const auto& [id, node] : nodes_in(next)) {
+    if (Status fits = check(*tables_, next, id); !fits) return fits.error();
     if (Status live = check_epoch_not_retired(next.deployment, id); !live) return live.error();
   }
   const auto tables = tables_to_run(*tables_, next);
@@ -203,12 +207,12 @@ Result<Reloader::Prepared> Reloader::prepare(const ReloadRequest& request) const
                         " stays accepted until the next reload, for nodes that have not switched";
   }
   for (const auto& [id, node] : nodes_in(next)) {
- const Result<Reload> reload = with_keys(*tables, id);
+    const Result<Reload> reload = with_keys(*tables, id);
     if (!reload) return reload.error();
     auto apply = node->prepare_reload((*tables)->deployment, read->config_hash);
     if (!apply) return apply.error();
     prepared.reloads[id] = *reload;
- prepared.appliers[id] = std::move(*apply);
+    prepared.appliers[id] = std::move(*apply);
   }
   return prepared;
 }
@@ -229,7 +233,8 @@ void Reloader::reload_file(const ReloadRequest& request, Done done) {
   Result<Prepared> prepared = prepare(request);
   if (prepared && request.check_only) return done(outcome(true, prepared->message));
   Result<Tasks> tasks = prepared ? open_stores(*prepared) : Result<Tasks>{prepared.error()};
-  if (!tasks && (request.adoption || request.check_only)) return done(outcome(false, tasks.error().message));
+  if (!tasks && (request.adoption || request.check_only))
+    return done(outcome(false, tasks.error().message));
   if (!tasks) return refuse(tasks.error(), std::move(done));
   const ReloadOutcome applied = outcome(true, prepared->message);
   for (const ObjectEntry& object : prepared->tables->deployment.objects) {
@@ -247,13 +252,15 @@ void Reloader::finish_reload(const ReloadRequest& request, const ReloadOutcome& 
   const Deployment& deployment = tables_->deployment;
   set_log_level(deployment.log_level);
   set_log_format(deployment.log_format);
-  if (!request.adoption) log_info(applied.nodes, "reloaded " + source_.file + ": " + applied.message);
+  if (!request.adoption)
+    log_info(applied.nodes, "reloaded " + source_.file + ": " + applied.message);
   if (source_.applied) source_.applied(tables_);
   for (const auto& [id, node] : nodes_) {
     if (deployment.principals[id.value].removed) {
       node->stop();
     } else if (const Status erased = node->stores().erase_deleted(); !erased) {
-      log_error(deployment.principals[id.value].name, "deleted data was not erased: " + erased.error().message);
+      log_error(deployment.principals[id.value].name,
+                "deleted data was not erased: " + erased.error().message);
     }
   }
 }
@@ -273,7 +280,7 @@ void Reloader::refuse(const Error& error, Done done) {
 
 void Reloader::run_on_nodes(Tasks tasks, Task done) {
   if (tasks.empty()) return done();
- const auto count_down =
+  const auto count_down =
       std::make_shared<Task>([left = tasks.size(), done = std::move(done)]() mutable {
         if (--left == 0) done();
       });

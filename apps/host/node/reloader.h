@@ -7,11 +7,11 @@
 // as soon as they are there, and stops accepting retired ones. It runs on the host's own thread.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
 #include <string>
-#include <deque>
 
 #include "apps/host/os/event_loop.h"
 #include "core/base/result.h"
@@ -34,8 +34,8 @@ struct ReloadSource {
   std::function<Result<RereadDeployment>()> reread{};
   /// Called for a new version that passed its checks, before its keys are read. May be empty.
   std::function<Status(const Tables& next)> make_keys{};
- /// Hears of each version that the nodes have taken. May be empty.
- std::function<void(const std::shared_ptr<const Tables>& tables)> applied{};
+  /// Hears of each version that the nodes have taken. May be empty.
+  std::function<void(const std::shared_ptr<const Tables>& tables)> applied{};
 };
 
 struct ReloadRequest {
@@ -74,15 +74,15 @@ class Reloader {
     std::shared_ptr<const Tables> tables;
     std::string message;
     std::map<PrincipalId, Reload> reloads{};
- std::map<PrincipalId, std::function<void(const Reload&)>> appliers{};
+    std::map<PrincipalId, std::function<void(const Reload&)>> appliers{};
   };
 
   void begin_next();
- void reload_file(const ReloadRequest& request, Done done);
- Result<Tasks> open_stores(Prepared& prepared) const;
- void finish_reload(const ReloadRequest& request, const ReloadOutcome& applied);
- /// The nodes of the process that `tables` has not removed.
- std::map<PrincipalId, NodeRuntime*> nodes_in(const Tables& tables) const;
+  void reload_file(const ReloadRequest& request, Done done);
+  Result<Tasks> open_stores(Prepared& prepared) const;
+  void finish_reload(const ReloadRequest& request, const ReloadOutcome& applied);
+  /// The nodes of the process that `tables` has not removed.
+  std::map<PrincipalId, NodeRuntime*> nodes_in(const Tables& tables) const;
   void reload_keys(Done done);
   Result<Prepared> prepare(const ReloadRequest& request) const;
   void refuse(const Error& error, Done done);
@@ -97,7 +97,7 @@ class Reloader {
   std::shared_ptr<const Tables> tables_;  ///< The latest that were applied.
   ReloadSource source_;
   std::deque<std::pair<ReloadRequest, Done>> requests_;  ///< The first one is in progress.
- std::string keys_stamp_;
+  std::string keys_stamp_;
   LoopTimer key_timer_;
   bool stopped_ = false;
 };

@@ -49,7 +49,8 @@ void StoreScrubber::follow(const Stores& stores) {
   if (all.size() == stores_.size()) return;
   thread_ = {};
   has_ended_ = false;
-  for (RepairableStore* store : std::span{all}.subspan(stores_.size())) stores_.emplace_back().store = store;
+  for (RepairableStore* store : std::span{all}.subspan(stores_.size()))
+    stores_.emplace_back().store = store;
   start();
 }
 

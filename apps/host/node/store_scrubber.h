@@ -27,8 +27,8 @@ class StoreScrubber {
 
   /// Precondition: the node has booted.
   void start();
- /// Takes in the stores that a reload has opened.
- void follow(const Stores& stores);
+  /// Takes in the stores that a reload has opened.
+  void follow(const Stores& stores);
   bool has_damage() const;
   void add_metrics(MetricsText& out) const;
 

@@ -83,7 +83,9 @@ void StoredProofs::refresh() {
   bool has_roles = false;
   for (const InstanceRoute& route : node_.tables().instances) {
     const RoleMachine* machine = role_machine_of(node_.machine(route.id));
-    if (machine == nullptr || !route.hosts.contains(node_.self()) || deployment.non_repudiation.empty()) continue;
+    if (machine == nullptr || !route.hosts.contains(node_.self()) ||
+        deployment.non_repudiation.empty())
+      continue;
     if (node_.suspension(route.id)) {  // Its proofs may be on disk only.
       keys = keys_;
       continue;

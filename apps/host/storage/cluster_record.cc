@@ -8,6 +8,7 @@
 #include <sstream>
 #include <utility>
 
+#include "apps/assembly/numbering.h"
 #include "apps/host/keys/list_keys.h"
 #include "apps/host/os/log.h"
 #include "apps/host/os/replace_file.h"
@@ -15,7 +16,6 @@
 #include "core/kernel/program_lineage.h"
 #include "core/text/text.h"
 #include "oracle/hierarchy/hierarchy_route.h"
-#include "apps/assembly/numbering.h"
 
 namespace parley {
 namespace {
@@ -272,7 +272,8 @@ std::optional<std::string> read_record_file(const std::filesystem::path& path) {
 void free_deleted_names(ClusterRecord& record, const std::vector<InstanceId>& deleted) {
   for (const auto& [name, object] : std::exchange(record.objects, {})) {
     const bool is_deleted = std::ranges::count(deleted, InstanceId{object.instance}) > 0;
-    record.objects[is_deleted ? std::string{base_name(name)} + '#' + std::to_string(object.instance) : name] = object;
+    record.objects[is_deleted ? std::string{base_name(name)} + '#' + std::to_string(object.instance)
+                              : name] = object;
   }
 }
 
@@ -284,8 +285,8 @@ Result<ClusterRecord> merged_record(const std::filesystem::path& directory,
   if (Status ours = check_owner(directory, wanted, *found); !ours) return ours.error();
   ClusterRecord kept = wanted;
   kept.stores = found->stores;
- kept.guard_store = found->guard_store;
- free_deleted_names(*found, wanted.deleted);
+  kept.guard_store = found->guard_store;
+  free_deleted_names(*found, wanted.deleted);
   for (const auto& [name, object] : wanted.objects) {
     const std::string* before = predecessor_of(name, object, *found);
     if (before == nullptr) continue;
@@ -342,9 +343,11 @@ ClusterRecord cluster_record(const Tables& tables, PrincipalId self) {
                        .principals = {},
                        .fingerprints = secret_fingerprints(tables.deployment, node),
                        .stores = {},
-                       .objects = {}, .deleted = tables.deployment.deleted};
+                       .objects = {},
+                       .deleted = tables.deployment.deleted};
   if (tables.deployment.revision == 0 && !is_numbered_by_position(tables.deployment)) {
-    for (const InstanceRoute& route : tables.instances) record.numbers[route.name] = std::to_string(route.id.value);
+    for (const InstanceRoute& route : tables.instances)
+      record.numbers[route.name] = std::to_string(route.id.value);
   }
   for (const PrincipalEntry& principal : tables.deployment.principals) {
     record.principals.append(record.principals.empty() ? "" : " ")
@@ -417,15 +420,17 @@ std::optional<ClusterRecord> decode_cluster_record(std::string_view text) {
   const auto stores = take_value(text, "\nstores = ");
   const auto signatures = take_value(text, "\nsignatures = ");
   const auto numbers = take_value(text, "\nnumbers = ");
- const auto guard_store = take_value(text, "\nguard_store = ");
- if (!deployment || !node || !principals || !skip(text, "\n[objects]\n")) return std::nullopt;
+  const auto guard_store = take_value(text, "\nguard_store = ");
+  if (!deployment || !node || !principals || !skip(text, "\n[objects]\n")) return std::nullopt;
   ClusterRecord record{.deployment = *deployment,
                        .node = *node,
                        .principals = *principals,
                        .fingerprints = decode_fingerprints(fingerprints.value_or("")),
                        .stores = decode_stores(stores.value_or("")),
                        .objects = {},
-                       .signatures = decode_fingerprints(signatures.value_or("")), .numbers = decode_stores(numbers.value_or("")), .guard_store = guard_store.value_or("")};
+                       .signatures = decode_fingerprints(signatures.value_or("")),
+                       .numbers = decode_stores(numbers.value_or("")),
+                       .guard_store = guard_store.value_or("")};
   while (!text.empty()) {
     const auto name = take_quoted(text);
     const auto instance = take_number(text, " = { instance = ");
@@ -457,7 +462,8 @@ std::vector<ClusterRecord> local_records(const Deployment& deployment) {
   std::vector<ClusterRecord> records;
   for (const PrincipalEntry& node : deployment.principals) {
     for (const char* name : {file_name, spare_file_name}) {
-      const auto text = read_record_file(std::filesystem::path{deployment.data_dir} / node.name / name);
+      const auto text =
+          read_record_file(std::filesystem::path{deployment.data_dir} / node.name / name);
       std::optional<ClusterRecord> record = text ? decode_cluster_record(*text) : std::nullopt;
       if (!record || record->deployment != deployment.name) continue;
       records.push_back(*std::move(record));
@@ -470,7 +476,8 @@ std::vector<ClusterRecord> local_records(const Deployment& deployment) {
 Numbering stored_numbering(const Deployment& deployment) {
   Numbering found;
   const auto add = [&](const std::string& name, std::uint16_t number) {
-    if (number > 0 && number <= instance_number_max) found.instances.emplace(name, InstanceId{number});
+    if (number > 0 && number <= instance_number_max)
+      found.instances.emplace(name, InstanceId{number});
   };
   for (const ClusterRecord& record : local_records(deployment)) {
     for (const auto& [name, object] : record.objects) add(name, object.instance);

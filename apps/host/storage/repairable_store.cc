@@ -63,7 +63,8 @@ Result<Recovered> RepairableStore::mirror(InstanceId instance, Result<Recovered>
   if (log) logs_.insert_or_assign(instance, LogMirror{*log});
   // An instance that starts during a repair is written to both stores.
   if (replacement_ != nullptr) {
-    if (const Result<Recovered> copy = replacement_->recover_as_stream(instance); !copy) abandon_repair_unless(copy.error());
+    if (const Result<Recovered> copy = replacement_->recover_as_stream(instance); !copy)
+      abandon_repair_unless(copy.error());
   }
   return log;
 }
@@ -71,11 +72,11 @@ Result<Recovered> RepairableStore::mirror(InstanceId instance, Result<Recovered>
 Result<LogIndex> RepairableStore::last(InstanceId instance) {
   const std::lock_guard lock{mutex_};
   const auto log = logs_.find(instance);
- if (log != logs_.end()) return log->second.last();
- if (failed_) return *failed_;
- const Result<Recovered> read = mirror(instance, store_->recover_as_stream(instance));
- if (!read) return read.error();
- return last_of(*read);
+  if (log != logs_.end()) return log->second.last();
+  if (failed_) return *failed_;
+  const Result<Recovered> read = mirror(instance, store_->recover_as_stream(instance));
+  if (!read) return read.error();
+  return last_of(*read);
 }
 
 Result<Recovered> RepairableStore::recover(InstanceId instance) {

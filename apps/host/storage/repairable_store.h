@@ -41,7 +41,7 @@ class RepairableStore final : public Store {
   std::string name() const { return place_.filename(); }
 
   /// The end of a log. It reads nothing if the log has been recovered.
- Result<LogIndex> last(InstanceId instance);
+  Result<LogIndex> last(InstanceId instance);
   /// Returns the instances whose next snapshot the repair waits for.
   Result<std::vector<InstanceId>> begin_repair();
   /// Returns where the damaged files are now; nullopt while a snapshot is missing. An error ends

@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "apps/host/deployment/default_config.h"
 #include "apps/host/keys/proof_keys.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
@@ -17,15 +18,14 @@
 #include "apps/host/storage/data_loss.h"
 #include "apps/host/storage/disk_reserve.h"
 #include "apps/host/storage/divergence_record.h"
+#include "apps/host/storage/frozen_marker.h"
+#include "apps/host/storage/log_mirror.h"
 #include "apps/host/storage/repairable_store.h"
 #include "apps/host/storage/store_remains.h"
 #include "apps/host/storage/store_replacement.h"
 #include "apps/service/resp_settings.h"
 #include "core/api/store_damage.h"
 #include "core/kernel/recovery/policy.h"
-#include "apps/host/deployment/default_config.h"
-#include "apps/host/storage/frozen_marker.h"
-#include "apps/host/storage/log_mirror.h"
 
 namespace parley {
 namespace {
@@ -109,12 +109,14 @@ Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId s
     }
   }
   if (Status opened = stores->open_former_stores(); !opened) return opened.error();
-  if (Status placed = stores->place_guard(tables.deployment.revision > 0); !placed) return placed.error();
+  if (Status placed = stores->place_guard(tables.deployment.revision > 0); !placed)
+    return placed.error();
   if (Status erased = stores->erase_deleted(); !erased) return erased.error();
   // Machine parts of mechanisms have no store of their own: they use the first.
   for (std::size_t i = 0; i < tables.mechanisms.size() && !stores->stores_.empty(); ++i) {
     if (!tables.mechanisms[i].interactive()) continue;
-    stores->store_of_instance_[mechanism_instance(static_cast<std::uint8_t>(i))] = stores->place_named(stores->record_.guard_store).value_or(0);
+    stores->store_of_instance_[mechanism_instance(static_cast<std::uint8_t>(i))] =
+        stores->place_named(stores->record_.guard_store).value_or(0);
   }
   return stores;
 }
@@ -146,7 +148,8 @@ Result<std::size_t> Stores::open_store(const PluginUse& use) {
   const StoreFactory* factory = tables_->catalogue->store(use.name);
   const std::filesystem::path place = directory_ / use.name;
   if (Status made = make_directory_durably(place); !made) return made.error();
-  Result<std::unique_ptr<Store>> store = factory->durable() ? open_durable(*factory, use) : factory->open(place, use.config);
+  Result<std::unique_ptr<Store>> store =
+      factory->durable() ? open_durable(*factory, use) : factory->open(place, use.config);
   if (!store) return store.error();
   const std::lock_guard lock{commit_mutex_};
   stores_.push_back({use, std::move(*store)});
@@ -165,8 +168,10 @@ Status Stores::open_former_stores() {
     const Plugin* const plugin = tables_->catalogue->find(PARLEY_KIND_STORE, name);
     const auto config = plugin == nullptr ? std::nullopt : default_config(*plugin->descriptor);
     if (!config) {
-      return Error{ErrorCode::Configuration, (directory_ / name).string() +
-          ": this store still holds data of the node, so its plugin must stay installed and have a default for every key"};
+      return Error{ErrorCode::Configuration,
+                   (directory_ / name).string() +
+                       ": this store still holds data of the node, so its plugin must stay "
+                       "installed and have a default for every key"};
     }
     if (const Result<std::size_t> place = open_store({name, *config}); !place) return place.error();
   }
@@ -177,9 +182,12 @@ Status Stores::open_former_stores() {
 /// log for a loss of data.
 Status Stores::place_guard(bool pins) {
   const auto guarded = recovery::guarded_objects(*tables_, self_);
-  const auto is_durable = [&](std::size_t i) { return record_.stores.contains(stores_[i].use.name); };
+  const auto is_durable = [&](std::size_t i) {
+    return record_.stores.contains(stores_[i].use.name);
+  };
   const std::optional<std::size_t> current = place_of(guard_instance);
-  std::optional<std::size_t> place = current && is_durable(*current) ? current : place_named(record_.guard_store);
+  std::optional<std::size_t> place =
+      current && is_durable(*current) ? current : place_named(record_.guard_store);
   for (std::size_t i = 0; pins && !place && !current && i < stores_.size(); ++i) {
     const std::lock_guard lock{commit_mutex_};
     const Result<Recovered> log = stores_[i].store->recover(guard_instance);
@@ -203,7 +211,9 @@ Status Stores::move_guard_log(std::size_t to) {
     const Result<Recovered> present = target.recover(guard_instance);
     if (!log || !present) return log ? present.error() : log.error();
     if (last_of(*present).value > 0) {
-      return Error{ErrorCode::Configuration, "store " + stores_[to].use.name + " holds earlier data of this node, which needs a restart"};
+      return Error{ErrorCode::Configuration,
+                   "store " + stores_[to].use.name +
+                       " holds earlier data of this node, which needs a restart"};
     }
     if (Status done = target.append(LogMirror{*log}.as_changes(guard_instance)); !done) return done;
     if (Status done = target.sync(); !done) return done;
@@ -212,7 +222,8 @@ Status Stores::move_guard_log(std::size_t to) {
   return {};
 }
 
-Result<std::map<InstanceId, Recovered>> Stores::add_instances(const Tables& running, std::shared_ptr<const Tables> next) {
+Result<std::map<InstanceId, Recovered>> Stores::add_instances(const Tables& running,
+                                                              std::shared_ptr<const Tables> next) {
   later_tables_ = std::move(next);
   tables_ = later_tables_.get();
   if (Status claimed = claim(); !claimed) return claimed.error();
@@ -223,13 +234,18 @@ Result<std::map<InstanceId, Recovered>> Stores::add_instances(const Tables& runn
     if (is_running || !route.hosts.contains(self_) || route.store.name.empty()) continue;
     const Result<std::size_t> place = open_store(route.store);
     if (!place) return place.error();
-    if (needs_restart_) return Error{ErrorCode::Io, directory_.string() + ": a store that was not in use has lost data; restart the node to recover"};
+    if (needs_restart_)
+      return Error{ErrorCode::Io,
+                   directory_.string() +
+                       ": a store that was not in use has lost data; restart the node to recover"};
     const std::lock_guard lock{commit_mutex_};
     store_of_instance_[route.id] = *place;
     logs[route.id];
   }
   if (Status placed = place_guard(tables_->deployment.revision > 0); !placed) return placed.error();
-  if (!logs.empty() && place_of(guard_instance) && recovery::guarded_objects(running, self_).empty()) logs[guard_instance];
+  if (!logs.empty() && place_of(guard_instance) &&
+      recovery::guarded_objects(running, self_).empty())
+    logs[guard_instance];
   const std::lock_guard lock{commit_mutex_};
   for (auto& [instance, log] : logs) {
     Result<Recovered> read = stores_[store_of_instance_.at(instance)].store->recover(instance);
@@ -240,13 +256,17 @@ Result<std::map<InstanceId, Recovered>> Stores::add_instances(const Tables& runn
 }
 
 Status Stores::erase_deleted() {
-  const auto is_deleted = [&](const auto& each) { return std::ranges::count(record_.deleted, InstanceId{each.second.instance}) > 0; };
+  const auto is_deleted = [&](const auto& each) {
+    return std::ranges::count(record_.deleted, InstanceId{each.second.instance}) > 0;
+  };
   for (const auto& each : record_.objects) {
     const std::optional<std::size_t> place = place_named(each.second.store);
     if (!is_deleted(each) || !place) continue;
     if (Status done = erase_log(InstanceId{each.second.instance}, *place); !done) return done;
   }
-  return std::erase_if(record_.objects, is_deleted) == 0 ? Status{} : write_cluster_record(directory_, record_);
+  return std::erase_if(record_.objects, is_deleted) == 0
+             ? Status{}
+             : write_cluster_record(directory_, record_);
 }
 
 Status Stores::erase_log(InstanceId instance, std::size_t place) {
@@ -255,8 +275,8 @@ Status Stores::erase_log(InstanceId instance, std::size_t place) {
   LogIndex end;
   if (auto* const durable = dynamic_cast<RepairableStore*>(&store)) {
     const Result<LogIndex> last = durable->last(instance);
- if (!last) return last.error();
- end = *last;
+    if (!last) return last.error();
+    end = *last;
   } else if (const Result<Recovered> log = store.recover(instance)) {
     end = last_of(*log);
   }
@@ -290,7 +310,7 @@ Result<std::unique_ptr<Store>> Stores::open_durable(const StoreFactory& factory,
     if (const Result<Recovered> log = store->recover_as_stream(instance); !log) return log.error();
   }
   const std::lock_guard lock{repairable_mutex_};
- repairable_.push_back(store.get());
+  repairable_.push_back(store.get());
   return std::unique_ptr<Store>{std::move(store)};
 }
 
@@ -300,7 +320,9 @@ Result<bool> Stores::keep_remains(const StoreFactory& factory, const PluginUse& 
                                   const std::string& why) {
   const auto guarded = recovery::guarded_objects(*tables_, self_);
   const auto number = record_.stores.find(use.name);
-  if (guarded.empty() || (record_.guard_store.empty() ? guarded.front()->store.name : record_.guard_store) != use.name ||
+  if (guarded.empty() ||
+      (record_.guard_store.empty() ? guarded.front()->store.name : record_.guard_store) !=
+          use.name ||
       number == record_.stores.end() || manual_recovery_steps(*tables_, self_))
     return false;
   std::map<InstanceId, LogRemains> logs{{guard_instance, {guard_instance}}};
@@ -418,7 +440,7 @@ Status Stores::give_up_diverged() {
 Status Stores::note_loss(DataLoss loss) {
   loss_ = std::max(loss_, loss);
   // Only a boot tells the guard about a loss, so a later finding keeps its marker until then.
- (later_tables_ == nullptr ? has_marker_ : needs_restart_) = true;
+  (later_tables_ == nullptr ? has_marker_ : needs_restart_) = true;
   return write_loss_marker(directory_, loss_);
 }
 

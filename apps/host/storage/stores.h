@@ -7,16 +7,16 @@
 // refused otherwise.
 #pragma once
 
+#include <atomic>
 #include <filesystem>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <set>
 #include <span>
 #include <thread>
 #include <vector>
-#include <atomic>
-#include <mutex>
 
 #include "apps/host/storage/cluster_record.h"
 #include "core/api/store.h"
@@ -44,7 +44,8 @@ class Stores {
   Result<std::map<InstanceId, Recovered>> recover();
   /// Opens what the instances need that `next` newly hosts here, and returns their logs. It may run
   /// beside `commit`, as may erase_deleted.
-  Result<std::map<InstanceId, Recovered>> add_instances(const Tables& running, std::shared_ptr<const Tables> next);
+  Result<std::map<InstanceId, Recovered>> add_instances(const Tables& running,
+                                                        std::shared_ptr<const Tables> next);
   /// Erases the logs of Deployment::deleted. Precondition: the node has stopped those instances.
   Status erase_deleted();
   /// What opening the stores found, for Boot.
@@ -93,7 +94,7 @@ class Stores {
     bool touched = false;
   };
   const Tables* tables_;
- std::shared_ptr<const Tables> later_tables_;  ///< Null before add_instances.
+  std::shared_ptr<const Tables> later_tables_;  ///< Null before add_instances.
   PrincipalId self_;
   std::filesystem::path directory_;
   ClusterRecord record_;

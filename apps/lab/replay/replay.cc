@@ -59,7 +59,7 @@ Error unfit_trace(std::uint64_t step, const std::string& why) {
 bool fits(const Tables& tables, const Node& node, const NodeInput& input) {
   const auto* fired = std::get_if<NodeTimerFired>(&input);
   if (fired != nullptr && fired->key.owner == TimerKey::Owner::Machine) {
-    return node.machine(fired->key.instance) != nullptr;
+    return node.membership(fired->key.instance) != nullptr;
   }
   const auto* request = std::get_if<Request>(&input);
   if (request != nullptr) return request->request.value < (std::uint64_t{1} << 63);
@@ -175,7 +175,10 @@ Result<std::unique_ptr<ReplayedLife>> ReplayedLife::open(const Tables& tables, c
                                                tables.deployment.name + "', found '" +
                                                header.deployment + "'"};
   }
-  const TraceHeader here = trace_header(tables, header.principal);
+  Result<Reload> first = Reload{};
+  if (resolve && !header.settings.empty()) first = resolve(header.principal, header.settings);
+  if (!first) return first.error();
+  const TraceHeader here = trace_header(first->tables ? *first->tables : tables, header.principal);
   for (const TraceHeader::Instance& instance : header.instances) {
     const bool is_here = std::any_of(
         here.instances.begin(), here.instances.end(), [&](const TraceHeader::Instance& one) {
@@ -187,9 +190,6 @@ Result<std::unique_ptr<ReplayedLife>> ReplayedLife::open(const Tables& tables, c
                      ", which this deployment does not have; replay it with the deployment file "
                      "that it was recorded with"};
   }
-  Result<Reload> first = Reload{};
-  if (resolve && !header.settings.empty()) first = resolve(header.principal, header.settings);
-  if (!first) return first.error();
   if (is_of_earlier_release(reader))
     first->tables =
         tables_of_earlier_release(first->tables ? *first->tables : tables, first->tables);
@@ -220,6 +220,7 @@ Result<bool> ReplayedLife::look() {
     if (!resolve_) return unfit_trace(step, "it is a reload, which this command cannot replay");
     Result<Reload> resolved = resolve_(header().principal, reload->settings);
     if (!resolved) return unfit_trace(step, resolved.error().message);
+    resolved->recovered = std::move(reload->recovered);
     *reload = std::move(*resolved);
   }
   if (!fits(tables, node_, *input_)) {

@@ -200,9 +200,9 @@ class Node::Impl {
   Status post(Access access, const std::string& name, const std::string& node, const Work& work) {
     const std::lock_guard lock{mutex_};
     if (phase_ != Phase::Running) return not_running();
-    const InstanceRoute* const route = tables_->instance(name);
+    const InstanceRoute* const route = current_->instance(name);
     const std::optional<PrincipalSet> able =
-        route == nullptr ? std::nullopt : nodes_with(access, tables_->deployment, *route);
+        route == nullptr ? std::nullopt : nodes_with(access, current_->deployment, *route);
     if (!able) return {unknown_name(access, name), exit_code::usage};
     for (const auto& [id, port] : ports_) {
       if (!able->contains(id) || (!node.empty() && node != port->name())) continue;
@@ -271,7 +271,7 @@ class Node::Impl {
     const Result<std::shared_ptr<const Tables>> tables =
         opened.tables(processor_time, observe_plugin);
     if (!tables) return status_of(tables.error());
-    tables_ = *tables;
+    current_ = tables_ = *tables;
     set_log_level(opened.deployment.log_level);
     set_log_format(opened.deployment.log_format);
     if (!warnings.empty()) log_warning("parley", without_last_newlines(warnings));
@@ -282,6 +282,12 @@ class Node::Impl {
     Result<HostOptions> setup = host_options(file_, opened, tables_, *nodes, runs_all);
     if (!setup) return status_of(setup.error());
     setup->owns_process = false;
+    setup->reload.applied =
+        [this, first = setup->reload.applied](const std::shared_ptr<const Tables>& next) {
+          first(next);
+          const std::lock_guard changing{mutex_};
+          current_ = next;
+        };
     Result<std::unique_ptr<Host>> host = Host::open(std::move(*setup));
     if (!host) return status_of(host.error());
     host_ = std::move(*host);
@@ -331,8 +337,8 @@ class Node::Impl {
 
   std::string unknown_name(Access access, const std::string& name) const {
     std::vector<std::string> names;
-    for (const InstanceRoute& route : tables_->instances) {
-      if (nodes_with(access, tables_->deployment, route)) names.push_back(route.name);
+    for (const InstanceRoute& route : current_->instances) {
+      if (nodes_with(access, current_->deployment, route)) names.push_back(route.name);
     }
     const std::string kind = access == Access::Input  ? "a program"
                              : access == Access::Call ? "an object or a DApp"
@@ -352,6 +358,7 @@ class Node::Impl {
   std::condition_variable changed_;
   Phase phase_ = Phase::Stopped;
   Status status_;
+  std::shared_ptr<const Tables> current_;  ///< Of the latest reload.
   int calls_ = 0;
   std::unique_ptr<Host> host_;
   std::map<PrincipalId, std::unique_ptr<LocalPort>> ports_;

@@ -32,6 +32,11 @@ void add_plugins_of(ByteView settings, std::vector<PluginKey>& wanted) {
   for (const std::string& name : mechanism_names(recorded)) {
     wanted.emplace_back(PARLEY_KIND_AUTHENTICATOR, name);
   }
+  for (const ObjectEntry& object : recorded.objects) {
+    wanted.emplace_back(PARLEY_KIND_OBJECT, object.object.name);
+    wanted.emplace_back(PARLEY_KIND_BACKEND, object.backend.name);
+    wanted.emplace_back(PARLEY_KIND_STORE, object.store.name);
+  }
   for (const DisseminationRule& rule : recorded.dissemination) {
     for (const DisseminationStage& stage : rule.stages) {
       wanted.emplace_back(kind_of(stage), stage.disseminator.name);
@@ -80,7 +85,10 @@ OpenOptions with_recorded_plugins(OpenOptions options, std::vector<std::filesyst
 
 ResolveSettings recorded_settings(const Tables& tables, const std::vector<TraceReader>& traces,
                                   bool simulated) {
-  const auto has_reload = [](const TraceReader& trace) { return !reloads_in(trace).empty(); };
+  const auto has_reload = [](const TraceReader& trace) {
+    const std::optional<Deployment> first = with_settings({}, trace.header().settings);
+    return (first && first->revision > 0) || !reloads_in(trace).empty();
+  };
   if (std::ranges::none_of(traces, has_reload)) return {};
   return [&tables, simulated](PrincipalId node, ByteView settings) {
     return resolve_settings(tables, simulated, node, settings);

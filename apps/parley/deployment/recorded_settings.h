@@ -15,7 +15,7 @@ namespace parley {
 /// The options, changed to also load the plugins that the traces' settings name.
 OpenOptions with_recorded_plugins(OpenOptions options, std::vector<std::filesystem::path> traces);
 
-/// Empty if none of the traces contains a reload. `tables` outlives the function.
+/// Empty if none of the traces contains a reload or a revision. `tables` outlives the function.
 ResolveSettings recorded_settings(const Tables& tables, const std::vector<TraceReader>& traces,
                                   bool simulated);
 

@@ -63,7 +63,8 @@ Status check_object_is_stored(const Deployment& deployment, const ObjectEntry& o
     // With a damaged record or another store, the node's start reports what is wrong.
     const std::optional<ClusterRecord> record = read_intact_record(directory);
     if (record && !record->objects.contains(object.storage_name())) continue;
-    const std::string& store = record ? record->objects.at(object.storage_name()).store : object.store.name;
+    const std::string& store =
+        record ? record->objects.at(object.storage_name()).store : object.store.name;
     std::error_code missing;
     if (!std::filesystem::is_empty(directory / store, missing) && !missing) return {};
   }
