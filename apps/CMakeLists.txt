@@ -22,6 +22,8 @@ parley_add_library(parley_assembly assembly PURE
 target_link_libraries(parley_assembly PRIVATE PkgConfig::libzstd)
 # Unlike the runners, the tables are built once.
 parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" assembly)
+parley_add_library(parley_revision revision PURE LIBRARIES parley_service)
+parley_set_optimization(parley_revision ${PARLEY_LESS_OPTIMIZED})
 
 parley_add_library(parley_dapp dapp PURE LIBRARIES parley_kernel parley_objects parley_lang)
 
@@ -30,7 +32,8 @@ parley_add_library(parley_management host/admin host/dashboard host/deployment h
   LIBRARIES parley_driver)
 parley_set_optimization(parley_management ${PARLEY_LESS_OPTIMIZED})
 parley_add_library(parley_driver host
-  LIBRARIES parley_assembly parley_checkers parley_loader parley_management parley_text)
+  LIBRARIES parley_assembly parley_checkers parley_loader parley_management parley_revision
+            parley_text)
 foreach(target parley_driver parley_management)
   target_link_libraries(${target}
     PRIVATE Boost::headers PkgConfig::botan tomlplusplus::tomlplusplus prometheus-cpp::core fmt::fmt
@@ -58,7 +61,7 @@ parley_add_library(parley_store_suite lab/conformance/disk LIBRARIES parley_kern
 parley_add_library(parley_replay lab/replay PURE LIBRARIES parley_trace parley_hierarchy)
 parley_add_library(parley_lab lab PURE
   LIBRARIES parley_assembly parley_checkers parley_program_checkers parley_dapp parley_emitters
-            parley_replay parley_resp parley_store_suite)
+            parley_replay parley_resp parley_revision parley_store_suite)
 # These suites have their own numbers of members, seeds and steps, so each is compiled alone.
 foreach(suite authenticator backend branches component contention disseminator object program
               rehearsal topology)
@@ -112,7 +115,7 @@ parley_add_library(parley_language parley/language
 
 parley_sanitize_unoptimized(parley_driver parley_management parley_host parley_lang parley_emitters
   parley_lab parley_replay parley_store_suite parley_language parley_traces parley_simulation
-  parley_resp_port parley_opening)
+  parley_resp_port parley_opening parley_revision)
 
 # The command is two programs: `parley` has every verb, and `parley_node` those that a server needs.
 parley_take_sources(command_sources parley/server)

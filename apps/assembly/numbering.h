@@ -17,6 +17,8 @@ struct Numbering {
   std::vector<std::string> principals{};  ///< By number, including the removed ones.
   std::map<std::string, InstanceId, std::less<>> instances{};
   std::uint16_t used_through = 0;  ///< New instances get higher numbers.
+  /// By object: the initial members, where `parley objects members` has overridden the file.
+  std::map<std::string, std::vector<PrincipalId>> members{};
 };
 
 /// Visits the objects, then the programs, then the DApps.

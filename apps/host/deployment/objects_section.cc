@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <map>
 
+#include "apps/assembly/numbering.h"
 #include "apps/host/deployment/reading.h"
 #include "apps/host/languages/languages.h"
 #include "apps/text/units.h"
@@ -76,6 +77,18 @@ class ObjectsSection {
     object.standby =
         read_others(table, "standby", membership.members | membership.learners, "a standby");
     object.clients = read_others(table, "clients", {}, "a client");
+    override_members(object);
+  }
+
+  void override_members(ObjectEntry& object) const {
+    const Numbering* const numbering = reading_.options.numbering;
+    if (numbering == nullptr || !numbering->members.contains(object.name)) return;
+    const PrincipalSet hosts = object.hosts();
+    Membership& membership = object.membership;
+    membership.order = numbering->members.at(object.name);
+    membership.members = set_of(membership.order);
+    membership.learners -= membership.members;
+    if (!object.is_byzantine()) object.standby = hosts - membership.members - membership.learners;
   }
 
   /// One that is a program has constants, of which it may assume something.

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A revision says which nodes and instances a cluster has, and which steps of a change remain.
+// `parley apply` makes a new revision, and each finished step makes a new version of it. The
+// definitions of the instances stay in the deployment files, which the revision carries unread.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/bytes.h"
+#include "core/base/principal_set.h"
+
+namespace parley::revision {
+
+/// An encoded revision travels in one frame.
+inline constexpr std::size_t revision_size_max = std::size_t{4} << 20;
+
+/// A deployment file, and the numbers with which it is read.
+struct Document {
+  std::string content{};  ///< Only the driver interprets it.
+  std::vector<std::string> principals{};
+  /// An object keeps the number of its first instance here.
+  std::map<std::string, InstanceId> instances{};
+  /// The versions of the user's plugins, by kind and name, as in "object tally".
+  std::map<std::string, std::string> plugins{};
+  std::map<std::string, std::vector<PrincipalId>> members{};  ///< As in Numbering.
+};
+
+enum class NodeStage : std::uint8_t { Joining, Joined, Removed };
+
+struct NodeRecord {
+  std::string name{};
+  NodeStage stage = NodeStage::Joined;
+};
+
+enum class InstanceStage : std::uint8_t { Incoming, Current, Outgoing };
+
+struct InstanceRecord {
+  std::string name{};
+  InstanceId id{};
+  InstanceStage stage = InstanceStage::Current;
+  std::uint64_t document = 0;  ///< An index into Revision::documents.
+  // Only objects have the remaining fields.
+  InstanceId origin{};  ///< As in ObjectEntry, like `predecessor`.
+  InstanceId predecessor{};
+  std::vector<PrincipalId> founders{};  ///< The members that its log begins with.
+  PrincipalSet learners{};              ///< Likewise.
+  PrincipalSet members{};               ///< As last applied from a file.
+  PrincipalSet extra_hosts{};           ///< Standbys for the duration of a change.
+
+  InstanceId first_id() const { return origin == InstanceId{} ? id : origin; }
+};
+
+enum class StepKind : std::uint8_t {
+  Adopt,  ///< It takes effect on each node as soon as the node runs the revision.
+  AddMember,
+  Handover,  ///< To `instance`.
+  Retire,    ///< Deletes the source of a handover, once it has answered its last calls.
+  RemoveMember,
+  Delete,
+  RemoveNodes,
+};
+
+struct PlanStep {
+  StepKind kind = StepKind::Adopt;
+  std::string text{};
+  InstanceId instance{};
+  PrincipalSet nodes{};
+};
+
+struct Revision {
+  std::uint64_t number = 0;           ///< 0: the deployment file, before the first apply.
+  std::uint64_t version = 0;          ///< Counts the decisions of the registry.
+  std::vector<Document> documents{};  ///< The applied one is last.
+  std::vector<NodeRecord> nodes{};    ///< By PrincipalId.
+  std::vector<InstanceRecord> instances{};
+  std::vector<InstanceId> deleted{};
+  PrincipalSet voters{};   ///< They decide on the next version.
+  PrincipalSet excused{};  ///< The change does not wait for these nodes.
+  std::vector<PlanStep> steps{};
+  std::uint64_t steps_done = 0;
+  bool is_cancelling = false;
+  std::string failure{};  ///< Why the remaining steps were abandoned.
+
+  /// Null unless a change is in progress.
+  const PlanStep* step() const {
+    return failure.empty() && steps_done < steps.size() ? &steps[steps_done] : nullptr;
+  }
+  const InstanceRecord* instance(InstanceId id) const;
+  InstanceRecord* instance(InstanceId id);
+  const InstanceRecord* current(std::string_view name) const;
+  /// Null if no node of that name is present.
+  std::optional<PrincipalId> node(std::string_view name) const;
+  PrincipalSet nodes_in(NodeStage stage) const;
+  PrincipalSet present() const {
+    return nodes_in(NodeStage::Joining) | nodes_in(NodeStage::Joined);
+  }
+  /// The nodes that the change in progress removes.
+  PrincipalSet leaving() const;
+  /// By number. That of a removed node has a suffix, because its name may be used again.
+  std::vector<std::string> principal_names() const;
+  /// "r1, r2".
+  std::string names_of(const PrincipalSet& set) const;
+  void erase(InstanceId id);
+};
+
+using SharedRevision = std::shared_ptr<const Revision>;
+
+/// The next version, in which the current step is done. Precondition of both: there is a step.
+Revision after_step(Revision revision);
+/// The next version, without the remaining steps. No handover may be undecided.
+Revision after_failure(Revision revision, std::string reason);
+
+Bytes encode_revision(const Revision& revision);
+/// Accepts any bytes. All numbers of nodes, documents and pending steps in the result are valid.
+std::optional<Revision> decode_revision(ByteView bytes);
+
+}  // namespace parley::revision
