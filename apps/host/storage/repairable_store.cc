@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "apps/host/storage/store_replacement.h"
+#include "core/api/recovered_records.h"
 
 namespace parley {
 

@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "apps/assembly/numbering.h"
 #include "apps/host/deployment/default_config.h"
 #include "apps/host/keys/proof_keys.h"
 #include "apps/host/os/entropy.h"
@@ -24,6 +25,7 @@
 #include "apps/host/storage/store_remains.h"
 #include "apps/host/storage/store_replacement.h"
 #include "apps/service/resp_settings.h"
+#include "core/api/recovered_records.h"
 #include "core/api/store_damage.h"
 #include "core/kernel/recovery/policy.h"
 
@@ -49,6 +51,11 @@ Result<std::string> number_of(Store& store) {
   const Result<Recovered> kept = store.recover(host_instance);
   if (!kept) return kept.error();
   return kept->records.empty() ? std::string{} : std::string{text_of(kept->records.front().bytes)};
+}
+
+/// Otherwise the first guarded object is still the one that the directory began with.
+bool may_have_dropped_objects(const Deployment& deployment) {
+  return deployment.revision > 0 || !is_numbered_by_position(deployment);
 }
 
 Status give_number(Store& store, const std::string& number) {
@@ -109,8 +116,7 @@ Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId s
     }
   }
   if (Status opened = stores->open_former_stores(); !opened) return opened.error();
-  if (Status placed = stores->place_guard(tables.deployment.revision > 0); !placed)
-    return placed.error();
+  if (Status placed = stores->place_guard(); !placed) return placed.error();
   if (Status erased = stores->erase_deleted(); !erased) return erased.error();
   // Machine parts of mechanisms have no store of their own: they use the first.
   for (std::size_t i = 0; i < tables.mechanisms.size() && !stores->stores_.empty(); ++i) {
@@ -161,7 +167,7 @@ Result<std::size_t> Stores::open_store(const PluginUse& use) {
 Status Stores::open_former_stores() {
   std::set<std::string> names{record_.guard_store};
   for (const auto& [name, object] : record_.objects) {
-    if (tables_->deployment.revision > 0) names.insert(object.store);
+    if (may_have_dropped_objects(tables_->deployment)) names.insert(object.store);
   }
   for (const std::string& name : names) {
     if (!record_.stores.contains(name) || place_named(name)) continue;
@@ -180,7 +186,8 @@ Status Stores::open_former_stores() {
 
 /// The guard's log stays in its durable store when the objects leave it. Peers would take an empty
 /// log for a loss of data.
-Status Stores::place_guard(bool pins) {
+Status Stores::place_guard() {
+  const bool pins = may_have_dropped_objects(tables_->deployment);
   const auto guarded = recovery::guarded_objects(*tables_, self_);
   const auto is_durable = [&](std::size_t i) {
     return record_.stores.contains(stores_[i].use.name);
@@ -242,7 +249,7 @@ Result<std::map<InstanceId, Recovered>> Stores::add_instances(const Tables& runn
     store_of_instance_[route.id] = *place;
     logs[route.id];
   }
-  if (Status placed = place_guard(tables_->deployment.revision > 0); !placed) return placed.error();
+  if (Status placed = place_guard(); !placed) return placed.error();
   if (!logs.empty() && place_of(guard_instance) &&
       recovery::guarded_objects(running, self_).empty())
     logs[guard_instance];

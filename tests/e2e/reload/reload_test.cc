@@ -47,6 +47,37 @@ TEST_F(TracedReloadTest, RulesAndKeysChangeUnderLoadAndTheTracesReplay) {
   EXPECT_TRUE(eventually([&] { return http(metrics_["r2"], "GET", "/readyz").status == 200; }));
 }
 
+TEST_F(TracedReloadTest, AProgramAndThenAnObjectAreAddedUnderLoadAndKeepTheirNumbers) {
+  IncrementLoad load{resp_};
+  std::ofstream{directory_ / "bell.mommie"}
+      << "PROGRAM Bell;\nCONSTANT Set<Principal> N;\nROLE Node : N {\n  INPUT push();\n"
+         "  OUTPUT ring();\n  TRANSITION Ring WHEN INPUT push() @@{ OUTPUT ring(); @@}\n}\n";
+  append(
+      "[[program]]\nname = 'bell'\nsource = 'bell.mommie'\nconstants = { N = '*' }\n"
+      "store = 'journal'\n");
+  ASSERT_NO_FATAL_FAILURE(roll(load));
+  append(
+      "[[object]]\nname = 'more'\ntype = 'kv'\nmembers = '*'\nbackend = 'chain'\n"
+      "store = 'journal'\n");
+  edit("[resp]", "[resp]\nserve = ['more']");
+  ASSERT_EQ(reload("--node r2").status, 0);
+  EXPECT_TRUE(eventually([&] { return http(metrics_["r2"], "GET", "/readyz").status == 200; }));
+  EXPECT_EQ(http(metrics_["r2"], "GET", "/readyz?object=more").status, 503);
+  ASSERT_NO_FATAL_FAILURE(roll(load));
+  EXPECT_EQ(cli("r2", "PARLEY.CALL more INCR n").output, "1\n");
+  EXPECT_EQ(http(metrics_["r2"], "POST", "/programs/bell/input", "push()").status, 200);
+  expect_nothing_lost(load);
+
+  nodes_.at("r2").signal(SIGTERM);
+  EXPECT_EQ(nodes_.at("r2").wait(), 0);
+  const Finished replayed =
+      run_parley("replay " + file() + ' ' + (directory_ / "run.r2.trace").string());
+  EXPECT_EQ(replayed.status, 0) << replayed.output;
+  start("r2");
+  EXPECT_TRUE(eventually([&] { return cli("r2", "PARLEY.CALL more GET n").output == "1\n"; }));
+  EXPECT_THAT(log_of("r2"), HasSubstr("bell has instance = 2, more has instance = 3"));
+}
+
 TEST_F(ReloadTest, ADroppedCAuthenticatorIsPutToUseButCannotBeReplaced) {
   const auto build = [&](const std::string& options) {
     return run_shell("cd " + directory_.string() + " && cc " + options +

@@ -253,7 +253,7 @@ TEST_F(ClusterTest, AnotherClustersDataDirectoryIsRefused) {
 }
 
 // Goal: what is kept means the same after an edit of the file, or the edit is refused.
-TEST_F(ClusterTest, AnObjectIsAddedBehindTheOthersAndNowhereElse) {
+TEST_F(ClusterTest, AnObjectThatIsAddedInFrontGetsANewNumber) {
   make_keys();
   start_all();
   ASSERT_TRUE(write("r1", "kept"));
@@ -262,12 +262,6 @@ TEST_F(ClusterTest, AnObjectIsAddedBehindTheOthersAndNowhereElse) {
       "[[object]]\nname = \"newer\"\ntype = \"register\"\nmembers = \"replicas\"\n"
       "backend = { use = \"single_paxos\" }\nstore = { use = \"rocksdb\" }\n";
   edit("[[object]]", newer + "[[object]]");
-  const Finished before = run_parley("run " + file() + " --node r1");
-  EXPECT_EQ(before.status, 78);
-  EXPECT_NE(before.output.find("add new objects last"), std::string::npos) << before.output;
-
-  edit(newer, "");
-  edit("[trace]", newer + "[trace]");
   start_all();
   HttpReply pulled;
   EXPECT_TRUE(eventually([&] { return (pulled = call("r2", "pull")).status == 200; }));

@@ -174,15 +174,14 @@ TEST_F(NodeReloadTest, SettingsSurviveTheirEncodingAndTruncatedOnesFail) {
   EXPECT_EQ(encode_settings(decoded), settings);
   EXPECT_EQ(decoded.key_epoch, 7u);
   EXPECT_EQ(decoded.dissemination.at(0).nested_below, 512u);
-  // Exactly one prefix is valid: the settings as format 3 has them.
-  std::size_t accepted = 0;
+  // Exactly two prefixes are valid: the settings of format 3, and those of formats 4 to 9.
+  std::vector<bool> legacy;
   for (std::size_t size = 0; size < settings.size(); ++size) {
     bool is_legacy = false;
-    if (!with_settings(fake_.deployment, settings.view().first(size), &is_legacy)) continue;
-    ++accepted;
-    EXPECT_TRUE(is_legacy) << size;
+    if (with_settings(fake_.deployment, settings.view().first(size), &is_legacy))
+      legacy.push_back(is_legacy);
   }
-  EXPECT_EQ(accepted, 1u);
+  EXPECT_EQ(legacy, (std::vector{true, false}));
 }
 
 TEST_F(NodeReloadTest, ATraceRecordsTheSettingsAndFollowsAppendedPrincipals) {

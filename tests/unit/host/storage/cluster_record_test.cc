@@ -32,6 +32,15 @@ TEST(ClusterRecordTest, EveryTruncationIsNoticedOrLosesWholeObjectsOnly) {
   }
 }
 
+TEST(ClusterRecordTest, Format10HasTheNumbersAndTheStoreOfTheGuard) {
+  const auto found = decode_cluster_record(
+      "#\ndeployment = \"d\"\nnode = \"r1\"\nprincipals = \"r1\"\nfingerprints = \"\"\n"
+      "stores = \"journal 5\"\nnumbers = \"jobs 3 kv 1\"\nguard_store = \"journal\"\n[objects]\n");
+  EXPECT_EQ(found.value().numbers.at("jobs"), "3");
+  EXPECT_EQ(found.value().guard_store, "journal");
+  EXPECT_EQ(decode_cluster_record(encode_cluster_record(found.value())), found);
+}
+
 class ClaimTest : public testing::Test {
  protected:
   int code_of(const ClusterRecord& wanted) {
@@ -126,6 +135,15 @@ TEST_F(ClaimTest, AnObjectInThePlaceOfAnotherIsRefused) {
   EXPECT_EQ(code_of(replaced), refused);
   replaced.objects["c"].instance = 3;
   EXPECT_EQ(code_of(replaced), -1);
+}
+
+TEST_F(ClaimTest, OnlyADeletedObjectGivesUpItsName) {
+  ASSERT_EQ(code_of(record()), -1);
+  ClusterRecord next = record();
+  next.objects["b"].instance = 3;
+  EXPECT_EQ(code_of(next), refused);
+  next.deleted = {InstanceId{2}};
+  EXPECT_EQ(claim_directory(directory_.path(), next).value().objects.at("b#2").instance, 2);
 }
 
 // Goal: stores keep objects by number, so that none must ever be read as another's.
