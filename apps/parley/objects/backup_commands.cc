@@ -41,11 +41,8 @@ std::vector<BackupSeries> selected_series(const BackupRequest& request,
 }
 
 BackupReplay replay_for(const Tables& tables, const ObjectEntry& object) {
-  const Plugin& plugin = *tables.catalogue->find(PARLEY_KIND_OBJECT, object.object.name);
-  const auto& entries = tables.deployment.objects;
-  const auto position =
-      std::ranges::find(entries, object.name, &ObjectEntry::name) - entries.begin();
-  return {*tables.objects[static_cast<std::size_t>(position)], code_of(tables, object),
+  const Plugin& plugin = *tables.plugins_of(object).find(PARLEY_KIND_OBJECT, object.object.name);
+  return {*tables.initial_state(object.instance), code_of(tables, object),
           (plugin.descriptor->guarantees & PARLEY_GUARANTEE_CANONICAL) != 0};
 }
 
@@ -114,6 +111,7 @@ void write_backup_json(JsonWriter& out, const BackupReport& report) {
 
 bool is_reported(const BackupRequest& request, const Deployment& deployment,
                  const std::string& object) {
+  if (base_name(object) != object) return false;
   if (!request.object.object.empty()) return object == request.object.object;
   return deployment.backup == nullptr || deployment.backup->objects.empty() ||
          std::ranges::count(deployment.backup->objects, object) > 0;

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/handover/methods.h"
+
 namespace parley {
 namespace {
 
@@ -18,7 +20,7 @@ bool is_bookkeeping_method(ByteView method) {
   method = without_settings(method);
   constexpr std::size_t kind_size = 3;
   const Bytes announcement = announce_method({});
-  return decode_mark(method) || equal(method, open_session_method()) ||
+  return decode_mark(method) || decode_handover_method(method) || equal(method, open_session_method()) ||
          text_of(method).starts_with(text_of(announcement).substr(0, kind_size));
 }
 
@@ -45,6 +47,8 @@ void BackupRecorder::on_decide(std::uint64_t position, ByteView method) {
   if (position_ != 0 && position != position_ + 1) end("the replica has skipped log entries");
   if (!ended_because_.empty()) return;
   position_ = position;
+  if (const std::optional<HandoverMethod> step = decode_handover_method(without_settings(method)))
+    may_have_moved_ = may_have_moved_ || step->step == HandoverStep::Release;
   const std::uint64_t time_ms = time_of(method);
   Writer out{tail_};
   out.varint(time_ms);
@@ -59,7 +63,7 @@ std::uint64_t BackupRecorder::time_of(ByteView method) {
   const std::uint64_t stamp_ms = std::min(stamp & (stamp_deferrable_bit - 1), now_ms);
   if (stamp_ms > 0 && (stamp & stamp_provisional_bit) == 0) {
     // Whatever was acknowledged before a command was stamped precedes that command in the log.
-    on_complete_at(stamp_ms);
+    if (!may_have_moved_) on_complete_at(stamp_ms);
     return stamp_ms;
   }
   if (!inner && is_bookkeeping_method(method)) return 0;
@@ -79,6 +83,7 @@ void BackupRecorder::poll(const SessionObject& committed, const BackupSettings& 
   const std::uint64_t now_ms = parts_.now_ms();
   if (now_ms + lag_max_ms < std::max(tail_began_ms_, span_.to_ms)) end("the clock has gone back");
   if (!ended_because_.empty()) return;
+  may_have_moved_ = false;
   const auto has_passed = [&](Duration period, std::uint64_t since_ms) {
     return now_ms >= since_ms + static_cast<std::uint64_t>(period / 1ms);
   };

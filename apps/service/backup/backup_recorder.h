@@ -63,7 +63,8 @@ class BackupRecorder final : public DecisionListener {
   void on_restore() override { end("the replica has installed a snapshot"); }
   /// The replica has every write that was acknowledged before this time.
   void on_complete_at(std::uint64_t time_ms);
-  /// Stores the tail and begins a base when they are due. Call it between the node's steps.
+  /// Stores the tail and begins a base when they are due. Call it between the node's steps,
+  /// unless the object has moved to a successor.
   void poll(const SessionObject& committed, const BackupSettings& settings);
 
   bool is_writing_base() const { return base_ != nullptr; }
@@ -84,6 +85,8 @@ class BackupRecorder final : public DecisionListener {
   Parts parts_;
   std::string_view ended_because_;
   std::uint64_t position_ = 0;  ///< 0 before the first method.
+  /// After a release, writes commit at the successor, and this log proves nothing about them.
+  bool may_have_moved_ = false;
 
   std::uint64_t number_ = 1;
   Bytes tail_;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "apps/handover/handover_object.h"
 #include "core/objects/engine.h"
 
 namespace parley {
@@ -25,7 +26,7 @@ BackupSource backup_source_of(ObjectService& objects, const ObjectEntry& entry, 
   const SessionObject* const state = supervisor->engine().committed_state();
   if (state == nullptr || state->marks() == nullptr) {
     source.refusal = "its backend does not show its committed state; export it instead";
-  } else {
+  } else if (handover_stage(*state) <= HandoverStage::Sealed) {
     source.state = state;
   }
   return source;
@@ -42,9 +43,16 @@ std::map<std::string, BackupSource> backup_sources(ObjectService& objects,
   std::map<std::string, BackupSource> sources;
   if (!selects(settings.nodes, deployment.principals[objects.self().value].name)) return sources;
   for (const ObjectEntry& entry : deployment.objects) {
-    if (!selects(settings.objects, entry.name) || !entry.hosts().contains(objects.self())) continue;
-    const InstanceId id = objects.tables().instance(entry.name)->id;
-    if (objects.follows_log(id)) sources[entry.name] = backup_source_of(objects, entry, id);
+    const std::string name{base_name(entry.name)};
+    if (!selects(settings.objects, name) || !entry.hosts().contains(objects.self()) ||
+        !objects.follows_log(entry.instance))
+      continue;
+    // A replica of the source may lag behind the opening of its successor.
+    const BackupSource found = backup_source_of(objects, entry, entry.instance);
+    BackupSource& chosen = sources[name];
+    if (std::pair{found.state != nullptr, found.instance} >
+        std::pair{chosen.state != nullptr, chosen.instance})
+      chosen = found;
   }
   return sources;
 }
