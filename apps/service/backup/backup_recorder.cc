@@ -20,7 +20,8 @@ bool is_bookkeeping_method(ByteView method) {
   method = without_settings(method);
   constexpr std::size_t kind_size = 3;
   const Bytes announcement = announce_method({});
-  return decode_mark(method) || decode_handover_method(method) || equal(method, open_session_method()) ||
+  return decode_mark(method) || decode_handover_method(method) ||
+         equal(method, open_session_method()) ||
          text_of(method).starts_with(text_of(announcement).substr(0, kind_size));
 }
 

@@ -104,7 +104,7 @@ CommandReply scan_elements(Call& call, const Scanned& scanned) {
   if (const auto* const refusal = std::get_if<CommandReply>(&parsed)) return *refusal;
   const Scan& scan = std::get<Scan>(parsed);
   const auto add = [&](const Entry& element, CommandReply::Array& found) {
-    if (element.deadline_ms() <= call.keys.now_ms()) return true;
+    if (element.deadline_ms() <= call.keys.expired_to_ms()) return true;
     if (!call.take_room(2 * reply_item_charge + element.bytes(), scanned.second ? 4 : 2))
       return false;
     found.push_back(text_reply(element.key()));

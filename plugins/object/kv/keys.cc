@@ -49,12 +49,13 @@ Tree& State::database_to_change(std::size_t number) {
 }
 
 bool Keys::outlives_first_deadline(const Entry& entry) const {
-  if (const std::int64_t last_ms = entry.last_deadline_ms(); last_ms <= now_ms()) {
+  if (const std::int64_t last_ms = entry.last_deadline_ms(); last_ms <= expired_to_ms()) {
     moment_.ahead_of_state |= last_ms > state_.now_ms;
     return false;
   }
   const Collection& fields = *entry.collection();
-  moment_.ahead_of_state |= fields.expired_count(now_ms()) > fields.expired_count(state_.now_ms);
+  moment_.ahead_of_state |=
+      fields.expired_count(expired_to_ms()) > fields.expired_count(state_.now_ms);
   return true;
 }
 
@@ -65,13 +66,13 @@ std::uint64_t Keys::version_of(std::string_view key) const {
   // the number of versions that can be given out during a WATCH.
   constexpr std::uint64_t expired_field_step = std::uint64_t{1} << 36;
   const std::size_t expired =
-      holds_collection(entry) ? entry->collection()->expired_count(now_ms()) : 0;
+      holds_collection(entry) ? entry->collection()->expired_count(expired_to_ms()) : 0;
   return (std::max(entry->version(), state_.swap_version) + expired * expired_field_step) &
          INT64_MAX;
 }
 
 std::size_t Keys::count() const {
-  const std::size_t expired = tree().expired_count(now_ms());
+  const std::size_t expired = tree().expired_count(expired_to_ms());
   moment_.ahead_of_state |= expired > tree().expired_count(state_.now_ms);
   moment_.looked_at += expired;
   return tree().size() - expired;
@@ -80,10 +81,10 @@ std::size_t Keys::count() const {
 /// `make` takes the version of the new entry.
 template <class Make>
 void Keys::put_made(std::string_view key, std::int64_t deadline_ms, Make&& make) {
-  if (deadline_ms <= now_ms()) {
+  if (deadline_ms <= expired_to_ms()) {
     const Entry* const old = tree().find(hash_of(key), key);
     if (old == nullptr) return;
-    if (old->last_deadline_ms() <= now_ms()) return remove_expired(*old);
+    if (old->last_deadline_ms() <= expired_to_ms()) return remove_expired(*old);
     remove(*old);
     return notify(EventClass::Generic, "del", key);
   }
@@ -95,7 +96,7 @@ void Keys::put_made(std::string_view key, std::int64_t deadline_ms, Make&& make)
   const Tree::Cursor at = keys.lower_bound(hash, key);
   const bool replaces = at.is(hash, key);
   const bool was_stream = replaces && type_of(*at) == Type::Stream;
-  const bool has_expired = replaces && at->last_deadline_ms() <= now_ms();
+  const bool has_expired = replaces && at->last_deadline_ms() <= expired_to_ms();
   if (has_expired) notify_expired(*at);
   if (has_expired || !replaces) notify(EventClass::New, "new", key);
   replaces ? keys.replace(at, entry) : keys.insert(at, hash, entry);
@@ -118,7 +119,7 @@ void Keys::put_like(std::string_view key, const Entry& source, std::int64_t dead
 
 void Keys::set_deadline(std::string_view key, const Entry& entry, std::int64_t deadline_ms) {
   put_like(key, entry, deadline_ms);
-  if (deadline_ms > now_ms())
+  if (deadline_ms > expired_to_ms())
     notify(EventClass::Generic, deadline_ms == no_deadline ? "persist" : "expire", key);
 }
 
@@ -135,7 +136,7 @@ Entry* Keys::own(std::string_view key) {
   const Tree::Cursor at = tree().lower_bound(hash, key);
   if (!at.is(hash, key) || !is_live(*at)) return nullptr;
   Entry& owned = tree_to_change().own(at);
-  if (owned.first_deadline_ms() <= now_ms()) remove_expired_fields(owned, SIZE_MAX);
+  if (owned.first_deadline_ms() <= expired_to_ms()) remove_expired_fields(owned, SIZE_MAX);
   return &owned;
 }
 
@@ -145,7 +146,7 @@ void Keys::refresh_deadline(const Entry& owned) {
 
 void Keys::remove_expired_fields(Entry& owned, std::size_t count_max) {
   const std::uint64_t bytes_before = owned.bytes();
-  static_cast<Hash*>(owned.collection())->erase_expired(now_ms(), count_max);
+  static_cast<Hash*>(owned.collection())->erase_expired(expired_to_ms(), count_max);
   refresh_deadline(owned);
   finish_change(owned, bytes_before);
   notify(EventClass::Hash, "hexpired", owned.key());
@@ -263,9 +264,9 @@ void Keys::begin_write() {
 
 bool Keys::reclaim_one() {
   for (std::size_t number = 0; number < state_.databases_in_use(); ++number) {
-    const Entry* const expired = state_.database(number).first_expired(now_ms());
+    const Entry* const expired = state_.database(number).first_expired(expired_to_ms());
     if (expired == nullptr) continue;
-    if (expired->last_deadline_ms() <= now_ms()) {
+    if (expired->last_deadline_ms() <= expired_to_ms()) {
       in(number).remove_expired(*expired);
     } else {
       Tree& keys = state_.database_to_change(number);

@@ -59,6 +59,9 @@ struct State {
   std::uint64_t quota = no_memory_quota;
   SharedBytes partition{};  ///< If it is not empty, the state holds only the keys of this one.
   bool has_unlogged_version = false;  ///< `version` stands for removed partitions.
+  /// A private copy that replays the writes of a Redis server. Nothing expires, because a later
+  /// write may extend a deadline that has passed here. The server sends the deletions.
+  bool mirrors_redis = false;
 
   /// What counts against the quota. Expired keys count until they are removed.
   std::uint64_t memory_used() const {
@@ -144,6 +147,8 @@ class Keys {
   std::size_t database() const { return database_; }
   Keys in(std::size_t number) const { return {state_, moment_, number}; }
   std::int64_t now_ms() const { return moment_.now_ms; }
+  /// Deadlines up to this one have come.
+  std::int64_t expired_to_ms() const { return state_.mirrors_redis ? 0 : now_ms(); }
   const Tree& tree() const { return state_.database(database_); }
   /// Whether a command may go through the keys: those before it did not do so for long.
   bool may_search() const {
@@ -151,7 +156,7 @@ class Keys {
   }
   bool is_live(const Entry& entry) const {
     ++moment_.looked_at;
-    return entry.first_deadline_ms() > now_ms() || outlives_first_deadline(entry);
+    return entry.first_deadline_ms() > expired_to_ms() || outlives_first_deadline(entry);
   }
   /// Null if it is not there. The entry lives until the next change.
   const Entry* find(std::string_view key) const {

@@ -28,6 +28,9 @@ class KeyValues final : public ManagedObject,
                         public PartitionedObject,
                         public PreparingObject {
  public:
+  KeyValues() = default;
+  explicit KeyValues(State state) : state_(std::move(state)) {}
+
   Bytes apply(ByteView method) override;
   void snapshot(Bytes& out) const override { write_snapshot(state_, out); }
   bool snapshot_part(Bytes& cursor, std::size_t size, Bytes& out) const override {

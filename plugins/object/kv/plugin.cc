@@ -9,8 +9,10 @@ namespace {
 
 class Factory final : public ObjectFactory {
  public:
-  std::unique_ptr<Object> create(const Config&) const override {
-    return std::make_unique<KeyValues>();
+  std::unique_ptr<Object> create(const Config& config) const override {
+    // The schema lacks this key, so no deployment can set it. `parley objects import` does.
+    return std::make_unique<KeyValues>(
+        State{.mirrors_redis = config.values().contains("mirrors_redis")});
   }
   LogCompatibility log_compatibility(const Config&) const override {
     return {every_parley_release};

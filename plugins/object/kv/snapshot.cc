@@ -270,6 +270,7 @@ State exported_state(const State& state) {
   exported.provisional.reset();
   exported.swap_version = 0;
   exported.events = {};
+  if (state.mirrors_redis) exported.now_ms = 0;
   return exported;
 }
 

@@ -50,7 +50,7 @@ void set_string(Call& call, std::string_view key, std::string_view value,
 
 void set_string_until(Call& call, std::string_view key, std::string_view value,
                       std::int64_t deadline_ms) {
-  if (deadline_ms <= call.keys.now_ms()) {
+  if (deadline_ms <= call.keys.expired_to_ms()) {
     // The key exists for an instant, so that a WATCH of the absent key notices it.
     if (call.state.cluster_version >= version_with_waits) set_string(call, key, {});
     return call.keys.put(key, value, deadline_ms);

@@ -11,7 +11,7 @@ namespace {
 
 /// Null if the key or the field is absent.
 const Entry* field_of(const Call& call, const Found<Hash>& hash, std::string_view field) {
-  return hash.value == nullptr ? nullptr : hash.value->find_live(field, call.keys.now_ms());
+  return hash.value == nullptr ? nullptr : hash.value->find_live(field, call.keys.expired_to_ms());
 }
 
 /// Calls `reply` with the command's field, or with null if it is absent.
@@ -31,7 +31,7 @@ void put_field(Call& call, const Entry* old, std::string_view value, std::string
 Elements all_fields(Call& call, const Found<Hash>& hash) {
   if (hash.value == nullptr) return {};
   Elements fields = hash.value->in_order(call.meter);
-  const std::int64_t now_ms = call.keys.now_ms();
+  const std::int64_t now_ms = call.keys.expired_to_ms();
   if (hash.value->expired_count(now_ms) > 0)
     std::erase_if(fields, [&](const Entry* field) { return field->deadline_ms() <= now_ms; });
   return fields;
@@ -162,11 +162,11 @@ CommandReply run_hrandfield(Call& call) {
   if (hash.value == nullptr) return choice.reply(call, nullptr);
   // A read must not change the hash, so it chooses from a copy without the expired fields.
   Hash live = *hash.value;
-  const std::size_t expired = live.expired_count(call.keys.now_ms());
+  const std::size_t expired = live.expired_count(call.keys.expired_to_ms());
   if (!call.meter.spend(2 * cost::insertion * expired) ||
       !call.meter.hold(element_charge * std::min(live.size(), 32 * expired)))
     return {};
-  live.erase_expired(call.keys.now_ms());
+  live.erase_expired(call.keys.expired_to_ms());
   if (!choice.takes_all(live.size())) return choice.reply(call, &live.tree());
   return elements_reply(call, live.in_order(call.meter), choice.shown);
 }

@@ -51,7 +51,7 @@ struct DeadlineChange {
     std::size_t bytes = 0;
     for (const std::string_view name : names) {
       const Entry* const field =
-          hash == nullptr ? nullptr : hash->find_live(name, call.keys.now_ms());
+          hash == nullptr ? nullptr : hash->find_live(name, call.keys.expired_to_ms());
       if (field != nullptr) bytes += field->value().size();
     }
     return call.meter.spend(cost::of_bytes(bytes) + 2 * cost::insertion * names.size()) &&
@@ -85,7 +85,7 @@ struct DeadlineChange {
       const Entry* const field = hash->find(name);
       if (returns_values)
         replies.push_back(field == nullptr ? CommandReply{} : text_reply(field->value()));
-      const FieldResult result = apply(hash, field, call.keys.now_ms());
+      const FieldResult result = apply(hash, field, call.keys.expired_to_ms());
       if (!returns_values) replies.push_back(field_reply(result));
     }
     return {std::move(replies)};
@@ -176,7 +176,7 @@ CommandReply run_hsetex(Call& call) {
     hash.set_changed(false);
     return number_reply(0);
   }
-  const bool deletes = deadline_ms <= call.keys.now_ms();
+  const bool deletes = deadline_ms <= call.keys.expired_to_ms();
   for (Words rest = arguments.fields; !rest.empty(); rest = rest.subspan(2)) {
     const Entry* const kept = options.expiry.keeps_deadline() ? hash->find(rest[0]) : nullptr;
     if (deletes) {
@@ -202,7 +202,7 @@ CommandReply run_httl(Call& call) {
   replies.reserve(count);
   for (const std::string_view name : arguments.fields) {
     const Entry* const field =
-        hash == nullptr ? nullptr : hash->find_live(name, call.keys.now_ms());
+        hash == nullptr ? nullptr : hash->find_live(name, call.keys.expired_to_ms());
     if (field != nullptr && field->expires()) {
       replies.push_back({(field->deadline_ms() - base_ms - 1) / unit_ms + 1});  // Rounded up.
     } else {

@@ -47,15 +47,23 @@ std::optional<CommandReply> parse_restore_options(Words words, RestoreOptions& o
   return std::nullopt;
 }
 
-bool has_valid_footer(ByteView payload) {
-  if (payload.size() < payload_footer_size) return false;
+/// nullopt: the version or the checksum is wrong.
+std::optional<ValueRules> rules_of_payload(ByteView payload, const State& state) {
+  if (payload.size() < payload_footer_size) return std::nullopt;
   Input footer{payload.last(payload_footer_size)};
-  return footer.little_endian(payload_version_size) <= version_read_max &&
-         footer.little_endian(checksum_size) ==
-             crc64(0, payload.first(payload.size() - checksum_size));
+  const std::uint64_t version = footer.little_endian(payload_version_size);
+  const bool is_current = state.cluster_version >= version_with_field_expiry;
+  const ValueRules rules{version == version_of_valkey_9, is_current, is_current};
+  const bool is_known =
+      is_current ? version <= version_read_max || rules.is_valkey : version <= version_of_redis_7_4;
+  if (!is_known || footer.little_endian(checksum_size) !=
+                       crc64(0, payload.first(payload.size() - checksum_size)))
+    return std::nullopt;
+  return rules;
 }
 
-CommandReply restore_payload(Call& call, ByteView body, std::int64_t deadline_ms) {
+CommandReply restore_payload(Call& call, ByteView body, const ValueRules& rules,
+                             std::int64_t deadline_ms) {
   const std::string_view key = call.words[1];
   // The value that is replaced makes room.
   const Entry* const old = call.keys.find(key);
@@ -63,7 +71,9 @@ CommandReply restore_payload(Call& call, ByteView body, std::int64_t deadline_ms
   const std::uint64_t room = std::max(call.state.quota, call.state.memory_used()) - others;
   Input in{body, &call.meter};
   const auto encoding = static_cast<Encoding>(in.byte());
-  Value value = read_value(in, encoding, std::min(room, restored_charge_max));
+  Value value = read_value(in, encoding, std::min(room, restored_charge_max), rules);
+  if (value.had_idempotent_ids)
+    in.fail(Fault::Kind::Unsupported, "the stream has IDs of XADD IDMP, which would be lost");
   if (in.remaining() > 0) in.damaged("more data follows the value");
   if (value.is_empty()) in.damaged("the value has no elements");
   if (const std::optional<Fault>& fault = in.fault()) {
@@ -106,7 +116,8 @@ CommandReply run_dump(Call& call) {
     }
   }
   if (!call.take_room(payload.size() + payload_footer_size)) return call.no_room();
-  out.little_endian(version_written, payload_version_size);
+  const bool has_deadlines = encoding_of(*entry) == Encoding::HashWithDeadlines;
+  out.little_endian(has_deadlines ? version_of_redis_7_4 : version_written, payload_version_size);
   out.little_endian(crc64(0, payload), checksum_size);
   return text_reply(text_of(payload));
 }
@@ -121,11 +132,13 @@ CommandReply run_restore(Call& call) {
   if (!time) return not_an_integer();
   if (*time < 0) return error("Invalid TTL value, must be >= 0");
   const ByteView payload = view_of(call.words[3]);
-  if (!has_valid_footer(payload)) return error("DUMP payload version or checksum are wrong");
+  const std::optional<ValueRules> rules = rules_of_payload(payload, call.state);
+  if (!rules) return error("DUMP payload version or checksum are wrong");
   const std::optional<std::int64_t> deadline_ms =
       *time == 0 ? no_deadline : deadline_of(*time, 1, options.absolute ? 0 : call.keys.now_ms());
   if (!deadline_ms) return invalid_expire_time(call.name);
-  return restore_payload(call, payload.first(payload.size() - payload_footer_size), *deadline_ms);
+  return restore_payload(call, payload.first(payload.size() - payload_footer_size), *rules,
+                         *deadline_ms);
 }
 
 CommandReply run_parley_revision(Call& call) {

@@ -2,7 +2,8 @@
 //
 // The constants and the checksum of the RDB format, in which Redis saves its data.
 //
-//   file    = "REDIS" version:4 digits (opcode arguments | encoding key value)* 0xFF checksum
+//   file    = header (opcode arguments | encoding key value)* 0xFF checksum
+//   header  = "REDIS" version:4 digits | "VALKEY" version:3 digits
 //   payload = encoding value version:u16 checksum                of DUMP and RESTORE
 #pragma once
 
@@ -16,8 +17,11 @@ namespace parley::kv::rdb {
 
 inline constexpr std::string_view file_magic = "REDIS";
 inline constexpr std::size_t checksum_size = 8;
-inline constexpr unsigned version_written = 10;   ///< That of Redis 7.0.
-inline constexpr unsigned version_read_max = 12;  ///< That of Redis 7.4.
+inline constexpr unsigned version_written = 10;  ///< That of Redis 7.0.
+inline constexpr unsigned version_of_redis_7_4 = 12;
+inline constexpr unsigned version_read_max = 14;  ///< That of Redis 8.8.
+inline constexpr std::string_view valkey_magic = "VALKEY";
+inline constexpr unsigned version_of_valkey_9 = 80;
 
 enum class Encoding : std::uint8_t {
   String = 0,
@@ -40,14 +44,18 @@ enum class Encoding : std::uint8_t {
   ListOfListpacks = 18,
   Stream2 = 19,  ///< Adds the counters from which the lag of a group is computed.
   SetListpack = 20,
-  Stream3 = 21,  ///< Adds the time at which each consumer was last active.
-  EarlyHashWithDeadlines = 22,
+  Stream3 = 21,                 ///< Adds the time at which each consumer was last active.
+  EarlyHashWithDeadlines = 22,  ///< Valkey gives this number to its own form of such a hash.
   EarlyHashListpackWithDeadlines = 23,
   HashWithDeadlines = 24,
   HashListpackWithDeadlines = 25,
+  Stream4 = 26,  ///< Adds the IDs by which XADD IDMP finds duplicates.
+  Stream5 = 27,  ///< Adds the pending entries that XNACK has released.
+  Array = 28,
 };
 
 enum class Opcode : std::uint8_t {
+  KeyMetadataOrSlotImport = 243,  ///< In Redis and in Valkey.
   SlotSizes = 244,
   Function = 245,
   EarlyFunction = 246,

@@ -14,6 +14,7 @@ namespace {
 /// The longest back reference of LZF takes 3 bytes and stands for 264.
 constexpr std::uint64_t lzf_ratio_max = 88;
 constexpr std::uint8_t packed_end = 0xFF;
+constexpr std::uint8_t zipmap_long = 0xFE;
 constexpr std::uint64_t count_unknown = 0xFFFF;
 
 std::int64_t with_sign(std::uint64_t number, std::size_t bits) {
@@ -22,6 +23,7 @@ std::int64_t with_sign(std::uint64_t number, std::size_t bits) {
 
 std::string_view name_of(Packing packing) {
   if (packing == Packing::Intset) return "an intset";
+  if (packing == Packing::Zipmap) return "a zipmap";
   return packing == Packing::Ziplist ? "a ziplist" : "a listpack";
 }
 
@@ -118,8 +120,10 @@ PackedInput::PackedInput(Input& outer, Packing packing)
       packing_(packing),
       bytes_(outer.string(buffer_, packed_size_max, name_of(packing))),
       in_(view_of(bytes_)) {
-  const std::uint64_t size = in_.little_endian(4);
-  if (packing == Packing::Intset) {
+  const std::uint64_t size = in_.little_endian(packing == Packing::Zipmap ? 1 : 4);
+  if (packing == Packing::Zipmap) {
+    declared_ = size < zipmap_long ? 2 * size : count_unknown;
+  } else if (packing == Packing::Intset) {
     integer_size_ = size;
     declared_ = in_.little_endian(4);
     if ((size != 2 && size != 4 && size != 8) || declared_ * size != in_.remaining()) malformed();
@@ -148,6 +152,7 @@ PackedInput::Element PackedInput::next() {
   ++taken_;
   const Element element = packing_ == Packing::Intset    ? signed_number(integer_size_)
                           : packing_ == Packing::Ziplist ? next_of_ziplist()
+                          : packing_ == Packing::Zipmap  ? next_of_zipmap()
                                                          : next_of_listpack();
   if (!in_.ok()) malformed();
   return element;
@@ -155,6 +160,16 @@ PackedInput::Element PackedInput::next() {
 
 PackedInput::Element PackedInput::signed_number(std::size_t size) {
   return {.number = with_sign(in_.little_endian(size), 8 * size)};
+}
+
+PackedInput::Element PackedInput::next_of_zipmap() {
+  const std::uint8_t first = in_.byte();
+  const std::uint64_t size = first == zipmap_long ? in_.little_endian(4) : first;
+  const bool is_value = taken_ % 2 == 0;
+  const std::uint8_t padding = is_value ? in_.byte() : 0;
+  const Element element{in_.raw(size)};
+  in_.raw(padding);
+  return element;
 }
 
 PackedInput::Element PackedInput::next_of_ziplist() {

@@ -70,7 +70,7 @@ class Input {
   std::optional<Fault> fault_;
 };
 
-enum class Packing : std::uint8_t { Ziplist, Listpack, Intset };
+enum class Packing : std::uint8_t { Ziplist, Listpack, Intset, Zipmap };
 
 /// The elements of the next string of an input, which also receives the faults.
 class PackedInput {
@@ -92,6 +92,7 @@ class PackedInput {
   Element next();
   Element next_of_ziplist();
   Element next_of_listpack();
+  Element next_of_zipmap();
   Element signed_number(std::size_t size);
   void malformed();
 

@@ -41,18 +41,7 @@ class FileReader {
       : window_(next), in_(window_.bytes()), now_ms_(now_ms), state_(state) {}
 
   Result<std::string> read(const AfterRecord& after_record) {
-    if (in_.raw(file_magic.size()) != file_magic) {
-      return Error{ErrorCode::BadSource, "expected an RDB file, found another kind of file"};
-    }
-    const std::string_view digits = in_.raw(4);
-    const auto parsed = std::from_chars(digits.data(), digits.data() + digits.size(), version_);
-    if (version_ == 0 || parsed.ptr != digits.data() + digits.size()) {
-      in_.damaged("the header has no version");
-    } else if (version_ > version_read_max) {
-      return Error{ErrorCode::BadSource,
-                   "expected an RDB version up to " + std::to_string(version_read_max) +
-                       " (Redis 7.4), found version " + std::to_string(version_)};
-    }
+    if (const Status known = read_version(); !known) return known.error();
     while (in_.ok() && read_whole_record()) {
       if (const Status taken = after_record(); !taken) return taken.error();
     }
@@ -65,15 +54,40 @@ class FileReader {
     }
     if (expired_count_ > 0)
       summary += ", without " + keys_text(expired_count_) + " that had expired";
-    if (is_append_only_base_) {
+    if (idempotent_count_ > 0) {
+      summary += "; warning: Parley lacks XADD IDMP, so its IDs were left out of " +
+                 keys_text(idempotent_count_) + ", such as " + idempotent_key_;
+    }
+    if (is_append_only_base_ && !state_.mirrors_redis) {
       summary +=
           "; warning: this file is only the base of an append-only directory, so later writes are "
-          "missing; a file from SAVE has them";
+          "missing; import the directory instead";
     }
     return summary;
   }
 
  private:
+  Status read_version() {
+    constexpr std::size_t header_size = 9;
+    rules_.is_valkey = text_of(window_.bytes()).starts_with(valkey_magic);
+    rules_.has_field_deadlines = state_.cluster_version >= version_with_field_expiry;
+    const std::string_view magic = rules_.is_valkey ? valkey_magic : file_magic;
+    if (in_.raw(magic.size()) != magic) {
+      return Error{ErrorCode::BadSource, "expected an RDB file, found another kind of file"};
+    }
+    const std::string_view digits = in_.raw(header_size - magic.size());
+    const auto parsed = std::from_chars(digits.data(), digits.data() + digits.size(), version_);
+    if (version_ == 0 || parsed.ptr != digits.data() + digits.size()) {
+      in_.damaged("the header has no version");
+    } else if (rules_.is_valkey ? version_ != version_of_valkey_9 : version_ > version_read_max) {
+      return Error{ErrorCode::BadSource,
+                   "expected an RDB version up to " + std::to_string(version_read_max) +
+                       " (Redis 8.8) or " + std::to_string(version_of_valkey_9) +
+                       " (Valkey 9), found version " + std::to_string(version_)};
+    }
+    return {};
+  }
+
   /// A record has no effect until all of it is read, so it is read again from a larger window.
   bool read_whole_record() {
     window_.advance(in_.offset());
@@ -126,6 +140,11 @@ class FileReader {
         in_.fail(Fault::Kind::Unsupported,
                  "it holds functions in the format of a release candidate of Redis 7.0");
         break;
+      case Opcode::KeyMetadataOrSlotImport:
+        in_.fail(Fault::Kind::Unsupported,
+                 rules_.is_valkey ? "it was saved during a migration of slots; save it afterwards"
+                                  : "a Redis module has attached data to a key");
+        break;
       case Opcode::ModuleData:
         in_.fail(Fault::Kind::Unsupported,
                  "it holds data of a Redis module; save a copy without the module");
@@ -168,10 +187,13 @@ class FileReader {
     const std::string_view key = in_.string(buffer_, key_size_max, "a key");
     if (!in_.ok()) return;
     const std::uint64_t used = state_.memory_used();
-    Value value = read_value(in_, encoding, state_.quota - std::min(state_.quota, used));
+    Value value = read_value(in_, encoding, state_.quota - std::min(state_.quota, used), rules_);
     if (in_.ok()) {
       const std::int64_t deadline_ms = std::exchange(deadline_ms_, no_deadline);
-      if (deadline_ms <= now_ms_) {
+      if (value.had_idempotent_ids && idempotent_count_++ == 0) idempotent_key_ = quoted_text(key);
+      const std::size_t expired =
+          value.collection == nullptr ? 0 : value.collection->expired_count(now_ms_);
+      if (deadline_ms <= now_ms_ || (expired > 0 && expired == value.collection->size())) {
         ++expired_count_;
       } else if (!value.is_empty()) {
         store(key, std::move(value), deadline_ms);
@@ -209,7 +231,8 @@ class FileReader {
       }
     }
     if (in_.remaining() > 0) {
-      in_.damaged("more data follows the end, as in an append-only file; use a file from SAVE");
+      in_.damaged(
+          "more data follows the end, as in an append-only file, whose name must end in .aof");
     }
   }
 
@@ -240,6 +263,9 @@ class FileReader {
   std::int64_t now_ms_;
   State& state_;
   unsigned version_ = 0;
+  ValueRules rules_;
+  std::uint64_t idempotent_count_ = 0;
+  std::string idempotent_key_;
   bool is_append_only_base_ = false;
   std::uint64_t database_ = 0;
   std::int64_t deadline_ms_ = no_deadline;  ///< Of the next key.
@@ -258,7 +284,9 @@ Result<std::string> read_file(ByteView file, std::int64_t now_ms, State& state) 
     return Error{ErrorCode::Configuration,
                  "RDB files need cluster version " + std::to_string(version_with_collections)};
   }
-  State read{.cluster_version = state.cluster_version, .quota = state.quota};
+  State read{.cluster_version = state.cluster_version,
+             .quota = state.quota,
+             .mirrors_redis = state.mirrors_redis};
   const NextPart next = single_part(file);
   Result<std::string> summary = FileReader{next, now_ms, read}.read([] { return Status{}; });
   if (summary) state = std::move(read);

@@ -18,12 +18,13 @@ class StreamReader {
   StreamReader(Input& in, Encoding encoding, std::uint64_t charge_max)
       : in_(in), encoding_(encoding), charge_max_(charge_max) {}
 
-  std::unique_ptr<Collection> read() {
+  Value read() {
     for (std::uint64_t left = in_.length(); left > 0 && goes_on(); --left) read_block();
     read_counters();
     for (std::uint64_t left = in_.length(); left > 0 && goes_on(); --left) read_group();
     within_charge(in_, *stream_, charge_max_);
-    return std::move(stream_);
+    const bool had_ids = encoding_ >= Encoding::Stream4 && skip_idempotent_ids();
+    return {.collection = std::move(stream_), .had_idempotent_ids = had_ids};
   }
 
  private:
@@ -135,6 +136,10 @@ class StreamReader {
     for (std::uint64_t left = in_.length(); left > 0 && goes_on(); --left) {
       read_consumer(group, pending);
     }
+    // Redis shows the entries that XNACK has released under a consumer without a name.
+    if (const std::uint64_t released = encoding_ >= Encoding::Stream5 ? in_.length() : 0;
+        released > 0)
+      read_owned(group, stream_->see_consumer(group, "", 0), released, pending);
     if (stream_->pending_of_group(group).size() != pending.size()) {
       in_.damaged("a pending entry of a group has no consumer");
     }
@@ -147,8 +152,13 @@ class StreamReader {
       in_.damaged("a group has two consumers of the same name");
     }
     const std::uint64_t consumer = stream_->see_consumer(group, name, time());
-    if (encoding_ == Encoding::Stream3) time();  // When it was last active.
-    for (std::uint64_t left = in_.length(); left > 0 && goes_on(); --left) {
+    if (encoding_ >= Encoding::Stream3) time();  // When it was last active.
+    read_owned(group, consumer, in_.length(), pending);
+  }
+
+  void read_owned(std::uint64_t group, std::uint64_t consumer, std::uint64_t count,
+                  std::vector<streams::Pending>& pending) {
+    for (std::uint64_t left = count; left > 0 && goes_on(); --left) {
       const Id id = raw_id(in_);
       const auto found = std::ranges::lower_bound(pending, id, {}, &streams::Pending::id);
       if (found == pending.end() || found->id != id || found->consumer != 0) {
@@ -157,6 +167,24 @@ class StreamReader {
       found->consumer = consumer;
       stream_->put_pending(group, *found);
     }
+  }
+
+  /// Returns whether there were any.
+  bool skip_idempotent_ids() {
+    bool has_any = false;
+    in_.length();  // How long they are kept,
+    in_.length();  // and how many.
+    for (std::uint64_t producers = in_.length(); producers > 0 && goes_on(); --producers) {
+      in_.string(buffer_, large_value_size_max, "the name of a producer");
+      for (std::uint64_t left = in_.length(); left > 0 && goes_on(); --left) {
+        in_.string(buffer_, large_value_size_max, "an idempotent ID");
+        id_of_lengths();
+        has_any = true;
+      }
+    }
+    in_.length();  // How many were added,
+    in_.length();  // and how many duplicates they found.
+    return has_any;
   }
 
   Input& in_;
@@ -169,7 +197,7 @@ class StreamReader {
 
 }  // namespace
 
-std::unique_ptr<Collection> read_stream(Input& in, Encoding encoding, std::uint64_t charge_max) {
+Value read_stream(Input& in, Encoding encoding, std::uint64_t charge_max) {
   return StreamReader{in, encoding, charge_max}.read();
 }
 

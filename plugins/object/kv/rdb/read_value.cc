@@ -66,7 +66,45 @@ class CollectionReader {
     return {.collection = std::move(list)};
   }
 
+  Value hash_with_deadlines(bool is_valkey) {
+    auto hash = std::make_unique<Hash>();
+    // Redis counts from the earliest deadline, starting at 1, because 0 stands for none.
+    const std::uint64_t origin =
+        encoding_ == Encoding::HashWithDeadlines ? in_.little_endian(8) - 1 : 0;
+    for (PlainInput elements{in_, in_.length()};
+         within_charge(in_, *hash, charge_max_) && elements.has_more();) {
+      const std::uint64_t offset = is_valkey ? 0 : in_.length();
+      first_ = next(elements);
+      const std::string_view value = next(elements);
+      const std::uint64_t of_redis = offset == 0 ? UINT64_MAX : origin + offset;
+      add_field(*hash, value,
+                static_cast<std::int64_t>(is_valkey ? in_.little_endian(8) : of_redis));
+    }
+    return {.collection = std::move(hash)};
+  }
+
+  Value packed_hash_with_deadlines() {
+    auto hash = std::make_unique<Hash>();
+    if (encoding_ == Encoding::HashListpackWithDeadlines) in_.raw(8);  // The earliest deadline.
+    for (PackedInput elements{in_, Packing::Listpack};
+         within_charge(in_, *hash, charge_max_) && elements.has_more();) {
+      first_ = next(elements);
+      const std::string_view value = next(elements);
+      const std::int64_t deadline_ms = elements.integer();
+      add_field(*hash, value, deadline_ms == 0 ? -1 : deadline_ms);
+    }
+    return {.collection = std::move(hash)};
+  }
+
  private:
+  /// The deadline is -1 if there is none.
+  void add_field(Hash& hash, std::string_view value, std::int64_t deadline_ms) {
+    if (deadline_ms < -1) in_.damaged("the deadline of a field is negative");
+    if (!hash.put(first_, value,
+                  deadline_ms < 0 ? no_deadline : std::max<std::int64_t>(deadline_ms, 1)))
+      in_.damaged("an element occurs twice");
+  }
+
   template <class T, class Elements>
   Value filled(Elements& elements) {
     auto collection = std::make_unique<T>();
@@ -149,6 +187,36 @@ void refuse_encoding(Input& in, Encoding encoding) {
           cause != nullptr ? cause : "its type " + std::to_string(number) + " is unknown");
 }
 
+/// Reads the encodings that cluster version 5 has added.
+Value read_later_value(Input& in, Encoding encoding, std::uint64_t charge_max,
+                       const ValueRules& rules) {
+  CollectionReader reader{in, encoding, charge_max};
+  const bool is_known =
+      rules.has_all_encodings && (!rules.is_valkey || encoding <= Encoding::EarlyHashWithDeadlines);
+  switch (is_known ? encoding : Encoding::Module) {
+    case Encoding::HashZipmap:
+      return reader.packed<Hash>(Packing::Zipmap);
+    case Encoding::EarlyHashWithDeadlines:
+    case Encoding::HashWithDeadlines:
+      if (rules.has_field_deadlines) return reader.hash_with_deadlines(rules.is_valkey);
+      break;
+    case Encoding::EarlyHashListpackWithDeadlines:
+    case Encoding::HashListpackWithDeadlines:
+      if (rules.has_field_deadlines) return reader.packed_hash_with_deadlines();
+      break;
+    case Encoding::Stream4:
+    case Encoding::Stream5:
+      return read_stream(in, encoding, charge_max);
+    case Encoding::Array:
+      in.fail(Fault::Kind::Unsupported, "it is an array of Redis 8.8, a type that Parley lacks");
+      break;
+    default:
+      break;
+  }
+  refuse_encoding(in, encoding);
+  return {};
+}
+
 }  // namespace
 
 bool within_charge(Input& in, const Collection& collection, std::uint64_t charge_max) {
@@ -156,7 +224,7 @@ bool within_charge(Input& in, const Collection& collection, std::uint64_t charge
   return in.charge(cost::lookup);
 }
 
-Value read_value(Input& in, Encoding encoding, std::uint64_t charge_max) {
+Value read_value(Input& in, Encoding encoding, std::uint64_t charge_max, const ValueRules& rules) {
   CollectionReader reader{in, encoding, charge_max};
   switch (encoding) {
     case Encoding::String: {
@@ -193,10 +261,9 @@ Value read_value(Input& in, Encoding encoding, std::uint64_t charge_max) {
     case Encoding::Stream1:
     case Encoding::Stream2:
     case Encoding::Stream3:
-      return {.collection = read_stream(in, encoding, charge_max)};
+      return read_stream(in, encoding, charge_max);
     default:
-      refuse_encoding(in, encoding);
-      return {};
+      return read_later_value(in, encoding, charge_max, rules);
   }
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The value of one key in the RDB format, as files and the payloads of DUMP both hold it. Every
-// encoding of Redis 6 and 7 is read. Values are written in the plain encodings, which Redis
+// encoding of Redis and Valkey is read. Values are written in the plain encodings, which Redis
 // converts when it loads them.
 #pragma once
 
@@ -18,6 +18,7 @@ namespace parley::kv::rdb {
 struct Value {
   std::string text{};
   std::unique_ptr<Collection> collection{};  ///< Null for a string.
+  bool had_idempotent_ids = false;           ///< A stream had IDs of XADD IDMP, which are not kept.
 
   /// Redis has no key without elements, except for a stream.
   bool is_empty() const {
@@ -25,10 +26,16 @@ struct Value {
   }
 };
 
+struct ValueRules {
+  bool is_valkey = false;
+  bool has_field_deadlines = true;
+  bool has_all_encodings = true;  ///< False: only those that RESTORE took in cluster version 4.
+};
+
 /// The result is meaningless if the input has failed. A collection that is charged more than
 /// `charge_max` fails it.
-Value read_value(Input& in, Encoding encoding, std::uint64_t charge_max);
-std::unique_ptr<Collection> read_stream(Input& in, Encoding encoding, std::uint64_t charge_max);
+Value read_value(Input& in, Encoding encoding, std::uint64_t charge_max, const ValueRules& rules);
+Value read_stream(Input& in, Encoding encoding, std::uint64_t charge_max);
 /// Whether reading may go on: the input has not failed, and the collection is not too large.
 bool within_charge(Input& in, const Collection& collection, std::uint64_t charge_max);
 

@@ -15,17 +15,24 @@ namespace {
 /// Writes a count, and then the key of each entry with what else its type keeps.
 class ElementsWriter final : public ValueWriter {
  public:
-  ElementsWriter(Type type, const Tree& elements, std::vector<const Entry*> in_order = {})
-      : type_(type),
+  ElementsWriter(const Collection& value, const Tree& elements,
+                 std::vector<const Entry*> in_order = {})
+      : type_(value.type()),
+        earliest_ms_(value.by_deadline() == nullptr ? 0
+                                                    : value.by_deadline()->begin()->deadline_ms()),
         count_(elements.size()),
         at_(elements.begin()),
         in_order_(std::move(in_order)) {}
 
   bool write(Output& out, std::size_t size) override {
     const std::size_t begin = out.size();
+    if (written_ == 0 && earliest_ms_ > 0)
+      out.little_endian(static_cast<std::uint64_t>(earliest_ms_), 8);
     if (written_ == 0) out.length(count_);
     while (written_ < count_) {
       const Entry& element = in_order_.empty() ? *at_ : *in_order_[written_];
+      const auto later_ms = static_cast<std::uint64_t>(element.deadline_ms() - earliest_ms_);
+      if (earliest_ms_ > 0) out.length(element.expires() ? later_ms + 1 : 0);
       out.string(element.key());
       if (type_ == Type::Hash) out.string(element.value());
       if (type_ == Type::SortedSet) {
@@ -40,6 +47,7 @@ class ElementsWriter final : public ValueWriter {
 
  private:
   Type type_;
+  std::int64_t earliest_ms_;  ///< Of the deadlines of fields; 0 if there is none.
   std::size_t count_;
   std::size_t written_ = 0;
   Tree::Cursor at_;
@@ -51,6 +59,8 @@ class ElementsWriter final : public ValueWriter {
 Encoding encoding_of(const Entry& entry) {
   constexpr std::array by_type{Encoding::String,    Encoding::List, Encoding::Set,
                                Encoding::SortedSet, Encoding::Hash, Encoding::Stream2};
+  if (entry.collection() != nullptr && entry.collection()->by_deadline() != nullptr)
+    return Encoding::HashWithDeadlines;
   return by_type[static_cast<std::size_t>(type_of(entry))];
 }
 
@@ -63,13 +73,13 @@ std::unique_ptr<ValueWriter> collection_writer(const Entry& entry) {
     Meter unlimited;
     const auto& hash = static_cast<const Hash&>(value);
     return std::make_unique<ElementsWriter>(
-        type, hash.tree(),
+        value, hash.tree(),
         hash.is_small() ? hash.in_order(unlimited) : std::vector<const Entry*>{});
   }
   const Tree& elements = type == Type::List  ? static_cast<const List&>(value).tree()
                          : type == Type::Set ? static_cast<const Set&>(value).tree()
                                              : static_cast<const SortedSet&>(value).tree();
-  return std::make_unique<ElementsWriter>(type, elements);
+  return std::make_unique<ElementsWriter>(value, elements);
 }
 
 }  // namespace parley::kv::rdb

@@ -62,7 +62,7 @@ class Pattern {
     if (field_.empty()) {
       entry = keys.find(key);
     } else if (const Hash* const hash = keys.find_as<Hash>(key).value) {
-      entry = hash->find_live(field_, keys.now_ms());
+      entry = hash->find_live(field_, keys.expired_to_ms());
     }
     return entry != nullptr && entry->collection() == nullptr ? Text{entry->string()}
                                                               : std::nullopt;

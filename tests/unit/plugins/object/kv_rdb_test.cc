@@ -94,14 +94,46 @@ TEST_F(KvRdbTest, ReadsTheFilesOfEveryRelease) {
   const std::string expected = content();
   ASSERT_THAT(expected, testing::Not(HasSubstr("(error)")));
   const std::string groups = say("xinfo groups stream");
-  for (const std::string version : {"6_2", "7_0", "7_2", "7_4"}) {
+  for (const std::string version :
+       {"redis_6_2", "redis_7_0", "redis_7_2", "redis_7_4", "redis_8_8", "valkey_9_1"}) {
     say("flushall");
-    EXPECT_EQ(read(fixture("redis_" + version + ".rdb")), "13 keys");
+    EXPECT_EQ(read(fixture(version + ".rdb")), "13 keys");
     EXPECT_EQ(content(), expected) << version;
     // Redis 6 does not count what a group has read.
-    if (version != "6_2") {
+    if (version != "redis_6_2") {
       EXPECT_EQ(say("xinfo groups stream"), groups) << version;
     }
+  }
+}
+
+TEST_F(KvRdbTest, KeepsTheDeadlinesOfFields) {
+  object.set_cluster_version(version_with_field_expiry);
+  const auto expect_fields = [&](const std::string& key) {
+    EXPECT_EQ(say("hpexpiretime " + key + " fields 3 a b c"),
+              "1) (integer) 9999999999999\n2) (integer) -1\n3) (integer) 8888888888888");
+    EXPECT_EQ(say("hget " + key + " a"), text("1"));
+  };
+  for (const char* name : {"valkey_9_1_newer.rdb", "redis_8_8_newer.rdb"}) {
+    ASSERT_THAT(read(fixture(name)), StartsWith("3 keys"));
+    ASSERT_EQ(read(written(1)), "3 keys");
+    call({"restore", "copy", "0", std::get<std::string>(call({"dump", "small"}).value)});
+    for (const char* key : {"small", "large", "copy"}) expect_fields(key);
+  }
+  EXPECT_THAT(read(fixture("redis_8_8_newer.rdb")), HasSubstr("left out of 1 key, such as 'jobs'"));
+  EXPECT_EQ(say("xclaim jobs g other 0 1-1 justid"), "1) \"1-1\"") << "XNACK had released it";
+}
+
+TEST_F(KvRdbTest, RestoreTakesFurtherPayloadsOnlyFromClusterVersion5On) {
+  for (const std::string& payload :
+       {payload_with(binary("\x09\x09\x01\x01k\x01\x02v..\xFF")),
+        with_checksum(binary("\x04\x01\x01k\x01v\x0E\x00")),
+        with_checksum("\x16\x01\x01k\x01v" + std::string(8, '\xFF') + binary("\x50\x00"))}) {
+    say("del h");
+    object.set_cluster_version(version_with_collections);
+    EXPECT_NE(call({"restore", "h", "0", payload}), ok_reply());
+    object.set_cluster_version(version_with_field_expiry);
+    EXPECT_EQ(call({"restore", "h", "0", payload}), ok_reply());
+    EXPECT_EQ(say("hget h k"), text("v"));
   }
 }
 
@@ -172,7 +204,9 @@ TEST_F(KvRdbTest, AWriterHasBoundedPartsAndIgnoresLaterChanges) {
 
 TEST_F(KvRdbTest, EveryTruncationAndEveryChangedByteIsRefused) {
   say("set kept value");
-  for (const char* name : {"redis_6_2.rdb", "redis_7_4.rdb"}) {
+  object.set_cluster_version(version_with_field_expiry);
+  for (const char* name :
+       {"redis_6_2.rdb", "redis_7_4.rdb", "redis_8_8_newer.rdb", "valkey_9_1_newer.rdb"}) {
     const std::string file = fixture(name);
     for (std::size_t at = 9; at < file.size(); ++at) {
       ASSERT_THAT(read(file.substr(0, at)), StartsWith("the file is truncated")) << at;
@@ -193,7 +227,9 @@ TEST_F(KvRdbTest, NamesWhatItCannotHold) {
   EXPECT_THAT(
       read(file_with(binary("\x00\x80\x00\x01\x00\x01") + std::string(65'537, 'k') + "\x01v")),
       HasSubstr("a key has 65537 bytes, and the limit is 65536"));
-  EXPECT_THAT(read(with_checksum("REDIS0013\xFF")), HasSubstr("found version 13"));
+  EXPECT_THAT(read(with_checksum("REDIS0015\xFF")), HasSubstr("found version 15"));
+  EXPECT_THAT(read(with_checksum("VALKEY081\xFF")), HasSubstr("found version 81"));
+  EXPECT_THAT(read(file_with("\x1C\x01k\x01")), HasSubstr("'k': it is an array"));
   EXPECT_THAT(read(file_with("") + "*1\r\n"), HasSubstr("append-only file"));
   EXPECT_THAT(read(file_with(binary("\x00\x01k\x01v\x00\x01k\x01w"))), HasSubstr("occurs twice"));
   object.set_memory_quota(1000);
