@@ -3,6 +3,7 @@
 // What a session asks of its port.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <vector>
 
@@ -15,6 +16,9 @@ namespace parley::resp {
 
 /// A call to submit to an instance.
 struct Ask {
+  /// Takes an encoded CallResult; nullopt: none came in time.
+  using Done = std::function<void(std::optional<ByteView> result)>;
+
   PortId port;
   Bytes value;
   std::shared_ptr<const Served> served{};  ///< Null: the port's own object.
@@ -36,6 +40,13 @@ struct Ask {
   /// timeout. The value of the result holds their results in order, and an empty one for a timeout.
   std::vector<Bytes> parts{};
   Bytes expected_partitions{};  ///< For port_expect_partitions, of the commands that follow.
+
+  /// If it is set, a part of the node produces the result, and nothing is submitted.
+  std::function<void(Done done)> start{};
+
+  static Ask of_node(std::function<void(Done done)> work) {
+    return {.port = {}, .value = {}, .scalar_replies = true, .start = std::move(work)};
+  }
 
   void allow_large_reply() {
     exceeded_reply_limit = true;

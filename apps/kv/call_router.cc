@@ -8,6 +8,13 @@
 namespace parley::resp {
 
 void CallRouter::submit(const std::weak_ptr<CallBatcher::Caller>& caller, Ask ask) {
+  if (ask.start) {
+    return ask.start([this, caller](std::optional<ByteView> result) {
+      post([caller, kept = result ? std::optional{to_bytes(*result)} : std::nullopt] {
+        if (const auto self = caller.lock()) self->answer(kept);
+      });
+    });
+  }
   if (ask.reply_limit > 0 && !takes_reply_limit(ask)) ask.reply_limit = 0;
   if (!ask.parts.empty()) return submit_parts(caller, std::move(ask));
   // A backend that is partitioned by key would refuse every batch.

@@ -22,15 +22,21 @@ struct ClientInfo {
   std::uint32_t database = 0;
   std::size_t channels = 0;
   std::size_t patterns = 0;
+  std::size_t shard_channels = 0;
   std::optional<std::size_t> queued{};  ///< The commands after MULTI.
   std::size_t queued_bytes = 0;
   bool blocked = false;
+  bool monitors = false;
+  std::string user = "default";
+  std::int64_t redirect = -1;  ///< As CLIENT GETREDIR answers.
   // Of the socket.
   int descriptor = -1;
   Duration age{};
   Duration idle{};
   std::size_t requests_bytes = 0;
   std::size_t replies_bytes = 0;
+
+  bool subscribes() const { return channels + patterns + shard_channels > 0; }
 };
 
 }  // namespace parley::resp

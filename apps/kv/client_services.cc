@@ -35,7 +35,8 @@ ClientServices::ClientServices(ObjectService& service, PortFacts facts)
         armed_for_.reset();
         review();
       })),
-      health_timer_(service.driver().make_timer([this] { check_health(); })) {}
+      health_timer_(service.driver().make_timer([this] { check_health(); })),
+      pause_timer_(service.driver().make_timer([this] { pause.end(); })) {}
 
 std::shared_ptr<ClientLink> ClientServices::find(std::uint64_t client) const {
   const auto found = connections_.find(client);
@@ -102,11 +103,31 @@ void ClientServices::unblock(std::uint64_t client, const std::string& error) {
   connection->resume_soon();
 }
 
+Session* ClientServices::find_session(std::uint64_t client) {
+  const std::shared_ptr<ClientLink> connection = find(client);
+  return connection == nullptr || connection->session().closing() ? nullptr
+                                                                  : &connection->session();
+}
+
+void ClientServices::on_unasked_output(std::uint64_t client) {
+  const std::shared_ptr<ClientLink> connection = find(client);
+  if (connection == nullptr) return;
+  if (connection->unread_bytes() <= subscriber_bytes_max) return connection->resume_soon();
+  on_subscriber_evicted(*connection, true);
+  connection->disconnect();
+}
+
+void ClientServices::review_pause() {
+  if (const std::optional<Duration> end = pause.ends_at())
+    pause_timer_->start_after(*end - steady_time());
+}
+
 void ClientServices::watch_replica() {
   if (has_listeners()) {
     // A new subscriber must not receive what was applied before it came.
     read_events();
-    if (waiters.has_work() || subscriptions.posted() > awaited_) review_soon();
+    if (waiters.has_work() || tracker.has_work() || subscriptions.posted() > awaited_)
+      review_soon();
   } else if (const EventSource* const source = event_source()) {
     cursor_ = source->events_end();
   }
@@ -140,6 +161,9 @@ void ClientServices::follow_handover() {
   facts_.backend = backend_name_of(entry);
   facts_.is_client = entry.is_byzantine();
   facts_.capabilities = {service_.tables(), entry};
+  // A successor with other code has only the exported state.
+  tracking_renewed_at_ = {};
+  if (!subscriptions.empty()) census_.report({});
   if (has_listeners()) review_soon();
 }
 
@@ -187,6 +211,7 @@ void ClientServices::review() {
   }
   wake(waiters.take_expired(steady_time()));
   if (follows_events()) review_waiters();
+  send_owed_invalidations(*this);
   await_durable();
   deliver();
 }
@@ -194,21 +219,62 @@ void ClientServices::review() {
 void ClientServices::read_events() {
   const EventSource* const source = event_source();
   if (source == nullptr) return;
-  const bool complete = source->read_events(cursor_, [this](const ObjectEvent& event) {
-    switch (event.kind) {
-      case ObjectEvent::Kind::KeyReady:
-        if (facts_.mutation == ServiceMutation::LostWakeUp && waiters.blocked_count() == 0) return;
-        return waiters.signal(event.database, event.name);
-      case ObjectEvent::Kind::AllReady:
-        return waiters.signal_all();
-      case ObjectEvent::Kind::Message:
-        return subscriptions.post(event.name, event.payload, UINT64_MAX, event.revision);
-    }
-  });
+  std::set<std::uint64_t> dropped;
+  const bool complete =
+      source->read_events(cursor_, [&](const ObjectEvent& event) { on_event(event, dropped); });
   cursor_ = source->events_end();
+  for (const std::uint64_t client : dropped) disconnect(client);
   if (complete) return;
   waiters.signal_all();
   drop_subscribers("this node has skipped messages to catch up with the leader");
+}
+
+void ClientServices::on_event(const ObjectEvent& event, std::set<std::uint64_t>& dropped) {
+  using Kind = ObjectEvent::Kind;
+  switch (event.kind) {
+    case Kind::KeyReady:
+      if (facts_.mutation == ServiceMutation::LostWakeUp && waiters.blocked_count() == 0) return;
+      return waiters.signal(event.database, event.name);
+    case Kind::AllReady:
+      return waiters.signal_all();
+    case Kind::Message:
+      return subscriptions.post(event.name, event.payload, UINT64_MAX, event.revision);
+    case Kind::ShardMessage:
+      return subscriptions.post(event.name, event.payload, UINT64_MAX, event.revision,
+                                Subscriptions::shard_channels);
+    case Kind::KeyChanged:
+      return tracker.on_changed(event.name, event.payload, event.revision);
+    case Kind::AllChanged:
+      return tracker.on_all_changed(event.revision);
+    case Kind::UserChanged:
+      for (const std::uint64_t client : named_clients) {
+        Session* const session = find_session(client);
+        if (session != nullptr &&
+            !session->on_user_changed(event.name, event.payload, event.revision))
+          dropped.insert(client);
+      }
+      return;
+    case Kind::MessagesLost:
+      std::set<std::uint64_t> affected = event.name == invalidation_channel
+                                             ? tracker.receivers(event.revision)
+                                             : subscriptions.clients_under(event.name);
+      if (affected.empty()) return;
+      log_warning("disconnecting " + std::to_string(affected.size()) +
+                  " clients: the store could not keep the messages on channels that begin with " +
+                  quoted_word(event.name));
+      return dropped.merge(affected);
+  }
+}
+
+/// The store reports changed keys only under a lease, and expired keys only when it removes them.
+void ClientServices::keep_events_coming(Duration now) {
+  if (!census_.is_active() || (tracker.empty() && subscriptions.clients_under("__key").empty()))
+    return;
+  sweeper_.sweep(replica());
+  if (tracker.empty() || now - tracking_renewed_at_ < SubscriberCensus::renewal_interval) return;
+  tracking_renewed_at_ = now;
+  submit_unanswered(
+      {port_call, encode_call(call_of(facts_, encode_words(unstamped, {"PARLEY.TRACK"}), false))});
 }
 
 void ClientServices::wake(std::vector<Waiters::Wake> wakes) {
@@ -278,7 +344,12 @@ void ClientServices::deliver() {
 
 /// A subscriber that may miss a message is disconnected, so that it knows.
 void ClientServices::drop_subscribers(const std::string& why) {
-  const std::vector<std::uint64_t> subscribers = subscriptions.clients();
+  std::set<std::uint64_t> subscribers = tracker.receivers(UINT64_MAX);
+  for (const std::uint64_t client : subscriptions.clients()) subscribers.insert(client);
+  for (const std::uint64_t client : named_clients) {
+    // This node may not learn that the monitor's user was deleted.
+    if (monitor.has(client)) subscribers.insert(client);
+  }
   if (subscribers.empty()) return;
   log_warning("disconnecting all subscribers (" + std::to_string(subscribers.size()) + "): " + why);
   for (const std::uint64_t client : subscribers) disconnect(client);
@@ -294,6 +365,7 @@ void ClientServices::release_clients(const std::string& why) {
 
 void ClientServices::stop_services() {
   stopping_ = true;
+  pause.end();
   check_health();
 }
 
@@ -318,6 +390,7 @@ void ClientServices::check_health() {
   }
   unready_since_.reset();
   announce_master(view, now);
+  keep_events_coming(now);
   // Clients may have parked during a rolling upgrade, before the cluster version rose.
   if (records_waits() && !std::exchange(has_recorded_waits_, true)) {
     waiters.renew_unrecorded();

@@ -3,7 +3,8 @@
 // The part of a port that acts on connections other than the one that is being served. It reads the
 // events of the committed replica to wake blocked clients and deliver messages, and it releases
 // these clients when the node has been unready for too long. It does nothing while no client is
-// blocked or subscribed. Pure: the service supplies its time and its timers.
+// blocked, subscribed, tracking or logged in as a user. Pure: the service supplies its time and its
+// timers.
 #pragma once
 
 #include <deque>
@@ -12,7 +13,9 @@
 
 #include "apps/kv/call_router.h"
 #include "apps/kv/client_link.h"
+#include "apps/kv/expiry_sweeper.h"
 #include "apps/kv/session_host.h"
+#include "apps/kv/subscriber_census.h"
 #include "core/api/event_source.h"
 
 namespace parley::resp {
@@ -46,6 +49,11 @@ class ClientServices : public SessionHost {
   ClientInfo with_socket_info(ClientInfo info) override;
   void disconnect(std::uint64_t client) override;
   void unblock(std::uint64_t client, const std::string& error) override;
+  Session* find_session(std::uint64_t client) override;
+  void on_unasked_output(std::uint64_t client) override;
+  void review_pause() override;
+  bool counts_across_nodes() override { return census_.is_active(); }
+  void report_subscriptions(const Ask::Done& done) override { census_.report(done); }
 
  protected:
   /// It must live as long as the service's driver runs tasks.
@@ -71,13 +79,18 @@ class ClientServices : public SessionHost {
     ClusterView::Node to;
   };
 
-  bool has_listeners() const { return !waiters.empty() || !subscriptions.empty(); }
+  bool has_listeners() const {
+    return !waiters.empty() || !subscriptions.empty() || !tracker.empty() || !named_clients.empty();
+  }
   std::shared_ptr<ClientLink> find(std::uint64_t client) const;
   const EventSource* event_source();
   void follow_handover();
   void review_soon();
   void review();
   void read_events();
+  /// Adds the clients that must be disconnected because of the event.
+  void on_event(const ObjectEvent& event, std::set<std::uint64_t>& dropped);
+  void keep_events_coming(Duration now);
   void wake(std::vector<Waiters::Wake> wakes);
   void await_durable();
   void deliver();
@@ -90,6 +103,9 @@ class ClientServices : public SessionHost {
 
   ObjectService& service_;
   CallRouter router_;
+  SubscriberCensus census_{service_, facts_, subscriptions};
+  ExpirySweeper sweeper_{service_, facts_};
+  Duration tracking_renewed_at_{};
   EventCursor cursor_;
   std::shared_ptr<const void> instance_use_;
   std::uint64_t routes_generation_ = 0;
@@ -108,6 +124,7 @@ class ClientServices : public SessionHost {
   std::unique_ptr<ServiceDriver::Timer> handover_timer_;
   std::unique_ptr<ServiceDriver::Timer> deadline_timer_;
   std::unique_ptr<ServiceDriver::Timer> health_timer_;
+  std::unique_ptr<ServiceDriver::Timer> pause_timer_;
 };
 
 }  // namespace parley::resp

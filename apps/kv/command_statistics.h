@@ -3,8 +3,12 @@
 // How often each command has run on one node, and for how long, for INFO commandstats.
 #pragma once
 
+#include <algorithm>
 #include <array>
+#include <bit>
 #include <cstdint>
+#include <map>
+#include <string>
 #include <vector>
 
 #include "core/base/duration.h"
@@ -16,17 +20,32 @@ class CommandStatistics {
   struct Totals {
     std::uint64_t calls = 0;
     Duration time{};
+    std::uint64_t rejected = 0;  ///< Before they ran.
+    std::uint64_t failed = 0;
+    /// Calls by the power of two that their microseconds stay below.
+    std::array<std::uint64_t, 32> histogram{};
+
+    void add(Duration took) {
+      ++calls;
+      time += took;
+      const auto bucket =
+          static_cast<std::size_t>(std::bit_width(static_cast<std::uint64_t>(took / 1us)));
+      ++histogram[std::min(bucket, histogram.size() - 1)];
+    }
   };
 
   /// `own` and `index` are as in SessionHost::count_command.
-  void add(bool own, std::size_t index, Duration took) {
+  Totals& of(bool own, std::size_t index) {
     std::vector<Totals>& all = totals_[own ? 1 : 0];
     if (index >= all.size()) all.resize(index + 1);
-    ++all[index].calls;
-    all[index].time += took;
+    return all[index];
   }
+  void add(bool own, std::size_t index, Duration took) { of(own, index).add(took); }
   /// By index. Commands beyond its end have not run.
   const std::vector<Totals>& totals(bool own) const { return totals_[own ? 1 : 0]; }
+
+  /// The port's subcommands that have succeeded, by names such as `client|id`.
+  std::map<std::string, Totals> subcommands;
 
  private:
   std::array<std::vector<Totals>, 2> totals_;

@@ -5,11 +5,13 @@
 #include <utility>
 
 #include "apps/kv/command_words.h"
+#include "apps/kv/replica_queries.h"
 
 namespace parley::resp {
 namespace {
 
-constexpr Subcommand config_commands[] = {{"get", -3}, {"resetstat", 2}, {"set", -4}};
+constexpr Subcommand config_commands[] = {
+    {"get", -3}, {"resetstat", 2}, {"rewrite", 2}, {"set", -4}};
 
 /// A setting that tunes an encoding of Redis. Parley has no such encodings, and only stores it.
 struct EncodingHint {
@@ -29,27 +31,50 @@ constexpr EncodingHint encoding_hints[] = {
     {"zset-max-listpack-value", "zset-max-ziplist-value", 64}};
 
 struct ConfigEntry {
-  std::string_view name;
+  std::string name;
   std::string value;
   std::string_view advice{};       ///< Why a setting cannot be changed.
   std::int64_t* number = nullptr;  ///< Where one that can be changed is kept.
   std::int64_t min = INT64_MIN;
   std::int64_t max = INT64_MAX;
+  bool is_replicated = false;
 };
 
-std::vector<ConfigEntry> config_entries(const PortFacts& facts, SessionHost& host) {
+/// `settings` is a reply to PARLEY.SETTINGS.
+void add_replicated(std::vector<ConfigEntry>& all, const CommandReply& settings) {
+  const auto* const map = std::get_if<CommandReply::Map>(&settings.value);
+  if (map == nullptr) return;
+  for (const auto& [key, value] : *map) {
+    const std::string name{text_in(key)};
+    std::erase_if(all, [&](const ConfigEntry& entry) { return entry.name == name; });
+    all.push_back({.name = name, .value = std::string{text_in(value)}, .is_replicated = true});
+  }
+}
+
+CommandReply initial_settings(const PortFacts& facts) {
+  return facts.commands.ask_empty({"PARLEY.SETTINGS"});
+}
+
+std::vector<ConfigEntry> config_entries(const PortFacts& facts, SessionHost& host,
+                                        const CommandReply& settings) {
   constexpr const char* durable = "every write is logged in the store of the deployment";
   const ObjectStatus object = host.status().object;
   SlowLog& log = host.slow_log;
   std::vector<ConfigEntry> all{
+      {"acllog-max-len", {}, {}, &host.denials.length, 0, DenialLog::length_max},
       {"appendfsync", "always", durable},
       {"appendonly", "yes", durable},
+      {"bind", facts.address.substr(0, facts.address.rfind(':')),
+       "set the node's `resp` address in the deployment"},
+      {"daemonize", "no", "can't set immutable config"},
       {"databases", std::to_string(databases_count), "the number of databases is fixed"},
+      {"latency-monitor-threshold", {}, {}, &host.latency.threshold_ms, 0},
       {"maxclients", std::to_string(facts.clients_max), "set [resp] clients_max in the deployment"},
       {"maxmemory", std::to_string(object.memory_quota),
        "set [resp] memory_quota in the deployment"},
       {"maxmemory-policy", "noeviction", "keys are never evicted"},
-      {"notify-keyspace-events", "", "keyspace notifications are not supported"},
+      {"notify-keyspace-events", "",
+       "keyspace notifications need a backend with one log, and cluster version 5"},
       {"port", facts.address.substr(facts.address.rfind(':') + 1),
        "set the node's `resp` address in the deployment"},
       {"proto-max-bulk-len", std::to_string(facts.limits.bulk_max),
@@ -58,15 +83,17 @@ std::vector<ConfigEntry> config_entries(const PortFacts& facts, SessionHost& hos
       {"slowlog-log-slower-than", {}, {}, &log.threshold_us, -1},
       {"slowlog-max-len", {}, {}, &log.length, 0, SlowLog::length_max},
       {"timeout", std::to_string(facts.idle_timeout / 1s),
-       "set [resp] idle_timeout in the deployment"}};
+       "set [resp] idle_timeout in the deployment"},
+      {"tracking-table-max-keys", {}, {}, &host.tracker.keys_max, 0}};
   for (const EncodingHint& hint : encoding_hints) {
     std::int64_t& kept = host.encoding_hints.try_emplace(hint.name, hint.initial).first->second;
-    all.push_back({hint.name, {}, {}, &kept});
-    if (!hint.alias.empty()) all.push_back({hint.alias, {}, {}, &kept});
+    all.push_back({std::string{hint.name}, {}, {}, &kept});
+    if (!hint.alias.empty()) all.push_back({std::string{hint.alias}, {}, {}, &kept});
   }
   for (ConfigEntry& entry : all) {
     if (entry.number != nullptr) entry.value = std::to_string(*entry.number);
   }
+  add_replicated(all, settings);
   return all;
 }
 
@@ -77,7 +104,7 @@ CommandReply config_get(const std::vector<ConfigEntry>& all, const Words& words)
   for (const ConfigEntry& entry : all) {
     const auto names_it = [&](const std::string& pattern) { return matches(pattern, entry.name); };
     if (std::ranges::none_of(patterns, names_it)) continue;
-    found.push_back({{std::string{entry.name}}, {entry.value}});
+    found.push_back({{entry.name}, {entry.value}});
   }
   return {std::move(found)};
 }
@@ -87,16 +114,30 @@ CommandReply config_set_failed(std::string_view name, std::string_view why) {
                  ") - " + std::string{why});
 }
 
-/// Changes all settings or none.
-CommandReply config_set(const std::vector<ConfigEntry>& all, const Words& words) {
+struct ConfigChanges {
+  std::vector<std::pair<std::int64_t*, std::int64_t>> local{};
+  Words replicated{};  ///< Names and values, which the store checks.
+};
+
+/// Changes nothing, so that CONFIG SET can change all settings or none.
+CommandReply plan_changes(const std::vector<ConfigEntry>& all, const Words& words,
+                          ConfigChanges& changes) {
   if (words.size() % 2 == 1) return failure("ERR syntax error");
-  std::vector<std::pair<std::int64_t*, std::int64_t>> changes;
+  std::set<std::string> names;
+  for (std::size_t i = 2; i < words.size(); i += 2) {
+    if (!names.insert(lower_case(words[i])).second)
+      return config_set_failed(words[i], "duplicate parameter");
+  }
   for (std::size_t i = 2; i < words.size(); i += 2) {
     const auto entry = std::ranges::find_if(
         all, [&](const ConfigEntry& each) { return equal_words(each.name, words[i]); });
     if (entry == all.end()) {
       return failure("ERR Unknown option or number of arguments for CONFIG SET - " +
                      quoted_word(words[i]));
+    }
+    if (entry->is_replicated) {
+      changes.replicated.insert(changes.replicated.end(), {entry->name, words[i + 1]});
+      continue;
     }
     if (equal_words(entry->value, words[i + 1])) continue;
     if (entry->number == nullptr) return config_set_failed(entry->name, entry->advice);
@@ -108,19 +149,54 @@ CommandReply config_set(const std::vector<ConfigEntry>& all, const Words& words)
       return config_set_failed(entry->name, "expected " + std::to_string(entry->min) + ".." +
                                                 std::to_string(entry->max));
     }
-    changes.emplace_back(entry->number, *number);
+    changes.local.emplace_back(entry->number, *number);
   }
-  for (const auto& [place, number] : changes) *place = number;
   return ok_reply();
 }
 
 }  // namespace
 
-CommandReply answer_config(const PortFacts& facts, SessionHost& host, const Words& words) {
+Words config_query(const PortFacts& facts, SessionHost& host, const Words& words) {
+  if (words.size() < 3 || check_subcommand(words, config_commands)) return {};
+  if (equal_words(words[1], "GET")) {
+    std::vector<ConfigEntry> replicated;
+    add_replicated(replicated, initial_settings(facts));
+    const bool asks = config_get(replicated, words) != CommandReply{CommandReply::Map{}} &&
+                      host.cluster_view().is_ready();
+    return asks ? Words{"PARLEY.SETTINGS"} : Words{};
+  }
+  ConfigChanges changes;
+  const CommandReply verdict =
+      plan_changes(config_entries(facts, host, initial_settings(facts)), words, changes);
+  if (verdict != ok_reply() || changes.replicated.empty()) return {};
+  changes.replicated.insert(changes.replicated.begin(), "PARLEY.CONFIGURE");
+  return std::move(changes.replicated);
+}
+
+CommandReply answer_config(const PortFacts& facts, SessionHost& host, const Words& words,
+                           const std::optional<CommandReply>& stored) {
   if (auto refusal = check_subcommand(words, config_commands)) return *std::move(refusal);
   if (equal_words(words[1], "RESETSTAT")) return host.reset_statistics(), ok_reply();
-  const std::vector<ConfigEntry> all = config_entries(facts, host);
-  return equal_words(words[1], "GET") ? config_get(all, words) : config_set(all, words);
+  if (equal_words(words[1], "REWRITE"))
+    return failure("ERR The server is running without a config file");
+  if (stored && !error_in(*stored).empty()) return *stored;
+  if (equal_words(words[1], "GET")) {
+    CommandReply settings = stored.value_or(CommandReply{});
+    if (!stored && facts.has_shared_state() && host.replica() != nullptr)
+      settings = rehearse(*host.replica()->clone(), 0, {"PARLEY.SETTINGS"});
+    return config_get(config_entries(facts, host, settings), words);
+  }
+  // If the store was asked and does not know the command, its settings do not exist yet.
+  const bool has_settings =
+      stored || (facts.has_shared_state() && config_query(facts, host, words).empty());
+  ConfigChanges changes;
+  CommandReply verdict = plan_changes(
+      config_entries(facts, host, has_settings ? initial_settings(facts) : CommandReply{}), words,
+      changes);
+  if (verdict != ok_reply()) return verdict;
+  for (const auto& [place, number] : changes.local) *place = number;
+  host.tracker.evict();
+  return verdict;
 }
 
 }  // namespace parley::resp

@@ -45,6 +45,11 @@ bool is_cluster_failure(std::optional<ByteView> result) {
          value_if(CallResultKind::Unknown, result);
 }
 
+std::optional<CommandReply> reply_if_applied(std::optional<ByteView> result) {
+  const std::optional<ByteView> value = value_if(CallResultKind::Ok, result);
+  return value ? decode_command_reply(*value) : std::nullopt;
+}
+
 Call call_of(const PortFacts& facts, Bytes method, bool reads) {
   return {.mode = reads ? CallMode::AtLeastOnce : CallMode::ExactlyOnce,
           .timeout = timeout_for(facts.request_timeout, method.size()),
@@ -96,9 +101,12 @@ bool DataQueue::has_room() const {
   return entries_.size() < entries_max && encoded_.size() < queue_bytes_max;
 }
 
-void DataQueue::push(WordViews words, const CommandInfo* info, std::uint32_t database,
-                     bool silent) {
-  const std::size_t count = append_batched(encoded_, words, database);
+void DataQueue::push(WordViews words, const CommandInfo* info, std::uint32_t database, bool silent,
+                     const Words& caller, bool is_tracked) {
+  std::vector<std::string_view> with_caller{caller.begin(), caller.end()};
+  if (!caller.empty()) with_caller.insert(with_caller.end(), words.begin(), words.end());
+  const std::size_t count =
+      append_batched(encoded_, caller.empty() ? words : WordViews{with_caller}, database);
   ReplyClass reply = info == nullptr ? ReplyClass::Any : info->reply;
   if (reply == ReplyClass::ScalarWithoutOptions && words.size() > 3 &&
       std::none_of(words.begin() + 3, words.end(),
@@ -110,9 +118,10 @@ void DataQueue::push(WordViews words, const CommandInfo* info, std::uint32_t dat
                       .end = encoded_.size(),
                       .words_count = static_cast<std::uint32_t>(count),
                       .reply_bytes = static_cast<std::uint32_t>(reply_bytes),
-                      .has_database = count > words.size(),
+                      .added_count = static_cast<std::uint8_t>(count - words.size()),
                       .alone = stands_alone(words.front()),
-                      .silent = silent});
+                      .silent = silent,
+                      .is_tracked = is_tracked});
 }
 
 std::size_t DataQueue::join_count() const {
@@ -174,8 +183,8 @@ Ask DataQueue::take() {
 Words DataQueue::words_asked(std::size_t index) const {
   Words words;
   Reader reader{ByteView{encoded_}.subspan(index == 0 ? 0 : entries_[index - 1].end)};
-  // The count comes first, and then perhaps PARLEY.DB and its number.
-  const std::size_t added = entries_[index].has_database ? 3 : 1;
+  // The count comes first.
+  const std::size_t added = entries_[index].added_count + std::size_t{1};
   for (std::size_t word = 0; word <= entries_[index].words_count; ++word) {
     const std::string_view text = reader.text();
     if (word >= added) words.emplace_back(text);
@@ -239,7 +248,9 @@ void DataQueue::answer_each(Reader replies, std::size_t count, SessionHost& host
     const std::size_t before = out.size();
     append_counted(out, replies, host, protocol);
     const CommandInfo* const info = entries_[i].info;
-    if (info != nullptr && info->publishes && out[before] == ':' && !host.subscriptions.empty()) {
+    if (info != nullptr && out[before] == '-') ++host.statistics.of(false, info->index).failed;
+    if (info != nullptr && info->publishes && out[before] == ':' && !host.subscriptions.empty() &&
+        !host.counts_across_nodes()) {
       out.resize(before);
       append_reply(out, number_reply(host.subscriptions.receivers_of(words_asked(i)[1])), protocol);
     }

@@ -34,7 +34,11 @@ class DataQueue {
   std::size_t replies_bytes_max() const { return reply_bytes_; }
   bool has_room() const;
   /// `info` is null if the object does not list the command. `silent`: the client wants no reply.
-  void push(WordViews words, const CommandInfo* info, std::uint32_t database, bool silent);
+  /// `caller` is empty, or PARLEY.AS with its arguments. `is_tracked`: the client may cache the
+  /// reply.
+  void push(WordViews words, const CommandInfo* info, std::uint32_t database, bool silent,
+            const Words& caller = {}, bool is_tracked = false);
+  bool is_tracked(std::size_t index) const { return entries_[index].is_tracked; }
 
   /// Effect: the first commands of the queue are asked for. Precondition: not
   /// empty, and nothing is being asked for.
@@ -57,9 +61,10 @@ class DataQueue {
     std::size_t end;  ///< In `encoded_`.
     std::uint32_t words_count;
     std::uint32_t reply_bytes;
-    bool has_database;
-    bool alone;  ///< It may not be part of a batch.
+    std::uint8_t added_count;  ///< The words that the port has put in front.
+    bool alone;                ///< It may not be part of a batch.
     bool silent;
+    bool is_tracked;
   };
 
   /// The commands of one partition that are being asked for.
@@ -105,6 +110,9 @@ class DataQueue {
 
 /// Whether a call failed for lack of a quorum, or got no answer.
 bool is_cluster_failure(std::optional<ByteView> result);
+
+/// The reply in an encoded CallResult; nullopt unless the call has succeeded.
+std::optional<CommandReply> reply_if_applied(std::optional<ByteView> result);
 
 /// The call of a method. `reads`: it changes no state.
 Call call_of(const PortFacts& facts, Bytes method, bool reads);

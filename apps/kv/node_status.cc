@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "apps/kv/command_words.h"
 #include "apps/kv/own_commands.h"
 #include "apps/kv/reply_encoder.h"
 
@@ -74,7 +75,7 @@ CommandReply place(Position position) {
 using Sections = std::vector<std::pair<const char*, Lines>>;
 
 /// The same as ROLE.
-Lines replication_lines(const PortStatus& now) {
+Lines replication_lines(const PortStatus& now, std::uint64_t offset) {
   Lines lines;
   if (now.unready_because.empty()) {
     lines.add("role", "master");
@@ -84,7 +85,7 @@ Lines replication_lines(const PortStatus& now) {
         .add("master_port", "0")
         .add("master_link_status", "down");
   }
-  return lines.add("connected_slaves", std::uint64_t{0});
+  return lines.add("connected_slaves", std::uint64_t{0}).add("master_repl_offset", offset);
 }
 
 Lines keyspace_lines(const CommandReply& keyspace) {
@@ -109,20 +110,47 @@ Lines command_lines(const PortFacts& facts, const CommandStatistics& statistics)
   for (const bool own : {false, true}) {
     const std::vector<CommandStatistics::Totals>& all = statistics.totals(own);
     for (std::size_t i = 0; i < all.size(); ++i) {
-      if (all[i].calls == 0) continue;
+      if (all[i].calls + all[i].rejected == 0) continue;
       const auto time = static_cast<unsigned long long>(all[i].time / 1us);
       std::array<char, 128> text;
       std::snprintf(text.data(), text.size(), "calls=%llu,usec=%llu,usec_per_call=%.2f",
                     static_cast<unsigned long long>(all[i].calls), time,
-                    static_cast<double>(time) / static_cast<double>(all[i].calls));
+                    static_cast<double>(time) /
+                        static_cast<double>(std::max<std::uint64_t>(all[i].calls, 1)));
       const std::string_view name = own ? own_commands()[i].name : facts.commands.names()[i];
-      lines.add(std::string{"cmdstat_"}.append(name), text.data());
+      lines.add(std::string{"cmdstat_"}.append(name),
+                std::string{text.data()} + ",rejected_calls=" + std::to_string(all[i].rejected) +
+                    ",failed_calls=" + std::to_string(all[i].failed));
     }
   }
   return lines;
 }
 
-Sections sections_of(const PortFacts& facts, SessionHost& host, const CommandReply& keyspace) {
+Lines clients_lines(const PortFacts& facts, SessionHost& host,
+                    std::span<const CommandReply> peers) {
+  const CommandReply own = client_counts(host);
+  const auto count_in = [](const CommandReply& counts, std::size_t index) {
+    return index < items_in(counts).size()
+               ? static_cast<std::uint64_t>(number_in(items_in(counts)[index]))
+               : 0;
+  };
+  const auto total = [&](std::size_t index) {
+    std::uint64_t sum = count_in(own, index);
+    for (const CommandReply& peer : peers) sum += count_in(peer, index);
+    return sum;
+  };
+  return Lines{}
+      .add("connected_clients", total(0))
+      .add("maxclients", std::uint64_t{facts.clients_max})
+      .add("blocked_clients", total(1))
+      .add("tracking_clients", total(2))
+      .add("pubsub_clients", total(3))
+      .add("counted_nodes", std::uint64_t{peers.size() + 1})
+      .add("node_connections", count_in(own, 0));
+}
+
+Sections sections_of(const PortFacts& facts, SessionHost& host, const CommandReply& keyspace,
+                     const CommandReply& peers) {
   const PortStatus now = host.status();
   constexpr std::uint64_t day = 86'400;
   const std::uint64_t used = now.object.memory_used.value_or(now.memory_bytes);
@@ -135,10 +163,7 @@ Sections sections_of(const PortFacts& facts, SessionHost& host, const CommandRep
                          .add("tcp_port", facts.address.substr(facts.address.rfind(':') + 1))
                          .add("uptime_in_seconds", now.uptime_seconds)
                          .add("uptime_in_days", now.uptime_seconds / day)},
-          {"Clients", Lines{}
-                          .add("connected_clients", now.clients)
-                          .add("maxclients", std::uint64_t{facts.clients_max})
-                          .add("blocked_clients", std::uint64_t{host.waiters.blocked_count()})},
+          {"Clients", clients_lines(facts, host, items_in(peers))},
           {"Memory", Lines{}
                          .add("used_memory", used)
                          .add("used_memory_human", human_bytes(used))
@@ -150,15 +175,20 @@ Sections sections_of(const PortFacts& facts, SessionHost& host, const CommandRep
                               .add("loading", "0")
                               .add("rdb_bgsave_in_progress", "0")
                               .add("aof_rewrite_in_progress", "0")},
-          {"Stats", Lines{}
-                        .add("total_connections_received", now.clients_total)
-                        .add("total_commands_processed", now.commands_total)
-                        .add("total_error_replies", now.errors_total)
-                        .add("rejected_connections", now.refused_clients_total)
-                        .add("evicted_keys", std::uint64_t{0})
-                        .add("pubsub_channels", host.subscriptions.count(Subscriptions::channels))
-                        .add("pubsub_patterns", host.subscriptions.count(Subscriptions::patterns))},
-          {"Replication", replication_lines(now)},
+          {"Stats",
+           Lines{}
+               .add("total_connections_received", now.clients_total)
+               .add("total_commands_processed", now.commands_total)
+               .add("total_error_replies", now.errors_total)
+               .add("rejected_connections", now.refused_clients_total)
+               .add("evicted_keys", std::uint64_t{0})
+               .add("pubsub_channels", host.subscriptions.count(Subscriptions::channels))
+               .add("pubsub_patterns", host.subscriptions.count(Subscriptions::patterns))
+               .add("pubsubshard_channels", host.subscriptions.count(Subscriptions::shard_channels))
+               .add("tracking_total_keys", host.tracker.keys_count())
+               .add("tracking_total_items", host.tracker.items_count())
+               .add("tracking_total_prefixes", host.tracker.prefixes_count())},
+          {"Replication", replication_lines(now, host.cluster_view().offset)},
           {"CPU", Lines{}
                       .add("used_cpu_sys", now.cpu_system_seconds)
                       .add("used_cpu_user", now.cpu_user_seconds)},
@@ -190,10 +220,18 @@ bool asks_for_section(const Words& words, std::string_view section) {
   });
 }
 
+CommandReply client_counts(SessionHost& host) {
+  return {
+      CommandReply::Array{number_reply(host.status().clients),
+                          number_reply(host.waiters.blocked_count() + host.pause.waiting_count()),
+                          number_reply(host.tracker.clients().size()),
+                          number_reply(host.subscriptions.clients().size())}};
+}
+
 std::string info_text(const PortFacts& facts, SessionHost& host, const CommandReply& keyspace,
-                      const Words& words) {
+                      const Words& words, const CommandReply& peers) {
   std::string out;
-  for (const auto& [name, lines] : sections_of(facts, host, keyspace)) {
+  for (const auto& [name, lines] : sections_of(facts, host, keyspace, peers)) {
     if (!asks_for_section(words, name)) continue;
     out += (out.empty() ? "# " : "\r\n# ") + std::string{name} + "\r\n" + lines.text();
   }

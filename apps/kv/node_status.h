@@ -15,9 +15,11 @@ inline constexpr const char* redis_version = "7.0.0";
 /// Whether the words of INFO ask for that section.
 bool asks_for_section(const Words& words, std::string_view section);
 /// The sections that the words of INFO ask for, in the form of Redis. `keyspace` is the reply
-/// to PARLEY.KEYSPACE.
+/// to PARLEY.KEYSPACE, and `peers` is an array of the other nodes' client_counts.
 std::string info_text(const PortFacts& facts, SessionHost& host, const CommandReply& keyspace,
-                      const Words& words);
+                      const Words& words, const CommandReply& peers = {});
+/// How many clients of this node are connected, blocked, tracking and subscribed.
+CommandReply client_counts(SessionHost& host);
 
 /// `branch`: that of the connection, 0 for none. `used`: the object that `now` describes; null for
 /// the port's own.

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <map>
 
-#include "apps/kv/reply_encoder.h"
+#include "apps/kv/command_words.h"
 
 namespace parley::resp {
 namespace {
@@ -14,15 +14,19 @@ using Array = CommandReply::Array;
 using Map = CommandReply::Map;
 
 constexpr OwnCommand table[] = {
+    {Own::Acl, "acl", -2, false, true, "Manages users and their permissions.",
+     "Users are replicated and durable, and there is no ACL file. The default user cannot be "
+     "changed.",
+     8},
     {Own::Auth, "auth", -2, true, false, "Authenticates the connection.",
      "It is refused inside MULTI."},
     {Own::Client, "client", -2, false, true, "Names and lists connections.",
-     "It concerns the connections of one node. There is no TRACKING or PAUSE."},
+     "LIST shows the connections of all nodes. KILL, UNBLOCK and PAUSE act on those of one node."},
     {Own::Cluster, "cluster", -2, false, true, "Describes the nodes as a cluster.",
      "One shard has all slots, and no command is redirected. Nothing can be reconfigured."},
     {Own::Command, "command", -1, false, true, "Describes commands.", nullptr, 8},
     {Own::Config, "config", -2, false, true, "Reads and changes settings.",
-     "SET changes only the slow log of one node. Encoding settings are stored and have no effect.",
+     "Most settings come from the deployment. Encoding settings are stored and have no effect.",
      64},
     {Own::Discard, "discard", 1, false, true, "Forgets a transaction."},
     {Own::Echo, "echo", 2, false, true, "Answers its argument."},
@@ -31,6 +35,10 @@ constexpr OwnCommand table[] = {
      "It is refused inside MULTI."},
     {Own::Info, "info", -1, false, true, "Tells about the node.",
      "It has fewer fields, and every node that is ready is a master without replicas."},
+    {Own::Latency, "latency", -2, false, true, "Tells how long the commands of the node take.",
+     "Durations include replication. The only event is command, and there is no GRAPH."},
+    {Own::Monitor, "monitor", 1, false, false, "Shows the commands that the node receives.",
+     "It shows neither the commands of other nodes nor those that a script calls."},
     {Own::Multi, "multi", 1, false, true, "Begins a transaction."},
     {Own::Call, "parley.call", -3, false, false, "Calls a served object or DApp."},
     {Own::Invoke, "parley.invoke", -2, false, false, "Adds a command to the branch pulled."},
@@ -41,8 +49,7 @@ constexpr OwnCommand table[] = {
     {Own::Ping, "ping", -1, false, true, "Answers PONG."},
     {Own::PatternSubscribe, "psubscribe", -2, false, false, "Subscribes to patterns of channels.",
      "It is refused inside MULTI, and a pattern has at most 1,024 bytes."},
-    {Own::PubSub, "pubsub", -2, false, true, "Lists and counts subscriptions.",
-     "It concerns the subscribers of one node, and there are no shard channels.", 2},
+    {Own::PubSub, "pubsub", -2, false, true, "Lists and counts subscriptions.", nullptr, 2},
     {Own::PatternUnsubscribe, "punsubscribe", -1, false, false, "Ends subscriptions to patterns.",
      "It is refused inside MULTI."},
     {Own::Quit, "quit", -1, true, true, "Ends the connection."},
@@ -60,8 +67,12 @@ constexpr OwnCommand table[] = {
      "Every node answers it on its Redis port. Only the subcommands for discovery exist."},
     {Own::SlowLog, "slowlog", -2, false, true, "Lists the slow commands of the node.",
      "Durations include replication, and a batch is listed under its first command."},
+    {Own::ShardSubscribe, "ssubscribe", -2, false, false, "Subscribes to shard channels.",
+     "It is refused inside MULTI."},
     {Own::Subscribe, "subscribe", -2, false, false, "Subscribes to channels.",
      "It is refused inside MULTI."},
+    {Own::ShardUnsubscribe, "sunsubscribe", -1, false, false,
+     "Ends subscriptions to shard channels.", "It is refused inside MULTI."},
     {Own::Sync, "sync", 1, false, false, "Sends all data as an RDB file.",
      "It serves only redis-cli --rdb. No changes follow the file, so replicas are refused."},
     {Own::Unsubscribe, "unsubscribe", -1, false, false, "Ends subscriptions to channels.",
@@ -76,12 +87,15 @@ constexpr OwnCommand table[] = {
 };
 
 CommandReply entry_of(const OwnCommand& command) {
+  // Cluster clients choose a node by the shard channels, as if they were keys.
+  const std::int64_t first =
+      command.id == Own::ShardSubscribe || command.id == Own::ShardUnsubscribe ? 1 : 0;
   return {Array{{std::string{command.name}},
                 {command.arity},
                 {Array{{CommandReply::Status{"fast"}}}},
-                {std::int64_t{0}},
-                {std::int64_t{0}},
-                {std::int64_t{0}},
+                {first},
+                {-first},
+                {first},
                 {Array{}},
                 {Array{}},
                 {Array{}},
@@ -145,6 +159,30 @@ CommandReply docs_of(const DataCommands& data, const Words& words) {
   return {std::move(docs)};
 }
 
+/// COMMAND LIST [FILTERBY MODULE name | ACLCAT category | PATTERN pattern]
+CommandReply list_of(const DataCommands& data, const Array& entries, const Words& words) {
+  const std::string filter =
+      words.size() == 5 && equal_words(words[2], "FILTERBY") ? lower_case(words[3]) : "";
+  if (words.size() > 2 && filter != "module" && filter != "aclcat" && filter != "pattern")
+    return failure("ERR syntax error");
+  Array names;
+  if (filter == "module") return {std::move(names)};
+  const bool by_category = filter == "aclcat";
+  if (!by_category) {
+    for (const CommandReply& entry : entries) names.push_back({name_of(entry)});
+  }
+  const CommandReply listed =
+      data.ask_empty({"PARLEY.RULES", "CAT", by_category ? words[4] : "all"});
+  for (const CommandReply& name : items_in(listed)) {
+    if (by_category || text_in(name).find('|') != std::string_view::npos) names.push_back(name);
+  }
+  if (filter != "pattern") return {std::move(names)};
+  if (words[4].size() > 1'024) return failure("ERR a pattern has at most 1024 bytes");
+  const std::string pattern = lower_case(words[4]);
+  std::erase_if(names, [&](const CommandReply& name) { return !matches(pattern, text_in(name)); });
+  return {std::move(names)};
+}
+
 }  // namespace
 
 std::span<const OwnCommand> own_commands() {
@@ -159,6 +197,12 @@ const OwnCommand* find_own_command(std::string_view name) {
       std::begin(table), std::end(table), wanted,
       [](const OwnCommand& each, const std::string& text) { return each.name < text; });
   return found == std::end(table) || found->name != wanted ? nullptr : found;
+}
+
+bool has_subcommands(OwnCommandId command) {
+  constexpr Own containers[] = {Own::Acl,     Own::Client, Own::Cluster,  Own::Config,
+                                Own::Latency, Own::PubSub, Own::Sentinel, Own::SlowLog};
+  return std::ranges::count(containers, command) > 0;
 }
 
 std::optional<std::string> check_budget(const OwnCommand& command, const Words& words,
@@ -180,11 +224,7 @@ CommandReply answer_command(const DataCommands& data, const Words& words) {
   const Array entries = all_entries(data);
   if (equal_words(what, "INFO")) return info_of(entries, words);
   if (equal_words(what, "COUNT") && words.size() == 2) return number_reply(entries.size());
-  if (equal_words(what, "LIST") && words.size() == 2) {
-    Array names;
-    for (const CommandReply& entry : entries) names.push_back({name_of(entry)});
-    return {std::move(names)};
-  }
+  if (equal_words(what, "LIST")) return list_of(data, entries, words);
   return data.ask_empty(words);
 }
 

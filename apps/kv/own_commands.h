@@ -47,6 +47,11 @@ enum class OwnCommandId : std::uint8_t {
   Role,
   Wait,
   WaitForSync,
+  Acl,
+  Latency,
+  Monitor,
+  ShardSubscribe,
+  ShardUnsubscribe,
   SlowLog,
   ReplConf,
   Sync,
@@ -67,6 +72,7 @@ struct OwnCommand {
 /// Sorted by name.
 std::span<const OwnCommand> own_commands();
 const OwnCommand* find_own_command(std::string_view name);
+bool has_subcommands(OwnCommandId command);
 
 /// The error if the command needs more memory for these words than a node has whose requests may
 /// take `request_max` bytes.

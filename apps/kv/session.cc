@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "apps/kv/command_words.h"
 #include "apps/service/reply_size.h"
 
 namespace parley::resp {
@@ -67,8 +68,15 @@ std::size_t Session::requests_bytes() const {
 }
 
 std::size_t Session::reply_bytes_max() const {
-  // WATCH is answered with a status, and INFO needs no reservation either.
-  if (std::holds_alternative<Versions>(asked_) || std::holds_alternative<CountingKeys>(asked_) ||
+  if (const auto* const asked = std::get_if<Consultation>(&asked_)) {
+    const OwnCommandId id = asked->command->id;
+    return id == OwnCommandId::PubSub || id == OwnCommandId::Acl
+               ? reply_reservation(ReplyClass::Value, 0)
+               : scalar_reply_bytes;
+  }
+  // WATCH is answered with a status.
+  if (std::holds_alternative<Versions>(asked_) || std::holds_alternative<ReadingUser>(asked_) ||
+      std::holds_alternative<Paused>(asked_) || std::holds_alternative<Unsubscribing>(asked_) ||
       std::holds_alternative<AwaitingVersion>(asked_) ||
       std::holds_alternative<PendingSubscription>(asked_)) {
     return scalar_reply_bytes;
@@ -119,7 +127,7 @@ std::optional<Ask> Session::next_ask() {
     if (pauses_) return std::nullopt;
     if (download_) return continue_download(*download_), std::nullopt;
     if (!held_ && take_request()) continue;
-    if (held_ && defers(*held_) && data_.has_room()) {
+    if (held_ && defers(*held_) && data_.has_room() && !is_paused(*held_)) {
       defer(std::vector<std::string_view>{held_->words.begin(), held_->words.end()}, held_->info);
       held_.reset();
       continue;
@@ -132,13 +140,28 @@ std::optional<Ask> Session::next_ask() {
       closing_ = true;
       return std::nullopt;
     }
-    if (held_->version > 0) return ask_version();
+    if (std::optional<Ask> ask = ask_before_held()) return ask;
     Judged command = *std::move(held_);
     held_.reset();
     run(std::move(command));
     if (ask_) return std::exchange(ask_, std::nullopt);
   }
   return std::nullopt;
+}
+
+/// What the held command has to wait for.
+std::optional<Ask> Session::ask_before_held() {
+  if (is_paused(*held_)) {
+    asked_ = Paused{};
+    return Ask::of_node([&pause = host_.pause, client = id_](Ask::Done done) {
+      pause.wait(client, std::move(done));
+    });
+  }
+  if (held_->version > 0) return ask_version();
+  if (!held_->reads_user || held_->refusal) return std::nullopt;
+  asked_ = ReadingUser{};
+  const Call read = call_of(facts_, encode_words(unstamped, Login::query(login_.name())), true);
+  return Ask{.port = port_call, .value = encode_call(read), .scalar_replies = true};
 }
 
 /// Takes the next request from the parser, if there is one. True: it went straight into the queue
@@ -152,7 +175,8 @@ bool Session::take_request() {
     command.is_for_script_cache = equal_words(words.front(), "SCRIPT");
     resolved = host_.scripts.resolve(facts_.object, words);
   }
-  if (!resolved && defers(command) && data_.has_room()) return defer(words, command.info), true;
+  if (!resolved && defers(command) && data_.has_room() && !host_.pause.ends_at())
+    return defer(words, command.info), true;
   command.words = resolved ? *std::move(resolved) : Words(words.begin(), words.end());
   held_ = std::move(command);
   parser_.drop_taken();
@@ -160,7 +184,8 @@ bool Session::take_request() {
 }
 
 void Session::defer(WordViews words, const CommandInfo* info) {
-  data_.push(words, info, database_, !replies_now());
+  data_.push(words, info, database_, !replies_now(), caller_, tracking_.begin_command());
+  if (!host_.monitor.empty()) show_to_monitors(Words(words.begin(), words.end()));
   forget_skip();
 }
 
@@ -185,6 +210,7 @@ Session::Judged Session::judge(WordViews words) {
     if (last_info_ != nullptr && last_info_->blocks) command.blocking = blocking_form(words);
   }
   check_version(command, words);
+  command.reads_user = !login_.is_default() && must_read_user(command, words);
   return command;
 }
 
@@ -192,12 +218,15 @@ Session::Judged Session::judge(WordViews words) {
 bool Session::defers(const Judged& command) const {
   return authenticated_ && command.own == nullptr && !command.refusal && command.version == 0 &&
          !transaction_.is_open() && !command.blocking && !command.is_for_script_cache &&
-         !only_listens();
+         !command.reads_user && !only_listens();
 }
 
 std::optional<Ask> Session::ask_data() {
   asked_ = Data{};
   began_at_ = host_.steady_time();
+  for (std::size_t i = 0; !host_.tracker.empty() && i < data_.size(); ++i) {
+    if (data_.is_tracked(i)) tracking_.remember(data_.words_asked(i));
+  }
   // Earlier versions cannot limit the replies.
   const bool splits = data_.size() > 1 &&
                       facts_.capabilities.declares(PARLEY_GUARANTEE_PARTITIONS) &&
@@ -209,6 +238,13 @@ std::optional<Ask> Session::ask_data() {
 void Session::run(Judged command) {
   if (refuses_while_subscribed(command)) return forget_skip();
   begin_timing(command);
+  const bool runs_now = !command.refusal && !transaction_.is_open();
+  if (runs_now && authenticated_) show_to_monitors(command.words);
+  // CLIENT CACHING applies to a whole transaction, and outlasts other subcommands of CLIENT.
+  if (runs_now && (command.own == nullptr || (command.own->id != OwnCommandId::Client &&
+                                              command.own->id != OwnCommandId::Multi))) {
+    tracking_.begin_command();
+  }
   if (!authenticated_ && (command.own == nullptr || !command.own->before_auth)) {
     refuse_command(ErrorKind::Authentication, "NOAUTH Authentication required.");
   } else if (command.own != nullptr) {
@@ -216,6 +252,7 @@ void Session::run(Judged command) {
   } else if (command.refusal) {
     transaction_.spoil();
     host_.count_error(command.refusal_kind);
+    if (command.info != nullptr) ++host_.statistics.of(false, command.info->index).rejected;
     reply(*command.refusal);
   } else if (command.is_for_script_cache && !transaction_.is_open()) {
     const CommandReply result = host_.scripts.answer(facts_.object, command.words);
@@ -226,7 +263,7 @@ void Session::run(Judged command) {
     block({*command.blocking, std::move(command.words), database_});
   } else {
     // Otherwise it would have been deferred.
-    queue(std::move(command.words), false);
+    queue(with_caller(std::move(command.words)), nullptr);
   }
   // A call's reply comes later, and is then the one to be skipped.
   if (!waiting()) end_command();
@@ -237,8 +274,12 @@ void Session::end_command() {
   forget_skip();
 }
 
-void Session::queue(Words words, bool own) {
-  if (transaction_.queue(std::move(words), own)) {
+void Session::queue(Words words, const OwnCommand* own) {
+  // INFO would make the transaction depend on all keys.
+  Words query = own == nullptr || own->id == OwnCommandId::Info
+                    ? Words{}
+                    : Consultation{own, words}.store_query(facts_, host_);
+  if (transaction_.queue(std::move(words), own != nullptr, std::move(query))) {
     return reply({CommandReply::Status{"QUEUED"}});
   }
   transaction_.spoil();
@@ -269,8 +310,10 @@ bool Session::may_run(const OwnCommand& command, Words& words) {
                             command.id == Id::Multi || command.id == Id::Quit ||
                             command.id == Id::Reset;
   if (!transaction_.is_open() || speaks_of_it) return true;
-  if (command.in_transaction) {
-    queue(std::move(words), true);
+  // The transaction's reads would be submitted before their keys are tracked.
+  const bool tracks = command.id == Id::Client && equal_words(words[1], "TRACKING");
+  if (command.in_transaction && !tracks) {
+    queue(std::move(words), &command);
   } else if (command.id == Id::Watch) {
     refuse_command(ErrorKind::Command, "ERR WATCH inside MULTI is not allowed");
   } else {
@@ -284,10 +327,9 @@ void Session::run_own(const OwnCommand& command, Words words) {
   if (!may_run(command, words)) return;
   using Id = OwnCommandId;
   switch (command.id) {
-    case Id::Auth:
-      return authenticate(words);
-    case Id::Hello:
-      return hello(words);
+    case Id::Monitor:
+      host_.monitor.join(id_);
+      return reply(ok_reply());
     case Id::Multi:
       return begin_transaction();
     case Id::Discard:
@@ -317,8 +359,10 @@ void Session::run_own(const OwnCommand& command, Words words) {
       return;
     case Id::Reset:
       return reset();
-    case Id::Info:
-      return ask_info(std::move(words));
+    case Id::ShardSubscribe:
+      return subscribe(Subscriptions::shard_channels, words);
+    case Id::ShardUnsubscribe:
+      return unsubscribe(Subscriptions::shard_channels, words);
     case Id::Subscribe:
       return subscribe(Subscriptions::channels, words);
     case Id::PatternSubscribe:
@@ -333,7 +377,7 @@ void Session::run_own(const OwnCommand& command, Words words) {
     default:
       break;
   }
-  reply(answer_own(command, words));
+  consult({&command, std::move(words)});
 }
 
 void Session::begin_transaction() {
@@ -348,11 +392,13 @@ void Session::discard() {
   if (!transaction_.is_open()) {
     return refuse_command(ErrorKind::Command, "ERR DISCARD without MULTI");
   }
+  tracking_.begin_command();
   transaction_.end();
   reply(ok_reply());
 }
 
 void Session::reply(const CommandReply& reply) {
+  if (timed_ && !error_in(reply).empty()) timed_->has_failed = true;
   if (replies_now()) append_reply(output_, reply, protocol_);
 }
 
@@ -369,18 +415,37 @@ void Session::forget_skip() {
 }
 
 void Session::answer(std::optional<ByteView> value) {
-  // INFO answers even without its call.
-  const bool is_outage = !uses_branch() && !std::holds_alternative<CountingKeys>(asked_) &&
+  const bool is_outage = !uses_branch() && !tolerates_failure() &&
                          (is_cluster_failure(value) || data_.has_failed_part(value));
   const bool closes = is_outage && stop_pipeline();
   const std::size_t earlier_replies = output_.size();
   // Out of the way first: an answer may lead to the next question.
   auto asked = std::exchange(asked_, Idle{});
   const bool single =
-      !std::holds_alternative<Data>(asked) && !std::holds_alternative<AwaitingVersion>(asked);
+      !std::holds_alternative<Data>(asked) && !std::holds_alternative<AwaitingVersion>(asked) &&
+      !std::holds_alternative<ReadingUser>(asked) && !std::holds_alternative<Paused>(asked);
   std::visit([&](auto& each) { on_answer(each, value); }, asked);
   if (closes) output_.resize(earlier_replies);
   if (single && !waiting()) end_command();
+  if (host_.tracker.empty()) return;
+  send_invalidations();
+  send_owed_invalidations(host_);
+}
+
+/// Whether the command is answered even without the result of its call.
+bool Session::tolerates_failure() const {
+  const auto* const asked = std::get_if<Consultation>(&asked_);
+  return asked == nullptr ? std::holds_alternative<Unsubscribing>(asked_)
+                          : asked->tolerates_failure();
+}
+
+/// Ends all that the node sends to this client unasked.
+void Session::leave_services() {
+  unsubscribe_all();
+  host_.tracker.disable(id_);
+  host_.monitor.leave(id_);
+  host_.pause.leave(id_);
+  host_.named_clients.erase(id_);
 }
 
 bool Session::uses_branch() const {

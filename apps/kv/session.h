@@ -11,7 +11,9 @@
 #include <variant>
 #include <vector>
 
+#include "apps/kv/access/login.h"
 #include "apps/kv/ask.h"
+#include "apps/kv/consultation.h"
 #include "apps/kv/data_queue.h"
 #include "apps/kv/own_commands.h"
 #include "apps/kv/pending_subscription.h"
@@ -19,6 +21,7 @@
 #include "apps/kv/reply_encoder.h"
 #include "apps/kv/request_parser.h"
 #include "apps/kv/session_host.h"
+#include "apps/kv/tracking/client_tracking.h"
 #include "apps/kv/transaction.h"
 #include "apps/kv/wait_ticket.h"
 #include "core/api/convertible_object.h"
@@ -78,8 +81,19 @@ class Session {
   void wake(Waiters::Wake wake);
   /// Ends the blocking command with that error, or as a timeout if it is empty.
   void unblock(const std::string& error);
-  bool subscribed() const { return subscribed_; }
+  /// The client waits for messages, or for the lines of MONITOR.
+  bool subscribed() const { return subscribed_ || host_.monitor.has(id_); }
+  bool only_listens() const { return subscribed_ && protocol_ == Protocol::Resp2; }
+  Protocol protocol() const { return protocol_; }
   void deliver(const Subscriptions::Delivery& delivery);
+  /// Sends encoded bytes between two replies.
+  void send_unasked(std::string_view bytes);
+  /// While a call is in flight, they are left until its reply has been written.
+  void send_invalidations() {
+    if (!waiting() || parked()) tracking_.send_invalidations();
+  }
+  /// Takes ObjectEvent::Kind::UserChanged. Returns false if the client must be disconnected.
+  bool on_user_changed(std::string_view user, std::string_view record, std::uint64_t revision);
   /// An RDB file is being written into the output.
   bool downloads() const { return download_.has_value(); }
 
@@ -90,6 +104,8 @@ class Session {
   struct Idle {};
   struct Data {};
   struct AwaitingVersion {};
+  struct ReadingUser {};
+  struct Paused {};
   struct Versions {
     Words keys;
   };
@@ -123,8 +139,8 @@ class Session {
     std::uint64_t began_ms;
     std::optional<std::int64_t> revision{};  ///< That the replica has to reach.
   };
-  struct CountingKeys {
-    Words words;  ///< Of INFO.
+  struct Unsubscribing {
+    std::string confirmation;
   };
 
   /// The command that is running, unless it is in the queue of data commands.
@@ -132,6 +148,7 @@ class Session {
     bool own;
     std::size_t index;
     Words words;  ///< For the slow log; empty: it is not logged.
+    bool has_failed = false;
   };
 
   /// A command, and what becomes of it.
@@ -145,11 +162,16 @@ class Session {
     bool runs_anyway = false;   ///< Even if that version does not come.
     std::optional<BlockingForm> blocking{};
     bool is_for_script_cache = false;
+    bool reads_user = false;  ///< It waits for the present rules of the connection's user.
   };
 
   // Flow, in session.cc.
   std::optional<Ask> next_ask();
   bool uses_branch() const;
+  bool tolerates_failure() const;
+  std::optional<Ask> ask_before_held();
+  void on_answer(Paused&, const std::optional<ByteView>&) {}
+  void leave_services();
   bool stop_pipeline();
   bool take_request();
   void defer(WordViews words, const CommandInfo* info);
@@ -161,7 +183,11 @@ class Session {
   bool may_run(const OwnCommand& command, Words& words);
   void begin_transaction();
   void discard();
-  void queue(Words words, bool own);
+  void queue(Words words, const OwnCommand* own);
+  /// As the client sent them.
+  std::span<const std::string> words_of(const Transaction::Item& item) const {
+    return std::span{item.words}.subspan(item.own ? 0 : caller_.size());
+  }
   void reply(const CommandReply& reply);
   void refuse_command(ErrorKind kind, std::string text);
   bool replies_now() const { return replies_ == Replies::On; }
@@ -170,18 +196,26 @@ class Session {
 
   // Commands that are answered at once, in session_commands.cc. They are pure
   // questions, and may stand in a transaction.
-  CommandReply answer_own(const OwnCommand& command, const Words& words);
+  CommandReply answer_own(const Consultation& asked);
   CommandReply ping(const Words& words) const;
-  CommandReply client(const Words& words);
+  CommandReply client(const Consultation& asked);
   CommandReply set_information(const Words& words);
   CommandReply status();
   // Commands with more to do.
-  void authenticate(const Words& words);
-  bool check_password(std::string_view user, std::string_view password);
-  void hello(const Words& words);
+  void hello(const Consultation& asked);
   void client_replies(const Words& words);
   void reset();
   void use_limits();
+
+  // The connection's user, in session_login.cc.
+  void authenticate(const Consultation& asked);
+  bool log_in(std::string_view user, std::string_view password, const Consultation& asked);
+  void update_caller();
+  Words with_caller(Words words) const;
+  bool must_read_user(const Judged& command, WordViews words) const;
+  std::optional<Login::Denial> denial_of(const OwnCommand* own, WordViews words) const;
+  void on_answer(ReadingUser&, const std::optional<ByteView>& value);
+  void log_denial(const Login::Denial& denial, std::string_view user);
 
   // Blocking commands, in session_blocking.cc.
   void block(BlockingCommand command);
@@ -197,15 +231,18 @@ class Session {
   void on_answer(Parked&, const std::optional<ByteView>&) {}
 
   // Publish/subscribe, in session_pubsub.cc.
-  bool only_listens() const { return subscribed_ && protocol_ == Protocol::Resp2; }
   bool refuses_while_subscribed(const Judged& command);
   void subscribe(Subscriptions::Kind kind, const Words& words);
   void unsubscribe(Subscriptions::Kind kind, const Words& words);
   Words add_subscriptions(Subscriptions::Kind kind, const Words& words, std::uint64_t after);
   void on_answer(PendingSubscription& asked, const std::optional<ByteView>& value);
+  void on_answer(Unsubscribing& asked, const std::optional<ByteView>&) {
+    output_ += asked.confirmation;
+  }
   void unsubscribe_all();
-  void confirm_subscription(std::string_view verb, const std::string* name);
-  CommandReply pubsub(const Words& words) const;
+  void confirm_subscription(Subscriptions::Kind kind, std::string_view verb,
+                            const std::string* name);
+  CommandReply pubsub(const Consultation& asked) const;
 
   // The download of an RDB file, in session_sync.cc.
   struct Download {
@@ -221,16 +258,23 @@ class Session {
 
   // Other connections, in session_client.cc.
   CommandReply client_info();
-  CommandReply list_clients(const Words& words);
-  CommandReply kill_clients(const Words& words);
+  CommandReply client_list(const Consultation& asked);
+  CommandReply kill_clients(const Consultation& asked);
+  CommandReply pause_clients(const Words& words);
+  bool is_paused(const Judged& command) const;
+  void show_to_monitors(std::span<const std::string> words);
   CommandReply unblock_client(const Words& words);
 
-  // INFO and the timing of commands, in session_info.cc.
-  void ask_info(Words words);
-  void on_answer(CountingKeys& asked, const std::optional<ByteView>& value);
-  CommandReply info_reply(const Words& words, std::optional<CommandReply> keyspace);
+  // Consultations, INFO and the timing of commands, in session_info.cc.
+  void consult(Consultation asked);
+  void conclude(Consultation asked);
+  void on_answer(Consultation& asked, const std::optional<ByteView>& value);
+  CommandReply info_reply(const Consultation& asked);
   void begin_timing(const Judged& command);
   void end_timing();
+  bool is_slow(Duration took) const {
+    return host_.slow_log.is_slow(took) || host_.latency.is_slow(took);
+  }
   void log_slow(Words excerpt, Duration took);
 
   // Databases and cluster versions, in session_databases.cc.
@@ -263,6 +307,8 @@ class Session {
   // Commands that name an object or a DApp, in session_named.cc.
   std::shared_ptr<const Served> find_served(const std::string& name);
   std::string caller_of(const std::optional<ClientCallId>& id) const;
+  /// The position of NAME in a PARLEY.CALL with that second word.
+  std::size_t called_name_at(std::string_view second) const;
   void call(const Words& words);
   std::size_t named_reply_bytes(const Calling& calling) const;
   void on_answer(Calling& asked, const std::optional<ByteView>& value);
@@ -285,8 +331,8 @@ class Session {
   PipelineGuard pipeline_;
   std::optional<WaitTicket> ticket_;  ///< Of the blocking command, if the object records waits.
   std::variant<Idle, Data, Versions, Executing, Pulling, Invoking, Pushing, Calling,
-               AwaitingVersion, Resolving, Attempting, Parked, CountingKeys, Syncing,
-               PendingSubscription>
+               AwaitingVersion, Resolving, Attempting, Parked, Consultation, Syncing, ReadingUser,
+               Paused, Unsubscribing, PendingSubscription>
       asked_;
   std::optional<Ask> ask_;  ///< To be made next.
   std::string output_;
@@ -300,6 +346,9 @@ class Session {
   std::optional<Download> download_;
 
   bool authenticated_;
+  Login login_{facts_.commands};
+  ClientTracking tracking_{facts_, host_, id_};
+  Words caller_;  ///< PARLEY.AS with its arguments, if the store must know who sends a command.
   Protocol protocol_ = Protocol::Resp2;
   Replies replies_ = Replies::On;
   std::uint32_t database_ = 0;

@@ -78,14 +78,16 @@ void Session::join_waiters(BlockingCommand command, bool has_begun) {
 }
 
 void Session::attempt(Attempting attempting) {
-  Bytes method = encode_words(unstamped, attempting.words, database_);
+  Bytes method = encode_words(unstamped, with_caller(attempting.words), database_);
   bool reads = facts_.object.reads_only(method);
   // A command that only reads is logged once it has to wait, and not at its first attempt.
   const bool has_read = std::exchange(attempting.reads, reads);
   if (ticket_ && (!reads || has_read || ticket_->is_used())) {
-    method = encode_words(unstamped, ticket_->wrap(attempting.words, host_), database_);
+    method =
+        encode_words(unstamped, with_caller(ticket_->wrap(attempting.words, host_)), database_);
     reads = false;
   }
+  if (attempting.reads) tracking_.remember(attempting.words);
   asked_ = std::move(attempting);
   ask_ = Ask{port_call, encode_call(call_of(facts_, std::move(method), reads))};
   // Clients that are woken together then share one log entry, in their order.
@@ -147,8 +149,8 @@ void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value)
       failed->text = "NOGROUP the consumer group this client was blocked on no longer exists";
     }
   }
-  // An attempt for some of the keys leaves the waits for the others.
-  if (ticket_ && (!value_if(CallResultKind::Ok, value) ||
+  // An attempt for some of the keys leaves the waits for the others, and a denied one leaves all.
+  if (ticket_ && (error_in(answer).starts_with("NOPERM") || !value_if(CallResultKind::Ok, value) ||
                   asked.words.size() < host_.waiters.command_of(id_).words.size()))
     cancel_wait();
   leave_waiters();
@@ -208,7 +210,7 @@ void Session::unblock(const std::string& error) {
 void Session::close() {
   cancel_wait();
   leave_waiters();
-  unsubscribe_all();
+  leave_services();
   if (parked()) asked_ = Idle{};
   closing_ = true;
 }

@@ -71,6 +71,15 @@ void Session::exec() {
     return refuse_command(ErrorKind::Command, "ERR EXEC without MULTI");
   }
   Transaction transaction = transaction_.end();
+  bool is_tracked = tracking_.begin_command();
+  for (const Transaction::Item& item : transaction.items()) {
+    if (transaction.spoiled()) break;
+    // A queued CLIENT CACHING takes effect only with the reply. Tracking too much is harmless.
+    is_tracked = is_tracked || (item.own && equal_words(item.words.front(), "CLIENT"));
+    if (is_tracked && !item.own) tracking_.remember(words_of(item));
+    show_to_monitors(words_of(item));
+  }
+  if (!host_.monitor.empty()) show_to_monitors(Words{last_name_});
   if (transaction.spoiled()) {
     return refuse_command(ErrorKind::Command,
                           "EXECABORT Transaction discarded because of previous errors.");
@@ -123,7 +132,7 @@ void Session::reply_executed(const Transaction& transaction, const CommandReply:
     if (!item.own) {
       const CommandReply& answer = next == replies.end() ? missing : *next++;
       if (item.words.size() == 3 && equal_words(item.words[0], "PUBLISH") &&
-          answer == number_reply(0)) {
+          answer == number_reply(0) && !host_.counts_across_nodes()) {
         append_reply(all, number_reply(host_.subscriptions.receivers_of(item.words[1])), protocol_);
       } else {
         append_reply(all, answer, protocol_);
@@ -132,11 +141,12 @@ void Session::reply_executed(const Transaction& transaction, const CommandReply:
     }
     const std::size_t before = all.size();
     const bool has_room = own_bytes < output_max;
-    append_reply(all,
-                 has_room ? answer_own(*find_own_command(item.words.front()), item.words) : no_room,
-                 protocol_);
+    Consultation asked{find_own_command(item.words.front()), item.words};
+    if (!item.query.empty()) asked.take_stored(next == replies.end() ? missing : *next++);
+    append_reply(all, has_room ? answer_own(asked) : no_room, protocol_);
     if (has_room) own_bytes += all.size() - before;
   }
+  tracking_.begin_command();
   if (!replies_now()) return;
   append_array_header(output_, transaction.items().size());
   output_ += all;
@@ -144,7 +154,7 @@ void Session::reply_executed(const Transaction& transaction, const CommandReply:
 
 void Session::on_answer(Data& /*asked*/, const std::optional<ByteView>& value) {
   const Duration took = host_.steady_time() - began_at_;
-  if (host_.slow_log.is_slow(took)) log_slow(SlowLog::excerpt_of(data_.words_asked(0)), took);
+  if (is_slow(took)) log_slow(SlowLog::excerpt_of(data_.words_asked(0)), took);
   data_.answer(value, host_, output_, protocol_, took);
 }
 
@@ -218,6 +228,7 @@ void Session::invoke(Words words) {
     return;
   }
   words.erase(words.begin());
+  words = with_caller(std::move(words));
   if (database_ > 0) words.insert(words.begin(), {"PARLEY.DB", std::to_string(database_)});
   const InvokeCall call{branch_, replicated_method(facts_, {unstamped, std::move(words)}), true};
   asked_ = Invoking{};

@@ -2,78 +2,14 @@
 //
 // Session: the subcommands of CLIENT that concern other connections of this node.
 #include <algorithm>
-#include <set>
 #include <utility>
 
+#include "apps/kv/client_list.h"
 #include "apps/kv/command_words.h"
 #include "apps/kv/session.h"
 
 namespace parley::resp {
 namespace {
-
-std::string client_flags(const ClientInfo& client) {
-  std::string flags;
-  if (client.channels + client.patterns > 0) flags += 'P';
-  if (client.queued) flags += 'x';
-  if (client.blocked) flags += 'b';
-  return flags.empty() ? "N" : flags;
-}
-
-/// The fields of Redis 7, in its order. Those of buffers that Parley does not have are 0.
-CommandReply client_lines(const std::vector<ClientInfo>& clients, const std::string& port_address) {
-  std::string text = "txt:";
-  for (const ClientInfo& client : clients) {
-    const auto number = [](auto value) { return std::to_string(value); };
-    const std::pair<const char*, std::string> fields[] = {
-        {"id", number(client.id)},
-        {"addr", client.address},
-        {"laddr", port_address},
-        {"fd", number(client.descriptor)},
-        {"name", client.name},
-        {"age", number(client.age / 1s)},
-        {"idle", number(client.idle / 1s)},
-        {"flags", client_flags(client)},
-        {"db", number(client.database)},
-        {"sub", number(client.channels)},
-        {"psub", number(client.patterns)},
-        {"ssub", "0"},
-        {"multi", client.queued ? number(*client.queued) : "-1"},
-        {"qbuf", number(client.requests_bytes)},
-        {"qbuf-free", "0"},
-        {"argv-mem", "0"},
-        {"multi-mem", number(client.queued_bytes)},
-        {"rbs", "0"},
-        {"rbp", "0"},
-        {"obl", "0"},
-        {"oll", "0"},
-        {"omem", number(client.replies_bytes)},
-        {"tot-mem", number(client.requests_bytes + client.replies_bytes)},
-        {"events", client.replies_bytes > 0 ? "rw" : "r"},
-        {"cmd", client.last_command},
-        {"user", "default"},
-        {"redir", "-1"},
-        {"resp", number(client.protocol)},
-        {"lib-name", client.library_name},
-        {"lib-ver", client.library_version}};
-    for (const auto& [name, value] : fields) text.append(name).append("=").append(value) += ' ';
-    text.back() = '\n';
-  }
-  return {std::move(text), CommandReply::Shape::Verbatim};
-}
-
-/// Keeps the clients of that type. Returns an error if there is no such type.
-std::optional<CommandReply> keep_client_type(std::vector<ClientInfo>& clients,
-                                             const std::string& type) {
-  const std::string name = lower_case(type);
-  if (name != "normal" && name != "pubsub" && name != "master" && name != "replica" &&
-      name != "slave") {
-    return failure("ERR Unknown client type " + quoted_word(type));
-  }
-  std::erase_if(clients, [&](const ClientInfo& client) {
-    return name != (client.channels + client.patterns > 0 ? "pubsub" : "normal");
-  });
-  return std::nullopt;
-}
 
 /// Applies one filter of CLIENT KILL. Returns an error if it is malformed.
 std::optional<CommandReply> keep_clients(std::vector<ClientInfo>& clients, std::string_view filter,
@@ -89,8 +25,8 @@ std::optional<CommandReply> keep_clients(std::vector<ClientInfo>& clients, std::
     if (value != facts.address) clients.clear();
   } else if (!equal_words(filter, "USER")) {
     return failure("ERR syntax error");
-  } else if (value != "default") {
-    return failure("ERR No such user " + quoted_word(value));
+  } else {
+    std::erase_if(clients, [&](const auto& each) { return each.user != value; });
   }
   return std::nullopt;
 }
@@ -110,41 +46,62 @@ ClientInfo Session::info() const {
       .database = database_,
       .channels = host_.subscriptions.count_of(id_, Subscriptions::channels),
       .patterns = host_.subscriptions.count_of(id_, Subscriptions::patterns),
+      .shard_channels = host_.subscriptions.count_of(id_, Subscriptions::shard_channels),
       .queued = transaction_.is_open() ? std::optional{transaction_.items().size()} : std::nullopt,
       .queued_bytes = transaction_.bytes(),
-      .blocked = parked()};
+      .blocked = parked(),
+      .monitors = host_.monitor.has(id_),
+      .user = login_.name(),
+      .redirect = tracking_.redirect()};
 }
 
 CommandReply Session::client_info() {
   ClientInfo own = host_.with_socket_info(info());
   own.last_command = "client|info";
-  return client_lines({own}, facts_.address);
+  return {"txt:" + client_lines({own}, facts_.address), CommandReply::Shape::Verbatim};
 }
 
-/// CLIENT LIST [TYPE type | ID id ...]
-CommandReply Session::list_clients(const Words& words) {
+CommandReply Session::client_list(const Consultation& asked) {
   std::vector<ClientInfo> clients = host_.clients();
   for (ClientInfo& each : clients) {
     if (each.id == id_) each.last_command = "client|list";
   }
-  if (words.size() == 4 && equal_words(words[2], "TYPE")) {
-    if (auto refusal = keep_client_type(clients, words[3])) return *std::move(refusal);
-  } else if (words.size() > 3 && equal_words(words[2], "ID")) {
-    std::set<std::uint64_t> ids;
-    for (std::size_t i = 3; i < words.size(); ++i) {
-      const std::optional<std::int64_t> id = integer_of(words[i]);
-      if (!id) return failure("ERR Invalid client ID");
-      ids.insert(static_cast<std::uint64_t>(*id));
-    }
-    std::erase_if(clients, [&](const ClientInfo& each) { return !ids.contains(each.id); });
-  } else if (words.size() != 2) {
-    return failure("ERR syntax error");
-  }
-  return client_lines(clients, facts_.address);
+  return list_clients(facts_, std::move(clients), asked.words, items_in(asked.peers));
+}
+
+CommandReply Session::pause_clients(const Words& words) {
+  CommandReply result = host_.pause.begin(words, host_.steady_time());
+  host_.review_pause();
+  return result;
+}
+
+/// CLIENT UNPAUSE always runs, so that a pause can be ended.
+bool Session::is_paused(const Judged& command) const {
+  if (!host_.pause.ends_at() || command.refusal || !authenticated_ || pipeline_.refuses_calls())
+    return false;
+  const bool holds_reads = host_.pause.holds_reads();
+  if (command.own == nullptr)
+    return holds_reads ||
+           (!transaction_.is_open() && ClientPause::may_write(command.info, command.words));
+  using Id = OwnCommandId;
+  const Id id = command.own->id;
+  if (holds_reads) return id != Id::Client || !equal_words(command.words.back(), "UNPAUSE");
+  if (id != Id::Exec) return id == Id::Call || id == Id::Push;
+  return std::ranges::any_of(transaction_.items(), [&](const Transaction::Item& item) {
+    return !item.own &&
+           ClientPause::may_write(facts_.commands.find(words_of(item).front()), words_of(item));
+  });
+}
+
+void Session::show_to_monitors(std::span<const std::string> words) {
+  if (!host_.monitor.empty() && !host_.monitor.has(id_))
+    host_.monitor.show(host_, database_, peer_, words);
 }
 
 /// CLIENT KILL address, or CLIENT KILL filter value ...
-CommandReply Session::kill_clients(const Words& words) {
+CommandReply Session::kill_clients(const Consultation& asked) {
+  const Words& words = asked.words;
+  const bool has_user = asked.stored && !items_in(*asked.stored).empty();
   constexpr std::size_t words_max = 64;
   const bool by_address = words.size() == 3;
   const Words filters =
@@ -157,6 +114,8 @@ CommandReply Session::kill_clients(const Words& words) {
     if (equal_words(filters[i], "SKIPME")) {
       skips_self = equal_words(value, "yes");
       if (!skips_self && !equal_words(value, "no")) return failure("ERR syntax error");
+    } else if (equal_words(filters[i], "USER") && value != default_user && !has_user) {
+      return failure("ERR No such user " + quoted_word(value));
     } else if (auto refusal = keep_clients(clients, filters[i], value, facts_)) {
       return *std::move(refusal);
     }

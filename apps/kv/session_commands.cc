@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "apps/kv/access/acl_command.h"
 #include "apps/kv/command_words.h"
 #include "apps/kv/config_command.h"
 #include "apps/kv/node_status.h"
@@ -15,10 +16,11 @@ namespace {
 
 constexpr std::size_t names_bytes_max = 256;
 
-constexpr Subcommand client_commands[] = {{"getname", 2},  {"id", 2},        {"info", 2},
-                                          {"kill", -3},    {"list", -2},     {"no-evict", 3},
-                                          {"no-touch", 3}, {"on-outage", 3}, {"reply", 3},
-                                          {"setinfo", 4},  {"setname", 3},   {"unblock", -3}};
+constexpr Subcommand client_commands[] = {
+    {"caching", 3},      {"getname", 2},  {"getredir", 2}, {"id", 2},       {"info", 2},
+    {"kill", -3},        {"list", -2},    {"no-evict", 3}, {"no-touch", 3}, {"on-outage", 3},
+    {"pause", -3},       {"reply", 3},    {"setinfo", 4},  {"setname", 3},  {"tracking", -3},
+    {"trackinginfo", 2}, {"unblock", -3}, {"unpause", 2}};
 
 /// Names end up in lines of CLIENT LIST.
 bool is_plain(std::string_view text) {
@@ -34,41 +36,36 @@ CommandReply not_plain(const char* what, std::string_view text) {
   return failure(start + " have at most " + std::to_string(names_bytes_max) + " bytes");
 }
 
-/// Takes the same time wherever the difference is.
-bool equal_secrets(std::string_view said, std::string_view secret) {
-  std::size_t difference = said.size() ^ secret.size();
-  for (std::size_t i = 0; i < said.size(); ++i) {
-    const char expected = secret.empty() ? '\0' : secret[i % secret.size()];
-    difference |= static_cast<unsigned char>(said[i] ^ expected);
-  }
-  return difference == 0;
-}
-
 CommandReply text_reply(std::string text) {
   return {std::move(text)};
 }
 
 }  // namespace
 
-CommandReply Session::answer_own(const OwnCommand& command, const Words& words) {
+CommandReply Session::answer_own(const Consultation& asked) {
+  const Words& words = asked.words;
   using Id = OwnCommandId;
-  switch (command.id) {
+  switch (asked.command->id) {
+    case Id::Acl:
+      return answer_acl(facts_, host_, login_, asked);
+    case Id::Latency:
+      return host_.latency.answer(words, facts_.commands, host_.statistics);
     case Id::Ping:
       return ping(words);
     case Id::Echo:
       return text_reply(words[1]);
     case Id::Client:
-      return client(words);
+      return client(asked);
     case Id::Command:
       return answer_command(facts_.commands, words);
     case Id::Config:
-      return answer_config(facts_, host_, words);
+      return answer_config(facts_, host_, words, asked.stored);
     case Id::Info:
-      return info_reply(words, std::nullopt);
+      return info_reply(asked);
     case Id::SlowLog:
       return host_.slow_log.answer(words);
     case Id::PubSub:
-      return pubsub(words);
+      return pubsub(asked);
     case Id::Sentinel:
       return answer_sentinel(host_.cluster_view(), words);
     case Id::Cluster:
@@ -107,13 +104,24 @@ CommandReply Session::ping(const Words& words) const {
   return words.size() == 2 ? text_reply(words[1]) : CommandReply{CommandReply::Status{"PONG"}};
 }
 
-CommandReply Session::client(const Words& words) {
+CommandReply Session::client(const Consultation& asked) {
+  const Words& words = asked.words;
   if (auto refusal = check_subcommand(words, client_commands)) return *std::move(refusal);
   const std::string name = lower_case(words[1]);
   if (name == "id") return number_reply(id_);
   if (name == "info") return client_info();
-  if (name == "list") return list_clients(words);
-  if (name == "kill") return kill_clients(words);
+  if (name == "list") return client_list(asked);
+  if (name == "kill") return kill_clients(asked);
+  if (name == "pause") return pause_clients(words);
+  if (name == "unpause") return host_.pause.end(), ok_reply();
+  if (name == "caching") return tracking_.choose_caching(words[2]);
+  if (name == "getredir") return {tracking_.redirect()};
+  if (name == "trackinginfo") return tracking_.describe();
+  if (name == "tracking") {
+    CommandReply result = tracking_.configure(asked);
+    update_caller();
+    return result;
+  }
   if (name == "unblock") return unblock_client(words);
   if (name == "reply") return failure("ERR CLIENT REPLY is not allowed inside a transaction");
   if (name == "getname") return name_.empty() ? CommandReply{} : text_reply(name_);
@@ -161,31 +169,9 @@ void Session::client_replies(const Words& words) {
   }
 }
 
-bool Session::check_password(std::string_view user, std::string_view password) {
-  const bool right = facts_.password.empty() || equal_secrets(password, facts_.password);
-  if (user != "default" || !right) {
-    refuse_command(ErrorKind::Authentication,
-                   "WRONGPASS invalid username-password pair or user is disabled.");
-    return false;
-  }
-  authenticated_ = true;
-  use_limits();
-  return true;
-}
-
-void Session::authenticate(const Words& words) {
-  if (words.size() > 3) return refuse_command(ErrorKind::Command, "ERR syntax error");
-  if (words.size() == 2 && facts_.password.empty()) {
-    return refuse_command(ErrorKind::Authentication,
-                          "ERR AUTH <password> called without any password configured for the "
-                          "default user. Are you sure your configuration is correct?");
-  }
-  const std::string_view user = words.size() == 3 ? std::string_view{words[1]} : "default";
-  if (check_password(user, words.back())) reply(ok_reply());
-}
-
 /// HELLO [version [AUTH user password] [SETNAME name]]
-void Session::hello(const Words& words) {
+void Session::hello(const Consultation& asked) {
+  const Words& words = asked.words;
   std::optional<Protocol> protocol;
   if (words.size() > 1) {
     if (words[1] == "2") protocol = Protocol::Resp2;
@@ -201,7 +187,7 @@ void Session::hello(const Words& words) {
   for (std::size_t i = 2; i < words.size();) {
     const std::size_t left = words.size() - i - 1;
     if (equal_words(words[i], "AUTH") && left >= 2) {
-      if (!check_password(words[i + 1], words[i + 2])) return;
+      if (!log_in(words[i + 1], words[i + 2], asked)) return;
       i += 3;
     } else if (equal_words(words[i], "SETNAME") && left >= 1) {
       name = &words[i + 1];
@@ -238,7 +224,9 @@ void Session::hello(const Words& words) {
 }
 
 void Session::reset() {
-  unsubscribe_all();
+  leave_services();
+  login_ = Login{facts_.commands};
+  update_caller();
   transaction_.end();
   used_.reset();
   pipeline_.choose_closing(std::nullopt);

@@ -48,6 +48,8 @@ std::vector<DatabaseCommand> Session::commands_of(const Transaction& transaction
   for (const Transaction::Item& item : transaction.items()) {
     if (!item.own) {
       commands.push_back({&item.words, database});
+    } else if (!item.query.empty()) {
+      commands.push_back({&item.query});
     } else if (equal_words(item.words.front(), "SELECT")) {
       database = database_named(item.words[1]).value_or(database);
     }
@@ -70,6 +72,7 @@ void Session::check_version(Judged& command, WordViews words) {
     const CommandInfo* const revision = facts_.commands.find("parley.revision");
     if (revision != nullptr) command.version = revision->since;
   } else if (command.own != nullptr && (command.own->id == OwnCommandId::Subscribe ||
+                                        command.own->id == OwnCommandId::ShardSubscribe ||
                                         command.own->id == OwnCommandId::PatternSubscribe)) {
     // A node that does not know the version yet may still have old messages to apply.
     if (facts_.commands.has_wait() && !subscribes_to_sentinel(words))

@@ -8,18 +8,24 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "apps/kv/access/denial_log.h"
 #include "apps/kv/ask.h"
 #include "apps/kv/client_info.h"
+#include "apps/kv/client_pause.h"
+#include "apps/kv/command_monitor.h"
 #include "apps/kv/command_statistics.h"
 #include "apps/kv/discovery.h"
+#include "apps/kv/latency_monitor.h"
 #include "apps/kv/request_parser.h"
 #include "apps/kv/script_cache.h"
 #include "apps/kv/served_names.h"
 #include "apps/kv/slow_log.h"
 #include "apps/kv/subscriptions.h"
+#include "apps/kv/tracking/key_tracker.h"
 #include "apps/kv/waiters.h"
 #include "apps/service/capabilities.h"
 #include "apps/service/data_commands.h"
@@ -64,6 +70,11 @@ struct PortFacts {
   bool closes_on_outage = false;
 
   bool has_object() const { return !object_name.empty(); }
+  /// Whether the object can hold the users, settings and subscriber counts of all nodes.
+  bool has_shared_state() const {
+    return commands.find("parley.users") != nullptr && capabilities.has(Capability::Log) &&
+           capabilities.has(Capability::WholeState);
+  }
 };
 
 /// The method as invoke takes it.
@@ -107,6 +118,8 @@ struct PortStatus {
   std::uint64_t refused_clients_total = 0;
   std::uint64_t memory_bytes = 0;
 };
+
+class Session;
 
 class SessionHost {
  public:
@@ -156,9 +169,32 @@ class SessionHost {
   /// Calls Session::unblock. Precondition: the client is parked.
   virtual void unblock(std::uint64_t /*client*/, const std::string& /*error*/) {}
 
+  /// Null if the client has left, or is leaving.
+  virtual Session* find_session(std::uint64_t /*client*/) { return nullptr; }
+  /// The session has output that it did not ask for. This may close it.
+  virtual void on_unasked_output(std::uint64_t /*client*/) {}
+  /// To be called after `pause` has begun.
+  virtual void review_pause() {}
+  virtual std::optional<std::uint64_t> draw_secret() { return std::nullopt; }
+
+  /// Whether the store counts the subscribers of all nodes.
+  virtual bool counts_across_nodes() { return false; }
+  /// To be called after `subscriptions` has changed. As SubscriberCensus::report.
+  virtual void report_subscriptions(const Ask::Done& /*done*/) {}
+  virtual bool has_peers() { return false; }
+  /// `done` gets an array of what answer_peer returns on the other nodes.
+  virtual void ask_peers(const Words& /*question*/, Duration /*timeout*/,
+                         const Ask::Done& /*done*/) {}
+
   // What the sessions of a port share.
   Waiters waiters;
   Subscriptions subscriptions;
+  KeyTracker tracker;
+  std::set<std::uint64_t> named_clients;  ///< Those that are not the default user.
+  DenialLog denials;
+  ClientPause pause;
+  CommandMonitor monitor;
+  LatencyMonitor latency;
   SlowLog slow_log;
   ScriptCache scripts;
   CommandStatistics statistics;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Session: INFO, and the timing of commands for it and for SLOWLOG.
+// Session: the steps of a Consultation, INFO, and the timing of commands.
 #include <algorithm>
 #include <utility>
 
@@ -8,48 +8,56 @@
 #include "apps/kv/session.h"
 
 namespace parley::resp {
-namespace {
 
-/// INFO must also answer during a failover, and then counts the keys of the local replica.
-constexpr Duration keyspace_wait_max = 250ms;
-
-Bytes keyspace_method() {
-  return encode_words(unstamped, {"PARLEY.KEYSPACE"});
+void Session::consult(Consultation asked) {
+  ask_ = asked.ask_store(facts_, host_);
+  if (!ask_) return conclude(std::move(asked));
+  asked_ = std::move(asked);
 }
 
-}  // namespace
-
-/// A follower's replica may lack the keys that this client has just written, so it asks the log.
-void Session::ask_info(Words words) {
-  const CommandInfo* const command = facts_.commands.find("parley.keyspace");
-  bool asks = command != nullptr && command->since <= host_.cluster_version() &&
-              asks_for_section(words, "Keyspace");
-  if (asks) {
-    const ClusterView view = host_.cluster_view();
-    asks = view.is_ready() && (view.leader != view.self || host_.replica() == nullptr);
+void Session::on_answer(Consultation& asked, const std::optional<ByteView>& value) {
+  std::optional<CommandReply> answer = reply_if_applied(value);
+  if (!answer && !asked.tolerates_failure()) {
+    return reply(
+        reply_of(facts_, value ? decode_result(*value) : std::nullopt, asked.reads, host_));
   }
-  if (!asks) return reply(info_reply(words, std::nullopt));
-  Call call = call_of(facts_, keyspace_method(), true);
-  call.timeout = std::min(call.timeout, keyspace_wait_max);
-  asked_ = CountingKeys{std::move(words)};
-  ask_ = Ask{port_call, encode_call(call)};
+  if (answer && asked.stage == Consultation::Stage::Peers) {
+    asked.peers = *std::move(answer);
+  } else if (answer) {
+    asked.take_stored(*std::move(answer));
+  }
+  conclude(std::move(asked));
 }
 
-void Session::on_answer(CountingKeys& asked, const std::optional<ByteView>& value) {
-  const std::optional<ByteView> counts = value_if(CallResultKind::Ok, value);
-  reply(info_reply(asked.words, counts ? decode_command_reply(*counts) : std::nullopt));
+void Session::conclude(Consultation asked) {
+  ask_ = asked.ask_peers(host_);
+  if (ask_) {
+    asked_ = std::move(asked);
+    return;
+  }
+  if (asked.command->id == OwnCommandId::Auth) return authenticate(asked);
+  if (asked.command->id == OwnCommandId::Hello) return hello(asked);
+  reply(answer_own(asked));
+  if (timed_ && !timed_->has_failed && has_subcommands(asked.command->id)) {
+    host_.statistics.subcommands[lower_case(asked.words[0] + '|' + asked.words[1])].add(
+        host_.steady_time() - began_at_);
+  }
+  // CONFIG SET may have evicted tracked keys.
+  if (host_.tracker.has_work()) send_owed_invalidations(host_);
 }
 
-CommandReply Session::info_reply(const Words& words, std::optional<CommandReply> keyspace) {
+CommandReply Session::info_reply(const Consultation& asked) {
+  std::optional<CommandReply> keyspace = asked.stored;
   const bool is_known = keyspace && std::holds_alternative<CommandReply::Array>(keyspace->value);
   const Object* const replica = host_.replica();
   if (!is_known && replica != nullptr && facts_.commands.find("parley.keyspace") != nullptr) {
     // The copy also answers while the cluster is at a version that lacks the command.
     const std::unique_ptr<Object> copy = replica->clone();
     copy->set_cluster_version(cluster_version_supported);
-    keyspace = decode_command_reply(copy->apply(keyspace_method()));
+    keyspace = decode_command_reply(copy->apply(encode_words(unstamped, {"PARLEY.KEYSPACE"})));
   }
-  return {"txt:" + info_text(facts_, host_, keyspace.value_or(CommandReply{}), words),
+  return {"txt:" +
+              info_text(facts_, host_, keyspace.value_or(CommandReply{}), asked.words, asked.peers),
           CommandReply::Shape::Verbatim};
 }
 
@@ -71,14 +79,18 @@ void Session::end_timing() {
   if (!timed_) return;
   const Duration took = host_.steady_time() - began_at_;
   host_.statistics.add(timed_->own, timed_->index, took);
-  if (!timed_->words.empty() && host_.slow_log.is_slow(took)) {
+  if (timed_->has_failed) ++host_.statistics.of(timed_->own, timed_->index).failed;
+  if (!timed_->words.empty() && is_slow(took)) {
     log_slow(std::move(timed_->words), took);
   }
   timed_.reset();
 }
 
 void Session::log_slow(Words excerpt, Duration took) {
-  host_.slow_log.add({.unix_seconds = (host_.wall_clock_ms() & ~stamp_provisional_bit) / 1'000,
+  const std::uint64_t unix_seconds = (host_.wall_clock_ms() & ~stamp_provisional_bit) / 1'000;
+  if (host_.latency.is_slow(took)) host_.latency.add(unix_seconds, took);
+  if (!host_.slow_log.is_slow(took)) return;
+  host_.slow_log.add({.unix_seconds = unix_seconds,
                       .took = took,
                       .address = peer_,
                       .name = name_,

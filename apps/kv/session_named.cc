@@ -67,11 +67,14 @@ std::string Session::caller_of(const std::optional<ClientCallId>& id) const {
          std::to_string(id_) + ':' + std::to_string(stopped_procedures_);
 }
 
+std::size_t Session::called_name_at(std::string_view second) const {
+  return second == "ID" || (equal_words(second, "ID") && !facts_.served.contains(second)) ? 4 : 1;
+}
+
 /// PARLEY.CALL [ID client sequence] NAME METHOD [ARGUMENT...]
 void Session::call(const Words& words) {
-  const bool has_id =
-      words[1] == "ID" || (equal_words(words[1], "ID") && !facts_.served.contains(words[1]));
-  const std::size_t name_at = has_id ? 4 : 1;
+  const std::size_t name_at = called_name_at(words[1]);
+  const bool has_id = name_at > 1;
   if (words.size() < name_at + 2) {
     return refuse_command(ErrorKind::Command,
                           "BADCALL expected PARLEY.CALL [ID client sequence] "
@@ -95,6 +98,12 @@ void Session::call(const Words& words) {
   if (!calling.method.error.empty()) {
     host_.count_call(calling.served->name, CallOutcome::Rejected);
     return refuse_command(ErrorKind::Command, "BADCALL " + calling.method.error);
+  }
+  if (!login_.is_default() && calling.served->name == facts_.object_name) {
+    // Without an origin, so that a retry on another connection is the same method.
+    Words method = decode_command(calling.method.bytes).value_or(Command{}).words;
+    method.insert(method.begin(), {"PARLEY.AS", login_.token(), ""});
+    calling.method.bytes = encode_words(unstamped, method);
   }
   const Call call =
       calling.served->target.call_of(calling.method, facts_.request_timeout, calling.id);

@@ -10,17 +10,14 @@
 namespace parley::resp {
 namespace {
 
-constexpr Subcommand pubsub_commands[] = {{"channels", -2}, {"numpat", 2}, {"numsub", -2}};
+constexpr Subcommand pubsub_commands[] = {
+    {"channels", -2}, {"numpat", 2}, {"numsub", -2}, {"shardchannels", -2}, {"shardnumsub", -2}};
+/// By Subscriptions::Kind: what precedes `subscribe`, `unsubscribe` and `message`.
+constexpr std::string_view verb_prefixes[] = {"", "p", "s"};
 
 constexpr const char* cannot_subscribe =
     "ERR this node receives no messages, because it has no replica that it can read: use a member "
     "of multi_paxos, chain, primary_backup or vertical_paxos";
-
-void append_push_header(std::string& out, std::size_t count, Protocol protocol) {
-  const std::size_t start = out.size();
-  append_array_header(out, count);
-  if (protocol == Protocol::Resp3) out[start] = '>';
-}
 
 void append_pushed_text(std::string& out, std::string_view text) {
   out.append("$").append(std::to_string(text.size())).append("\r\n").append(text).append("\r\n");
@@ -33,21 +30,27 @@ CommandReply pattern_too_long() {
 
 /// Whether the store has answered from below cluster version 4, where nothing can be published.
 bool lacks_revision(const std::optional<ByteView>& answer) {
-  const std::optional<ByteView> value = value_if(CallResultKind::Ok, answer);
-  const std::optional<CommandReply> reply = value ? decode_command_reply(*value) : std::nullopt;
-  const auto* const refusal = reply ? std::get_if<CommandReply::Failure>(&reply->value) : nullptr;
-  return refusal != nullptr && refusal->text.starts_with("ERR unknown command");
+  const std::optional<CommandReply> reply = reply_if_applied(answer);
+  return reply && error_in(*reply).starts_with("ERR unknown command");
+}
+
+Ask ask_to_report(SessionHost& host) {
+  return Ask::of_node([&host](const Ask::Done& done) { host.report_subscriptions(done); });
 }
 
 }  // namespace
 
 /// Like messages, these confirmations are sent even after CLIENT REPLY OFF.
-void Session::confirm_subscription(std::string_view verb, const std::string* name) {
-  const std::size_t count = host_.subscriptions.count_of(id_, Subscriptions::channels) +
-                            host_.subscriptions.count_of(id_, Subscriptions::patterns);
-  subscribed_ = count > 0;
+void Session::confirm_subscription(Subscriptions::Kind kind, std::string_view verb,
+                                   const std::string* name) {
+  const Subscriptions& all = host_.subscriptions;
+  const std::size_t count =
+      kind == Subscriptions::shard_channels
+          ? all.count_of(id_, kind)
+          : all.count_of(id_, Subscriptions::channels) + all.count_of(id_, Subscriptions::patterns);
+  subscribed_ = all.has(id_);
   append_push_header(output_, 3, protocol_);
-  append_pushed_text(output_, verb);
+  append_pushed_text(output_, std::string{verb_prefixes[kind]}.append(verb));
   append_reply(output_, name == nullptr ? CommandReply{} : bulk_reply(*name), protocol_);
   append_reply(output_, number_reply(count), protocol_);
 }
@@ -74,9 +77,16 @@ void Session::subscribe(Subscriptions::Kind kind, const Words& words) {
                        facts_.mutation != ServiceMutation::DeliversEarlierMessages;
   const std::size_t start = output_.size();
   Words added = add_subscriptions(kind, words, settles ? Subscriptions::unsettled : 0);
-  if (!settles || added.empty()) return;
+  if (added.empty()) return;
+  const bool is_counted = settles && host_.counts_across_nodes();
+  if (!is_counted) host_.report_subscriptions({});
+  if (!settles) return;
   asked_ = PendingSubscription{kind, std::move(added), output_.substr(start)};
   output_.resize(start);
+  if (is_counted) {
+    ask_ = ask_to_report(host_);
+    return;
+  }
   ask_ = Ask{port_call, encode_call(call_of(facts_, revision_method(), true))};
   ask_->batchable = host_.records_waits() ? 1 : 0;
   ask_->reads = ask_->scalar_replies = true;
@@ -100,7 +110,7 @@ Words Session::add_subscriptions(Subscriptions::Kind kind, const Words& words,
       break;
     }
     if (host_.subscriptions.count_of(id_, kind) > before) added.push_back(name);
-    confirm_subscription(to_patterns ? "psubscribe" : "subscribe", &name);
+    confirm_subscription(kind, "subscribe", &name);
   }
   return added;
 }
@@ -114,8 +124,8 @@ void Session::on_answer(PendingSubscription& asked, const std::optional<ByteView
   const auto* const number = std::get_if<std::int64_t>(&answer.value);
   if (number == nullptr) {
     for (const std::string& name : asked.added()) all.unsubscribe(id_, asked.kind(), name);
-    subscribed_ =
-        all.count_of(id_, Subscriptions::channels) + all.count_of(id_, Subscriptions::patterns) > 0;
+    subscribed_ = all.has(id_);
+    host_.report_subscriptions({});
     reply(answer);
     return asked.release(Subscriptions::unsettled, output_);
   }
@@ -126,19 +136,27 @@ void Session::on_answer(PendingSubscription& asked, const std::optional<ByteView
 }
 
 void Session::unsubscribe(Subscriptions::Kind kind, const Words& words) {
-  const char* const verb = kind == Subscriptions::patterns ? "punsubscribe" : "unsubscribe";
+  const std::size_t start = output_.size();
+  const std::size_t before = host_.subscriptions.count_of(id_, kind);
   const Words names = words.size() == 1 ? host_.subscriptions.names_of(id_, kind)
                                         : Words{words.begin() + 1, words.end()};
-  if (names.empty()) confirm_subscription(verb, nullptr);
+  if (names.empty()) confirm_subscription(kind, "unsubscribe", nullptr);
   for (const std::string& name : names) {
     host_.subscriptions.unsubscribe(id_, kind, name);
-    confirm_subscription(verb, &name);
+    confirm_subscription(kind, "unsubscribe", &name);
   }
+  if (host_.subscriptions.count_of(id_, kind) == before) return;
+  if (!host_.counts_across_nodes() || !host_.cluster_view().is_ready())
+    return host_.report_subscriptions({});
+  // A PUBLISH that follows the confirmation must not count this client.
+  asked_ = Unsubscribing{output_.substr(start)};
+  output_.resize(start);
+  ask_ = ask_to_report(host_);
 }
 
 void Session::unsubscribe_all() {
   host_.subscriptions.leave(id_);
-  subscribed_ = false;
+  if (std::exchange(subscribed_, false)) host_.report_subscriptions({});
 }
 
 /// In RESP2 a client could not tell other replies from messages.
@@ -146,7 +164,7 @@ bool Session::refuses_while_subscribed(const Judged& command) {
   if (!only_listens() || command.refusal) return false;
   using Id = OwnCommandId;
   for (const Id id : {Id::Subscribe, Id::Unsubscribe, Id::PatternSubscribe, Id::PatternUnsubscribe,
-                      Id::Ping, Id::Quit, Id::Reset}) {
+                      Id::ShardSubscribe, Id::ShardUnsubscribe, Id::Ping, Id::Quit, Id::Reset}) {
     if (command.own != nullptr && command.own->id == id) return false;
   }
   refuse_command(ErrorKind::Command,
@@ -161,7 +179,8 @@ void Session::deliver(const Subscriptions::Delivery& delivery) {
   const std::size_t start = output_.size();
   const bool by_pattern = delivery.pattern != nullptr;
   append_push_header(output_, by_pattern ? 4 : 3, protocol_);
-  append_pushed_text(output_, by_pattern ? "pmessage" : "message");
+  const bool is_sharded = delivery.message->kind == Subscriptions::shard_channels;
+  append_pushed_text(output_, by_pattern ? "pmessage" : is_sharded ? "smessage" : "message");
   if (by_pattern) append_pushed_text(output_, *delivery.pattern);
   append_pushed_text(output_, delivery.message->channel);
   append_pushed_text(output_, delivery.message->payload);
@@ -171,15 +190,27 @@ void Session::deliver(const Subscriptions::Delivery& delivery) {
   }
 }
 
-CommandReply Session::pubsub(const Words& words) const {
+void Session::send_unasked(std::string_view bytes) {
+  if (closing_ || download_) return;
+  output_ += bytes;
+  host_.on_unasked_output(id_);
+}
+
+/// Counts the subscriptions of this node if the store cannot count those of all.
+CommandReply Session::pubsub(const Consultation& asked) const {
+  const Words& words = asked.words;
   if (auto refusal = check_subcommand(words, pubsub_commands)) return *std::move(refusal);
+  if (asked.stored) return *asked.stored;
+  const std::string name = lower_case(words[1]);
+  const auto kind =
+      name.starts_with("shard") ? Subscriptions::shard_channels : Subscriptions::channels;
   const Subscriptions& all = host_.subscriptions;
   if (equal_words(words[1], "NUMPAT")) return number_reply(all.count(Subscriptions::patterns));
   CommandReply::Array items;
-  if (equal_words(words[1], "NUMSUB")) {
+  if (name.ends_with("numsub")) {
     for (const std::string& channel : std::span{words}.subspan(2)) {
       items.push_back(bulk_reply(channel));
-      items.push_back(number_reply(all.subscribers_of(channel)));
+      items.push_back(number_reply(all.subscribers_of(channel, kind)));
     }
     return {std::move(items)};
   }
@@ -190,7 +221,7 @@ CommandReply Session::pubsub(const Words& words) const {
   // The whole pattern may be tried at each position of a name.
   constexpr std::size_t comparisons_max = std::size_t{1} << 29;
   std::size_t comparisons = 0;
-  for (std::string& channel : all.channels_matching("*")) {
+  for (std::string& channel : all.names(kind)) {
     comparisons += channel.size() * pattern.size();
     if (comparisons > comparisons_max)
       return failure("ERR command exceeds its budget of work: use a shorter pattern");

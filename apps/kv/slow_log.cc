@@ -23,12 +23,16 @@ CommandReply slow_entry_reply(const SlowLog::Entry& entry) {
 
 }  // namespace
 
+bool SlowLog::has_secret(std::span<const std::string> words) {
+  // Refused commands are logged too, so CONFIG SET requirepass must be covered.
+  return equal_words(words[0], "AUTH") || equal_words(words[0], "HELLO") ||
+         ((equal_words(words[0], "CONFIG") || equal_words(words[0], "ACL")) && words.size() > 3);
+}
+
 Words SlowLog::excerpt_of(std::span<const std::string> words) {
   constexpr std::size_t words_max = 32;
   constexpr std::size_t word_size_max = 128;
-  // Refused commands are logged too, so CONFIG SET requirepass must be covered.
-  const bool is_secret = equal_words(words[0], "AUTH") || equal_words(words[0], "HELLO") ||
-                         (equal_words(words[0], "CONFIG") && words.size() > 3);
+  const bool is_secret = has_secret(words);
   Words kept;
   for (const std::string& word : words) {
     if (kept.size() + 1 == words_max && words.size() > words_max) {

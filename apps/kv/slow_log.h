@@ -32,6 +32,8 @@ class SlowLog {
   std::int64_t length = 128;
 
   bool is_slow(Duration took) const { return threshold_us >= 0 && took / 1us >= threshold_us; }
+  /// Whether a word after the first may be a password.
+  static bool has_secret(std::span<const std::string> words);
   /// The start of a command, without passwords, as an entry keeps it.
   static Words excerpt_of(std::span<const std::string> words);
   /// Gives the entry its id.

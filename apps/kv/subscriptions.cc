@@ -32,6 +32,7 @@ bool Subscriptions::subscribe(Client client, Kind kind, const std::string& name,
   own.bytes += bytes;
   bytes_ += bytes;
   topics_[kind][name].emplace(client, Start{posted_, revision});
+  if (records_changes_) changed_.emplace(kind, name);
   return true;
 }
 
@@ -51,11 +52,12 @@ void Subscriptions::unsubscribe(Client client, Kind kind, const std::string& nam
   if (own->second.bytes == 0) clients_.erase(own);
   const auto topic = topics_[kind].find(name);
   topic->second.erase(client);
+  if (records_changes_) changed_.emplace(kind, name);
   if (topic->second.empty()) topics_[kind].erase(topic);
 }
 
 void Subscriptions::leave(Client client) {
-  for (const Kind kind : {channels, patterns}) {
+  for (const Kind kind : kinds) {
     for (const std::string& name : names_of(client, kind)) unsubscribe(client, kind, name);
   }
 }
@@ -78,17 +80,52 @@ std::size_t Subscriptions::count_of(Client client, Kind kind) const {
   return own == clients_.end() ? 0 : own->second.names[kind].size();
 }
 
-std::vector<std::string> Subscriptions::channels_matching(std::string_view pattern) const {
-  std::vector<std::string> found;
-  for (const auto& [channel, subscribers] : topics_[channels]) {
-    if (matches(pattern, channel)) found.push_back(channel);
+std::set<Subscriptions::Client> Subscriptions::clients_under(std::string_view prefix) const {
+  std::set<Client> found;
+  const auto add = [&](const Subscribers& subscribers) {
+    for (const auto& [client, start] : subscribers) found.insert(client);
+  };
+  for (auto at = topics_[channels].lower_bound(prefix);
+       at != topics_[channels].end() && at->first.starts_with(prefix); ++at) {
+    add(at->second);
+  }
+  for (const auto& [pattern, subscribers] : topics_[patterns]) {
+    const std::string_view start = std::string_view{pattern}.substr(0, prefix.size());
+    if (prefix.starts_with(start.substr(0, start.find_first_of("*?[\\")))) add(subscribers);
   }
   return found;
 }
 
-std::size_t Subscriptions::subscribers_of(std::string_view channel) const {
-  const auto topic = topics_[channels].find(channel);
-  return topic == topics_[channels].end() ? 0 : topic->second.size();
+std::vector<std::string> Subscriptions::names(Kind kind) const {
+  std::vector<std::string> found;
+  found.reserve(count(kind));
+  for (const auto& [name, subscribers] : topics_[kind]) found.push_back(name);
+  return found;
+}
+
+std::size_t Subscriptions::subscribers_of(std::string_view channel, Kind kind) const {
+  const auto topic = topics_[kind].find(channel);
+  return topic == topics_[kind].end() ? 0 : topic->second.size();
+}
+
+void Subscriptions::mark_all_changed() {
+  records_changes_ = true;
+  changed_.clear();
+  for (const Kind kind : kinds) {
+    for (const auto& [name, subscribers] : topics_[kind]) changed_.emplace(kind, name);
+  }
+}
+
+void Subscriptions::take_changes(std::size_t size, std::vector<std::string>& words) {
+  // Nothing can be published on a longer channel.
+  constexpr std::size_t channel_size_max = std::size_t{64} << 10;
+  for (std::size_t taken = 0; has_changes() && taken < size; changed_.erase(changed_.begin())) {
+    const auto& [kind, name] = *changed_.begin();
+    if (name.size() > channel_size_max) continue;
+    words.insert(words.end(),
+                 {std::string(1, "cps"[kind]), name, std::to_string(subscribers_of(name, kind))});
+    taken += name.size() + sizeof(name);
+  }
 }
 
 template <class Visit>
@@ -118,12 +155,14 @@ std::vector<Subscriptions::Client> Subscriptions::renew_matching() {
 }
 
 void Subscriptions::post(std::string_view channel, std::string_view payload, std::uint64_t audience,
-                         std::uint64_t revision) {
+                         std::uint64_t revision, Kind kind) {
+  if (kind == shard_channels && subscribers_of(channel, kind) == 0) return;
   // In a burst, the matching is left to `take`, which spreads it over several budgets.
-  if (steps_left_ > matching_steps_max / 8 * 7 && receivers_of(channel) == 0) return;
+  if (kind == channels && steps_left_ > matching_steps_max / 8 * 7 && receivers_of(channel) == 0)
+    return;
   ++posted_;
-  undelivered_.push_back(
-      {posted_, std::min(audience, posted_), std::string{channel}, std::string{payload}, revision});
+  undelivered_.push_back({posted_, std::min(audience, posted_), std::string{channel},
+                          std::string{payload}, revision, kind});
   undelivered_bytes_ += message_bytes(undelivered_.back());
 }
 
@@ -144,8 +183,9 @@ Subscriptions::Deliveries Subscriptions::take(std::uint64_t last, std::size_t de
         taken.by_client[client].push_back({&message, pattern, may_be_older});
       }
     };
-    const auto topic = topics_[channels].find(message.channel);
-    if (topic != topics_[channels].end()) address(topic->second, nullptr);
+    const auto topic = topics_[message.kind].find(message.channel);
+    if (topic != topics_[message.kind].end()) address(topic->second, nullptr);
+    if (message.kind == shard_channels) continue;
     for_each_match(message.channel,
                    [&](const std::string& pattern, const Subscribers& subscribers) {
                      address(subscribers, &*taken.patterns.insert(pattern).first);

@@ -23,7 +23,8 @@ inline constexpr std::size_t subscriber_bytes_max = std::size_t{32} << 20;
 class Subscriptions {
  public:
   using Client = std::uint64_t;
-  enum Kind : std::uint8_t { channels, patterns };
+  enum Kind : std::uint8_t { channels, patterns, shard_channels };
+  static constexpr std::array kinds{channels, patterns, shard_channels};
 
   /// Matching takes time proportional to the size of the pattern, for each message.
   static constexpr std::size_t pattern_size_max = 1'024;
@@ -40,6 +41,7 @@ class Subscriptions {
     std::string channel;
     std::string payload;
     std::uint64_t revision;  ///< As in ObjectEvent.
+    Kind kind = channels;
   };
   struct Delivery {
     const Message* message;
@@ -63,24 +65,34 @@ class Subscriptions {
   void leave(Client client);
 
   bool empty() const { return clients_.empty(); }
+  bool has(Client client) const { return clients_.contains(client); }
+  /// The clients that may receive a message on a channel that begins with `prefix`.
+  std::set<Client> clients_under(std::string_view prefix) const;
   std::vector<Client> clients() const;
   std::vector<std::string> names_of(Client client, Kind kind) const;
   std::size_t count_of(Client client, Kind kind) const;
   /// The number of different channels or patterns.
   std::size_t count(Kind kind) const { return topics_[kind].size(); }
-  std::vector<std::string> channels_matching(std::string_view pattern) const;
-  std::size_t subscribers_of(std::string_view channel) const;
+  std::vector<std::string> names(Kind kind) const;
+  std::size_t subscribers_of(std::string_view channel, Kind kind = channels) const;
   /// The reply to PUBLISH: the subscriptions that a message on this channel reaches.
   std::size_t receivers_of(std::string_view channel);
   /// Starts a new budget of matching. Returns the clients that may have missed a message because
   /// the last one ran out. They lose their subscriptions, and must be disconnected.
   std::vector<Client> renew_matching();
 
+  /// For SubscriberCensus. Changes are recorded from the first call on.
+  void mark_all_changed();
+  bool has_changes() const { return !changed_.empty(); }
+  /// Appends the present counts of about `size` bytes of changed names, as PARLEY.SUBSCRIBERS takes
+  /// them.
+  void take_changes(std::size_t size, std::vector<std::string>& words);
+
   /// Stands for the subscriptions that exist now.
   std::uint64_t audience() { return ++posted_; }
   /// Keeps the message if it has a receiver. An `audience` leaves out later subscriptions.
   void post(std::string_view channel, std::string_view payload, std::uint64_t audience = UINT64_MAX,
-            std::uint64_t revision = 0);
+            std::uint64_t revision = 0, Kind kind = channels);
   /// No message that was kept has a higher number.
   std::uint64_t posted() const { return posted_; }
   std::size_t undelivered_bytes() const { return undelivered_bytes_; }
@@ -95,14 +107,16 @@ class Subscriptions {
   };
   using Subscribers = std::map<Client, Start>;
   struct OfClient {
-    std::array<std::set<std::string>, 2> names{};
+    std::array<std::set<std::string>, kinds.size()> names{};
     std::size_t bytes = 0;
   };
 
   template <class Visit>
   void for_each_match(std::string_view channel, Visit&& visit);
 
-  std::array<std::map<std::string, Subscribers, std::less<>>, 2> topics_;
+  std::array<std::map<std::string, Subscribers, std::less<>>, kinds.size()> topics_;
+  std::set<std::pair<Kind, std::string>> changed_;
+  bool records_changes_ = false;
   std::map<Client, OfClient> clients_;
   std::size_t bytes_ = 0;
   std::deque<Message> undelivered_;

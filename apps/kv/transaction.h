@@ -17,7 +17,8 @@ class Transaction {
  public:
   struct Item {
     Words words;
-    bool own;  ///< The port answers it, not the object.
+    bool own;       ///< The port answers it, not the object.
+    Words query{};  ///< Of the port's command, as in Consultation.
   };
   struct Watched {
     std::string key;
@@ -38,13 +39,14 @@ class Transaction {
   /// A key that the client relies on is not watched, so the next EXEC must not run.
   void fail_watch() { watch_failed_ = true; }
   /// False, and no effect: there is no room.
-  bool queue(Words words, bool own) {
+  bool queue(Words words, bool own, Words query = {}) {
     // In the method a command also has its count, and perhaps PARLEY.DB and a number.
-    const std::size_t words_count = words_count_ + words.size() + 3;
-    if (items_.size() >= items_max || words_count > words_max || !takes(size_of(words)))
+    const std::size_t words_count = words_count_ + words.size() + query.size() + 3;
+    if (items_.size() >= items_max || words_count > words_max ||
+        !takes(size_of(words) + size_of(query)))
       return false;
     words_count_ = words_count;
-    items_.push_back({std::move(words), own});
+    items_.push_back({std::move(words), own, std::move(query)});
     return true;
   }
 

@@ -19,6 +19,11 @@ struct ObjectEvent {
     KeyReady,  ///< A command that waits for the key `name` may succeed now.
     AllReady,  ///< The same for every key of every database.
     Message,   ///< `payload` was published on the channel `name`.
+    ShardMessage,
+    MessagesLost,  ///< On channels that begin with `name`.
+    KeyChanged,    ///< The client `payload` has changed the key `name`.
+    AllChanged,
+    UserChanged,  ///< The user `name` has the rules `payload`, or was deleted if that is empty.
   };
   Kind kind = Kind::AllReady;
   std::uint32_t database = 0;

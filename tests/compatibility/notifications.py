@@ -105,13 +105,14 @@ def waiters_and_subscribers_outlast_the_leader(servers: Servers) -> None:
     waiter = parked(one, "XREAD BLOCK 0 STREAMS events $")
     listeners = [subscribed(port, "news") for port in (one, other)]
     sentinel = subscribed(one, "+switch-master")
-    expect(ask(one, "PUBLISH news before"), "1")
+    expect(ask(one, "PUBLISH news before"), "2")
     with servers.killed(servers.ports.index(leader)):
         successor = servers.ports[servers.leader()]
         switch = f"kv {HOST} {leader} {HOST} {successor}"
         expect(sentinel.read(), ["message", "+switch-master", switch])
         expect(ask(other, "XADD events 1-1 field value"), "1-1")
-        expect(ask(other, "PUBLISH news after"), "1")
+        wait_until("both are counted", lambda: ask(one, "PUBSUB NUMSUB news") == ["news", "2"])
+        expect(ask(other, "PUBLISH news after"), "2")
         expect(waiter.read(), [["events", [["1-1", ["field", "value"]]]]])
         for listener in listeners:
             for text in ("before", "after"):

@@ -174,7 +174,7 @@ const std::vector<Library>& libraries() {
       {"botan/",
        "Botan",
        {"core/loader/sha256", "apps/host/keys", "plugins/authenticator", "plugins/object/kv/script",
-        "tests"}},
+        "plugins/object/kv/server/user.cc", "tests"}},
       {"liblzf/", "LibLZF", {"plugins/object/kv/rdb"}},
       {"lua.hpp", "Lua", {"plugins/object/kv/script"}},
       {"openssl/", "OpenSSL", {"apps/host/tls", "apps/libraries/client", "tests"}},

@@ -13,7 +13,7 @@ void Publisher::record(std::uint64_t position, const EventSource& source,
   std::optional<ObjectEvent> previous;
   const bool is_complete = source.read_events(before, [&](const ObjectEvent& event) {
     // Whether an object merges a repeated signal may depend on its clones, which differ by replica.
-    const bool repeats = previous && event.kind != ObjectEvent::Kind::Message &&
+    const bool repeats = previous && event.kind < ObjectEvent::Kind::Message &&
                          event.kind == previous->kind && event.database == previous->database &&
                          event.name == previous->name;
     if (!repeats) write_event(out, event);

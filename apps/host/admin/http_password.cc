@@ -8,22 +8,34 @@
 
 namespace parley {
 
-bool carries_password(std::string_view authorization, std::string_view password) {
+namespace {
+
+/// What follows the scheme; empty if the header has another one.
+std::string_view credentials_of(std::string_view authorization, std::string_view scheme) {
   const std::size_t space = authorization.find(' ');
-  if (password.empty() || space == std::string_view::npos) return false;
-  const auto is_scheme = [&](std::string_view scheme) {
-    return std::ranges::equal(
-        authorization.substr(0, space), scheme,
-        [](unsigned char a, unsigned char b) { return std::tolower(a) == std::tolower(b); });
-  };
-  const std::string_view credentials = authorization.substr(
+  const bool has_scheme = std::ranges::equal(
+      authorization.substr(0, space), scheme,
+      [](unsigned char a, unsigned char b) { return std::tolower(a) == std::tolower(b); });
+  if (!has_scheme) return {};
+  return authorization.substr(
       std::min(authorization.find_first_not_of(' ', space), authorization.size()));
-  if (is_scheme("Bearer")) return equal_secrets(credentials, password);
-  if (!is_scheme("Basic")) return false;
-  const std::string pair = decode_base64(credentials).value_or("");
+}
+
+}  // namespace
+
+std::optional<BasicCredentials> basic_credentials(std::string_view authorization) {
+  const std::string_view encoded = credentials_of(authorization, "Basic");
+  const std::string pair = encoded.empty() ? "" : decode_base64(encoded).value_or("");
   const std::size_t colon = pair.find(':');
-  return colon != std::string::npos &&
-         equal_secrets(std::string_view{pair}.substr(colon + 1), password);
+  if (colon == std::string::npos) return std::nullopt;
+  return BasicCredentials{pair.substr(0, colon), pair.substr(colon + 1)};
+}
+
+bool carries_password(std::string_view authorization, std::string_view password) {
+  const std::optional<BasicCredentials> basic = basic_credentials(authorization);
+  const std::string_view given =
+      basic ? std::string_view{basic->password} : credentials_of(authorization, "Bearer");
+  return !given.empty() && !password.empty() && equal_secrets(given, password);
 }
 
 std::string basic_authorization(std::string_view password) {

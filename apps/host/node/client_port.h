@@ -27,6 +27,22 @@ struct ClientLoad {
   DurationHistogram command_seconds{std::chrono::microseconds{1}};
 };
 
+class Links;
+
+/// A request over HTTP that names a user other than the default one.
+struct UserRequest {
+  std::string user;
+  std::string password;
+  std::string object{};
+  std::string call{};  ///< pull, invoke or push; empty for any other path.
+  bool with_state = false;
+};
+
+struct UserVerdict {
+  int status = 0;      ///< Of HTTP. 0: there is no such user.
+  std::string text{};  ///< Why it is refused, or with status 200 what must precede the body.
+};
+
 class ClientPort {
  public:
   virtual ~ClientPort() = default;
@@ -41,6 +57,10 @@ class ClientPort {
   /// the new settings on the node's thread.
   virtual Result<Task> prepare_reload(const Deployment& next) = 0;
   virtual ClientLoad load() const = 0;
+  /// Takes a frame that is shaped like a heartbeat. Returns false if it is not for the port.
+  virtual bool on_frame(PrincipalId from, ByteView frame) = 0;
+  using Authorized = std::function<void(const UserVerdict& verdict)>;
+  virtual void authorize(UserRequest request, Authorized done) const = 0;
 };
 
 /// The parts of a node, all of which outlive its ports.
@@ -52,6 +72,7 @@ struct ClientPortParts {
   const NodeService& service;
   const ProcessFacts& process;
   ObjectService& objects;
+  Links& links;
 };
 
 /// Null: the node has no such port.

@@ -88,6 +88,7 @@ Status NodeRuntime::open_parts() {
   driver_->attach(*links_);
   health_ = std::make_unique<NodeHealth>(tables_, setup_.self, loop_, *driver_, *links_);
   driver_->attach_heartbeats([this](PrincipalId from, ByteView frame) {
+    if (client_port_ != nullptr && client_port_->on_frame(from, frame)) return;
     if (!reporter_->on_frame(from, frame)) health_->on_heartbeat(from, frame);
   });
   objects_ =

@@ -70,7 +70,8 @@ class NodeRuntime {
   void post(Task task) { loop_.post(std::move(task)); }
   /// For an application in the same process: on the node's thread, or before it starts.
   ClientPortParts parts() {
-    return {loop_, tables_, setup_.self, *driver_, *service_, process_, objects_->service()};
+    return {loop_,     tables_,  setup_.self,         *driver_,
+            *service_, process_, objects_->service(), *links_};
   }
   ProgramPorts& programs() { return *programs_; }
   CallMonitor& calls() { return *calls_; }

@@ -25,13 +25,43 @@ constexpr Duration answer_time_max = 9s;  // The service waits one more second f
 constexpr std::string_view objects_prefix = "/objects/";
 constexpr std::string_view programs_prefix = "/programs/";
 
+/// nullopt: the path is open to all, or the request names no user of the store.
+std::optional<UserRequest> user_request_of(const HttpRequest& request) {
+  const std::string_view path = request.path;
+  const bool is_object = path.starts_with(objects_prefix);
+  if (!is_object && !path.starts_with(programs_prefix)) return std::nullopt;
+  const std::optional<BasicCredentials> given = basic_credentials(request.authorization);
+  if (!given || given->user.empty() || given->user == "default") return std::nullopt;
+  UserRequest named{given->user, given->password};
+  const std::size_t slash = path.find('/', objects_prefix.size());
+  if (is_object && slash != std::string_view::npos && object_port(path.substr(slash + 1))) {
+    named.object = path.substr(0, slash).substr(objects_prefix.size());
+    named.call = path.substr(slash + 1);
+    named.with_state = named.call == "pull" && request.query != "state=0";
+  }
+  return named;
+}
+
 }  // namespace
 
 void NodeService::handle(const HttpRequest& request, bool loopback, HttpListener::Respond respond) {
-  if (std::optional<HttpResponse> refusal = refusal_of(request, loopback)) {
-    return respond(*std::move(refusal));
-  }
-  handle_trusted(request, std::move(respond));
+  const std::optional<HttpResponse> refusal = refusal_of(request, loopback);
+  // The default user's password is accepted under any name.
+  const bool may_name_user =
+      client_port_ != nullptr && (refusal ? refusal->status == 401 : !password_);
+  std::optional<UserRequest> named = may_name_user ? user_request_of(request) : std::nullopt;
+  if (!named) return refusal ? respond(*refusal) : handle_trusted(request, std::move(respond));
+  client_port_->authorize(
+      *std::move(named), [this, kept = request, refusal,
+                          answer = std::move(respond)](const UserVerdict& verdict) mutable {
+        if (verdict.status == 401 || (verdict.status == 0 && refusal)) {
+          return answer(refusal.value_or(
+              json_failure(401, "the password is wrong, or the user is disabled")));
+        }
+        if (verdict.status > 200) return answer(json_failure(verdict.status, verdict.text));
+        kept.body.insert(0, verdict.text);
+        handle_trusted(kept, std::move(answer));
+      });
 }
 
 std::optional<HttpResponse> NodeService::refusal_of(const HttpRequest& request,

@@ -23,6 +23,8 @@
 #include "apps/kv/port/cluster_view.h"
 #include "apps/kv/port/connection.h"
 #include "apps/kv/port/download_watch.h"
+#include "apps/kv/port/http_login.h"
+#include "apps/kv/port/peer_queries.h"
 #include "apps/kv/port/port_metrics.h"
 #include "apps/kv/served_by_node.h"
 #include "apps/service/resp_settings.h"
@@ -31,6 +33,8 @@ namespace parley::resp {
 namespace {
 
 constexpr Duration stored_data_interval = 200ms;
+/// Each node has its own range, so that an id names one client of the cluster.
+constexpr std::uint64_t client_ids_per_node = 1'000'000'000'000;
 
 std::uint64_t lowest_memory_limit() {
   const MemoryLimits found = read_memory_limits();
@@ -144,6 +148,12 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
     return {connections_.size(), metrics_.commands_total(), metrics_.call_seconds()};
   }
 
+  bool on_frame(PrincipalId from, ByteView frame) override { return peers_.on_frame(from, frame); }
+
+  void authorize(UserRequest request, Authorized done) const override {
+    authorize_request(parts_.objects, facts_, std::move(request), std::move(done));
+  }
+
  private:
   /// Open connections stay logged in, and keep their certificate, timeouts and request size limit.
   void configure(const RespSettings& resp, const PortSecrets& secrets) {
@@ -223,6 +233,15 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
   }
   ClusterView cluster_view() override { return view_of_cluster(parts_, facts_, facts_.instance); }
 
+  /// Nodes of earlier releases would not answer.
+  bool has_peers() override {
+    return cluster_version() >= cluster_version_waits && !peers_.reachable().empty();
+  }
+  void ask_peers(const Words& question, Duration timeout, const Ask::Done& done) override {
+    peers_.ask(question, timeout, done);
+  }
+  std::optional<std::uint64_t> draw_secret() override { return random_number(); }
+
   PortStatus status() override {
     const auto up = std::chrono::duration_cast<std::chrono::seconds>(SteadyClock::now() - started_);
     rusage used{};
@@ -269,7 +288,9 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
   DownloadWatch downloads_{parts_.loop, facts_.node};
   Acceptor acceptor_;
   SteadyClock::time_point started_ = SteadyClock::now();
-  std::uint64_t last_id_ = 0;
+  std::uint64_t last_id_ = parts_.self.value * client_ids_per_node;
+  PeerQueries peers_{
+      parts_, [this](const Words& question) { return answer_peer(facts_, *this, question); }};
 };
 
 /// Stands in for the object of a port that has none.

@@ -9,6 +9,7 @@
 #include "plugins/object/kv/list/commands.h"
 #include "plugins/object/kv/rdb/commands.h"
 #include "plugins/object/kv/script/commands.h"
+#include "plugins/object/kv/server/commands.h"
 #include "plugins/object/kv/set/commands.h"
 #include "plugins/object/kv/sort/commands.h"
 #include "plugins/object/kv/sorted_set/commands.h"
@@ -130,8 +131,6 @@ constexpr std::array basic_commands = std::to_array<CommandSpec>({
      "Sets a value and its time to live in milliseconds."},
     {"pttl", 2, reads | fast, 1, 1, 1, run_pttl, generic,
      "Returns the time to live of a key in milliseconds."},
-    {"publish", 3, writes | fast, 0, 0, 0, run_publish, "pubsub", "Sends a message to a channel.",
-     4, "The reply counts the subscribers of the node that answers, and is 0 in a script."},
     {"randomkey", 1, reads, 0, 0, 0, run_randomkey, generic, "Returns some key.", 1,
      "Equal states return the same key within one millisecond."},
     {"rename", 3, writes, 1, 2, 1, run_rename, generic, "Renames a key."},
@@ -175,6 +174,7 @@ constexpr std::array all_commands = merged(
     streams::commands,
     rdb::commands,
     script::script_commands,
+    server::commands,
     basic_commands
 );
 // clang-format on

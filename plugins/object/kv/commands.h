@@ -82,10 +82,11 @@ std::vector<std::string_view> keys_of(const CommandSpec& spec, Words words);
 /// Null if there is no such command under that cluster version.
 const CommandSpec* known_command(std::uint32_t cluster_version, std::string_view name);
 
-/// A command without its prefix `PARLEY.DB number`.
+/// A command without its prefixes `PARLEY.DB number` and `PARLEY.AS user origin`.
 struct Addressed {
   std::size_t database = 0;
   Words words;
+  Words caller{};  ///< The two arguments of PARLEY.AS, or none.
 };
 /// Words without a valid prefix are returned as they are, with database 0.
 Addressed address_of(std::uint32_t cluster_version, Words words);
@@ -182,7 +183,6 @@ CommandReply run_object(Call& call);
 CommandReply run_memory(Call& call);
 CommandReply run_time(Call& call);
 CommandReply run_parley_keyspace(Call& call);
-CommandReply run_publish(Call& call);
 
 // Deadlines of keys.
 CommandReply run_expire(Call& call);

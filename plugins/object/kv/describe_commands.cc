@@ -5,6 +5,7 @@
 #include <string>
 
 #include "plugins/object/kv/commands.h"
+#include "plugins/object/kv/server/catalog.h"
 
 namespace parley::kv {
 namespace {
@@ -20,7 +21,7 @@ std::size_t known_commands_count(const State& state) {
   }));
 }
 
-CommandReply flags_reply(const CommandSpec& spec) {
+CommandReply flags_reply(const CommandSpec& spec, bool has_users) {
   CommandReply::Array flags;
   const auto add = [&](CommandFlag flag, const char* name) {
     if ((spec.flags & flag) != 0) flags.push_back({CommandReply::Status{name}});
@@ -34,15 +35,23 @@ CommandReply flags_reply(const CommandSpec& spec) {
   // In Cluster mode, redis-py sends a command without keys only if it has this flag.
   if (spec.group == "pubsub") flags.push_back({CommandReply::Status{"pubsub"}});
   add(nests, "movablekeys");
-  if (spec.key_count_at != 0) flags.push_back({CommandReply::Status{"movablekeys"}});
+  if (spec.key_count_at != 0 || (has_users && server::has_key_options(spec.name)))
+    flags.push_back({CommandReply::Status{"movablekeys"}});
   return {std::move(flags)};
 }
 
-CommandReply categories_reply(const CommandSpec& spec) {
+CommandReply categories_reply(const CommandSpec& spec, bool has_users) {
   CommandReply::Array categories;
   const auto add = [&](std::string name) {
     categories.push_back({CommandReply::Status{"@" + std::move(name)}});
   };
+  if (has_users) {
+    const server::Categories own = server::categories_of(spec.name);
+    for (std::size_t i = 0; i < server::category_names.size(); ++i) {
+      if ((own >> i & 1U) != 0) add(std::string{server::category_names[i]});
+    }
+    return {std::move(categories)};
+  }
   add((spec.flags & writes) != 0 ? "write" : "read");
   add(spec.group == "generic"      ? "keyspace"
       : spec.group == "sorted-set" ? "sortedset"
@@ -53,15 +62,15 @@ CommandReply categories_reply(const CommandSpec& spec) {
 
 /// The ten parts that Redis 7 tells of a command; tips, key specifications and
 /// subcommands are empty.
-CommandReply info_reply(const CommandSpec& spec) {
+CommandReply info_reply(const CommandSpec& spec, bool has_users) {
   const CommandReply nothing{CommandReply::Array{}};
   return {CommandReply::Array{text_reply(spec.name),
                               {std::int64_t{spec.arity}},
-                              flags_reply(spec),
+                              flags_reply(spec, has_users),
                               {std::int64_t{spec.first_key}},
                               {std::int64_t{spec.last_key}},
                               {std::int64_t{spec.key_step}},
-                              categories_reply(spec),
+                              categories_reply(spec, has_users),
                               nothing,
                               nothing,
                               nothing}};
@@ -87,7 +96,15 @@ void for_each_named(const State& state, Words names, Visit&& visit) {
   }
 }
 
-CommandReply keys_reply(Call& call, Words words) {
+CommandReply key_with_flags(const server::KeyUse& use) {
+  CommandReply::Array flags;
+  for (std::string_view rest = use.flags; !rest.empty();) {
+    flags.push_back({CommandReply::Status{std::string{server::take_token(rest)}}});
+  }
+  return {CommandReply::Array{text_reply(use.key), {std::move(flags), CommandReply::Shape::Set}}};
+}
+
+CommandReply keys_reply(Call& call, Words words, bool with_flags) {
   if (words.empty()) return wrong_arity("command|getkeys");
   const CommandSpec* const spec = known_command(call.state.cluster_version, words[0]);
   if (spec == nullptr) return error("Invalid command specified");
@@ -95,9 +112,16 @@ CommandReply keys_reply(Call& call, Words words) {
     return error("Invalid number of arguments specified for command");
   }
   CommandReply::Array keys;
-  for (const std::string_view key : keys_of(*spec, words)) {
-    if (!call.take_room(key.size())) return call.no_room();
-    keys.push_back(text_reply(key));
+  if (call.state.cluster_version >= version_with_users) {
+    for (const server::KeyUse& use : server::key_uses_of(spec->name, words)) {
+      if (!call.take_room(use.key.size(), with_flags ? 10 : 3)) return call.no_room();
+      keys.push_back(with_flags ? key_with_flags(use) : text_reply(use.key));
+    }
+  } else {
+    for (const std::string_view key : keys_of(*spec, words)) {
+      if (!call.take_room(key.size())) return call.no_room();
+      keys.push_back(text_reply(key));
+    }
   }
   if (keys.empty() && spec->key_count_at == 0) return error("The command has no key arguments");
   return {std::move(keys)};
@@ -108,14 +132,17 @@ CommandReply keys_reply(Call& call, Words words) {
 CommandReply run_command_command(Call& call) {
   const std::string_view what = call.words.size() == 1 ? "info" : call.words[1];
   const Words names = call.words.subspan(std::min<std::size_t>(call.words.size(), 2));
-  if (is_word(what, "getkeys") && call.state.has_collections()) return keys_reply(call, names);
+  if (is_word(what, "getkeys") && call.state.has_collections())
+    return keys_reply(call, names, false);
+  const bool has_users = call.state.cluster_version >= version_with_users;
+  if (is_word(what, "getkeysandflags") && has_users) return keys_reply(call, names, true);
   // As much as the whole table, whatever is told of it: EXEC may ask again and again.
   const std::size_t told = std::max(names.size(), known_commands_count(call.state));
   if (!call.take_room(told * table_line_size, told * table_line_items)) return call.no_room();
   if (is_word(what, "info")) {
     CommandReply::Array infos;
     for_each_named(call.state, names, [&](const CommandSpec* spec) {
-      infos.push_back(spec == nullptr ? CommandReply{} : info_reply(*spec));
+      infos.push_back(spec == nullptr ? CommandReply{} : info_reply(*spec, has_users));
     });
     return {std::move(infos)};
   }

@@ -1,13 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plugins/object/kv/events.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "plugins/object/kv/commands.h"
-
 namespace parley::kv {
+namespace {
+
+enum EventLane : std::uint8_t { signals_lane, changes_lane, notifications_lane, messages_lane };
+
+constexpr std::string_view notification_channels = "__key";
+/// By lane. Nothing can stand for lost messages on any channel, so their reader fails.
+constexpr ObjectEvent lane_summaries[] = {
+    {ObjectEvent::Kind::AllReady},
+    {ObjectEvent::Kind::AllChanged},
+    {ObjectEvent::Kind::MessagesLost, 0, notification_channels}};
+
+EventLane lane_of(const ObjectEvent& event) {
+  using Kind = ObjectEvent::Kind;
+  if (event.kind == Kind::KeyReady || event.kind == Kind::AllReady) return signals_lane;
+  if (event.kind == Kind::KeyChanged || event.kind == Kind::AllChanged) return changes_lane;
+  const bool notifies =
+      event.kind == Kind::Message && event.name.starts_with(notification_channels);
+  return notifies ? notifications_lane : messages_lane;
+}
+
+}  // namespace
 
 struct Events::Link {
   Link(const ObjectEvent& event, std::uint64_t number, std::shared_ptr<Link> before)
@@ -24,6 +44,12 @@ struct Events::Link {
     while (earlier.use_count() == 1) earlier = std::shared_ptr<Link>{earlier->earlier};
   }
 
+  std::size_t bytes() const { return event_charge + name.size() + payload.size(); }
+  bool is_repeated_by(const ObjectEvent& event) const {
+    return kind == event.kind && database == event.database && name == event.name &&
+           payload == event.payload;
+  }
+
   std::shared_ptr<Link> earlier;
   std::uint64_t sequence;
   ObjectEvent::Kind kind;
@@ -33,21 +59,24 @@ struct Events::Link {
   std::uint64_t revision;
 };
 
-void Events::signal(std::uint32_t database, std::string_view key) {
-  const bool repeats = newer_.use_count() == 1 && newer_->kind == ObjectEvent::Kind::KeyReady &&
-                       newer_->database == database && newer_->name == key;
-  if (!repeats) return append({ObjectEvent::Kind::KeyReady, database, key});
-  newer_->sequence = ++sequence_;
-}
-
 void Events::append(const ObjectEvent& event) {
-  if (newer_bytes_ >= list_bytes_max) {
-    if (older_ != nullptr) forgotten_ = older_->sequence;
-    older_ = std::exchange(newer_, nullptr);
-    newer_bytes_ = 0;
+  const EventLane index = lane_of(event);
+  Lane& lane = lanes_[index];
+  ++sequence_;
+  if (index <= changes_lane && lane.newer != nullptr && lane.newer->is_repeated_by(event)) {
+    if (lane.newer.use_count() > 1)
+      lane.newer = std::make_shared<Link>(event, 0, lane.newer->earlier);
+    lane.newer->sequence = sequence_;
+    lane.newer->revision = event.revision;
+    return;
   }
-  newer_ = std::make_shared<Link>(event, ++sequence_, std::move(newer_));
-  newer_bytes_ += event_charge + event.name.size() + event.payload.size();
+  if (lane.newer_bytes >= list_bytes_max) {
+    if (index == messages_lane && lane.older != nullptr) forgotten_ = lane.older->sequence;
+    lane.older = std::exchange(lane.newer, nullptr);
+    lane.newer_bytes = 0;
+  }
+  lane.newer = std::make_shared<Link>(event, sequence_, std::move(lane.newer));
+  lane.newer_bytes += lane.newer->bytes();
 }
 
 bool Events::read(const EventCursor& cursor,
@@ -56,26 +85,26 @@ bool Events::read(const EventCursor& cursor,
     return false;
   }
   std::vector<const Link*> unread;
-  for (const Link* link : {newer_.get(), older_.get()}) {
-    for (; link != nullptr && link->sequence > cursor.sequence; link = link->earlier.get()) {
-      unread.push_back(link);
+  for (std::size_t index = 0; index < lanes_.size(); ++index) {
+    const std::size_t first = unread.size();
+    std::size_t bytes = 0;
+    for (const Link* link : {lanes_[index].newer.get(), lanes_[index].older.get()}) {
+      for (; link != nullptr && link->sequence > cursor.sequence; link = link->earlier.get()) {
+        unread.push_back(link);
+        bytes += link->bytes();
+      }
     }
+    // The size decides, and not what is still kept, because a gateway compares the replicas'
+    // events.
+    if (index == messages_lane || bytes < list_bytes_max) continue;
+    unread.resize(first);
+    visit(lane_summaries[index]);
   }
-  for (auto link = unread.rbegin(); link != unread.rend(); ++link) {
-    visit({(*link)->kind, (*link)->database, (*link)->name, (*link)->payload, (*link)->revision});
+  std::ranges::sort(unread, {}, &Link::sequence);
+  for (const Link* link : unread) {
+    visit({link->kind, link->database, link->name, link->payload, link->revision});
   }
   return true;
-}
-
-/// Replicas have different subscribers, so the port puts its own count in place of the 0.
-CommandReply run_publish(Call& call) {
-  if (call.words[1].size() > key_size_max) {
-    return error("channel exceeds maximum allowed size (" + std::to_string(key_size_max) +
-                 " bytes)");
-  }
-  const bool counts = call.state.cluster_version >= version_with_waits;
-  call.state.events.publish(call.words[1], call.words[2], counts ? ++call.state.version : 0);
-  return number_reply(0);
 }
 
 }  // namespace parley::kv

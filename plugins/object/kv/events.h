@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The latest events of a store: keys that blocked clients may now read, and published messages.
+// The latest events of a store: keys that blocked clients may now read, changed keys and messages.
 // They are a value, so a copy of the state that is thrown away takes its events with it. A copy is
 // O(1), and an event costs at most one allocation and a copy of its text.
 //
-// Events are kept in two lists. When the newer one is full, it replaces the older one.
+// Each sort of event has its own lane, so that a flood of one sort displaces no other. A lane has
+// two lists, and when the newer one is full, it replaces the older one. A reader that is a whole
+// list behind gets one event that stands for the rest, such as AllReady.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <string_view>
@@ -21,7 +24,10 @@ class Events {
   static constexpr std::size_t list_bytes_max = std::size_t{8} << 20;
   static constexpr std::size_t event_charge = 128;
 
-  void signal(std::uint32_t database, std::string_view key);
+  void append(const ObjectEvent& event);
+  void signal(std::uint32_t database, std::string_view key) {
+    append({ObjectEvent::Kind::KeyReady, database, key});
+  }
   /// For changes of whole databases.
   void signal_all() { append({}); }
   void publish(std::string_view channel, std::string_view payload, std::uint64_t revision = 0) {
@@ -34,15 +40,16 @@ class Events {
 
  private:
   struct Link;
-
-  void append(const ObjectEvent& event);
+  struct Lane {
+    std::shared_ptr<Link> newer;  ///< The latest event, which points to the one before it.
+    std::shared_ptr<Link> older;
+    std::size_t newer_bytes = 0;
+  };
 
   std::shared_ptr<const void> history_ = std::make_shared<char>();
   std::uint64_t sequence_ = 0;   ///< Of the latest event.
-  std::uint64_t forgotten_ = 0;  ///< The sequence of the latest event that was dropped.
-  std::shared_ptr<Link> newer_;  ///< The latest event, which points to the one before it.
-  std::shared_ptr<Link> older_;
-  std::size_t newer_bytes_ = 0;
+  std::uint64_t forgotten_ = 0;  ///< The sequence of the latest message that was dropped.
+  std::array<Lane, 4> lanes_{};
 };
 
 }  // namespace parley::kv

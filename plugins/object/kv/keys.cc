@@ -145,6 +145,7 @@ void Keys::refresh_deadline(const Entry& owned) {
 }
 
 void Keys::remove_expired_fields(Entry& owned, std::size_t count_max) {
+  invalidate(owned.key(), {});
   const std::uint64_t bytes_before = owned.bytes();
   static_cast<Hash*>(owned.collection())->erase_expired(expired_to_ms(), count_max);
   refresh_deadline(owned);
@@ -154,6 +155,8 @@ void Keys::remove_expired_fields(Entry& owned, std::size_t count_max) {
 
 void Keys::remove_expired(const Entry& entry) {
   const EntryPointer kept{entry};
+  // An expiry is no change by the client whose command comes upon it.
+  invalidate(entry.key(), {});
   remove(entry);
   notify_expired(*kept);
 }
@@ -212,13 +215,21 @@ bool Keys::erase_and_notify(std::string_view key) {
   return true;
 }
 
+void Keys::invalidate(std::string_view key, std::string_view origin) {
+  if (!state_.audience.tracks_keys()) return;
+  state_.events.append({ObjectEvent::Kind::KeyChanged, 0, key, origin, state_.version + 1});
+}
+
 void Keys::note_change(std::string_view key) {
+  invalidate(key, moment_.origin);
   if (moment_.changed_awaited_keys != nullptr && state_.waits.is_awaited(database_, key)) {
     moment_.changed_awaited_keys->insert({database_, std::string{key}});
   }
 }
 
 void Keys::note_change_of_all() {
+  if (state_.audience.tracks_keys())
+    state_.events.append({.kind = ObjectEvent::Kind::AllChanged, .revision = state_.version + 1});
   if (moment_.changed_awaited_keys == nullptr) return;
   const Tree& waits = state_.waits.entries();
   moment_.meter.record(cost::insertion * waits.size() + cost::of_bytes(waits.bytes()));
@@ -257,6 +268,10 @@ void Keys::signal(std::string_view key) {
 void Keys::begin_write() {
   state_.now_ms = now_ms();
   if (!state_.waits.empty()) state_.waits.reclaim(now_ms());
+  if (!state_.audience.empty() && state_.audience.reclaim(now_ms())) {
+    state_.events.append(
+        {ObjectEvent::Kind::MessagesLost, 0, "__redis__:invalidate", {}, state_.version + 1});
+  }
   for (std::size_t left = expired_per_write_max; left > 0; --left) {
     if (!reclaim_one()) return;
   }
@@ -280,6 +295,7 @@ bool Keys::reclaim_one() {
 
 void Keys::shift_times(std::int64_t by_ms, std::uint64_t after_version) {
   state_.waits.shift(by_ms);
+  state_.audience.shift(by_ms);
   for (std::size_t number = 0; number < state_.databases_in_use(); ++number) {
     Tree& keys = state_.database_to_change(number);
     if (state_.cluster_version >= version_with_waits) shift_collections(keys, by_ms, after_version);

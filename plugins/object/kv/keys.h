@@ -22,6 +22,7 @@
 #include "plugins/object/kv/deletions.h"
 #include "plugins/object/kv/events.h"
 #include "plugins/object/kv/limits.h"
+#include "plugins/object/kv/server/audience.h"
 #include "plugins/object/kv/settings.h"
 #include "plugins/object/kv/tree.h"
 #include "plugins/object/kv/waits.h"
@@ -54,6 +55,9 @@ struct State {
   std::uint64_t swap_version = 0;
   Waits waits{};  ///< Empty before version_with_waits.
   Settings settings{};
+  // Empty before version_with_users.
+  Tree users{};  ///< By name, and all with the order 0.
+  server::Audience audience{};
   // Set from outside, and not in snapshots.
   std::uint32_t cluster_version = 1;
   std::uint64_t quota = no_memory_quota;
@@ -125,6 +129,8 @@ struct Moment {
   Reserve reserve = Reserve::None;  ///< Of the command or transaction.
   bool has_added = false;           ///< A command has added data.
   bool has_removed = false;         ///< A command that cannot add data has removed some.
+  std::string_view user{};          ///< Of PARLEY.AS, as `id:name`. Empty: the default user.
+  std::string_view origin{};        ///< The client that needs no invalidation for these changes.
   bool script_refused = false;      ///< A script exceeded a budget, which undoes its transaction.
 };
 
@@ -234,6 +240,7 @@ class Keys {
   template <class Make>
   void put_made(std::string_view key, std::int64_t deadline_ms, Make&& make);
   void note_change(std::string_view key);
+  void invalidate(std::string_view key, std::string_view origin);
   void note_change_of_all();
   void remove(const Entry& entry);
   bool outlives_first_deadline(const Entry& entry) const;

@@ -16,6 +16,8 @@ inline constexpr std::uint32_t version_with_collections = 4;
 inline constexpr std::uint32_t version_with_waits = 5;
 /// From this one on, commands have a budget (budget.h), and workers have a reserve (quota.h).
 inline constexpr std::uint32_t version_with_budgets = 5;
+/// From this one on, the store has users, and knows who listens to it (server/).
+inline constexpr std::uint32_t version_with_users = 5;
 /// From this one on, the fields of a hash may have deadlines.
 inline constexpr std::uint32_t version_with_field_expiry = 5;
 /// From this one on, older commands take the options that Redis and Valkey added after 7.0.

@@ -9,6 +9,7 @@
 #include "plugins/object/kv/commands.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/quota.h"
+#include "plugins/object/kv/server/permissions.h"
 #include "plugins/object/kv/waiting.h"
 
 namespace parley::kv {
@@ -98,6 +99,26 @@ const CommandSpec* usable(Words words, std::uint32_t cluster_version = version_w
 std::optional<std::size_t> parse_database(std::string_view word) {
   const auto number = static_cast<std::size_t>(parse_integer(word).value_or(-1));
   return number < databases_count ? std::optional{number} : std::nullopt;
+}
+
+void take_database(Addressed& command) {
+  if (command.words.size() < 3 || !is_word(command.words[0], "parley.db")) return;
+  if (const std::optional<std::size_t> database = parse_database(command.words[1])) {
+    command.database = *database;
+    command.words = command.words.subspan(2);
+  }
+}
+
+/// The error if the command's user may not run it. A script has other words in the log than at the
+/// leader, so script::Execution checks it.
+std::optional<CommandReply> check_permission(Call& call, const CommandSpec& spec) {
+  if (spec.group == "scripting") return std::nullopt;
+  std::uint64_t steps = 0;
+  const Words words = call.words.subspan(spec.run == run_parley_wait ? wait_words_count : 0);
+  const std::optional<server::Denial> denial = server::denial_of(call, words, steps);
+  call.meter.record(steps);
+  if (!denial) return std::nullopt;
+  return denial->for_client();
 }
 
 /// `version`, or `database:version`.
@@ -246,12 +267,16 @@ std::vector<std::string_view> keys_of(const CommandSpec& spec, Words words) {
 }
 
 Addressed address_of(std::uint32_t cluster_version, Words words) {
-  if (words.size() < 3 || !is_word(words[0], "parley.db") ||
-      cluster_version < version_with_collections) {
-    return {0, words};
+  Addressed command{0, words};
+  if (cluster_version < version_with_collections) return command;
+  take_database(command);
+  if (command.words.size() > 3 && is_word(command.words[0], "parley.as") &&
+      cluster_version >= version_with_users) {
+    command.caller = command.words.subspan(1, 2);
+    command.words = command.words.subspan(3);
+    take_database(command);
   }
-  const std::optional<std::size_t> database = parse_database(words[1]);
-  return database ? Addressed{*database, words.subspan(2)} : Addressed{0, words};
+  return command;
 }
 
 Words without_options(std::uint32_t cluster_version, Words words) {
@@ -324,8 +349,9 @@ bool stays_within(std::string_view partition, Words words) {
 
 CommandReply run_command(State& state, Moment& moment, Words words, Within within,
                          std::size_t database) {
-  if (const Addressed inner = address_of(state.cluster_version, words);
-      inner.words.size() < words.size()) {
+  const Addressed inner = address_of(state.cluster_version, words);
+  const server::CallerScope scope{moment, inner.caller};
+  if (inner.words.size() < words.size()) {
     words = inner.words;
     database = inner.database;
   }
@@ -335,6 +361,9 @@ CommandReply run_command(State& state, Moment& moment, Words words, Within withi
   const bool itself_writes = (spec->flags & (writes | nests)) == writes;
   if (within != Within::Nothing && (spec->flags & nests) != 0) return nested_call(spec->name);
   Call call{state, moment, Keys{state, moment, database}, words, spec->name};
+  if (!moment.user.empty()) {
+    if (auto denied = check_permission(call, *spec)) return *std::move(denied);
+  }
   if (itself_writes) {
     call.keys.begin_write();
     if (auto wrong = too_large(*spec, words, limits_of(state.cluster_version).value_size))

@@ -16,23 +16,29 @@ constexpr std::uint8_t second_form = 0x82;
 constexpr std::uint8_t third_form = 0x83;
 constexpr std::uint8_t fourth_form = 0x84;
 constexpr std::uint8_t fifth_form = 0x85;
+constexpr std::uint8_t sixth_form = 0x86;
 
 /// A snapshot has a table for each database, and then these.
 constexpr std::size_t scripts_table = databases_count;
 constexpr std::size_t waits_table = scripts_table + 1;
 constexpr std::size_t settings_table = waits_table + 1;
+constexpr std::size_t users_table = settings_table + 1;
+constexpr std::size_t audience_table = users_table + 1;
 
 /// The most that an entry takes beyond its key and value: two sizes, type, version and deadline.
 constexpr std::uint64_t entry_fields_size_max = 4 + 4 + 1 + 10 + 10;
 static_assert(key_charge >= entry_fields_size_max);
 
 const Tree& table_of(const State& state, std::size_t table) {
+  if (table == audience_table) return state.audience.entries();
+  if (table == users_table) return state.users;
   if (table == settings_table) return state.settings.entries();
   if (table == waits_table) return state.waits.entries();
   return table == scripts_table ? state.scripts : state.database(table);
 }
 
 std::uint8_t form_of(const State& state) {
+  if (!state.users.empty() || !state.audience.empty()) return sixth_form;
   if (!state.settings.entries().empty()) return fifth_form;
   if (!state.waits.empty()) return fourth_form;
   const bool more_keys = !std::ranges::all_of(state.more_databases, &Tree::empty);
@@ -42,6 +48,7 @@ std::uint8_t form_of(const State& state) {
 }
 
 std::size_t tables_count(std::uint8_t form) {
+  if (form == sixth_form) return audience_table + 1;
   if (form == fifth_form) return settings_table + 1;
   if (form == fourth_form) return waits_table + 1;
   return form == third_form ? scripts_table + 1 : 1;
@@ -116,7 +123,7 @@ class StateReader {
       for (std::uint64_t left = counts[table]; left > 0; --left) {
         if (will_exceed_quota(unfetched, entries_left--)) return ImportResult::OverQuota;
         const ImportResult result = table == settings_table ? read_setting()
-                                    : table == waits_table  ? read_wait()
+                                    : table >= waits_table  ? read_record(table)
                                                             : read_entry(table);
         if (result != ImportResult::Done) return result;
       }
@@ -135,7 +142,7 @@ class StateReader {
 
   bool read_head() {
     form_ = in_.u8();
-    const std::uint8_t last_form = has_field_expiry_ ? fifth_form
+    const std::uint8_t last_form = has_field_expiry_ ? sixth_form
                                    : is_large_       ? fourth_form
                                                      : second_form;
     if (form_ < first_form || form_ > last_form) return false;
@@ -190,15 +197,21 @@ class StateReader {
     return in_order ? ImportResult::Done : ImportResult::Malformed;
   }
 
-  ImportResult read_wait() {
+  /// A wait, a user or an entry of the audience.
+  ImportResult read_record(std::size_t table) {
     key_ = text_of(in_.bytes(value_size_max));
     const auto type = static_cast<Type>(in_.u8());
     value_ = text_of(in_.bytes(value_size_max));
     const std::uint64_t version = in_.varint();
     const auto deadline_ms = static_cast<std::int64_t>(in_.varint());
-    const bool is_read =
-        in_.ok() && type == Type::String && deadline_ms > 0 &&
-        state_.waits.append(EntryPointer::make(key_, value_, version, deadline_ms));
+    if (!in_.ok() || type != Type::String || deadline_ms < 0 || deadline_ms == no_deadline)
+      return ImportResult::Malformed;
+    EntryPointer entry =
+        EntryPointer::make(key_, value_, version, deadline_ms == 0 ? no_deadline : deadline_ms);
+    const bool is_read = table == waits_table ? state_.waits.append(std::move(entry))
+                         : table == users_table
+                             ? deadline_ms == 0 && state_.users.append_sorted(0, std::move(entry))
+                             : state_.audience.append(std::move(entry));
     return is_read ? ImportResult::Done : ImportResult::Malformed;
   }
 
@@ -266,6 +279,7 @@ State exported_state(const State& state) {
   State exported = state;
   exported.deletions = {};
   exported.waits = {};
+  exported.audience = {};
   exported.settings = {};
   exported.provisional.reset();
   exported.swap_version = 0;
@@ -312,6 +326,11 @@ ImportResult read_export(const NextPart& next, State& state, std::uint64_t size)
   read.events = state.events;
   read.events.signal_all();
   read.settings = state.settings;
+  read.events.append({ObjectEvent::Kind::AllChanged});
+  // An old export must not bring back a password that has been revoked.
+  if (!state.users.empty()) read.users = state.users;
+  read.audience = state.audience;
+  read.audience.shift(read.now_ms - state.now_ms);
   read.waits = state.waits;
   read.waits.shift(read.now_ms - state.now_ms);
   state = std::move(read);

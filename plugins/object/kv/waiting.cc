@@ -11,7 +11,6 @@
 namespace parley::kv {
 namespace {
 
-constexpr std::size_t wait_words_count = 5;
 constexpr std::size_t wait_client_size_max = 64;
 
 // The first byte of Wait::wanted. The name of the group or the ID follows the last two.
@@ -161,6 +160,67 @@ void end_wait(Call& call, const std::vector<WaitSource>& sources, std::string_vi
   }
 }
 
+std::string_view node_of_client(std::string_view client) {
+  return client.substr(0, client.find(':'));
+}
+
+/// The earliest wait of another node, if all elements of the key are for such waits. A node chooses
+/// among its own clients, so each of them has the turn of its earliest one.
+std::optional<Waits::Wait> earlier_turn(const Call& call, const WaitSource& source,
+                                        std::string_view client) {
+  const Entry* const entry = call.keys.find(source.key.key);
+  std::vector<Waits::Wait> waits = call.state.waits.of(source.key);
+  std::erase_if(waits, [&](const Waits::Wait& wait) {
+    return wait.arrival == 0 || wait.wanted != source.wanted ||
+           wait.until_ms <= call.keys.now_ms() || is_behind(wait, entry);
+  });
+  const std::size_t elements = elements_for(source.wanted, entry);
+  if (waits.size() <= elements) return std::nullopt;
+  const auto served = waits.begin() + static_cast<std::ptrdiff_t>(elements);
+  std::ranges::partial_sort(waits, served, {}, [](const Waits::Wait& wait) {
+    return std::pair{wait.arrival, wait.client};
+  });
+  const bool has_turn = std::any_of(waits.begin(), served, [&](const Waits::Wait& wait) {
+    return node_of_client(wait.client) == node_of_client(client);
+  });
+  return has_turn ? std::nullopt : std::optional{waits.front()};
+}
+
+/// Whether a blocked client must leave the elements to other nodes. A node that does not come for
+/// its element within hold_ms_max loses its waits for that key.
+bool yields_turn(Call& call, const std::vector<WaitSource>& sources, std::string_view client) {
+  const auto source = std::ranges::find_if(sources, [&](const WaitSource& each) {
+    return elements_for(each.wanted, call.keys.find(each.key.key)) > 0;
+  });
+  if (source == sources.end()) return false;
+  const std::optional<Waits::Wait> earlier = earlier_turn(call, *source, client);
+  if (!earlier) return false;
+  Waits& waits = call.state.waits;
+  const std::int64_t now_ms = call.keys.now_ms();
+  const std::optional<Waits::Hold> hold = current_hold(call.state, source->key, now_ms);
+  if (!hold) waits.begin_hold(source->key, *earlier, now_ms);
+  if (!hold || now_ms - hold->since_ms < hold_ms_max) return true;
+  const Waits before = waits;
+  for (const Waits::Wait& wait : before.of(source->key)) {
+    if (node_of_client(wait.client) == node_of_client(earlier->client))
+      waits.erase(source->key, wait.client);
+  }
+  waits.end_hold(source->key);
+  return false;
+}
+
+/// A client keeps its arrival over all attempts of one command.
+std::uint64_t arrival_of(const State& state, const std::vector<WaitSource>& sources,
+                         std::string_view client) {
+  if (node_of_client(client) == client || sources.empty()) return 0;
+  const std::optional<Waits::Wait> wait = state.waits.find(sources.front().key, client);
+  return wait ? wait->arrival : state.version + 1;
+}
+
+CommandReply behind_others() {
+  return {CommandReply::Failure{"BEHIND the elements are for earlier clients"}};
+}
+
 }  // namespace
 
 CommandReply run_after_waiters(Call& call, const CommandSpec& spec,
@@ -224,12 +284,16 @@ CommandReply run_parley_wait(Call& call) {
       std::ranges::any_of(sources, has_later_elements)) {
     return {CommandReply::Failure{"READY " + std::to_string(call.state.version)}};
   }
-  // The clients that were blocked before the element came compete for it as equals.
+  // A client that was blocked before the element came is not deferred, and only awaits its turn.
   const bool was_blocked = std::ranges::all_of(sources, [&](const WaitSource& source) {
     const std::optional<Waits::Wait> wait = call.state.waits.find(source.key, client);
     return wait && !is_behind(*wait, call.keys.find(source.key.key));
   });
   const bool is_deferrable = call.moment.is_deferrable;
+  const std::uint64_t arrival =
+      (spec->flags & writes) != 0 ? arrival_of(call.state, sources, client) : 0;
+  if (is_deferrable && was_blocked && arrival > 0 && yields_turn(call, sources, client))
+    return behind_others();
   call.moment.is_deferrable = is_deferrable && !was_blocked;
   CommandReply reply =
       run_command(call.state, call.moment, words, Within::Batch, call.keys.database());
@@ -242,11 +306,11 @@ CommandReply run_parley_wait(Call& call) {
     const std::int64_t until_ms = call.keys.now_ms() + std::min(*lease_ms, wait_lease_ms_max);
     for (const WaitSource& source : sources) {
       const Entry* const entry = comes_later ? call.keys.find(source.key.key) : nullptr;
-      call.state.waits.put(
-          source.key, {client, source.wanted, until_ms, entry == nullptr ? 0 : entry->version()});
+      call.state.waits.put(source.key, {client, source.wanted, until_ms,
+                                        entry == nullptr ? 0 : entry->version(), arrival});
     }
   }
-  if (comes_later) return {CommandReply::Failure{"BEHIND the elements are for earlier clients"}};
+  if (comes_later) return behind_others();
   return reply;
 }
 

@@ -30,6 +30,15 @@ WaitName wait_name_of(const Entry& entry) {
   return in.ok() ? name : WaitName{databases_count, {}, {}};
 }
 
+Waits::Wait wait_of(std::string_view client, const Entry& entry) {
+  Waits::Wait wait{client, entry.value(), entry.deadline_ms(), entry.version()};
+  if (!wait.wanted.starts_with('\0')) return wait;
+  Reader in{view_of(wait.wanted.substr(1))};
+  wait.arrival = in.varint();
+  wait.wanted = text_of(in.rest());
+  return wait;
+}
+
 }  // namespace
 
 bool Waits::is_awaited(std::size_t database, std::string_view key) const {
@@ -56,7 +65,7 @@ std::vector<Waits::Wait> Waits::of(const DatabaseKey& key) const {
   Tree::Cursor at = tree_.lower_bound(hash_of(key.key), prefix);
   for (; at && at->key().starts_with(prefix); at.next()) {
     const std::string_view client = at->key().substr(prefix.size());
-    if (!client.empty()) found.push_back({client, at->value(), at->deadline_ms(), at->version()});
+    if (!client.empty()) found.push_back(wait_of(client, *at));
   }
   return found;
 }
@@ -64,12 +73,19 @@ std::vector<Waits::Wait> Waits::of(const DatabaseKey& key) const {
 std::optional<Waits::Wait> Waits::find(const DatabaseKey& key, std::string_view client) const {
   const Entry* const entry = tree_.find(hash_of(key.key), wait_name(key, client));
   if (entry == nullptr) return std::nullopt;
-  return Wait{client, entry->value(), entry->deadline_ms(), entry->version()};
+  return wait_of(client, *entry);
 }
 
 void Waits::put(const DatabaseKey& key, const Wait& wait) {
   if (tree_.bytes() + key_charge * tree_.size() > bytes_max) return;
-  tree_.put(hash_of(key.key), EntryPointer::make(wait_name(key, wait.client), wait.wanted,
+  Bytes value;
+  Writer out{value};
+  if (wait.arrival > 0) {
+    out.u8(0);
+    out.varint(wait.arrival);
+  }
+  out.raw(view_of(wait.wanted));
+  tree_.put(hash_of(key.key), EntryPointer::make(wait_name(key, wait.client), text_of(value),
                                                  wait.behind_version, wait.until_ms));
 }
 

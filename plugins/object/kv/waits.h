@@ -34,6 +34,8 @@ class Waits {
     std::int64_t until_ms;
     /// While the key has this version, its elements are for clients that came earlier. 0: none.
     std::uint64_t behind_version = 0;
+    /// Orders the clients of different nodes. 0: the client takes no turns.
+    std::uint64_t arrival = 0;
   };
   /// Since when commands on a key have been deferred, and for which client.
   struct Hold {
@@ -60,6 +62,7 @@ class Waits {
   void shift(std::int64_t by_ms);
 
   // For snapshots. An entry is named `database:varint key:text client`, and a hold has no client.
+  // Its value is `wanted`, after `0 arrival:varint` if the client takes turns.
   const Tree& entries() const { return tree_; }
   /// False if the entry is malformed or out of order.
   bool append(EntryPointer entry);

@@ -326,7 +326,7 @@ TEST(EventsTest, ACopyKeepsItsEventsToItself) {
   EXPECT_TRUE(events.read(middle, note));
   EXPECT_EQ(seen, "");
   EXPECT_TRUE(copy.read(start, note));
-  EXPECT_EQ(seen, "kkc");
+  EXPECT_EQ(seen, "kc");
   EXPECT_FALSE(kv::Events{}.read(start, note));
 }
 
@@ -334,13 +334,30 @@ TEST(EventsTest, AReaderIsToldWhenEventsWereDropped) {
   kv::Events events;
   const EventCursor start = events.end();
   constexpr std::size_t kept = kv::Events::list_bytes_max / kv::Events::event_charge;
-  for (std::size_t i = 0; i <= kept; ++i) events.signal_all();
+  for (std::size_t i = 0; i <= kept; ++i) events.publish("", "");
   const EventCursor middle = events.end();
-  for (std::size_t i = 0; i < kept; ++i) events.signal_all();
+  for (std::size_t i = 0; i < kept; ++i) events.publish("", "");
   std::size_t count = 0;
   EXPECT_FALSE(events.read(start, [&](const ObjectEvent&) { ++count; }));
   EXPECT_TRUE(events.read(middle, [&](const ObjectEvent&) { ++count; }));
   EXPECT_EQ(count, kept);
+}
+
+TEST(EventsTest, ABulkLoadDisplacesNoMessage) {
+  using Kind = ObjectEvent::Kind;
+  kv::Events events;
+  const EventCursor start = events.end();
+  events.publish("news", "m");
+  for (int i = 0; i < 400; ++i) {
+    const std::string key = std::to_string(i).append(60'000, 'k');
+    events.signal(0, key);
+    events.append({Kind::KeyChanged, 0, key});
+    events.publish("__keyevent@0__:hset", key);
+  }
+  std::vector<Kind> seen;
+  EXPECT_TRUE(events.read(start, [&](const ObjectEvent& event) { seen.push_back(event.kind); }));
+  EXPECT_EQ(seen,
+            (std::vector{Kind::AllReady, Kind::AllChanged, Kind::MessagesLost, Kind::Message}));
 }
 
 TEST_F(BlockingTest, AConsumerIsUnblockedWhenItsStreamExpiresInAnIdleStore) {

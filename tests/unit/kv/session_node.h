@@ -15,7 +15,9 @@ namespace parley::resp::test {
 
 class SessionNode : public ::testing::Test, public SessionHost {
  protected:
-  SessionNode() { cursor_ = replica_.events_end(); }
+  explicit SessionNode(std::uint32_t version = 4) : version_(version) {
+    cursor_ = replica_.events_end();
+  }
 
   /// Sends inline commands, which are separated by semicolons. Returns what `client` has received.
   std::string say(std::size_t client, std::string commands) {
@@ -64,9 +66,13 @@ class SessionNode : public ::testing::Test, public SessionHost {
       if (event.kind == Kind::KeyReady) waiters.signal(event.database, event.name);
       if (event.kind == Kind::AllReady) waiters.signal_all();
       if (event.kind == Kind::Message) subscriptions.post(event.name, event.payload);
+      if (event.kind == Kind::KeyChanged)
+        tracker.on_changed(event.name, event.payload, event.revision);
+      if (event.kind == Kind::AllChanged) tracker.on_all_changed(event.revision);
     });
     if (!complete) waiters.signal_all();
     cursor_ = replica_.events_end();
+    send_owed_invalidations(*this);
     const Subscriptions::Deliveries taken = subscriptions.take(UINT64_MAX, SIZE_MAX);
     for (const auto& [client, deliveries] : taken.by_client) {
       for (const Subscriptions::Delivery& each : deliveries) session(client).deliver(each);
@@ -89,6 +95,7 @@ class SessionNode : public ::testing::Test, public SessionHost {
     return sessions_[client];
   }
 
+  Session* find_session(std::uint64_t client) override { return &session(client); }
   std::uint64_t wall_clock_ms() override { return clock_ms; }
   std::uint32_t cluster_version() override { return version_; }
   bool records_waits() override { return version_ >= 5; }
@@ -112,6 +119,8 @@ class SessionNode : public ::testing::Test, public SessionHost {
   bool has_replica = true;
   bool was_removed = false;
   int calls = 0;
+  std::string submitted;
+  std::function<void()> before_answer;  ///< Runs once, after the leader has applied the next call.
   std::uint64_t clock_ms = 1'000;
   Duration now{};
   Duration call_takes{};
@@ -123,9 +132,9 @@ class SessionNode : public ::testing::Test, public SessionHost {
                    .members_count = 3};
 
  private:
-  static kv::KeyValues at_version_4() {
+  static kv::KeyValues at_version(std::uint32_t version) {
     kv::KeyValues store;
-    store.set_cluster_version(4);
+    store.set_cluster_version(version);
     return store;
   }
 
@@ -134,15 +143,18 @@ class SessionNode : public ::testing::Test, public SessionHost {
       ++calls;
       now += call_takes;
       stamp_call(ask->value, 1s, clock_ms);
-      const Bytes result = leader_.apply(decode_call(ask->value).value().method);
+      const Bytes method = decode_call(ask->value).value().method;
+      submitted += text_of(method);
+      const Bytes result = leader_.apply(method);
+      if (before_answer) std::exchange(before_answer, nullptr)();
       session(client).answer(encode_result({CallResultKind::Ok, result}));
     }
   }
 
-  const kv::KeyValues empty_ = at_version_4();
+  std::uint32_t version_;
+  const kv::KeyValues empty_ = at_version(version_);
   kv::KeyValues leader_ = empty_;
   kv::KeyValues replica_ = empty_;
-  std::uint32_t version_ = 4;
   EventCursor cursor_;
   PortFacts facts_{.node = "r1",
                    .deployment = "shop",

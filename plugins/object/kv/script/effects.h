@@ -40,7 +40,8 @@ void apply_store_change(State& state, const StoreChange& change);
 inline Moment moment_within(const Call& script) {
   return {.now_ms = script.moment.now_ms,
           .agreed_stamp_ms = script.moment.agreed_stamp_ms,
-          .changed_awaited_keys = script.moment.changed_awaited_keys};
+          .changed_awaited_keys = script.moment.changed_awaited_keys,
+          .origin = script.moment.origin};
 }
 
 /// How far the commands of one script open the reserve for workers. As in Redis, a removal counts

@@ -5,6 +5,7 @@
 
 #include "plugins/object/kv/budget.h"
 #include "plugins/object/kv/quota.h"
+#include "plugins/object/kv/server/permissions.h"
 
 namespace parley::kv::script {
 namespace {
@@ -15,11 +16,12 @@ constexpr std::uint64_t stored_beyond_quota_max = std::uint64_t{256} << 10;
 /// Commands of the Redis port, which the object does not have.
 bool is_port_command(std::string_view name) {
   constexpr std::string_view names[] = {
-      "acl",        "auth",  "client",   "cluster",      "config",      "debug",
-      "discard",    "exec",  "hello",    "info",         "monitor",     "multi",
-      "psubscribe", "psync", "pubsub",   "punsubscribe", "quit",        "reset",
-      "role",       "save",  "sentinel", "shutdown",     "slowlog",     "sync",
-      "unwatch",    "wait",  "waitaof",  "subscribe",    "unsubscribe", "watch"};
+      "acl",        "auth",       "client",      "cluster",      "config",      "debug",
+      "discard",    "exec",       "hello",       "info",         "monitor",     "multi",
+      "psubscribe", "psync",      "pubsub",      "punsubscribe", "quit",        "reset",
+      "role",       "save",       "sentinel",    "shutdown",     "slowlog",     "sync",
+      "unwatch",    "wait",       "waitaof",     "subscribe",    "unsubscribe", "watch",
+      "latency",    "ssubscribe", "sunsubscribe"};
   return std::ranges::any_of(names, [&](std::string_view known) { return is_word(name, known); });
 }
 
@@ -98,7 +100,8 @@ Execution::Outcome Execution::run_body(Body body, bool may_defer) {
   State& state = call_.state;
   const std::uint64_t version_read = state.version;
   begin_effects(call_);
-  CommandReply reply = body(*this);
+  const std::optional<server::Denial> denial = server::denial_of(call_, call_.words, budget_.steps);
+  CommandReply reply = denial ? denial->for_client() : body(*this);
   prevent_retry(call_, reply);
   Bytes encoded = encode_command_reply(reply);
   if (!keeps_quota(state, memory_found_, reserve_.opened())) budget_.exceed(Excess::Quota);
@@ -178,6 +181,10 @@ bool Execution::knows(std::string_view name) const {
          is_word(name, "echo") || is_word(name, "select");
 }
 
+bool Execution::permits(Words words) {
+  return !server::denial_of(call_, words, budget_.steps);
+}
+
 std::optional<CommandReply> Execution::run_connection_command(Words words) {
   if (is_word(words[0], "ping")) {
     if (words.size() > 2) return wrong_arity("ping");
@@ -195,6 +202,8 @@ std::optional<CommandReply> Execution::run_connection_command(Words words) {
 }
 
 CommandReply Execution::run(Words words) {
+  if (const auto denial = server::denial_of(call_, words, budget_.steps); denial && knows(words[0]))
+    return denial->for_script();
   const CommandSpec* const spec = known_command(call_.state.cluster_version, words[0]);
   if (spec == nullptr) {
     if (std::optional<CommandReply> reply = run_connection_command(words)) return *std::move(reply);

@@ -46,6 +46,7 @@ class Execution final : private CommandRunner {
  private:
   CommandReply run(Words words) override;
   bool knows(std::string_view name) const override;
+  bool permits(Words words) override;
   std::optional<CommandReply> run_connection_command(Words words);
   CommandReply run_data_command(const CommandSpec& spec, Words words);
   /// Call after a change was recorded and before it is made. Returns false if it must not be made.

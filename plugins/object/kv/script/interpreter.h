@@ -21,6 +21,8 @@ class CommandRunner {
   /// Precondition: there is a word.
   virtual CommandReply run(Words words) = 0;
   virtual bool knows(std::string_view name) const = 0;
+  /// Whether the script's user may run the command.
+  virtual bool permits(Words /*words*/) { return true; }
 };
 
 struct Script {

@@ -112,7 +112,6 @@ int set_replication(lua_State* lua) {
   return 0;
 }
 
-/// There are no access control lists, so every command that exists is permitted.
 int check_permission(lua_State* lua) {
   if (lua_gettop(lua) == 0) {
     raise_reply(lua, "Please specify at least one argument for this redis lib call");
@@ -120,7 +119,10 @@ int check_permission(lua_State* lua) {
   if (!runner_of(lua).knows(text_argument(lua, 1))) {
     raise_reply(lua, "Invalid command passed to redis.acl_check_cmd()");
   }
-  lua_pushboolean(lua, 1);
+  std::vector<std::string_view> words;
+  for (int i = 1; i <= lua_gettop(lua); ++i) words.push_back(text_argument(lua, i));
+  charge(lua, steps_per_command + 16 * words.size());
+  lua_pushboolean(lua, runner_of(lua).permits(words) ? 1 : 0);
   return 1;
 }
 

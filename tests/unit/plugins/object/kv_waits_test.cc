@@ -119,6 +119,68 @@ TEST_F(WaitsTest, AClientThatLosesToAnotherKeepsItsPrecedence) {
   EXPECT_EQ(run("DEL k"), "deferred");
 }
 
+TEST_F(WaitsTest, NodesTakeTurnsAndOneThatIsDownDelaysTheOthersOnce) {
+  for (const char* client : {"slow:1", "down:1", "down:2", "fast:1"}) {
+    attempt("BLPOP k 0", client);
+    run("INCR n");
+  }
+  run("RPUSH k a");
+  EXPECT_THAT(attempt("BLPOP k 0", "fast:1"), StartsWith("BEHIND "));
+  EXPECT_EQ(attempt("BLPOP k 0", "slow:1"), "[k a]");
+  run("RPUSH k b");
+  EXPECT_THAT(attempt("BLPOP k 0", "fast:1"), StartsWith("BEHIND "));
+  now_ms += hold_ms_max;
+  EXPECT_EQ(attempt("BLPOP k 0", "fast:1"), "[k b]");
+  attempt("BLPOP k 0", "fast:1");
+  run("RPUSH k c");
+  EXPECT_EQ(attempt("BLPOP k 0", "fast:1"), "[k c]");
+}
+
+using SharedStateTest = WaitsTest;
+
+TEST_F(SharedStateTest, SubscribersCountUntilTheirNodeRestartsOrItsLeaseEnds) {
+  const std::uint8_t plain_form = snapshot_of(object).front();
+  run("PARLEY.SUBSCRIBERS r1 a 1 REPLACE c room 2 s room 1");
+  run("PARLEY.SUBSCRIBERS r2 a 2 REPLACE c room 1 p r?o* 4 c roomr 8");
+  EXPECT_EQ(run("PARLEY.SUBSCRIBERS r2 a 1 UPDATE c room 9"), "nil") << "it was delayed";
+  EXPECT_EQ(run("PARLEY.BATCH 3 PUBLISH room m 3 SPUBLISH room m"), "[:7 :1]");
+  now_ms += server::Audience::node_lease_ms - 1;
+  run("PARLEY.SUBSCRIBERS r1 b 1 REPLACE c room 1");
+  now_ms += 1;
+  EXPECT_EQ(run("PARLEY.PUBSUB NUMSUB room"), "[room :1]");
+  EXPECT_EQ(run("SPUBLISH room m"), ":0");
+  now_ms += server::Audience::node_lease_ms;
+  EXPECT_EQ(run("PARLEY.SUBSCRIBERS r1 b 2 UPDATE"), "nil");
+  EXPECT_EQ(snapshot_of(object).front(), plain_form);
+}
+
+TEST_F(SharedStateTest, ReplicasAgreeOnWhatTheScriptsOfAUserMayDo) {
+  run("PARLEY.ACL SETUSER u on ~a +eval +script|exists +incr");
+  const std::pair<const char*, const char*> cases[] = {
+      {"SCRIPT EXISTS x", "[:0]"},
+      {"SCRIPT FLUSH", "NOPERM"},
+      {"EVAL 'return 1' 1 b", "NOPERM"},
+      {"EVAL \"return redis.call('INCR', 'a')\" 0", ":1"},
+      {"EVAL \"return redis.call('INCR', 'b')\" 0", "ERR The user"},
+      {"EVAL \"return redis.call('DEL', 'a')\" 0", "ERR The user"},
+      {"EVAL \"return redis.acl_check_cmd('DEL', 'a')\" 0", "nil"}};
+  for (const auto& [command, reply] : cases) {
+    EXPECT_THAT(run(std::string{"PARLEY.AS 1:u c "} + command), StartsWith(reply)) << command;
+  }
+}
+
+TEST_F(SharedStateTest, AnImportBringsItsUsersOnlyToAStoreWithoutAny) {
+  run("PARLEY.ACL SETUSER exported");
+  Bytes exported;
+  object.export_snapshot(exported);
+  run("PARLEY.BATCH 3 PARLEY.ACL DELUSER exported 3 PARLEY.ACL SETUSER later");
+  ASSERT_TRUE(object.import_snapshot(exported));
+  EXPECT_EQ(run("PARLEY.USERS NOPASS USERS"), "[default later]");
+  run("PARLEY.ACL DELUSER later");
+  ASSERT_TRUE(object.import_snapshot(exported));
+  EXPECT_EQ(run("PARLEY.USERS NOPASS USERS"), "[default exported]");
+}
+
 TEST_F(WaitsTest, ANewcomerWaitsBehindABlockedClient) {
   attempt("BLPOP k 0", "early");
   run("RPUSH k a b");

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/kv/access/acl_command.h"
+
+#include "apps/kv/command_words.h"
+
+namespace parley::resp {
+namespace {
+
+constexpr Subcommand acl_commands[] = {
+    {"cat", -2}, {"deluser", -3}, {"dryrun", -4}, {"genpass", -2}, {"getuser", 3}, {"list", 2},
+    {"load", 2}, {"log", -2},     {"save", 2},    {"setuser", -3}, {"users", 2},   {"whoami", 2}};
+
+CommandReply generate_password(SessionHost& host, const Words& words) {
+  if (words.size() > 3) return failure("ERR wrong number of arguments for 'acl|genpass' command");
+  const std::optional<std::int64_t> bits = words.size() == 2 ? 256 : integer_of(words[2]);
+  if (!bits) return not_an_integer();
+  if (*bits < 1 || *bits > 4'096) {
+    return failure(
+        "ERR ACL GENPASS argument must be the number of bits for the output password, a positive "
+        "number up to 4096");
+  }
+  std::string digits;
+  while (4 * std::ssize(digits) < *bits) {
+    const std::optional<std::uint64_t> number = host.draw_secret();
+    if (!number) return failure("ERR this node has no source of entropy");
+    digits += "0123456789abcdef"[*number % 16];
+  }
+  return bulk_reply(std::move(digits));
+}
+
+}  // namespace
+
+Words acl_query(const PortFacts& facts, const Words& words) {
+  if (check_subcommand(words, acl_commands)) return {};
+  const std::string name = lower_case(words[1]);
+  Words query = words;
+  if (name == "list" || name == "users" || name == "getuser" || name == "dryrun") {
+    query.front() = facts.password.empty() ? "NOPASS" : "PASSWORD";
+    query.insert(query.begin(), "PARLEY.USERS");
+    return query;
+  }
+  query.front() = "PARLEY.ACL";
+  if (name == "deluser") return query;
+  if (name != "setuser") return {};
+  for (std::string& rule : std::span{query}.subspan(3)) {
+    if (!rule.starts_with('>') && !rule.starts_with('<')) continue;
+    const CommandReply hash = facts.commands.ask_empty({"PARLEY.RULES", "HASH", rule.substr(1)});
+    rule = std::string(1, rule[0] == '>' ? '#' : '!').append(text_in(hash));
+  }
+  return query;
+}
+
+CommandReply answer_acl(const PortFacts& facts, SessionHost& host, const Login& login,
+                        const Consultation& asked) {
+  const Words& words = asked.words;
+  if (auto refusal = check_subcommand(words, acl_commands)) return *std::move(refusal);
+  if (asked.stored) return *asked.stored;
+  const std::string name = lower_case(words[1]);
+  if (name == "whoami") return bulk_reply(login.name());
+  if (name == "log") return host.denials.answer(words, host.steady_time());
+  if (name == "genpass") return generate_password(host, words);
+  // Every change of a user is durable already.
+  if (name == "save") return ok_reply();
+  if (name == "load")
+    return failure("ERR there is no ACL file: the users are in the replicated store");
+  if (name == "setuser" || name == "deluser" || facts.commands.find("parley.users") == nullptr) {
+    return failure("ERR users need " + std::string{shared_state_needs});
+  }
+  if (name != "cat") return facts.commands.ask_empty(acl_query(facts, words));
+  Words question = words;
+  question.front() = "PARLEY.RULES";
+  return facts.commands.ask_empty(question);
+}
+
+std::string_view user_named_by(const Words& words) {
+  if (equal_words(words[0], "AUTH"))
+    return words.size() == 3 ? std::string_view{words[1]} : default_user;
+  for (std::size_t i = 2; i + 2 < words.size(); i += 2) {
+    if (equal_words(words[i], "AUTH")) return words[i + 1];
+  }
+  return default_user;
+}
+
+bool needs_current_rules(OwnCommandId command, WordViews words) {
+  using Id = OwnCommandId;
+  for (const Id harmless :
+       {Id::Ping, Id::Echo, Id::Select, Id::Multi, Id::Exec, Id::Discard, Id::Watch, Id::Unwatch,
+        Id::Info, Id::Role, Id::Sentinel, Id::Cluster, Id::Status, Id::Unsubscribe,
+        Id::PatternUnsubscribe, Id::ShardUnsubscribe}) {
+    if (command == harmless) return false;
+  }
+  return command != Id::Client || words.size() < 2 || !equal_words(words[1], "CACHING");
+}
+
+}  // namespace parley::resp

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/kv/consultation.h"
+
+#include "apps/kv/access/acl_command.h"
+#include "apps/kv/client_list.h"
+#include "apps/kv/command_words.h"
+#include "apps/kv/config_command.h"
+#include "apps/kv/data_queue.h"
+#include "apps/kv/node_status.h"
+
+namespace parley::resp {
+namespace {
+
+/// INFO must also answer during a failover, and then tells what this node knows.
+constexpr Duration info_wait_max = 250ms;
+constexpr Duration client_list_wait_max = 1s;
+
+/// A follower's replica may lack the keys that this client has just written, so INFO asks the log.
+bool counts_keys_in_log(const PortFacts& facts, SessionHost& host, const Words& words) {
+  const CommandInfo* const command = facts.commands.find("parley.keyspace");
+  if (command == nullptr || command->since > host.cluster_version() ||
+      !asks_for_section(words, "Keyspace"))
+    return false;
+  const ClusterView view = host.cluster_view();
+  return view.is_ready() && (view.leader != view.self || host.replica() == nullptr);
+}
+
+}  // namespace
+
+Words Consultation::store_query(const PortFacts& facts, SessionHost& host) const {
+  using Id = OwnCommandId;
+  const Id id = command->id;
+  if (id == Id::Info)
+    return counts_keys_in_log(facts, host, words) ? Words{"PARLEY.KEYSPACE"} : Words{};
+  if (id == Id::Ping || !facts.has_shared_state()) return {};
+  if (id == Id::Config) return config_query(facts, host, words);
+  if (id == Id::Acl) return acl_query(facts, words);
+  if (id == Id::Auth || id == Id::Hello) {
+    const std::string_view user = user_named_by(words);
+    return user == default_user ? Words{} : Login::query(user);
+  }
+  if (id == Id::PubSub && host.counts_across_nodes()) {
+    Words query = words;
+    query.front() = "PARLEY.PUBSUB";
+    return query;
+  }
+  if (id != Id::Client || words.size() < 3) return {};
+  if (equal_words(words[1], "TRACKING") && equal_words(words[2], "ON")) return {"PARLEY.TRACK"};
+  for (std::size_t i = 2; i + 1 < words.size() && equal_words(words[1], "KILL"); i += 2) {
+    if (equal_words(words[i], "USER") && words[i + 1] != default_user)
+      return Login::query(words[i + 1]);
+  }
+  return {};
+}
+
+std::optional<Ask> Consultation::ask_store(const PortFacts& facts, SessionHost& host) {
+  const Words query = store_query(facts, host);
+  if (query.empty()) return std::nullopt;
+  Bytes method = encode_words(unstamped, query);
+  reads = facts.object.reads_only(method);
+  Call call = call_of(facts, std::move(method), reads);
+  if (command->id == OwnCommandId::Info) call.timeout = std::min(call.timeout, info_wait_max);
+  // Without a limit on the reply, the service sees the command and waits for its cluster version.
+  return Ask{.port = port_call,
+             .value = encode_call(call),
+             .scalar_replies = command->id != OwnCommandId::PubSub};
+}
+
+std::optional<Ask> Consultation::ask_peers(SessionHost& host) {
+  const bool counts = command->id == OwnCommandId::Info && asks_for_section(words, "Clients");
+  const bool lists = command->id == OwnCommandId::Client && equal_words(words[1], "LIST");
+  if (std::exchange(stage, Stage::Peers) == Stage::Peers || (!counts && !lists) ||
+      !host.has_peers())
+    return std::nullopt;
+  return Ask::of_node(
+      [&host, counts, question = counts ? Words{"INFO"} : words](const Ask::Done& done) {
+        host.ask_peers(question, counts ? info_wait_max : client_list_wait_max, done);
+      });
+}
+
+bool Consultation::tolerates_failure() const {
+  return stage == Stage::Peers || command->id == OwnCommandId::Info ||
+         (command->id == OwnCommandId::Config && reads);
+}
+
+void Consultation::take_stored(CommandReply reply) {
+  // The cluster version is too low.
+  if (!error_in(reply).starts_with("ERR unknown command")) stored = std::move(reply);
+}
+
+CommandReply answer_peer(const PortFacts& facts, SessionHost& host, const Words& question) {
+  return question.size() < 2 ? client_counts(host)
+                             : list_clients(facts, host.clients(), question, {});
+}
+
+}  // namespace parley::resp

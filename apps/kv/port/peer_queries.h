@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Asks the Redis ports of the other nodes about their clients, for INFO and CLIENT LIST. Questions
+// travel over the links like heartbeats (apps/host/health/heartbeat.h), so they need no quorum and
+// stay out of the log. They carry no MAC of their own, and therefore change nothing.
+//
+//   message = 0xFF to:varint round:u64 kind:u8 content:bytes     kind: 16 Command, 17 CommandReply
+#pragma once
+
+#include <map>
+
+#include "apps/host/node/client_port.h"
+#include "apps/kv/ask.h"
+
+namespace parley::resp {
+
+class PeerQueries {
+ public:
+  using Answerer = std::function<CommandReply(const Words& question)>;
+
+  /// `parts` outlives this.
+  PeerQueries(const ClientPortParts& parts, Answerer answerer);
+
+  /// The other nodes that have a Redis port and a link. It dials those without one.
+  PrincipalSet reachable() const;
+  /// `done` gets an array of the answers that come in time.
+  void ask(const Words& question, Duration timeout, Ask::Done done);
+  /// Returns false if the frame is no such message.
+  bool on_frame(PrincipalId from, ByteView frame);
+
+ private:
+  struct Round {
+    PrincipalSet awaited;
+    SteadyClock::time_point deadline;
+    Ask::Done done;
+    CommandReply::Array answers{};
+  };
+
+  PrincipalSet peers() const;
+  void send(PrincipalId to, std::uint64_t round, std::uint8_t kind, ByteView content) const;
+  void finish(std::uint64_t round);
+  void on_timer();
+
+  const ClientPortParts& parts_;
+  Answerer answerer_;
+  std::map<std::uint64_t, Round> rounds_;
+  std::uint64_t last_round_;
+  LoopTimer timer_;
+};
+
+}  // namespace parley::resp

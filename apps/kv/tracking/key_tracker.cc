@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/kv/tracking/key_tracker.h"
+
+namespace parley::resp {
+namespace {
+
+std::size_t tracked_bytes(std::string_view key) {
+  constexpr std::size_t overhead = 192;
+  return overhead + key.size();
+}
+
+}  // namespace
+
+void KeyTracker::enable(Client client, TrackingMode mode, std::uint64_t revision) {
+  Tracked& tracked = clients_.try_emplace(client, Tracked{.revision = revision}).first->second;
+  for (const std::string& prefix : mode.prefixes) prefixes_[prefix].insert(client);
+  mode.prefixes.merge(tracked.mode.prefixes);
+  tracked.mode = std::move(mode);
+}
+
+void KeyTracker::disable(Client client) {
+  const TrackingMode* const mode = mode_of(client);
+  if (mode == nullptr) return;
+  for (const std::string& prefix : mode->prefixes) {
+    std::set<Client>& listeners = prefixes_.at(prefix);
+    listeners.erase(client);
+    if (listeners.empty()) prefixes_.erase(prefix);
+  }
+  forget_all(client);
+  owed_.erase(client);
+  clients_.erase(client);
+}
+
+TrackingMode* KeyTracker::mode_of(Client client) {
+  const auto found = clients_.find(client);
+  return found == clients_.end() ? nullptr : &found->second.mode;
+}
+
+void KeyTracker::remember(Client client, std::string_view key) {
+  const auto tracked = clients_.find(client);
+  if (tracked == clients_.end() || tracked->second.keys.contains(key)) return;
+  const auto entry = readers_.try_emplace(std::string{key}).first;
+  entry->second.insert(client);
+  tracked->second.keys.insert(entry->first);
+  bytes_ += tracked_bytes(key);
+  evict();
+}
+
+void KeyTracker::evict() {
+  while (bytes_ > bytes_max || (keys_max > 0 && std::ssize(readers_) > keys_max)) {
+    auto next = readers_.lower_bound(evicted_);
+    if (next == readers_.end()) next = readers_.begin();
+    evicted_ = next->first;
+    const Client client = *next->second.begin();
+    forget(client, evicted_);
+    if (Invalidations* const owed = owe(client, evicted_)) owed->keys.push_back(evicted_);
+  }
+}
+
+void KeyTracker::forget(Client client, std::string_view key) {
+  bytes_ -= tracked_bytes(key);
+  clients_.at(client).keys.erase(key);
+  const auto entry = readers_.find(key);
+  entry->second.erase(client);
+  if (entry->second.empty()) readers_.erase(entry);
+}
+
+void KeyTracker::forget_all(Client client) {
+  const std::set<std::string_view>& keys = clients_.at(client).keys;
+  while (!keys.empty()) forget(client, *keys.begin());
+}
+
+KeyTracker::Invalidations* KeyTracker::owe(Client client, std::string_view key) {
+  owed_.insert(client);
+  Invalidations& owed = clients_.at(client).owed;
+  owed.bytes += sizeof(std::string) + key.size();
+  if (owed.bytes > owed_bytes_max) owed = {.of_all = true};
+  return owed.of_all ? nullptr : &owed;
+}
+
+void KeyTracker::on_changed(std::string_view key, std::string_view origin, std::uint64_t revision) {
+  // A client's own change leaves the key remembered, because the client may have read it since.
+  const auto concerns = [&](Client client) {
+    const Tracked& tracked = clients_.at(client);
+    return revision > tracked.revision && (origin.empty() || origin != tracked.mode.own_origin);
+  };
+  for (const auto& [prefix, listeners] : prefixes_) {
+    if (!key.starts_with(prefix)) continue;
+    for (const Client client : listeners) {
+      Invalidations* const owed = concerns(client) ? owe(client, key) : nullptr;
+      if (owed != nullptr) owed->by_prefix[prefix].emplace(key);
+    }
+  }
+  const auto entry = readers_.find(key);
+  if (entry == readers_.end()) return;
+  for (const Client client : std::vector<Client>(entry->second.begin(), entry->second.end())) {
+    if (!concerns(client)) continue;
+    forget(client, key);
+    if (Invalidations* const owed = owe(client, key)) owed->keys.emplace_back(key);
+  }
+}
+
+void KeyTracker::on_all_changed(std::uint64_t revision) {
+  for (const Client client : clients(revision == 0 ? UINT64_MAX : revision)) {
+    forget_all(client);
+    clients_.at(client).owed = {.of_all = true};
+    owed_.insert(client);
+  }
+}
+
+std::vector<KeyTracker::Client> KeyTracker::clients(std::uint64_t revision) const {
+  std::vector<Client> found;
+  for (const auto& [client, tracked] : clients_) {
+    if (tracked.revision < revision) found.push_back(client);
+  }
+  return found;
+}
+
+std::set<KeyTracker::Client> KeyTracker::receivers(std::uint64_t revision) const {
+  std::set<Client> found;
+  for (const Client client : clients(revision)) {
+    found.insert(client);
+    if (const Client target = clients_.at(client).mode.redirect; target != 0) found.insert(target);
+  }
+  return found;
+}
+
+std::size_t KeyTracker::items_count() const {
+  std::size_t count = 0;
+  for (const auto& [client, tracked] : clients_) count += tracked.keys.size();
+  return count;
+}
+
+}  // namespace parley::resp

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "plugins/object/kv/server/audience.h"
+
+#include <algorithm>
+#include <string>
+
+#include "core/base/codec.h"
+#include "plugins/object/kv/limits.h"
+
+namespace parley::kv::server {
+namespace {
+
+constexpr std::string_view tracking_entry = "t";
+constexpr std::uint64_t node_order = 'n';
+
+std::uint64_t order_of(std::string_view key) {
+  return static_cast<unsigned char>(key.front());
+}
+
+std::string node_entry(std::string_view node) {
+  return std::string{"n"}.append(node);
+}
+
+std::string topic_prefix(Topic topic, std::string_view name) {
+  Bytes prefix;
+  Writer out{prefix};
+  out.u8(static_cast<std::uint8_t>(topic));
+  out.text(name);
+  return std::string{text_of(prefix)};
+}
+
+struct CountName {
+  std::string_view name;
+  std::string_view node;  ///< Empty if the key is malformed.
+};
+
+CountName count_name_of(const Entry& entry) {
+  Reader in{view_of(entry.key().substr(1))};
+  const CountName parts{in.text(), text_of(in.rest())};
+  return in.ok() ? parts : CountName{};
+}
+
+}  // namespace
+
+std::uint64_t Audience::bytes() const {
+  return tree_.bytes() + element_charge * tree_.size();
+}
+
+std::optional<Audience::Report> Audience::report_of(std::string_view node) const {
+  const Entry* const entry = tree_.find(node_order, node_entry(node));
+  if (entry == nullptr) return std::nullopt;
+  return Report{entry->value(), entry->version()};
+}
+
+void Audience::renew(std::string_view node, const Report& report, std::int64_t now_ms) {
+  tree_.put(node_order, EntryPointer::make(node_entry(node), report.life, report.sequence,
+                                           now_ms + node_lease_ms));
+}
+
+void Audience::forget(std::string_view node) {
+  const Tree before = tree_;
+  if (!tree_.erase(node_order, node_entry(node))) return;
+  for (Tree::Cursor at = before.begin(); at; at.next()) {
+    if (!at->expires() && count_name_of(*at).node == node) tree_.erase(at.order(), at->key());
+  }
+}
+
+void Audience::set_count(std::string_view node, Topic topic, std::string_view name,
+                         std::uint64_t count) {
+  const std::string key = topic_prefix(topic, name).append(node);
+  if (count == 0) {
+    tree_.erase(order_of(key), key);
+  } else {
+    tree_.put(order_of(key), EntryPointer::make(key, std::string_view{}, count));
+  }
+}
+
+/// Moves the cursor past the entries with that prefix.
+std::uint64_t Audience::sum_from(Tree::Cursor& at, std::string_view prefix,
+                                 std::int64_t now_ms) const {
+  std::uint64_t sum = 0;
+  for (; at && at->key().starts_with(prefix); at.next()) {
+    const Entry* const node = tree_.find(node_order, node_entry(at->key().substr(prefix.size())));
+    if (node != nullptr && node->deadline_ms() > now_ms) sum += at->version();
+  }
+  return sum;
+}
+
+std::uint64_t Audience::count(Topic topic, std::string_view name, std::int64_t now_ms) const {
+  if (empty() || name.size() > key_size_max) return 0;
+  const std::string prefix = topic_prefix(topic, name);
+  Tree::Cursor at = tree_.lower_bound(order_of(prefix), prefix);
+  return sum_from(at, prefix, now_ms);
+}
+
+void Audience::for_each(Topic topic, std::int64_t now_ms,
+                        const std::function<bool(std::string_view, std::uint64_t)>& visit) const {
+  const auto order = static_cast<std::uint64_t>(topic);
+  for (Tree::Cursor at = tree_.lower_bound(order); at && at.order() == order;) {
+    const CountName parts = count_name_of(*at);
+    const std::string_view prefix = at->key().substr(0, at->key().size() - parts.node.size());
+    const std::uint64_t sum = sum_from(at, prefix, now_ms);
+    if (sum > 0 && !visit(parts.name, sum)) return;
+  }
+}
+
+bool Audience::has_tracking_lease() const {
+  return tree_.find(order_of(tracking_entry), tracking_entry) != nullptr;
+}
+
+void Audience::renew_tracking(std::int64_t now_ms) {
+  tree_.put(order_of(tracking_entry),
+            EntryPointer::make(tracking_entry, std::string_view{}, 0, now_ms + tracking_lease_ms));
+}
+
+bool Audience::reclaim(std::int64_t now_ms) {
+  bool ends_tracking = false;
+  while (const Entry* const expired = tree_.first_expired(now_ms)) {
+    if (expired->key() == tracking_entry) {
+      ends_tracking = tree_.erase(order_of(tracking_entry), tracking_entry);
+    } else {
+      forget(expired->key().substr(1));
+    }
+  }
+  return ends_tracking;
+}
+
+void Audience::shift(std::int64_t by_ms) {
+  const Tree before = tree_;
+  for (Tree::Cursor at = before.begin(); at; at.next()) {
+    if (!at->expires()) continue;
+    const std::int64_t until_ms =
+        std::clamp<std::int64_t>(at->deadline_ms() + by_ms, 1, stamp_ms_max);
+    tree_.put(at.order(), EntryPointer::make_like(at->key(), *at, at->version(), until_ms));
+  }
+}
+
+bool Audience::append(EntryPointer entry) {
+  if (entry->key().empty()) return false;
+  const std::uint64_t order = order_of(entry->key());
+  const bool is_lease = order == node_order || entry->key() == tracking_entry;
+  const bool is_valid = is_lease ? entry->deadline_ms() <= 2 * stamp_ms_max
+                                 : !entry->expires() && !count_name_of(*entry).node.empty();
+  return is_valid && tree_.append_sorted(order, std::move(entry));
+}
+
+}  // namespace parley::kv::server

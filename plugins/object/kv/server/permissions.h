@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Decides whether a user may run a command. It reads the user's record (user.h) in place, because
+// it runs for every command of that user. The default user has no record and may do everything.
+#pragma once
+
+#include "plugins/object/kv/commands.h"
+
+namespace parley::kv::server {
+
+struct Denial {
+  /// With several selectors, the last of these that occurs is reported.
+  enum class Reason : std::uint8_t { Command, Key, Channel };
+
+  Reason reason;
+  std::string object;  ///< The name of the command, the key or the channel.
+
+  std::string_view reason_name() const;
+  CommandReply for_client() const;
+  CommandReply for_script() const;
+};
+
+/// Adds its work to `steps`. Precondition: there is a word.
+std::optional<Denial> denial_by(std::string_view record, Words words, std::uint64_t& steps);
+/// The same for Moment::user, who may have been deleted.
+std::optional<Denial> denial_of(const Call& call, Words words, std::uint64_t& steps);
+/// Whether the user may stay subscribed to the channel or pattern.
+bool permits_subscription(std::string_view record, std::string_view name, bool is_pattern);
+
+/// Gives a moment the caller that PARLEY.AS names, for one command.
+class CallerScope {
+ public:
+  CallerScope(Moment& moment, Words caller)
+      : moment_(moment), user_(moment.user), origin_(moment.origin) {
+    // A user cannot become another one.
+    if (caller.empty() || !user_.empty()) return;
+    moment.user = caller[0];
+    moment.origin = caller[1].substr(0, origin_size_max);
+  }
+  CallerScope(const CallerScope&) = delete;
+  CallerScope& operator=(const CallerScope&) = delete;
+  ~CallerScope() {
+    moment_.user = user_;
+    moment_.origin = origin_;
+  }
+
+ private:
+  static constexpr std::size_t origin_size_max = 64;
+
+  Moment& moment_;
+  std::string_view user_;
+  std::string_view origin_;
+};
+
+}  // namespace parley::kv::server

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A user as ACL SETUSER edits it. The store keeps it as a record of text in the syntax of the
+// rules: one line with the flags and the password hashes, and one line for each selector.
+//
+//   on #9f86d0...
+//   ~cache:* %R~config:* &news -@all +@read +set
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "plugins/object/kv/arguments.h"
+
+namespace parley::kv::server {
+
+/// A command is permitted if one selector permits its name, all its keys and all its channels.
+class Selector {
+ public:
+  /// Returns what is wrong with the rule, or nothing.
+  std::string_view apply(std::string_view rule);
+  std::string text() const;
+  /// The fields of ACL GETUSER.
+  CommandReply::Map fields() const;
+
+ private:
+  std::string_view add_keys(std::string_view rule);
+  std::string_view add_channels(std::string_view rule);
+  std::string_view add_commands(std::string_view rule);
+
+  std::vector<std::string> keys_;
+  std::vector<std::string> channels_;
+  std::vector<std::string> commands_{"-@all"};  ///< The last one that concerns a command decides.
+};
+
+class User {
+ public:
+  static constexpr std::size_t record_size_max = std::size_t{16} << 10;
+
+  /// An empty record gives a new user, who may do nothing.
+  explicit User(std::string_view record);
+
+  /// Returns the error of ACL SETUSER. Passwords must be given as hashes.
+  std::optional<CommandReply> apply_all(Words rules);
+  bool accepts(std::string_view password) const;
+
+  std::string record() const;
+  /// The rules as ACL LIST shows them.
+  std::string description() const;
+  /// The reply to ACL GETUSER.
+  CommandReply fields() const;
+
+ private:
+  std::string_view apply(std::string_view rule);
+  std::string_view change_password(std::string_view rule);
+  std::string_view add_selector(std::string_view rules);
+  std::string login_text() const;
+
+  bool is_enabled_ = false;
+  bool takes_any_password_ = false;
+  std::vector<std::string> hashes_;
+  std::vector<Selector> selectors_{Selector{}};
+};
+
+/// SHA-256, in hexadecimal.
+std::string password_hash(std::string_view password);
+
+}  // namespace parley::kv::server

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <gmock/gmock.h>
+
+#include <sstream>
+
+#include "tests/unit/kv/session_node.h"
+
+namespace parley::resp::users_and_tracking_test {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::Not;
+using ::testing::StartsWith;
+
+/// The node learns of no change of a user, like one whose replica lags.
+class UsersTest : public test::SessionNode {
+ protected:
+  UsersTest() : SessionNode(5) {
+    EXPECT_EQ(say(0, "ACL SETUSER app on >secret ~app:* &news +@all -acl"), "+OK");
+    EXPECT_EQ(say(1, "AUTH app secret"), "+OK");
+  }
+};
+
+TEST_F(UsersTest, NoFormOfACommandReachesAnotherKey) {
+  for (const char* command : {"SET k 1",
+                              "SELECT 1; SET k 1",
+                              "MULTI; SET k 1; EXEC",
+                              "BLPOP k 0",
+                              "WATCH k",
+                              "SORT app:l BY k*",
+                              "SORT app:l STORE k",
+                              "PARLEY.DB 2 SET k 1",
+                              "PARLEY.BATCH 3 SET k 1",
+                              "PARLEY.EXEC 0 3 SET k 1",
+                              "PARLEY.EXEC 1 k 0",
+                              "PARLEY.TICK SET k 1",
+                              "PARLEY.AS '' '' SET k 1",
+                              "PARLEY.TICK PARLEY.AS '' '' SET k 1",
+                              "PARLEY.BATCH 8 PARLEY.WAIT c 0 0 0 BLPOP k 0",
+                              "PARLEY.ACL SETUSER app allkeys",
+                              "PARLEY.TICK PARLEY.ACL SETUSER app allkeys",
+                              "PARLEY.USERS RECORD app",
+                              "ACL SETUSER app allkeys",
+                              "PARLEY.PULL STATE",
+                              "PARLEY.CALL other get",
+                              "PARLEY.CALL ID kv 1 other get",
+                              "SYNC",
+                              "PUBLISH c m",
+                              "PSUBSCRIBE new*",
+                              "SSUBSCRIBE c"}) {
+    EXPECT_THAT(say(1, command), HasSubstr("-NOPERM")) << command;
+  }
+  EXPECT_EQ(say(0, "PARLEY.KEYSPACE"), "*0");
+  EXPECT_EQ(say(1, "UNWATCH; MULTI; SET app:k 1; EXEC; PARLEY.DB 1 GET app:k"),
+            "+OK +OK +QUEUED *1 +OK $1 1");
+}
+
+TEST_F(UsersTest, AChangeAppliesAtOnceOnANodeThatLags) {
+  say(1, "MULTI; SET app:k 1");
+  say(0, "ACL SETUSER app -set -config ~k");
+  EXPECT_THAT(say(1, "EXEC"), StartsWith("*1 -NOPERM"));
+  EXPECT_THAT(say(1, "SET app:k 1"), StartsWith("-NOPERM"));
+  EXPECT_EQ(say(1, "GET k; MULTI; SLOWLOG RESET"), "$-1 +OK +QUEUED");
+  say(0, "ACL SETUSER app -slowlog");
+  EXPECT_THAT(say(1, "EXEC"), StartsWith("-EXECABORT"));
+  say(0, "ACL DELUSER app; ACL SETUSER app on >other ~* +@all");
+  EXPECT_THAT(say(1, "GET k"), StartsWith("-NOPERM"));
+  EXPECT_EQ(say(1, "CLIENT LIST"), "");
+  EXPECT_TRUE(session(1).closing());
+}
+
+TEST_F(UsersTest, APasswordIsRotatedAndNeverLeavesTheNode) {
+  say(3, "MONITOR");
+  say(0, "CONFIG SET slowlog-log-slower-than 0; ACL SETUSER app >secret2");
+  install_snapshot();
+  EXPECT_EQ(say(2, "AUTH app secret; AUTH app secret2"), "+OK +OK");
+  EXPECT_THAT(say(2, "HELLO 2 AUTH app secret AUTH admin secret"), StartsWith("-WRONGPASS"));
+  EXPECT_EQ(say(0, "MULTI; ACL SETUSER app <secret; EXEC"), "+OK +QUEUED *1 +OK");
+  EXPECT_THAT(say(2, "AUTH app secret"), StartsWith("-WRONGPASS"));
+  const std::string shown = heard(3);
+  EXPECT_THAT(shown, HasSubstr("\"AUTH\" \"(redacted)\""));
+  const std::string logs = say(0, "SLOWLOG GET -1; ACL LOG");
+  EXPECT_THAT(submitted + shown + logs, Not(HasSubstr("secret")));
+}
+
+TEST_F(UsersTest, RulesCanNameEveryCommandOfThePort) {
+  for (const OwnCommand& command : own_commands()) {
+    const std::string name{command.name};
+    EXPECT_EQ(say(0, "ACL SETUSER u +" + name), "+OK");
+    if (!has_subcommands(command.id)) continue;
+    std::istringstream help{say(0, name + " HELP")};
+    help.ignore(100, ':');
+    for (std::string line; help >> line;) {
+      EXPECT_EQ(say(0, ("ACL SETUSER u -" + name).append("|").append(line, 1)), "+OK");
+    }
+  }
+}
+
+class TrackingTest : public test::SessionNode {
+ protected:
+  TrackingTest() : SessionNode(5) { say(1, "HELLO 3"); }
+
+  const std::string invalidation = ">2 $10 invalidate *1 $1 k";
+};
+
+TEST_F(TrackingTest, AnInvalidationNeverOvertakesTheReplyThatItOutdates) {
+  say(1, "CLIENT TRACKING ON");
+  const std::pair<const char*, const char*> reads[] = {
+      {"EXISTS k", ":0 "}, {"MULTI; EXISTS k; EXEC", "+OK +QUEUED *1 :1 "}};
+  for (const auto& [read, replies] : reads) {
+    before_answer = [this] { say(0, "SET k new"); };
+    EXPECT_EQ(say(1, read), replies + invalidation);
+  }
+  say(0, "SET k again");
+  EXPECT_EQ(heard(1), "");
+}
+
+TEST_F(TrackingTest, AnOwnChangeThatArrivesLateDoesNotEndTheTracking) {
+  lags = true;
+  say(1, "CLIENT TRACKING ON NOLOOP; SET k 1; GET k");
+  lags = false;
+  catch_up();
+  EXPECT_EQ(heard(1), "");
+  say(0, "SET k 2");
+  EXPECT_EQ(heard(1), invalidation);
+}
+
+TEST_F(TrackingTest, EveryWayInWhichAKeyGoesInvalidatesIt) {
+  say(1, "CLIENT TRACKING ON OPTIN NOLOOP");
+  for (const char* change :
+       {"DEL k", "RENAME k x", "MOVE k 2", "APPEND k x", "FLUSHALL", "SWAPDB 0 1"}) {
+    say(1, "SET k 1; CLIENT CACHING YES; MULTI; GET k; EXEC");
+    say(0, change);
+    EXPECT_THAT(heard(1), StartsWith(">2 $10 invalidate")) << change;
+  }
+  say(1, "SET k 1 PX 5; CLIENT CACHING YES; GET k; GET other");
+  clock_ms += 5;
+  EXPECT_EQ(say(1, "SET x 1"), "+OK " + invalidation);
+  EXPECT_EQ(tracker.keys_count(), 0U);
+}
+
+TEST_F(TrackingTest, AFullTableAndALapsedLeaseInvalidate) {
+  say(1, "CLIENT TRACKING ON; MGET k l");
+  say(0, "CONFIG SET tracking-table-max-keys 1");
+  EXPECT_EQ(heard(1), invalidation);
+  clock_ms += kv::server::Audience::tracking_lease_ms;
+  say(0, "SET l 1; PARLEY.TRACK");
+  EXPECT_EQ(heard(1), ">2 $10 invalidate _");
+}
+
+}  // namespace
+}  // namespace parley::resp::users_and_tracking_test
