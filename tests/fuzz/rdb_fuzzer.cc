@@ -15,7 +15,7 @@ namespace {
 
 kv::KeyValues store_for_rdb() {
   kv::KeyValues store;
-  store.set_cluster_version(kv::version_with_collections);
+  store.set_cluster_version(kv::version_with_field_expiry);
   store.set_memory_quota(std::uint64_t{4} << 20);
   return store;
 }
@@ -46,9 +46,9 @@ int fuzz_rdb(ByteView bytes) {
 /// Their checksums are zero, which stands for none, so that the reader gets to the content.
 std::vector<Bytes> rdb_seeds() {
   std::vector<Bytes> seeds;
-  for (const char* version : {"6_2", "7_0", "7_2", "7_4"}) {
-    std::ifstream in{source_root() + "/tests/fixtures/rdb/redis_" + version + ".rdb",
-                     std::ios::binary};
+  for (const char* version : {"redis_6_2", "redis_7_0", "redis_7_2", "redis_7_4", "redis_8_8_newer",
+                              "valkey_9_1_newer"}) {
+    std::ifstream in{source_root() + "/tests/fixtures/rdb/" + version + ".rdb", std::ios::binary};
     seeds.emplace_back(std::istreambuf_iterator<char>{in}, std::istreambuf_iterator<char>{});
   }
   kv::KeyValues store = store_for_rdb();

@@ -69,26 +69,6 @@ std::optional<client::Tls> call_tls(const Deployment& deployment, const CallRequ
   return tls;
 }
 
-Result<client::Options> call_options(const Deployment& deployment, const CallRequest& request) {
-  // A node without a quorum says so only after its own timeout.
-  const std::optional<Duration> timeout =
-      request.timeout.empty() ? std::max<Duration>(2 * resp_of(deployment).request_timeout, 10s)
-                              : parse_duration(request.timeout);
-  if (!timeout || *timeout < 1ms || *timeout > 2 * call_timeout_max) {
-    return wrong_call_option("--timeout: expected a duration from 1ms to 2h, found '" +
-                             request.timeout + "'");
-  }
-  const Result<std::vector<std::string>> addresses = call_addresses(deployment, request);
-  if (!addresses) return addresses.error();
-  const Result<std::string> password = call_password(deployment, request);
-  if (!password) return password.error();
-  return client::Options{.nodes = *addresses,
-                         .password = *password,
-                         .tls = call_tls(deployment, request),
-                         .timeout = std::chrono::duration_cast<std::chrono::milliseconds>(*timeout),
-                         .connections_max = 1};
-}
-
 client::Request client_request(const CallRequest& request) {
   client::Request call{.target = request.name,
                        .method = request.words.front(),
@@ -161,6 +141,26 @@ std::string call_failure_text(const CallReply& reply, const client::Request& cal
 }
 
 }  // namespace
+
+Result<client::Options> call_options(const Deployment& deployment, const CallRequest& request) {
+  // A node without a quorum says so only after its own timeout.
+  const std::optional<Duration> timeout =
+      request.timeout.empty() ? std::max<Duration>(2 * resp_of(deployment).request_timeout, 10s)
+                              : parse_duration(request.timeout);
+  if (!timeout || *timeout < 1ms || *timeout > 2 * call_timeout_max) {
+    return wrong_call_option("--timeout: expected a duration from 1ms to 2h, found '" +
+                             request.timeout + "'");
+  }
+  const Result<std::vector<std::string>> addresses = call_addresses(deployment, request);
+  if (!addresses) return addresses.error();
+  const Result<std::string> password = call_password(deployment, request);
+  if (!password) return password.error();
+  return client::Options{.nodes = *addresses,
+                         .password = *password,
+                         .tls = call_tls(deployment, request),
+                         .timeout = std::chrono::duration_cast<std::chrono::milliseconds>(*timeout),
+                         .connections_max = 1};
+}
 
 int call_command(const Deployment& deployment, const CallRequest& request) {
   const Result<client::Options> options = call_options(deployment, request);

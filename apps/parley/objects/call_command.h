@@ -9,6 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "apps/libraries/parley/client.h"
+#include "core/base/result.h"
 #include "core/kernel/deployment.h"
 
 namespace parley {
@@ -27,6 +29,9 @@ struct CallRequest {
   bool without_id = false;
   bool json = false;
 };
+
+/// How to reach the Redis ports of the deployment.
+Result<client::Options> call_options(const Deployment& deployment, const CallRequest& request);
 
 /// Prints the result and returns the exit status.
 int call_command(const Deployment& deployment, const CallRequest& request);

@@ -8,6 +8,8 @@
 
 #include <cstdio>
 #include "apps/lang/ado/object.h"
+#include "apps/parley/migration/append_only.h"
+#include "apps/parley/migration/redis_connection.h"
 #include "apps/parley/objects/interruption.h"
 #include "apps/parley/objects/state_file.h"
 #include "apps/parley/objects/state_uploader.h"
@@ -62,6 +64,18 @@ Status check_intact(ImportedState& state) {
   Status intact = with_progress("checking the file", [&] { return read_to_end(state, nullptr); });
   if (intact && !state.rewind()) return Error{ErrorCode::Io, "the file cannot be read again"};
   return intact;
+}
+
+Result<Imported> open_rdb_file(Served& served, ImportInput& input) {
+  const Result<RdbConverter> converter = served.rdb_converter();
+  if (!converter) return converter.error();
+  // The conversion depends on the cluster version, which only running nodes know.
+  if (const Status started = served.start_unless_running(); !started) return started.error();
+  auto parts = std::make_unique<SortedParts>(input.path());
+  const Result<std::string> summary = converter->read(input, await_cluster_version(served), *parts);
+  if (!summary) return summary.error();
+  if (const Status intact = check_intact(*parts); !intact) return intact.error();
+  return Imported{std::move(parts), "data of " + input.path() + ": " + *summary};
 }
 
 Result<Imported> open_state_file(const Served& served, ImportInput& input) {
@@ -128,26 +142,19 @@ std::unique_ptr<ImportedState> spool_export(const SessionObject& state) {
   return spooled;
 }
 
-Result<Imported> open_rdb_file(Served& served, ImportInput& input) {
-  const Result<RdbConverter> converter = served.rdb_converter();
-  if (!converter) return converter.error();
-  // The conversion depends on the cluster version, which only running nodes know.
-  if (const Status started = served.start_unless_running(); !started) return started.error();
-  auto parts = std::make_unique<SortedParts>(input.path());
-  const Result<std::string> summary = converter->read(input, await_cluster_version(served), *parts);
-  if (!summary) return summary.error();
-  if (const Status intact = check_intact(*parts); !intact) return intact.error();
-  return Imported{std::move(parts), "data of " + input.path() + ": " + *summary};
-}
-
 int import_object(const ObjectRequest& request, const std::string& file, bool replace) {
   const auto opening = Served::open(request);
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   Served& served = *std::get<std::unique_ptr<Served>>(opening);
+  if (migration::parse_redis_url(file))
+    return fail(exit_code::usage, "importing from a server needs --follow");
+  constexpr std::string_view export_prefix = "PARLEY";
   ImportInput input{file};
-  const bool is_rdb = text_of(input.peek(rdb_magic.size())) == rdb_magic;
-  const Result<Imported> from =
-      is_rdb ? open_rdb_file(served, input) : open_state_file(served, input);
+  const bool is_export = text_of(input.peek(export_prefix.size())) == export_prefix;
+  const Result<Imported> from = !is_export && migration::is_append_only_path(file)
+                                    ? migration::open_append_only(served, file)
+                                : begins_rdb_file(input) ? open_rdb_file(served, input)
+                                                         : open_state_file(served, input);
   return from ? import_state(served, *from, replace) : fail(from.error());
 }
 

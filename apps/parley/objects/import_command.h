@@ -17,9 +17,6 @@ struct Imported {
 /// The export of a state, in a temporary file. The state can be freed before the nodes need memory.
 std::unique_ptr<ImportedState> spool_export(const SessionObject& state);
 
-/// Starts the nodes unless they run, and converts the file.
-Result<Imported> open_rdb_file(Served& served, ImportInput& input);
-
 /// Prints the result, and returns the exit code.
 int import_state(Served& served, const Imported& from, bool replace);
 

@@ -16,15 +16,6 @@ namespace {
 
 constexpr std::size_t rdb_part_size = std::size_t{1} << 20;
 
-/// A compressed file can stand for much more data than it has bytes. A converted key and its
-/// export are in memory together.
-std::uint64_t converted_size_max() {
-  const MemoryLimits found = read_memory_limits();
-  return std::min({found.physical, found.cgroup.value_or(UINT64_MAX),
-                   found.address_space.value_or(UINT64_MAX)}) /
-         2;
-}
-
 /// For an object that converts only whole files.
 Result<std::string> convert_whole_file(const NextPart& next, ManagedObject& object,
                                        SortedParts& out) {
@@ -45,6 +36,15 @@ Result<std::string> convert_whole_file(const NextPart& next, ManagedObject& obje
 }
 
 }  // namespace
+
+/// A compressed file can stand for much more data than it has bytes. A converted key and its
+/// export are in memory together.
+std::uint64_t converted_size_max() {
+  const MemoryLimits found = read_memory_limits();
+  return std::min({found.physical, found.cgroup.value_or(UINT64_MAX),
+                   found.address_space.value_or(UINT64_MAX)}) /
+         2;
+}
 
 std::uint64_t system_time_ms() {
   const auto now = std::chrono::system_clock::now().time_since_epoch();

@@ -16,8 +16,17 @@
 
 namespace parley {
 
-/// How every RDB file begins.
+/// How an RDB file begins, unless Valkey 9 wrote it.
 inline constexpr std::string_view rdb_magic = "REDIS";
+
+inline bool begins_rdb_file(ImportInput& input) {
+  constexpr std::string_view valkey_magic = "VALKEY";
+  const std::string_view start = text_of(input.peek(valkey_magic.size()));
+  return start.starts_with(rdb_magic) || start == valkey_magic;
+}
+
+/// The memory that this process may use for converted data.
+std::uint64_t converted_size_max();
 
 /// This machine's time, in milliseconds since 1970.
 std::uint64_t system_time_ms();

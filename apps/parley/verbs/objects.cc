@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <memory>
 
+#include "apps/parley/migration/follow_command.h"
 #include "apps/parley/objects/object_commands.h"
 #include "apps/parley/objects/tree_command.h"
 #include "apps/parley/stores/salvage_object.h"
@@ -17,6 +18,8 @@ struct ObjectsOptions {
   std::string verb;
   std::string principal;
   bool replace = false;
+  bool follows = false;
+  migration::FollowOptions follow;
 };
 
 std::shared_ptr<ObjectsOptions> add_object(CLI::App& verb) {
@@ -59,21 +62,39 @@ void add_export(CLI::App& objects, Action& action) {
 }
 
 void add_import(CLI::App& objects, Action& action) {
-  CLI::App* verb = objects.add_subcommand("import", "Load an object's state from a file");
+  CLI::App* verb =
+      objects.add_subcommand("import", "Load an object's state from a file or a Redis server");
   verb->footer(
       "Examples:\n  parley objects import configs/kv_chain.toml kv kv.state\n"
       "  parley objects import configs/kv.toml kv dump.rdb\n"
+      "  parley objects import configs/kv.toml kv --follow redis://localhost:6379\n"
       "  zcat kv.state.gz | parley objects import configs/kv.toml kv -\n\n"
-      "The file may come from another deployment, backend or store, or from Redis 6 or 7.");
+      "The file may come from another deployment, backend or store, or from Redis or Valkey.\n"
+      "--follow exits with 0 if both sides are equal, 1 if they differ, and 3 if it cannot tell.");
   const auto options = add_object(*verb);
-  verb->add_option(
-          "file", options->file,
-          "File written by `parley objects export`, or an RDB file; - for the standard input")
+  verb->add_option("file", options->file,
+                   "An export, an RDB file, an append-only directory or file, - for the standard "
+                   "input, or the URL to follow")
       ->required();
   verb->add_flag("--replace", options->replace,
                  "Overwrite the object's existing state, which is lost");
+  CLI::Option* follow = verb->add_flag("--follow", options->follows,
+                                       "Copy a live server until Ctrl-C, then compare both sides");
+  verb->add_option("--until-idle", options->follow.until_idle,
+                   "Finish once the server has had no write for this long")
+      ->needs(follow);
+  verb->add_option("--source-password-file", options->follow.password_file,
+                   "File with the server's password")
+      ->needs(follow);
+  verb->add_option("--source-ca", options->follow.ca_file,
+                   "Certificates to trust for rediss:// (PEM)")
+      ->needs(follow);
   verb->callback([&action, options] {
     action = [options] {
+      if (options->follows) {
+        return migration::follow_server(request_of(*options), options->file, options->follow,
+                                        options->replace);
+      }
       return import_object(request_of(*options), options->file, options->replace);
     };
   });

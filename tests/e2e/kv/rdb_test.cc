@@ -107,6 +107,23 @@ class RdbTest : public KvCluster {
               "OK\n");
   }
 
+  void write_to_source(const std::string& lines) const {
+    std::ofstream{directory_ / "writes"} << lines;
+    EXPECT_THAT(shell(redis("source") + " <writes"), ::testing::Not(HasSubstr("ERR")));
+  }
+  void follow(const std::string& diskless) {
+    write_to_source("CONFIG SET repl-diskless-sync-delay 0 repl-diskless-sync " + diskless);
+    follower_.emplace(
+        std::vector<std::string>{"objects", "import", file(), "kv", "--follow",
+                                 "unix://" + (directory_ / "source/redis.sock").string()},
+        directory_ / "follower.log");
+    ASSERT_TRUE(follower_says("lag 0 bytes")) << follower_->output();
+  }
+  bool follower_says(const std::string& text) const {
+    return eventually([&] { return follower_->output().find(text) != std::string::npos; });
+  }
+
+  std::optional<Process> follower_;
   std::optional<RedisServer> source_;
 };
 
@@ -143,6 +160,70 @@ TEST_F(RdbTest, PayloadsOfDumpAreRestoredInBothDirections) {
   ASSERT_EQ(shell(redis("target") + " CONFIG SET sanitize-dump-payload yes"), "OK\n");
   copy_keys(node("r3"), redis("target"));
   expect_same_keys(redis("target"));
+}
+
+TEST_F(RdbTest, AppendOnlyFilesAreReplayedWithoutExpiringKeysOnTheWay) {
+  write_to_source("CONFIG SET appendfsync always aof-timestamp-enabled yes appendonly yes");
+  ASSERT_TRUE(eventually(
+      [&] { return shell("cat source/appendonlydir/*.manifest | grep -c seq") == "2\n"; }));
+  write_to_source(
+      "SELECT 3\nMULTI\nSET kept 1 PX 50\nINCR kept\nPERSIST kept\nEXEC\n"
+      "SET gone 1 PX 1\nMULTI\nSET cut 1\nINCR cut\nEXEC\n");
+  shell(
+      "cp -r source/appendonlydir whole; cat whole/*.rdb >single.aof; "
+      "grep -av ^#TS whole/*.incr.aof | sed /^cut/q >>single.aof");
+  const std::map<std::string, std::string> values{{"whole", "2\n\n2\n"}, {"single.aof", "2\n\n\n"}};
+  for (const auto& [path, expected] : values) {
+    const Finished imported = objects("import --replace", path);
+    ASSERT_EQ(imported.status, 0) << imported.output;
+    EXPECT_EQ(imported.output.find("warning") == std::string::npos, path == "whole");
+    expect_same_data(node("r2"));
+    EXPECT_EQ(shell(node("r2") + " -n 3 MGET kept gone cut"), expected);
+  }
+  EXPECT_THAT(objects("import --replace", "whole/*.incr.aof").output, HasSubstr("only a part"));
+  shell("echo JSON.SET document . 1 | tee -a whole/*.incr.aof");
+  EXPECT_THAT(objects("import --replace", "whole").output, HasSubstr("'json.set' on 'document'"));
+  shell("rm whole/*.incr.aof");
+  EXPECT_EQ(objects("import --replace", "whole").status, 74);
+}
+
+TEST_F(RdbTest, ALiveServerIsFollowedThroughBreaksOnBothSides) {
+  ASSERT_NO_FATAL_FAILURE(follow("yes"));
+  write_to_source("SELECT 3\nINCR count\nCLIENT KILL TYPE replica\nINCR count\n");
+  ASSERT_TRUE(follower_says("resumed without a new snapshot"));
+  // These writes reach the cluster after the deadline that the server has removed in time.
+  follower_->signal(SIGSTOP);
+  write_to_source(
+      "SELECT 3\nMULTI\nRPUSH late a\nPEXPIRE late 300\nRPUSH late b\nPERSIST late\n"
+      "RENAME late renamed\nMOVE renamed 4\nEXEC\nSET clock 1 PX 400\nINCR count\n");
+  ASSERT_TRUE(eventually([&] { return shell(redis("source") + " -n 3 EXISTS clock") == "0\n"; }));
+  kill_hard("r1");
+  follower_->signal(SIGCONT);
+  follower_->signal(SIGINT);
+  EXPECT_EQ(follower_->wait(), 0);
+  EXPECT_THAT(follower_->output(), HasSubstr("are equal: 22 keys"));
+  EXPECT_THAT(follower_->output(), ::testing::Not(HasSubstr("copying all data again")));
+  expect_same_data(node("r2"));
+  EXPECT_EQ(shell(node("r2") + " -n 3 GET count"), "3\n");
+  EXPECT_EQ(shell(node("r2") + " -n 4 LRANGE renamed 0 -1"), "a\nb\n");
+}
+
+TEST_F(RdbTest, FollowingEndsByNamingTheKeysThatDiffer) {
+  ASSERT_NO_FATAL_FAILURE(follow("no"));
+  const std::map<std::string, std::string> changes{
+      {"LSET big_list 1300 x", "'big_list' in database 0 has another value"},
+      {"ZINCRBY big_ranking 1e-9 w1", "'big_ranking'"},
+      {"HSET big_hash w1 x", "'big_hash'"},
+      {"SREM big_set w1", "'big_set'"},
+      {"XACK big_stream g 27000000-400", "'big_stream'"},
+      {"PERSIST expiring", "has another deadline"},
+      {"DEL text", "is missing in the cluster"},
+      {"-n 9 SET extra 1", "exists only in the cluster"},
+      {"FUNCTION FLUSH", "functions differ"}};
+  for (const auto& [command, report] : changes) cli("r1", command);
+  follower_->signal(SIGTERM);
+  EXPECT_EQ(follower_->wait(), 1);
+  for (const auto& [command, report] : changes) EXPECT_THAT(follower_->output(), HasSubstr(report));
 }
 
 }  // namespace

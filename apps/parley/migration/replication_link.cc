@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/parley/migration/replication_link.h"
+
+#include <sstream>
+
+namespace parley::migration {
+namespace {
+
+using EventKind = ReplicationEvent::Kind;
+constexpr Duration replication_tick = 200ms;
+constexpr std::size_t replication_event_size = std::size_t{256} << 10;
+/// Beyond this, the server has to buffer its writes.
+constexpr std::size_t replication_queue_max = std::size_t{512} << 20;
+
+}  // namespace
+
+ReplicationLink::ReplicationLink(RedisAddress server, std::uint64_t snapshot_size_max)
+    : server_(std::move(server)),
+      snapshot_size_max_(snapshot_size_max),
+      thread_([this] { run(); }) {}
+
+ReplicationLink::~ReplicationLink() {
+  is_stopping_ = true;
+  thread_.join();
+}
+
+std::optional<ReplicationEvent> ReplicationLink::next() {
+  std::unique_lock lock{mutex_};
+  if (!changed_.wait_for(lock, replication_tick, [this] { return !events_.empty(); }))
+    return std::nullopt;
+  ReplicationEvent event = std::move(events_.front());
+  events_.pop_front();
+  queued_bytes_ -= event.bytes.size();
+  changed_.notify_all();
+  return event;
+}
+
+void ReplicationLink::push(ReplicationEvent::Kind kind, std::string bytes) {
+  if (kind == EventKind::Writes && bytes.empty()) return;
+  if (kind == EventKind::Writes) offset_ += bytes.size();
+  const std::lock_guard lock{mutex_};
+  queued_bytes_ += bytes.size();
+  if (kind == EventKind::Writes && !events_.empty() && events_.back().kind == kind &&
+      events_.back().bytes.size() < replication_event_size) {
+    events_.back().bytes += bytes;
+  } else {
+    events_.push_back({kind, std::move(bytes), history_, offset_});
+  }
+  changed_.notify_all();
+}
+
+bool ReplicationLink::await_room() {
+  std::unique_lock lock{mutex_};
+  return changed_.wait_for(lock, replication_tick,
+                           [&] { return queued_bytes_ <= replication_queue_max; });
+}
+
+void ReplicationLink::run() {
+  for (; !is_stopping_; std::this_thread::sleep_for(replication_tick)) {
+    if (!await_room()) continue;
+    RedisConnection server{server_, &is_stopping_};
+    synchronize(server);
+    receive_writes(server);
+    if (is_stopping_) return;
+    const Error& error = server.status().error();
+    if (error.code != ErrorCode::Unavailable) return push(EventKind::Refused, error.message);
+    push(EventKind::Broken, error.message);
+  }
+}
+
+void ReplicationLink::synchronize(RedisConnection& server) {
+  server.require({"REPLCONF", "capa", "eof", "capa", "psync2"});
+  server.send(history_.empty() ? Words{"PSYNC", "?", "-1"}
+                               : Words{"PSYNC", history_, std::to_string(offset_ + 1)});
+  const std::string line = server.read_line();
+  std::istringstream words{line};
+  std::string answer;
+  std::string history;
+  std::uint64_t offset = 0;
+  words >> answer >> history >> offset;
+  if (answer == "+FULLRESYNC" && words) return receive_snapshot(server, history, offset);
+  if (answer != "+CONTINUE" || history_.empty())
+    return server.fail_with_reply("PSYNC", line.starts_with('-') ? line.substr(1) : "ERR " + line);
+  if (!history.empty()) history_ = history;
+  push(EventKind::Resumed, {});
+}
+
+/// The file has a length in front of it, or a random mark at both ends. After a mark, the server
+/// sends nothing until the replica has acknowledged.
+void ReplicationLink::receive_snapshot(RedisConnection& server, std::string history,
+                                       std::uint64_t offset) {
+  constexpr std::string_view marked = "$EOF:";
+  const std::string head = server.read_line();
+  if (!head.starts_with('$'))
+    return server.fail(ErrorCode::Unavailable, "it could not save its data: " + head);
+  const std::string mark = head.starts_with(marked) ? head.substr(marked.size()) : "";
+  const auto size = static_cast<std::size_t>(leading_number(head.substr(1)));
+  std::string file;
+  while (server.status() && (mark.empty() ? file.size() < size : !file.ends_with(mark))) {
+    if (std::max(size, file.size()) > snapshot_size_max_)
+      server.fail(ErrorCode::Configuration, "its data exceeds half of this machine's memory");
+    file += server.read_available();
+  }
+  if (!server.status()) return;
+  std::string writes = mark.empty() ? file.substr(size) : "";
+  file.resize(file.size() - mark.size() - writes.size());
+  history_ = std::move(history);
+  offset_ = offset;
+  acknowledged_ = 0;
+  push(EventKind::Snapshot, std::move(file));
+  push(EventKind::Writes, std::move(writes));
+}
+
+void ReplicationLink::receive_writes(RedisConnection& server) {
+  std::chrono::steady_clock::time_point acknowledges_at;
+  while (server.status() && !is_stopping_) {
+    if (const auto now = std::chrono::steady_clock::now(); now >= acknowledges_at) {
+      acknowledges_at = now + replication_tick;
+      server.send({"REPLCONF", "ACK", std::to_string(acknowledged_.load())});
+      server.flush();
+    }
+    if (await_room()) push(EventKind::Writes, server.read_available());
+  }
+}
+
+}  // namespace parley::migration
