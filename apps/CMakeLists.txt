@@ -107,7 +107,7 @@ include(lang_module/module.cmake)
 parley_add_library(parley_opening startup LIBRARIES parley_resp_port fmt::fmt)
 parley_set_optimization(parley_opening ${PARLEY_LESS_OPTIMIZED})
 
-parley_add_library(parley_simulation parley/campaign LIBRARIES parley_host parley_lab)
+parley_add_library(parley_simulation parley/campaign LIBRARIES parley_host parley_lab parley_opening)
 parley_add_library(parley_traces parley/traces LIBRARIES parley_host parley_lab)
 # The language server.
 parley_add_library(parley_language parley/language

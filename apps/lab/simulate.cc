@@ -5,6 +5,7 @@
 
 #include "apps/checkers/refinement/refinement_watch.h"
 #include "apps/lab/ado/clients.h"
+#include "apps/lab/apply/change_run.h"
 #include "apps/lab/byzantine/byzantine_node.h"
 #include "apps/lab/operations/simulated_operator.h"
 #include "apps/lab/redis/redis_workload.h"
@@ -485,16 +486,12 @@ class Run final : public WorldObserver {
       report_.histories[simulator_.tables_->deployment.objects[object].name] = lines;
     }
     if (coalition_) report_.behaviours = coalition_->actions();
-    report_.digest = world_.digest();
-    report_.events = world_.events();
-    report_.node_steps = world_.node_steps();
-    report_.machine_steps = world_.machine_steps();
+    report_.take_totals(world_);
     report_.callers = callers_.size() + processes_.size() + ado_clients_.size();
     report_.callers_done =
         callers_.done_count() + processes_.done_count() + ado_clients_.done_count();
     if (redis_) report_.callers += redis_->clients_count();
     if (redis_ && redis_->is_done()) report_.callers_done += redis_->clients_count();
-    report_.virtual_time = world_.now();
     for (const auto& [declaration, count] : notes_) report_.notes[declaration->name] += count;
     report_.inputs_offered += trials_.inputs_given() + upcalls_.inputs_given();
     covered_.submitters = callers_.size();
@@ -545,7 +542,11 @@ class Run final : public WorldObserver {
 };
 
 RunReport Simulator::run(const Plan& plan, std::uint64_t seed, StepListener* listener) const {
-  return Run{*this, plan, seed, listener}.run();
+  if (script_ == nullptr) return Run{*this, plan, seed, listener}.run();
+  WorldSetting world = draw_world(seed, script_->setting().nodes_count);
+  world.digest = options_.digest;
+  world.observe_steps = world.reports_loss = world.keeps_disk_history = true;
+  return changes::run_changes({*this, *script_, *targets_, *ado_targets_, crashable_, world, script_->adapted(plan_of_run(plan, seed), tables()), seed});
 }
 
 }  // namespace parley

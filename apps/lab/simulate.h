@@ -30,6 +30,10 @@ namespace parley {
 struct AdoTarget;
 class ByzantineTargets;
 struct CheckedPrograms;
+namespace changes {
+struct ChangeFiles;
+class ChangeScript;
+}  // namespace changes
 
 /// A seeded bug that a plan with an operator must find.
 enum class OperatorMutation : std::uint8_t {
@@ -54,6 +58,8 @@ struct SimulateOptions {
   std::vector<Deployment> reloads{};
   OperatorMutation operator_mutation = OperatorMutation::None;
   bool properties = true;  ///< Whether to check what .mommie programs declare.
+  /// What every run applies to the cluster (apps/lab/apply). It excludes `reloads`.
+  std::shared_ptr<const changes::ChangeFiles> changes{};
 };
 
 /// Hears every step of the correct nodes of a run, for traces. `at` counts from the start of the
@@ -89,6 +95,8 @@ struct RunReport {
   /// Of each object that processes called: what they were told, as `parley verify
   /// history` reads it.
   std::map<std::string, std::string> histories;
+
+  void take_totals(const World& world);
 };
 
 class Simulator {
@@ -127,6 +135,7 @@ class Simulator {
   Simulator(std::shared_ptr<const Tables> tables, SimulateOptions options,
             std::shared_ptr<const CheckedPrograms> programs);
   Status check(const WorkloadPlan& workload) const;
+  Status prepare_changes();
 
   std::shared_ptr<const Tables> tables_;
   std::shared_ptr<const Tables> plain_tables_ = tables_;
@@ -140,6 +149,7 @@ class Simulator {
   bool evidence_detects_damage_ = false;
   InventedInputs inputs_;
   std::shared_ptr<const CheckedPrograms> programs_;
+  std::shared_ptr<const changes::ChangeScript> script_;  ///< Null without `changes`.
   std::shared_ptr<const ByzantineTargets> targets_;
   std::shared_ptr<const std::vector<AdoTarget>> ado_targets_;
 };

@@ -9,6 +9,7 @@
 #include "apps/assembly/reload_rules.h"
 #include "apps/dapp/notes.h"
 #include "apps/lab/ado/target.h"
+#include "apps/lab/apply/step_faults.h"
 #include "apps/lab/byzantine/targets.h"
 #include "apps/lab/conformance/default_config.h"
 #include "apps/lab/history/dialect.h"
@@ -195,7 +196,33 @@ Result<std::shared_ptr<const Simulator>> Simulator::make(const Deployment& deplo
   Result<std::vector<DeploymentVersion>> versions = make_versions(all);
   if (!versions) return versions.error();
   simulator->versions_ = std::move(*versions);
+  if (const Status prepared = simulator->prepare_changes(); !prepared) return prepared.error();
   return std::shared_ptr<const Simulator>{simulator};
+}
+
+Status Simulator::prepare_changes() {
+  if (options_.changes == nullptr) return {};
+  changes::ChangeFiles files = *options_.changes;
+  if (options_.ideal) {
+    files.read = [read = files.read](const revision::Document& document) -> Result<revision::Contents> {
+      Result<revision::Contents> contents = read(document);
+      if (!contents) return contents;
+      Result<Deployment> ideal = with_ideal(contents->deployment, *contents->catalogue);
+      if (!ideal) return ideal.error();
+      contents->deployment = std::move(*ideal);
+      return contents;
+    };
+  }
+  const auto script = changes::ChangeScript::make(files, tables_->deployment, tables_->hash);
+  if (!script) return script.error();
+  script_ = *script;
+  const Tables& all = *script_->combined().tables;
+  targets_ = std::make_shared<const ByzantineTargets>(all, options_.backend_sources);
+  crashable_ = find_crashable(all);
+  declared_notes_ = find_declared_notes(all);
+  std::ranges::move(changes::StepFaults::declared_notes(), std::back_inserter(declared_notes_));
+  std::ranges::sort(declared_notes_);
+  return {};
 }
 
 Status Simulator::check(const WorkloadPlan& workload) const {
@@ -254,6 +281,7 @@ Status Simulator::check(const Plan& plan) const {
                  "for one"};
   }
   if (Status fits = check_operator(plan, tables_->deployment, crashable_); !fits) return fits;
+  if (Status fits = script_ ? script_->check(plan, tables()) : Status{}; !fits) return fits;
   for (const std::string& note : plan.notes_expected) {
     if (std::binary_search(declared_notes_.begin(), declared_notes_.end(), note)) continue;
     return Error{ErrorCode::Configuration,
@@ -265,7 +293,12 @@ Status Simulator::check(const Plan& plan) const {
 }
 
 Plan Simulator::plan_of_run(const Plan& plan, std::uint64_t seed) const {
-  return targets_->drawn(plan, seed);
+  Plan run = targets_->drawn(plan, seed);
+  if (script_ == nullptr) return run;
+  // A change takes seconds, and only whole calls follow an object to its successor.
+  run.hurt_ticks = plan.hurt_ticks;
+  run.workloads = plan.workloads;
+  return run;
 }
 
 std::vector<std::string> Simulator::left_out(const Plan& plan) const {
@@ -274,16 +307,26 @@ std::vector<std::string> Simulator::left_out(const Plan& plan) const {
     std::ranges::move(resp::RedisWorkload::skipped(workload, *tables_),
                       std::back_inserter(reasons));
   }
+  if (script_) std::ranges::move(script_->left_out(plan, tables()), std::back_inserter(reasons));
+  const Tables& all = script_ ? *script_->combined().tables : *tables_;
   const bool crashes =
       std::any_of(plan.faults.begin(), plan.faults.end(),
                   [](const FaultPlan& fault) { return fault.fault == FaultClass::CrashRestart; });
-  if (!crashes || crashable_.size() == tables_->deployment.principals.size()) return reasons;
-  for (const InstanceRoute& instance : tables_->instances) {
-    if (!forgets(*tables_, instance)) continue;
+  if (!crashes || crashable_.size() == all.deployment.principals.size()) return reasons;
+  for (const InstanceRoute& instance : all.instances) {
+    if (!forgets(all, instance)) continue;
     reasons.push_back("crash_restart: nodes of '" + instance.name + "' never crash: its store '" +
                       instance.store.name + "' loses its data on a restart");
   }
   return reasons;
+}
+
+void RunReport::take_totals(const World& world) {
+  digest = world.digest();
+  events = world.events();
+  node_steps = world.node_steps();
+  machine_steps = world.machine_steps();
+  virtual_time = world.now();
 }
 
 void CampaignReport::add(RunReport run) {

@@ -51,12 +51,10 @@ std::string_view Capabilities::reason_against(Capability capability) const {
       return registers;
     case Capability::MembershipChange:
       if (declares(PARLEY_GUARANTEE_RECONFIGURES | PARLEY_GUARANTEE_NEEDS_CONFIGURATION)) break;
+      if (registers.empty()) break;  // The object is handed over to the new members.
       return "its members are fixed";
     case Capability::Repair:
-      if (declares(PARLEY_GUARANTEE_RECOVERS)) break;
-      if (declares(PARLEY_GUARANTEE_BYZANTINE))
-        return "such a member fetches the state, but counts as faulty because it has forgotten its "
-               "votes";
+      if (declares(PARLEY_GUARANTEE_RECOVERS) || registers.empty()) break;
       return "it cannot restore the votes that a member has forgotten";
   }
   return {};

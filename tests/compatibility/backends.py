@@ -21,9 +21,9 @@ WORKING_MIN = {
     "primary_backup": 25,
     "vertical_paxos": 25,
     "caspaxos": 21,
-    "multi_paxos.mommie": 20,
-    "pbft": 21,
-    "hotstuff": 21,
+    "multi_paxos.mommie": 25,
+    "pbft": 24,
+    "hotstuff": 24,
 }
 
 Verdicts = dict[str, str]

@@ -49,8 +49,9 @@ std::vector<MasteredInstance> mastered_instances(const Tables& tables) {
   return found;
 }
 
-DecidedEpochs::DecidedEpochs(const std::vector<MasteredInstance>& mastered) {
+void DecidedEpochs::add(const std::vector<MasteredInstance>& mastered) {
   for (const MasteredInstance& facts : mastered) {
+    if (rule_of(facts.instance) != nullptr) continue;
     masters_.try_emplace(facts.master, *facts.initial);
     const std::uint64_t epoch = facts.first->epoch.value;
     TimedRule rule;

@@ -35,7 +35,9 @@ std::vector<MasteredInstance> mastered_instances(const Tables& tables);
 
 class DecidedEpochs {
  public:
-  explicit DecidedEpochs(const std::vector<MasteredInstance>& mastered);
+  explicit DecidedEpochs(const std::vector<MasteredInstance>& mastered) { add(mastered); }
+  /// Ignores the instances that it knows already.
+  void add(const std::vector<MasteredInstance>& mastered);
 
   /// Effect: learns what a master's node decided, once it is known what came before.
   /// Returns whether there is a new epoch of any instance.

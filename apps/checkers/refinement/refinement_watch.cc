@@ -22,7 +22,8 @@ bool tells_refinement(const Tables& tables, const ObjectEntry& object) {
 
 }  // namespace
 
-RefinementWatch::RefinementWatch(const Tables& tables) : epochs_(mastered_instances(tables)) {
+void RefinementWatch::add(const Tables& tables) {
+  epochs_.add(mastered_instances(tables));
   for (const ObjectEntry& object : tables.deployment.objects) {
     if (!tells_refinement(tables, object)) continue;
     const InstanceId id = object.instance;

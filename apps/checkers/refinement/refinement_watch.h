@@ -18,7 +18,9 @@ namespace parley {
 class RefinementWatch {
  public:
   /// `tables` outlives it.
-  explicit RefinementWatch(const Tables& tables);
+  explicit RefinementWatch(const Tables& tables) { add(tables); }
+  /// Also watches the objects that are new in these tables, which outlive it.
+  void add(const Tables& tables);
 
   /// Whether there is any object to watch.
   bool idle() const { return watched_.empty(); }
@@ -39,7 +41,7 @@ class RefinementWatch {
   const Refinement* of(InstanceId instance) const;
 
  private:
-  DecidedEpochs epochs_;
+  DecidedEpochs epochs_{std::vector<MasteredInstance>{}};
   std::map<InstanceId, Refinement> watched_;
 };
 

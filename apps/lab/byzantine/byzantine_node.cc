@@ -64,6 +64,12 @@ void ByzantineNode::step(const NodeInput& input, NodeOutput& out) {
   if (const auto* fired = std::get_if<NodeTimerFired>(&input)) {
     return on_timer(fired->key.timer, out);
   }
+  if (const auto* reload = std::get_if<Reload>(&input)) {
+    Reload wrapped = *reload;
+    wrapped.tables = std::make_shared<const Tables>(with_byzantine_machines(*reload->tables, coalition_));
+    for (std::size_t twin = 0; twin < twins_.size(); ++twin) step_twin(twin, wrapped, out);
+    return;
+  }
   if (std::holds_alternative<Boot>(input)) set_pulse(out);
   if (const auto* arrived = std::get_if<Arrived>(&input)) tampering_.on_arrived(arrived->frame);
   const std::uint64_t lot = coalition_.prng(Behaviour::Twins).below(4);
@@ -97,7 +103,7 @@ void ByzantineNode::misbehave(NodeOutput& out) {
   set_pulse(out);
   const std::size_t twin = coalition_.prng(Behaviour::Invent).below(twins_.size());
   for (const TargetProgram& target : coalition_.setting().targets.programs()) {
-    if (!target.hosts.contains(self_)) continue;
+    if (machine(target.instance) == nullptr) continue;
     step_twin(twin, Request{target.instance, misbehave_request, port_misbehave, {}}, out);
   }
   tampering_.replay(out.sends);

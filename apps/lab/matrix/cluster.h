@@ -29,7 +29,7 @@ inline std::string node_name(NodeIndex node) {
 }
 
 /// What a scenario needs beyond the plain deployment.
-enum class Extra : std::uint8_t { None, Standby, SmallQuota, CuttableLink };
+enum class Extra : std::uint8_t { None, Standby, SmallQuota, CuttableLink, RemovableMember };
 
 /// The members come first, then the gateway of a Byzantine backend, and last the standby.
 struct Layout {
@@ -39,9 +39,13 @@ struct Layout {
   bool has_gateway = false;
   Extra extra = Extra::None;
 
-  Nodes members() const { return first(has_gateway ? 4 : 3); }
+  /// A Byzantine backend needs four.
+  Nodes members() const {
+    const std::size_t replicas = extra == Extra::RemovableMember ? 5 : 4;
+    return first(has_gateway ? replicas : 3);
+  }
   /// The nodes with a Redis port.
-  Nodes ports() const { return has_gateway ? Nodes{4} : members(); }
+  Nodes ports() const { return has_gateway ? Nodes{members().back() + 1} : members(); }
   NodeIndex standby() const { return ports().back() + 1; }
   Nodes nodes() const { return first(standby() + (extra == Extra::Standby ? 1 : 0)); }
 
@@ -103,6 +107,8 @@ class Cluster {
   // The operator's commands. The code Configuration means that Parley refused one.
   /// `change` is empty, or "add" or "remove" and a name. Returns the members afterwards.
   virtual Result<Words> members(const std::string& object, const Words& change) = 0;
+  /// Hands the store over to the same members, without waiting for the `absent` ones.
+  virtual Status renew(const Nodes& absent) = 0;
   virtual Status export_state() = 0;
   /// Imports the latest export.
   virtual Status import_state() = 0;

@@ -150,6 +150,7 @@ void restart_damaged(ScenarioRun& run, const Damage& damage) {
   run.start({victim});
   run.eventually([&] { return cluster.exit_of(victim) || cluster.unready_reason(victim).empty(); });
   run.sleep(500ms);
+  run.renew(victim);
   if (run.accept_exit(victim)) return;
   const NodeIndex absent = rely_on(run, victim);
   if (!run.is_capable()) return;
@@ -166,6 +167,7 @@ void restart_damaged(ScenarioRun& run, const Damage& damage) {
   run.sleep(brief_patience);
   run.expect_no_stale_read();
   run.start(holders);
+  run.renew(victim);
   run.expect_service();
   run.expect_whole();
 }

@@ -145,7 +145,7 @@ void reload_rotate(ScenarioRun& run) {
 std::vector<Scenario> operator_scenarios() {
   return {{"rolling_restart", rolling_restart},
           {"add_member", add_member, Capability::MembershipChange, Extra::Standby},
-          {"remove_member", remove_member, Capability::MembershipChange},
+          {"remove_member", remove_member, Capability::MembershipChange, Extra::RemovableMember},
           {"replace_member", replace_member, Capability::MembershipChange, Extra::Standby},
           {"export_import", export_import, Capability::Export},
           {"reload_rotate", reload_rotate}};

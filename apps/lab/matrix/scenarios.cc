@@ -2,7 +2,6 @@
 #include "apps/lab/matrix/scenarios.h"
 
 #include "apps/lab/matrix/scenario_run.h"
-#include "core/api/plugin.h"
 
 namespace parley::matrix {
 
@@ -27,10 +26,6 @@ Cell check_against_capabilities(Cell observed, Capability needed,
     return {Verdict::Fails, "the backend has the capability, but refused: " + observed.detail};
   }
   if (observed.verdict == Verdict::Works && !capabilities.has(needed)) {
-    // A Byzantine replica rejoins without a repair, and the cell states that limit.
-    if (needed == Capability::Repair && capabilities.declares(PARLEY_GUARANTEE_BYZANTINE)) {
-      return {Verdict::Works, std::string{capabilities.reason_against(needed)}};
-    }
     return {Verdict::Wrong, "nothing was refused, although " + capabilities.refusal(needed)};
   }
   return observed;

@@ -112,43 +112,49 @@ RedisWorkload::RedisWorkload(World& world, SimulatedHosts& hosts, const Tables& 
 
 /// Each run has its own mix and number of scenarios.
 void RedisWorkload::begin(const Plan& plan) {
-  std::vector<Scenario> mix;
   for (const NamedScenario& scenario : all_scenarios) {
-    if (has(scenario.needs)) mix.push_back(scenario.run);
+    if (has(scenario.needs)) mix_.push_back(scenario.run);
   }
-  const std::size_t kept = 1 + below(mix.size());
-  while (mix.size() > kept) mix.erase(mix.begin() + static_cast<std::ptrdiff_t>(below(mix.size())));
+  const std::size_t kept = 1 + below(mix_.size());
+  while (mix_.size() > kept) mix_.erase(mix_.begin() + static_cast<std::ptrdiff_t>(below(mix_.size())));
   const Duration healed = plan.tick * plan.hurt_ticks;
   const std::uint32_t last = plan_.ticks.to == 0 ? plan.hurt_ticks : plan_.ticks.to;
   // Every write logs the time, so a wrong timestamp shows only in a store that is nearly idle.
   const bool is_nearly_idle = below(runs_per_idle_run) == 0;
-  if (is_nearly_idle) mix.assign(1, run_lock);
+  if (is_nearly_idle) mix_.assign(1, run_lock);
   const std::uint64_t each = is_nearly_idle ? 1 : 1 + below(scenarios_per_client_max);
   for (std::uint64_t i = 0; i < plan_.clients * (each + 1); ++i) {
     const Duration at =
         i < plan_.clients
             ? healed + draw_delay(2s)
             : plan.tick * prng_.between(plan_.ticks.from, std::max(plan_.ticks.from, last));
-    after(at, [this, scenario = mix[below(mix.size())]] { scenario(*this); });
+    after(at, [this, scenario = mix_[below(mix_.size())]] { scenario(*this); });
   }
   // The store must take a write again, whatever the scenarios have left to read.
   audit({"DEL", "progress"}, [](const FlatReply&) {});
 }
 
+void RedisWorkload::limit_to_backends_of(const Tables& tables) {
+  for (const ObjectEntry& each : tables.deployment.objects) {
+    if (each.origin == object_.instance) backends_.emplace_back(tables, each);
+  }
+}
+
 void RedisWorkload::on_booted(PrincipalId node) {
-  if (!object_.callers().contains(node)) return;
+  const ObjectEntry* const entry = hosts_.entry_called_at(node, object_.instance);
+  if (entry == nullptr) return;
   const auto check = [this, node](const Words& command, bool is_overlooked) {
     expect(RedisCheck::WakeUp, !is_overlooked, [&] {
       return command[0] + " " + command[1] + " stays parked, although the state known to " +
-             tables_.deployment.principals[node.value].name + " has an element for it";
+             hosts_.service(node).tables().deployment.principals[node.value].name + " has an element for it";
     });
   };
-  ports_.try_emplace(node, hosts_.service(node), object_.instance, request_timeout(), prng_.next(),
+  ports_.try_emplace(node, hosts_.service(node), entry->instance, request_timeout(), prng_.next(),
                      check);
-  if (!object_.clients.contains(node)) return;
-  ports_.at(node).check_against([this, node] {
-    const InstanceId id = object_.instance;
-    const auto member = replica_known_to(node, world_, id, object_.membership.members);
+  if (!entry->is_byzantine()) return ports_.at(node).check_against({});
+  ports_.at(node).check_against([this, node, id = entry->instance, members = entry->membership.members]() -> const Object* {
+    if (hosts_.service(node).serving(id) != id) return nullptr;
+    const auto member = replica_known_to(node, world_, id, members);
     return member ? hosts_.service(*member).replica(id) : nullptr;
   });
 }
@@ -197,9 +203,11 @@ void RedisWorkload::after(Duration delay, Task task) {
 
 SimulatedClient& RedisWorkload::connect() {
   SimulatedClient& client = clients_.emplace_back(*this);
-  if (ports_.empty()) return client;
-  client.connect(
-      std::next(ports_.begin(), static_cast<std::ptrdiff_t>(below(ports_.size())))->second);
+  std::vector<SimulatedPort*> serving;
+  for (auto& [node, port] : ports_) {
+    if (hosts_.entry_called_at(node, object_.instance) != nullptr) serving.push_back(&port);
+  }
+  if (!serving.empty()) client.connect(*serving[below(serving.size())]);
   return client;
 }
 

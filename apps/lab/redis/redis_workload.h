@@ -47,6 +47,11 @@ class RedisWorkload {
                 const WorkloadPlan& workload, std::uint64_t seed);
 
   void begin(const Plan& plan);
+  /// Uses only the commands that all instances of the object in these tables support.
+  void limit_to_backends_of(const Tables& tables);
+  /// Starts one more scenario of this run's mix.
+  void add_scenario() { mix_[below(mix_.size())](*this); }
+  /// Also to be called when the node has adopted other tables.
   void on_booted(PrincipalId node);
   void on_crashed(PrincipalId node);
   void on_step(PrincipalId node);
@@ -60,7 +65,7 @@ class RedisWorkload {
   Duration now() const { return world_.now(); }
   SimulatedHosts& hosts() { return hosts_; }
   const std::string& object_name() const { return object_.name; }
-  bool has(Capability capability) const { return capabilities_.has(capability); }
+  bool has(Capability capability) const { return std::ranges::all_of(backends_, [&](const Capabilities& each) { return each.has(capability); }); }
   Duration request_timeout() const;
   Duration clock_skew_max() const;
   std::uint64_t quota() const { return quota_; }
@@ -94,7 +99,8 @@ class RedisWorkload {
   const WorkloadPlan& plan_;
   std::size_t position_;
   const ObjectEntry& object_ = tables_.deployment.objects[position_];
-  Capabilities capabilities_{tables_, object_};
+  std::vector<Capabilities> backends_{Capabilities{tables_, object_}};
+  std::vector<void (*)(RedisWorkload&)> mix_;
   std::uint64_t quota_;
   Prng prng_;
   std::map<PrincipalId, SimulatedPort> ports_;

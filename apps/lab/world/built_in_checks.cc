@@ -34,7 +34,7 @@ std::vector<CheckTally> built_in_checks(const Simulator& simulator, const Plan& 
   const bool has_callers = std::any_of(
       plan.workloads.begin(), plan.workloads.end(),
       [&](const WorkloadPlan& workload) { return !objects_of(workload, deployment).empty(); });
-  if (has_callers) {
+  if (has_callers && !covered.applies_changes) {
     for (const char* name : {"push_decided", "push_result"}) {
       add(name, covered.pushes, "push", "no caller of the 'submit' workload completed a push");
     }
@@ -57,19 +57,19 @@ std::vector<CheckTally> built_in_checks(const Simulator& simulator, const Plan& 
         simulator.options().refinement ? "no backend reported an event of the ADO model"
                                        : "disabled by --no-refinement");
   }
-  if (!deployment.dapps.empty()) {
+  if (!deployment.dapps.empty() && !covered.applies_changes) {
     const auto ended = run.notes.find(dapp::notes::ended.name);
     add("procedure_defined", ended == run.notes.end() ? 0 : ended->second, "call",
         "no procedure ended");
   }
   const bool has_maps = std::any_of(deployment.programs.begin(), deployment.programs.end(),
                                     [](const ProgramEntry& entry) { return !entry.wires.empty(); });
-  if (has_maps) {
+  if (has_maps && !covered.applies_changes) {
     for (const char* name : {"map_number", "map_content", "map_outdated"}) {
       add(name, covered.decisions > 0 ? 1 : 0, "run", "the Oracle decided nothing");
     }
   }
-  if (SimulatedHosts::timed_object(simulator.tables()) != nullptr) {
+  if (SimulatedHosts::timed_object(simulator.tables()) != nullptr && !covered.applies_changes) {
     add("agreed_time", covered.clock_readings, "clock reading", "no node had an agreed time");
   }
   if (covered.comparisons) {

@@ -20,6 +20,7 @@ struct BuiltInCoverage {
   std::uint64_t clock_readings = 0;
   std::optional<std::uint64_t> comparisons{};  ///< nullopt: the nodes do not compare states.
   bool is_healed = false;
+  bool applies_changes = false;  ///< Such a run lacks the checks that assume fixed instances.
 };
 
 std::vector<CheckTally> built_in_checks(const Simulator& simulator, const Plan& plan,

@@ -111,7 +111,8 @@ void Processes::on_healed() {
 }
 
 void Processes::call_later(std::uint32_t index) {
-  world_.alarm(world_.now() + tick_ * prng_.between(0, rest_ticks_max),
+  const Duration rest = route_ == nullptr ? tick_ * prng_.between(0, rest_ticks_max) : Duration{prng_.between(0, route_->rest_max().count())};
+  world_.alarm(world_.now() + rest,
                Alarm{.owner = Alarm::Owner::Processes, .detail = index}.token());
 }
 
@@ -119,20 +120,32 @@ void Processes::call_later(std::uint32_t index) {
 void Processes::call(std::uint32_t index) {
   Process& process = processes_[index];
   if (process.waiting || process.done || (process.calls_left == 0 && !healed_)) return;
-  if (!world_.alive(process.node)) {
+  if (route_ == nullptr && !world_.alive(process.node)) {
     process.node = draw_node(process.object);
     return call_later(index);
   }
-  const Call call = next_call(process);
+  if (!send(index, next_call(process))) return call_later(index);
   process.asked.process = index;
   process.asked.type = EventType::Invoke;
   process.asked.time = world_.now().count();
   histories_[process.object] += history::as_json_line(process.asked);
   process.waiting = true;
-  if (process.calls_left > 0) --process.calls_left;
+  if (process.calls_left > 0 && (route_ == nullptr || healed_)) --process.calls_left;
+}
+
+bool Processes::send(std::uint32_t index, Call call) {
+  Process& process = processes_[index];
+  const InstanceId object = tables_.deployment.objects[process.object].instance;
+  if (route_ != nullptr) {
+    // A long history with many unknown outcomes would be too hard to decide.
+    call.timeout = std::min<Duration>(8 * call.timeout, call_timeout_max);
+    const auto node = route_->submit(object, call, std::bind_front(&Processes::on_result, this, index));
+    process.node = node.value_or(process.node);
+    return node.has_value();
+  }
   const RequestId request{(std::uint64_t{++process.calls} << 32) | process_bit | index};
-  world_.submit(process.node, tables_.deployment.objects[process.object].instance, request,
-                port_call, SharedBytes{encode_call(call)});
+  world_.submit(process.node, object, request, port_call, SharedBytes{encode_call(call)});
+  return true;
 }
 
 /// Effect: process.asked says what is asked.
@@ -161,7 +174,12 @@ void Processes::on_reply(const NodeOutput::Replied& reply) {
   if ((low & process_bit) == 0 || index >= processes_.size()) return;
   const Process& process = processes_[index];
   if (!process.waiting || reply.request.value >> 32 != process.calls) return;
-  const std::optional<CallResult> result = decode_result(reply.value);
+  on_result(index, reply.value);
+}
+
+void Processes::on_result(std::uint32_t index, ByteView encoded) {
+  const Process& process = processes_[index];
+  const std::optional<CallResult> result = decode_result(encoded);
   if (!result || result->kind == CallResultKind::Unknown) return end_call(index, EventType::Info);
   if (result->kind != CallResultKind::Ok) return end_call(index, EventType::Fail);
   const std::string described = process.initial->describe(result->value);

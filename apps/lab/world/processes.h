@@ -26,10 +26,23 @@ namespace parley {
 
 class Processes {
  public:
+  /// Carries the calls when objects move between instances and nodes.
+  class Route {
+   public:
+    using Answered = std::function<void(ByteView result)>;
+    virtual ~Route() = default;
+    /// Returns the node that has the call, or nullopt if none takes it now.
+    virtual std::optional<PrincipalId> submit(InstanceId object, const Call& call, const Answered& done) = 0;
+    /// The longest time between two calls of a process.
+    virtual Duration rest_max() const = 0;
+  };
+
   /// `world` and `tables` outlive it.
   Processes(World& world, const Tables& tables, const Plan& plan, std::uint64_t seed,
             PrincipalSet faulty = {});
 
+  /// The processes then keep calling until on_healed. `route` outlives them.
+  void use(Route& route) { route_ = &route; }
   /// Effect: every process comes in its time, through alarms owned by Processes.
   void begin();
   void on_alarm(const Alarm& alarm) { call(alarm.detail); }
@@ -71,6 +84,8 @@ class Processes {
   PrincipalId draw_node(std::size_t object);
   void call(std::uint32_t index);
   void call_later(std::uint32_t index);
+  bool send(std::uint32_t index, Call call);
+  void on_result(std::uint32_t index, ByteView encoded);
   Call next_call(Process& process);
   void draw_mode(Call& call, bool reads);
   void end_call(std::uint32_t index, history::EventType type,
@@ -79,6 +94,7 @@ class Processes {
   World& world_;
   const Tables& tables_;
   PrincipalSet faulty_;  ///< Byzantine nodes take no calls.
+  Route* route_ = nullptr;
   Duration tick_;
   Prng prng_;
   std::vector<Process> processes_;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "apps/assembly/live_tables.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "apps/service/resp_settings.h"
 #include "core/api/managed_object.h"
@@ -27,8 +28,14 @@ const SessionObject* session_object_of(const Tables& tables, const InstanceRoute
 
 class SimulatedHosts::Host final : public ServiceDriver {
  public:
-  Host(SimulatedHosts& all, PrincipalId node)
-      : all_(all), node_(node), service_(*this, all.tables_, node, all.targets_, all.options_) {}
+  Host(SimulatedHosts& all, PrincipalId node, const Tables* own)
+      : all_(all), node_(node), own_(own == nullptr ? nullptr : std::make_unique<OwnTables>(*own)),
+        service_(*this, own_ ? own_->tables.get() : all.tables_, node, own_ ? own_->targets : all.targets_, all.options_) {}
+
+  void adopt(const std::shared_ptr<const Tables>& next) {
+    own_->tables.follow(next);
+    service_.reload(all_.quota_);
+  }
 
   ObjectService& service() { return service_; }
   PrincipalId node() const { return node_; }
@@ -53,7 +60,7 @@ class SimulatedHosts::Host final : public ServiceDriver {
   }
   void on_supervised(const ReplicaSupervisor& supervisor) override {
     all_.check_time(*this, supervisor);
-    all_.check_comparison(supervisor);
+    all_.check_comparison(service_.tables(), supervisor);
   }
 
   void request(InstanceId instance, PortId port, ByteView value, Duration timeout,
@@ -70,6 +77,12 @@ class SimulatedHosts::Host final : public ServiceDriver {
   }
 
  private:
+  struct OwnTables {
+    explicit OwnTables(const Tables& first) : tables(first) {}
+    LiveTables tables;
+    resp::CallTargets targets{tables.get()};
+  };
+
   class VirtualTimer final : public Timer {
    public:
     VirtualTimer(Host& host, Task task) : host_(host), task_(std::move(task)) {}
@@ -96,6 +109,7 @@ class SimulatedHosts::Host final : public ServiceDriver {
   std::uint64_t incarnation_ = ++all_.last_number_;
   Duration booted_ = all_.world_.now();
   std::map<RequestId, Answer> requests_;
+  std::unique_ptr<OwnTables> own_;
   ObjectService service_;
 };
 
@@ -123,10 +137,14 @@ bool SimulatedHosts::has_clocks(const Tables& tables) {
          std::ranges::any_of(tables.deployment.objects, &ObjectEntry::is_byzantine);
 }
 
-void SimulatedHosts::on_booted(PrincipalId node) {
-  if (tables_.objects.empty()) return;
-  hosts_[node] = std::make_unique<Host>(*this, node);
+void SimulatedHosts::on_booted(PrincipalId node, const Tables* own) {
+  if (tables_.objects.empty() && own == nullptr) return;
+  hosts_[node] = std::make_unique<Host>(*this, node, own);
   service(node).start(quota_);
+}
+
+void SimulatedHosts::on_adopted(PrincipalId node, const std::shared_ptr<const Tables>& next) {
+  hosts_.at(node)->adopt(next);
 }
 
 void SimulatedHosts::on_resuming(PrincipalId node) {
@@ -149,6 +167,16 @@ void SimulatedHosts::on_reply(PrincipalId node, const NodeOutput::Replied& reply
 
 ObjectService& SimulatedHosts::service(PrincipalId node) {
   return hosts_.at(node)->service();
+}
+
+const ObjectEntry* SimulatedHosts::entry_called_at(PrincipalId node, InstanceId object) {
+  const Deployment& deployment = service(node).tables().deployment;
+  const ObjectEntry* const entry = deployment.object(service(node).serving(object));
+  return entry != nullptr && (entry->callers() - deployment.removed()).contains(node) ? entry : nullptr;
+}
+
+void SimulatedHosts::schedule_on(PrincipalId node, Duration delay, Task task) {
+  schedule_on(node, hosts_.at(node)->incarnation(), delay, std::move(task));
 }
 
 void SimulatedHosts::schedule(Duration delay, Task task) {
@@ -194,12 +222,12 @@ Duration SimulatedHosts::wall_time(PrincipalId node) const {
   return simulated_epoch + world_.now() + (error == errors_.end() ? Duration{} : error->second);
 }
 
-void SimulatedHosts::check_comparison(const ReplicaSupervisor& supervisor) {
+void SimulatedHosts::check_comparison(const Tables& tables, const ReplicaSupervisor& supervisor) {
   if (supervisor.comparison() == nullptr || violation_) return;
   const ComparisonResult& result = supervisor.comparison()->result();
   if (result.outcome == ComparisonOutcome::Different) {
     violation_ = {"compared_states",
-                  supervisor.route().name + ": " + describe_comparison(result, tables_.deployment)};
+                  supervisor.route().name + ": " + describe_comparison(result, tables.deployment)};
   } else if (result.outcome == ComparisonOutcome::Equal ||
              result.outcome == ComparisonOutcome::Partial) {
     comparisons_.emplace(supervisor.route().id, result.position);

@@ -31,7 +31,9 @@ class SimulatedHosts {
   /// Whether some object uses the time of day.
   static bool has_clocks(const Tables& tables);
 
-  void on_booted(PrincipalId node);
+  /// With `own`, the node's service has tables of its own, which on_adopted replaces.
+  void on_booted(PrincipalId node, const Tables* own = nullptr);
+  void on_adopted(PrincipalId node, const std::shared_ptr<const Tables>& next);
   void on_resuming(PrincipalId node);
   void on_crashed(PrincipalId node);
   void on_reply(PrincipalId node, const NodeOutput::Replied& reply);
@@ -39,6 +41,10 @@ class SimulatedHosts {
 
   /// Precondition: the node is running, and the deployment has an object.
   ObjectService& service(PrincipalId node);
+  /// The instance that serves the object at this running node; null if the node takes no calls.
+  const ObjectEntry* entry_called_at(PrincipalId node, InstanceId object);
+  /// Runs a task of this running node, which a pause delays and a crash drops.
+  void schedule_on(PrincipalId node, Duration delay, Task task);
   /// Runs a task that belongs to no node, so that no fault delays it.
   void schedule(Duration delay, Task task);
 
@@ -60,7 +66,7 @@ class SimulatedHosts {
   Duration wall_time(PrincipalId node) const;
   void schedule_on(PrincipalId node, std::uint64_t incarnation, Duration delay, Task task);
   void check_time(const Host& host, const ReplicaSupervisor& supervisor);
-  void check_comparison(const ReplicaSupervisor& supervisor);
+  void check_comparison(const Tables& tables, const ReplicaSupervisor& supervisor);
 
   World& world_;
   const Tables& tables_;

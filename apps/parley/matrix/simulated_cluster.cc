@@ -9,6 +9,7 @@
 #include "apps/lab/redis/simulated_port.h"
 #include "apps/lab/world/lost_records.h"
 #include "apps/lab/world/rollout.h"
+#include "apps/parley/campaign/document_reader.h"
 #include "apps/parley/matrix/simulated_commands.h"
 #include "apps/parley/matrix/simulated_health.h"
 #include "apps/service/resp_settings.h"
@@ -19,8 +20,7 @@
 namespace parley::matrix {
 namespace {
 
-Result<OpenedDeployment> open_store(StoreDeployment store) {
-  store.signature = "ideal";  // Real signatures would take most of the time, and no node forges.
+Result<OpenedDeployment> open_store(const StoreDeployment& store) {
   std::string problems;
   auto opening = open_deployment(store.write(), {.exploration = true, .problems = &problems});
   if (auto* opened = std::get_if<OpenedDeployment>(&opening)) return std::move(*opened);
@@ -29,7 +29,7 @@ Result<OpenedDeployment> open_store(StoreDeployment store) {
 
 }  // namespace
 
-class SimulatedCluster final : public Cluster, private WorldObserver {
+class SimulatedCluster final : public Cluster, private WorldObserver, private changes::RevisionObserver {
  public:
   SimulatedCluster(StoreDeployment store, std::unique_ptr<const Catalogue> catalogue,
                    const std::shared_ptr<const Tables>& tables, std::uint64_t seed)
@@ -45,7 +45,8 @@ class SimulatedCluster final : public Cluster, private WorldObserver {
              .reports_loss = true,
              .keeps_disk_history = true},
             [this](PrincipalId self, Chooser& chooser) {
-              const DeploymentVersion& latest = versions_.back();
+              const DeploymentVersion stored = reconcilers_.version_at_start(self).value();
+const DeploymentVersion& latest = stored.tables->deployment.revision > 0 ? stored : versions_.back();
               return std::make_unique<KernelNode>(*latest.tables, self, latest.keys->of(self),
                                                   chooser);
             },
@@ -102,13 +103,14 @@ class SimulatedCluster final : public Cluster, private WorldObserver {
   std::string stored_bytes(NodeIndex node) override {
     std::string bytes;
     for (const auto& [instance, log] : world_.disk(PrincipalId{node}).recover()) {
+      if (std::ranges::count(reconcilers_.latest().deleted, instance) > 0) continue;
       for (const Bytes& chunk : log.snapshot_chunks) bytes += text_of(chunk);
       for (const Recovered::Record& record : log.records) bytes += text_of(record.bytes);
     }
     return bytes;
   }
 
-  void wipe_disk(NodeIndex node) override { world_.disk(PrincipalId{node}) = Disk{true}; }
+  void wipe_disk(NodeIndex node) override { world_.disk(PrincipalId{node}) = Disk{true}; reconcilers_.roll_back(PrincipalId{node}); }
 
   /// Leaves what the host would make of a store with a bad checksum in some record.
   bool damage_record(NodeIndex node, std::string_view /*value*/) override {
@@ -116,7 +118,7 @@ class SimulatedCluster final : public Cluster, private WorldObserver {
     if (LostRecords::are_repairable(tables_, id)) {
       return LostRecords{world_.disk(id), tables_, id, prng_}.remain_on(world_.disk(id));
     }
-    wipe_disk(node);
+    world_.disk(id) = Disk{true};
     world_.disk(id).report(DataLoss::Unbounded);
     return true;
   }
@@ -127,6 +129,12 @@ class SimulatedCluster final : public Cluster, private WorldObserver {
         object, [&](const SimulatedCommands& node) { return node.members(change, names); });
     if (!done) return done.error();
     return names;
+  }
+
+  Status renew(const Nodes& absent) override {
+    revision::ChangeRequest request{.content = document_, .renews = {store_object}};
+    std::ranges::transform(absent, std::back_inserter(request.without), node_name);
+    return at_some_node(store_object, [&](const SimulatedCommands& node) { return node.apply(reconcilers_.planner_for(request)); });
   }
 
   Status export_state() override {
@@ -200,14 +208,15 @@ class SimulatedCluster final : public Cluster, private WorldObserver {
   /// Tries the running nodes in turn, as the `parley` command does.
   Status at_some_node(const std::string& object,
                       const std::function<Status(const SimulatedCommands&)>& attempt) {
-    const InstanceRoute& route = *tables_.instance(object);
     const Nodes nodes = store_.layout.has_gateway ? store_.layout.ports() : store_.layout.nodes();
     Status status = Error{ErrorCode::Unavailable, "no node is running"};
     const Duration end = now() + patience;
     for (std::size_t turn = 0; now() < end; ++turn, sleep(operator_pause)) {
       const PrincipalId id{nodes[turn % nodes.size()]};
-      if (!world_.alive(id) || !route.hosts.contains(id)) continue;
-      status = attempt({*this, hosts_.service(id), changers_.at(id), route});
+      if (!world_.alive(id)) continue;
+      const InstanceRoute& route = *reconcilers_.version(id).tables->instance(object);
+      if (!route.hosts.contains(id)) continue;
+      status = attempt({*this, hosts_.service(id), changers_.at(id), reconcilers_, route});
       if (status || status.error().code != ErrorCode::Unavailable) break;
     }
     return status;
@@ -217,14 +226,16 @@ class SimulatedCluster final : public Cluster, private WorldObserver {
     return Founding::ByMajority;
   }
 
+  void on_adopted(PrincipalId node) override { health_.follow_tables(node); }
+
   void on_booted(PrincipalId node) override {
-    hosts_.on_booted(node);
-    health_.on_booted(node);
+    reconcilers_.on_booted(node);
+    health_.follow_tables(node);
     ObjectService& service = hosts_.service(node);
-    changers_.try_emplace(node, service.driver(), tables_, health_.progress_seen_by(node));
+    changers_.try_emplace(node, service.driver(), service.tables(), health_.progress_seen_by(node));
     if (std::ranges::count(store_.layout.ports(), node.value) == 0) return;
     const RespSettings& settings = resp_of(tables_.deployment);
-    ports_.try_emplace(node, service, object_, settings.request_timeout, prng_.next(),
+    ports_.try_emplace(node, service, service.serving(object_), settings.request_timeout, prng_.next(),
                        [](const Words&, bool) {});
     ports_.at(node).set_limits(resp::request_limits(settings, node_memory));
   }
@@ -233,12 +244,13 @@ class SimulatedCluster final : public Cluster, private WorldObserver {
     if (const auto port = ports_.extract(node)) port.mapped().on_crashed();
     changers_.erase(node);
     health_.on_crashed(node);
-    hosts_.on_crashed(node);
+    reconcilers_.on_crashed(node);
   }
 
-  void on_step(PrincipalId node, const NodeInput& /*input*/,
+  void on_step(PrincipalId node, const NodeInput& input,
                const std::vector<std::uint64_t>& /*chosen*/,
                const NodeOutput& /*output*/) override {
+    if (std::holds_alternative<Reload>(input)) return;  // The service lacks the new tables yet.
     if (const auto port = ports_.find(node); port != ports_.end()) port->second.on_settled();
   }
 
@@ -254,10 +266,13 @@ class SimulatedCluster final : public Cluster, private WorldObserver {
   std::vector<DeploymentVersion> versions_;   ///< Machines refer to the one that they started with.
   const Tables& tables_ = *versions_.front().tables;
   InstanceId object_ = tables_.instance(store_object)->id;
+  std::string document_ = store_.write("first").string();
+  changes::RevisionTables revisions_{{.read = file_document_reader(), .first = revision::first_revision(tables_.deployment, document_), .hash = &sha256}};
   Prng prng_;
   World world_;
   SimulatedHosts hosts_{world_, tables_, {}, node_memory / 4};
-  SimulatedHealth health_{world_, hosts_, tables_};
+  changes::SimulatedReconcilers reconcilers_{world_, hosts_, revisions_, *this, Prng{prng_}.next()};
+  SimulatedHealth health_{world_, hosts_};
   std::map<PrincipalId, MemberChanger> changers_;
   std::map<PrincipalId, resp::SimulatedPort> ports_;
   std::vector<Connection> connections_;
@@ -266,13 +281,15 @@ class SimulatedCluster final : public Cluster, private WorldObserver {
 
 Result<std::unique_ptr<Cluster>> make_simulated_cluster(const StoreDeployment& store,
                                                         std::uint64_t seed) {
-  Result<OpenedDeployment> opened = open_store(store);
+  StoreDeployment simulated = store;
+  simulated.signature = "ideal";  // Real signatures would take most of the time, and no node forges.
+  Result<OpenedDeployment> opened = open_store(simulated);
   if (!opened) return opened.error();
   const Result<std::shared_ptr<const Tables>> tables =
       make_tables(opened->deployment, *opened->catalogue, &sha256);
   if (!tables) return tables.error();
   return std::unique_ptr<Cluster>{
-      std::make_unique<SimulatedCluster>(store, std::move(opened->catalogue), *tables, seed)};
+      std::make_unique<SimulatedCluster>(std::move(simulated), std::move(opened->catalogue), *tables, seed)};
 }
 
 }  // namespace parley::matrix

@@ -5,13 +5,18 @@
 
 namespace parley::matrix {
 
-SimulatedHealth::SimulatedHealth(World& world, SimulatedHosts& hosts, const Tables& tables)
-    : world_(world), hosts_(hosts), tables_(tables) {
+SimulatedHealth::SimulatedHealth(World& world, SimulatedHosts& hosts)
+    : world_(world), hosts_(hosts) {
   ping_all();
 }
 
-void SimulatedHealth::on_booted(PrincipalId node) {
-  for (const InstanceRoute& route : tables_.instances) {
+void SimulatedHealth::follow_tables(PrincipalId node) {
+  const Tables& tables = hosts_.service(node).tables();
+  std::erase_if(nodes_[node], [&](const auto& each) {
+    const InstanceRoute* const route = tables.instance(each.first);
+    return route == nullptr || !route->hosts.contains(node);
+  });
+  for (const InstanceRoute& route : tables.instances) {
     if (route.hosts.contains(node)) nodes_[node].try_emplace(route.id, route.id, node);
   }
 }
@@ -27,7 +32,7 @@ InstanceHealth::View SimulatedHealth::view_at(PrincipalId node, InstanceId objec
   InstanceHealth::View view{.available = kernel.participation(object) == Participation::Voting,
                             .membership = kernel.membership(object),
                             .recovering = kernel.participation(object) == Participation::Recovering,
-                            .is_byzantine = tables_.deployment.object(object)->is_byzantine()};
+                            .is_byzantine = hosts_.service(node).tables().deployment.object(object)->is_byzantine()};
   const auto* reporter = dynamic_cast<const ReplicaReporter*>(backend_in(kernel.machine(object)));
   if (reporter != nullptr) view.replica = reporter->replica_status();
   return view;
@@ -43,7 +48,7 @@ void SimulatedHealth::ping_all() {
     const InstanceHealth::Time now = time_at(node);
     for (auto& [object, health] : objects) {
       for (const PrincipalId peer : health.peers(now).members()) {
-        if (!nodes_.contains(peer) || world_.network().blocked(node, peer)) continue;
+        if (!nodes_.contains(peer) || !nodes_.at(peer).contains(object) || world_.network().blocked(node, peer)) continue;
         health.on_report(now, peer, now, nodes_.at(peer).at(object).report(time_at(peer)));
       }
     }
@@ -53,7 +58,8 @@ void SimulatedHealth::ping_all() {
 std::string SimulatedHealth::unready_reason(PrincipalId node) const {
   const RecoveryGuard* guard = world_.kernel(node)->recovery_guard();
   for (const auto& [object, health] : nodes_.at(node)) {
-    const std::string label = "object " + tables_.deployment.object(object)->name;
+    if (hosts_.service(node).serving(object) != object) continue;
+    const std::string label = "object " + hosts_.service(node).tables().deployment.object(object)->name;
     const InstanceHealth::Verdict verdict = health.verdict(time_at(node));
     if (!health.view().available) return label + ": this node does not vote";
     if (guard != nullptr && guard->suspects_fork(object)) return label + ": entries may conflict";
@@ -64,7 +70,8 @@ std::string SimulatedHealth::unready_reason(PrincipalId node) const {
 }
 
 bool SimulatedHealth::leads(PrincipalId node, InstanceId object) const {
-  return nodes_.at(node).at(object).verdict(time_at(node)).is_leader;
+  const auto health = nodes_.at(node).find(hosts_.service(node).serving(object));
+  return health != nodes_.at(node).end() && health->second.verdict(time_at(node)).is_leader;
 }
 
 MemberChanger::Progress SimulatedHealth::progress_seen_by(PrincipalId node) const {

@@ -13,9 +13,10 @@ namespace parley::matrix {
 class SimulatedHealth {
  public:
   /// The references outlive it.
-  SimulatedHealth(World& world, SimulatedHosts& hosts, const Tables& tables);
+  SimulatedHealth(World& world, SimulatedHosts& hosts);
 
-  void on_booted(PrincipalId node);
+  /// To be called when the node has booted, or has adopted other tables.
+  void follow_tables(PrincipalId node);
   void on_crashed(PrincipalId node) { nodes_.erase(node); }
 
   // Precondition of these: the node runs.
@@ -30,7 +31,6 @@ class SimulatedHealth {
 
   World& world_;
   SimulatedHosts& hosts_;
-  const Tables& tables_;
   std::map<PrincipalId, std::map<InstanceId, InstanceHealth>> nodes_;
 };
 

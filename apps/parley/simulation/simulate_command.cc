@@ -11,7 +11,9 @@
 #include <variant>
 
 #include "apps/host/os/replace_file.h"
+#include "apps/lab/apply/change_script.h"
 #include "apps/parley/campaign/campaign.h"
+#include "apps/parley/campaign/document_reader.h"
 #include "apps/parley/campaign/plan_toml.h"
 #include "apps/parley/campaign/trace_files.h"
 #include "apps/parley/progress_line.h"
@@ -127,6 +129,9 @@ std::string options_of(const SimulateRequest& request) {
   if (request.ticks) options += " --ticks " + std::to_string(*request.ticks);
   options += byzantine_options_of(request);
   for (const std::string& file : request.reloads) options += " --reload " + shell_word(file);
+  for (const std::string& file : request.applies) options += " --apply " + shell_word(file);
+  for (const std::string& name : request.deletes) options += " --delete " + shell_word(name);
+  for (const std::string& name : request.renews) options += " --renew " + shell_word(name);
   if (request.ideal) options += " --ideal";
   if (!request.invariants) options += " --no-invariants";
   if (!request.refinement) options += " --no-refinement";
@@ -165,13 +170,13 @@ int exit_code_of(const SimulateOutcome& outcome) {
   return is_open || outcome.report.runs < outcome.plan.seeds ? exit_code::undecided : exit_code::ok;
 }
 
-/// Reads the files of --reload, and adds their plugins to `opened`. Returns an exit code on
-/// failure.
+/// Reads the files of --reload or --apply, and adds their plugins to `opened`. Returns those to
+/// reload, or an exit code.
 std::variant<std::vector<Deployment>, int> open_reloads(const SimulateRequest& request,
                                                         OpenedDeployment& opened) {
   std::vector<Deployment> versions;
   auto catalogue = std::make_unique<Catalogue>(*opened.catalogue);
-  for (const std::string& file : request.reloads) {
+  for (const std::string& file : request.applies.empty() ? request.reloads : request.applies) {
     const auto opening = open_deployment(
         file, {.directories = {request.directories.begin(), request.directories.end()},
                .exploration = true,
@@ -182,10 +187,16 @@ std::variant<std::vector<Deployment>, int> open_reloads(const SimulateRequest& r
       for (const Plugin* plugin : next.catalogue->of_kind(parley_kind{kind}))
         catalogue->add(*plugin);
     }
-    versions.push_back(next.deployment);
+    opened.backend_sources.insert(next.backend_sources.begin(), next.backend_sources.end());
+    if (request.applies.empty()) versions.push_back(next.deployment);
   }
   opened.catalogue = std::move(catalogue);
   return versions;
+}
+
+std::shared_ptr<const changes::ChangeFiles> changes_of(const SimulateRequest& request, const std::string& first) {
+  if (request.applies.empty()) return nullptr;
+  return std::make_shared<const changes::ChangeFiles>(changes::ChangeFiles{file_document_reader({request.directories.begin(), request.directories.end()}), first, request.applies, request.deletes, request.renews});
 }
 
 /// Covers what decides the runs of a campaign, except for paths and the code of plugins.
@@ -196,6 +207,7 @@ std::string campaign_fingerprint(SimulateRequest request, const OpenedDeployment
       fmt::format("{} {} {}{}\n{}", PARLEY_VERSION, opened.config_hash, request.digest,
                   options_of(request), read_file(request.file).value_or(""));
   for (const std::string& file : request.reloads) facts += read_file(file).value_or("");
+  for (const std::string& file : request.applies) facts += read_file(file).value_or("");
   // The type of an ADO object is a digest of its code.
   for (const ObjectEntry& object : opened.deployment.objects) facts += object.object.name;
   for (const DAppEntry& dapp : opened.deployment.dapps)
@@ -260,6 +272,7 @@ int run_simulation(const SimulateRequest& request) {
   if (const int* exit = std::get_if<int>(&reloads)) return *exit;
   const bool has_hierarchy = !opened.deployment.topologies.empty();
   Plan plan = written.value_or(has_hierarchy ? hierarchy_plan() : default_plan());
+  if (!written && !request.applies.empty()) plan = changes::change_plan();
   plan.deployment = file;
   if (Status applied = apply(request, plan); !applied) {
     return fail(exit_code::usage, applied.error().message, request.json);
@@ -276,7 +289,8 @@ int run_simulation(const SimulateRequest& request) {
                        .digest = request.digest,
                        .backend_sources = opened.backend_sources,
                        .reloads = std::get<std::vector<Deployment>>(reloads),
-                       .properties = request.properties});
+                       .properties = request.properties,
+ .changes = changes_of(request, file)});
   if (!made) return fail(made.error(), request.json);
   const Simulator& simulator = **made;
   if (Status fits = simulator.check(plan); !fits) {

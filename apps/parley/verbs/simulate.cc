@@ -27,6 +27,12 @@ void add_byzantine_options(CLI::App& verb, SimulateRequest& request) {
       ->type_name("LIST:{" + names + '}');
 }
 
+void add_apply_options(CLI::App& verb, SimulateRequest& request) {
+  verb.add_option("--apply", request.applies, "Apply this version of the deployment while clients call (repeatable)")->allow_extra_args(false)->excludes("--reload", "--trace", "--merge");
+  verb.add_option("--delete", request.deletes, "Let the first apply delete this instance (repeatable)")->allow_extra_args(false)->needs("--apply");
+  verb.add_option("--renew", request.renews, "Let the first apply renew this object (repeatable)")->allow_extra_args(false)->needs("--apply");
+}
+
 void add_shard_options(CLI::App& verb, SimulateRequest& request) {
   verb.add_option("--shard", request.shard,
                   "Run part I of N of the seeds; I may count from 0 or from 1")
@@ -50,6 +56,7 @@ void add_simulate(CLI::App& app, Action& action) {
       "  parley simulate configs/register.toml --seed 17 --trace /tmp/run\n"
       "  parley simulate configs/reliable_broadcast.toml --byzantine 1\n"
       "  parley simulate configs/register.toml --seeds 2000 --shard 0/4 --report 0.json\n"
+      "  parley simulate running.toml --apply edited.toml\n"
       "  parley simulate --merge 0.json 1.json 2.json 3.json\n\n"
       "FILE is a deployment, or a plan that names one (docs/testing/simulation.md). Exit codes:\n"
       "0 no violation, 1 a violation or an expected note not reached, 3 the time limit was\n"
@@ -93,6 +100,7 @@ void add_simulate(CLI::App& app, Action& action) {
   verb->add_flag("--shrink", request->shrink, "Search for a smaller plan with the same violation");
   add_directories(*verb, request->directories);
   add_shard_options(*verb, *request);
+  add_apply_options(*verb, *request);
   verb->add_flag("--json", request->json, "Print JSON");
   verb->callback([&action, request] { action = [request] { return simulate(*request); }; });
 }

@@ -16,8 +16,9 @@ TEST(ScenarioVerdictsTest, ARefusalMustMatchTheDeclaredGuarantees) {
   };
   EXPECT_EQ(verdict(Works, PARLEY_GUARANTEE_RECOVERS), Works);
   EXPECT_EQ(verdict(Refused, PARLEY_GUARANTEE_RECOVERS), Fails);
-  EXPECT_EQ(verdict(Works, 0), Wrong);
-  EXPECT_EQ(verdict(Refused, 0), Refused);
+  EXPECT_EQ(verdict(Works, PARLEY_GUARANTEE_PARTITIONS), Wrong);
+  EXPECT_EQ(verdict(Refused, PARLEY_GUARANTEE_PARTITIONS), Refused);
+  EXPECT_EQ(verdict(Refused, 0), Fails);
   EXPECT_EQ(verdict(Fails, 0), Fails);
 }
 

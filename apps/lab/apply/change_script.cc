@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/lab/apply/change_script.h"
+
+#include "apps/lab/redis/redis_workload.h"
+#include "apps/lab/world/workload.h"
+#include "apps/revision/electorate.h"
+
+namespace parley::changes {
+namespace {
+
+bool assumes_fixed_deployment(const FaultPlan& each) {
+  return each.fault == FaultClass::ChangeMembers || each.fault == FaultClass::WallClockJump;
+}
+
+revision::Survey survey_without_faults(const revision::Revision& current, const Deployment& first) {
+  revision::Survey survey{.live = current.present(), .voters = current.voters};
+  for (const revision::InstanceRecord& each : current.instances) {
+    if (!each.members.empty()) survey.objects[each.id].members = each.members;
+  }
+  if (survey.voters.empty()) survey.voters = revision::preferred_voters(first, survey.objects, {});
+  return survey;
+}
+
+}  // namespace
+
+Result<std::shared_ptr<const ChangeScript>> ChangeScript::make(const ChangeFiles& files, const Deployment& first, HashFunction hash) {
+  const auto script = std::make_shared<ChangeScript>();
+  script->setting_ = {.read = files.read, .first = revision::first_revision(first, files.first), .hash = hash, .mutation = files.mutation};
+  for (const std::string& file : files.applied) script->requests_.push_back({file});
+  script->requests_.front().deletes = files.deletes;
+  script->requests_.front().renews = files.renews;
+  if (const Status planned = script->rehearse(first); !planned) return planned.error();
+  return std::shared_ptr<const ChangeScript>{script};
+}
+
+Status ChangeScript::rehearse(const Deployment& first) {
+  revision::Revision current = setting_.first;
+  for (const revision::InstanceRecord& each : current.instances) kept_.insert(each.id);
+  const Result<revision::Contents> initial = setting_.read(current.documents.front());
+  if (!initial) return initial.error();
+  all_instances_ = initial->deployment;
+  include(first, *initial);
+  for (const revision::ChangeRequest& request : requests_) {
+    const auto refuse = [&](const Error& why) {
+      return Error{ErrorCode::Configuration, "--apply " + request.content + ": " + why.message};
+    };
+    const auto planned = plan_change(current, request, survey_without_faults(current, first), setting_.read);
+    if (!planned) return refuse(planned.error());
+    for (current = planned->next;; current = after_step(current)) {
+      const Result<revision::Contents> contents = compose(current, setting_.read);
+      if (!contents) return refuse(contents.error());
+      include(first, *contents);
+      const auto is_small = [](const revision::InstanceRecord& each) { return !each.members.empty() && each.members.size() < 3; };
+      if (std::ranges::any_of(current.instances, is_small)) is_redundant_ = false;
+      if (current.step() == nullptr) break;
+    }
+  }
+  setting_.nodes_count = static_cast<std::uint32_t>(current.nodes.size());
+  const auto built = RevisionTables{setting_}.build({all_instances_, all_plugins_});
+  if (!built) return built.error();
+  combined_ = *built;
+  return {};
+}
+
+void ChangeScript::include(const Deployment& first, const revision::Contents& next) {
+  for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_COMPONENT; ++kind) {
+    for (const Plugin* plugin : next.catalogue->of_kind(parley_kind{kind})) all_plugins_->add(*plugin);
+  }
+  all_instances_ = overlay(std::move(all_instances_), next.deployment, next.catalogue);
+  for (const auto& [name, members] : next.deployment.groups) all_instances_.groups[name] |= members;
+  for (const ObjectEntry& object : first.objects) {
+    const auto continues = [&](const ObjectEntry& each) {
+      return each.object_id() == object.instance && each.object.name == object.object.name;
+    };
+    if (std::ranges::none_of(next.deployment.objects, continues)) kept_.erase(object.instance);
+  }
+  for (const DAppEntry& dapp : first.dapps) {
+    const DAppEntry* const later = dapp_of(next.deployment, dapp.instance);
+    if (later == nullptr || !later->hosts.includes(dapp.hosts)) kept_.erase(dapp.instance);
+  }
+}
+
+Status ChangeScript::check(const Plan& plan, const Tables& first) const {
+  const auto refuse = [](const std::string& what) {
+    return Error{ErrorCode::Configuration, "--apply: expected " + what};
+  };
+  if (plan.has_operator) return refuse("a plan without `operator = true`");
+  if (!Network::tells_links_apart(setting_.nodes_count)) return refuse("at most 512 nodes");
+  for (const WorkloadPlan& workload : plan.workloads) {
+    if (workload.asking == Asking::Submit) return refuse("a workload of whole calls, found 'submit'");
+    const auto is_byzantine = &ObjectEntry::is_byzantine;
+    if (!workload.variant.empty() && std::ranges::any_of(all_instances_.objects, is_byzantine))
+      return refuse("backends that support the scripts of the workload '" + workload.variant + "'");
+    if (workload.asking != Asking::Redis) continue;
+    const ObjectEntry& store = first.deployment.objects[*resp::RedisWorkload::object_of(workload, first)];
+    if (!keeps(store.instance)) return refuse("every file to keep '" + store.name + "', which the workload uses");
+  }
+  return {};
+}
+
+Plan ChangeScript::adapted(Plan run, const Tables& first) const {
+  std::erase_if(run.faults, [&](const FaultPlan& each) {
+    return assumes_fixed_deployment(each) || (is_storage_fault(each.fault) && !is_redundant_);
+  });
+  if (!run.workloads.empty() && run.workloads.front().asking == Asking::Redis) return run;
+  for (const WorkloadPlan& workload : std::exchange(run.workloads, {})) {
+    const auto add = [&](const auto& entry) {
+      if (!keeps(entry.instance)) return;
+      run.workloads.push_back(workload);
+      run.workloads.back().asking = Asking::Call;
+      run.workloads.back().object = entry.name;
+    };
+    for (const std::size_t position : objects_of(workload, first.deployment)) add(first.deployment.objects[position]);
+    for (const DAppEntry& dapp : first.deployment.dapps) {
+      if (workload.object.empty() || workload.object == dapp.name) add(dapp);
+    }
+  }
+  return run;
+}
+
+std::vector<std::string> ChangeScript::left_out(const Plan& plan, const Tables& first) const {
+  std::vector<std::string> reasons;
+  if (std::ranges::any_of(plan.faults, assumes_fixed_deployment))
+    reasons.emplace_back("change_members and wall_clock_jump: not combined with --apply");
+  if (!is_redundant_ && std::ranges::any_of(plan.faults, is_storage_fault, &FaultPlan::fault))
+    reasons.emplace_back("storage faults: an object has fewer than three members at some time");
+  for (const InstanceRoute& route : first.instances) {
+    if (!keeps(route.id)) reasons.push_back("clients of '" + route.name + "': a later file deletes or replaces it");
+  }
+  reasons.emplace_back("inputs of programs, and properties that sources declare: not combined with --apply");
+  return reasons;
+}
+
+Plan change_plan() {
+  Plan plan = default_plan();
+  plan.hurt_ticks = 5'000;
+  std::erase_if(plan.faults, assumes_fixed_deployment);
+  for (FaultPlan& fault : plan.faults) {
+    fault.every_ticks = 8'000;
+    fault.lasts_ticks = {10, 2'000};
+  }
+  return plan;
+}
+
+}  // namespace parley::changes

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The files that `parley simulate --apply` applies one after the other. They are first planned
+// without any fault, which refuses what `parley plan` would refuse, and shows which nodes and
+// instances a run will have. A script is immutable, and all runs share it.
+#pragma once
+
+#include "apps/lab/apply/revision_tables.h"
+#include "apps/lab/plan.h"
+#include "apps/revision/planner.h"
+
+namespace parley::changes {
+
+struct ChangeFiles {
+  revision::DocumentReader read{};  ///< Any thread may call it.
+  std::string first{};              ///< The document that the cluster starts with.
+  std::vector<std::string> applied{};
+  std::vector<std::string> deletes{};  ///< These two are given to the first apply.
+  std::vector<std::string> renews{};
+  HandoverMutation mutation = HandoverMutation::None;
+};
+
+class ChangeScript {
+ public:
+  static Result<std::shared_ptr<const ChangeScript>> make(const ChangeFiles& files, const Deployment& first, HashFunction hash);
+
+  const RevisionTables::Setting& setting() const { return setting_; }
+  const std::vector<revision::ChangeRequest>& requests() const { return requests_; }
+  /// Has the nodes and objects of all revisions at once. No node runs it.
+  const DeploymentVersion& combined() const { return combined_; }
+  /// Whether the instance of the first file keeps its data and its methods until the end.
+  bool keeps(InstanceId instance) const { return kept_.contains(instance); }
+  /// Whether every revision can do without any one node.
+  bool is_redundant() const { return is_redundant_; }
+
+  Status check(const Plan& plan, const Tables& first) const;
+  /// Limits the plan of one run to the faults and workloads that can be combined with changes.
+  Plan adapted(Plan run, const Tables& first) const;
+  std::vector<std::string> left_out(const Plan& plan, const Tables& first) const;
+
+ private:
+  Status rehearse(const Deployment& first);
+  void include(const Deployment& first, const revision::Contents& next);
+
+  RevisionTables::Setting setting_;
+  std::vector<revision::ChangeRequest> requests_;
+  std::shared_ptr<Catalogue> all_plugins_ = std::make_shared<Catalogue>();
+  Deployment all_instances_;
+  DeploymentVersion combined_;
+  std::set<InstanceId> kept_;
+  bool is_redundant_ = true;
+};
+
+/// The plan for a deployment that comes without one. Its faults leave a change room to advance.
+Plan change_plan();
+
+}  // namespace parley::changes

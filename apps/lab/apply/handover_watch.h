@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Checks the safety of revisions and handovers. It applies the methods that each instance decides to
+// a state of its own, so it sees every stage, and depends on no replica's account of itself.
+#pragma once
+
+#include <set>
+
+#include "apps/checkers/invariants.h"
+#include "apps/checkers/refinement/decided_state.h"
+#include "apps/handover/handover_object.h"
+#include "apps/lab/check_tally.h"
+#include "apps/revision/revision.h"
+
+namespace parley::changes {
+
+class HandoverWatch {
+ public:
+  /// Starts to watch the objects that are new in the tables, which outlive it.
+  void add(const Tables& tables);
+  std::optional<Violation> on_stored(const revision::Revision& revision);
+  std::optional<Violation> on_decide(const NodeOutput::Decided& decided);
+
+  /// Whether the successor has been opened or cancelled.
+  bool is_over(InstanceId successor) const;
+  std::vector<CheckTally> tallies() const;
+
+ private:
+  struct Instance {
+    const ObjectEntry* entry;
+    bool is_canonical;
+    DecidedState decided;
+    HandoverStage stage;
+
+    const HandoverObject& state() const { return static_cast<const HandoverObject&>(decided.state()); }
+    std::string label() const;
+  };
+
+  std::optional<Violation> on_applied(Instance& instance);
+  std::optional<Violation> compare(const Instance& source, const Instance& successor);
+
+  std::map<InstanceId, Instance> instances_;
+  std::set<InstanceId> cancelled_;
+  std::map<std::uint64_t, Bytes> revisions_;  ///< By version.
+  std::uint64_t stage_changes_ = 0;
+  std::uint64_t states_compared_ = 0;
+};
+
+}  // namespace parley::changes
