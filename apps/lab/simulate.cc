@@ -546,7 +546,8 @@ RunReport Simulator::run(const Plan& plan, std::uint64_t seed, StepListener* lis
   WorldSetting world = draw_world(seed, script_->setting().nodes_count);
   world.digest = options_.digest;
   world.observe_steps = world.reports_loss = world.keeps_disk_history = true;
-  return changes::run_changes({*this, *script_, *targets_, *ado_targets_, crashable_, world, script_->adapted(plan_of_run(plan, seed), tables()), seed});
+  return changes::run_changes({*this, *script_, *targets_, *ado_targets_, crashable_, world,
+                               script_->adapted(plan_of_run(plan, seed), tables()), seed});
 }
 
 }  // namespace parley

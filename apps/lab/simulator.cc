@@ -204,7 +204,8 @@ Status Simulator::prepare_changes() {
   if (options_.changes == nullptr) return {};
   changes::ChangeFiles files = *options_.changes;
   if (options_.ideal) {
-    files.read = [read = files.read](const revision::Document& document) -> Result<revision::Contents> {
+    files.read =
+        [read = files.read](const revision::Document& document) -> Result<revision::Contents> {
       Result<revision::Contents> contents = read(document);
       if (!contents) return contents;
       Result<Deployment> ideal = with_ideal(contents->deployment, *contents->catalogue);

@@ -12,7 +12,7 @@ verb_campaign() {
     fail "campaign takes one name; see ./dev help"
   verb_setup
   case $1 in
-    simulate | storage | byzantine | dapps | explore | redis | operator)
+    simulate | storage | byzantine | dapps | explore | redis | operator | apply)
       configure_gcc
       compile build parley every_plugin
       "campaign_$1"
@@ -79,6 +79,40 @@ campaign_operator() {
     build/bin/parley simulate "$plan" --ideal --seeds "$seeds" --jobs "$(nproc)" || status=1
   done
   build/bin/sim_operator_test --gtest_filter='*Found' || status=1
+  return "$status"
+}
+
+# Applies each deployment in tests/sim/apply to each one, and prints a row for each workload. The
+# pairs get different seeds, so that their faults hit different steps.
+campaign_apply() {
+  local seeds=${PARLEY_SIMULATE_SEEDS:-100} report=build/apply.json first=1 status=0
+  local names=(multi_paxos chain primary_backup vertical_paxos program pbft hotstuff other_members)
+  local from to kind file options
+  compile build sim_reload_test
+  printf '%-16s %-16s %-10s %6s %10s\n' from to kind seeds violations
+  for from in "${names[@]}"; do
+    sed "s|^deployment = .*|deployment = \"../tests/sim/apply/$from.toml\"|" \
+      tests/sim/apply/redis_plan.toml >"build/apply_$from.toml"
+    for to in "${names[@]}"; do
+      for kind in calls redis byzantine; do
+        file=tests/sim/apply/$from.toml
+        options=(--apply "tests/sim/apply/$to.toml" --first "$first" --seeds "$seeds")
+        [[ $from != "$to" ]] || options+=(--renew kv)
+        [[ $kind != redis ]] || file=build/apply_$from.toml
+        if [[ $kind == byzantine ]]; then
+          [[ $from$to =~ pbft|hotstuff ]] || continue
+          options+=(--byzantine 1)
+        fi
+        build/bin/parley simulate "$file" "${options[@]}" --jobs "$(nproc)" --json >"$report" ||
+          status=1
+        printf '%-16s %-16s %-10s %6s %10s\n' "$from" "$to" "$kind" \
+          "$(number_in "$report" runs)" "$(grep -c '"command"' "$report" || true)"
+        grep -E '"(invariant|message|command)"' "$report" || true
+        first=$((first + seeds))
+      done
+    done
+  done
+  build/bin/sim_reload_test --gtest_filter='Apply*Found' || status=1
   return "$status"
 }
 

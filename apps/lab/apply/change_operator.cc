@@ -6,7 +6,9 @@
 namespace parley::changes {
 
 ChangeOperator::ChangeOperator(const ChangingCluster& cluster, std::uint64_t seed)
-    : cluster_(cluster), prng_(seed ^ 0x6170706C), requests_(cluster.script.requests().begin(), cluster.script.requests().end()),
+    : cluster_(cluster),
+      prng_(seed ^ 0x6170706C),
+      requests_(cluster.script.requests().begin(), cluster.script.requests().end()),
       next_attempt_(draw_up_to(prng_, cluster.plan.tick * cluster.plan.hurt_ticks / 2)) {}
 
 void ChangeOperator::poll() {
@@ -15,7 +17,8 @@ void ChangeOperator::poll() {
   const revision::Revision& latest = cluster_.nodes.latest();
   const auto is_trusted = [&](PrincipalId node) {
     const Deployment& deployment = cluster_.nodes.version(node).tables->deployment;
-    return (revision::electorate_of(deployment, latest.voters).trusted & latest.present()).contains(node);
+    return (revision::electorate_of(deployment, latest.voters).trusted & latest.present())
+        .contains(node);
   };
   if (!node_ || !is_trusted(*node_)) node_ = cluster_.draw_node(prng_, is_trusted);
   if (!node_) return;
@@ -30,14 +33,16 @@ void ChangeOperator::request() {
   refused_.for_each([&](PrincipalId node) {
     if (keeps_off(node)) change.without.push_back(cluster_.nodes.latest().names_of({node}));
   });
-  cluster_.nodes.request(*node_, cluster_.nodes.planner_for(change), [this](const Result<std::uint64_t>& number) {
-    is_requesting_ = false;
-    if (number && *number > handled_) return;
-    node_.reset();
-    next_attempt_ = cluster_.world.now() + draw_up_to(prng_, 300ms);
-    last_answer_ = number ? "there is nothing to change" : number.error().message;
-    if (number && *number == handled_ && cluster_.nodes.latest().failure.empty()) requests_.pop_front();
-  });
+  cluster_.nodes.request(
+      *node_, cluster_.nodes.planner_for(change), [this](const Result<std::uint64_t>& number) {
+        is_requesting_ = false;
+        if (number && *number > handled_) return;
+        node_.reset();
+        next_attempt_ = cluster_.world.now() + draw_up_to(prng_, 300ms);
+        last_answer_ = number ? "there is nothing to change" : number.error().message;
+        if (number && *number == handled_ && cluster_.nodes.latest().failure.empty())
+          requests_.pop_front();
+      });
 }
 
 void ChangeOperator::await_change() {
@@ -45,7 +50,8 @@ void ChangeOperator::await_change() {
   reconciler.watch();
   const revision::ChangeProgress progress = reconciler.progress();
   last_answer_ = progress.detail + progress.problem;
-  if (!progress.is_settled || progress.revision == nullptr || progress.revision->number <= handled_) return;
+  if (!progress.is_settled || progress.revision == nullptr || progress.revision->number <= handled_)
+    return;
   removed_ = progress.revision->nodes_in(revision::NodeStage::Removed);
   handled_ = progress.revision->number;
   last_answer_ = progress.revision->failure;
@@ -79,13 +85,16 @@ std::string ChangeOperator::problem_of(PrincipalId node) const {
   const revision::ChangeProgress progress = cluster_.nodes.reconciler(node).progress();
   const Tables& tables = *cluster_.nodes.version(node).tables;
   if (!progress.problem.empty()) return progress.problem;
-  if ((progress.revision == nullptr ? 0 : progress.revision->version) < latest.version || tables.instances.size() != latest.instances.size())
+  if ((progress.revision == nullptr ? 0 : progress.revision->version) < latest.version ||
+      tables.instances.size() != latest.instances.size())
     return "runs an earlier revision";
   const Node& kernel = *cluster_.world.kernel(node);
   for (const InstanceRoute& route : tables.instances) {
     if (!route.hosts.contains(node)) continue;
-    if (const std::string* why = kernel.suspension(route.id)) return "has suspended " + route.name + ": " + *why;
-    if (kernel.participation(route.id) != Participation::Voting) return "does not vote in " + route.name;
+    if (const std::string* why = kernel.suspension(route.id))
+      return "has suspended " + route.name + ": " + *why;
+    if (kernel.participation(route.id) != Participation::Voting)
+      return "does not vote in " + route.name;
   }
   return {};
 }
@@ -94,8 +103,9 @@ std::string ChangeOperator::unfinished() const {
   const revision::Revision& latest = cluster_.nodes.latest();
   std::string text;
   if (!requests_.empty()) {
-    text = " applying " + requests_.front().content + " (revision " + std::to_string(latest.number) +
-           (latest.step() == nullptr ? "" : ", " + latest.step()->text) + ": " + last_answer_ + ");";
+    text =
+        " applying " + requests_.front().content + " (revision " + std::to_string(latest.number) +
+        (latest.step() == nullptr ? "" : ", " + latest.step()->text) + ": " + last_answer_ + ");";
   }
   (latest.present() - cluster_.faulty).for_each([&](PrincipalId node) {
     if (const std::string problem = problem_of(node); !problem.empty())

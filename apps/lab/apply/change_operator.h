@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Plays the operator who runs `parley apply` for each file of a script, at random nodes, and repeats
-// it after a failure. At the end it renews every object that has lost a member to a damaged disk,
-// and waits until all nodes run the last revision and vote.
+// Plays the operator who runs `parley apply` for each file of a script, at random nodes, and
+// repeats it after a failure. At the end it renews every object that has lost a member to a damaged
+// disk, and waits until all nodes run the last revision and vote.
 #pragma once
 
 #include <deque>
@@ -20,7 +20,10 @@ class ChangeOperator {
   void on_crashed(PrincipalId node);
   /// The node has exited because of its disk, and can start again once there is a revision.
   void on_refused(PrincipalId node) { refused_.insert(node); }
-  bool keeps_off(PrincipalId node) const { return removed_.contains(node) || (refused_.contains(node) && cluster_.nodes.latest().number == 0); }
+  bool keeps_off(PrincipalId node) const {
+    return removed_.contains(node) ||
+           (refused_.contains(node) && cluster_.nodes.latest().number == 0);
+  }
   bool has_work() const { return !requests_.empty(); }
   /// What keeps the cluster from being complete and healthy; empty if nothing does.
   std::string unfinished() const;

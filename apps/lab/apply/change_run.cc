@@ -23,7 +23,9 @@ constexpr std::uint64_t polls_per_repeated_call = 6;
 /// A node that has not joined yet, or that is switched off.
 class AbsentNode final : public SimulatedNode {
  public:
-  NodeInput admit(PrincipalId from, ByteView /*bytes*/) override { return Dropped{from, &kernel_notes::frame_malformed}; }
+  NodeInput admit(PrincipalId from, ByteView /*bytes*/) override {
+    return Dropped{from, &kernel_notes::frame_malformed};
+  }
   void step(const NodeInput& /*input*/, NodeOutput& out) override { out.clear(); }
 };
 
@@ -54,7 +56,8 @@ class ChangeRun final : private WorldObserver, private RevisionObserver, private
   }
 
   RunReport run() {
-    for (std::uint32_t node = 0; node < world_.nodes_count(); ++node) world_.boot(PrincipalId{node});
+    for (std::uint32_t node = 0; node < world_.nodes_count(); ++node)
+      world_.boot(PrincipalId{node});
     const Duration healing = plan_.tick * plan_.hurt_ticks;
     hosts_.schedule(healing, [this] {
       injector_.heal();
@@ -67,14 +70,20 @@ class ChangeRun final : private WorldObserver, private RevisionObserver, private
     poll();
     const auto changes = static_cast<std::int64_t>(setting_.script.requests().size());
     world_.run(healing + plan_.tick * plan_.progress_ticks * changes);
-    if (const std::string rest = unfinished(); !report_.violation && plan_.expect_progress && !rest.empty()) {
-      report_.violation = {"progress_after_heal", "expected the changes and all callers to finish after the faults were healed, found unfinished:" + rest};
+    if (const std::string rest = unfinished();
+        !report_.violation && plan_.expect_progress && !rest.empty()) {
+      report_.violation = {"progress_after_heal",
+                           "expected the changes and all callers to finish after the faults were "
+                           "healed, found unfinished:" +
+                               rest};
     }
     return finish();
   }
 
  private:
-  bool has_redis_clients() const { return !plan_.workloads.empty() && plan_.workloads.front().asking == Asking::Redis; }
+  bool has_redis_clients() const {
+    return !plan_.workloads.empty() && plan_.workloads.front().asking == Asking::Redis;
+  }
 
   bool compares_states() const {
     const Duration interval = first_.deployment.check.compare_every;
@@ -86,9 +95,10 @@ class ChangeRun final : private WorldObserver, private RevisionObserver, private
     return {.probes_replicas = false,
             .serves_managed_objects = true,
             .compares_states = compares_states(),
-            .handover = {.part_size = std::size_t{128} << prng_.below(6),
-                         .piece_size = std::size_t{has_redis_clients() ? 8'192U : 512U} << prng_.below(6),
-                         .mutation = tables_.setting().mutation}};
+            .handover = {
+                .part_size = std::size_t{128} << prng_.below(6),
+                .piece_size = std::size_t{has_redis_clients() ? 8'192U : 512U} << prng_.below(6),
+                .mutation = tables_.setting().mutation}};
   }
 
   InjectorSetting injector_setting() {
@@ -100,14 +110,19 @@ class ChangeRun final : private WorldObserver, private RevisionObserver, private
             .hurt_ticks = plan_.hurt_ticks,
             .drift_bound_ppm = clock_drift_max_ppm(first_.deployment),
             .crashable = setting_.crashable,
-            .damage_disk = [this, damages](FaultClass fault, PrincipalId node, Prng& prng) { return damages && faults_.damage(fault, node, prng); },
+            .damage_disk = [this, damages](
+                               FaultClass fault, PrincipalId node,
+                               Prng& prng) { return damages && faults_.damage(fault, node, prng); },
             .may_tear = [this] { return faults_.may_tear(); }};
   }
 
   void form_coalition() {
     const DeploymentVersion& all = setting_.script.combined();
-    faulty_.for_each([&](PrincipalId node) { report_.byzantine.push_back(all.tables->deployment.principals[node.value].name); });
-    coalition_.emplace(Coalition::Setting{.tables = *all.tables,
+    faulty_.for_each([&](PrincipalId node) {
+      report_.byzantine.push_back(all.tables->deployment.principals[node.value].name);
+    });
+    coalition_.emplace(Coalition::Setting{
+        .tables = *all.tables,
         .keys = *all.keys,
         .targets = setting_.targets,
         .members = faulty_,
@@ -126,7 +141,8 @@ class ChangeRun final : private WorldObserver, private RevisionObserver, private
     const std::optional<DeploymentVersion> version = version_to_start(self);
     if (!version) return std::make_unique<AbsentNode>();
     const Keys& keys = version->keys->of(self);
-    if (!faulty_.contains(self)) return std::make_unique<KernelNode>(*version->tables, self, keys, chooser);
+    if (!faulty_.contains(self))
+      return std::make_unique<KernelNode>(*version->tables, self, keys, chooser);
     return std::make_unique<ByzantineNode>(*coalition_, *version->tables, self, keys, chooser);
   }
 
@@ -134,9 +150,11 @@ class ChangeRun final : private WorldObserver, private RevisionObserver, private
   void switch_nodes() {
     for (PrincipalId node{0}; node.value < world_.nodes_count(); ++node.value) {
       if (!world_.alive(node)) continue;
-      const bool refuses = cluster_.runs(node) && world_.kernel(node)->participation(guard_instance) == Participation::Refused;
+      const bool refuses = cluster_.runs(node) && world_.kernel(node)->participation(
+                                                      guard_instance) == Participation::Refused;
       if (refuses) operator_.on_refused(node);
-      if (cluster_.runs(node) ? !refuses && !operator_.keeps_off(node) : !version_to_start(node)) continue;
+      if (cluster_.runs(node) ? !refuses && !operator_.keeps_off(node) : !version_to_start(node))
+        continue;
       world_.crash(node, false);
       world_.restart(node);
     }
@@ -146,8 +164,10 @@ class ChangeRun final : private WorldObserver, private RevisionObserver, private
     hosts_.schedule(change_poll_interval, [this] { poll(); });
     switch_nodes();
     operator_.poll();
-    if (!redis_ && operator_.has_work() && prng_.below(polls_per_repeated_call) == 0) repeated_.write();
-    if (redis_ && cluster_.is_handing_over() && prng_.below(polls_per_repeated_call) == 0) redis_->add_scenario();
+    if (!redis_ && operator_.has_work() && prng_.below(polls_per_repeated_call) == 0)
+      repeated_.write();
+    if (redis_ && cluster_.is_handing_over() && prng_.below(polls_per_repeated_call) == 0)
+      redis_->add_scenario();
     if (!covered_.is_healed || operator_.has_work() || !faults_.is_idle()) return;
     if (!std::exchange(is_ending_, true)) {
       processes_.on_healed();
@@ -158,13 +178,18 @@ class ChangeRun final : private WorldObserver, private RevisionObserver, private
   }
 
   std::string unfinished() const {
-    const std::string clients = (redis_ && !redis_->is_done() ? "the Redis clients" : "") + processes_.unfinished() + dapp_clients_.unfinished();
+    const std::string clients = (redis_ && !redis_->is_done() ? "the Redis clients" : "") +
+                                processes_.unfinished() + dapp_clients_.unfinished();
     return operator_.unfinished() + (clients.empty() || !is_ending_ ? "" : ' ' + clients);
   }
 
-  std::optional<PrincipalId> submit(InstanceId object, const Call& call, const Answered& done) override {
+  std::optional<PrincipalId> submit(InstanceId object, const Call& call,
+                                    const Answered& done) override {
     const std::optional<PrincipalId> node = cluster_.draw_caller(prng_, object);
-    if (node) hosts_.service(*node).submit({object, port_call, encode_call(call)}, [done](const ServiceAnswer& answer) { done(answer.view().value_or(ByteView{})); });
+    if (node)
+      hosts_.service(*node).submit(
+          {object, port_call, encode_call(call)},
+          [done](const ServiceAnswer& answer) { done(answer.view().value_or(ByteView{})); });
     return node;
   }
   Duration rest_max() const override { return cluster_.is_handing_over() ? 40ms : 300ms; }
@@ -182,7 +207,9 @@ class ChangeRun final : private WorldObserver, private RevisionObserver, private
     if (redis_) redis_->on_booted(node);
   }
 
-  std::optional<Founding> founding_of(PrincipalId /*node*/) override { return Founding::ByMajority; }
+  std::optional<Founding> founding_of(PrincipalId /*node*/) override {
+    return Founding::ByMajority;
+  }
   void on_booted(PrincipalId node) override {
     if (!cluster_.runs(node)) return;
     nodes_.on_booted(node);
@@ -201,7 +228,8 @@ class ChangeRun final : private WorldObserver, private RevisionObserver, private
     dapp_clients_.on_crashed(node);
   }
 
-  void on_step(PrincipalId node, const NodeInput& input, const std::vector<std::uint64_t>& /*chosen*/, const NodeOutput& output) override {
+  void on_step(PrincipalId node, const NodeInput& input,
+               const std::vector<std::uint64_t>& /*chosen*/, const NodeOutput& output) override {
     for (const NodeOutput::Noted& noted : output.notes) ++notes_[noted.note.declaration->name];
     if (const auto* request = std::get_if<Request>(&input)) faults_.on_request(node, *request);
     // During an adoption, the service does not have the node's new tables yet.
@@ -258,7 +286,10 @@ class ChangeRun final : private WorldObserver, private RevisionObserver, private
     violate(dapp_clients_.finish(own, report_.calls));
     for (const CheckTally& tally : own) {
       if (tally.kind != CheckKind::BuiltIn) continue;
-      report_.checks.push_back(disabled_.empty() ? tally : CheckTally{.instance = tally.instance, .name = tally.name, .why_not = disabled_});
+      report_.checks.push_back(
+          disabled_.empty()
+              ? tally
+              : CheckTally{.instance = tally.instance, .name = tally.name, .why_not = disabled_});
     }
   }
 
@@ -266,13 +297,16 @@ class ChangeRun final : private WorldObserver, private RevisionObserver, private
     const Processes::Judged told = processes_.judge();
     violate(told.violation);
     report_.histories_undecided = told.undecided;
-    for (const auto& [object, lines] : processes_.histories()) report_.histories[first_.deployment.objects[object].name] = lines;
+    for (const auto& [object, lines] : processes_.histories())
+      report_.histories[first_.deployment.objects[object].name] = lines;
     if (coalition_) report_.behaviours = coalition_->actions();
     report_.take_totals(world_);
     const std::size_t redis_clients = redis_ ? redis_->clients_count() : 0;
     // The operator counts as a caller.
     report_.callers = 1 + processes_.size() + dapp_clients_.size() + redis_clients;
-    report_.callers_done = (operator_.has_work() ? 0 : 1) + processes_.done_count() + dapp_clients_.done_count() + (redis_ && redis_->is_done() ? redis_clients : 0);
+    report_.callers_done = (operator_.has_work() ? 0 : 1) + processes_.done_count() +
+                           dapp_clients_.done_count() +
+                           (redis_ && redis_->is_done() ? redis_clients : 0);
     for (const auto& [name, count] : notes_) report_.notes[name] += count;
     for (const std::string& name : faults_.notes()) ++report_.notes[name];
     if (operator_.repairs() > 0) report_.notes["apply_renewed"] = operator_.repairs();
@@ -295,14 +329,22 @@ class ChangeRun final : private WorldObserver, private RevisionObserver, private
   HandoverWatch handovers_;
   std::optional<Coalition> coalition_;
   World world_{setting_.world, std::bind_front(&ChangeRun::make_node, this), *this};
-  SimulatedHosts hosts_{world_, first_, service_options(), has_redis_clients() ? resp::RedisWorkload::quota_of(setting_.seed) : no_memory_quota};
+  SimulatedHosts hosts_{
+      world_, first_, service_options(),
+      has_redis_clients() ? resp::RedisWorkload::quota_of(setting_.seed) : no_memory_quota};
   SimulatedReconcilers nodes_{world_, hosts_, tables_, *this, setting_.seed};
   const ChangingCluster cluster_{setting_.script, plan_, world_, hosts_, nodes_, faulty_};
   ChangeOperator operator_{cluster_, setting_.seed};
   StepFaults faults_{cluster_, handovers_, setting_.crashable, setting_.seed};
   Injector injector_{world_, injector_setting()};
   Processes processes_{world_, first_, plan_, setting_.seed, faulty_};
-  AdoClients dapp_clients_{world_, first_, setting_.ado_targets, with_only_dapps(plan_, first_.deployment), setting_.seed, faulty_, disabled_};
+  AdoClients dapp_clients_{world_,
+                           first_,
+                           setting_.ado_targets,
+                           with_only_dapps(plan_, first_.deployment),
+                           setting_.seed,
+                           faulty_,
+                           disabled_};
   RepeatedCalls repeated_{cluster_, setting_.seed};
   std::optional<resp::RedisWorkload> redis_;
   bool is_ending_ = false;  ///< The changes are complete, and the clients make their last calls.

@@ -21,11 +21,31 @@ revision::Survey survey_without_faults(const revision::Revision& current, const 
   return survey;
 }
 
+void add_instances(Deployment& all, const Deployment& next) {
+  for (std::size_t i = all.principals.size(); i < next.principals.size(); ++i)
+    all.principals.push_back(next.principals[i]);
+  for (const auto& [name, members] : next.groups) all.groups[name] |= members;
+  for (const ObjectEntry& each : next.objects) {
+    if (all.object(each.instance) != nullptr) continue;
+    all.objects.push_back(each);
+    all.objects.back().name =
+        std::string{base_name(each.name)} + '#' + std::to_string(each.instance.value);
+  }
+  std::ranges::copy(next.links, std::back_inserter(all.links));
+  std::ranges::copy(next.authentication, std::back_inserter(all.authentication));
+  std::ranges::copy(next.non_repudiation, std::back_inserter(all.non_repudiation));
+}
+
 }  // namespace
 
-Result<std::shared_ptr<const ChangeScript>> ChangeScript::make(const ChangeFiles& files, const Deployment& first, HashFunction hash) {
+Result<std::shared_ptr<const ChangeScript>> ChangeScript::make(const ChangeFiles& files,
+                                                               const Deployment& first,
+                                                               HashFunction hash) {
   const auto script = std::make_shared<ChangeScript>();
-  script->setting_ = {.read = files.read, .first = revision::first_revision(first, files.first), .hash = hash, .mutation = files.mutation};
+  script->setting_ = {.read = files.read,
+                      .first = revision::first_revision(first, files.first),
+                      .hash = hash,
+                      .mutation = files.mutation};
   for (const std::string& file : files.applied) script->requests_.push_back({file});
   script->requests_.front().deletes = files.deletes;
   script->requests_.front().renews = files.renews;
@@ -44,13 +64,16 @@ Status ChangeScript::rehearse(const Deployment& first) {
     const auto refuse = [&](const Error& why) {
       return Error{ErrorCode::Configuration, "--apply " + request.content + ": " + why.message};
     };
-    const auto planned = plan_change(current, request, survey_without_faults(current, first), setting_.read);
+    const auto planned =
+        plan_change(current, request, survey_without_faults(current, first), setting_.read);
     if (!planned) return refuse(planned.error());
     for (current = planned->next;; current = after_step(current)) {
       const Result<revision::Contents> contents = compose(current, setting_.read);
       if (!contents) return refuse(contents.error());
       include(first, *contents);
-      const auto is_small = [](const revision::InstanceRecord& each) { return !each.members.empty() && each.members.size() < 3; };
+      const auto is_small = [](const revision::InstanceRecord& each) {
+        return !each.members.empty() && each.members.size() < 3;
+      };
       if (std::ranges::any_of(current.instances, is_small)) is_redundant_ = false;
       if (current.step() == nullptr) break;
     }
@@ -64,10 +87,10 @@ Status ChangeScript::rehearse(const Deployment& first) {
 
 void ChangeScript::include(const Deployment& first, const revision::Contents& next) {
   for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_COMPONENT; ++kind) {
-    for (const Plugin* plugin : next.catalogue->of_kind(parley_kind{kind})) all_plugins_->add(*plugin);
+    for (const Plugin* plugin : next.catalogue->of_kind(parley_kind{kind}))
+      all_plugins_->add(*plugin);
   }
-  all_instances_ = overlay(std::move(all_instances_), next.deployment, next.catalogue);
-  for (const auto& [name, members] : next.deployment.groups) all_instances_.groups[name] |= members;
+  add_instances(all_instances_, next.deployment);
   for (const ObjectEntry& object : first.objects) {
     const auto continues = [&](const ObjectEntry& each) {
       return each.object_id() == object.instance && each.object.name == object.object.name;
@@ -87,13 +110,16 @@ Status ChangeScript::check(const Plan& plan, const Tables& first) const {
   if (plan.has_operator) return refuse("a plan without `operator = true`");
   if (!Network::tells_links_apart(setting_.nodes_count)) return refuse("at most 512 nodes");
   for (const WorkloadPlan& workload : plan.workloads) {
-    if (workload.asking == Asking::Submit) return refuse("a workload of whole calls, found 'submit'");
+    if (workload.asking == Asking::Submit)
+      return refuse("a workload of whole calls, found 'submit'");
     const auto is_byzantine = &ObjectEntry::is_byzantine;
     if (!workload.variant.empty() && std::ranges::any_of(all_instances_.objects, is_byzantine))
       return refuse("backends that support the scripts of the workload '" + workload.variant + "'");
     if (workload.asking != Asking::Redis) continue;
-    const ObjectEntry& store = first.deployment.objects[*resp::RedisWorkload::object_of(workload, first)];
-    if (!keeps(store.instance)) return refuse("every file to keep '" + store.name + "', which the workload uses");
+    const ObjectEntry& store =
+        first.deployment.objects[*resp::RedisWorkload::object_of(workload, first)];
+    if (!keeps(store.instance))
+      return refuse("every file to keep '" + store.name + "', which the workload uses");
   }
   return {};
 }
@@ -110,7 +136,8 @@ Plan ChangeScript::adapted(Plan run, const Tables& first) const {
       run.workloads.back().asking = Asking::Call;
       run.workloads.back().object = entry.name;
     };
-    for (const std::size_t position : objects_of(workload, first.deployment)) add(first.deployment.objects[position]);
+    for (const std::size_t position : objects_of(workload, first.deployment))
+      add(first.deployment.objects[position]);
     for (const DAppEntry& dapp : first.deployment.dapps) {
       if (workload.object.empty() || workload.object == dapp.name) add(dapp);
     }
@@ -125,9 +152,11 @@ std::vector<std::string> ChangeScript::left_out(const Plan& plan, const Tables& 
   if (!is_redundant_ && std::ranges::any_of(plan.faults, is_storage_fault, &FaultPlan::fault))
     reasons.emplace_back("storage faults: an object has fewer than three members at some time");
   for (const InstanceRoute& route : first.instances) {
-    if (!keeps(route.id)) reasons.push_back("clients of '" + route.name + "': a later file deletes or replaces it");
+    if (!keeps(route.id))
+      reasons.push_back("clients of '" + route.name + "': a later file deletes or replaces it");
   }
-  reasons.emplace_back("inputs of programs, and properties that sources declare: not combined with --apply");
+  reasons.emplace_back(
+      "inputs of programs, and properties that sources declare: not combined with --apply");
   return reasons;
 }
 

@@ -22,7 +22,9 @@ struct ChangeFiles {
 
 class ChangeScript {
  public:
-  static Result<std::shared_ptr<const ChangeScript>> make(const ChangeFiles& files, const Deployment& first, HashFunction hash);
+  static Result<std::shared_ptr<const ChangeScript>> make(const ChangeFiles& files,
+                                                          const Deployment& first,
+                                                          HashFunction hash);
 
   const RevisionTables::Setting& setting() const { return setting_; }
   const std::vector<revision::ChangeRequest>& requests() const { return requests_; }

@@ -17,13 +17,16 @@ struct ChangingCluster {
   const PrincipalSet& faulty;  ///< The Byzantine nodes.
 
   bool runs(PrincipalId node) const { return world.kernel(node) != nullptr; }
-  bool has(FaultClass fault) const { return std::ranges::count(plan.faults, fault, &FaultPlan::fault) > 0; }
+  bool has(FaultClass fault) const {
+    return std::ranges::count(plan.faults, fault, &FaultPlan::fault) > 0;
+  }
   bool is_handing_over() const {
     const revision::PlanStep* const step = nodes.latest().step();
     return step != nullptr && step->kind == revision::StepKind::Handover;
   }
   /// A running, correct node for which the condition holds.
-  std::optional<PrincipalId> draw_node(Prng& prng, const std::function<bool(PrincipalId)>& fits) const {
+  std::optional<PrincipalId> draw_node(Prng& prng,
+                                       const std::function<bool(PrincipalId)>& fits) const {
     std::vector<PrincipalId> choice = nodes.running();
     std::erase_if(choice, [&](PrincipalId node) { return faulty.contains(node) || !fits(node); });
     if (choice.empty()) return std::nullopt;
@@ -31,7 +34,8 @@ struct ChangingCluster {
   }
   /// One that takes calls for the object now.
   std::optional<PrincipalId> draw_caller(Prng& prng, InstanceId object) const {
-    return draw_node(prng, [&](PrincipalId node) { return hosts.entry_called_at(node, object) != nullptr; });
+    return draw_node(
+        prng, [&](PrincipalId node) { return hosts.entry_called_at(node, object) != nullptr; });
   }
 };
 

@@ -13,14 +13,17 @@ void HandoverWatch::add(const Tables& tables) {
     if (initial == nullptr || instances_.contains(entry.instance)) continue;
     const Plugin& type = *tables.plugins_of(entry).find(PARLEY_KIND_OBJECT, entry.object.name);
     const bool is_canonical = (type.descriptor->guarantees & PARLEY_GUARANTEE_CANONICAL) != 0;
-    instances_.emplace(entry.instance, Instance{&entry, is_canonical, DecidedState{*initial}, initial->status().stage});
+    instances_.emplace(entry.instance, Instance{&entry, is_canonical, DecidedState{*initial},
+                                                initial->status().stage});
   }
 }
 
 std::optional<Violation> HandoverWatch::on_stored(const revision::Revision& revision) {
   const Bytes encoded = encode_revision(revision);
-  if (revisions_.try_emplace(revision.version, encoded).first->second == encoded) return std::nullopt;
-  return Violation{"one_revision", "expected all nodes to store the same version " + std::to_string(revision.version) + ", found two"};
+  if (revisions_.try_emplace(revision.version, encoded).first->second == encoded)
+    return std::nullopt;
+  return Violation{"one_revision", "expected all nodes to store the same version " +
+                                       std::to_string(revision.version) + ", found two"};
 }
 
 std::optional<Violation> HandoverWatch::on_decide(const NodeOutput::Decided& decided) {
@@ -35,17 +38,22 @@ std::optional<Violation> HandoverWatch::on_decide(const NodeOutput::Decided& dec
 
 std::optional<Violation> HandoverWatch::on_applied(Instance& instance) {
   const HandoverStatus& status = instance.state().status();
-  if (status.stage == HandoverStage::Serving && status.successor != InstanceId{}) cancelled_.insert(status.successor);
+  if (status.stage == HandoverStage::Serving && status.successor != InstanceId{})
+    cancelled_.insert(status.successor);
   const HandoverStage before = std::exchange(instance.stage, status.stage);
   if (before == status.stage) return std::nullopt;
   ++stage_changes_;
   if (status.stage != HandoverStage::Serving && cancelled_.contains(status.successor)) {
-    return Violation{"cancel_is_final", instance.label() + ": expected no handover to the cancelled instance " + std::to_string(status.successor.value) + ", found one"};
+    return Violation{"cancel_is_final", instance.label() +
+                                            ": expected no handover to the cancelled instance " +
+                                            std::to_string(status.successor.value) + ", found one"};
   }
   for (const auto& [id, other] : instances_) {
-    const bool is_rival = &other != &instance && other.entry->object_id() == instance.entry->object_id();
+    const bool is_rival =
+        &other != &instance && other.entry->object_id() == instance.entry->object_id();
     if (is_rival && std::max(other.stage, instance.stage) < HandoverStage::Moved) {
-      return Violation{"one_serving_instance", "expected one instance to own the object, found " + other.label() + " and " + instance.label()};
+      return Violation{"one_serving_instance", "expected one instance to own the object, found " +
+                                                   other.label() + " and " + instance.label()};
     }
   }
   if (before != HandoverStage::Receiving || !status.was_opened()) return std::nullopt;
@@ -72,8 +80,12 @@ std::optional<Violation> HandoverWatch::compare(const Instance& source, const In
   }
   ++states_compared_;
   if (is_readable && expected == found) return std::nullopt;
-  return Violation{"opened_equals_sealed", "expected " + successor.label() + " to open with the sealed state of " + source.label() + ", found a difference at byte " +
-      std::to_string(std::ranges::mismatch(expected, found).in1 - expected.begin()) + " of " + std::to_string(expected.size())};
+  return Violation{
+      "opened_equals_sealed",
+      "expected " + successor.label() + " to open with the sealed state of " + source.label() +
+          ", found a difference at byte " +
+          std::to_string(std::ranges::mismatch(expected, found).in1 - expected.begin()) + " of " +
+          std::to_string(expected.size())};
 }
 
 bool HandoverWatch::is_over(InstanceId successor) const {
@@ -81,10 +93,21 @@ bool HandoverWatch::is_over(InstanceId successor) const {
 }
 
 std::vector<CheckTally> HandoverWatch::tallies() const {
-  return {{.name = "one_revision", .evaluations = revisions_.size(), .unit = "version", .why_not = "no node stored a revision"},
-          {.name = "one_serving_instance", .evaluations = stage_changes_, .why_not = "no handover began"},
-          {.name = "opened_equals_sealed", .evaluations = states_compared_, .unit = "handover", .why_not = "no successor of the same type was opened"},
-          {.name = "cancel_is_final", .evaluations = cancelled_.size(), .unit = "cancellation", .why_not = "no handover was cancelled"}};
+  return {{.name = "one_revision",
+           .evaluations = revisions_.size(),
+           .unit = "version",
+           .why_not = "no node stored a revision"},
+          {.name = "one_serving_instance",
+           .evaluations = stage_changes_,
+           .why_not = "no handover began"},
+          {.name = "opened_equals_sealed",
+           .evaluations = states_compared_,
+           .unit = "handover",
+           .why_not = "no successor of the same type was opened"},
+          {.name = "cancel_is_final",
+           .evaluations = cancelled_.size(),
+           .unit = "cancellation",
+           .why_not = "no handover was cancelled"}};
 }
 
 }  // namespace parley::changes

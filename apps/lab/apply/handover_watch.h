@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Checks the safety of revisions and handovers. It applies the methods that each instance decides to
-// a state of its own, so it sees every stage, and depends on no replica's account of itself.
+// Checks the safety of revisions and handovers. It applies the methods that each instance decides
+// to a state of its own, so it sees every stage, and depends on no replica's account of itself.
 #pragma once
 
 #include <set>
@@ -32,7 +32,9 @@ class HandoverWatch {
     DecidedState decided;
     HandoverStage stage;
 
-    const HandoverObject& state() const { return static_cast<const HandoverObject&>(decided.state()); }
+    const HandoverObject& state() const {
+      return static_cast<const HandoverObject&>(decided.state());
+    }
     std::string label() const;
   };
 

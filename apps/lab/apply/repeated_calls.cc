@@ -11,11 +11,15 @@ namespace parley::changes {
 namespace {
 
 /// An object with a checked history gets only counters of its own, which that history ignores.
-std::optional<Bytes> repeatable_write(const Tables& tables, const ObjectEntry& entry, std::size_t number) {
-  const auto* const initial = dynamic_cast<const SessionObject*>(tables.initial_state(entry.instance));
+std::optional<Bytes> repeatable_write(const Tables& tables, const ObjectEntry& entry,
+                                      std::size_t number) {
+  const auto* const initial =
+      dynamic_cast<const SessionObject*>(tables.initial_state(entry.instance));
   if (initial == nullptr) return std::nullopt;
   const Object& object = initial->inner();
-  const std::vector<std::string> writes = history::dialect_of(entry.object.name) == nullptr ? examples_of(object).writes : std::vector<std::string>{"incr repeated{n}"};
+  const std::vector<std::string> writes = history::dialect_of(entry.object.name) == nullptr
+                                              ? examples_of(object).writes
+                                              : std::vector<std::string>{"incr repeated{n}"};
   if (writes.empty()) return std::nullopt;
   return object.parse_method(numbered(writes[number % writes.size()], number));
 }
@@ -23,36 +27,48 @@ std::optional<Bytes> repeatable_write(const Tables& tables, const ObjectEntry& e
 }  // namespace
 
 void RepeatedCalls::write() {
-  const std::optional<PrincipalId> node = cluster_.draw_node(prng_, [](PrincipalId) { return true; });
+  const std::optional<PrincipalId> node =
+      cluster_.draw_node(prng_, [](PrincipalId) { return true; });
   if (!node) return;
   const Tables& tables = *cluster_.nodes.version(*node).tables;
   for (const std::size_t position : objects_of({}, tables.deployment)) {
     const ObjectEntry& entry = tables.deployment.objects[position];
-    if (base_name(entry.name) != entry.name || cluster_.hosts.entry_called_at(*node, entry.object_id()) == nullptr) continue;
+    if (base_name(entry.name) != entry.name ||
+        cluster_.hosts.entry_called_at(*node, entry.object_id()) == nullptr)
+      continue;
     const std::optional<Bytes> method = repeatable_write(tables, entry, ++calls_);
-    const ClientCallId id{.client = to_bytes('r' + std::to_string(calls_)), .sequence = 1, .request = calls_};
+    const ClientCallId id{
+        .client = to_bytes('r' + std::to_string(calls_)), .sequence = 1, .request = calls_};
     if (method) send(*node, entry, {.timeout = 2s, .method = *method, .id = id}, std::nullopt);
   }
 }
 
-void RepeatedCalls::send(PrincipalId node, const ObjectEntry& object, const Call& call, const std::optional<Bytes>& earlier) {
+void RepeatedCalls::send(PrincipalId node, const ObjectEntry& object, const Call& call,
+                         const std::optional<Bytes>& earlier) {
   const auto take = [this, &object, call, earlier](const ServiceAnswer& answer) {
     const std::optional<ByteView> result = resp::value_if(CallResultKind::Ok, answer.view());
     if (!result) return;
     if (!earlier) {
-      return cluster_.hosts.schedule(draw_up_to(prng_, 2s), [this, &object, call, first = to_bytes(*result)] {
-        if (const auto other = cluster_.draw_caller(prng_, object.object_id())) send(*other, object, call, first);
-      });
+      return cluster_.hosts.schedule(
+          draw_up_to(prng_, 2s), [this, &object, call, first = to_bytes(*result)] {
+            if (const auto other = cluster_.draw_caller(prng_, object.object_id()))
+              send(*other, object, call, first);
+          });
     }
     ++repeated_;
     if (equal(*earlier, *result) || violation_) return;
-    violation_ = {"request_id_kept", object.name + ": expected the repeated call of client " + std::string{text_of(call.id->client)} + " to return " + to_hex(*earlier) + ", found " + to_hex(*result)};
+    violation_ = {"request_id_kept", object.name + ": expected the repeated call of client " +
+                                         std::string{text_of(call.id->client)} + " to return " +
+                                         to_hex(*earlier) + ", found " + to_hex(*result)};
   };
   cluster_.hosts.service(node).submit({object.object_id(), port_call, encode_call(call)}, take);
 }
 
 CheckTally RepeatedCalls::tally() const {
-  return {.name = "request_id_kept", .evaluations = repeated_, .unit = "call", .why_not = "no call with an id was answered twice"};
+  return {.name = "request_id_kept",
+          .evaluations = repeated_,
+          .unit = "call",
+          .why_not = "no call with an id was answered twice"};
 }
 
 }  // namespace parley::changes

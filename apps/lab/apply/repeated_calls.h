@@ -14,7 +14,8 @@ namespace parley::changes {
 class RepeatedCalls {
  public:
   /// `cluster` outlives it.
-  RepeatedCalls(const ChangingCluster& cluster, std::uint64_t seed) : cluster_(cluster), prng_(seed ^ 0x72657065) {}
+  RepeatedCalls(const ChangingCluster& cluster, std::uint64_t seed)
+      : cluster_(cluster), prng_(seed ^ 0x72657065) {}
 
   /// Begins one call on each object that a random node serves.
   void write();
@@ -22,7 +23,8 @@ class RepeatedCalls {
   CheckTally tally() const;
 
  private:
-  void send(PrincipalId node, const ObjectEntry& object, const Call& call, const std::optional<Bytes>& earlier);
+  void send(PrincipalId node, const ObjectEntry& object, const Call& call,
+            const std::optional<Bytes>& earlier);
 
   const ChangingCluster& cluster_;
   Prng prng_;

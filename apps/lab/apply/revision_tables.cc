@@ -9,7 +9,9 @@ namespace parley::changes {
 Result<DeploymentVersion> RevisionTables::of(const revision::Revision& revision) {
   Bytes key = encode_revision(revision);
   if (const auto known = versions_.find(key); known != versions_.end()) return known->second;
-  const Result<revision::Contents> contents = revision.number == 0 ? setting_.read(revision.documents.front()) : compose(revision, setting_.read);
+  const Result<revision::Contents> contents = revision.number == 0
+                                                  ? setting_.read(revision.documents.front())
+                                                  : compose(revision, setting_.read);
   if (!contents) return contents.error();
   Result<DeploymentVersion> version = build(*contents);
   if (version) versions_.emplace(std::move(key), *version);
@@ -17,16 +19,19 @@ Result<DeploymentVersion> RevisionTables::of(const revision::Revision& revision)
 }
 
 Result<DeploymentVersion> RevisionTables::build(const revision::Contents& contents) {
-  const auto tables = make_tables(contents.deployment, *catalogues_.emplace_back(contents.catalogue), setting_.hash);
+  const auto tables = make_tables(contents.deployment,
+                                  *catalogues_.emplace_back(contents.catalogue), setting_.hash);
   if (!tables) return tables.error();
   for (const std::shared_ptr<const Object>& initial : (*tables)->objects) {
     // No machine has cloned the initial state yet.
-    if (const auto object = std::dynamic_pointer_cast<HandoverObject>(std::const_pointer_cast<Object>(initial)))
+    if (const auto object =
+            std::dynamic_pointer_cast<HandoverObject>(std::const_pointer_cast<Object>(initial)))
       object->set_mutation(setting_.mutation);
   }
   // Simulated keys depend on the number of nodes, and must not change when one joins.
   Tables with_all_nodes = **tables;
-  with_all_nodes.deployment.principals.resize(std::max<std::size_t>(setting_.nodes_count, contents.deployment.principals.size()));
+  with_all_nodes.deployment.principals.resize(
+      std::max<std::size_t>(setting_.nodes_count, contents.deployment.principals.size()));
   return DeploymentVersion{*tables, std::make_shared<const SimulatedKeys>(with_all_nodes)};
 }
 

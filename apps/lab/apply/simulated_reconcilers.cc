@@ -16,13 +16,16 @@ bool are_connected(World& world, PrincipalId one, PrincipalId other) {
 
 /// In place of the host's pings, a node sees every peer that it can reach in both directions.
 MemberChanger::Progress progress_seen_from(World& world, PrincipalId node) {
-  return [&world, node](InstanceId object, PrincipalId peer, Duration) -> std::optional<std::uint64_t> {
+  return [&world, node](InstanceId object, PrincipalId peer,
+                        Duration) -> std::optional<std::uint64_t> {
     const Node* const kernel = world.kernel(peer);
-    if (kernel == nullptr || kernel->machine(object) == nullptr || !are_connected(world, node, peer) ||
+    if (kernel == nullptr || kernel->machine(object) == nullptr ||
+        !are_connected(world, node, peer) ||
         kernel->participation(object) != Participation::Voting) {
       return std::nullopt;
     }
-    const auto* reporter = dynamic_cast<const ReplicaReporter*>(backend_in(world.machine(peer, object)));
+    const auto* reporter =
+        dynamic_cast<const ReplicaReporter*>(backend_in(world.machine(peer, object)));
     return reporter == nullptr ? 0 : reporter->replica_status().committed;
   };
 }
@@ -31,9 +34,13 @@ MemberChanger::Progress progress_seen_from(World& world, PrincipalId node) {
 
 class SimulatedReconcilers::Host final : public revision::ReconcilerHost {
  public:
-  Host(SimulatedReconcilers& all, PrincipalId node, DeploymentVersion booted, const revision::RegistryState& stored)
-      : all_(all), node_(node), version_(std::move(booted)),
-        reconciler_(all.hosts_.service(node), *this, progress_seen_from(all.world_, node), stored) {}
+  Host(SimulatedReconcilers& all, PrincipalId node, DeploymentVersion booted,
+       const revision::RegistryState& stored)
+      : all_(all),
+        node_(node),
+        version_(std::move(booted)),
+        reconciler_(all.hosts_.service(node), *this, progress_seen_from(all.world_, node), stored) {
+  }
 
   revision::Reconciler& reconciler() { return reconciler_; }
   const DeploymentVersion& version() const { return version_; }
@@ -42,7 +49,10 @@ class SimulatedReconcilers::Host final : public revision::ReconcilerHost {
     const Duration now = all_.world_.now();
     all_.world_.network().route(node_, to, now, [&](const Arrival& arrival) {
       if (arrival.flips != 0) return;
-      all_.hosts_.schedule(arrival.at - now, [all = &all_, from = node_, to, bytes = SharedBytes{message}] { all->deliver(from, to, bytes); });
+      all_.hosts_.schedule(arrival.at - now,
+                           [all = &all_, from = node_, to, bytes = SharedBytes{message}] {
+                             all->deliver(from, to, bytes);
+                           });
     });
   }
 
@@ -80,8 +90,15 @@ class SimulatedReconcilers::Host final : public revision::ReconcilerHost {
   revision::Reconciler reconciler_;
 };
 
-SimulatedReconcilers::SimulatedReconcilers(World& world, SimulatedHosts& hosts, RevisionTables& tables, RevisionObserver& observer, std::uint64_t seed)
-    : world_(world), hosts_(hosts), tables_(tables), observer_(observer), prng_(seed ^ 0x72657669), latest_(tables.setting().first) {}
+SimulatedReconcilers::SimulatedReconcilers(World& world, SimulatedHosts& hosts,
+                                           RevisionTables& tables, RevisionObserver& observer,
+                                           std::uint64_t seed)
+    : world_(world),
+      hosts_(hosts),
+      tables_(tables),
+      observer_(observer),
+      prng_(seed ^ 0x72657669),
+      latest_(tables.setting().first) {}
 
 SimulatedReconcilers::~SimulatedReconcilers() = default;
 
@@ -96,7 +113,8 @@ revision::RegistryState SimulatedReconcilers::state_at_start(PrincipalId node) c
   revision::SharedRevision newest;
   for (const auto& [peer, host] : nodes_) {
     const revision::SharedRevision& theirs = host->reconciler().revision();
-    if (theirs != nullptr && are_connected(world_, node, peer) && (newest == nullptr || theirs->version > newest->version))
+    if (theirs != nullptr && are_connected(world_, node, peer) &&
+        (newest == nullptr || theirs->version > newest->version))
       newest = theirs;
   }
   if (newest == nullptr) return stored;
@@ -104,7 +122,8 @@ revision::RegistryState SimulatedReconcilers::state_at_start(PrincipalId node) c
 }
 
 std::optional<DeploymentVersion> SimulatedReconcilers::version_at_start(PrincipalId node) const {
-  const revision::Revision stored = revision::decode_revision(state_at_start(node).decided).value_or(tables_.setting().first);
+  const revision::Revision stored =
+      revision::decode_revision(state_at_start(node).decided).value_or(tables_.setting().first);
   if (!stored.present().contains(node)) return std::nullopt;
   const Result<DeploymentVersion> found = tables_.of(stored);
   return found ? std::optional{*found} : std::nullopt;
@@ -141,30 +160,37 @@ void SimulatedReconcilers::store(PrincipalId node, const revision::RegistryState
 
 void SimulatedReconcilers::deliver(PrincipalId from, PrincipalId to, const SharedBytes& message) {
   // A node has no link to a peer that its deployment does not list.
-  if (!nodes_.contains(to) || !revision::present_nodes(version(to).tables->deployment).contains(from)) return;
-  hosts_.schedule_on(to, {}, [this, from, to, message] { reconciler(to).on_message(from, message); });
+  if (!nodes_.contains(to) ||
+      !revision::present_nodes(version(to).tables->deployment).contains(from))
+    return;
+  hosts_.schedule_on(to, {},
+                     [this, from, to, message] { reconciler(to).on_message(from, message); });
 }
 
 void SimulatedReconcilers::request(PrincipalId node, const Planner& plan, const Requested& done) {
   reconciler(node).survey([this, node, plan, done](const revision::Survey& survey) {
     const revision::SharedRevision current = reconciler(node).revision();
-    const Result<revision::ChangePlan> planned = plan(current == nullptr ? tables_.setting().first : *current, survey);
+    const Result<revision::ChangePlan> planned =
+        plan(current == nullptr ? tables_.setting().first : *current, survey);
     if (!planned) return done(planned.error());
     if (!planned->is_new) return done(planned->next.number);
-    reconciler(node).submit(planned->next, [done, number = planned->next.number](const Status& status) {
-      if (!status) return done(status.error());
-      done(number);
-    });
+    reconciler(node).submit(planned->next,
+                            [done, number = planned->next.number](const Status& status) {
+                              if (!status) return done(status.error());
+                              done(number);
+                            });
   });
 }
 
-SimulatedReconcilers::Planner SimulatedReconcilers::planner_for(const revision::ChangeRequest& change) const {
+SimulatedReconcilers::Planner SimulatedReconcilers::planner_for(
+    const revision::ChangeRequest& change) const {
   return [this, change](const revision::Revision& current, const revision::Survey& survey) {
     return plan_change(current, change, survey, tables_.setting().read);
   };
 }
 
-SimulatedReconcilers::Planner SimulatedReconcilers::planner_for(const std::string& object, const MemberChange& change) const {
+SimulatedReconcilers::Planner SimulatedReconcilers::planner_for(const std::string& object,
+                                                                const MemberChange& change) const {
   return [this, object, change](const revision::Revision& current, const revision::Survey& survey) {
     return plan_member_change(current, object, change, survey, tables_.setting().read);
   };

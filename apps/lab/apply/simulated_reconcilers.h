@@ -22,12 +22,14 @@ class RevisionObserver {
 
 class SimulatedReconcilers {
  public:
-  using Planner = std::function<Result<revision::ChangePlan>(const revision::Revision& current, const revision::Survey& survey)>;
+  using Planner = std::function<Result<revision::ChangePlan>(const revision::Revision& current,
+                                                             const revision::Survey& survey)>;
   /// Gets the number of the revision that has the change.
   using Requested = std::function<void(const Result<std::uint64_t>& number)>;
 
   /// The references outlive it.
-  SimulatedReconcilers(World& world, SimulatedHosts& hosts, RevisionTables& tables, RevisionObserver& observer, std::uint64_t seed);
+  SimulatedReconcilers(World& world, SimulatedHosts& hosts, RevisionTables& tables,
+                       RevisionObserver& observer, std::uint64_t seed);
   ~SimulatedReconcilers();
 
   /// What the node would start with: its stored revision, or that of a peer if it has none.

@@ -8,7 +8,9 @@ namespace parley::changes {
 namespace {
 
 /// The steps of a mover, and then the decisions of the registry.
-constexpr auto aimed_steps = std::to_array<std::string_view>({"begin", "read_base", "install", "trim", "read_tail", "replay", "seal", "release", "open", "adopt", "change", "retire", "finish"});
+constexpr auto aimed_steps = std::to_array<std::string_view>(
+    {"begin", "read_base", "install", "trim", "read_tail", "replay", "seal", "release", "open",
+     "adopt", "change", "retire", "finish"});
 constexpr std::size_t mover_steps_count = 9;
 /// About one round trip, so that a fault may come before or after the commit of its step.
 constexpr Duration aim_spread = 15ms;
@@ -17,9 +19,11 @@ constexpr std::uint32_t late_request = 0x0FFF'FFFE;
 
 std::string_view aimed_name(HandoverStep step) {
   using enum HandoverStep;
-  constexpr std::array<HandoverStep, mover_steps_count> steps{Begin, ReadBase, Install, Trim, ReadTail, Replay, Seal, Release, Open};
+  constexpr std::array<HandoverStep, mover_steps_count> steps{
+      Begin, ReadBase, Install, Trim, ReadTail, Replay, Seal, Release, Open};
   const auto* const found = std::ranges::find(steps, step == BeginSealed ? Begin : step);
-  return found == steps.end() ? "" : aimed_steps.at(static_cast<std::size_t>(found - steps.begin()));
+  return found == steps.end() ? ""
+                              : aimed_steps.at(static_cast<std::size_t>(found - steps.begin()));
 }
 
 std::string_view aimed_name(const revision::PlanStep* step) {
@@ -34,7 +38,8 @@ std::string crash_note(std::string_view step) {
 
 }  // namespace
 
-StepFaults::StepFaults(const ChangingCluster& cluster, const HandoverWatch& watch, PrincipalSet crashable, std::uint64_t seed)
+StepFaults::StepFaults(const ChangingCluster& cluster, const HandoverWatch& watch,
+                       PrincipalSet crashable, std::uint64_t seed)
     : cluster_(cluster), watch_(watch), crashable_(std::move(crashable)), prng_(seed ^ 0x73746570) {
   // All draws are made whatever the plan is, so that leaving out one fault changes no other.
   const auto arm = [&](bool is_wanted, std::size_t steps, Action action) {
@@ -43,13 +48,16 @@ StepFaults::StepFaults(const ChangingCluster& cluster, const HandoverWatch& watc
   };
   std::vector<FaultPlan> damages = cluster.plan.faults;
   std::erase_if(damages, [](const FaultPlan& each) { return !is_storage_fault(each.fault); });
-  if (const std::uint64_t lot = prng_.next(); !damages.empty()) storage_fault_ = damages[lot % damages.size()].fault;
+  if (const std::uint64_t lot = prng_.next(); !damages.empty())
+    storage_fault_ = damages[lot % damages.size()].fault;
   abandons_mover_ = prng_.below(4) == 0 && cluster.script.is_redundant() && !storage_fault_;
-  if (cluster.has(FaultClass::CrashRestart)) armed_.emplace_back(aimed_steps.at(seed % aimed_steps.size()), &StepFaults::crash);
+  if (cluster.has(FaultClass::CrashRestart))
+    armed_.emplace_back(aimed_steps.at(seed % aimed_steps.size()), &StepFaults::crash);
   arm(cluster.has(FaultClass::OneWayLink), aimed_steps.size(), &StepFaults::deafen);
   arm(storage_fault_.has_value(), aimed_steps.size(), &StepFaults::damage_some_disk);
   // Byzantine nodes know only the instances of a script that is never cancelled.
-  arm(prng_.below(3) == 0 && !cluster.plan.faults.empty() && cluster.faulty.empty(), mover_steps_count, &StepFaults::cancel);
+  arm(prng_.below(3) == 0 && !cluster.plan.faults.empty() && cluster.faulty.empty(),
+      mover_steps_count, &StepFaults::cancel);
 }
 
 std::vector<std::string> StepFaults::declared_notes() {
@@ -59,7 +67,9 @@ std::vector<std::string> StepFaults::declared_notes() {
 }
 
 void StepFaults::on_request(PrincipalId node, const Request& request) {
-  if (request.port != port_engine_unwrapped || static_cast<std::uint32_t>(request.request.value) == late_request) return;
+  if (request.port != port_engine_unwrapped ||
+      static_cast<std::uint32_t>(request.request.value) == late_request)
+    return;
   const auto method = decode_handover_method(resp::parts_of_call(request.value).method);
   if (!method || method->step == HandoverStep::Status) return;
   if (cluster_.has(FaultClass::Duplicate) && prng_.below(2) == 0)
@@ -74,7 +84,9 @@ void StepFaults::on_stored(PrincipalId node, const revision::Revision& revision)
 void StepFaults::on_moment(const Moment& moment) {
   for (auto& each : armed_) {
     if (each.first != moment.step || each.second == nullptr) continue;
-    within(aim_spread, [this, moment, action = std::exchange(each.second, nullptr)] { (this->*action)(moment); });
+    within(aim_spread, [this, moment, action = std::exchange(each.second, nullptr)] {
+      (this->*action)(moment);
+    });
   }
 }
 
@@ -98,11 +110,13 @@ void StepFaults::crash(const Moment& moment) {
   if (!cluster_.runs(moment.node)) return;
   const Deployment& deployment = cluster_.nodes.version(moment.node).tables->deployment;
   const ObjectEntry* const successor = deployment.object(moment.successor);
-  const ObjectEntry* const source = successor == nullptr ? nullptr : deployment.object(successor->predecessor);
+  const ObjectEntry* const source =
+      successor == nullptr ? nullptr : deployment.object(successor->predecessor);
   const std::uint64_t scope = prng_.below(3);
   if (scope == 1) victims = {victims[prng_.below(victims.size())]};
   if (scope == 2 || abandons_mover_) victims = {moment.node};
-  if (abandons_mover_ && source != nullptr && crashable_.contains(moment.node) && (source->callers() & successor->callers()).size() >= 3)
+  if (abandons_mover_ && source != nullptr && crashable_.contains(moment.node) &&
+      (source->callers() & successor->callers()).size() >= 3)
     abandoned_ = {moment.node, moment.successor};
   std::erase_if(victims, [&](PrincipalId node) { return !crashable_.contains(node); });
   for (const PrincipalId node : victims) {
@@ -114,7 +128,8 @@ void StepFaults::crash(const Moment& moment) {
 
 /// The node's calls take effect, but it gets no answers and repeats them.
 void StepFaults::deafen(const Moment& /*moment*/) {
-  const std::optional<PrincipalId> deaf = cluster_.draw_node(prng_, [](PrincipalId) { return true; });
+  const std::optional<PrincipalId> deaf =
+      cluster_.draw_node(prng_, [](PrincipalId) { return true; });
   if (!deaf) return;
   const auto block = [this, to = *deaf](bool is_blocked) {
     for (std::uint32_t from = 0; from < cluster_.world.nodes_count(); ++from) {
@@ -126,7 +141,8 @@ void StepFaults::deafen(const Moment& /*moment*/) {
 }
 
 void StepFaults::damage_some_disk(const Moment& /*moment*/) {
-  const std::optional<PrincipalId> node = cluster_.draw_node(prng_, [](PrincipalId) { return true; });
+  const std::optional<PrincipalId> node =
+      cluster_.draw_node(prng_, [](PrincipalId) { return true; });
   if (node && damage(*storage_fault_, *node, prng_)) restart_later(*node);
 }
 
@@ -146,7 +162,8 @@ void StepFaults::on_crashed(PrincipalId node) {
   if (storage_) storage_->on_crashed(node);
 }
 
-std::vector<NodeOutput::Noted> StepFaults::credible(PrincipalId node, std::vector<NodeOutput::Noted> notes) const {
+std::vector<NodeOutput::Noted> StepFaults::credible(PrincipalId node,
+                                                    std::vector<NodeOutput::Noted> notes) const {
   if (!storage_ || !storage_->is_damaged(node)) return notes;
   std::erase_if(notes, [&](const NodeOutput::Noted& noted) {
     const InstanceRoute* const route = damaged_tables_->instance(noted.instance);
@@ -157,21 +174,29 @@ std::vector<NodeOutput::Noted> StepFaults::credible(PrincipalId node, std::vecto
 
 /// Either the operator cancels, or a mover that has lost its patience.
 void StepFaults::cancel(const Moment& moment) {
-  const revision::InstanceRecord* const successor = cluster_.nodes.latest().instance(moment.successor);
+  const revision::InstanceRecord* const successor =
+      cluster_.nodes.latest().instance(moment.successor);
   if (successor == nullptr || !cluster_.runs(moment.node)) return;
-  if (prng_.below(3) == 0) return cluster_.nodes.reconciler(moment.node).cancel([](const Status&) {});
-  const HandoverMethod method{HandoverStep::Cancel, moment.successor, static_cast<std::uint64_t>(CancelReason::Stalled)};
-  send_late(successor->predecessor, SharedBytes{resp::encode_call_of_parts(true, 2s, encode_handover_method(method), {})}, aim_spread);
+  if (prng_.below(3) == 0)
+    return cluster_.nodes.reconciler(moment.node).cancel([](const Status&) {});
+  const HandoverMethod method{HandoverStep::Cancel, moment.successor,
+                              static_cast<std::uint64_t>(CancelReason::Stalled)};
+  send_late(successor->predecessor,
+            SharedBytes{resp::encode_call_of_parts(true, 2s, encode_handover_method(method), {})},
+            aim_spread);
 }
 
 /// Stands for a rival mover whose call was delayed.
 void StepFaults::send_late(InstanceId instance, const SharedBytes& call, Duration most) {
   within(most, [this, instance, call] {
     const auto node = cluster_.draw_node(prng_, [&](PrincipalId each) {
-      const ObjectEntry* const entry = cluster_.nodes.version(each).tables->deployment.object(instance);
+      const ObjectEntry* const entry =
+          cluster_.nodes.version(each).tables->deployment.object(instance);
       return entry != nullptr && entry->callers().contains(each);
     });
-    if (node) cluster_.world.submit(*node, instance, RequestId{prng_.next() << 32 | late_request}, port_engine_unwrapped, call);
+    if (node)
+      cluster_.world.submit(*node, instance, RequestId{prng_.next() << 32 | late_request},
+                            port_engine_unwrapped, call);
   });
 }
 

@@ -14,7 +14,8 @@ namespace parley::changes {
 class StepFaults {
  public:
   /// The references outlive it.
-  StepFaults(const ChangingCluster& cluster, const HandoverWatch& watch, PrincipalSet crashable, std::uint64_t seed);
+  StepFaults(const ChangingCluster& cluster, const HandoverWatch& watch, PrincipalSet crashable,
+             std::uint64_t seed);
 
   /// The names of the notes that count the crashes at each step.
   static std::vector<std::string> declared_notes();
@@ -29,9 +30,12 @@ class StepFaults {
   /// After a torn write, some backends wait for all of their members.
   bool may_tear() const { return !storage_fault_ && !abandons_mover_; }
   /// Whether the node stays down until the others have finished the handover without it.
-  bool is_held_down(PrincipalId node) const { return abandoned_ && abandoned_->first == node && !watch_.is_over(abandoned_->second); }
+  bool is_held_down(PrincipalId node) const {
+    return abandoned_ && abandoned_->first == node && !watch_.is_over(abandoned_->second);
+  }
   /// Omits what a backend that cannot recover reports from a damaged disk, before it is silenced.
-  std::vector<NodeOutput::Noted> credible(PrincipalId node, std::vector<NodeOutput::Noted> notes) const;
+  std::vector<NodeOutput::Noted> credible(PrincipalId node,
+                                          std::vector<NodeOutput::Noted> notes) const;
   bool is_idle() const { return scheduled_ == 0; }
 
  private:

@@ -66,7 +66,8 @@ void ByzantineNode::step(const NodeInput& input, NodeOutput& out) {
   }
   if (const auto* reload = std::get_if<Reload>(&input)) {
     Reload wrapped = *reload;
-    wrapped.tables = std::make_shared<const Tables>(with_byzantine_machines(*reload->tables, coalition_));
+    wrapped.tables =
+        std::make_shared<const Tables>(with_byzantine_machines(*reload->tables, coalition_));
     for (std::size_t twin = 0; twin < twins_.size(); ++twin) step_twin(twin, wrapped, out);
     return;
   }

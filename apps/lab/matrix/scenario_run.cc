@@ -122,7 +122,8 @@ void ScenarioRun::renew(NodeIndex damaged) {
   // Until the cluster has a revision, the node exits instead of suspending the object.
   const std::optional<Error> exit = cluster_.exit_of(damaged);
   const Nodes absent = exit && exit->code == ErrorCode::Io ? Nodes{damaged} : Nodes{};
-  if (!absent.empty()) accept("the exit of " + node_name(damaged), cluster_.stop(damaged, Stop::Kill));
+  if (!absent.empty())
+    accept("the exit of " + node_name(damaged), cluster_.stop(damaged, Stop::Kill));
   if (accept("apply --renew", cluster_.renew(absent)) && !absent.empty()) start(absent);
 }
 

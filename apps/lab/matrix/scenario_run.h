@@ -52,7 +52,8 @@ class ScenarioRun {
   void stop(const Nodes& nodes, Stop how = Stop::Kill);
   /// Whether the node has ended by itself. The reason that it gave then decides the cell.
   bool accept_exit(NodeIndex node);
-  /// Repairs a member with a damaged disk as an operator would, unless the backend recovers by itself.
+  /// Repairs a member with a damaged disk as an operator would, unless the backend recovers by
+  /// itself.
   void renew(NodeIndex damaged);
   void sleep(Duration time);
   /// For conditions that are costly to test.

@@ -116,7 +116,8 @@ void RedisWorkload::begin(const Plan& plan) {
     if (has(scenario.needs)) mix_.push_back(scenario.run);
   }
   const std::size_t kept = 1 + below(mix_.size());
-  while (mix_.size() > kept) mix_.erase(mix_.begin() + static_cast<std::ptrdiff_t>(below(mix_.size())));
+  while (mix_.size() > kept)
+    mix_.erase(mix_.begin() + static_cast<std::ptrdiff_t>(below(mix_.size())));
   const Duration healed = plan.tick * plan.hurt_ticks;
   const std::uint32_t last = plan_.ticks.to == 0 ? plan.hurt_ticks : plan_.ticks.to;
   // Every write logs the time, so a wrong timestamp shows only in a store that is nearly idle.
@@ -146,17 +147,19 @@ void RedisWorkload::on_booted(PrincipalId node) {
   const auto check = [this, node](const Words& command, bool is_overlooked) {
     expect(RedisCheck::WakeUp, !is_overlooked, [&] {
       return command[0] + " " + command[1] + " stays parked, although the state known to " +
-             hosts_.service(node).tables().deployment.principals[node.value].name + " has an element for it";
+             hosts_.service(node).tables().deployment.principals[node.value].name +
+             " has an element for it";
     });
   };
   ports_.try_emplace(node, hosts_.service(node), entry->instance, request_timeout(), prng_.next(),
                      check);
   if (!entry->is_byzantine()) return ports_.at(node).check_against({});
-  ports_.at(node).check_against([this, node, id = entry->instance, members = entry->membership.members]() -> const Object* {
-    if (hosts_.service(node).serving(id) != id) return nullptr;
-    const auto member = replica_known_to(node, world_, id, members);
-    return member ? hosts_.service(*member).replica(id) : nullptr;
-  });
+  ports_.at(node).check_against(
+      [this, node, id = entry->instance, members = entry->membership.members]() -> const Object* {
+        if (hosts_.service(node).serving(id) != id) return nullptr;
+        const auto member = replica_known_to(node, world_, id, members);
+        return member ? hosts_.service(*member).replica(id) : nullptr;
+      });
 }
 
 void RedisWorkload::on_crashed(PrincipalId node) {

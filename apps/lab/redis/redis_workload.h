@@ -65,7 +65,10 @@ class RedisWorkload {
   Duration now() const { return world_.now(); }
   SimulatedHosts& hosts() { return hosts_; }
   const std::string& object_name() const { return object_.name; }
-  bool has(Capability capability) const { return std::ranges::all_of(backends_, [&](const Capabilities& each) { return each.has(capability); }); }
+  bool has(Capability capability) const {
+    return std::ranges::all_of(backends_,
+                               [&](const Capabilities& each) { return each.has(capability); });
+  }
   Duration request_timeout() const;
   Duration clock_skew_max() const;
   std::uint64_t quota() const { return quota_; }

@@ -111,7 +111,8 @@ void Processes::on_healed() {
 }
 
 void Processes::call_later(std::uint32_t index) {
-  const Duration rest = route_ == nullptr ? tick_ * prng_.between(0, rest_ticks_max) : Duration{prng_.between(0, route_->rest_max().count())};
+  const Duration rest = route_ == nullptr ? tick_ * prng_.between(0, rest_ticks_max)
+                                          : Duration{prng_.between(0, route_->rest_max().count())};
   world_.alarm(world_.now() + rest,
                Alarm{.owner = Alarm::Owner::Processes, .detail = index}.token());
 }
@@ -139,7 +140,8 @@ bool Processes::send(std::uint32_t index, Call call) {
   if (route_ != nullptr) {
     // A long history with many unknown outcomes would be too hard to decide.
     call.timeout = std::min<Duration>(8 * call.timeout, call_timeout_max);
-    const auto node = route_->submit(object, call, std::bind_front(&Processes::on_result, this, index));
+    const auto node =
+        route_->submit(object, call, std::bind_front(&Processes::on_result, this, index));
     process.node = node.value_or(process.node);
     return node.has_value();
   }

@@ -32,7 +32,8 @@ class Processes {
     using Answered = std::function<void(ByteView result)>;
     virtual ~Route() = default;
     /// Returns the node that has the call, or nullopt if none takes it now.
-    virtual std::optional<PrincipalId> submit(InstanceId object, const Call& call, const Answered& done) = 0;
+    virtual std::optional<PrincipalId> submit(InstanceId object, const Call& call,
+                                              const Answered& done) = 0;
     /// The longest time between two calls of a process.
     virtual Duration rest_max() const = 0;
   };

@@ -29,8 +29,11 @@ const SessionObject* session_object_of(const Tables& tables, const InstanceRoute
 class SimulatedHosts::Host final : public ServiceDriver {
  public:
   Host(SimulatedHosts& all, PrincipalId node, const Tables* own)
-      : all_(all), node_(node), own_(own == nullptr ? nullptr : std::make_unique<OwnTables>(*own)),
-        service_(*this, own_ ? own_->tables.get() : all.tables_, node, own_ ? own_->targets : all.targets_, all.options_) {}
+      : all_(all),
+        node_(node),
+        own_(own == nullptr ? nullptr : std::make_unique<OwnTables>(*own)),
+        service_(*this, own_ ? own_->tables.get() : all.tables_, node,
+                 own_ ? own_->targets : all.targets_, all.options_) {}
 
   void adopt(const std::shared_ptr<const Tables>& next) {
     own_->tables.follow(next);
@@ -172,7 +175,8 @@ ObjectService& SimulatedHosts::service(PrincipalId node) {
 const ObjectEntry* SimulatedHosts::entry_called_at(PrincipalId node, InstanceId object) {
   const Deployment& deployment = service(node).tables().deployment;
   const ObjectEntry* const entry = deployment.object(service(node).serving(object));
-  return entry != nullptr && (entry->callers() - deployment.removed()).contains(node) ? entry : nullptr;
+  return entry != nullptr && (entry->callers() - deployment.removed()).contains(node) ? entry
+                                                                                      : nullptr;
 }
 
 void SimulatedHosts::schedule_on(PrincipalId node, Duration delay, Task task) {

@@ -12,6 +12,7 @@ namespace parley {
 
 /// Any thread may call the reader. It opens a file once for each numbering, so the file must not
 /// change. `directories` are as in OpenOptions.
-revision::DocumentReader file_document_reader(const std::vector<std::filesystem::path>& directories = {});
+revision::DocumentReader file_document_reader(
+    const std::vector<std::filesystem::path>& directories = {});
 
 }  // namespace parley

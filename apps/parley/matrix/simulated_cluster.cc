@@ -29,7 +29,9 @@ Result<OpenedDeployment> open_store(const StoreDeployment& store) {
 
 }  // namespace
 
-class SimulatedCluster final : public Cluster, private WorldObserver, private changes::RevisionObserver {
+class SimulatedCluster final : public Cluster,
+                               private WorldObserver,
+                               private changes::RevisionObserver {
  public:
   SimulatedCluster(StoreDeployment store, std::unique_ptr<const Catalogue> catalogue,
                    const std::shared_ptr<const Tables>& tables, std::uint64_t seed)
@@ -46,7 +48,8 @@ class SimulatedCluster final : public Cluster, private WorldObserver, private ch
              .keeps_disk_history = true},
             [this](PrincipalId self, Chooser& chooser) {
               const DeploymentVersion stored = reconcilers_.version_at_start(self).value();
-const DeploymentVersion& latest = stored.tables->deployment.revision > 0 ? stored : versions_.back();
+              const DeploymentVersion& latest =
+                  stored.tables->deployment.revision > 0 ? stored : versions_.back();
               return std::make_unique<KernelNode>(*latest.tables, self, latest.keys->of(self),
                                                   chooser);
             },
@@ -110,7 +113,10 @@ const DeploymentVersion& latest = stored.tables->deployment.revision > 0 ? store
     return bytes;
   }
 
-  void wipe_disk(NodeIndex node) override { world_.disk(PrincipalId{node}) = Disk{true}; reconcilers_.roll_back(PrincipalId{node}); }
+  void wipe_disk(NodeIndex node) override {
+    world_.disk(PrincipalId{node}) = Disk{true};
+    reconcilers_.roll_back(PrincipalId{node});
+  }
 
   /// Leaves what the host would make of a store with a bad checksum in some record.
   bool damage_record(NodeIndex node, std::string_view /*value*/) override {
@@ -134,7 +140,9 @@ const DeploymentVersion& latest = stored.tables->deployment.revision > 0 ? store
   Status renew(const Nodes& absent) override {
     revision::ChangeRequest request{.content = document_, .renews = {store_object}};
     std::ranges::transform(absent, std::back_inserter(request.without), node_name);
-    return at_some_node(store_object, [&](const SimulatedCommands& node) { return node.apply(reconcilers_.planner_for(request)); });
+    return at_some_node(store_object, [&](const SimulatedCommands& node) {
+      return node.apply(reconcilers_.planner_for(request));
+    });
   }
 
   Status export_state() override {
@@ -235,8 +243,8 @@ const DeploymentVersion& latest = stored.tables->deployment.revision > 0 ? store
     changers_.try_emplace(node, service.driver(), service.tables(), health_.progress_seen_by(node));
     if (std::ranges::count(store_.layout.ports(), node.value) == 0) return;
     const RespSettings& settings = resp_of(tables_.deployment);
-    ports_.try_emplace(node, service, service.serving(object_), settings.request_timeout, prng_.next(),
-                       [](const Words&, bool) {});
+    ports_.try_emplace(node, service, service.serving(object_), settings.request_timeout,
+                       prng_.next(), [](const Words&, bool) {});
     ports_.at(node).set_limits(resp::request_limits(settings, node_memory));
   }
 
@@ -267,7 +275,10 @@ const DeploymentVersion& latest = stored.tables->deployment.revision > 0 ? store
   const Tables& tables_ = *versions_.front().tables;
   InstanceId object_ = tables_.instance(store_object)->id;
   std::string document_ = store_.write("first").string();
-  changes::RevisionTables revisions_{{.read = file_document_reader(), .first = revision::first_revision(tables_.deployment, document_), .hash = &sha256}};
+  changes::RevisionTables revisions_{
+      {.read = file_document_reader(),
+       .first = revision::first_revision(tables_.deployment, document_),
+       .hash = &sha256}};
   Prng prng_;
   World world_;
   SimulatedHosts hosts_{world_, tables_, {}, node_memory / 4};
@@ -282,14 +293,15 @@ const DeploymentVersion& latest = stored.tables->deployment.revision > 0 ? store
 Result<std::unique_ptr<Cluster>> make_simulated_cluster(const StoreDeployment& store,
                                                         std::uint64_t seed) {
   StoreDeployment simulated = store;
-  simulated.signature = "ideal";  // Real signatures would take most of the time, and no node forges.
+  simulated.signature =
+      "ideal";  // Real signatures would take most of the time, and no node forges.
   Result<OpenedDeployment> opened = open_store(simulated);
   if (!opened) return opened.error();
   const Result<std::shared_ptr<const Tables>> tables =
       make_tables(opened->deployment, *opened->catalogue, &sha256);
   if (!tables) return tables.error();
-  return std::unique_ptr<Cluster>{
-      std::make_unique<SimulatedCluster>(std::move(simulated), std::move(opened->catalogue), *tables, seed)};
+  return std::unique_ptr<Cluster>{std::make_unique<SimulatedCluster>(
+      std::move(simulated), std::move(opened->catalogue), *tables, seed)};
 }
 
 }  // namespace parley::matrix

@@ -21,7 +21,8 @@ std::optional<Answer> await_answer(Cluster& cluster, const Ask& ask) {
 }  // namespace
 
 Status SimulatedCommands::apply(const changes::SimulatedReconcilers::Planner& plan) const {
-  const auto number = await_answer<Result<std::uint64_t>>(cluster, [&](const auto& done) { reconcilers.request(service.self(), plan, done); });
+  const auto number = await_answer<Result<std::uint64_t>>(
+      cluster, [&](const auto& done) { reconcilers.request(service.self(), plan, done); });
   if (!number) return Error{ErrorCode::Unavailable, "the node did not answer"};
   if (!*number) return number->error();
   revision::Reconciler& reconciler = reconcilers.reconciler(service.self());
@@ -31,17 +32,20 @@ Status SimulatedCommands::apply(const changes::SimulatedReconcilers::Planner& pl
   });
   const revision::ChangeProgress progress = reconciler.progress();
   if (progress.is_settled && progress.revision->failure.empty()) return {};
-  return Error{ErrorCode::Unavailable, "the change did not complete: " + progress.revision->failure + progress.detail};
+  return Error{ErrorCode::Unavailable,
+               "the change did not complete: " + progress.revision->failure + progress.detail};
 }
 
 Status SimulatedCommands::members(const Words& change, Words& names) const {
   using Kind = MembersAnswer::Kind;
   const Tables& tables = service.tables();
-  if (!change.empty() && !has_changing_members(tables, object) && service.has_single_log(object.id)) {
+  if (!change.empty() && !has_changing_members(tables, object) &&
+      service.has_single_log(object.id)) {
     const MemberChange wanted = *read_member_change(tables.deployment, change[0] + ' ' + change[1]);
     const std::string name = object.name;
     if (Status applied = apply(reconcilers.planner_for(name, wanted)); !applied) return applied;
-    for (const PrincipalId member : reconcilers.latest().current(name)->founders) names.push_back(member_name(tables, member));
+    for (const PrincipalId member : reconcilers.latest().current(name)->founders)
+      names.push_back(member_name(tables, member));
     return {};
   }
   const auto answer = await_answer<MembersAnswer>(cluster, [&](const MemberChanger::Done& done) {

@@ -29,10 +29,11 @@ InstanceHealth::View SimulatedHealth::view_at(PrincipalId node, InstanceId objec
   const Node& kernel = *world_.kernel(node);
   if (kernel.suspension(object) != nullptr)
     return {.membership = kernel.membership(object), .is_suspended = true};
-  InstanceHealth::View view{.available = kernel.participation(object) == Participation::Voting,
-                            .membership = kernel.membership(object),
-                            .recovering = kernel.participation(object) == Participation::Recovering,
-                            .is_byzantine = hosts_.service(node).tables().deployment.object(object)->is_byzantine()};
+  InstanceHealth::View view{
+      .available = kernel.participation(object) == Participation::Voting,
+      .membership = kernel.membership(object),
+      .recovering = kernel.participation(object) == Participation::Recovering,
+      .is_byzantine = hosts_.service(node).tables().deployment.object(object)->is_byzantine()};
   const auto* reporter = dynamic_cast<const ReplicaReporter*>(backend_in(kernel.machine(object)));
   if (reporter != nullptr) view.replica = reporter->replica_status();
   return view;
@@ -48,7 +49,9 @@ void SimulatedHealth::ping_all() {
     const InstanceHealth::Time now = time_at(node);
     for (auto& [object, health] : objects) {
       for (const PrincipalId peer : health.peers(now).members()) {
-        if (!nodes_.contains(peer) || !nodes_.at(peer).contains(object) || world_.network().blocked(node, peer)) continue;
+        if (!nodes_.contains(peer) || !nodes_.at(peer).contains(object) ||
+            world_.network().blocked(node, peer))
+          continue;
         health.on_report(now, peer, now, nodes_.at(peer).at(object).report(time_at(peer)));
       }
     }
@@ -59,7 +62,8 @@ std::string SimulatedHealth::unready_reason(PrincipalId node) const {
   const RecoveryGuard* guard = world_.kernel(node)->recovery_guard();
   for (const auto& [object, health] : nodes_.at(node)) {
     if (hosts_.service(node).serving(object) != object) continue;
-    const std::string label = "object " + hosts_.service(node).tables().deployment.object(object)->name;
+    const std::string label =
+        "object " + hosts_.service(node).tables().deployment.object(object)->name;
     const InstanceHealth::Verdict verdict = health.verdict(time_at(node));
     if (!health.view().available) return label + ": this node does not vote";
     if (guard != nullptr && guard->suspects_fork(object)) return label + ": entries may conflict";

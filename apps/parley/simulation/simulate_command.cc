@@ -194,9 +194,12 @@ std::variant<std::vector<Deployment>, int> open_reloads(const SimulateRequest& r
   return versions;
 }
 
-std::shared_ptr<const changes::ChangeFiles> changes_of(const SimulateRequest& request, const std::string& first) {
+std::shared_ptr<const changes::ChangeFiles> changes_of(const SimulateRequest& request,
+                                                       const std::string& first) {
   if (request.applies.empty()) return nullptr;
-  return std::make_shared<const changes::ChangeFiles>(changes::ChangeFiles{file_document_reader({request.directories.begin(), request.directories.end()}), first, request.applies, request.deletes, request.renews});
+  return std::make_shared<const changes::ChangeFiles>(changes::ChangeFiles{
+      file_document_reader({request.directories.begin(), request.directories.end()}), first,
+      request.applies, request.deletes, request.renews});
 }
 
 /// Covers what decides the runs of a campaign, except for paths and the code of plugins.
@@ -290,7 +293,7 @@ int run_simulation(const SimulateRequest& request) {
                        .backend_sources = opened.backend_sources,
                        .reloads = std::get<std::vector<Deployment>>(reloads),
                        .properties = request.properties,
- .changes = changes_of(request, file)});
+                       .changes = changes_of(request, file)});
   if (!made) return fail(made.error(), request.json);
   const Simulator& simulator = **made;
   if (Status fits = simulator.check(plan); !fits) {

@@ -14,8 +14,8 @@ struct SimulateRequest {
   std::string file;                      ///< A deployment or a plan.
   std::vector<std::string> directories;  ///< Of plugins; empty: as the deployment says.
   std::vector<std::string> reloads;      ///< Later versions of the deployment.
-  std::vector<std::string> applies;  ///< Likewise, for `parley apply`.
-  std::vector<std::string> deletes;  ///< These two are options of the first apply.
+  std::vector<std::string> applies;      ///< Likewise, for `parley apply`.
+  std::vector<std::string> deletes;      ///< These two are options of the first apply.
   std::vector<std::string> renews;
   std::optional<std::uint64_t> seeds;
   std::optional<std::uint64_t> first;

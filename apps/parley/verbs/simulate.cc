@@ -28,9 +28,17 @@ void add_byzantine_options(CLI::App& verb, SimulateRequest& request) {
 }
 
 void add_apply_options(CLI::App& verb, SimulateRequest& request) {
-  verb.add_option("--apply", request.applies, "Apply this version of the deployment while clients call (repeatable)")->allow_extra_args(false)->excludes("--reload", "--trace", "--merge");
-  verb.add_option("--delete", request.deletes, "Let the first apply delete this instance (repeatable)")->allow_extra_args(false)->needs("--apply");
-  verb.add_option("--renew", request.renews, "Let the first apply renew this object (repeatable)")->allow_extra_args(false)->needs("--apply");
+  verb.add_option("--apply", request.applies,
+                  "Apply this version of the deployment while clients call (repeatable)")
+      ->allow_extra_args(false)
+      ->excludes("--reload", "--trace", "--merge");
+  verb.add_option("--delete", request.deletes,
+                  "Let the first apply delete this instance (repeatable)")
+      ->allow_extra_args(false)
+      ->needs("--apply");
+  verb.add_option("--renew", request.renews, "Let the first apply renew this object (repeatable)")
+      ->allow_extra_args(false)
+      ->needs("--apply");
 }
 
 void add_shard_options(CLI::App& verb, SimulateRequest& request) {

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A few seeds of `parley simulate --apply` between the deployments in tests/sim/apply, and the
+// seeded bugs that it must find. `./dev campaign apply` runs every pair of them.
+#include <gtest/gtest.h>
+
+#include "apps/lab/apply/step_faults.h"
+#include "apps/parley/campaign/document_reader.h"
+#include "tests/sim/smoke/simulated_deployment.h"
+
+namespace parley::apply_test {
+namespace {
+
+using Names = std::vector<std::string>;
+
+/// Starts with the first deployment, and applies the others.
+SimulatedDeployment changing(const Names& names, HandoverMutation mutation = {}) {
+  const auto path = [](const std::string& name) {
+    return source_root() + "/tests/sim/apply/" + name + ".toml";
+  };
+  changes::ChangeFiles files{.read = file_document_reader({build_root() + "/plugins"}),
+                             .first = path(names.front()),
+                             .mutation = mutation};
+  std::transform(names.begin() + 1, names.end(), std::back_inserter(files.applied), path);
+  if (names[0] == names[1]) files.renews = {"kv"};
+  return SimulatedDeployment{
+      files.first, {}, {.changes = std::make_shared<changes::ChangeFiles>(files)}};
+}
+
+/// These faults happen only at the steps of the change.
+Plan aimed(const std::vector<FaultClass>& faults) {
+  Plan plan{
+      .hurt_ticks = 1, .progress_ticks = 40'000, .swarm = false, .workloads = {WorkloadPlan{}}};
+  for (const FaultClass fault : faults) plan.faults.push_back({.fault = fault});
+  return plan;
+}
+
+CampaignReport run_seeds(const Names& names, const Plan& plan, std::uint64_t seeds) {
+  const SimulatedDeployment lab = changing(names);
+  CampaignReport report;
+  EXPECT_TRUE(lab.simulator->check(plan).ok());
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) report.add(lab.simulator->run(plan, seed));
+  for (const RunReport& run : report.violations)
+    ADD_FAILURE() << testing::PrintToString(names) << ", seed " << run.seed << ": "
+                  << run.violation->message;
+  return report;
+}
+
+std::uint64_t evaluations(const CampaignReport& report, const std::string& check) {
+  const auto tally = std::ranges::find(report.checks, check, &CheckTally::name);
+  return tally == report.checks.end() ? 0 : tally->evaluations;
+}
+
+TEST(ApplySimulationTest, EveryBackendIsASourceAndASuccessor) {
+  const Names tour{"multi_paxos", "chain",    "pbft",           "primary_backup",
+                   "program",     "hotstuff", "vertical_paxos", "multi_paxos"};
+  for (std::size_t i = 1; i < tour.size(); ++i) {
+    const CampaignReport report = run_seeds({tour[i - 1], tour[i]}, changes::change_plan(), 2);
+    EXPECT_GE(evaluations(report, "opened_equals_sealed"), 2U) << tour[i];
+    EXPECT_GT(evaluations(report, "request_id_kept"), 0U) << tour[i];
+  }
+}
+
+TEST(ApplySimulationTest, AChangeSurvivesACrashAtEveryStep) {
+  const Names steps = changes::StepFaults::declared_notes();
+  const CampaignReport report =
+      run_seeds({"multi_paxos", "chain"}, aimed({FaultClass::CrashRestart}), 2 * steps.size());
+  EXPECT_EQ(report.never_reached(steps), Names{});
+  EXPECT_GT(evaluations(report, "cancel_is_final"), 0U);
+}
+
+TEST(ApplySimulationTest, NodesLeaveAndReturnAndTheRunRepeatsExactly) {
+  const Names names{"multi_paxos", "other_members", "chain"};
+  EXPECT_EQ(run_seeds(names, changes::change_plan(), 2).digest,
+            run_seeds(names, changes::change_plan(), 2).digest);
+}
+
+TEST(ApplySimulationTest, AMemberOfAProgramThatLosesItsDiskIsRenewed) {
+  EXPECT_TRUE(run_seeds({"multi_paxos", "program"}, aimed({FaultClass::Wiped}), 4)
+                  .notes.contains("apply_renewed"));
+}
+
+TEST(ApplySimulationTest, AByzantineReplicaCannotChangeTheCopy) {
+  Plan plan = aimed({});
+  plan.byzantine.count = 1;
+  CampaignReport report = run_seeds({"pbft", "pbft"}, plan, 2);
+  EXPECT_EQ(evaluations(report, "opened_equals_sealed"), 2U);
+  EXPECT_GT(report.behaviours[Behaviour::Equivocate].actions, 0U);
+}
+
+TEST(ApplySimulationTest, RedisClientsFollowTheStore) {
+  Plan plan = changes::change_plan();
+  plan.workloads = {{.asking = Asking::Redis, .clients = 2}};
+  const CampaignReport report = run_seeds({"multi_paxos", "chain"}, plan, 6);
+  for (const std::string check : {"redis_watch", "redis_job_kept", "redis_message_order"})
+    EXPECT_GT(evaluations(report, check), 0U) << check;
+}
+
+// These are the wrong variants of apps/examples/handover, except for the one about split objects.
+TEST(ApplySimulationTest, EachSeededBugIsFound) {
+  using enum HandoverMutation;
+  using enum FaultClass;
+  const std::tuple<HandoverMutation, FaultClass, std::string> rows[] = {
+      {WritesWhileSealed, Duplicate, "opened_equals_sealed"},
+      {ReadsAfterRelease, OneWayLink, "linearizable"},
+      {MovedBeforeSessionLookup, OneWayLink, "linearizable"},
+      {CopiesAnExport, OneWayLink, "opened_equals_sealed"},
+      {OpensBeforeRelease, Duplicate, "one_serving_instance"},
+      {ReusesCancelledNumber, Duplicate, "cancel_is_final"},
+      {ReplayWithoutPosition, Duplicate, "opened_equals_sealed"},
+      {ReleasesBeforeLastReplay, Duplicate, "opened_equals_sealed"},
+      {CancelsAfterRelease, Duplicate, "one_serving_instance"},
+      {LatePieceRestartsUpload, Duplicate, "progress_after_heal"},
+      {TakesSealedAsFinal, Duplicate, "one_serving_instance"},
+      {DropsRequestIds, Duplicate, "request_id_kept"},
+      {OnlyOneMover, CrashRestart, "progress_after_heal"}};
+  const Names names{"multi_paxos", "multi_paxos"};
+  const SimulatedDeployment correct = changing(names);
+  for (const auto& [mutation, fault, invariant] : rows) {
+    SCOPED_TRACE("mutation " + std::to_string(static_cast<int>(mutation)));
+    const SimulatedDeployment mutant = changing(names, mutation);
+    std::optional<Violation> found;
+    std::uint64_t seed = 0;
+    while (seed < 60 && !found) found = mutant.simulator->run(aimed({fault}), ++seed).violation;
+    std::cout << "mutation " << static_cast<int>(mutation) << ": seed " << seed << ", "
+              << (found ? found->invariant : "not found") << '\n';
+    EXPECT_EQ(found.value_or(Violation{}).invariant, invariant);
+    EXPECT_FALSE(correct.simulator->run(aimed({fault}), seed).violation) << seed;
+  }
+}
+
+}  // namespace
+}  // namespace parley::apply_test
