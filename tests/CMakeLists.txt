@@ -169,6 +169,7 @@ foreach(store journal rocksdb faulty)
   parley_add_torture(${store} 300 --seconds 12 --store ${store}
     --faults kill,crash_all,pause$<$<STREQUAL:${store},faulty>:,disk>)
 endforeach()
+parley_add_torture(handover 600 --handover chain,pbft,multi_paxos --keys 10000 --clients 2)
 parley_add_torture(links 600 --rounds 8 --clients 3 --faults partition,one_way,black_hole,bandwidth)
 set_tests_properties(torture_links PROPERTIES SKIP_REGULAR_EXPRESSION "SKIPPED partition")
 set(storage_faults --clients 3 --faults bit_rot,lost_file,rollback,wipe)

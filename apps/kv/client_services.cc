@@ -145,11 +145,13 @@ void ClientServices::follow_handover() {
   Handovers& handovers = service_.handovers();
   const InstanceId next = service_.serving(facts_.instance);
   if (next == facts_.instance) return;
+  moving_since_ = moving_since_.value_or(steady_time());
+  const std::optional<EventCursor> start = handovers.next_events(facts_.instance, next);
+  const bool is_ready =
+      has_listeners() ? start.has_value() : handovers.latest_replica(next) == next;
+  if (!is_ready && steady_time() - *moving_since_ < facts_.request_timeout)
+    return handover_timer_->start_after(handover_poll_interval);
   if (has_listeners()) {
-    moving_since_ = moving_since_.value_or(steady_time());
-    const std::optional<EventCursor> start = handovers.next_events(facts_.instance, next);
-    if (!start && steady_time() - *moving_since_ < facts_.request_timeout)
-      return handover_timer_->start_after(handover_poll_interval);
     read_events();
     cursor_ = start.value_or(EventCursor{.sequence = UINT64_MAX});
     waiters.signal_all();
@@ -161,7 +163,7 @@ void ClientServices::follow_handover() {
   facts_.backend = backend_name_of(entry);
   facts_.is_client = entry.is_byzantine();
   facts_.capabilities = {service_.tables(), entry};
-  // A successor with other code has only the exported state.
+  // Leases may have run out during a long pause.
   tracking_renewed_at_ = {};
   if (!subscriptions.empty()) census_.report({});
   if (has_listeners()) review_soon();

@@ -183,6 +183,31 @@ TEST(HandoverTest, NewCodeTakesOverOnlyIfItAcceptsTheSnapshot) {
   EXPECT_EQ(bad.source.leader.status().reason, CancelReason::Rejected);
 }
 
+// Goal: these bytes are stored in logs, so they never change.
+TEST(HandoverTest, AHandoverInFormat10IsFinished) {
+  const auto counter_at = [](std::uint8_t count) {
+    Bytes state{0, 'C', 'V', 5, 5, 0, 0, 0, 0, 1};
+    state.resize(state.size() + 23);
+    state.push_back(count);
+    return state;
+  };
+  // A base of 6, which the successor has, and a tail of one method, which it lacks.
+  Bytes source{0, 'H', 'O', 15, 1, 2, 0, 0, 1, 0, 0,   8,   100, 0,
+               0, 0,   0,   8,  0, 4, 0, 0, 0, 0, 'a', 'd', 'd'};
+  Bytes successor{0, 'H', 'O', 49, 4, 0, 0, 0, 1, 0, 0, 0, 0, 1, 0, 0, 0, 0};
+  Writer{successor}.bytes(counter_at(0));
+  Handover run{Replicas{false, testing::CounterObject{}}, Replicas{true, testing::CounterObject{}}};
+  for (const auto& [replicas, bytes] :
+       {std::pair{&run.source, &source}, {&run.successor, &successor}}) {
+    Writer{*bytes}.raw(counter_at(6));
+    ASSERT_TRUE(replicas->leader.restore(*bytes) && replicas->follower->restore(*bytes));
+  }
+  Mover mover = run.mover();
+  ASSERT_TRUE(run.reaches(mover, HandoverPhase::Opened));
+  EXPECT_EQ(snapshot_of(run.successor.leader), counter_at(7));
+  EXPECT_EQ(run.sent.back().method, (Bytes{5, 'C', 'V', 5, 0, 0, 2, 0, 'H', 'O', 12, 2, 0, 0, 0}));
+}
+
 TEST(HandoverTest, TheSourceCancelsWhenItsTailIsFull) {
   Replicas source{false};
   ASSERT_TRUE(source.accepts(HandoverStep::Begin, 0, 100'000));
