@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "apps/host/storage/store_replacement.h"
-#include "core/api/recovered_records.h"
+#include "core/kernel/log_entry.h"
 
 namespace parley {
 

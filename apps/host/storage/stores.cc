@@ -25,8 +25,8 @@
 #include "apps/host/storage/store_remains.h"
 #include "apps/host/storage/store_replacement.h"
 #include "apps/service/resp_settings.h"
-#include "core/api/recovered_records.h"
 #include "core/api/store_damage.h"
+#include "core/kernel/log_entry.h"
 #include "core/kernel/recovery/policy.h"
 
 namespace parley {
