@@ -136,6 +136,11 @@ class ReloadCheck {
     return nullptr;
   }
 
+  /// A store's new settings take effect at the next start, for which a revision must carry them.
+  bool is_same_store(const PluginUse& was, const PluginUse& now) const {
+    return is_revision_ ? was.name == now.name : same_use(was, now);
+  }
+
   bool grows() const { return now_.principals.size() > was_.principals.size(); }
 
   /// Principals may be appended, and peers may move. The node's own listeners stay as they are.
@@ -167,7 +172,8 @@ class ReloadCheck {
   /// the hosts of the objects that it serves; such a node forwards its calls until it is a member.
   void check_hosts(const ObjectEntry& was, const ObjectEntry& now, const std::string& place) {
     // Automatic replacement chooses among the hosts that the node started with.
-    require(wire_from(port_presence, was.wires) == nullptr || was.standby == now.standby,
+    require(wire_from(port_presence, was.wires) == nullptr ||
+                was.standby - now_.removed() == now.standby - now_.removed(),
             place + "with automatic replacement, standby");
     if (is_revision_) return;
     const PrincipalSet& learners = was.membership.learners;
@@ -203,7 +209,7 @@ class ReloadCheck {
       require(was.clients == now.clients, place + "clients");
       require(same_use(was.backend, now.backend) && was.program_digest == now.program_digest,
               place + "backend");
-      require(same_use(was.store, now.store), place + "store");
+      require(is_same_store(was.store, now.store), place + "store");
       require(same_wires(was.wires, now.wires), place + "the master or the Oracle");
       check_hosts(was, now, place);
       if (was.membership.order != now.membership.order) {
@@ -236,7 +242,7 @@ class ReloadCheck {
                   next_.catalogue->program(now.program.name)->source(),
               place + "the text of its source");
       require(same_use(was.component, now.component), place + "component");
-      require(same_use(was.store, now.store), place + "store");
+      require(is_same_store(was.store, now.store), place + "store");
       require(was.topology == now.topology && same_wires(was.wires, now.wires), place + "topology");
       require(is_revision_ || std::ranges::equal(was.feeds, now.feeds, same_feed), place + "feeds");
     }

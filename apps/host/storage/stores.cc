@@ -71,6 +71,7 @@ Status check_store_settings(const Tables& tables, std::optional<PrincipalId> nod
     for (auto earlier = tables.instances.begin(); earlier != later; ++earlier) {
       if (earlier->store.name != later->store.name) continue;
       if (earlier->store.config == later->store.config) continue;
+      if (base_name(earlier->name) == base_name(later->name)) continue;  // In a handover.
       const PrincipalSet both = earlier->hosts & later->hosts;
       if (node ? !both.contains(*node) : both.empty()) continue;
       return Error{ErrorCode::Configuration, "[[object]] " + later->name + ": store " +

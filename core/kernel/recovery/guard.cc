@@ -123,7 +123,10 @@ PrincipalSet RecoveryGuard::first_peers() const {
   PrincipalSet peers;
   for (const Guarded& each : objects_) {
     const PrincipalSet& members = each.members->members;
-    const bool asks_all = members.contains(self_) && each.route->hosts.size() <= asked_hosts_max;
+    const bool is_outdated =
+        !each.route->hosts.includes(members) && tables_->deployment.revision > 0;
+    const bool asks_all =
+        (members.contains(self_) || is_outdated) && each.route->hosts.size() <= asked_hosts_max;
     peers |= asks_all ? each.route->hosts : members & each.route->hosts;
   }
   peers.erase(self_);
