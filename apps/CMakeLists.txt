@@ -11,6 +11,8 @@ parley_set_optimization(parley_emitters ${PARLEY_LESS_OPTIMIZED})
 parley_add_library(parley_lang lang PURE LIBRARIES parley_api parley_text)
 # The front ends run once for a program, unlike the interpreters.
 parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" lang/*/front)
+parley_add_library(parley_prover prover PURE LIBRARIES parley_lang)
+parley_set_optimization(parley_prover ${PARLEY_LESS_OPTIMIZED})
 parley_add_library(parley_trace trace PURE LIBRARIES parley_kernel)
 parley_add_library(parley_history history PURE LIBRARIES parley_kernel)
 parley_set_optimization(parley_history ${PARLEY_LESS_OPTIMIZED})
@@ -128,7 +130,7 @@ add_subdirectory(libraries)
 parley_take_sources(parley_sources parley)
 add_executable(parley ${parley_sources})
 add_dependencies(parley generated_headers)
-target_link_libraries(parley PRIVATE parley_simulation parley_traces parley_language
+target_link_libraries(parley PRIVATE parley_prover parley_simulation parley_traces parley_language
   parley_client_objects object_oracle_objects nlohmann_json::nlohmann_json PkgConfig::md4c)
 target_precompile_headers(parley PRIVATE <CLI/CLI.hpp> ${PARLEY_STANDARD_HEADERS})
 add_executable(parley::command ALIAS parley)

@@ -15,6 +15,7 @@ void add_verbs(CLI::App& app, Action& action) {
   add_tune(app, action);
   add_explore(app, action);
   add_check(app, action);
+  add_prove(app, action);
   add_tla(app, action);
   add_replay(app, action);
   add_plugins(app, action);

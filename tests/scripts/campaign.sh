@@ -21,6 +21,10 @@ verb_campaign() {
     fuzz) campaign_fuzz ;;
     programs) campaign_programs ;;
     models) campaign_models ;;
+    proofs)
+      ensure_packages cvc5
+      PARLEY_PROOFS=${PARLEY_PROOFS:-2000} test_prover
+      ;;
     limits) campaign_limits "${@:2}" ;;
     steady) campaign_steady "${@:2}" ;;
     experiments) campaign_experiments "${@:2}" ;;

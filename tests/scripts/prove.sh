@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # `./dev prove`: checks the proof in tests/proof, and compares its model with the C++ model.
-# Sourced by `dev`. See docs/testing/proof.md.
+# It also tests `parley prove`. Sourced by `dev`. See proof.md and proving.md in docs/testing.
 
 readonly proof_folder=build/proof
 
@@ -44,6 +44,14 @@ compare_graphs() {
   rm "$proof_folder"/{coq,cpp}.txt
 }
 
+test_prover() {
+  ensure_packages z3 python3
+  configure_gcc
+  compile build parley write_models
+  say "proving the example programs, and comparing the prover with the checker"
+  /usr/bin/python3 -B tests/prover/prover_test.py build/bin --verbose
+}
+
 verb_prove() {
   (($# == 0)) || fail "prove takes no arguments"
   verb_setup
@@ -55,4 +63,5 @@ verb_prove() {
   say "comparing the extracted step function with the C++ model"
   compare_graphs 3 3 2 2 2
   compare_graphs 4 2 1 3 2
+  test_prover
 }

@@ -28,6 +28,7 @@ void add_tune(CLI::App& app, Action& action);
 void add_explore(CLI::App& app, Action& action);
 void add_check(CLI::App& app, Action& action);
 void add_tla(CLI::App& app, Action& action);
+void add_prove(CLI::App& app, Action& action);
 void add_replay(CLI::App& app, Action& action);
 void add_plugins(CLI::App& app, Action& action);
 void add_config(CLI::App& app, Action& action);

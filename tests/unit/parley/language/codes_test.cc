@@ -24,7 +24,7 @@ const fs::path root{source_root()};
 /// not in a source but in what is submitted to it or checked.
 const std::set<std::string> without_example = {"M0001", "M0012", "M0106", "M0159", "M0172",
                                                "M0190", "M0191", "M0200", "M0201", "M0202",
-                                               "M0203", "M0204", "M0219"};
+                                               "M0203", "M0204", "M0219", "M0223", "M0224"};
 
 std::set<std::string> codes_in_sources(char letter) {
   const std::string start{'"', letter};

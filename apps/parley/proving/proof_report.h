@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The report of `parley prove`, as text and as JSON. It begins with the verdict, and states what was
+// assumed and which properties the verdict does not cover.
+#pragma once
+
+#include "apps/prover/prover.h"
+
+namespace parley {
+
+struct ProofResult {
+  const mommie::Program& program;
+  const SourceText& source;  ///< With its imports.
+  mommie::prover::ProofReport report;
+};
+
+std::vector<SourceSpan> assumption_places(const mommie::Program& program);
+
+std::string proof_as_text(const ProofResult& result, bool verbose);
+std::string proof_as_json(const ProofResult& result);
+
+}  // namespace parley

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// `parley prove`: reads a program, runs the prover with Z3 as a child process, and prints the report.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace parley {
+
+struct ProveRequest {
+  std::string file{};
+  std::vector<std::string> invariants{};
+  std::string z3 = "z3";
+  std::string queries{};           ///< The folder for the proof's scripts, if any.
+  std::uint32_t time_limit = 120;  ///< In seconds.
+  bool verbose = false;
+  bool json = false;
+};
+
+/// Returns the exit code.
+int prove_program(const ProveRequest& request);
+
+}  // namespace parley

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Proves the invariants of a .mommie program by induction, for all values of its constants.
+// docs/testing/proving.md describes what a proof means and what it trusts. This code is pure: the
+// caller runs the solver.
+#pragma once
+
+#include <functional>
+#include <map>
+
+#include "apps/lang/mommie/ir.h"
+#include "core/base/result.h"
+
+namespace parley::mommie::prover {
+
+struct ProofOptions {
+  /// Returns Z3's output for a script, or as much as there is. An error ends the proof.
+  std::function<Result<std::string>(const std::string& script)> run_solver;
+  /// Receives each script that the proof rests on. All of its answers must be "unsat".
+  std::function<void(const std::string& script)> keep_query{};
+  /// The invariants to prove besides the lemmas; all if empty.
+  std::vector<std::string> invariants{};
+};
+
+/// A state that satisfies all lemmas and invariants, and a step from it. It need not be reachable.
+struct Counterexample {
+  std::vector<std::string> constants{};
+  std::vector<std::string> before{};
+  std::vector<std::string> bindings{};
+  std::vector<std::string> after{};  ///< Only what differs.
+};
+
+struct FailedGoal {
+  std::string property{};  ///< Empty if an expression may be undefined.
+  std::string fault{};     ///< Why the expression is undefined.
+  SourceSpan span{};       ///< Of the property or the expression.
+  std::string step{};
+  SourceSpan step_span{};
+  std::optional<Counterexample> counterexample{};  ///< Without one, the goal is undecided.
+};
+
+enum class Verdict : std::uint8_t { Proved, NotInductive, Undecided, Unsupported, Contradictory };
+
+struct ProofReport {
+  Verdict verdict = Verdict::Undecided;
+  std::string reason{};                     ///< Why the prover stopped early, if it did.
+  std::vector<std::uint32_t> properties{};  ///< Those that the verdict is about.
+  std::vector<FailedGoal> failures{};
+  std::map<SourceSpan, std::string> unsupported{};
+  bool has_byzantine = false;
+  std::vector<SourceSpan> counters{};  ///< The arithmetic that is assumed not to overflow.
+  std::vector<std::string> axioms{};   ///< Derived from the assumptions.
+  std::vector<std::string> routine_lemmas{};
+  std::vector<std::string> dead_transitions{};
+  std::size_t queries_count = 0;
+};
+
+ProofReport prove(const Program& program, const ProofOptions& options);
+
+}  // namespace parley::mommie::prover

@@ -1,0 +1,128 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Programs with known verdicts for `parley prove`."""
+from typing import NamedTuple
+
+
+class Mistake(NamedTuple):
+    """An edit of an example, and the step that the counterexample must name."""
+    example: str
+    old: str
+    new: str
+    step: str
+    is_slow: bool = False
+
+
+class Construct(NamedTuple):
+    """A role, a true claim about each node n, and a claim that `parley check` refutes."""
+    name: str
+    role: str
+    right: str
+    wrong: str
+    declarations: str = ""
+    limits: str = ""
+
+
+PROOFS = {
+    "paxos": "paxos/proof/paxos_proof.mommie",
+    "reliable_broadcast": "reliable_broadcast/proof/reliable_broadcast_proof.mommie",
+    "two_phase_commit": "two_phase_commit/proof/two_phase_commit_proof.mommie",
+    "pbft": "pbft/proof/one_decision.mommie",
+}
+
+MISTAKES = [
+    Mistake("paxos", "THEN mine ELSE last.voted", "THEN mine ELSE mine", "Choose"),
+    Mistake("paxos", "CARD(A) DIV 2 + 1", "(CARD(A) + 1) DIV 2", "Choose", True),
+    Mistake("paxos", "attempt + CARD(P)", "attempt + 1", "Again", True),
+    Mistake("paxos", "VAR Nat promised", "VOLATILE VAR Nat promised", "", True),
+    Mistake("reliable_broadcast", "VAR Bool echoed", "VOLATILE VAR Bool echoed", "Deliver"),
+    Mistake("reliable_broadcast", "N >= F + 1", "N >= F", "Join"),
+    Mistake("two_phase_commit", "N >= CARD(N)", "N >= CARD(N) - 1", "Commit"),
+    Mistake("two_phase_commit", "CARD(C) == 1", "CARD(C) >= 1", "Finish"),
+    Mistake("pbft", ".view <= GET(best", ".view >= GET(best", "Accept", True),
+    Mistake("pbft", "c.view == view", "c.view <= view", "Accept", True),
+    Mistake("pbft", "VAR Option<Certificate>", "VOLATILE VAR Option<Certificate>", "crash", True),
+    Mistake("pbft", "(CARD(R) + F) DIV 2 + 1", "2 * F + 1", "Accept", True),
+]
+
+PROGRAM = """PROGRAM Example;
+CONSTANT Set<Principal> N;
+RECORD Vote {{ Nat value; }}
+{declarations}
+ROLE Node : N {{
+  VAR Nat x = 0;
+  INPUT go(0..2 k);
+  {role}
+}}
+DEFINE X(Principal n) == Node[n].x;
+INVARIANT Claim == FORALL n IN N : {claim};
+TEST t {{ N = {{a, b}}; Nat = {{0, 7}}; INPUT go <= 2; {limits} }}
+"""
+
+
+def on_input(body: str) -> str:
+    return f"TRANSITION Go WHEN INPUT go(k) @@{{ {body} @@}}\n"
+
+
+VOTES = on_input("PUBLISH [ME, N, N] Vote(k);")
+VOTED = "Vote {{ value == X(n); }}"
+
+CONSTRUCTS = [
+    Construct("branches", on_input("Nat y <- 1; IF k > 1 { y <- 5; } x <- y; x <- x + k;"),
+              "X(n) IN {0, 1, 2, 7}", "X(n) IN {0, 1, 2}"),
+    Construct("division", on_input("x <- (k - 3) DIV 2 + 2 + (k - 3) MOD 4;"),
+              "X(n) IN {0, 1, 3, 4}", "X(n) != 4"),
+    Construct("choice", on_input("x <- CHOOSE y IN k .. 4;"), "X(n) <= 4", "X(n) < 4"),
+    Construct("sets", "VAR Set<Nat> s = {0};" + on_input("s <- s UNION {k}; x <- MAX(s);"),
+              "X(n) IN Node[n].s AND FORALL y IN Node[n].s : y <= X(n)",
+              "X(n) IN Node[n].s AND CARD(Node[n].s) <= 2"),
+    Construct("maps", "VAR Map<Nat, Vote> m = {};" + on_input("m[k] <- Vote(k); m <- m MINUS {1};"),
+              "FORALL i IN KEYS(Node[n].m) : Node[n].m[i].value == i AND i != 1",
+              "2 NOT IN KEYS(Node[n].m)"),
+    Construct("digests",
+              "VAR Option<Digest<Nat>> d = NONE;" + on_input("x <- k; d <- SOME(DIGEST(x));"),
+              "Node[n].d == SOME(DIGEST(1)) => X(n) == 1", "Node[n].d == SOME(DIGEST(X(n)))"),
+    Construct("crashes", "VOLATILE VAR Nat v = 0;" + on_input("x <- k; v <- k;"),
+              "Node[n].v <= X(n)", "Node[n].v == X(n)", limits="CRASH <= 1;"),
+    Construct("timers", "TIMER t[Nat]; WHEN TIMEOUT t[i] @@{ x <- i; @@}"
+              + on_input("START t[k + 1] AFTER 1 s;"),
+              "X(n) > 0 => Node[n].x' > 0", "Node[n].x' >= X(n)", limits="TIMEOUT t <= 2;"),
+    Construct("loops", "OUTPUT saw(Nat i);" + on_input("FOR i IN 0 .. k { OUTPUT saw(i); }"),
+              "OUTPUT saw(2) AT n => INPUT go(2) AT n AND OUTPUT saw(1) AT n",
+              "OUTPUT saw(1) AT n => INPUT go(1) AT n"),
+    Construct("quorums", VOTES + "WHEN [N >= CARD(N), ME, NOONE] Vote v @@{ x <- v.value; @@}",
+              f"X(n) == 0 OR PUBLISHED [n] {VOTED}", "X(n) != 2"),
+    Construct("delays", VOTES + "WHEN INPUT go(k) WHERE x == 0 "
+              "@@{ x <- IF KNOWN [p: N == 1, ME, NOONE] Vote THEN 1 ELSE 2; @@}",
+              "X(n) == 1 => PUBLISHED [N >= 1] Vote",
+              "X(n) == 0 AND PUBLISHED [N >= 1] Vote => Node[n].x' != 2"),
+    Construct("verifiers", on_input("PUBLISH [ME, NTH(N, 0), NOONE] Vote(k);")
+              + "WHEN [p: N == 1, ME, NOONE] Vote v @@{ x <- 1; @@}",
+              "X(n) == 1 OR PUBLISHED [N >= 1, n, NOONE] Vote => n == NTH(N, 0)",
+              "NOT PUBLISHED [N >= 1, n, NOONE] Vote"),
+    Construct("byzantine", VOTES + "WHEN [N > 1, ME, NOONE] Vote v @@{ x <- v.value; @@}",
+              f"X(n) == 0 OR PUBLISHED [N MINUS FAULTY >= 1] {VOTED}",
+              f"X(n) == 0 OR PUBLISHED [N MINUS FAULTY >= 2] {VOTED}",
+              "ASSUME CARD(FAULTY) <= 1;", "BYZANTINE <= 1;"),
+    Construct("external", "FUNCTION 0..3 f() EXTERNAL;" + on_input("x <- f();"),
+              "X(n) <= 3", "X(n) != 3"),
+]
+
+# A role, the limits of the TEST, and the reason that the prover must give.
+UNDEFINED = [
+    (on_input("x <- k - 1;"), "", "outside of its type"),
+    (on_input("x <- 4 DIV k;"), "", "divisor"),
+    ("VAR Map<Nat, Nat> m = {};" + on_input("x <- m[k];"), "", "lacks the key"),
+    ("VAR Option<Nat> o = NONE;" + on_input("x <- GET(o);"), "", "NONE"),
+    (on_input("x <- MIN({k} MINUS {1});"), "", "empty"),
+    (on_input("x <- x + x + 1;"), "", "overflows"),
+    ("WHEN [p: N == 1, ME, NOONE] Vote v @@{ x <- v.value + 1; @@}", "BYZANTINE <= 1;",
+     "overflows"),
+]
+
+# A role, further declarations, and the code and line of the error.
+REFUSED = [
+    ("VAR Seq<Nat> q = <<>>;", "", "M0223", 8),
+    (on_input("FOR i IN 0 .. k { x <- x + 1; }"), "", "M0223", 8),
+    ("", "ASSUME CARD(N) > 3 AND CARD(N) < 3;", "M0224", 4),
+    ("", "ASSUME FAULTY SUBSETEQ N AND CARD(FAULTY) > CARD(N);", "M0224", 4),
+]
