@@ -476,6 +476,8 @@ endif()
 file(GLOB fuzz_sources CONFIGURE_DEPENDS fuzz/*.cc)
 list(FILTER fuzz_sources EXCLUDE REGEX "libfuzzer_main")
 add_library(parley_fuzz STATIC ${fuzz_sources})
+# It has a constant of the same name as one of frame_fuzzer.cc.
+set_property(SOURCE fuzz/trace_fuzzer.cc PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
 target_link_libraries(parley_fuzz PUBLIC parley_host parley_resp parley_language parley_traces
   parley_directories object_kv_objects)
 parley_set_optimization(parley_fuzz ${PARLEY_LESS_OPTIMIZED})

@@ -14,11 +14,12 @@ std::string with_commas(const std::vector<std::string>& parts) {
   return text;
 }
 
-/// Prints the part of a solver's model that a goal depends on. It asks for the same terms in the same
-/// order whatever their values are, so a first pass without values can collect them.
+/// Prints the part of a solver's model that a goal depends on. It asks for the same terms in the
+/// same order whatever their values are, so a first pass without values can collect them.
 class ModelPrinter {
  public:
-  ModelPrinter(const Encoding& encoding, const std::set<std::string>& symbols, std::vector<std::string> values)
+  ModelPrinter(const Encoding& encoding, const std::set<std::string>& symbols,
+               std::vector<std::string> values)
       : encoding_(encoding), symbols_(symbols), values_(std::move(values)) {}
 
   Counterexample describe(const Step& step, std::size_t position) {
@@ -27,14 +28,20 @@ class ModelPrinter {
     const Type principals{.kind = TypeKind::Set, .arguments = {principal}};
     Counterexample result;
     for (std::size_t i = 0; i < program.constants.size(); ++i) {
-      result.constants.push_back(program.constants[i].name + " = " + text(program.constants[i].type, encoding_.constants[i]));
+      result.constants.push_back(program.constants[i].name + " = " +
+                                 text(program.constants[i].type, encoding_.constants[i]));
     }
-    if (is_relevant(encoding_.faulty)) result.constants.push_back("FAULTY = " + text(principals, encoding_.faulty));
-    if (position > idle_step) result.bindings.push_back("ME = " + text(principal, scalar(encoding_.me)));
-    for (const NamedValue& one : step.bindings) result.bindings.push_back(one.name + " = " + text(one.type, one.value));
+    if (is_relevant(encoding_.faulty))
+      result.constants.push_back("FAULTY = " + text(principals, encoding_.faulty));
+    if (position > idle_step)
+      result.bindings.push_back("ME = " + text(principal, scalar(encoding_.me)));
+    for (const NamedValue& one : step.bindings)
+      result.bindings.push_back(one.name + " = " + text(one.type, one.value));
     if (position != initial_step) result.before = lines(encoding_.before, false);
     result.after = lines(step.after, position == initial_step);
-    std::erase_if(result.after, [&](const std::string& line) { return std::ranges::count(result.before, line) > 0; });
+    std::erase_if(result.after, [&](const std::string& line) {
+      return std::ranges::count(result.before, line) > 0;
+    });
     return result;
   }
 
@@ -50,10 +57,12 @@ class ModelPrinter {
   bool is_relevant(const Symbolic& value) const {
     std::set<std::string> names;
     for_each_term(value, [&](const Term& term) { add_symbols(term, names); });
-    return std::ranges::any_of(names, [&](const std::string& one) { return symbols_.contains(one); });
+    return std::ranges::any_of(names,
+                               [&](const std::string& one) { return symbols_.contains(one); });
   }
 
-  std::vector<std::string> members(const Symbolic& set, const std::function<std::string(const Symbolic&)>& print) {
+  std::vector<std::string> members(const Symbolic& set,
+                                   const std::function<std::string(const Symbolic&)>& print) {
     std::set<std::string> texts;
     for (const Family& family : set.families) {
       const std::string member = family.variables.empty() ? print(family.member) : "...";
@@ -67,12 +76,14 @@ class ModelPrinter {
     if (type.kind == TypeKind::Int) return value;
     if (type.kind == TypeKind::Bool) return value == "1" ? "TRUE" : "FALSE";
     if (type.kind == TypeKind::Principal) return 'n' + std::to_string(std::stoul(value) + 1);
-    if (type.kind == TypeKind::Enum) return encoding_.program.enumerations[type.index].members[std::stoul(value)];
+    if (type.kind == TypeKind::Enum)
+      return encoding_.program.enumerations[type.index].members[std::stoul(value)];
     const std::vector<Value>& texts = encoding_.universe.texts();
     for (std::size_t i = 0; type.kind == TypeKind::Bytes && i < texts.size(); ++i) {
       if (value == std::to_string(i)) return words_of({encoding_.program, {}}, type, texts[i]);
     }
-    return "value" + std::to_string(invented_.try_emplace(value, invented_.size() + 1).first->second);
+    return "value" +
+           std::to_string(invented_.try_emplace(value, invented_.size() + 1).first->second);
   }
 
   std::string text(const Type& type, const Symbolic& value) {
@@ -88,7 +99,8 @@ class ModelPrinter {
     if (type.kind == TypeKind::Record) {
       const Record& record = encoding_.program.records[type.index];
       std::vector<std::string> fields(value.parts.size());
-      for (std::size_t i = 0; i < fields.size(); ++i) fields[i] = text(record.fields[i].type, value.parts[i]);
+      for (std::size_t i = 0; i < fields.size(); ++i)
+        fields[i] = text(record.fields[i].type, value.parts[i]);
       return record.name + '(' + with_commas(fields) + ')';
     }
     const bool is_zero = ask(value.parts[0].term) == "0";
@@ -102,17 +114,23 @@ class ModelPrinter {
     const std::string name = text({.kind = TypeKind::Principal}, scalar(who));
     if (id.kind == CellKind::Variable) {
       const Role& role = encoding_.program.roles[id.role];
-      const std::string line = role.name + '[' + name + "]." + role.variables[id.index].name + " = " + text(type, value);
-      return ask(encoding_.plays(id.role, who)) == "1" ? std::vector{line} : std::vector<std::string>{};
+      const std::string line =
+          role.name + '[' + name + "]." + role.variables[id.index].name + " = " + text(type, value);
+      return ask(encoding_.plays(id.role, who)) == "1" ? std::vector{line}
+                                                       : std::vector<std::string>{};
     }
     return members(value, [&](const Symbolic& one) {
       if (id.kind == CellKind::Addressed) {
         const std::string verifier = text({.kind = TypeKind::Principal}, one.parts[0]);
-        return "PUBLISHED [" + name + ", " + verifier + "] " + text({.kind = TypeKind::Record, .index = id.index}, one.parts[1]);
+        return "PUBLISHED [" + name + ", " + verifier + "] " +
+               text({.kind = TypeKind::Record, .index = id.index}, one.parts[1]);
       }
       const std::string member = text(type.arguments[0], one);
       if (id.kind == CellKind::Published) return "PUBLISHED [" + name + "] " + member;
-      return (id.kind == CellKind::Timer ? "TIMER " : id.kind == CellKind::Input ? "INPUT " : "OUTPUT ") + member + " AT " + name;
+      return (id.kind == CellKind::Timer   ? "TIMER "
+              : id.kind == CellKind::Input ? "INPUT "
+                                           : "OUTPUT ") +
+             member + " AT " + name;
     });
   }
 
@@ -122,7 +140,8 @@ class ModelPrinter {
       const Term& who = principal.member.term;
       for (const auto& [id, value] : encoding_.before) {
         if (!shows_all && !is_relevant(value)) continue;
-        for (std::string& line : lines_of(id, who, encoding_.read(state, id, who))) result.push_back(std::move(line));
+        for (std::string& line : lines_of(id, who, encoding_.read(state, id, who)))
+          result.push_back(std::move(line));
       }
     }
     return result;
@@ -135,7 +154,8 @@ class ModelPrinter {
 };
 
 /// The values of a model with few statements and small numbers, if the solver finds one.
-std::vector<std::string> simplest_values(Query query, const ModelPrinter& printer, Solver& solver, const Effort& effort) {
+std::vector<std::string> simplest_values(Query query, const ModelPrinter& printer, Solver& solver,
+                                         const Effort& effort) {
   for (const Term& term : printer.asked) query.add_observed(term);
   std::vector<std::string> values;
   const auto prefer = [&](const Term& condition) {
@@ -148,19 +168,23 @@ std::vector<std::string> simplest_values(Query query, const ModelPrinter& printe
   };
   Terms are_small;
   for (const Term& term : printer.asked) {
-    if (term->sort == "Int") are_small.push_back(all({at_most(number(-1), term), at_most(term, number(5))}));
+    if (term->sort == "Int")
+      are_small.push_back(all({at_most(number(-1), term), at_most(term, number(5))}));
   }
   if (!prefer(all(are_small))) prefer(truth(true));
   for (const std::int64_t members_max : {48, 32, 24, 16, 12, 8, 6, 4}) {
-    if (members_max < std::ssize(printer.guards) && !prefer(at_most(count_true(printer.guards), number(members_max)))) break;
+    if (members_max < std::ssize(printer.guards) &&
+        !prefer(at_most(count_true(printer.guards), number(members_max))))
+      break;
   }
   return values;
 }
 
 }  // namespace
 
-std::optional<Counterexample> find_counterexample(TransitionSystem& system, const Goal& goal, const Term& premises,
-                                                  Solver& solver, const Effort& effort) {
+std::optional<Counterexample> find_counterexample(TransitionSystem& system, const Goal& goal,
+                                                  const Term& premises, Solver& solver,
+                                                  const Effort& effort) {
   const Encoding& encoding = system.encoding;
   const Term violation = system.violation(goal);
   if (!encoding.refusals.empty() || is_false(violation)) return std::nullopt;
@@ -181,7 +205,8 @@ std::optional<Counterexample> find_counterexample(TransitionSystem& system, cons
   collector.describe(system.steps[goal.step], goal.step);
   std::vector<std::string> values = simplest_values(query, collector, solver, effort);
   if (values.size() != collector.asked.size()) return std::nullopt;
-  return ModelPrinter{encoding, symbols, std::move(values)}.describe(system.steps[goal.step], goal.step);
+  return ModelPrinter{encoding, symbols, std::move(values)}.describe(system.steps[goal.step],
+                                                                     goal.step);
 }
 
 }  // namespace parley::mommie::prover

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Looks for a counterexample to a goal in a small universe, and describes it in the program's terms.
-// Unlike a proof attempt, the search assumes every lemma in full and counts quorums exactly.
+// Looks for a counterexample to a goal in a small universe, and describes it in the program's
+// terms. Unlike a proof attempt, the search assumes every lemma in full and counts quorums exactly.
 #pragma once
 
 #include "apps/prover/solver.h"
@@ -10,7 +10,8 @@
 namespace parley::mommie::prover {
 
 /// `premises` hold in the state before the step.
-std::optional<Counterexample> find_counterexample(TransitionSystem& system, const Goal& goal, const Term& premises,
-                                                  Solver& solver, const Effort& effort);
+std::optional<Counterexample> find_counterexample(TransitionSystem& system, const Goal& goal,
+                                                  const Term& premises, Solver& solver,
+                                                  const Effort& effort);
 
 }  // namespace parley::mommie::prover

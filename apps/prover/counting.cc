@@ -13,7 +13,8 @@ Term signature_of(const Symbolic& value) {
   for (const Symbolic& part : value.parts) parts.push_back(signature_of(part));
   const std::string name = constant_prefix;
   for (const Family& family : value.families) {
-    parts.push_back(exists(family.variables, symbol(name, "Bool", {family.guard, signature_of(family.member)})));
+    parts.push_back(exists(family.variables,
+                           symbol(name, "Bool", {family.guard, signature_of(family.member)})));
   }
   return symbol(name + (value.is_set ? "set" : "tuple"), "Bool", parts);
 }
@@ -39,7 +40,8 @@ bool is_set_of_principals(const Symbolic& set) {
          set.families[0].member.term->sort == "Principal";
 }
 
-Term Counting::function_of(const std::string& kind, const Symbolic& set, const std::string& sort, Terms arguments) {
+Term Counting::function_of(const std::string& kind, const Symbolic& set, const std::string& sort,
+                           Terms arguments) {
   const Term signature = signature_of(set);
   std::string& name = names_[kind + shape_of(signature)];
   if (name.empty()) {
@@ -61,13 +63,16 @@ void Counting::state(const Term& subject, const Term& fact) {
 Term Counting::size(const Symbolic& set, const std::string& text) {
   if (is_listed(set)) return listed_size(set);
   Term count = function_of("size", set, "Int");
-  const Term is_unique = every_member(set, [&](const Symbolic& one) { return is_within(set, singleton(one)); });
+  const Term is_unique =
+      every_member(set, [&](const Symbolic& one) { return is_within(set, singleton(one)); });
   const bool is_fixed = has_only_constant_symbols(count) && is_set_of_principals(set);
-  const bool is_rank = is_fixed && count->operands.size() == 1 && count->operands[0]->sort == "Principal";
+  const bool is_rank =
+      is_fixed && count->operands.size() == 1 && count->operands[0]->sort == "Principal";
   state(count, all({at_most(number(0), count), implies(has_members(set), less(number(0), count))}));
   // These facts need witnesses. For a rank, each witness would have a rank with further witnesses.
   if (!is_rank) {
-    state(count, all({implies(less(number(0), count), has_members(set)), implies(at_most(count, number(1)), is_unique)}));
+    state(count, all({implies(less(number(0), count), has_members(set)),
+                      implies(at_most(count, number(1)), is_unique)}));
   }
   if (!is_fixed) state(count, implies(is_unique, at_most(count, number(1))));
   if (!texts_.try_emplace(count->name, text).second) return count;
@@ -84,16 +89,19 @@ void Counting::propose_ranks(const Symbolic& set, const Term& rank, const std::s
   const Symbolic one = substitute(set, first);
   const Symbolic other = substitute(set, second);
   for (const auto& [group, group_size] : constant_sets_) {
-    proposals_.push_back({text + " is at most " + text_of(group_size), for_all(two, is_within(one, group)),
-         {for_all(two, at_most(substitute(rank, first), group_size)), {rank->name, group_size->name}}});
+    proposals_.push_back({text + " is at most " + text_of(group_size),
+                          for_all(two, is_within(one, group)),
+                          {for_all(two, at_most(substitute(rank, first), group_size)),
+                           {rank->name, group_size->name}}});
     const Term differ = all({has_member(group, scalar(two[0])), has_member(group, scalar(two[1])),
                              negation(equal(two[0], two[1]))});
     // Of two finite sets, a strict subset is smaller.
     const Term is_strict = negation(equal(is_within(one, other), is_within(other, one)));
     const Term has_own_rank = negation(equal(substitute(rank, first), substitute(rank, second)));
-    proposals_.push_back({text + " is different for each of the " + text_of(group_size) + " members",
-                          for_all(two, implies(differ, is_strict)),
-                          {for_all(two, implies(differ, has_own_rank)), {rank->name}}});
+    proposals_.push_back(
+        {text + " is different for each of the " + text_of(group_size) + " members",
+         for_all(two, implies(differ, is_strict)),
+         {for_all(two, implies(differ, has_own_rank)), {rank->name}}});
   }
 }
 
@@ -112,7 +120,8 @@ Term Counting::extreme(const Symbolic& numbers, bool greatest) {
   const Term is_bound = every_member(numbers, [&](const Symbolic& one) {
     return greatest ? at_most(one.term, result) : at_most(result, one.term);
   });
-  state(result, all({is_bound, either(has_members(numbers), has_member(numbers, scalar(result)), equal(result, number(0)))}));
+  state(result, all({is_bound, either(has_members(numbers), has_member(numbers, scalar(result)),
+                                      equal(result, number(0)))}));
   return result;
 }
 
@@ -123,12 +132,15 @@ Term Counting::precedes(const Term& first, const Term& second) {
     const auto position = [&](const Term& who) {
       Term result = number(0);
       std::int64_t next = 0;
-      for (const Family& one : principals.families) result = either(equal(who, one.member.term), number(next++), result);
+      for (const Family& one : principals.families)
+        result = either(equal(who, one.member.term), number(next++), result);
       return result;
     };
     return less(position(first), position(second));
   }
-  const auto id = [](const Term& who) { return symbol(std::string{constant_prefix} + "-id", "Int", {who}); };
+  const auto id = [](const Term& who) {
+    return symbol(std::string{constant_prefix} + "-id", "Int", {who});
+  };
   const Terms two{variable("Principal"), variable("Principal")};
   state(id(two[0]), implies(equal(id(two[0]), id(two[1])), equal(two[0], two[1])));
   return less(id(first), id(second));
@@ -138,8 +150,10 @@ Term Counting::nth(const Symbolic& set, const Term& position, const Term& absent
   if (is_listed(set)) {
     Term result = absent;
     for (const Family& family : set.families) {
-      const Symbolic earlier = filtered(set, [&](const Symbolic& one) { return precedes(one.term, family.member.term); });
-      const Term is_here = number_of(position) == 0 ? negation(has_members(earlier)) : equal(listed_size(earlier), position);
+      const Symbolic earlier = filtered(
+          set, [&](const Symbolic& one) { return precedes(one.term, family.member.term); });
+      const Term is_here = number_of(position) == 0 ? negation(has_members(earlier))
+                                                    : equal(listed_size(earlier), position);
       result = either(all({family.guard, is_here}), family.member.term, result);
     }
     return result;
@@ -164,16 +178,19 @@ Term Counting::remainder(const Term& dividend, const Term& divisor) {
   }
   const Term any_number = variable("Int");
   const Term rest = remainder_symbol(any_number, divisor);
-  const auto is_below = [&](const Term& one) { return all({at_most(number(0), one), less(one, divisor)}); };
+  const auto is_below = [&](const Term& one) {
+    return all({at_most(number(0), one), less(one, divisor)});
+  };
   state(rest, implies(less(number(0), divisor),
-                all({is_below(rest), implies(is_below(any_number), equal(rest, any_number)),
-                     implies(equal(any_number, divisor), equal(rest, number(0)))})));
+                      all({is_below(rest), implies(is_below(any_number), equal(rest, any_number)),
+                           implies(equal(any_number, divisor), equal(rest, number(0)))})));
   return remainder_symbol(dividend, divisor);
 }
 
 Symbolic Counting::range(const Term& low, const Term& high) {
   const Term width = arithmetic("-", high, low);
-  const bool is_fixed = std::ranges::all_of(free_variables(width), [&](const Term& one) { return one == me_; });
+  const bool is_fixed =
+      std::ranges::all_of(free_variables(width), [&](const Term& one) { return one == me_; });
   const std::int64_t listed_max = number_of(width).value_or(3);
   if (listed_max > 16 || (!number_of(width) && !(universe_.is_small() && is_fixed))) {
     const Term one = variable("Int");
@@ -183,7 +200,8 @@ Symbolic Counting::range(const Term& low, const Term& high) {
   state(truth(true), at_most(width, number(listed_max)));
   Symbolic set = set_of({});
   for (std::int64_t i = 0; i <= listed_max; ++i) {
-    set.families.push_back({{}, at_most(number(i), width), scalar(arithmetic("+", low, number(i)))});
+    set.families.push_back(
+        {{}, at_most(number(i), width), scalar(arithmetic("+", low, number(i)))});
   }
   return set;
 }

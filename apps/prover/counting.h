@@ -43,7 +43,8 @@ class Counting {
 
  private:
   /// A function of the set's free variables and of `arguments`. Sets of one shape share it.
-  Term function_of(const std::string& kind, const Symbolic& set, const std::string& sort, Terms arguments = {});
+  Term function_of(const std::string& kind, const Symbolic& set, const std::string& sort,
+                   Terms arguments = {});
   Term precedes(const Term& first, const Term& second);
   void state(const Term& subject, const Term& fact);
   void propose_ranks(const Symbolic& set, const Term& rank, const std::string& text);

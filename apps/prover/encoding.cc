@@ -11,11 +11,13 @@ namespace {
 
 bool expects_byzantine(const Program& program) {
   return !program.fault_assumptions.empty() ||
-         std::ranges::any_of(program.tests, [](const Test& test) { return test.byzantine.has_value(); });
+         std::ranges::any_of(program.tests,
+                             [](const Test& test) { return test.byzantine.has_value(); });
 }
 
 Type set_of_records(std::size_t record) {
-  return {.kind = TypeKind::Set, .arguments = {{.kind = TypeKind::Record, .index = static_cast<std::uint32_t>(record)}}};
+  return {.kind = TypeKind::Set,
+          .arguments = {{.kind = TypeKind::Record, .index = static_cast<std::uint32_t>(record)}}};
 }
 
 std::map<CellId, Cell> declare_cells(Program& program) {
@@ -30,7 +32,8 @@ std::map<CellId, Cell> declare_cells(Program& program) {
   for (std::uint32_t number = 0; number < program.roles.size(); ++number) {
     const Role& role = program.roles[number];
     for (std::uint32_t i = 0; i < role.variables.size(); ++i) {
-      cells[{CellKind::Variable, i, number}] = {"var." + role.name + '.' + role.variables[i].name, role.variables[i].type};
+      cells[{CellKind::Variable, i, number}] = {"var." + role.name + '.' + role.variables[i].name,
+                                                role.variables[i].type};
     }
     for (std::uint32_t i = 0; i < role.timers.size(); ++i) {
       Record timer{.name = role.timers[i]};
@@ -43,12 +46,15 @@ std::map<CellId, Cell> declare_cells(Program& program) {
       const Role& role = program.roles[part.role];
       const Signature& event = (part.is_output ? role.outputs : role.inputs)[part.index];
       add_set({part.is_output ? CellKind::Output : CellKind::Input, part.index, part.role},
-              (part.is_output ? "output." : "input.") + role.name + '.', {.name = event.name, .fields = event.parameters});
-    } else if ((part.op == Op::Published || part.op == Op::PublishedSet) && part.patterns[0].verifiers) {
+              (part.is_output ? "output." : "input.") + role.name + '.',
+              {.name = event.name, .fields = event.parameters});
+    } else if ((part.op == Op::Published || part.op == Op::PublishedSet) &&
+               part.patterns[0].verifiers) {
       const std::uint32_t record = part.patterns[0].record;
       add_set({CellKind::Addressed, record}, "addressed.",
               {.name = program.records[record].name,
-               .fields = {{"verifier", {.kind = TypeKind::Principal}}, {"record", set_of_records(record).arguments[0]}}});
+               .fields = {{"verifier", {.kind = TypeKind::Principal}},
+                          {"record", set_of_records(record).arguments[0]}}});
     }
   });
   return cells;

@@ -35,7 +35,9 @@ struct Encoding {
 
   Symbolic read(const State& state, const CellId& cell, const Term& who) const;
   Term is_byzantine(const Term& who) const { return has_member(byzantine, scalar(who)); }
-  Term plays(std::uint32_t role, const Term& who) const { return has_member(members[role], scalar(who)); }
+  Term plays(std::uint32_t role, const Term& who) const {
+    return has_member(members[role], scalar(who));
+  }
 
   Program program;  ///< With further records, for the members of the cells.
   bool has_byzantine;
@@ -48,7 +50,7 @@ struct Encoding {
 
   std::vector<Symbolic> constants{};
   Symbolic faulty{};
-  Symbolic byzantine{};             ///< The other faulty members follow the program until they stop.
+  Symbolic byzantine{};  ///< The other faulty members follow the program until they stop.
   std::vector<Symbolic> members{};  ///< By role. translate_steps() sets them.
   std::map<CellId, Cell> cells{};
   State before{};  ///< An arbitrary state.

@@ -64,12 +64,14 @@ class MagnitudeFlow {
     role_ = &role;
     for (const Definition& one : role.definitions) visit(one);
     frame_ = nullptr;
-    for (std::size_t i = 0; i < role.variables.size(); ++i) raise({&role.variables, i}, visit(role.variables[i].first));
+    for (std::size_t i = 0; i < role.variables.size(); ++i)
+      raise({&role.variables, i}, visit(role.variables[i].first));
     for (const Transition& transition : role.transitions) {
       frame_ = &transition.frame;
       const bool is_timeout = transition.trigger == TriggerForm::Timeout;
       for (const std::uint32_t slot : transition.parameters) {
-        raise({frame_, slot}, is_timeout ? stored({&role.timers, transition.event}) : Magnitude::Large);
+        raise({frame_, slot},
+              is_timeout ? stored({&role.timers, transition.event}) : Magnitude::Large);
         if (!is_timeout) admit(transition.frame[slot].type);
       }
       for_each_expression(transition, [&](const Expr& part) { visit(part); });
@@ -81,7 +83,8 @@ class MagnitudeFlow {
     const StatementKind kind = statement.kind;
     const Magnitude key = largest(statement.key);
     const Magnitude value = largest(statement.values);
-    if (kind == StatementKind::Assign) raise({&role_->variables, statement.index}, std::max(key, value));
+    if (kind == StatementKind::Assign)
+      raise({&role_->variables, statement.index}, std::max(key, value));
     if (kind == StatementKind::Start) raise({&role_->timers, statement.index}, key);
     if (kind == StatementKind::Let || kind == StatementKind::Update || kind == StatementKind::For) {
       raise({frame_, statement.index}, value);
@@ -107,13 +110,15 @@ class MagnitudeFlow {
     }
     std::vector<Magnitude> operands;
     operands.reserve(expression.operands.size());
-    for (const Expr& one : expression.operands) most = std::max(most, operands.emplace_back(visit(one)));
+    for (const Expr& one : expression.operands)
+      most = std::max(most, operands.emplace_back(visit(one)));
     const Magnitude result = combine(expression, operands, most);
     const Type& type = expression.type;
     return type.kind == TypeKind::Int || !type.arguments.empty() ? result : Magnitude::Fixed;
   }
 
-  Magnitude combine(const Expr& expression, const std::vector<Magnitude>& operands, Magnitude most) {
+  Magnitude combine(const Expr& expression, const std::vector<Magnitude>& operands,
+                    Magnitude most) {
     switch (expression.op) {
       case Op::Literal:
         return expression.value.number() / (std::int64_t{1} << 31) == 0 ? most : Magnitude::Large;
@@ -124,15 +129,18 @@ class MagnitudeFlow {
       case Op::VariableOf:
         return stored({&program_.roles[expression.role].variables, expression.index});
       case Op::Field:
-        return stored({&program_.records[expression.operands[0].type.index].fields, expression.index});
+        return stored(
+            {&program_.records[expression.operands[0].type.index].fields, expression.index});
       case Op::RecordOf:
-        for (std::size_t i = 0; i < operands.size(); ++i) raise({&program_.records[expression.index].fields, i}, operands[i]);
+        for (std::size_t i = 0; i < operands.size(); ++i)
+          raise({&program_.records[expression.index].fields, i}, operands[i]);
         return most;
       case Op::Definition:
       case Op::DefinitionOf: {
         const Definition& called = called_definition(program_, expression);
         const std::size_t first = operands.size() - called.parameters_count;
-        for (std::size_t i = first; i < operands.size(); ++i) raise({&called.frame, i - first}, operands[i]);
+        for (std::size_t i = first; i < operands.size(); ++i)
+          raise({&called.frame, i - first}, operands[i]);
         return places_[{&called.frame, nowhere}];
       }
       case Op::External:
@@ -146,7 +154,8 @@ class MagnitudeFlow {
       case Op::Minus:
       case Op::Times:
       case Op::Negate: {
-        const bool counts = expression.op != Op::Times && std::ranges::count(operands, Magnitude::Counter) == 1;
+        const bool counts =
+            expression.op != Op::Times && std::ranges::count(operands, Magnitude::Counter) == 1;
         if (most == Magnitude::Fixed || (most == Magnitude::Counter && counts)) return most;
         risks_.insert(expression.span);
         return Magnitude::Large;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Decides which arithmetic must be proved not to overflow. A counter that only grows by constants
-// can overflow in theory, but needs billions of steps, so a proof lists it as an assumption. Numbers
-// from inputs, EXTERNAL functions and Byzantine members can be as large as their type allows.
+// can overflow in theory, but needs billions of steps, so a proof lists it as an assumption.
+// Numbers from inputs, EXTERNAL functions and Byzantine members can be as large as their type
+// allows.
 #pragma once
 
 #include <set>

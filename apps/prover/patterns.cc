@@ -8,11 +8,13 @@
 namespace parley::mommie::prover {
 namespace {
 
-Symbolic issuer_set(Translator& translator, const Expr& issuers, IssuerForm form, const Expr& count) {
+Symbolic issuer_set(Translator& translator, const Expr& issuers, IssuerForm form,
+                    const Expr& count) {
   if (form == IssuerForm::Weight) return translator.refuse(issuers, "a quorum by WEIGHT");
   const Symbolic set = translator.translate(issuers);
   if (form == IssuerForm::Quorum && (count.op != Op::Literal || count.value.number() > 1)) {
-    translator.encoding.quorums.add_group(set, "the set in line " + std::to_string(issuers.span.begin.line));
+    translator.encoding.quorums.add_group(
+        set, "the set in line " + std::to_string(issuers.span.begin.line));
   }
   return set.is_set ? set : singleton(set);
 }
@@ -56,10 +58,13 @@ Symbolic PatternMatcher::statements_of(const Symbolic& issuer) {
     }
     const Symbolic verifier = translator_.translate(verifiers.operands[0]);
     const Symbolic pairs = encoding_.read(state, addressed, issuer.term);
-    records = filtered(records, [&](const Symbolic& one) { return has_member(pairs, tuple({verifier, one})); });
+    records = filtered(records, [&](const Symbolic& one) {
+      return has_member(pairs, tuple({verifier, one}));
+    });
   }
   if (!in_transition_ || !is_absence_observed(encoding_.program, pattern_.record)) return records;
-  const Symbolic known = encoding_.universe.unknown("known." + declared.name, encoding_.cells.at(published).type,
+  const Symbolic known =
+      encoding_.universe.unknown("known." + declared.name, encoding_.cells.at(published).type,
                                  {issuer.term}, encoding_.universe.size().statements);
   return filtered(records, [&](const Symbolic& one) { return has_member(known, one); });
 }
@@ -87,7 +92,8 @@ Symbolic PatternMatcher::supporters_of(const Symbolic& record) {
 }
 
 Symbolic PatternMatcher::records() {
-  Symbolic single = translator_.gather(issuers_, [&](const Symbolic& one) { return matches_of(one); });
+  Symbolic single =
+      translator_.gather(issuers_, [&](const Symbolic& one) { return matches_of(one); });
   if (is_true(at_most(threshold_, number(1)))) return single;
   const auto has_quorum = [&](const Symbolic& record) {
     return encoding_.quorums.reaches(supporters_of(record), threshold_);
@@ -99,9 +105,11 @@ Term PatternMatcher::is_matched() {
   const Symbolic record = translator_.slots.at(pattern_.record_slot);
   const Symbolic named = translator_.slots.at(pattern_.issuers_slot);
   if (!pattern_.merges()) {
-    const Term is_stated = all({has_member(issuers_, named), has_member(statements_of(named), record)});
+    const Term is_stated =
+        all({has_member(issuers_, named), has_member(statements_of(named), record)});
     Term constraints;
-    translator_.within(is_stated, [&] { constraints = translator_.conjunction(pattern_.constraints); });
+    translator_.within(is_stated,
+                       [&] { constraints = translator_.conjunction(pattern_.constraints); });
     return all({is_stated, constraints});
   }
   const Symbolic supporters = supporters_of(record);
@@ -110,13 +118,17 @@ Term PatternMatcher::is_matched() {
               pattern_.names_issuers ? is_within(named, supporters) : truth(true)});
 }
 
-Term is_proved(Encoding& encoding, const State& state, const ProofType& proof, const Symbolic& record) {
+Term is_proved(Encoding& encoding, const State& state, const ProofType& proof,
+               const Symbolic& record) {
   Translator translator{encoding, state};
-  const Symbolic signers = filtered(issuer_set(translator, proof.issuers, proof.form, proof.count), [&](const Symbolic& who) {
-    return has_member(encoding.read(state, {CellKind::Published, proof.record}, who.term), record);
-  });
+  const Symbolic signers = filtered(
+      issuer_set(translator, proof.issuers, proof.form, proof.count), [&](const Symbolic& who) {
+        return has_member(encoding.read(state, {CellKind::Published, proof.record}, who.term),
+                          record);
+      });
   if (proof.issuer_field != nowhere) return has_member(signers, record.parts[proof.issuer_field]);
-  return encoding.quorums.reaches(signers, proof.form == IssuerForm::Quorum ? translator.formula(proof.count) : number(1));
+  return encoding.quorums.reaches(
+      signers, proof.form == IssuerForm::Quorum ? translator.formula(proof.count) : number(1));
 }
 
 }  // namespace parley::mommie::prover

@@ -34,6 +34,7 @@ class PatternMatcher {
 };
 
 /// Whether the issuers that the PROOF type asks for have published the record.
-Term is_proved(Encoding& encoding, const State& state, const ProofType& proof, const Symbolic& record);
+Term is_proved(Encoding& encoding, const State& state, const ProofType& proof,
+               const Symbolic& record);
 
 }  // namespace parley::mommie::prover

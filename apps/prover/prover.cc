@@ -25,7 +25,8 @@ constexpr std::array<Round, 3> proof_rounds{{
 }};
 
 /// The lemmas, and then the invariants. A property may be a consequence of those before it.
-std::vector<std::uint32_t> selected_properties(const Program& program, const std::vector<std::string>& names) {
+std::vector<std::uint32_t> selected_properties(const Program& program,
+                                               const std::vector<std::string>& names) {
   std::vector<std::uint32_t> result;
   for (const bool is_lemma : {true, false}) {
     for (std::uint32_t i = 0; i < program.properties.size(); ++i) {
@@ -58,17 +59,20 @@ class Prover {
     report_.counters.assign(encoding.counters.begin(), encoding.counters.end());
     report_.unsupported = encoding.refusals;
     report_.verdict = report_.unsupported.empty() ? decide() : Verdict::Unsupported;
-    if (report_.verdict == Verdict::Undecided && !solver_.failure().empty()) report_.reason = solver_.failure();
+    if (report_.verdict == Verdict::Undecided && !solver_.failure().empty())
+      report_.reason = solver_.failure();
     report_.queries_count = solver_.recorded_count();
     return std::move(report_);
   }
 
  private:
   Verdict decide() {
-    const std::vector<Proposal> proposals = system_.encoding.quorums.proposals(system_.encoding.faulty);
+    const std::vector<Proposal> proposals =
+        system_.encoding.quorums.proposals(system_.encoding.faulty);
     axioms_ = system_.encoding.counting.axioms();
     if (!has_instance()) {
-      if (solver_.refutes(about_constants(truth(true)), {brief_effort}, "the assumptions")) return Verdict::Contradictory;
+      if (solver_.refutes(about_constants(truth(true)), {brief_effort}, "the assumptions"))
+        return Verdict::Contradictory;
       report_.reason = "no constants that satisfy the assumptions were found";
       return Verdict::Undecided;
     }
@@ -85,7 +89,9 @@ class Prover {
     if (!open_.empty()) return Verdict::Undecided;
     for (const Step& step : system_.steps) {
       if (!step.span.somewhere()) continue;
-      const Answer answer = solver_.ask(about_state(step.guard, report_.properties), {brief_effort / 4, false}).front();
+      const Answer answer =
+          solver_.ask(about_state(step.guard, report_.properties), {brief_effort / 4, false})
+              .front();
       if (answer == Answer::Unsatisfiable) report_.dead_transitions.push_back(step.name);
     }
     return Verdict::Proved;
@@ -99,7 +105,9 @@ class Prover {
       Query query{encoding.universe};
       query.add(translate_assumptions(translator));
       query.add_relevant(encoding.counting.axioms());
-      if (encoding.refusals.empty() && solver_.ask(query, {brief_effort * 8}).front() == Answer::Satisfiable) return true;
+      if (encoding.refusals.empty() &&
+          solver_.ask(query, {brief_effort * 8}).front() == Answer::Satisfiable)
+        return true;
     }
     return false;
   }
@@ -114,7 +122,8 @@ class Prover {
   }
 
   /// Assumes the properties, and the types and routine lemmas of what they and the subject read.
-  Query about_state(const Term& subject, const std::vector<std::uint32_t>& properties, std::initializer_list<Typing> typings = {Typing::Fields}) {
+  Query about_state(const Term& subject, const std::vector<std::uint32_t>& properties,
+                    std::initializer_list<Typing> typings = {Typing::Fields}) {
     Query query{system_.encoding.universe};
     query.add_subject(subject);
     query.add(system_.assumptions);
@@ -133,7 +142,9 @@ class Prover {
     const std::vector<Answer> answers = solver_.ask(query, {brief_effort});
     for (std::size_t i = 0; i < proposals.size(); ++i) {
       const Proposal& proposal = proposals[i];
-      if (answers[i] != Answer::Unsatisfiable || (proposal.is_fallback && answers[i - 1] == answers[i])) continue;
+      if (answers[i] != Answer::Unsatisfiable ||
+          (proposal.is_fallback && answers[i - 1] == answers[i]))
+        continue;
       if (!proposal.text.empty()) {
         solver_.record(about_constants(negation(proposal.condition)), proposal.text);
         report_.axioms.push_back(proposal.text);
@@ -152,7 +163,8 @@ class Prover {
     std::vector<std::size_t> affected;
     for (const std::size_t lemma : routine_) {
       const auto& holds_at = system_.routine_lemmas[lemma].holds_at;
-      const Term before = position == initial_step ? truth(true) : holds_at(encoding.before, encoding.me);
+      const Term before =
+          position == initial_step ? truth(true) : holds_at(encoding.before, encoding.me);
       const Term after = holds_at(step.after, encoding.me);
       if (position != initial_step) query.add(system_.routine_premise(lemma));
       if (is_true(after) || shape_of(after) == shape_of(before)) continue;
@@ -185,7 +197,8 @@ class Prover {
     for (const std::size_t lemma : routine_) {
       Axiom axiom{system_.routine_premise(lemma)};
       add_symbols(axiom.formula, axiom.subjects);
-      std::erase_if(axiom.subjects, [](const std::string& name) { return name.starts_with(constant_prefix); });
+      std::erase_if(axiom.subjects,
+                    [](const std::string& name) { return name.starts_with(constant_prefix); });
       routine_axioms_.push_back(std::move(axiom));
       report_.routine_lemmas.push_back(system_.routine_lemmas[lemma].text);
     }
@@ -207,7 +220,8 @@ class Prover {
     for (const Instances instances : {Instances::More, Instances::Few, Instances::All}) {
       Query limited = query;
       limited.limit_instances(instances);
-      if (tried.insert(limited.script()).second && solver_.refutes(limited, effort, title)) return true;
+      if (tried.insert(limited.script()).second && solver_.refutes(limited, effort, title))
+        return true;
     }
     return false;
   }
@@ -218,19 +232,26 @@ class Prover {
     if (declared.kind == PropertyKind::Step) return false;
     std::vector<std::uint32_t> earlier = helpers_of(property);
     earlier.erase(std::ranges::find(earlier, property), earlier.end());
-    return refutes(about_state(negation(system_.premise(property)), earlier, {typing_for(effort)}), effort, declared.name + " follows from lemmas");
+    return refutes(about_state(negation(system_.premise(property)), earlier, {typing_for(effort)}),
+                   effort, declared.name + " follows from lemmas");
   }
 
   bool holds(const Goal& goal, const Term& part, const Effort& effort, bool uses_helpers) {
     const FailedGoal about = describe(goal);
     const bool is_obligation = goal.property == nowhere;
-    const std::string title = (is_obligation ? "line " + std::to_string(about.span.begin.line) + " is defined" : about.property) + " in " + about.step;
+    const std::string title =
+        (is_obligation ? "line " + std::to_string(about.span.begin.line) + " is defined"
+                       : about.property) +
+        " in " + about.step;
     const Term violation = system_.violation(goal, part);
-    if (goal.step == initial_step) return !uses_helpers && refutes(about_constants(violation), effort, title);
+    if (goal.step == initial_step)
+      return !uses_helpers && refutes(about_constants(violation), effort, title);
     std::vector<std::uint32_t> premises = helpers_of(goal.property);
     const auto is_helper = [&](std::uint32_t one) { return one != goal.property; };
     if (!uses_helpers) std::erase_if(premises, is_helper);
-    Query query = about_state(violation, premises, {typing_for(effort), is_obligation ? Typing::Limits : typing_for(effort)});
+    Query query =
+        about_state(violation, premises,
+                    {typing_for(effort), is_obligation ? Typing::Limits : typing_for(effort)});
     if (uses_helpers && effort.builds_models) {
       for (const Axiom& lemma : routine_axioms_) query.add(lemma.formula);
     }
@@ -242,7 +263,8 @@ class Prover {
     const auto close_consequences = [&](bool are_lemmas) {
       for (const std::uint32_t property : report_.properties) {
         const auto is_about = [&](const Goal& goal) { return goal.property == property; };
-        if (program_.properties[property].is_lemma == are_lemmas && std::ranges::any_of(open_, is_about) && is_consequence(property, effort)) {
+        if (program_.properties[property].is_lemma == are_lemmas &&
+            std::ranges::any_of(open_, is_about) && is_consequence(property, effort)) {
           std::erase_if(open_, is_about);
         }
       }
@@ -250,7 +272,8 @@ class Prover {
     for (const bool uses_helpers : {false, true}) {
       close_consequences(uses_helpers);
       for (Goal& goal : open_) {
-        while (!goal.parts.empty() && holds(goal, goal.parts.back(), effort, uses_helpers)) goal.parts.pop_back();
+        while (!goal.parts.empty() && holds(goal, goal.parts.back(), effort, uses_helpers))
+          goal.parts.pop_back();
       }
       std::erase_if(open_, [](const Goal& goal) { return goal.parts.empty(); });
     }
@@ -261,7 +284,8 @@ class Prover {
     if (open_.empty() || !solver_.failure().empty()) return false;
     TransitionSystem small{program_, report_.properties, size};
     Terms premises;
-    for (const std::uint32_t property : report_.properties) premises.push_back(small.premise(property));
+    for (const std::uint32_t property : report_.properties)
+      premises.push_back(small.premise(property));
     for (const std::size_t lemma : routine_) premises.push_back(small.routine_premise(lemma));
     for (const Goal& goal : open_) {
       FailedGoal failure = describe(goal);
@@ -276,7 +300,8 @@ class Prover {
   FailedGoal describe(const Goal& goal) const {
     const Step& step = system_.steps[goal.step];
     if (goal.property == nowhere) {
-      return {"", goal.obligation.second, goal.obligation.first, goal.step == idle_step ? "a property" : step.name, step.span};
+      return {"", goal.obligation.second, goal.obligation.first,
+              goal.step == idle_step ? "a property" : step.name, step.span};
     }
     const Property& property = program_.properties[goal.property];
     return {property.name, "", property.span, step.name, step.span};

@@ -11,16 +11,19 @@ bool is_connective(const Term& term) {
 }
 
 /// Rebuilds a connective. `change` gets each operand with its polarity.
-Term map_operands(const Term& term, bool is_positive, const std::function<Term(const Term&, bool)>& change) {
+Term map_operands(const Term& term, bool is_positive,
+                  const std::function<Term(const Term&, bool)>& change) {
   if (!is_connective(term)) return term;
   Terms operands;
-  for (const Term& one : term->operands) operands.push_back(change(one, is_positive != term->is("not")));
+  for (const Term& one : term->operands)
+    operands.push_back(change(one, is_positive != term->is("not")));
   return with_operands(term, std::move(operands));
 }
 
 /// Replaces the outermost existential quantifiers with free variables.
 Term with_witnesses(const Term& term, bool is_positive) {
-  if (term->kind != TermKind::Exists || !is_positive) return map_operands(term, is_positive, with_witnesses);
+  if (term->kind != TermKind::Exists || !is_positive)
+    return map_operands(term, is_positive, with_witnesses);
   Substitution witnesses;
   rename(term->bound, witnesses);
   return with_witnesses(substitute(term->operands[0], witnesses), true);
@@ -67,7 +70,10 @@ bool is_quorum(const Term& term) {
 /// Principals are witnesses for quorums, so only the reverse makes a cycle for a principal.
 bool has_witness_for(const Term& term, bool is_positive, const Term& wanted) {
   if (!has_variable(term, wanted)) return false;
-  if (term->kind == TermKind::Exists && is_positive && (wanted->sort != "Principal" || std::ranges::any_of(term->bound, is_quorum))) {return true;}
+  if (term->kind == TermKind::Exists && is_positive &&
+      (wanted->sort != "Principal" || std::ranges::any_of(term->bound, is_quorum))) {
+    return true;
+  }
   return std::ranges::any_of(term->operands, [&](const Term& one) {
     return has_witness_for(one, is_positive != term->is("not"), wanted);
   });
@@ -77,7 +83,8 @@ bool is_limited(const Term& term) {
   return term->sort != "Bool" && !term->sort.starts_with("Enum.");
 }
 
-/// This predicate could be true for all values, so guarding a quantifier with it proves nothing new.
+/// This predicate could be true for all values, so guarding a quantifier with it proves nothing
+/// new.
 Term is_candidate(const Term& term) {
   return symbol("candidate." + term->sort, "Bool", {term});
 }
@@ -96,9 +103,11 @@ Term limited(const Term& term, bool is_positive, Instances instances) {
   Terms parts{limit(body, is_positive)};
   for (const Term& bound : term->bound) {
     const bool applies = instances == Instances::Few ||
-        (instances == Instances::More && (bound->sort != "Bytes" || is_about_every_quorum(term, false)));
+                         (instances == Instances::More &&
+                          (bound->sort != "Bytes" || is_about_every_quorum(term, false)));
     // Every quorum is a candidate, also one that a lemma provides. The solver matches on that fact.
-    if (is_quorum(bound) || (applies && !is_positive && is_limited(bound) && has_witness_for(body, false, bound))) {
+    if (is_quorum(bound) ||
+        (applies && !is_positive && is_limited(bound) && has_witness_for(body, false, bound))) {
       parts.push_back(is_candidate(bound));
     }
   }
@@ -114,7 +123,8 @@ class Declarations {
     for_each_subterm(term, [&](const Term& part) {
       declare_sort(part->sort);
       if (part->kind == TermKind::Symbol) declare(part->name, part);
-      if (part->kind == TermKind::Literal && !enumerated_.contains(part->sort) && declare(part->name, part)) {
+      if (part->kind == TermKind::Literal && !enumerated_.contains(part->sort) &&
+          declare(part->name, part)) {
         texts_.push_back(part->name);
       }
     });
@@ -167,7 +177,8 @@ void Query::add_subject(const Term& formula) {
   const auto note = [&](const Term& term) {
     const auto is_free = [&](const Term& one) { return has_variable(subject, one); };
     const auto is_same = [&](const Term& one) { return is_true(equal(one, term)); };
-    if (is_limited(term) && std::ranges::all_of(free_variables(term), is_free) && std::ranges::none_of(candidates_, is_same)) {
+    if (is_limited(term) && std::ranges::all_of(free_variables(term), is_free) &&
+        std::ranges::none_of(candidates_, is_same)) {
       candidates_.push_back(term);
     }
   };
@@ -200,18 +211,24 @@ void Query::add_observed(const Term& term) {
 }
 
 void Query::limit_instances(Instances instances) {
-  for (Term& formula : formulas_) formula = limited(split_conclusions(formula, true), true, instances);
+  for (Term& formula : formulas_)
+    formula = limited(split_conclusions(formula, true), true, instances);
   for (const Term& term : candidates_) add(is_candidate(term));
 }
 
 std::string Query::script() const {
   Declarations declarations{universe_};
   const auto assertion = [&](const Term& formula) {
-    return "(assert " + declarations.print(universe_.is_small() ? formula : with_patterns(merged_quantifiers(formula, true), true)) + ")\n";
+    return "(assert " +
+           declarations.print(universe_.is_small()
+                                  ? formula
+                                  : with_patterns(merged_quantifiers(formula, true), true)) +
+           ")\n";
   };
   std::string body;
   for (const Term& formula : formulas_) body += assertion(formula);
-  for (const Term& formula : cases_) body += "(push 1)\n" + assertion(formula) + "(check-sat)\n(pop 1)\n";
+  for (const Term& formula : cases_)
+    body += "(push 1)\n" + assertion(formula) + "(check-sat)\n(pop 1)\n";
   if (cases_.empty()) body += "(check-sat)\n";
   for (const Term& name : observed_) body += "(get-value (" + declarations.print(name) + "))\n";
   return "(set-logic ALL)\n" + declarations.text() + body;

@@ -18,7 +18,8 @@ struct Operand {
 
 class Guesser {
  public:
-  Guesser(const Encoding& encoding, const State& initial) : encoding_(encoding), initial_(initial) {}
+  Guesser(const Encoding& encoding, const State& initial)
+      : encoding_(encoding), initial_(initial) {}
 
   std::vector<RoutineLemma> run() {
     for (const auto& [id, cell] : encoding_.cells) {
@@ -53,7 +54,8 @@ class Guesser {
     for (std::uint32_t role = 0; role < encoding_.program.roles.size(); ++role) {
       for (const Transition& transition : encoding_.program.roles[role].transitions) {
         for_each_statement(transition.body, [&](const Statement& statement) {
-          if (statement.kind == StatementKind::Publish && statement.index == id.index) roles.insert(role);
+          if (statement.kind == StatementKind::Publish && statement.index == id.index)
+            roles.insert(role);
         });
       }
     }
@@ -65,7 +67,8 @@ class Guesser {
     std::vector<Operand> operands;
     operands.reserve(declared.variables.size());
     for (std::uint32_t i = 0; i < declared.variables.size(); ++i) {
-      operands.push_back({declared.name + '.' + declared.variables[i].name, declared.variables[i].type, CellId{CellKind::Variable, i, role}});
+      operands.push_back({declared.name + '.' + declared.variables[i].name,
+                          declared.variables[i].type, CellId{CellKind::Variable, i, role}});
     }
     return operands;
   }
@@ -73,24 +76,29 @@ class Guesser {
   /// Guesses a relation at each correct member of the role, for each member of `set` if given.
   void relate(const std::optional<CellId>& set, std::uint32_t role, const std::string& text,
               const std::pair<Operand, Operand>& operands, const Relation& relation) {
-    const auto holds = [&shared = encoding_, set, role, operands, relation](const State& state, const Term& who) {
+    const auto holds = [&shared = encoding_, set, role, operands, relation](const State& state,
+                                                                            const Term& who) {
       const Symbolic members = set ? shared.read(state, *set, who) : singleton({});
       return implies(all({shared.plays(role, who), negation(shared.is_byzantine(who))}),
                      every_member(members, [&](const Symbolic& member) {
-        const auto value = [&](const Operand& one) {
-          return one.cell ? shared.read(state, *one.cell, who) : member.parts[one.field];
-        };
-        return relation(value(operands.first), value(operands.second));
-      }));
+                       const auto value = [&](const Operand& one) {
+                         return one.cell ? shared.read(state, *one.cell, who)
+                                         : member.parts[one.field];
+                       };
+                       return relation(value(operands.first), value(operands.second));
+                     }));
     };
     add({set ? "for each " + name_of(*set) + ": " + text : text, holds});
   }
 
-  void compare(const std::optional<CellId>& set, std::uint32_t role, const Operand& left, const Operand& right) {
+  void compare(const std::optional<CellId>& set, std::uint32_t role, const Operand& left,
+               const Operand& right) {
     if (left.type != right.type || left.name == right.name || !left.type.arguments.empty()) return;
     const auto guess = [&](const char* sign, Term (*relation)(const Term&, const Term&)) {
       relate(set, role, left.name + sign + right.name, {left, right},
-             [relation](const Symbolic& first, const Symbolic& second) { return relation(first.term, second.term); });
+             [relation](const Symbolic& first, const Symbolic& second) {
+               return relation(first.term, second.term);
+             });
     };
     if (left.type.kind == TypeKind::Int) guess(" <= ", at_most);
     if (left.type.kind == TypeKind::Int && set) guess(" < ", less);
@@ -118,8 +126,10 @@ class Guesser {
                           either(shared.is_byzantine(who), truth(id.role == nowhere), any(plays)));
          }});
     if (id.kind != CellKind::Addressed) return;
-    add({"each " + name_of(id) + " is published", [&shared = encoding_, id](const State& state, const Term& who) {
-           return is_within(column(shared.read(state, id, who), 1), shared.read(state, {CellKind::Published, id.index}, who));
+    add({"each " + name_of(id) + " is published",
+         [&shared = encoding_, id](const State& state, const Term& who) {
+           return is_within(column(shared.read(state, id, who), 1),
+                            shared.read(state, {CellKind::Published, id.index}, who));
          }});
   }
 
@@ -128,14 +138,17 @@ class Guesser {
     for (std::size_t key = 0; key <= fields.size() && !fields.empty(); ++key) {
       const bool has_key = key < fields.size();
       if (has_key && (fields.size() == 1 || fields[key].type.kind != TypeKind::Int)) continue;
-      add({"a correct member has at most one " + name_of(id) + (has_key ? " for each " + fields[key].name : ""),
+      add({"a correct member has at most one " + name_of(id) +
+               (has_key ? " for each " + fields[key].name : ""),
            [&shared = encoding_, id, key, has_key](const State& state, const Term& who) {
              const Symbolic set = shared.read(state, id, who);
              return any({shared.is_byzantine(who), every_member(set, [&](const Symbolic& one) {
-               return every_member(set, [&](const Symbolic& other) {
-                 return implies(has_key ? same(one.parts[key], other.parts[key]) : truth(true), same(one, other));
-               });
-             })});
+                           return every_member(set, [&](const Symbolic& other) {
+                             return implies(
+                                 has_key ? same(one.parts[key], other.parts[key]) : truth(true),
+                                 same(one, other));
+                           });
+                         })});
            }});
     }
   }
@@ -143,10 +156,12 @@ class Guesser {
   void about_members(const CellId& id, std::uint32_t role) {
     std::vector<Operand> operands = variables_of(role);
     const std::vector<Slot>& fields = member_type(id).fields;
-    for (std::size_t i = 0; i < fields.size(); ++i) operands.push_back({fields[i].name, fields[i].type, {}, i});
+    for (std::size_t i = 0; i < fields.size(); ++i)
+      operands.push_back({fields[i].name, fields[i].type, {}, i});
     for (const Operand& one : operands) {
       const auto guess = [&](const std::string& text, const Predicate& condition) {
-        relate(id, role, text, {one, one}, [condition](const Symbolic& value, const Symbolic&) { return condition(value); });
+        relate(id, role, text, {one, one},
+               [condition](const Symbolic& value, const Symbolic&) { return condition(value); });
       };
       if (one.type.kind == TypeKind::Bool) {
         guess(one.name, [](const Symbolic& value) { return value.term; });
@@ -155,9 +170,12 @@ class Guesser {
         guess(one.name + " > 0", [](const Symbolic& value) { return less(number(0), value.term); });
       } else if (one.type.kind == TypeKind::Option) {
         guess(one.name + " != NONE", [](const Symbolic& value) { return value.parts[0].term; });
-      } else if (one.cell && one.type.kind == TypeKind::Enum && encoding_.program.roles[role].variables[one.cell->index].first.op == Op::Literal) {
+      } else if (one.cell && one.type.kind == TypeKind::Enum &&
+                 encoding_.program.roles[role].variables[one.cell->index].first.op == Op::Literal) {
         guess(one.name + " differs from its initial value",
-              [first = initial_.at(*one.cell)](const Symbolic& value) { return negation(same(value, first)); });
+              [first = initial_.at(*one.cell)](const Symbolic& value) {
+                return negation(same(value, first));
+              });
       }
       for (const Operand& other : operands) {
         if (!one.cell) compare(id, role, one, other);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Guesses simple invariants about one principal, such as "the ballot of each of its promises is at
-// most its variable `promised`". Most guesses are false. The prover keeps the largest subset that is
-// inductive (Flanagan and Leino, Houdini), so authors need not write such lemmas.
+// most its variable `promised`". Most guesses are false. The prover keeps the largest subset that
+// is inductive (Flanagan and Leino, Houdini), so authors need not write such lemmas.
 #pragma once
 
 #include "apps/prover/step.h"

@@ -26,9 +26,11 @@ std::vector<Answer> Solver::ask(const Query& query, const Effort& effort) {
   values_.clear();
   if (!failure_.empty()) return answers;
   std::string script = "(set-option :smt.random_seed " + std::to_string(effort.seed) + ")\n";
-  if (!effort.builds_models) script += "(set-option :auto_config false)\n(set-option :smt.mbqi false)\n";
+  if (!effort.builds_models)
+    script += "(set-option :auto_config false)\n(set-option :smt.mbqi false)\n";
   // The limit applies to each check, and not to the commands between them.
-  const std::string check = "(set-option :rlimit " + std::to_string(effort.steps) + ")(check-sat)(set-option :rlimit 0)";
+  const std::string check =
+      "(set-option :rlimit " + std::to_string(effort.steps) + ")(check-sat)(set-option :rlimit 0)";
   const std::string standard = query.script();
   for (std::string_view rest = standard; !rest.empty();) {
     const std::string_view line = take_line(rest);
@@ -46,7 +48,8 @@ std::vector<Answer> Solver::ask(const Query& query, const Effort& effort) {
       answer = line == "sat" ? Answer::Satisfiable : Answer::Unsatisfiable;
     } else if (line != "unknown") {
       // After any other line, the answers may no longer correspond to the cases.
-      const bool is_limit = line.empty() || line.find("resource limit") != std::string_view::npos || line.find("canceled") != std::string_view::npos;
+      const bool is_limit = line.empty() || line.find("resource limit") != std::string_view::npos ||
+                            line.find("canceled") != std::string_view::npos;
       if (!is_limit) failure_ = "the solver answered: " + std::string{line};
       return answers;
     }

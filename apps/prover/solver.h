@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Asks Z3 and reads its answers. The caller supplies the process. Effort is limited by Z3's count of
-// its own steps and not by time, so a verdict does not depend on the load of the machine.
+// Asks Z3 and reads its answers. The caller supplies the process. Effort is limited by Z3's count
+// of its own steps and not by time, so a verdict does not depend on the load of the machine.
 #pragma once
 
 #include "apps/prover/prover.h"

@@ -11,12 +11,15 @@ namespace {
 class StepBuilder {
  public:
   StepBuilder(Encoding& encoding, std::string name)
-      : encoding_(encoding), step_{.name = std::move(name), .after = encoding.before}, translator_(encoding, step_.after) {
+      : encoding_(encoding),
+        step_{.name = std::move(name), .after = encoding.before},
+        translator_(encoding, step_.after) {
     translator_.me = encoding.me;
   }
 
   Step initialize() {
-    for (const Role& role : encoding_.program.roles) encoding_.members.push_back(translator_.translate(role.members));
+    for (const Role& role : encoding_.program.roles)
+      encoding_.members.push_back(translator_.translate(role.members));
     translator_.me = encoding_.self;
     for (auto& cell : step_.after) {
       const CellId& id = cell.first;
@@ -34,8 +37,10 @@ class StepBuilder {
 
   Step crash(const State& initial) {
     for (const auto& [id, cell] : encoding_.cells) {
-      const bool is_volatile = id.kind == CellKind::Variable && encoding_.program.roles[id.role].variables[id.index].is_volatile;
-      if (is_volatile || id.kind == CellKind::Timer) assign(id, encoding_.read(initial, id, encoding_.me));
+      const bool is_volatile = id.kind == CellKind::Variable &&
+                               encoding_.program.roles[id.role].variables[id.index].is_volatile;
+      if (is_volatile || id.kind == CellKind::Timer)
+        assign(id, encoding_.read(initial, id, encoding_.me));
     }
     return finish();
   }
@@ -53,10 +58,13 @@ class StepBuilder {
   Step fire(std::uint32_t role, const Transition& transition) {
     translator_.role = role;
     step_.span = transition.name_span.somewhere() ? transition.name_span : transition.span;
-    assume(all({encoding_.plays(role, encoding_.me), negation(encoding_.is_byzantine(encoding_.me))}));
+    assume(
+        all({encoding_.plays(role, encoding_.me), negation(encoding_.is_byzantine(encoding_.me))}));
     const Symbolic event = trigger(transition);
-    if (transition.trigger == TriggerForm::Input) add({CellKind::Input, transition.event, role}, singleton(event));
-    if (transition.trigger == TriggerForm::Timeout) remove({CellKind::Timer, transition.event, role}, event);
+    if (transition.trigger == TriggerForm::Input)
+      add({CellKind::Input, transition.event, role}, singleton(event));
+    if (transition.trigger == TriggerForm::Timeout)
+      remove({CellKind::Timer, transition.event, role}, event);
     run(transition.body);
     return finish();
   }
@@ -75,11 +83,13 @@ class StepBuilder {
   }
 
   void assume_type(const Type& type, const Symbolic& value) {
-    for (const Typing typing : {Typing::Complete, Typing::Limits}) assume(translator_.has_type(type, value, typing));
+    for (const Typing typing : {Typing::Complete, Typing::Limits})
+      assume(translator_.has_type(type, value, typing));
   }
 
   Symbolic bind(const Slot& slot) {
-    step_.bindings.push_back({slot.name, slot.type, encoding_.universe.arbitrary(slot.name, slot.type)});
+    step_.bindings.push_back(
+        {slot.name, slot.type, encoding_.universe.arbitrary(slot.name, slot.type)});
     return step_.bindings.back().value;
   }
 
@@ -103,7 +113,8 @@ class StepBuilder {
     for (const TriggerOrder::Part& part : order.parts) {
       assume(PatternMatcher{translator_, part.pattern, true}.is_matched());
       const Type type{.kind = TypeKind::Record, .index = part.pattern.record};
-      assume(translator_.has_type(type, translator_.slots.at(part.pattern.record_slot), Typing::Complete));
+      assume(translator_.has_type(type, translator_.slots.at(part.pattern.record_slot),
+                                  Typing::Complete));
       assume(translator_.conjunction(part.then));
     }
     for (const Unless& unless : transition.unless) {
@@ -114,7 +125,8 @@ class StepBuilder {
 
   /// The conditions of the IFs and FORs around the current statement.
   Term is_reached() const {
-    return all({translator_.path.begin() + static_cast<std::ptrdiff_t>(guard_size_), translator_.path.end()});
+    return all({translator_.path.begin() + static_cast<std::ptrdiff_t>(guard_size_),
+                translator_.path.end()});
   }
   Term applies() const { return all({equal(encoding_.self, encoding_.me), is_reached()}); }
   Symbolic own(const CellId& cell) const { return encoding_.read(step_.after, cell, encoding_.me); }
@@ -126,7 +138,8 @@ class StepBuilder {
   void add(const CellId& cell, const Symbolic& members) {
     if (!step_.after.contains(cell)) return;
     for (Family& family : families_of(members)) {
-      family.variables.insert(family.variables.end(), translator_.scope.begin(), translator_.scope.end());
+      family.variables.insert(family.variables.end(), translator_.scope.begin(),
+                              translator_.scope.end());
       family.guard = all({applies(), family.guard});
       step_.after[cell].families.push_back(std::move(family));
     }
@@ -148,14 +161,16 @@ class StepBuilder {
   /// The values as a member of a cell.
   Symbolic arguments(const std::vector<Slot>& parameters, const std::vector<Expr>& values) {
     Symbolic result;
-    for (std::size_t i = 0; i < values.size(); ++i) result.parts.push_back(translator_.fitted(parameters[i].type, values[i]));
+    for (std::size_t i = 0; i < values.size(); ++i)
+      result.parts.push_back(translator_.fitted(parameters[i].type, values[i]));
     return result;
   }
 
   void run(const std::vector<Statement>& block) {
     for (const Statement& statement : block) {
       const StatementKind kind = statement.kind;
-      if (loops_ > 0 && (kind == StatementKind::Assign || kind == StatementKind::Update || kind == StatementKind::Stop)) {
+      if (loops_ > 0 && (kind == StatementKind::Assign || kind == StatementKind::Update ||
+                         kind == StatementKind::Stop)) {
         encoding_.refusals.try_emplace(statement.span, "an assignment or a STOP inside of FOR");
       } else {
         run(statement);
@@ -171,26 +186,32 @@ class StepBuilder {
         return;
       case StatementKind::Update: {
         const Symbolic value = translator_.translate(statement.values[0]);
-        translator_.slots[statement.index] = select(is_reached(), value, translator_.slots.at(statement.index));
+        translator_.slots[statement.index] =
+            select(is_reached(), value, translator_.slots.at(statement.index));
         return;
       }
       case StatementKind::Assign:
         return run_assignment(statement, role.variables[statement.index].type);
       case StatementKind::Publish: {
-        const Symbolic verifiers = statement.verifiers ? translator_.translate(*statement.verifiers) : set_of({});
+        const Symbolic verifiers =
+            statement.verifiers ? translator_.translate(*statement.verifiers) : set_of({});
         if (statement.auditors) translator_.translate(*statement.auditors);
-        for (const Pattern& until : statement.patterns) PatternMatcher{translator_, until, true}.records();
+        for (const Pattern& until : statement.patterns)
+          PatternMatcher{translator_, until, true}.records();
         return publish(statement.index, verifiers, translator_.translate(statement.values[0]));
       }
       case StatementKind::Output:
-        return add({CellKind::Output, statement.index, translator_.role},
-                   singleton(arguments(role.outputs[statement.index].parameters, statement.values)));
+        return add(
+            {CellKind::Output, statement.index, translator_.role},
+            singleton(arguments(role.outputs[statement.index].parameters, statement.values)));
       case StatementKind::Start:
       case StatementKind::Stop: {
         for (const Expr& delay : statement.values) translator_.translate(delay);
         const CellId timer{CellKind::Timer, statement.index, translator_.role};
-        const Symbolic key = arguments({{"key", role.timer_keys[statement.index].value_or(Type{})}}, statement.key);
-        return statement.kind == StatementKind::Start ? add(timer, singleton(key)) : remove(timer, key);
+        const Symbolic key =
+            arguments({{"key", role.timer_keys[statement.index].value_or(Type{})}}, statement.key);
+        return statement.kind == StatementKind::Start ? add(timer, singleton(key))
+                                                      : remove(timer, key);
       }
       case StatementKind::If: {
         const Term condition = translator_.formula(statement.values[0]);
@@ -201,7 +222,8 @@ class StepBuilder {
         ++loops_;
         for (const Family& family : families_of(translator_.translate(statement.values[0]))) {
           translator_.slots[statement.index] = family.member;
-          translator_.within(family.guard, [&] { run(statement.body); }, family.variables);
+          translator_.within(
+              family.guard, [&] { run(statement.body); }, family.variables);
         }
         --loops_;
         return;
@@ -216,7 +238,8 @@ class StepBuilder {
     const CellId cell{CellKind::Variable, statement.index, translator_.role};
     if (statement.key.empty()) return assign(cell, translator_.fitted(type, statement.values[0]));
     const Symbolic value = translator_.fitted(type.arguments[1], statement.values[0]);
-    assign(cell, with_entry(own(cell), translator_.fitted(type.arguments[0], statement.key[0]), value));
+    assign(cell,
+           with_entry(own(cell), translator_.fitted(type.arguments[0], statement.key[0]), value));
   }
 
   Encoding& encoding_;
@@ -235,13 +258,15 @@ std::vector<Step> translate_steps(Encoding& encoding) {
   steps.push_back(StepBuilder{encoding, "a step that changes no variable"}.finish());
   for (std::uint32_t role = 0; role < program.roles.size(); ++role) {
     for (const Transition& transition : program.roles[role].transitions) {
-      steps.push_back(StepBuilder{encoding, program.roles[role].name + '.' + transition.name}.fire(role, transition));
+      steps.push_back(StepBuilder{encoding, program.roles[role].name + '.' + transition.name}.fire(
+          role, transition));
     }
   }
   steps.push_back(StepBuilder{encoding, "a crash"}.crash(steps[initial_step].after));
   for (const auto& [id, cell] : encoding.cells) {
     if (!encoding.has_byzantine || id.kind != CellKind::Published) continue;
-    steps.push_back(StepBuilder{encoding, "a Byzantine " + program.records[id.index].name}.forge(id.index));
+    steps.push_back(
+        StepBuilder{encoding, "a Byzantine " + program.records[id.index].name}.forge(id.index));
   }
   return steps;
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The steps of a program, each as a guard and the state after it. They allow more than the
-// program's model does: a transition may fire again for the same statements, ON START and ON RECOVER
-// may fire at any time, and a Byzantine member may publish any record whose proofs exist.
+// program's model does: a transition may fire again for the same statements, ON START and ON
+// RECOVER may fire at any time, and a Byzantine member may publish any record whose proofs exist.
 #pragma once
 
 #include "apps/prover/translator.h"

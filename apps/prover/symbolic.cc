@@ -8,7 +8,8 @@ namespace {
 
 Family substituted_family(const Family& family, Substitution values) {
   Terms variables = rename(family.variables, values);
-  return {std::move(variables), substitute(family.guard, values), substitute(family.member, values)};
+  return {std::move(variables), substitute(family.guard, values),
+          substitute(family.member, values)};
 }
 
 /// Removes the variables that the guard determines.

@@ -219,7 +219,8 @@ Term with_pattern(Terms variables, const Term& body) {
   }
   Term annotated = all(parts);
   if (uncovered.empty()) {
-    annotated = builtin("!", "Bool", {annotated, builtin(":pattern", "Bool", {}), builtin("", "Bool", atoms)});
+    annotated = builtin("!", "Bool",
+                        {annotated, builtin(":pattern", "Bool", {}), builtin("", "Bool", atoms)});
   }
   return make_term({TermKind::Exists, "", "Bool", {annotated}, std::move(variables)});
 }

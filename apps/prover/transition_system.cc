@@ -19,14 +19,17 @@ void add_obligations(const Obligations& more, Obligations& obligations) {
 
 Term translate_assumptions(Translator& translator) {
   const Program& program = translator.encoding.program;
-  Terms assumed{translator.conjunction(program.assumptions), translator.conjunction(program.fault_assumptions)};
+  Terms assumed{translator.conjunction(program.assumptions),
+                translator.conjunction(program.fault_assumptions)};
   for (std::size_t i = 0; i < program.constants.size(); ++i) {
-    assumed.push_back(translator.has_type(program.constants[i].type, translator.encoding.constants[i], Typing::Complete));
+    assumed.push_back(translator.has_type(program.constants[i].type,
+                                          translator.encoding.constants[i], Typing::Complete));
   }
   return all(assumed);
 }
 
-TransitionSystem::TransitionSystem(const Program& program, const std::vector<std::uint32_t>& properties, UniverseSize size)
+TransitionSystem::TransitionSystem(const Program& program,
+                                   const std::vector<std::uint32_t>& properties, UniverseSize size)
     : encoding(program, size),
       steps(translate_steps(encoding)),
       routine_lemmas(guess_routine_lemmas(encoding, steps[initial_step].after)) {
@@ -34,14 +37,17 @@ TransitionSystem::TransitionSystem(const Program& program, const std::vector<std
   assumptions = translate_assumptions(translator);
   for (std::size_t i = 0; i < program.constants.size(); ++i) {
     const Symbolic& value = encoding.constants[i];
-    add_about(value, translator.has_type(program.constants[i].type, value, Typing::Limits), types[Typing::Limits]);
+    add_about(value, translator.has_type(program.constants[i].type, value, Typing::Limits),
+              types[Typing::Limits]);
   }
   for (const auto& cell : encoding.cells) {
     const CellId& id = cell.first;
-    const Symbolic owners = id.kind == CellKind::Variable ? encoding.members[id.role] : encoding.universe.principals();
+    const Symbolic owners =
+        id.kind == CellKind::Variable ? encoding.members[id.role] : encoding.universe.principals();
     for (const Typing typing : {Typing::Fields, Typing::Complete, Typing::Limits}) {
       const Term fact = every_member(owners, [&](const Symbolic& who) {
-        return translator.has_type(cell.second.type, encoding.read(encoding.before, id, who.term), typing);
+        return translator.has_type(cell.second.type, encoding.read(encoding.before, id, who.term),
+                                   typing);
       });
       add_about(encoding.before[id], fact, types[typing]);
     }
@@ -49,7 +55,8 @@ TransitionSystem::TransitionSystem(const Program& program, const std::vector<std
   translator.obligations.clear();
   for (const std::uint32_t number : properties) {
     const Property& property = program.properties[number];
-    premises_[number] = property.kind == PropertyKind::Step ? truth(true) : translator.formula(property.parts[0]);
+    premises_[number] =
+        property.kind == PropertyKind::Step ? truth(true) : translator.formula(property.parts[0]);
   }
   add_obligations(translator.obligations, steps[idle_step].obligations);
 }
@@ -95,7 +102,8 @@ std::vector<Goal> TransitionSystem::goals() {
     }
   }
   for (std::size_t step = 0; step < steps.size(); ++step) {
-    for (const auto& [place, claims] : steps[step].obligations) result.push_back({step, nowhere, place, {all(claims)}});
+    for (const auto& [place, claims] : steps[step].obligations)
+      result.push_back({step, nowhere, place, {all(claims)}});
   }
   return result;
 }

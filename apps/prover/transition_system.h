@@ -23,14 +23,16 @@ Term translate_assumptions(Translator& translator);
 class TransitionSystem {
  public:
   /// `properties` are the positions of the invariants to translate.
-  TransitionSystem(const Program& program, const std::vector<std::uint32_t>& properties, UniverseSize size);
+  TransitionSystem(const Program& program, const std::vector<std::uint32_t>& properties,
+                   UniverseSize size);
 
   /// The property in the state before a step. It is true for a property of steps.
   const Term& premise(std::uint32_t property) const { return premises_.at(property); }
   /// The formula that is satisfiable exactly if the goal fails.
   Term violation(const Goal& goal);
   Term violation(const Goal& goal, const Term& part) const;
-  /// The goals that are not true by their form. Afterwards the encoding has all axioms and refusals.
+  /// The goals that are not true by their form. Afterwards the encoding has all axioms and
+  /// refusals.
   std::vector<Goal> goals();
   /// The lemma for all principals in the state before a step.
   Term routine_premise(std::size_t lemma) const;

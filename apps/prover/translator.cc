@@ -42,7 +42,8 @@ void Translator::require(const Term& condition, const Expr& expression, const st
   if (!is_true(claim)) obligations[{expression.span, fault}].push_back(claim);
 }
 
-void Translator::within(const Term& condition, const std::function<void()>& inside, const Terms& variables) {
+void Translator::within(const Term& condition, const std::function<void()>& inside,
+                        const Terms& variables) {
   const std::size_t depth = path.size();
   path.push_back(condition);
   scope.insert(scope.end(), variables.begin(), variables.end());
@@ -57,12 +58,14 @@ Symbolic Translator::translate_if(const Term& condition, const Expr& expression)
   return result;
 }
 
-Symbolic Translator::gather(const Symbolic& set, const std::function<Symbolic(const Symbolic&)>& each) {
+Symbolic Translator::gather(const Symbolic& set,
+                            const std::function<Symbolic(const Symbolic&)>& each) {
   std::vector<Family> result;
   for (const Family& outer : families_of(set)) {
     const auto add = [&] {
       for (Family& inner : families_of(each(outer.member))) {
-        inner.variables.insert(inner.variables.begin(), outer.variables.begin(), outer.variables.end());
+        inner.variables.insert(inner.variables.begin(), outer.variables.begin(),
+                               outer.variables.end());
         inner.guard = all({outer.guard, inner.guard});
         result.push_back(std::move(inner));
       }
@@ -104,13 +107,16 @@ Term Translator::has_type(const Type& type, const Symbolic& value, Typing typing
     case TypeKind::Option: {
       const Term is_blank = same(value.parts[1], encoding.universe.blank(type.arguments[0]));
       return all({implies(value.parts[0].term, has_type(type.arguments[0], value.parts[1], typing)),
-                  any({truth(typing == Typing::Ranges || typing == Typing::Limits), value.parts[0].term, is_blank})});
+                  any({truth(typing == Typing::Ranges || typing == Typing::Limits),
+                       value.parts[0].term, is_blank})});
     }
     case TypeKind::Set:
-      return every_member(value, [&](const Symbolic& one) { return has_type(type.arguments[0], one, typing); });
+      return every_member(
+          value, [&](const Symbolic& one) { return has_type(type.arguments[0], one, typing); });
     case TypeKind::Map:
       return every_member(value, [&](const Symbolic& pair) {
-        return all({has_type(type.arguments[0], pair.parts[0], typing), has_type(type.arguments[1], pair.parts[1], typing)});
+        return all({has_type(type.arguments[0], pair.parts[0], typing),
+                    has_type(type.arguments[1], pair.parts[1], typing)});
       });
     default:
       return truth(true);
@@ -129,7 +135,8 @@ Symbolic Translator::dispatch(const Expr& expression) {
       return slots.at(expression.index);
     case Op::Me:
       return scalar(me);
-    case Op::Definition: case Op::DefinitionOf:
+    case Op::Definition:
+    case Op::DefinitionOf:
       return call(expression);
     case Op::Field:
       return translate(operands[0]).parts[expression.index];
@@ -141,16 +148,37 @@ Symbolic Translator::dispatch(const Expr& expression) {
     case Op::Let:
       for (const Binding& one : expression.binders) slots[one.slot] = translate(one.value[0]);
       return translate(operands[0]);
-    case Op::Not: case Op::And: case Op::Or: case Op::Implies: case Op::Equal: case Op::Differs:
-    case Op::Less: case Op::AtMost: case Op::In: case Op::SubsetEq: case Op::ForAll: case Op::Exists:
+    case Op::Not:
+    case Op::And:
+    case Op::Or:
+    case Op::Implies:
+    case Op::Equal:
+    case Op::Differs:
+    case Op::Less:
+    case Op::AtMost:
+    case Op::In:
+    case Op::SubsetEq:
+    case Op::ForAll:
+    case Op::Exists:
       return scalar(logic(expression));
-    case Op::Plus: case Op::Minus: case Op::Times: case Op::Div: case Op::Mod: case Op::Negate:
+    case Op::Plus:
+    case Op::Minus:
+    case Op::Times:
+    case Op::Div:
+    case Op::Mod:
+    case Op::Negate:
       return calculate(expression);
-    case Op::At: case Op::Nth: case Op::Least: case Op::Greatest: case Op::Card:
+    case Op::At:
+    case Op::Nth:
+    case Op::Least:
+    case Op::Greatest:
+    case Op::Card:
       return element(expression);
-    case Op::Choose: case Op::External:
+    case Op::Choose:
+    case Op::External:
       return choice(expression);
-    case Op::SetOf: case Op::MapOf:
+    case Op::SetOf:
+    case Op::MapOf:
       return bindings(expression, 0);
     default:
       return observation(expression);
@@ -174,7 +202,8 @@ Term Translator::logic(const Expr& expression) {
   if (op == Op::AtMost) return compare(left, right);
   if (op == Op::Less) return negation(compare(right, left));
   Term is_same = same(left, right);
-  if (is_count(left) || is_count(right)) is_same = all({compare(left, right), compare(right, left)});
+  if (is_count(left) || is_count(right))
+    is_same = all({compare(left, right), compare(right, left)});
   if (expression.operands[1].op == Op::None) is_same = negation(left.parts[0].term);
   return op == Op::Equal ? is_same : negation(is_same);
 }
@@ -182,14 +211,16 @@ Term Translator::logic(const Expr& expression) {
 /// first <= second. A number of principals is compared with a constant by means of quorums.
 Term Translator::compare(const Symbolic& first, const Symbolic& second) {
   const auto reaches = [&](const Symbolic& count, const Term& threshold) {
-    return any({at_most(threshold, number(0)), encoding.quorums.reaches(set_of(count.families), threshold)});
+    return any({at_most(threshold, number(0)),
+                encoding.quorums.reaches(set_of(count.families), threshold)});
   };
   if (is_count(second) && is_constant(first.term)) {
     const Term rounded_up = arithmetic("+", first.term, number(second.scale - 1));
     return reaches(second, arithmetic("div", rounded_up, number(second.scale)));
   }
   if (is_count(first) && is_constant(second.term)) {
-    return negation(reaches(first, arithmetic("+", arithmetic("div", second.term, number(first.scale)), number(1))));
+    return negation(reaches(
+        first, arithmetic("+", arithmetic("div", second.term, number(first.scale)), number(1))));
   }
   return at_most(first.term, second.term);
 }
@@ -201,11 +232,17 @@ Symbolic Translator::calculate(const Expr& expression) {
   if (op == Op::Div || op == Op::Mod) {
     require(less(number(0), right.term), expression, "the divisor is not positive");
     if (op == Op::Mod) return scalar(encoding.counting.remainder(left.term, right.term));
-    return scalar(either(less(number(0), right.term), arithmetic("div", left.term, right.term), number(0)));
+    return scalar(
+        either(less(number(0), right.term), arithmetic("div", left.term, right.term), number(0)));
   }
-  const Term result = arithmetic(op == Op::Plus ? "+" : op == Op::Times ? "*" : "-", left.term, right.term);
+  const Term result = arithmetic(op == Op::Plus    ? "+"
+                                 : op == Op::Times ? "*"
+                                                   : "-",
+                                 left.term, right.term);
   if (op == Op::Plus) encoding.counting.note_sum(left.term, right.term);
-  const bool stays_in_range = op == Op::Minus && expression.operands[0].op == Op::Field && expression.operands[0].type.is_natural() && number_of(right.term) >= 0;
+  const bool stays_in_range = op == Op::Minus && expression.operands[0].op == Op::Field &&
+                              expression.operands[0].type.is_natural() &&
+                              number_of(right.term) >= 0;
   if (stays_in_range) return scalar(result);
   if (encoding.risks.contains(expression.span)) {
     require(has_64_bits(result), expression, "the result overflows 64 bits");
@@ -224,10 +261,12 @@ Symbolic Translator::element(const Expr& expression) {
     require(whole.parts[0].term, expression, "the option is NONE");
     return whole.parts[1];
   }
-  if (!whole.is_set) return refuse(expression, "the length or an element of a sequence or of Bytes");
+  if (!whole.is_set)
+    return refuse(expression, "the length or an element of a sequence or of Bytes");
   Counting& counting = encoding.counting;
   const std::string text = "the CARD in line " + std::to_string(expression.span.begin.line);
-  if (expression.op == Op::Card) return {.term = counting.size(whole, text), .families = whole.families, .scale = 1};
+  if (expression.op == Op::Card)
+    return {.term = counting.size(whole, text), .families = whole.families, .scale = 1};
   if (expression.op == Op::Least || expression.op == Op::Greatest) {
     require(has_members(whole), expression, "the set is empty");
     return scalar(counting.extreme(whole, expression.op == Op::Greatest));
@@ -242,7 +281,9 @@ Symbolic Translator::element(const Expr& expression) {
   if (expression.type.kind != TypeKind::Int && expression.type.kind != TypeKind::Principal) {
     return refuse(expression, "NTH of anything but numbers and principals");
   }
-  require(number_of(key.term) == 0 ? has_members(whole) : all({at_most(number(0), key.term), less(key.term, counting.size(whole, text))}),
+  require(number_of(key.term) == 0
+              ? has_members(whole)
+              : all({at_most(number(0), key.term), less(key.term, counting.size(whole, text))}),
           expression, "the set has no such member");
   return scalar(counting.nth(whole, key.term, absent.term));
 }
@@ -257,10 +298,12 @@ Symbolic Translator::bindings(const Expr& expression, std::size_t binder) {
     });
   }
   if (expression.op == Op::MapOf) {
-    return singleton(tuple({slots.at(expression.binders[0].slot), translate(expression.operands[0])}));
+    return singleton(
+        tuple({slots.at(expression.binders[0].slot), translate(expression.operands[0])}));
   }
   const Term condition = formula(expression.operands.back());
-  if (expression.op == Op::SetOf) return set_of({{{}, condition, translate_if(condition, expression.operands[0])}});
+  if (expression.op == Op::SetOf)
+    return set_of({{{}, condition, translate_if(condition, expression.operands[0])}});
   return set_of({{{}, expression.op == Op::ForAll ? negation(condition) : condition, tuple({})}});
 }
 
@@ -269,7 +312,10 @@ Symbolic Translator::collection(const Expr& expression) {
   values.reserve(expression.operands.size());
   for (const Expr& operand : expression.operands) {
     const bool is_field = expression.op == Op::RecordOf;
-    values.push_back(is_field ? fitted(encoding.program.records[expression.index].fields[values.size()].type, operand) : translate(operand));
+    values.push_back(
+        is_field
+            ? fitted(encoding.program.records[expression.index].fields[values.size()].type, operand)
+            : translate(operand));
   }
   switch (expression.op) {
     case Op::RecordOf:
@@ -279,7 +325,8 @@ Symbolic Translator::collection(const Expr& expression) {
     case Op::None:
       return encoding.universe.blank(expression.type);
     case Op::DigestOf:
-      if (encoding.universe.is_opaque(expression.type)) return refuse(expression, "a chain of digests");
+      if (encoding.universe.is_opaque(expression.type))
+        return refuse(expression, "a chain of digests");
       return tuple({scalar(number(0)), values[0]});
     case Op::Set: {
       Symbolic set = set_of({});
@@ -292,7 +339,8 @@ Symbolic Translator::collection(const Expr& expression) {
       return filtered(values[0], [&](const Symbolic& one) { return has_member(values[1], one); });
     case Op::Without:
       return filtered(values[0], [&](const Symbolic& one) {
-        return negation(has_member(values[1], expression.type.kind == TypeKind::Map ? one.parts[0] : one));
+        return negation(
+            has_member(values[1], expression.type.kind == TypeKind::Map ? one.parts[0] : one));
       });
     case Op::Keys:
       return column(values[0], 0);
@@ -338,7 +386,8 @@ Symbolic Translator::observation(const Expr& expression) {
     case Op::Variable:
       return encoding.read(*state, {CellKind::Variable, expression.index, role}, me);
     case Op::VariableOf:
-      return encoding.read(*state, {CellKind::Variable, expression.index, expression.role}, member_of_role(expression));
+      return encoding.read(*state, {CellKind::Variable, expression.index, expression.role},
+                           member_of_role(expression));
     case Op::Faulty:
       return encoding.faulty;
     case Op::Next: {
@@ -348,13 +397,18 @@ Symbolic Translator::observation(const Expr& expression) {
       return result;
     }
     case Op::Happened: {
-      const CellId cell{expression.is_output ? CellKind::Output : CellKind::Input, expression.index, expression.role};
+      const CellId cell{expression.is_output ? CellKind::Output : CellKind::Input, expression.index,
+                        expression.role};
       const Symbolic events = encoding.read(*state, cell, formula(expression.operands[0]));
       Symbolic wanted;
-      for (std::size_t i = 1; i < expression.operands.size(); ++i) wanted.parts.push_back(translate(expression.operands[i]));
+      for (std::size_t i = 1; i < expression.operands.size(); ++i)
+        wanted.parts.push_back(translate(expression.operands[i]));
       return scalar(wanted.parts.empty() ? has_members(events) : has_member(events, wanted));
     }
-    case Op::Known: case Op::KnownSet: case Op::Published: case Op::PublishedSet: {
+    case Op::Known:
+    case Op::KnownSet:
+    case Op::Published:
+    case Op::PublishedSet: {
       const bool is_known = expression.op == Op::Known || expression.op == Op::KnownSet;
       if (is_known && me != encoding.me) return refuse(expression, "KNOWN outside of a transition");
       const Symbolic records = PatternMatcher{*this, expression.patterns[0], is_known}.records();

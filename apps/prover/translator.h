@@ -33,7 +33,8 @@ class Translator {
   Term has_type(const Type& type, const Symbolic& value, Typing typing);
 
   /// Runs `inside` with a further condition on the path, and further variables in scope.
-  void within(const Term& condition, const std::function<void()>& inside, const Terms& variables = {});
+  void within(const Term& condition, const std::function<void()>& inside,
+              const Terms& variables = {});
   /// The union of the sets that `each` returns for the members.
   Symbolic gather(const Symbolic& set, const std::function<Symbolic(const Symbolic&)>& each);
   Symbolic refuse(const Expr& expression, const std::string& construct);

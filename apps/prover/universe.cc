@@ -13,11 +13,13 @@ bool is_collection(const Type& type) {
 }
 
 /// `finished` has each record that was reached, and whether its fields have all been visited.
-bool is_recursive(const Program& program, const Type& type, std::map<std::uint32_t, bool>& finished) {
+bool is_recursive(const Program& program, const Type& type,
+                  std::map<std::uint32_t, bool>& finished) {
   const auto recurs = [&](const Type& part) { return is_recursive(program, part, finished); };
   if (type.kind != TypeKind::Record) return std::ranges::any_of(type.arguments, recurs);
   const auto [entry, is_new] = finished.try_emplace(type.index, false);
-  if (is_new) entry->second = std::ranges::none_of(program.records[type.index].fields, recurs, &Slot::type);
+  if (is_new)
+    entry->second = std::ranges::none_of(program.records[type.index].fields, recurs, &Slot::type);
   return !entry->second;
 }
 
@@ -72,7 +74,9 @@ std::string Universe::sort_of(const Type& type) const {
     default:
       break;
   }
-  std::string name = is_collection(type) ? "Set" : type.kind == TypeKind::Option ? "Option" : "Digest";
+  std::string name = is_collection(type)             ? "Set"
+                     : type.kind == TypeKind::Option ? "Option"
+                                                     : "Digest";
   for (const Type& argument : type.arguments) name += '<' + sort_of(argument) + '>';
   return name;
 }
@@ -91,7 +95,8 @@ Symbolic Universe::assemble(const std::string& path, const Type& type, const Mak
                 assemble(path + ".value", type.arguments[0], make)});
 }
 
-Symbolic Universe::unknown_set(const std::string& name, const Type& type, const Terms& arguments) const {
+Symbolic Universe::unknown_set(const std::string& name, const Type& type,
+                               const Terms& arguments) const {
   Terms variables;
   Symbolic member = quantified(type.arguments[0], variables);
   Terms row = arguments;
@@ -125,12 +130,14 @@ Symbolic Universe::unknown(const std::string& name, const Type& type, const Term
                            std::size_t capacity) const {
   return assemble(name, type, [&](const std::string& path, const Type& part) {
     if (!is_collection(part)) return scalar(symbol(path, sort_of(part), arguments));
-    return is_small() ? listed_set(path, part, arguments, capacity) : unknown_set(path, part, arguments);
+    return is_small() ? listed_set(path, part, arguments, capacity)
+                      : unknown_set(path, part, arguments);
   });
 }
 
 Symbolic Universe::from_term(const Type& type, const Term& term) const {
-  Symbolic result = is_collection(type) ? unknown_set("in." + term->sort, type, {term}) : Symbolic{};
+  Symbolic result =
+      is_collection(type) ? unknown_set("in." + term->sort, type, {term}) : Symbolic{};
   result.term = term;
   return result;
 }
@@ -169,7 +176,8 @@ Symbolic Universe::value(const Type& type, const Value& known) {
   }
   const auto position = static_cast<std::size_t>(std::ranges::find(texts_, known) - texts_.begin());
   if (position == texts_.size()) texts_.push_back(known);
-  return scalar(is_small() ? literal(std::to_string(position), "Bytes") : enumerator("Bytes", position));
+  return scalar(is_small() ? literal(std::to_string(position), "Bytes")
+                           : enumerator("Bytes", position));
 }
 
 std::string Universe::new_name(const std::string& name) {
@@ -183,10 +191,12 @@ std::map<std::string, std::string> Universe::declarations() const {
     for (std::size_t i = 0; i < count; ++i) text += '(' + enumerator(sort, i)->name + ')';
     text += "))\n";
   };
-  for (const Enumeration& one : program_.enumerations) enumerate("Enum." + one.name, one.members.size());
+  for (const Enumeration& one : program_.enumerations)
+    enumerate("Enum." + one.name, one.members.size());
   if (is_small()) {
     enumerate("Principal", size_.principals);
-    for (const std::string sort : {"Bytes", "Opaque"}) result[sort] = "(define-sort " + sort + " () Int)\n";
+    for (const std::string sort : {"Bytes", "Opaque"})
+      result[sort] = "(define-sort " + sort + " () Int)\n";
   }
   return result;
 }

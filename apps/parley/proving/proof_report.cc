@@ -21,7 +21,8 @@ std::string proof_place(const ProofResult& result, const SourceSpan& span) {
 
 std::vector<std::string> proof_assumptions(const ProofResult& result) {
   std::vector<std::string> lines;
-  for (const SourceSpan& span : assumption_places(result.program)) lines.push_back(line_with_place(result.source, span));
+  for (const SourceSpan& span : assumption_places(result.program))
+    lines.push_back(line_with_place(result.source, span));
   if (!result.report.has_byzantine) lines.emplace_back("no member is Byzantine");
   lines.emplace_back("arithmetic on constants does not overflow 64 bits");
   for (const SourceSpan& span : result.report.counters) {
@@ -29,7 +30,9 @@ std::vector<std::string> proof_assumptions(const ProofResult& result) {
   }
   for (const mommie::Role& role : result.program.roles) {
     for (const mommie::Transition& transition : role.transitions) {
-      if (transition.cpp) lines.push_back(proof_place(result, transition.cpp_span) + ": the C++ body does what the abstract body does");
+      if (transition.cpp)
+        lines.push_back(proof_place(result, transition.cpp_span) +
+                        ": the C++ body does what the abstract body does");
     }
   }
   lines.erase(std::unique(lines.begin(), lines.end()), lines.end());
@@ -48,7 +51,8 @@ std::vector<std::string> covered_names(const ProofResult& result, bool are_lemma
 std::vector<std::string> uncovered_names(const ProofResult& result) {
   std::vector<std::string> names;
   for (std::uint32_t i = 0; i < result.program.properties.size(); ++i) {
-    if (std::ranges::count(result.report.properties, i) == 0) names.push_back(result.program.properties[i].name);
+    if (std::ranges::count(result.report.properties, i) == 0)
+      names.push_back(result.program.properties[i].name);
   }
   for (const mommie::Audit& audit : result.program.audits) names.push_back(audit.name);
   return names;
@@ -64,29 +68,34 @@ std::string proof_names(const std::vector<std::string>& names) {
 std::string proof_section(std::string_view heading, const std::vector<std::string>& lines) {
   std::string text;
   for (const std::string& line : lines) {
-    if (!line.empty()) text += fmt::format("  {:<12}{}\n", text.empty() ? heading : "", printable(line));
+    if (!line.empty())
+      text += fmt::format("  {:<12}{}\n", text.empty() ? heading : "", printable(line));
   }
   return text;
 }
 
 std::string goal_text(const FailedGoal& goal) {
   if (!goal.property.empty()) return goal.step + " can violate " + goal.property;
-  return fmt::format("line {} can be undefined in {}, because {}", goal.span.begin.line, goal.step, goal.fault);
+  return fmt::format("line {} can be undefined in {}, because {}", goal.span.begin.line, goal.step,
+                     goal.fault);
 }
 
 std::string not_inductive_text(const ProofResult& result) {
   const FailedGoal& goal = result.report.failures.front();
   const mommie::prover::Counterexample& example = *goal.counterexample;
   std::vector<std::string> step = example.bindings;
-  if (goal.step_span.somewhere()) step.insert(step.begin(), line_with_place(result.source, goal.step_span));
-  std::string text = "not inductive: " + goal_text(goal) + '\n' +
-         proof_section("at", {line_with_place(result.source, goal.span)}) +
-         proof_section("constants", example.constants) + proof_section("before", example.before) +
-         proof_section("step", step) + proof_section("after", example.after) +
-         "If this cannot happen, exclude it with a LEMMA about the state or an ASSUME about the\n"
-         "constants. Otherwise the program or the property is wrong.\n";
+  if (goal.step_span.somewhere())
+    step.insert(step.begin(), line_with_place(result.source, goal.step_span));
+  std::string text =
+      "not inductive: " + goal_text(goal) + '\n' +
+      proof_section("at", {line_with_place(result.source, goal.span)}) +
+      proof_section("constants", example.constants) + proof_section("before", example.before) +
+      proof_section("step", step) + proof_section("after", example.after) +
+      "If this cannot happen, exclude it with a LEMMA about the state or an ASSUME about the\n"
+      "constants. Otherwise the program or the property is wrong.\n";
   if (result.report.has_byzantine && result.program.fault_assumptions.empty()) {
-    text += "A TEST has BYZANTINE, so any number of members may be. Add ASSUME CARD(FAULTY) <= F;\n";
+    text +=
+        "A TEST has BYZANTINE, so any number of members may be. Add ASSUME CARD(FAULTY) <= F;\n";
   }
   return text;
 }
@@ -103,15 +112,21 @@ std::vector<SourceSpan> assumption_places(const mommie::Program& program) {
 
 std::string proof_as_text(const ProofResult& result, bool verbose) {
   const mommie::prover::ProofReport& report = result.report;
-  const std::string details = proof_section("derived", report.axioms) + (verbose ? proof_section("inferred", report.routine_lemmas) : "");
-  if (report.verdict == ProofVerdict::NotInductive) return not_inductive_text(result) + (verbose ? details : "");
+  const std::string details = proof_section("derived", report.axioms) +
+                              (verbose ? proof_section("inferred", report.routine_lemmas) : "");
+  if (report.verdict == ProofVerdict::NotInductive)
+    return not_inductive_text(result) + (verbose ? details : "");
   if (report.verdict == ProofVerdict::Undecided) {
     std::vector<std::string> goals;
     goals.reserve(report.failures.size());
     for (const FailedGoal& goal : report.failures) goals.push_back("whether " + goal_text(goal));
-    return "undecided: " + (report.reason.empty() ? "the solver found neither a proof nor a small counterexample" : printable(report.reason)) +
+    return "undecided: " +
+           (report.reason.empty() ? "the solver found neither a proof nor a small counterexample"
+                                  : printable(report.reason)) +
            '\n' + proof_section("open", goals) + details +
-           (goals.empty() ? "" : "Split a property into smaller lemmas, or name those that it needs with USING.\n");
+           (goals.empty() ? ""
+                          : "Split a property into smaller lemmas, or name those that it needs "
+                            "with USING.\n");
   }
   const std::string invariants = proof_names(covered_names(result, false));
   return fmt::format("proved: {} of {}, for all constants that satisfy the assumptions\n",
@@ -124,7 +139,9 @@ std::string proof_as_text(const ProofResult& result, bool verbose) {
 
 std::string proof_as_json(const ProofResult& result) {
   const mommie::prover::ProofReport& report = result.report;
-  const char* verdict = report.verdict == ProofVerdict::Proved ? "proved" : report.verdict == ProofVerdict::NotInductive ? "not inductive" : "undecided";
+  const char* verdict = report.verdict == ProofVerdict::Proved         ? "proved"
+                        : report.verdict == ProofVerdict::NotInductive ? "not inductive"
+                                                                       : "undecided";
   JsonWriter out;
   out.begin_object().key("verdict").text(verdict).key("program").text(result.program.name);
   out.key("reason").text(report.reason);

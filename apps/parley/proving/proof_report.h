@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The report of `parley prove`, as text and as JSON. It begins with the verdict, and states what was
-// assumed and which properties the verdict does not cover.
+// The report of `parley prove`, as text and as JSON. It begins with the verdict, and states what
+// was assumed and which properties the verdict does not cover.
 #pragma once
 
 #include "apps/prover/prover.h"

@@ -36,20 +36,25 @@ Result<std::string> run_z3(const ProveRequest& request, const std::string& scrip
     return Error{ErrorCode::Io, "cannot pass a query to the solver"};
   }
   // The solver's own time limit ends it if this process is killed.
-    ChildReport child = run_child({request.z3, {"-smt2", "-memory:2048", fmt::format("-T:{}", limit.count() + 5), fmt::format("/proc/self/fd/{}", input)}, limit});
-    ::close(input);
-    return std::move(child.output);
+  ChildReport child = run_child({request.z3,
+                                 {"-smt2", "-memory:2048", fmt::format("-T:{}", limit.count() + 5),
+                                  fmt::format("/proc/self/fd/{}", input)},
+                                 limit});
+  ::close(input);
+  return std::move(child.output);
 }
 
 /// Why the request selects nothing to prove, or empty.
 std::string selection_error(const mommie::Program& program, const ProveRequest& request) {
   std::vector<std::string> names;
   for (const mommie::Property& one : program.properties) {
-    if (one.kind == mommie::PropertyKind::Invariant || one.kind == mommie::PropertyKind::Step) names.push_back(one.name);
+    if (one.kind == mommie::PropertyKind::Invariant || one.kind == mommie::PropertyKind::Step)
+      names.push_back(one.name);
   }
   if (names.empty()) return "expected an INVARIANT or a LEMMA to prove";
   for (const std::string& name : request.invariants) {
-    if (std::ranges::count(names, name) == 0) return fmt::format("--invariant: expected {}, found '{}'", listed(names), name);
+    if (std::ranges::count(names, name) == 0)
+      return fmt::format("--invariant: expected {}, found '{}'", listed(names), name);
   }
   return {};
 }
@@ -62,18 +67,24 @@ bool refuse_proof(const ProofResult& result, bool json) {
   }
   if (result.report.verdict == mommie::prover::Verdict::Contradictory) {
     const std::vector<SourceSpan> places = assumption_places(result.program);
-    Diagnostic& error = diagnostics.error("M0224", places.empty() ? SourceSpan{} : places.back(), "no constants satisfy the assumptions");
+    Diagnostic& error = diagnostics.error("M0224", places.empty() ? SourceSpan{} : places.back(),
+                                          "no constants satisfy the assumptions");
     for (std::size_t i = 0; i + 1 < places.size(); ++i) error.relate(places[i], "also assumed");
   }
-  if (diagnostics.has_errors()) say_what_is_wrong(diagnostics.sorted(), split_files(result.source), json);
+  if (diagnostics.has_errors())
+    say_what_is_wrong(diagnostics.sorted(), split_files(result.source), json);
   return diagnostics.has_errors();
 }
 
-int prove_compiled(const mommie::Program& program, const SourceText& source, const ProveRequest& request) {
+int prove_compiled(const mommie::Program& program, const SourceText& source,
+                   const ProveRequest& request) {
   const ChildReport version = run_child({request.z3, {"--version"}});
   if (!version.output.starts_with("Z3")) {
-    return fail(exit_code::unavailable, fmt::format("'{}' {}; install the package z3, or name the program with --z3", request.z3,
-                            version.failure.empty() ? "is not the solver Z3" : version.failure), request.json);
+    return fail(
+        exit_code::unavailable,
+        fmt::format("'{}' {}; install the package z3, or name the program with --z3", request.z3,
+                    version.failure.empty() ? "is not the solver Z3" : version.failure),
+        request.json);
   }
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{request.time_limit};
   mommie::prover::ProofOptions options{
@@ -85,7 +96,10 @@ int prove_compiled(const mommie::Program& program, const SourceText& source, con
     std::error_code error;
     std::filesystem::create_directories(request.queries, error);
     if (error || !std::filesystem::is_empty(request.queries, error)) {
-      return fail(exit_code::usage, fmt::format("--queries: {}: {}", request.queries, error ? error.message() : "the folder is not empty"), request.json);
+      return fail(exit_code::usage,
+                  fmt::format("--queries: {}: {}", request.queries,
+                              error ? error.message() : "the folder is not empty"),
+                  request.json);
     }
     options.keep_query = [&](const std::string& script) {
       std::ofstream file{fmt::format("{}/{:04}.smt2", request.queries, ++scripts_count)};
@@ -93,16 +107,20 @@ int prove_compiled(const mommie::Program& program, const SourceText& source, con
     };
   }
   const ProofResult result{program, source, mommie::prover::prove(program, options)};
-  if (!are_written) return fail(exit_code::io, "cannot write the queries to " + request.queries, request.json);
+  if (!are_written)
+    return fail(exit_code::io, "cannot write the queries to " + request.queries, request.json);
   if (refuse_proof(result, request.json)) return exit_code::bad_source;
   fmt::print("{}", request.json ? proof_as_json(result) : proof_as_text(result, request.verbose));
   if (result.report.verdict == mommie::prover::Verdict::Proved) return exit_code::ok;
   const std::filesystem::path file = request.file;
-  const std::filesystem::path proof = file.parent_path() / "proof" / (file.stem() += "_proof.mommie");
+  const std::filesystem::path proof =
+      file.parent_path() / "proof" / (file.stem() += "_proof.mommie");
   if (std::error_code ignored; !request.json && std::filesystem::exists(proof, ignored)) {
-    fmt::print("This program has a file of lemmas. Run: parley prove {}\n", shell_word(proof.string()));
+    fmt::print("This program has a file of lemmas. Run: parley prove {}\n",
+               shell_word(proof.string()));
   }
-  return result.report.verdict == mommie::prover::Verdict::NotInductive ? exit_code::check_failed : exit_code::undecided;
+  return result.report.verdict == mommie::prover::Verdict::NotInductive ? exit_code::check_failed
+                                                                        : exit_code::undecided;
 }
 
 }  // namespace

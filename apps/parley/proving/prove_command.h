@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// `parley prove`: reads a program, runs the prover with Z3 as a child process, and prints the report.
+// `parley prove`: reads a program, runs the prover with Z3 as a child process, and prints the
+// report.
 #pragma once
 
 #include <cstdint>

@@ -7,7 +7,8 @@
 namespace parley::verbs {
 
 void add_prove(CLI::App& app, Action& action) {
-  CLI::App* verb = app.add_subcommand("prove", "Prove the invariants of a .mommie program for any number of nodes");
+  CLI::App* verb = app.add_subcommand(
+      "prove", "Prove the invariants of a .mommie program for any number of nodes");
   verb->footer(
       "Example:\n"
       "  parley prove apps/examples/paxos/proof/paxos_proof.mommie\n\n"
@@ -16,10 +17,15 @@ void add_prove(CLI::App& app, Action& action) {
       "See docs/tutorials/proof.md and docs/testing/proving.md.");
   auto request = std::make_shared<ProveRequest>();
   verb->add_option("file", request->file, "Program")->required();
-  verb->add_option("--invariant", request->invariants, "Prove only this invariant and the lemmas; may be repeated")->allow_extra_args(false);
-  verb->add_option("--time-limit", request->time_limit, "Stop after this many seconds (default: 120)")->check(CLI::Range(1, 1'000'000));
+  verb->add_option("--invariant", request->invariants,
+                   "Prove only this invariant and the lemmas; may be repeated")
+      ->allow_extra_args(false);
+  verb->add_option("--time-limit", request->time_limit,
+                   "Stop after this many seconds (default: 120)")
+      ->check(CLI::Range(1, 1'000'000));
   verb->add_option("--z3", request->z3, "The solver's program (default: z3)");
-  verb->add_option("--queries", request->queries, "Write the proof's queries to this new folder, in SMT-LIB");
+  verb->add_option("--queries", request->queries,
+                   "Write the proof's queries to this new folder, in SMT-LIB");
   verb->add_flag("--verbose", request->verbose, "List the lemmas that the prover inferred");
   verb->add_flag("--json", request->json, "Print JSON");
   verb->callback([&action, request] { action = [request] { return prove_program(*request); }; });
