@@ -31,6 +31,7 @@ parley_add_library(parley_dapp dapp PURE LIBRARIES parley_kernel parley_objects 
 
 # The host without the languages. Its first part serves no call, so it is less optimized.
 parley_add_library(parley_management host/admin host/dashboard host/deployment host/keys
+  host/revision
   LIBRARIES parley_driver)
 parley_set_optimization(parley_management ${PARLEY_LESS_OPTIMIZED})
 parley_add_library(parley_driver host

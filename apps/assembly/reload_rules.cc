@@ -162,7 +162,8 @@ class ReloadCheck {
     require(was.address == now.address, place + "address");
     require(was.listen == now.listen, place + "listen");
     require(was.metrics == now.metrics, place + "metrics");
-    require(was.resp == now.resp, place + "resp");
+    require(was.resp == now.resp || (is_revision_ && (was.resp.empty() || now.resp.empty())),
+            place + "resp");
     // The check decides at the start whether it sees all hosts of an object.
     require(!grows() || !was_.check.refinement,
             "with [check] refinement, the list of [principals]");

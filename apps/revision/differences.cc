@@ -52,6 +52,7 @@ ObjectDifferences differences(const DefinedObject& was, const DefinedObject& now
                                  without_folder(after));
       return;
     }
+    if (kind == PARLEY_KIND_STORE) return;  // A node opens each store only once.
     if (before.config != after.config) found.definition.push_back("settings of its " + what);
     const std::string from = version_in(was.catalogue, kind, before);
     const std::string to = version_in(now.catalogue, kind, after);
@@ -75,7 +76,7 @@ ObjectDifferences differences(const DefinedObject& was, const DefinedObject& now
 bool is_same_program(const ProgramEntry& was, const Contents& before, const ProgramEntry& now,
                      const Contents& after) {
   return is_same_use(was.program, now.program) && is_same_use(was.component, now.component) &&
-         is_same_use(was.store, now.store) && was.topology == now.topology &&
+         was.store.name == now.store.name && was.topology == now.topology &&
          is_same_topology(now.topology, before.deployment, after.deployment) &&
          before.catalogue->program(was.program.name)->source() ==
              after.catalogue->program(now.program.name)->source();

@@ -48,10 +48,12 @@ class Planner {
   Result<ChangePlan> run(Document document) {
     next_ = {.number = current_.number + 1,
              .version = current_.version + 1,
+             .origin_digest = current_.origin_digest,
              .documents = current_.documents,
              .nodes = current_.nodes,
              .instances = current_.instances,
              .deleted = current_.deleted,
+             .reserved_through = current_.reserved_through,
              .voters = current_.version == 0 ? survey_.voters : current_.voters};
     plan_nodes();
     // What happens to an object depends on what happens to its configuration master.
@@ -130,7 +132,7 @@ class Planner {
   }
 
   InstanceRecord& create(const std::string& name, const Membership& membership = {}) {
-    InstanceId id{};
+    InstanceId id = next_.reserved_through;
     for (const InstanceRecord& each : next_.instances) id = std::max(id, each.id);
     for (const InstanceId each : next_.deleted) id = std::max(id, each);
     if (++id.value == instance_number_max + 1) {
@@ -188,6 +190,10 @@ class Planner {
       } else {
         warnings_.push_back(object.name + ": " + version + " takes effect at each node's restart");
       }
+    }
+    if (before->store.name == object.store.name && before->store.config != object.store.config) {
+      warnings_.push_back(object.name +
+                          ": the store's settings take effect at each node's restart");
     }
     add_other_reasons(was, object, found.definition);
     if (found.definition.empty()) return reconfigure(*before, object);

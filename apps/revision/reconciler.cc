@@ -73,6 +73,8 @@ std::string Reconciler::names_of(const PrincipalSet& nodes) const {
 }
 
 void Reconciler::send(PrincipalId to, const RegistryMessage& message) {
+  // A node that cannot store its vote must count as down, or the others would wait for it.
+  if (!store_failure_.empty() && message.kind <= ReconcilerMessage::Query) return;
   Bytes bytes = encode_registry_message(message);
   if (to == self_) {
     service_.driver().post([this, own = std::move(bytes)] { on_message(self_, own); });
@@ -132,10 +134,10 @@ void Reconciler::flush() {
                                   revision = registry_.decided()](const Status& stored) {
     is_storing_ = false;
     store_failure_ = stored ? "" : stored.error().message;
+    wake();
     if (!stored) return;
     for (const auto& [to, message] : messages) send(to, message);
     if (revision != stored_) on_stored(revision);
-    wake();
     flush();
   });
 }

@@ -22,8 +22,9 @@ auto fields_of(MaybeConst<PlanStep> auto& s) {
   return std::tie(s.kind, s.text, s.instance, s.nodes);
 }
 auto fields_of(MaybeConst<Revision> auto& r) {
-  return std::tie(r.number, r.version, r.documents, r.nodes, r.instances, r.deleted, r.voters,
-                  r.excused, r.steps, r.steps_done, r.is_cancelling, r.failure);
+  return std::tie(r.number, r.version, r.origin_digest, r.documents, r.nodes, r.instances,
+                  r.deleted, r.reserved_through, r.voters, r.excused, r.steps, r.steps_done,
+                  r.is_cancelling, r.failure);
 }
 
 namespace {

@@ -75,12 +75,14 @@ struct PlanStep {
 struct Revision {
   std::uint64_t number = 0;           ///< 0: the deployment file, before the first apply.
   std::uint64_t version = 0;          ///< Counts the decisions of the registry.
+  std::uint64_t origin_digest = 0;    ///< Identifies the instances of revision 0 in a handshake.
   std::vector<Document> documents{};  ///< The applied one is last.
   std::vector<NodeRecord> nodes{};    ///< By PrincipalId.
   std::vector<InstanceRecord> instances{};
   std::vector<InstanceId> deleted{};
-  PrincipalSet voters{};   ///< They decide on the next version.
-  PrincipalSet excused{};  ///< The change does not wait for these nodes.
+  InstanceId reserved_through{};  ///< Directories may hold unlisted instances up to this number.
+  PrincipalSet voters{};          ///< They decide on the next version.
+  PrincipalSet excused{};         ///< The change does not wait for these nodes.
   std::vector<PlanStep> steps{};
   std::uint64_t steps_done = 0;
   bool is_cancelling = false;

@@ -26,7 +26,7 @@ Result<std::unique_ptr<Keys>> keys_to_start(const Tables& tables, PrincipalId no
 
 }  // namespace
 
-Result<HostOptions> host_options(ReloadableDeployment& file, const OpenedDeployment& opened,
+Result<HostOptions> host_options(RunningDeployment& file, const OpenedDeployment& opened,
                                  std::shared_ptr<const Tables> tables,
                                  std::vector<PrincipalId> nodes, bool generates_keys) {
   HostOptions options{
@@ -38,9 +38,10 @@ Result<HostOptions> host_options(ReloadableDeployment& file, const OpenedDeploym
                   .config_hash = opened.config_hash},
       .make_client_port = resp::make_resp_port,
       .reload = {.file = file.path().string(), .reread = [&file] { return file.reread(); }}};
-  file.on_applied(*options.tables);
+  file.on_applied(options.tables);
+  options.reload.revisions = &file;
   options.reload.applied = [&file](const std::shared_ptr<const Tables>& next) {
-    file.on_applied(*next);
+    file.on_applied(next);
   };
   if (!generates_keys) return options;
   if (const Status made = make_missing_keys(opened); !made) return made.error();

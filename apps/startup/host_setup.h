@@ -7,13 +7,13 @@
 #include <vector>
 
 #include "apps/host/node/host.h"
-#include "apps/startup/reloadable_deployment.h"
+#include "apps/startup/running_deployment.h"
 
 namespace parley {
 
 /// `opened` came from `file`, and both outlive the host. With `generates_keys`, the process runs
 /// all nodes, and generates the keys that are missing now and at each reload.
-Result<HostOptions> host_options(ReloadableDeployment& file, const OpenedDeployment& opened,
+Result<HostOptions> host_options(RunningDeployment& file, const OpenedDeployment& opened,
                                  std::shared_ptr<const Tables> tables,
                                  std::vector<PrincipalId> nodes, bool generates_keys);
 

@@ -86,7 +86,9 @@ DeploymentReading read_for(const std::filesystem::path& file, const PluginSchema
                            const OpenOptions& options) {
   const ReadOptions read{.exploration = options.exploration,
                          .numbering = options.numbering,
-                         .stored_numbering = options.exploration ? nullptr : stored_numbering};
+                         .stored_numbering = options.exploration ? nullptr : stored_numbering,
+                         .tree = options.tree,
+                         .read_source = options.read_source};
   if (options.text == nullptr) return read_deployment(file, schemas, read);
   return read_deployment(SourceText{file.string(), *options.text}, schemas, read);
 }

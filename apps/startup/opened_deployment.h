@@ -42,7 +42,9 @@ struct OpenOptions {
   const Numbering* numbering = nullptr;  ///< Null: as in the data directory, if there is one.
   const std::string* text = nullptr;     ///< Takes the place of the file's content.
   std::filesystem::path
-      kept_plugins{};  ///< Its plugins take the place of those with the same names.
+      kept_plugins{};               ///< Its plugins take the place of those with the same names.
+  const TomlValue* tree = nullptr;  ///< As in ReadOptions, like the next.
+  ReadSourceFile read_source{};
 };
 
 /// For people on stderr; with `json` on stdout as JSON, as `config check` has it.
@@ -80,5 +82,12 @@ struct OpenedDeployment {
 /// say about the file and its plugins was said.
 std::variant<OpenedDeployment, int> open_deployment(const std::filesystem::path& file,
                                                     const OpenOptions& options);
+
+/// The same for a command that works on the nodes' data. After `parley apply`, it returns the
+/// latest revision that `nodes` have stored. They are names or absolute directories; none means
+/// all.
+std::variant<OpenedDeployment, int> open_applied(const std::filesystem::path& file,
+                                                 const OpenOptions& options,
+                                                 const std::vector<std::string>& nodes = {});
 
 }  // namespace parley

@@ -28,31 +28,15 @@ bool belongs_to_instance(parley_kind kind) {
          kind == PARLEY_KIND_COMPONENT;
 }
 
-Result<RereadDeployment> as_reread(std::variant<OpenedDeployment, int> opening,
-                                   std::string& problems) {
-  OpenedDeployment* opened = std::get_if<OpenedDeployment>(&opening);
-  if (opened == nullptr) {
-    while (problems.ends_with('\n')) problems.pop_back();
-    return Error{ErrorCode::Configuration, problems};
-  }
-  return RereadDeployment{std::move(opened->deployment), std::move(opened->catalogue),
-                          std::move(opened->config_hash)};
-}
-
 }  // namespace
 
-std::variant<OpenedDeployment, int> ReloadableDeployment::open(std::string* problems,
-                                                               std::string* warnings) {
-  OpenOptions options{.directories = directories_};
-  options.problems = problems;
-  options.warnings = warnings;
-  options.application = application_;
-  options.reviews_settings = problems == nullptr;
+OpenOptions ReloadableDeployment::reload_options() {
+  OpenOptions options = revision_options();
   if (numbering_) options.numbering = &*numbering_;
   options.load = [this](const PluginScan& scan, const std::vector<PluginKey>& wanted) {
     return load(scan, wanted, false);
   };
-  return open_deployment(file_, options);
+  return options;
 }
 
 LoadedPlugins ReloadableDeployment::load(const PluginScan& scan,
@@ -96,11 +80,6 @@ LoadedPlugins ReloadableDeployment::load(const PluginScan& scan,
   return all;
 }
 
-Result<RereadDeployment> ReloadableDeployment::reread() {
-  std::string problems;
-  return as_reread(open(&problems), problems);
-}
-
 OpenOptions ReloadableDeployment::revision_options() {
   OpenOptions options{.directories = directories_};
   options.application = application_;
@@ -108,16 +87,6 @@ OpenOptions ReloadableDeployment::revision_options() {
     return load(scan, wanted, true);
   };
   return options;
-}
-
-Result<RereadDeployment> ReloadableDeployment::read(const RevisionText& revision) {
-  std::string problems;
-  OpenOptions options = revision_options();
-  options.problems = &problems;
-  options.numbering = &revision.numbering;
-  options.text = &revision.text;
-  options.kept_plugins = revision.kept_plugins;
-  return as_reread(open_deployment(file_, options), problems);
 }
 
 bool ReloadableDeployment::is_users(const Plugin& plugin) const {

@@ -17,13 +17,6 @@
 
 namespace parley {
 
-/// As the fields of OpenOptions with these names.
-struct RevisionText {
-  std::string text;
-  Numbering numbering;
-  std::filesystem::path kept_plugins{};
-};
-
 class ReloadableDeployment {
  public:
   /// `directories` and `application`: as in OpenOptions.
@@ -32,14 +25,9 @@ class ReloadableDeployment {
       : file_(std::move(file)), directories_(std::move(directories)), application_(application) {}
 
   const std::filesystem::path& path() const { return file_; }
-  /// As open_deployment.
-  std::variant<OpenedDeployment, int> open(std::string* problems = nullptr,
-                                           std::string* warnings = nullptr);
-  /// Prints nothing. The error has the whole report.
-  Result<RereadDeployment> reread();
+  /// How to open the file at the start and for a reload.
+  OpenOptions reload_options();
   /// The same for a revision, whose objects and programs may have new code.
-  Result<RereadDeployment> read(const RevisionText& revision);
-  /// The options with which `read` opens a deployment.
   OpenOptions revision_options();
   /// Later reloads keep the instance numbers of these tables.
   void on_applied(const Tables& tables) {

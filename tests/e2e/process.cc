@@ -80,7 +80,8 @@ Finished run(const std::string& command) {
 std::string parley_for(const std::string& subcommand) {
   const char* tools = std::getenv("PARLEY_TEST_TOOLS");
   if (tools == nullptr) return build_root() + "/bin/parley";
-  const std::set<std::string> of_nodes{"config", "init", "keys", "reload", "run", "status"};
+  const std::set<std::string> of_nodes{"apply", "config", "init", "keys",
+                                       "plan",  "reload", "run",  "status"};
   return of_nodes.contains(subcommand) ? build_root() + "/bin/parley_node" : tools;
 }
 

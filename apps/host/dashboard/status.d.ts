@@ -59,6 +59,9 @@ export interface NodeReport {
   disk_total_bytes: number;
   store_damaged: boolean;
   writes_refused_because: string;
+  revision: number;
+  change: string;
+  revision_refused: boolean;
   instances: InstanceView[];
   plugins: LoadedPlugin[];
   load: LoadSeries;

@@ -101,6 +101,9 @@ struct NodeReport {
   bool store_damaged = false;  ///< The scrub has found damage that is not repaired yet.
   /// Empty unless the node refuses writes for lack of disk space, on itself or on a replica.
   std::string writes_refused_because{};
+  std::uint64_t revision = 0;  ///< 0: `parley apply` has never run.
+  std::string change{};  ///< Such as "is at step 2 of 3: ...". Empty: the revision is applied.
+  bool revision_refused = false;  ///< The node cannot run that revision.
 };
 
 /// From the least to the most that is known about a node.

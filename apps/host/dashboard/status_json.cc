@@ -72,7 +72,8 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(NodeReport, version, config_hash
                                                 memory_resident_bytes, memory_limit_bytes,
                                                 data_bytes, disk_free_bytes, disk_total_bytes,
                                                 instances, plugins, load, events, store_damaged,
-                                                writes_refused_because)
+                                                writes_refused_because, revision, change,
+                                                revision_refused)
 
 void to_json(nlohmann::json& out, const NodeStatus& node) {
   out["name"] = node.name;

@@ -153,12 +153,17 @@ void summarize_instance(InstanceStatus& instance, const std::vector<NodeStatus>&
 std::vector<std::string> warnings_of(const ClusterStatus& status) {
   std::set<std::string> hashes;
   std::set<std::string> versions;
+  const NodeReport* latest = nullptr;
   for (const NodeStatus& node : status.nodes) {
     if (!node.answers()) continue;
     hashes.insert(node.report->config_hash);
     versions.insert(node.report->version);
+    if (latest == nullptr || node.report->revision > latest->revision) latest = &*node.report;
   }
   std::vector<std::string> warnings;
+  if (latest != nullptr && !latest->change.empty()) {
+    warnings.push_back("Revision " + std::to_string(latest->revision) + ' ' + latest->change + '.');
+  }
   if (hashes.size() > 1) warnings.emplace_back("The nodes run different deployment files.");
   if (versions.size() > 1) {
     warnings.push_back("The nodes run different versions of Parley: " +
@@ -190,11 +195,13 @@ void assess_health(ClusterStatus& status) {
   std::vector<std::string> silent;
   std::vector<std::string> unready;
   std::vector<std::string> damaged;
+  std::vector<std::string> outdated;
   std::string refusal;  // The longest one names the most nodes.
   for (const NodeStatus& node : status.nodes) {
     if (!node.answers()) silent.push_back(node.name);
     if (node.state == NodeState::Unready) unready.push_back(node.name);
     if (node.answers() && node.report->store_damaged) damaged.push_back(node.name);
+    if (node.answers() && node.report->revision_refused) outdated.push_back(node.name);
     if (node.answers() && node.report->writes_refused_because.size() > refusal.size())
       refusal = node.report->writes_refused_because;
   }
@@ -221,6 +228,7 @@ void assess_health(ClusterStatus& status) {
   if (!silent.empty()) text += " No answer from " + listed(silent) + ".";
   if (!unready.empty()) text += " Not ready: " + listed(unready) + ".";
   if (!damaged.empty()) text += " A store is damaged on " + listed(damaged) + ".";
+  if (!outdated.empty()) text += " The revision cannot run on " + listed(outdated) + ".";
   if (!refusal.empty()) text += " Out of space: " + refusal + ".";
   if (!unavailable.empty()) text += " No node that answers can serve " + listed(unavailable) + ".";
   if (!diverged.empty()) text += " The replicas of " + listed(diverged) + " differ.";
@@ -230,8 +238,8 @@ void assess_health(ClusterStatus& status) {
     text += " Not checked: " + quantity(status.nodes_total - known, "other node") + ".";
   }
   if (!unavailable.empty()) return;
-  status.health = ready < status.nodes.size() || !damaged.empty() || !frozen.empty() ||
-                          !diverged.empty() || !refusal.empty()
+  status.health = ready < status.nodes.size() || !damaged.empty() || !outdated.empty() ||
+                          !frozen.empty() || !diverged.empty() || !refusal.empty()
                       ? ClusterHealth::Degraded
                   : partial ? ClusterHealth::Partial
                             : ClusterHealth::Healthy;

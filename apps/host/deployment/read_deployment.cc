@@ -5,6 +5,7 @@
 #include "apps/host/deployment/reading.h"
 #include "apps/host/deployment/text_file.h"
 #include "apps/host/languages/languages.h"
+#include "apps/text/source_limit.h"
 #include "core/base/limits.h"
 
 namespace parley {
@@ -129,15 +130,29 @@ DeploymentReading failed(std::string name, const Diagnostics& diagnostics) {
   return result;
 }
 
-}  // namespace
-
-std::optional<std::string> content_of(const fs::path& file, std::size_t size_max, SourceSpan place,
-                                      Diagnostics& diagnostics) {
-  Result<std::string> text = read_text_file(file, size_max);
+std::optional<std::string> text_or_report(Result<std::string> text, const fs::path& file,
+                                          SourceSpan place, Diagnostics& diagnostics) {
   if (text) return std::move(*text);
   diagnostics.error(codes::unreadable, place,
                     "cannot read " + file.string() + ": " + text.error().message);
   return std::nullopt;
+}
+
+std::optional<std::string> content_of(const fs::path& file, Diagnostics& diagnostics) {
+  return text_or_report(read_text_file(file, limits::toml_size_max), file, {}, diagnostics);
+}
+
+}  // namespace
+
+ReadSourceFile source_reader(const Reading& reading) {
+  return reading.options.read_source ? reading.options.read_source : read_used_file;
+}
+
+std::optional<std::string> source_text_of(Reading& reading, const std::string& path,
+                                          SourceSpan place) {
+  const ReadSourceFile& read = reading.options.read_source;
+  return text_or_report(read ? read(path) : read_text_file(path, source_size_max), path, place,
+                        reading.diagnostics);
 }
 
 DeploymentReading read_deployment(SourceText source, const PluginSchemas& plugins,
@@ -151,6 +166,8 @@ DeploymentReading read_deployment(SourceText source, const PluginSchemas& plugin
         .suggest(
             "check the source with `parley check`, or name it in an [[object]] or a [[dapp]] of a "
             "deployment");
+  } else if (options.tree != nullptr) {
+    read_tree(reading, *options.tree);
   } else if (const std::optional<TomlValue> tree = parse_toml(source.text, reading.diagnostics)) {
     read_tree(reading, *tree);
   }
@@ -176,14 +193,14 @@ DeploymentReading read_deployment(SourceText source, const PluginSchemas& plugin
 DeploymentReading read_deployment(const fs::path& file, const PluginSchemas& plugins,
                                   const ReadOptions& options) {
   Diagnostics diagnostics;
-  std::optional<std::string> text = content_of(file, limits::toml_size_max, {}, diagnostics);
+  std::optional<std::string> text = content_of(file, diagnostics);
   if (!text) return failed(file.string(), diagnostics);
   return read_deployment(SourceText{file.string(), std::move(*text)}, plugins, options);
 }
 
 std::vector<fs::path> configured_plugin_directories(const fs::path& file) {
   Diagnostics ignored;
-  const std::optional<std::string> text = content_of(file, limits::toml_size_max, {}, ignored);
+  const std::optional<std::string> text = content_of(file, ignored);
   const std::optional<TomlValue> tree = text ? parse_toml(*text, ignored) : std::nullopt;
   const TomlEntry* plugins = tree ? tree->find("plugins") : nullptr;
   const TomlEntry* entry = plugins == nullptr ? nullptr : plugins->value.find("directories");

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,6 +15,7 @@
 
 #include "apps/host/deployment/plugin_schemas.h"
 #include "apps/text/diagnostics.h"
+#include "core/base/result.h"
 #include "core/kernel/catalogue.h"
 #include "core/kernel/deployment.h"
 
@@ -31,6 +33,9 @@ struct AdoObjectUse {
 };
 
 struct Numbering;
+struct TomlValue;
+
+using ReadSourceFile = std::function<Result<std::string>(const std::string& name)>;
 
 struct ReadOptions {
   /// Accept mechanisms that only `simulate` and `explore` may use.
@@ -42,6 +47,8 @@ struct ReadOptions {
   /// Without `numbering`, finds the numbers of the instances once data_dir and the principals are
   /// read.
   Numbering (*stored_numbering)(const Deployment& deployment) = nullptr;
+  const TomlValue* tree = nullptr;  ///< Is read in place of the text, which diagnostics quote.
+  ReadSourceFile read_source{};     ///< For the sources that the file names. Empty: from the disk.
 };
 
 /// One key with the value in force, for `config show`.

@@ -173,9 +173,10 @@ class TableReader {
   std::map<const TomlEntry*, std::string> corrections_;
 };
 
-/// As read_text_file. nullopt: it cannot be read, which is reported at `place`.
-std::optional<std::string> content_of(const std::filesystem::path& file, std::size_t size_max,
-                                      SourceSpan place, Diagnostics& diagnostics);
+ReadSourceFile source_reader(const Reading& reading);
+/// A source that the file names. nullopt: it cannot be read, which is reported at `place`.
+std::optional<std::string> source_text_of(Reading& reading, const std::string& path,
+                                          SourceSpan place);
 
 /// Effect: "expected X, found Y".
 Diagnostic& report_type(Reading& reading, std::string_view what, const char* expected,

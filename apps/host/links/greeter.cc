@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "apps/host/links/cluster_probe.h"
 #include "apps/host/links/legacy_link.h"
 #include "core/base/digest.h"
 #include "core/kernel/node.h"
@@ -99,11 +100,8 @@ Bytes Greeter::hello(HelloKind kind, PrincipalId to, std::uint64_t nonce,
                                     .nonce = nonce,
                                     .answered = answered,
                                     .extensions = answered == 0 ? ByteView{} : extensions_});
-  SharedBytes evidence;
-  const AuthenticationRoute* route = route_of(tables_, self_, to);
-  if (answered != 0 && route != nullptr) {
-    evidence = sealer_->seal(route->seals, greeting, PrincipalSet{to}).value_or(SharedBytes{});
-  }
+  const SharedBytes evidence =
+      answered == 0 ? SharedBytes{} : seal(to, greeting).value_or(SharedBytes{});
   Writer{greeting}.bytes(evidence);
   Bytes out;
   append_link_message(out, greeting);
@@ -134,6 +132,10 @@ Result<SealedHello> Greeter::read(ByteView message) const {
 
 std::string Greeter::objection(const Hello& hello) const {
   if (hello.deployment != deployment_) return "it belongs to another deployment";
+  if (origin_ && hello.objects.count > 0 && hello.objects.digest != *origin_) {
+    return "it started from an edited file without the cluster's revision; restart it while its "
+           "peers run";
+  }
   const bool alike = begins_alike(principals_, hello.principals);
   if (!alike || !begins_alike(objects_, hello.objects)) {
     return std::string{"its deployment file has different "} +
@@ -157,14 +159,28 @@ std::string Greeter::objection(const Hello& hello) const {
 
 bool Greeter::proves(const SealedHello& sealed, HelloKind kind, std::uint64_t nonce) const {
   const Hello& hello = sealed.hello;
-  const AuthenticationRoute* route = route_of(tables_, hello.principal, self_);
-  if (hello.kind != kind || hello.wanted != self_ || hello.answered != nonce || route == nullptr) {
-    return false;
-  }
+  return hello.kind == kind && hello.wanted == self_ && hello.answered == nonce &&
+         verifies(hello.principal, sealed.greeting, sealed.evidence);
+}
+
+std::optional<SharedBytes> Greeter::seal(PrincipalId to, ByteView body) const {
+  const AuthenticationRoute* route = route_of(tables_, self_, to);
+  return route == nullptr ? std::nullopt : sealer_->seal(route->seals, body, PrincipalSet{to});
+}
+
+bool Greeter::verifies(PrincipalId from, ByteView body, ByteView evidence) const {
+  const AuthenticationRoute* route = route_of(tables_, from, self_);
   Bytes scratch;
-  return sealer_->check(
-      *route, {.issuer = hello.principal, .body = sealed.greeting, .evidence = sealed.evidence},
-      scratch);
+  return route != nullptr &&
+         sealer_->check(*route, {.issuer = from, .body = body, .evidence = evidence}, scratch);
+}
+
+Bytes Greeter::answer_probe(ByteView probe) const {
+  return answer_cluster_probe(probe, tables_.deployment, objects_.back());
+}
+
+std::uint64_t instances_digest(const Tables& tables) {
+  return digests_of_objects(tables).back();
 }
 
 }  // namespace parley

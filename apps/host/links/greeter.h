@@ -18,6 +18,9 @@
 
 namespace parley {
 
+/// What a hello says of the instances.
+std::uint64_t instances_digest(const Tables& tables);
+
 class Greeter {
  public:
   /// `tables` and `keys` outlive it.
@@ -25,6 +28,9 @@ class Greeter {
 
   /// Uses the new keys and rules. Precondition: `tables` has been updated to `next.tables`.
   void reload(const Reload& next);
+
+  /// From now on, a peer without a revision must have this instances_digest.
+  void require_origin(std::uint64_t digest) { origin_ = digest; }
 
   /// Every sealed hello carries these bytes.
   void set_extensions(Bytes extensions) { extensions_ = std::move(extensions); }
@@ -43,6 +49,12 @@ class Greeter {
   /// whom it names.
   bool proves(const SealedHello& sealed, HelloKind kind, std::uint64_t nonce) const;
 
+  /// Evidence for bytes that are neither a hello nor a statement. Nullopt: no rule covers the pair.
+  std::optional<SharedBytes> seal(PrincipalId to, ByteView body) const;
+  bool verifies(PrincipalId from, ByteView body, ByteView evidence) const;
+  /// As answer_cluster_probe.
+  Bytes answer_probe(ByteView probe) const;
+
  private:
   /// Digests of the first 0, 1, ... names of a list.
   using Digests = std::vector<std::uint64_t>;
@@ -55,6 +67,7 @@ class Greeter {
   std::uint64_t deployment_;
   Digests principals_;
   Digests objects_;
+  std::optional<std::uint64_t> origin_;
   Bytes extensions_;
   std::unique_ptr<const Sealer> sealer_;
 };

@@ -187,6 +187,8 @@ class Links final : public FrameOutlet {
   /// Sets the certificate and the pairs that use TLS. A node with `tls` links calls it before
   /// listen(). Later calls keep every connection whose kind has not changed.
   void use_tls(LinkTls tls);
+  void require_origin(std::uint64_t digest) { greeter_.require_origin(digest); }
+  const Greeter& greeter() const { return greeter_; }
   const LinkTls& tls() const { return tls_; }
   /// Sets the extensions of this node's next hellos.
   void announce(Bytes extensions) { greeter_.set_extensions(std::move(extensions)); }

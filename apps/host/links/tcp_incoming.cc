@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "apps/host/links/cluster_probe.h"
 #include "apps/host/links/legacy_link.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
@@ -161,6 +162,10 @@ bool IncomingLink::take_legacy(ByteView message) {
 }
 
 bool IncomingLink::take_hello(ByteView message) {
+  if (is_cluster_probe(message)) {
+    stream_.write_whole(context_.greeter.answer_probe(message));
+    return false;
+  }
   const Result<SealedHello> sealed = context_.greeter.read(message);
   if (!sealed) return refuse(sealed.error().message);
   const Hello& hello = sealed->hello;

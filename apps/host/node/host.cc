@@ -183,7 +183,9 @@ Result<std::unique_ptr<Host>> Host::open(HostOptions options) {
          .nodes_in_process = state->options.nodes.size(),
          .reload = state->reload_from_nodes(),
          .restart = state->restart_from_nodes(),
-         .founding = founding});
+         .founding = founding,
+         .revisions = state->options.reload.revisions,
+         .host_loop = &state->loop});
     if (!runtime) return runtime.error();
     state->watchdog.watch((*runtime)->calls());
     state->nodes.emplace(node, std::move(*runtime));

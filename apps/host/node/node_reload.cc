@@ -52,6 +52,7 @@ Result<NodeRuntime::ApplyReload> NodeRuntime::prepare_reload(const Deployment& d
     disk_->follow_instances();
     divergence_->follow_instances();
     for (const Task& part : parts) part();
+    follow_client_port();
     after_reload();
   }};
 }

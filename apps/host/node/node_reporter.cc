@@ -13,6 +13,7 @@
 #include "apps/host/node/node_health.h"
 #include "apps/host/node/object_call.h"
 #include "apps/host/node/store_scrubber.h"
+#include "apps/host/revision/revision_service.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "apps/service/object_service.h"
 #include "core/kernel/dapp_factory.h"
@@ -174,6 +175,7 @@ dashboard::NodeReport NodeReporter::report() const {
       .store_damaged = scrubber_ != nullptr && scrubber_->has_damage()};
   if (const DiskMonitor* disk = parts_.service.disk())
     made.writes_refused_because = disk->writes_refused_because();
+  if (revisions_ != nullptr) revisions_->add_to(made);
   dashboard::read_resource_use(std::filesystem::path{tables.deployment.data_dir} / self, made);
   for (const InstanceRoute& route : tables.instances) {
     if (route.hosts.contains(parts_.self)) made.instances.push_back(view_of_instance(route));

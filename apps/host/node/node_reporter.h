@@ -15,6 +15,10 @@
 
 namespace parley {
 
+namespace revision {
+class RevisionService;
+}  // namespace revision
+
 class NodeReporter {
  public:
   /// All of them outlive the reporter.
@@ -38,6 +42,8 @@ class NodeReporter {
   bool on_frame(PrincipalId from, ByteView frame) { return exchange_.on_frame(from, frame); }
   void serve_status(HttpListener::Respond respond);
   void tell_of(const StoreScrubber& scrubber) { scrubber_ = &scrubber; }
+  void tell_of(revision::RevisionService& revisions) { revisions_ = &revisions; }
+  void tell_of(const ClientPort* port) { client_port_ = port; }
 
  private:
   using Time = SteadyClock::time_point;
@@ -55,6 +61,7 @@ class NodeReporter {
   Parts parts_;
   const ClientPort* client_port_ = nullptr;
   const StoreScrubber* scrubber_ = nullptr;
+  revision::RevisionService* revisions_ = nullptr;
   Time started_{};
   dashboard::LoadHistory load_;
   LoopTimer sample_timer_;

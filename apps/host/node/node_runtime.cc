@@ -15,6 +15,8 @@
 #include "apps/host/node/stored_proofs.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
+#include "apps/host/revision/revision_file.h"
+#include "apps/host/revision/revision_service.h"
 #include "apps/service/resp_settings.h"
 #include "oracle/hierarchy/hierarchy_route.h"
 
@@ -89,6 +91,7 @@ Status NodeRuntime::open_parts() {
   health_ = std::make_unique<NodeHealth>(tables_, setup_.self, loop_, *driver_, *links_);
   driver_->attach_heartbeats([this](PrincipalId from, ByteView frame) {
     if (client_port_ != nullptr && client_port_->on_frame(from, frame)) return;
+    if (revisions_ != nullptr && revisions_->on_frame(from, frame)) return;
     if (!reporter_->on_frame(from, frame)) health_->on_heartbeat(from, frame);
   });
   objects_ =
@@ -148,6 +151,9 @@ Status NodeRuntime::open_http() {
         if (setup_.reload && (request.path == "/reload" || request.path == "/reload/keys")) {
           return serve_reload(request, std::move(respond));
         }
+        if (revisions_ != nullptr && request.path.starts_with("/revision")) {
+          return revisions_->serve(request, respond);
+        }
         service_->handle_trusted(request, std::move(respond));
       });
   admin_socket_ = std::make_unique<AdminSocket>(admin_socket_path(deployment, setup_.self));
@@ -183,6 +189,20 @@ Status NodeRuntime::open_client_port() {
   return client_port_->listen();
 }
 
+/// A revision opens or closes the port when the node begins or ceases to take calls.
+void NodeRuntime::follow_client_port() {
+  const bool is_wanted = !tables_.deployment.principals[setup_.self.value].resp.empty();
+  if (stopping_ || tables_.deployment.revision == 0 || is_wanted == (client_port_ != nullptr))
+    return;
+  const Status opened = is_wanted ? open_client_port() : Status{};
+  if (!opened) log_error(name(), "cannot open the Redis port: " + opened.error().message);
+  if (client_port_ != nullptr && (!is_wanted || !opened)) {
+    client_port_->stop();
+    closed_ports_.push_back(std::move(client_port_));
+  }
+  reporter_->tell_of(client_port_.get());
+}
+
 bool NodeRuntime::clients_idle() const {
   return http_->idle() && admin_->idle() && programs_->has_left() &&
          (client_port_ == nullptr || client_port_->idle());
@@ -214,9 +234,23 @@ void NodeRuntime::boot(Boot boot) {
   divergence_->start();
   backup_ = std::make_shared<BackupMonitor>(objects_->service(), *health_);
   service_->tell_of(*backup_);
+  if (const Status follows = follow_revisions(); !follows) return finish(follows);
   reporter_->start(client_port_.get());
   tick_.start_after(tick_interval);
   setup_.ready();
+}
+
+Status NodeRuntime::follow_revisions() {
+  if (setup_.revisions == nullptr) return {};
+  Result<revision::RegistryState> stored = revision::read_revision_file(directory());
+  if (!stored) return stored.error();
+  revisions_ = std::make_shared<revision::RevisionService>(
+      revision::RevisionService::Parts{loop_, *setup_.host_loop, objects_->service(), *links_,
+                                       *setup_.revisions, setup_.reload,
+                                       pinged_progress(*health_, setup_.self), directory()},
+      std::move(*stored));
+  reporter_->tell_of(*revisions_);
+  return {};
 }
 
 void NodeRuntime::watch_stored_data() {

@@ -50,6 +50,8 @@ class NodeRuntime {
     /// Likewise: asks the process to stop its nodes and to start them again.
     std::function<void(std::string config_hash)> restart{};
     Founding founding = Founding::ByMajority;
+    revision::RevisionSource* revisions = nullptr;  ///< As in ReloadSource. It needs `reload`,
+    EventLoop* host_loop = nullptr;                 ///< and this loop.
   };
 
   /// Opens stores, trace and listeners. The error says which cannot be had.
@@ -97,6 +99,8 @@ class NodeRuntime {
   Status open_http();
   void use_password(const Result<std::string>& password);
   void after_reload();
+  Status follow_revisions();
+  void follow_client_port();
   void log_instance_numbers() const;
   void serve_reload(const HttpRequest& request, HttpListener::Respond respond);
   void boot(Boot boot);
@@ -145,11 +149,13 @@ class NodeRuntime {
   std::shared_ptr<BackupMonitor> backup_;
   std::unique_ptr<DivergenceGuard> divergence_;
   std::unique_ptr<NodeService> service_;
+  std::shared_ptr<revision::RevisionService> revisions_;
   std::unique_ptr<NodeReporter> reporter_;
   std::unique_ptr<HttpListener> http_;
   std::unique_ptr<AdminSocket> admin_socket_;  // Removed before the stores release their lock.
   std::unique_ptr<HttpListener> admin_;
-  std::unique_ptr<ClientPort> client_port_;  // Null: the node has none.
+  std::unique_ptr<ClientPort> client_port_;                // Null: the node has none.
+  std::vector<std::unique_ptr<ClientPort>> closed_ports_;  // Their calls may be in flight.
   LoopTimer tick_;
   LoopTimer stop_timer_;
   SteadyClock::time_point stop_began_{};

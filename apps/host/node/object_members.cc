@@ -9,9 +9,7 @@
 #include "core/api/reconfigure.h"
 
 namespace parley {
-namespace {
 
-/// Takes the progress of peers from their replies to this node's pings.
 MemberChanger::Progress pinged_progress(const NodeHealth& health, PrincipalId self) {
   return [&health, self](InstanceId instance, PrincipalId node,
                          Duration since) -> std::optional<std::uint64_t> {
@@ -24,6 +22,8 @@ MemberChanger::Progress pinged_progress(const NodeHealth& health, PrincipalId se
     return report->committed;
   };
 }
+
+namespace {
 
 /// No leader talks to a standby, so its backend reports no quorum. Its pings know better.
 std::optional<SharedBytes> naming_leader(const InstanceHealth* health,

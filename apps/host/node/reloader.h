@@ -20,6 +20,11 @@
 namespace parley {
 
 class NodeRuntime;
+struct Reload;
+namespace revision {
+class RevisionService;
+class RevisionSource;
+}  // namespace revision
 
 /// The deployment file and its plugins as they are now.
 struct RereadDeployment {
@@ -36,6 +41,7 @@ struct ReloadSource {
   std::function<Status(const Tables& next)> make_keys{};
   /// Hears of each version that the nodes have taken. May be empty.
   std::function<void(const std::shared_ptr<const Tables>& tables)> applied{};
+  revision::RevisionSource* revisions = nullptr;  ///< Null: the process takes no part in changes.
 };
 
 struct ReloadRequest {

@@ -84,7 +84,7 @@ class ProgramsSection {
     const std::string path = table.text("source");
     if (path.empty()) return false;  // Reported by the table.
     std::optional<std::string> text =
-        content_of(path, source_size_max, table.entry("source")->value.span, reading_.diagnostics);
+        source_text_of(reading_, path, table.entry("source")->value.span);
     entry.program.name = path;
     return text && read_text(table, {path, std::move(*text)}, constants, entry, read);
   }

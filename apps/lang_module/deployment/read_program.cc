@@ -271,7 +271,7 @@ bool read_program(Reading& reading, const SourceText& source, const GivenConstan
   Diagnostics faults;
   // A plugin carries the files that its program imports.
   const SourceText whole =
-      read.is_plugin ? source : mommie::with_imports(source, read_used_file, faults);
+      read.is_plugin ? source : mommie::with_imports(source, source_reader(reading), faults);
   read.source = static_cast<std::uint32_t>(reading.program_sources.size() + 1);
   for (SourceText& file : split_files(whole)) reading.program_sources.push_back(std::move(file));
   mommie::CompiledSource compiled = mommie::compile(whole, faults);

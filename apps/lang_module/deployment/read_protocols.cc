@@ -108,7 +108,8 @@ struct ReadUnit {
 std::optional<ReadUnit> read_unit(Reading& reading, const SourceText& source, bool is_whole,
                                   const properties::Options& options) {
   Diagnostics faults;
-  SourceText whole = is_whole ? source : properties::with_files(source, read_used_file, faults);
+  SourceText whole =
+      is_whole ? source : properties::with_files(source, source_reader(reading), faults);
   const auto first = static_cast<std::uint32_t>(reading.program_sources.size() + 1);
   for (SourceText& file : properties::files_of(whole)) {
     reading.program_sources.push_back(std::move(file));
@@ -163,7 +164,7 @@ void check_requirement(TableReader& table, const ReadProgram& read) {
   const std::string path = table.text("requires");
   if (path.empty()) return;
   const SourceSpan place = table.entry("requires")->value.span;
-  std::optional<std::string> text = content_of(path, source_size_max, place, reading.diagnostics);
+  std::optional<std::string> text = source_text_of(reading, path, place);
   if (!text) return;
   const SourceText source{path, std::move(*text)};
   std::optional<ReadUnit> found;

@@ -17,8 +17,7 @@ inline std::optional<SourceText> read_source_file(Reading& reading, const TomlVa
   }
   const std::optional<std::string> path = decode_path(reading, "source", value);
   if (!path) return std::nullopt;
-  std::optional<std::string> text =
-      content_of(*path, source_size_max, value.span, reading.diagnostics);
+  std::optional<std::string> text = source_text_of(reading, *path, value.span);
   if (!text) return std::nullopt;
   return SourceText{*path, *std::move(text)};
 }

@@ -263,7 +263,9 @@ class Node::Impl {
   Status open() {
     std::string problems;
     std::string warnings;
-    std::variant<OpenedDeployment, int> opening = file_.open(&problems, &warnings);
+    const bool runs_all = options_.node.empty();
+    const auto names = runs_all ? std::vector<std::string>{} : std::vector{options_.node};
+    std::variant<OpenedDeployment, int> opening = file_.open(names, &problems, &warnings);
     if (const int* code = std::get_if<int>(&opening))
       return {without_last_newlines(problems), *code};
     const OpenedDeployment& opened =
@@ -272,12 +274,8 @@ class Node::Impl {
         opened.tables(processor_time, observe_plugin);
     if (!tables) return status_of(tables.error());
     current_ = tables_ = *tables;
-    set_log_level(opened.deployment.log_level);
-    set_log_format(opened.deployment.log_format);
     if (!warnings.empty()) log_warning("parley", without_last_newlines(warnings));
-    const bool runs_all = options_.node.empty();
-    const Result<std::vector<PrincipalId>> nodes = chosen_nodes(
-        opened.deployment, runs_all ? std::vector<std::string>{} : std::vector{options_.node});
+    const Result<std::vector<PrincipalId>> nodes = chosen_nodes(opened.deployment, names);
     if (!nodes) return {nodes.error().message, exit_code::usage};
     Result<HostOptions> setup = host_options(file_, opened, tables_, *nodes, runs_all);
     if (!setup) return status_of(setup.error());
@@ -349,7 +347,7 @@ class Node::Impl {
 
   const Options options_;
   const ApplicationObjects objects_;
-  ReloadableDeployment file_;
+  RunningDeployment file_;
   std::optional<OpenedDeployment> opened_;
   std::shared_ptr<const Tables> tables_;
   std::vector<PrincipalId> nodes_;

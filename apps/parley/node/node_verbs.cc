@@ -8,6 +8,8 @@ namespace parley::verbs {
 void add_verbs(CLI::App& app, Action& action) {
   add_init(app, action);
   add_run(app, action);
+  add_plan(app, action);
+  add_apply(app, action);
   add_reload(app, action);
   add_status(app, action);
   add_config(app, action);

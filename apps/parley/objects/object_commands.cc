@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "apps/parley/objects/served_object.h"
+#include "apps/parley/server/change_client.h"
 #include "apps/parley/server/status_query.h"
 #include "apps/text/suggestion.h"
 
@@ -45,6 +46,17 @@ std::vector<std::string> replicas_not_frozen(const Served& served, const std::st
     }
   }
   return names;
+}
+
+Status change_members_by_handover(const Served& served, const std::string& change) {
+  ChangeClient client{served.deployment(), {}};
+  auto view = client.request("members", served.object().name + ' ' + change);
+  if (view) view = client.follow(*view, {});
+  if (!view) return view.error();
+  if (view->is_settled && view->failure.empty()) return {};
+  return Error{ErrorCode::Unavailable,
+               "the handover did not finish: " +
+                   (view->failure.empty() ? "another change has begun" : view->failure)};
 }
 
 }  // namespace
@@ -119,6 +131,10 @@ int object_members(const ObjectRequest& request, const std::string& change) {
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   Served& served = *std::get<std::unique_ptr<Served>>(opening);
   const HttpAnswer answer = served.client().ask(change.empty() ? "GET" : "POST", "members", change);
+  if (answer.status == 501 && !change.empty() && served.has_whole_state()) {
+    const Status changed = change_members_by_handover(served, change);
+    return changed ? object_members(request, {}) : fail(changed.error(), request.json);
+  }
   if (answer.status != 200) {
     return served.fail_with(answer,
                             change.empty() ? "cannot read its members" : "'" + change + "' failed");

@@ -23,8 +23,8 @@ class Served {
  public:
   /// After a failure, prints it and returns the exit code.
   static std::variant<std::unique_ptr<Served>, int> open(const ObjectRequest& request) {
-    auto opening = open_deployment(request.deployment,
-                                   {.directories = request.directories, .json = request.json});
+    auto opening = open_applied(request.deployment,
+                                {.directories = request.directories, .json = request.json});
     if (const int* exit = std::get_if<int>(&opening)) return *exit;
     std::unique_ptr<Served> served{
         new Served{std::get<OpenedDeployment>(std::move(opening)), request.json}};
@@ -62,6 +62,13 @@ class Served {
 
   bool is_of_application() const {
     return opened_.with_stand_ins != nullptr && object_->object.name == application_type;
+  }
+
+  bool has_whole_state() const {
+    const Plugin* const backend =
+        opened_.catalogue->find(PARLEY_KIND_BACKEND, object_->backend.name);
+    return backend != nullptr && (backend->descriptor->guarantees & PARLEY_GUARANTEE_LOG) != 0 &&
+           !has_partitions();
   }
 
   bool has_partitions() const {

@@ -91,8 +91,8 @@ Result<const ObjectEntry*> find_oracle(const Deployment& deployment, const std::
 
 /// The exit code after a failure, which is said.
 std::variant<Reading, int> read_oracle(const OracleRequest& request) {
-  auto opening = open_deployment(request.deployment,
-                                 {.directories = request.directories, .json = request.json});
+  auto opening =
+      open_applied(request.deployment, {.directories = request.directories, .json = request.json});
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   Reading reading{.deployment = std::get<OpenedDeployment>(opening).deployment};
   const Result<const ObjectEntry*> found = find_oracle(reading.deployment, request.oracle);

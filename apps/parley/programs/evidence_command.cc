@@ -215,8 +215,8 @@ int verify_evidence(const EvidenceRequest& request) {
     return fail(exit_code::bad_source,
                 request.file.string() + ": not an evidence file written by a node");
   }
-  const std::variant<OpenedDeployment, int> opened = open_deployment(
-      request.deployment, {.directories = request.directories, .json = request.json});
+  const std::variant<OpenedDeployment, int> opened =
+      open_applied(request.deployment, {.directories = request.directories, .json = request.json});
   if (const int* exit = std::get_if<int>(&opened)) return *exit;
   const auto tables = std::get<OpenedDeployment>(opened).tables_to_inspect();
   if (!tables)

@@ -67,11 +67,13 @@ int check_file(const ConfigOptions& options) {
 
 /// Does what `parley run` does before it opens stores and sockets. Returns the exit code.
 int check_as_run(const ConfigOptions& options) {
-  const auto opening = open_deployment(
-      options.file, {.directories = {options.directories.begin(), options.directories.end()},
-                     .exploration = options.exploration,
-                     .json = options.json,
-                     .reviews_settings = true});
+  const auto opening =
+      open_applied(options.file,
+                   {.directories = {options.directories.begin(), options.directories.end()},
+                    .exploration = options.exploration,
+                    .json = options.json,
+                    .reviews_settings = true},
+                   options.nodes);
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   const auto& opened = std::get<OpenedDeployment>(opening);
   const Result<std::vector<PrincipalId>> nodes = chosen_nodes(opened.deployment, options.nodes);

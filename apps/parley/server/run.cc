@@ -12,7 +12,7 @@
 #include "apps/startup/failure.h"
 #include "apps/startup/host_setup.h"
 #include "apps/startup/local_nodes.h"
-#include "apps/startup/reloadable_deployment.h"
+#include "apps/startup/running_deployment.h"
 
 namespace parley::verbs {
 namespace {
@@ -43,16 +43,14 @@ void end_on_signals() {
 std::optional<int> run_once(const RunOptions& options) {
   end_on_signals();
   defer_reload_signal();
-  ReloadableDeployment file{options.deployment,
-                            {options.directories.begin(), options.directories.end()}};
-  const auto opening = file.open();
+  RunningDeployment file{options.deployment,
+                         {options.directories.begin(), options.directories.end()}};
+  const auto opening = file.open(options.nodes);
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   const OpenedDeployment& opened = std::get<OpenedDeployment>(opening);
   const Deployment& deployment = opened.deployment;
   const auto tables = opened.tables(processor_time, observe_plugin);
   if (!tables) return fail(tables.error());
-  set_log_level(deployment.log_level);
-  set_log_format(deployment.log_format);
   const Result<std::vector<PrincipalId>> nodes = chosen_nodes(deployment, options.nodes);
   if (!nodes) {
     fail(nodes.error());

@@ -187,7 +187,8 @@ Result<SalvagedState> salvage_state(const SalvageRequest& request, const Tables&
 
 int salvage_object(const SalvageRequest& request) {
   auto opening =
-      open_deployment(request.object.deployment, {.directories = request.object.directories});
+      open_applied(request.object.deployment, {.directories = request.object.directories},
+                   {std::filesystem::absolute(request.directory).string()});
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   const Result<std::shared_ptr<const Tables>> tables = std::get<OpenedDeployment>(opening).tables();
   if (!tables) return fail(tables.error());

@@ -20,6 +20,8 @@ void add_verbs(CLI::App& app, Action& action);
 
 void add_init(CLI::App& app, Action& action);
 void add_run(CLI::App& app, Action& action);
+void add_plan(CLI::App& app, Action& action);
+void add_apply(CLI::App& app, Action& action);
 void add_reload(CLI::App& app, Action& action);
 void add_status(CLI::App& app, Action& action);
 void add_call(CLI::App& app, Action& action);

@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <fmt/core.h>
+
+#include <cstdio>
+
+#include "apps/host/deployment/text_file.h"
+#include "apps/host/revision/document.h"
+#include "apps/parley/server/change_client.h"
+#include "apps/parley/verbs/verb.h"
+#include "apps/startup/failure.h"
+#include "apps/startup/local_nodes.h"
+#include "apps/text/json_writer.h"
+#include "apps/text/units.h"
+
+namespace parley::verbs {
+namespace {
+
+struct ApplyOptions {
+  std::string deployment;
+  std::vector<std::string> directories;
+  std::string node;
+  revision::ChangeRequest change;
+  std::string timeout = "0s";
+  bool applies = false;
+  bool cancels = false;
+  bool no_wait = false;
+  bool json = false;
+};
+
+bool changes_nothing(const revision::ChangeView& plan) {
+  return !plan.is_new && (plan.steps_done == plan.steps.size() || !plan.failure.empty());
+}
+
+void print_change_plan(const revision::ChangeView& plan) {
+  if (!changes_nothing(plan)) {
+    fmt::print("Revision {}{}:\n", plan.number, plan.is_new ? "" : " is being applied");
+    for (std::size_t i = 0; i < plan.steps.size(); ++i) {
+      fmt::print("  {}. {}{}\n", i + 1, plan.steps[i], i < plan.steps_done ? " (done)" : "");
+    }
+  }
+  std::string memory;
+  for (const auto& [node, bytes] : plan.memory_bytes) {
+    memory += fmt::format("{} {} MiB on {}", memory.empty() ? "" : ",", (bytes >> 20) + 1, node);
+  }
+  if (!memory.empty()) fmt::print("Additional memory during the change:{}\n", memory);
+  for (const std::string& warning : plan.warnings) fmt::print("Warning: {}\n", warning);
+  static_cast<void>(std::fflush(stdout));
+}
+
+void print_change_json(const revision::ChangeView& plan, const revision::ChangeView& last,
+                       std::string_view state) {
+  JsonWriter out;
+  out.begin_object().key("revision").number(plan.number).key("state").text(state);
+  out.key("steps").begin_array();
+  for (std::size_t i = 0; !changes_nothing(plan) && i < plan.steps.size(); ++i) {
+    out.begin_object().key("text").text(plan.steps[i]);
+    out.key("done").boolean(i < last.steps_done).end_object();
+  }
+  out.end_array().key("memory_bytes").begin_object();
+  for (const auto& [node, bytes] : plan.memory_bytes) out.key(node).number(bytes);
+  out.end_object().key("warnings").texts(plan.warnings).key("failure").text(last.failure);
+  fmt::print("{}", out.end_object().take());
+}
+
+struct ApplyEnding {
+  const char* state;
+  std::string sentence{};
+  int code = exit_code::ok;
+};
+
+ApplyEnding ending_of_apply(const ApplyOptions& options, const revision::ChangeView& plan,
+                            const revision::ChangeView& last) {
+  const std::string name = "Revision " + std::to_string(plan.number);
+  const bool has_waited = options.applies && !options.no_wait;
+  if (has_waited && !last.is_settled) {
+    return {"applying", name + " was not seen to finish. Repeat the command to follow it.",
+            exit_code::undecided};
+  }
+  if (changes_nothing(plan)) {
+    return {"unchanged", options.cancels ? "No change is in progress."
+                                         : "Nothing to do: the cluster runs this file."};
+  }
+  if (!options.applies) return {plan.is_new ? "planned" : "applying"};
+  if (!has_waited) return {"applying", name + " continues; `parley status` shows its progress."};
+  if (last.failure.empty()) {
+    return {"applied",
+            name + (options.cancels ? " finished before the cancellation." : " is applied.")};
+  }
+  return {"abandoned",
+          fmt::format("{} was abandoned at step {}: {}\nThe earlier steps stay in effect. Apply a "
+                      "corrected or the previous file.",
+                      name, last.steps_done + 1, last.failure),
+          options.cancels ? exit_code::ok : exit_code::check_failed};
+}
+
+/// Checks the file, and packs it with its sources.
+DeploymentReading read_applied_file(ApplyOptions& options) {
+  const std::filesystem::path file = options.deployment;
+  std::vector<std::filesystem::path> folders{options.directories.begin(),
+                                             options.directories.end()};
+  if (folders.empty()) folders = configured_plugin_directories(file);
+  const PluginScan scan = scan_plugins(plugin_directories(folders));
+  const Result<std::string> text = read_text_file(file, limits::toml_size_max);
+  if (!text) return read_deployment(file, schemas_of(scan));
+  revision::DocumentFiles files{*text};
+  DeploymentReading reading =
+      read_deployment(SourceText{options.deployment, files.text}, schemas_of(scan),
+                      {.check_secrets = false, .read_source = files.recorder(file)});
+  options.change.content = text_of(revision::encode_fields(files));
+  return reading;
+}
+
+int plan_or_apply(ApplyOptions& options) {
+  const std::optional<Duration> timeout = parse_duration(options.timeout);
+  if (!timeout) {
+    return fail(exit_code::usage,
+                "--timeout: expected a duration such as 10m, found '" + options.timeout + "'",
+                options.json);
+  }
+  const DeploymentReading reading = read_applied_file(options);
+  say_what_is_wrong(reading.diagnostics, reading.sources, options.json && !reading.ok());
+  if (!reading.ok()) return exit_code_of(reading);
+  if (!options.node.empty()) {
+    const auto known = chosen_nodes(*reading.deployment, {options.node});
+    if (!known) return fail(exit_code::usage, known.error().message, options.json);
+  }
+  ChangeClient client{*reading.deployment, options.node};
+  const char* const action = options.applies ? "apply" : "plan";
+  const Result<revision::ChangeView> plan = client.request(
+      options.cancels ? "cancel" : action, text_of(revision::encode_fields(options.change)));
+  if (!plan) return fail(plan.error(), options.json);
+  if (!options.json && !options.cancels) print_change_plan(*plan);
+  const auto last = options.applies && !options.no_wait ? client.follow(*plan, *timeout) : plan;
+  if (!last) return fail(last.error(), options.json);
+  const ApplyEnding ending = ending_of_apply(options, *plan, *last);
+  if (options.json) {
+    print_change_json(*plan, *last, ending.state);
+  } else if (!ending.sentence.empty()) {
+    fmt::print("{}\n", ending.sentence);
+  }
+  return ending.code;
+}
+
+std::shared_ptr<ApplyOptions> add_change_options(CLI::App& verb, Action& action) {
+  auto options = std::make_shared<ApplyOptions>();
+  verb.add_option("deployment", options->deployment, "Edited deployment file (TOML)")->required();
+  verb.add_option("--delete", options->change.deletes,
+                  "Object, program or DApp whose data may be deleted (repeatable)")
+      ->allow_extra_args(false);
+  verb.add_option("--renew", options->change.renews,
+                  "Object to hand over even if unchanged, which repairs its members (repeatable)")
+      ->allow_extra_args(false);
+  verb.add_option("--without", options->change.without,
+                  "Node that is down, and that the change does not wait for (repeatable)")
+      ->allow_extra_args(false);
+  verb.add_option("-n,--node", options->node, "Node to ask (default: any on this machine)");
+  verb.add_flag("--json", options->json, "Print the result as JSON");
+  add_directories(verb, options->directories);
+  verb.callback([&action, options] { action = [options] { return plan_or_apply(*options); }; });
+  return options;
+}
+
+}  // namespace
+
+void add_plan(CLI::App& app, Action& action) {
+  CLI::App* verb =
+      app.add_subcommand("plan", "Show how a running cluster would change to an edited file");
+  verb->footer(
+      "Example:\n  parley plan configs/kv.toml\n\n"
+      "Exit status: 0 planned, 69 no node answered, 78 refused.");
+  add_change_options(*verb, action);
+}
+
+void add_apply(CLI::App& app, Action& action) {
+  CLI::App* verb =
+      app.add_subcommand("apply", "Change the nodes, objects and programs of a running cluster");
+  verb->footer(
+      "Example:\n  parley apply configs/kv.toml\n\n"
+      "The cluster performs the change, so the command may be interrupted and repeated.\n"
+      "Exit status: 0 applied, 1 a step failed, 3 not finished, 69 no node or no quorum,\n"
+      "78 refused.");
+  const std::shared_ptr<ApplyOptions> options = add_change_options(*verb, action);
+  options->applies = true;
+  verb->add_flag("--cancel", options->cancels, "Abandon the remaining steps of the current change");
+  verb->add_flag("--no-wait", options->no_wait, "Return once the cluster has accepted the change");
+  verb->add_option("--timeout", options->timeout, "Stop following after this time, such as 10m");
+}
+
+}  // namespace parley::verbs

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/parley/server/change_client.h"
+
+#include <fmt/core.h>
+
+#include <thread>
+
+#include "apps/host/admin/admin_socket.h"
+#include "apps/host/http/http_client.h"
+#include "apps/host/http/http_parser.h"
+#include "core/text/text.h"
+
+namespace parley {
+namespace {
+
+using revision::ChangeView;
+
+Result<ChangeView> ask_for_change(const std::filesystem::path& socket, const HttpQuestion& question,
+                                  Duration patience) {
+  const Result<int> fd = connect_admin_socket(socket);
+  if (!fd) return Error{ErrorCode::Unavailable, fd.error().message};
+  const Result<HttpAnswer> answer = ask_http_over(*fd, socket.string(), question, patience);
+  if (!answer) return Error{ErrorCode::Unavailable, answer.error().message};
+  if (answer->status == 409) return Error{ErrorCode::Configuration, answer->body};
+  if (answer->status == 503) return Error{ErrorCode::Unavailable, answer->body};
+  const auto view = revision::decode_fields<ChangeView>(view_of(answer->body));
+  if (answer->status == 200 && view) return *view;
+  return Error{ErrorCode::Configuration,
+               socket.string() + ": the node runs another release; upgrade all nodes first"};
+}
+
+}  // namespace
+
+ChangeClient::ChangeClient(const Deployment& deployment, const std::string& node)
+    : data_dir_(deployment.data_dir) {
+  for (std::uint32_t i = 0; i < deployment.principals.size(); ++i) {
+    const PrincipalEntry& each = deployment.principals[i];
+    if (each.removed || (!node.empty() && each.name != node)) continue;
+    sockets_.push_back(admin_socket_path(deployment, PrincipalId{i}));
+  }
+}
+
+Result<ChangeView> ChangeClient::current() {
+  Result<ChangeView> best =
+      Error{ErrorCode::Unavailable, "no node of the file answers at an administration socket in " +
+                                        data_dir_ + "/run; run this command on the host of a " +
+                                        "node that stays in the cluster, and as its user"};
+  for (std::filesystem::path& socket : sockets_) {
+    Result<ChangeView> view = ask_for_change(socket, {.method = "GET", .path = "/revision"}, 5s);
+    if (!view && (best || view.error().code == ErrorCode::Unavailable)) continue;
+    best = std::move(view);
+    std::swap(socket, sockets_.front());
+    if (best && best->is_trusted) break;
+  }
+  return best;
+}
+
+Result<ChangeView> ChangeClient::request(std::string_view action, std::string_view body) {
+  if (body.size() > http_body_size_max) {
+    return Error{ErrorCode::Configuration,
+                 "expected at most 1 MiB of deployment file and sources, found " +
+                     std::to_string(body.size()) + " bytes"};
+  }
+  const std::string path = "/revision/" + std::string{action};
+  for (int attempts_left = 2;; --attempts_left) {
+    Result<ChangeView> before = current();
+    if (!before) return before;
+    Result<ChangeView> answer =
+        ask_for_change(sockets_.front(), {.method = "POST", .path = path, .body = body}, 60s);
+    if (answer || answer.error().code != ErrorCode::Unavailable || attempts_left == 0)
+      return answer;
+    // The request may have lost to a routine decision, such as one on the voters.
+    const Result<ChangeView> after = current();
+    if (!after || after->number != before->number || after->version == before->version)
+      return answer;
+  }
+}
+
+Result<ChangeView> ChangeClient::follow(ChangeView change, Duration timeout) {
+  using Clock = std::chrono::steady_clock;
+  const Clock::time_point began = Clock::now();
+  Clock::time_point answered = began;
+  Clock::time_point printed = began;
+  std::string detail;
+  for (; timeout == Duration{} || Clock::now() - began < timeout;
+       std::this_thread::sleep_for(50ms)) {
+    Result<ChangeView> view = current();
+    if (!view && Clock::now() - answered > 30s) {
+      return Error{ErrorCode::Unavailable,
+                   "no node on this machine answers any more; the change continues, and the same "
+                   "command follows it again"};
+    }
+    if (!view || view->version < change.version) continue;
+    answered = Clock::now();
+    if (view->number != change.number) break;
+    for (std::uint64_t i = change.steps_done; i < view->steps_done; ++i) {
+      fmt::print(stderr, "[{}/{}] done: {}\n", i + 1, view->steps.size(), view->steps[i]);
+      printed = answered;
+    }
+    change = std::move(*view);
+    if (change.is_settled) break;
+    if (change.detail.empty() || change.detail == detail || answered - printed < 1s) continue;
+    detail = change.detail;
+    printed = answered;
+    fmt::print(stderr, "[{}/{}] {}\n", std::min(change.steps_done + 1, change.steps.size()),
+               change.steps.size(), printable(detail));
+  }
+  return change;
+}
+
+}  // namespace parley

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Asks the nodes on this machine to plan or apply a change, and follows it. The cluster performs
+// the change, so the command may end at any moment, and continues at another node if one fails.
+#pragma once
+
+#include <filesystem>
+
+#include "apps/host/revision/change_view.h"
+
+namespace parley {
+
+class ChangeClient {
+ public:
+  /// With a `node`, only that one is asked.
+  ChangeClient(const Deployment& deployment, const std::string& node);
+
+  /// The view of a node that answers, preferably a trusted one, which later requests then use.
+  Result<revision::ChangeView> current();
+  /// `action`: plan, apply, members or cancel.
+  Result<revision::ChangeView> request(std::string_view action, std::string_view body);
+  /// Prints the progress on stderr until the change has settled, another has replaced it, or the
+  /// time is over. A `timeout` of 0 is none.
+  Result<revision::ChangeView> follow(revision::ChangeView change, Duration timeout);
+
+ private:
+  std::string data_dir_;
+  std::vector<std::filesystem::path> sockets_;
+};
+
+}  // namespace parley
