@@ -11,6 +11,6 @@
 namespace parley {
 
 /// The default of each key. nullopt if some key has none.
-std::optional<Config> default_config(const parley_plugin& plugin);
+std::optional<Config> config_of_defaults(const parley_plugin& plugin);
 
 }  // namespace parley

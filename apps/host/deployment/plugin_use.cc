@@ -107,7 +107,7 @@ const PluginSchema* named_plugin(const Reading& reading, parley_kind kind, const
   return name.kind == TomlValue::Kind::String ? reading.plugins.find(kind, name.text) : nullptr;
 }
 
-std::optional<Config> default_config(const parley_plugin& plugin) {
+std::optional<Config> config_of_defaults(const parley_plugin& plugin) {
   const PluginSchemas none;
   const Reading reading{.plugins = none, .options = {}, .file = {}, .directory = {}};
   std::map<std::string, ConfigValue, std::less<>> values;

@@ -173,7 +173,7 @@ Status Stores::open_former_stores() {
   for (const std::string& name : names) {
     if (!record_.stores.contains(name) || place_named(name)) continue;
     const Plugin* const plugin = tables_->catalogue->find(PARLEY_KIND_STORE, name);
-    const auto config = plugin == nullptr ? std::nullopt : default_config(*plugin->descriptor);
+    const auto config = plugin == nullptr ? std::nullopt : config_of_defaults(*plugin->descriptor);
     if (!config) {
       return Error{ErrorCode::Configuration,
                    (directory_ / name).string() +
