@@ -39,8 +39,8 @@ ensure_redis_source() {
 
 verb_redis() {
   local name=${1:-} options=()
-  [[ $name =~ ^(suite|applications|commands)$ ]] ||
-    fail "redis: expected suite, applications or commands; found '$name'"
+  [[ $name =~ ^(suite|applications|migration|commands)$ ]] ||
+    fail "redis: expected suite, applications, migration or commands; found '$name'"
   shift
   verb_setup
   ensure_redis_server
@@ -52,6 +52,7 @@ verb_redis() {
       ln -sf "$(command -v redis-cli)" "$redis_source/src/redis-cli" # The suite tests it too.
       options=(--source "$redis_source")
       ;;
+    migration) ensure_current_servers ;;
     applications)
       ensure_test_applications
       ensure_packages python3-django-redis python3-rq python3-celery ruby-sidekiq
