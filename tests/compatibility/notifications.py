@@ -1,8 +1,11 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Checks the promises of docs/clients/redis-blocking.md on three nodes."""
+"""Checks the promises of docs/clients/redis-{blocking,caching,users}.md on three nodes."""
 
 import argparse
+import base64
+import http.client
+import json
 import socket
 import sys
 from pathlib import Path
@@ -40,14 +43,11 @@ def expect(found: object, expected: object) -> None:
         raise AssertionError(f"expected {expected!r}, found {found!r}")
 
 
-def blocked_count(port: int) -> int:
-    return int(str(ask(port, "INFO clients")).split("blocked_clients:")[1].split()[0])
-
-
 def parked(port: int, command: str) -> Client:
-    before = blocked_count(port)
-    client = Client(port, command)
-    wait_until(f"{command} blocks", lambda: blocked_count(port) > before)
+    client = Client(port, "CLIENT ID")
+    number = client.read()
+    client.send(command)
+    wait_until(f"{command} blocks", lambda: "flags=b" in str(ask(port, f"CLIENT LIST ID {number}")))
     return client
 
 
@@ -81,6 +81,73 @@ def a_parked_client_can_be_released(servers: Servers) -> None:
     expect(client.read(), "PONG")
     expect(ask(port, f"CLIENT KILL ID {number}"), "1")
     expect(client.read_to_end(), 0)
+
+
+def all_nodes_count_all_clients(servers: Servers) -> None:
+    port = servers.ports[0]
+    wait_until("the cluster version is 5", lambda: ask(port, "SPUBLISH room m") == "0")
+    clients = [subscribed(each, "room") for each in servers.ports]
+    wait_until("all are counted", lambda: ask(port, "PUBSUB NUMSUB room") == ["room", "3"])
+    wait_until("all are listed", lambda: str(ask(port, "CLIENT LIST")).count(" sub=1 ") == 3)
+    wait_until("INFO has all", lambda: "pubsub_clients:3" in str(ask(port, "INFO clients")))
+    expect(ask(port, "EVAL \"return redis.call('PUBLISH', 'room', 'm')\" 0"), "3")
+    for client in clients:
+        expect(client.read(), ["message", "room", "m"])
+    clients[1].send("UNSUBSCRIBE\r\nSSUBSCRIBE room")
+    expect(clients[1].read(), ["unsubscribe", "room", "0"])
+    expect(clients[1].read(), ["ssubscribe", "room", "1"])
+    expect([ask(port, "PUBLISH room m"), ask(port, "SPUBLISH room s")], ["2", "1"])
+    expect(clients[1].read(), ["smessage", "room", "s"])
+    for client in clients:
+        client.close()
+    wait_until("none is counted", lambda: ask(port, "PUBSUB CHANNELS") == [])
+
+
+def an_expiry_in_an_idle_store_is_announced(servers: Servers) -> None:
+    leader, one, other = leader_and_followers(servers)
+    expect(ask(leader, "CONFIG SET notify-keyspace-events Ex"), "OK")
+    listener = subscribed(other, "__keyevent@0__:expired")
+    target = Client(one, "CLIENT ID\r\nSUBSCRIBE __redis__:invalidate")
+    number, _ = target.read(), target.read()
+    cache = Client(one, f"CLIENT TRACKING ON BCAST NOLOOP REDIRECT {number}\r\nSET brief 1 PX 50")
+    expect([cache.read(), cache.read()], ["OK", "OK"])
+    expect(target.read(), ["message", "__redis__:invalidate", ["brief"]])
+    expect(listener.read(), ["message", "__keyevent@0__:expired", "brief"])
+
+
+def post(port: int, path: str, login: str, body: str = "") -> tuple[int, dict[str, str]]:
+    connection = http.client.HTTPConnection(HOST, port, timeout=120)
+    header = "Basic " + base64.b64encode(login.encode()).decode()
+    connection.request("POST", "/objects/kv/" + path, body, {"Authorization": header})
+    response = connection.getresponse()
+    return response.status, json.loads(response.read())
+
+
+def a_user_has_the_same_rules_everywhere(servers: Servers) -> None:
+    assert isinstance(servers, Parley)
+    leader, one, other = leader_and_followers(servers)
+    expect(ask(one, "ACL SETUSER app on >secret ~app:* &room +@all -@admin"), "OK")
+    idle, listener = Client(leader, "AUTH app secret"), Client(other, "AUTH app secret")
+    expect([idle.read(), listener.read()], ["OK", "OK"])
+    idle.send("PARLEY.CALL kv SET theirs 1\r\nPARLEY.CALL kv SET app:1 1")
+    expect([str(idle.read()).split()[0], idle.read()], ["-NOPERM", "OK"])
+    port = servers.http_ports[servers.ports.index(leader)]
+    expect(post(port, "pull?state=0", "app:wrong")[0], 401)
+    for path in ("pull", "state", "members"):
+        expect(post(port, path, "app:secret")[0], 403)
+
+    def invoke(command: str) -> str:
+        branch = post(port, "pull?state=0", "app:secret")[1].get("branch")
+        return str(post(port, f"invoke?branch={branch}", "app:secret", command)[1].get("value"))
+
+    wait_until("HTTP refuses another key", lambda: "NOPERM" in invoke("SET theirs 1"))
+    wait_until("HTTP takes the user's key", lambda: invoke("SET app:1 2") == "OK")
+    listener.send("SUBSCRIBE room")
+    expect(listener.read(), ["subscribe", "room", "1"])
+    expect(ask(one, "ACL SETUSER app resetchannels"), "OK")
+    expect(listener.read_to_end(), 0)
+    expect(ask(one, "ACL DELUSER app"), "1")
+    expect(idle.read_to_end(), 0)
 
 
 def a_slow_subscriber_is_disconnected(servers: Servers) -> None:
@@ -137,6 +204,9 @@ def a_node_without_a_quorum_releases_its_clients(servers: Servers) -> None:
 CHECKS = [
     waiters_are_served_in_order_and_not_after_leaving,
     a_parked_client_can_be_released,
+    all_nodes_count_all_clients,
+    an_expiry_in_an_idle_store_is_announced,
+    a_user_has_the_same_rules_everywhere,
     a_slow_subscriber_is_disconnected,
     waiters_and_subscribers_outlast_the_leader,
     a_node_without_a_quorum_releases_its_clients,

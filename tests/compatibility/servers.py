@@ -173,8 +173,10 @@ class Parley(Servers):
         super().__init__(3)
         self.program = str(build.resolve() / "bin" / "parley")
         self.deployment = self.folder / "kv.toml"
+        self.http_ports = [self.reserve_port() for _ in self.ports]
         principals = "\n".join(
-            f'r{index} = {{ address = "{HOST}:{self.reserve_port()}", resp = "{HOST}:{port}" }}'
+            f'r{index} = {{ address = "{HOST}:{self.reserve_port()}", resp = "{HOST}:{port}", '
+            f'metrics = "{HOST}:{self.http_ports[index]}" }}'
             for index, port in enumerate(self.ports)
         )
         self.deployment.write_text(

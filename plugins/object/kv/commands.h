@@ -88,8 +88,8 @@ struct Addressed {
   Words words;
   Words caller{};  ///< The two arguments of PARLEY.AS, or none.
 };
-/// Words without a valid prefix are returned as they are, with database 0.
-Addressed address_of(std::uint32_t cluster_version, Words words);
+/// Words without a valid prefix are returned as they are, with `database`.
+Addressed address_of(std::uint32_t cluster_version, Words words, std::size_t database = 0);
 
 /// The command without its prefix `PARLEY.WITH reply_size seed`, if it has one.
 Words without_options(std::uint32_t cluster_version, Words words);

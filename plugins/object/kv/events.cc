@@ -70,8 +70,10 @@ void Events::append(const ObjectEvent& event) {
     lane.newer->revision = event.revision;
     return;
   }
-  if (lane.newer_bytes >= list_bytes_max) {
-    if (index == messages_lane && lane.older != nullptr) forgotten_ = lane.older->sequence;
+  const bool is_burst =
+      index == notifications_lane && lane.newer != nullptr && lane.newer->sequence > method_began_;
+  if (lane.newer_bytes >= (is_burst ? burst_bytes_max_ : list_bytes_max)) {
+    if (lane.older != nullptr) lane.forgotten = lane.older->sequence;
     lane.older = std::exchange(lane.newer, nullptr);
     lane.newer_bytes = 0;
   }
@@ -81,7 +83,8 @@ void Events::append(const ObjectEvent& event) {
 
 bool Events::read(const EventCursor& cursor,
                   const std::function<void(const ObjectEvent&)>& visit) const {
-  if (cursor.history != history_ || cursor.sequence < forgotten_ || cursor.sequence > sequence_) {
+  if (cursor.history != history_ || cursor.sequence < lanes_[messages_lane].forgotten ||
+      cursor.sequence > sequence_) {
     return false;
   }
   std::vector<const Link*> unread;
@@ -94,9 +97,9 @@ bool Events::read(const EventCursor& cursor,
         bytes += link->bytes();
       }
     }
-    // The size decides, and not what is still kept, because a gateway compares the replicas'
-    // events.
-    if (index == messages_lane || bytes < list_bytes_max) continue;
+    // For one method the size alone decides, because a gateway compares the replicas' events.
+    const bool fits = bytes < (index == notifications_lane ? burst_bytes_max_ : list_bytes_max);
+    if (index == messages_lane || (fits && cursor.sequence >= lanes_[index].forgotten)) continue;
     unread.resize(first);
     visit(lane_summaries[index]);
   }

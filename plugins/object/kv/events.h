@@ -9,6 +9,7 @@
 // list behind gets one event that stands for the rest, such as AllReady.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <memory>
@@ -24,6 +25,12 @@ class Events {
   static constexpr std::size_t list_bytes_max = std::size_t{8} << 20;
   static constexpr std::size_t event_charge = 128;
 
+  /// A reader comes only between methods, so the keyspace notifications of one method stay in one
+  /// list, which may grow to a part of `memory`.
+  void begin_method(std::uint64_t memory) {
+    method_began_ = sequence_;
+    burst_bytes_max_ = std::clamp<std::uint64_t>(memory / 2, list_bytes_max, 8 * list_bytes_max);
+  }
   void append(const ObjectEvent& event);
   void signal(std::uint32_t database, std::string_view key) {
     append({ObjectEvent::Kind::KeyReady, database, key});
@@ -44,11 +51,13 @@ class Events {
     std::shared_ptr<Link> newer;  ///< The latest event, which points to the one before it.
     std::shared_ptr<Link> older;
     std::size_t newer_bytes = 0;
+    std::uint64_t forgotten = 0;  ///< The sequence of the latest event that was dropped.
   };
 
   std::shared_ptr<const void> history_ = std::make_shared<char>();
-  std::uint64_t sequence_ = 0;   ///< Of the latest event.
-  std::uint64_t forgotten_ = 0;  ///< The sequence of the latest message that was dropped.
+  std::uint64_t sequence_ = 0;  ///< Of the latest event.
+  std::uint64_t method_began_ = 0;
+  std::size_t burst_bytes_max_ = list_bytes_max;
   std::array<Lane, 4> lanes_{};
 };
 

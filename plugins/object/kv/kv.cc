@@ -110,6 +110,7 @@ Prepared KeyValues::prepare(ByteView method, std::size_t size_max, PreparationCa
 
 Bytes KeyValues::run(const CommandView& command, script::Preparation* preparation) {
   const Meter meter = meter_for(state_);
+  state_.events.begin_method(meter.memory_max());
   const bool is_prepared = (command.stamp_ms & script::stamp_prepared_bit) != 0;
   const bool is_deferrable = (command.stamp_ms & stamp_deferrable_bit) != 0;
   if ((is_prepared && !state_.has_collections()) ||

@@ -266,8 +266,8 @@ std::vector<std::string_view> keys_of(const CommandSpec& spec, Words words) {
   return keys;
 }
 
-Addressed address_of(std::uint32_t cluster_version, Words words) {
-  Addressed command{0, words};
+Addressed address_of(std::uint32_t cluster_version, Words words, std::size_t database) {
+  Addressed command{database, words};
   if (cluster_version < version_with_collections) return command;
   take_database(command);
   if (command.words.size() > 3 && is_word(command.words[0], "parley.as") &&
@@ -349,12 +349,10 @@ bool stays_within(std::string_view partition, Words words) {
 
 CommandReply run_command(State& state, Moment& moment, Words words, Within within,
                          std::size_t database) {
-  const Addressed inner = address_of(state.cluster_version, words);
+  const Addressed inner = address_of(state.cluster_version, words, database);
   const server::CallerScope scope{moment, inner.caller};
-  if (inner.words.size() < words.size()) {
-    words = inner.words;
-    database = inner.database;
-  }
+  words = inner.words;
+  database = inner.database;
   const CommandSpec* const spec = known_command(state.cluster_version, words[0]);
   if (spec == nullptr) return unknown_command(words);
   if (!has_arity(*spec, words.size())) return wrong_arity(spec->name);

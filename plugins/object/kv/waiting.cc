@@ -144,8 +144,7 @@ bool transaction_may_deprive(const Call& call) {
   const std::uint32_t version = call.state.cluster_version;
   const Transaction transaction = parse_transaction(call.words, version).value_or(Transaction{});
   return std::ranges::any_of(transaction.commands, [&](Words words) {
-    Addressed command = address_of(version, words);
-    if (command.words.size() == words.size()) command.database = call.keys.database();
+    const Addressed command = address_of(version, words, call.keys.database());
     const CommandSpec* const spec = known_command(version, command.words[0]);
     return spec != nullptr && has_arity(*spec, command.words.size()) &&
            may_deprive(call.state, *spec, command);

@@ -223,6 +223,53 @@ TEST_F(RedisDifferenceTest, RandomCommandsHaveTheSameReplies) {
   }
 }
 
+Request random_user(Prng& prng) {
+  constexpr std::array rules{"+@all",  "+@read",         "+@write",      "-@write",     "-@slow",
+                             "+@fast", "-@dangerous",    "-@keyspace",   "+@string",    "-@hash",
+                             "+@list", "-@blocking",     "+@stream",     "-@sortedset", "+@set",
+                             "-get",   "+xgroup|create", "-object",      "%R~*",        "%W~*",
+                             "~*1",    "%R~*[2-9]",      "%W~[a-m]*",    "allkeys",     "resetkeys",
+                             "&*",     "(+@read %R~*)",  "(+@write ~*2)"};
+  Request request{"ACL", "SETUSER", "u", "reset", "+@all"};
+  for (std::uint64_t left = 1 + prng.below(6); left > 0; --left)
+    request.emplace_back(rules[prng.below(rules.size())]);
+  return request;
+}
+
+TEST_F(RedisDifferenceTest, RandomRulesPermitTheSameCommands) {
+  if (!has_program("redis-server")) GTEST_SKIP() << redis_server_missing;
+  RedisServer redis{directory_};
+  ASSERT_TRUE(redis.serves());
+  kv::KeyValues object;
+  object.set_cluster_version(kv::version_with_users);
+  resp::test::Client client{object};
+  // docs/clients/redis-users.md lists these differences. Redis refuses a SORT pattern only later.
+  const std::set<std::string> stricter{"bitfield", "xreadgroup", "sort", "sort_ro"};
+  std::set<std::string> differing;
+  std::array<std::size_t, 2> verdicts{};
+  for (std::uint64_t seed = 0; seed < 200; ++seed) {
+    Prng prng{seed};
+    RandomCommands commands{seed, RandomCommands::types[seed % RandomCommands::types.size()],
+                            Peer::Redis7};
+    const Request user = random_user(prng);
+    ASSERT_EQ(client.say(encoded(user)), send_pipeline(redis.socket(), {user})[0])
+        << ::testing::PrintToString(user);
+    for (int i = 0; i < 50; ++i) {
+      Request request = commands.next().front();
+      const std::string name = resp::lower_case(request[0]);
+      request.insert(request.begin(), {"ACL", "DRYRUN", "u"});
+      const std::string theirs = send_pipeline(redis.socket(), {request})[0];
+      const std::string ours = client.say(encoded(request));
+      if (theirs[0] == '-' || (theirs[0] == '+' && stricter.contains(name))) continue;
+      ++verdicts[theirs[0] == '+' ? 1 : 0];
+      if (ours[0] == theirs[0] || !differing.insert(name).second) continue;
+      ADD_FAILURE() << ::testing::PrintToString(user) << ::testing::PrintToString(request)
+                    << "\nredis-server: " << theirs << "parley: " << ours;
+    }
+  }
+  EXPECT_GT(std::ranges::min(verdicts), 1'000U);
+}
+
 // Bytes that are no requests, or those of a person. Where redis-server says what was
 // wrong, the port may say more.
 TEST_F(RedisDifferenceTest, StreamsOfBytesHaveTheSameReplies) {

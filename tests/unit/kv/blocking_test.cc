@@ -360,6 +360,18 @@ TEST(EventsTest, ABulkLoadDisplacesNoMessage) {
             (std::vector{Kind::AllReady, Kind::AllChanged, Kind::MessagesLost, Kind::Message}));
 }
 
+TEST(EventsTest, TheNotificationsOfOneLargeMethodAreKept) {
+  kv::Events events;
+  const EventCursor start = events.end();
+  for (const int count : {400, 1}) {
+    events.begin_method(std::uint64_t{1} << 30);
+    for (int i = 0; i < count; ++i) events.publish("__keyevent@0__:hset", std::string(60'000, 'k'));
+  }
+  int seen = 0;
+  EXPECT_TRUE(events.read(start, [&](const ObjectEvent&) { ++seen; }));
+  EXPECT_EQ(seen, 401);
+}
+
 TEST_F(BlockingTest, AConsumerIsUnblockedWhenItsStreamExpiresInAnIdleStore) {
   say(0, "XGROUP CREATE s g $ MKSTREAM; PEXPIRE s 100");
   for (const std::size_t client : {1U, 2U}) say(client, "XREADGROUP GROUP g c BLOCK 0 STREAMS s >");
