@@ -114,6 +114,16 @@ void RoleMachine::renew_conditions(std::uint64_t changed) {
   idle_conditions_.clear();
 }
 
+/// It may also fire again once the matches of a pattern that it reads have changed.
+void RoleMachine::wake_conditions(std::uint16_t pattern) {
+  std::erase_if(idle_conditions_, [&](const BindingIds& binding) {
+    const bool reads =
+        std::ranges::count(tables_->patterns[pattern].watchers, binding.transition) > 0;
+    if (reads) agenda_.add(binding);
+    return reads;
+  });
+}
+
 /// Effect: what the body published and forgot is so.
 void RoleMachine::perform(Replay* replay, Effects& effects) {
   for (NewStatement& statement : deeds_.publications) {
@@ -124,6 +134,9 @@ void RoleMachine::perform(Replay* replay, Effects& effects) {
     // A condition on KNOWN may have changed in either direction.
     for (const std::uint16_t pattern : tables_->patterns_of(past.type)) {
       agenda_.pool_changed(pattern);
+      // The FORGET may have dropped nothing, so conditions must not wake each other this way.
+      const TriggerKind trigger = tables_->shape.transitions[firing_.ids.transition].trigger;
+      if (trigger != TriggerKind::Condition) wake_conditions(pattern);
     }
   }
 }

@@ -215,7 +215,10 @@ void RoleMachine::withdraw_inputs() {
 
 /// Effect: whatever the changes make possible can fire.
 void RoleMachine::follow(Known::Changes& changes, Effects& effects) {
-  for (const std::uint16_t pattern : changes.patterns) agenda_.pool_changed(pattern);
+  for (const std::uint16_t pattern : changes.patterns) {
+    agenda_.pool_changed(pattern);
+    wake_conditions(pattern);
+  }
   for (const MatchId match : changes.matches) {
     known_.complete(*role_, match, found_);
     complete_events(match);

@@ -138,6 +138,7 @@ class RoleMachine final : public Machine {
   void conclude(std::uint64_t changed, Effects& effects);
   void set_keyed_timers(Effects& effects);
   void renew_conditions(std::uint64_t changed);
+  void wake_conditions(std::uint16_t pattern);
   void perform(Replay* replay, Effects& effects);
   void publish(NewStatement statement, Replay* replay, Effects& effects);
   void note_firing(Effects& effects);

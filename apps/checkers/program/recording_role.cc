@@ -35,8 +35,12 @@ class RecordingActions final : public Actions, public UndefinedListener {
     inner_.stop_keyed_timer(timer, key);
   }
   std::uint64_t choose(std::uint64_t bound) override { return inner_.choose(bound); }
-  void mark_undefined() override { inner_.mark_undefined(); }
+  void mark_undefined() override {
+    event_.undefined_line = event_.undefined_line.value_or(0);
+    inner_.mark_undefined();
+  }
   void on_undefined(const UndefinedExpression& where) const override {
+    event_.undefined_line = where.line;
     report_undefined(inner_, where);
   }
   Bytes external(const char* function, ByteView arguments) override {

@@ -31,6 +31,8 @@ struct RoleEvent {
   SharedBytes variables{};                    ///< After the event, as Role::encode writes them.
   std::vector<Published> published{};
   std::vector<Emitted> outputs{};
+  /// Set if the body evaluated an undefined expression: its line, or 0 if that is unknown.
+  std::optional<std::uint32_t> undefined_line{};
 };
 
 /// The events accumulate until take_role_events is called.

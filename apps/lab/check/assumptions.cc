@@ -95,6 +95,12 @@ void add_byzantine_assumptions(const Instance& instance, Sentences& all) {
   for (std::uint32_t record = 0; record < program.records.size(); ++record) {
     if (!instance.shape.awaited[record]) continue;
     const Record& declared = program.records[record];
+    if (contains_type(program, {.kind = TypeKind::Record, .index = record},
+                      {.kind = TypeKind::Principal})) {
+      all.emplace_back(
+          "Byzantine members name only the TEST's principals in fields; a running node accepts "
+          "any, and `parley prove` covers that");
+    }
     for (std::uint32_t i = 0; i < declared.fields.size(); ++i) {
       if (!is_sampled(instance, record, i)) continue;
       all.push_back("Byzantine members send only the empty and the full set in " + declared.name +

@@ -60,6 +60,28 @@ std::vector<std::uint32_t> Search::states_in_cycles() {
   return found;
 }
 
+/// Whether a timer of a correct member is running, and has used up the timeouts that the TEST
+/// allows.
+bool Search::has_exhausted_timer(std::uint32_t number) const {
+  for (std::uint32_t member = 0; member < instance_.members_count(); ++member) {
+    const auto cell = [&](std::uint32_t column) -> const Value& {
+      return members_.value(member, states_[number][member], column);
+    };
+    if (cell(members_.columns.faulty).truth()) continue;
+    for (const std::uint32_t role : instance_.roles[member]) {
+      const Columns::OfRole& columns = members_.columns.roles[role];
+      const std::vector<std::optional<Type>>& keys = instance_.program->roles[role].timer_keys;
+      for (std::uint32_t timer = 0; timer < keys.size(); ++timer) {
+        const bool runs = keys[timer] ? !cell(columns.keys + timer).list().empty()
+                                      : (cell(columns.timers).number() >> timer & 1) != 0;
+        const std::int64_t limit = instance_.timeouts[role][timer];
+        if (runs && limit > 0 && cell(columns.timeouts + timer).number() >= limit) return true;
+      }
+    }
+  }
+  return false;
+}
+
 void Search::judge_promises() {
   if (!has_promises_) return;
   const auto for_each_next = [&](std::uint32_t number, const auto& visit) {
@@ -76,7 +98,10 @@ void Search::judge_promises() {
   for (std::uint32_t state = 0; state < beyond_.size(); ++state) {
     if (beyond_[state]) cuts.push_back(state);
   }
-  const StateGraph graph{states_, ends_, cuts, for_each_next};
+  std::vector<std::uint32_t> ends;
+  for (const std::uint32_t state : ends_)
+    (has_exhausted_timer(state) ? cuts : ends).push_back(state);
+  const StateGraph graph{states_, ends, cuts, for_each_next};
   Promises promises{instance_, members_, claims_, graph};
   const std::vector<std::uint32_t> cycles = states_in_cycles();
   const bool has_all_ways = orbits_.trivial() && report_.reduced == 0;

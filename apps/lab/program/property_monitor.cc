@@ -25,7 +25,8 @@ std::string declaration_of(const CheckedProperty& checked) {
 PropertyMonitor::PropertyMonitor(const CheckedProgram& program, const Selection& selection)
     : program_(program),
       state_(program, selection.faulty),
-      evaluator_(program.program(), program.constants(), &state_, program.hash()) {
+      evaluator_(program.program(), program.constants(), &state_, program.hash()),
+      reports_undefined_(selection.undefined) {
   for (const CheckedProperty& checked : program.properties()) {
     const bool is_selected =
         checked.kind == CheckKind::LeadsTo ? selection.liveness : selection.safety;
@@ -40,6 +41,12 @@ PropertyMonitor::PropertyMonitor(const CheckedProgram& program, const Selection&
 
 void PropertyMonitor::on_event(PrincipalId node, const RoleEvent& event) {
   if (!failure_) on_step({node, event}, state_.apply(node, event));
+  if (failure_ || !reports_undefined_ || !event.undefined_line) return;
+  const mommie::Transition& transition = program_.role(node).transitions[*event.transition];
+  const std::uint32_t line = *event.undefined_line;
+  fail({.property = {.name = transition.name, .span = transition.span}}, "", 0);
+  failure_->what = "TRANSITION " + transition.name + " evaluates an undefined expression" +
+                   (line == 0 ? "" : " in line " + std::to_string(line));
 }
 
 void PropertyMonitor::on_crash(PrincipalId node) {

@@ -28,9 +28,10 @@ struct PropertyFailure {
 class PropertyMonitor {
  public:
   struct Selection {
-    bool safety = true;     ///< INVARIANT, AUDIT and SOMETIMES.
-    bool liveness = true;   ///< LEADSTO.
-    PrincipalSet faulty{};  ///< The Byzantine nodes. They take no steps.
+    bool safety = true;      ///< INVARIANT, AUDIT and SOMETIMES.
+    bool liveness = true;    ///< LEADSTO.
+    PrincipalSet faulty{};   ///< The Byzantine nodes. They take no steps.
+    bool undefined = false;  ///< An undefined expression in a body is a failure.
   };
   /// Evaluates the initial state. `program` outlives the monitor.
   PropertyMonitor(const CheckedProgram& program, const Selection& selection);
@@ -112,6 +113,7 @@ class PropertyMonitor {
   StateParts changed_for_steps_ = ~StateParts{0};
   std::uint64_t states_ = 0;
   std::optional<PropertyFailure> failure_;
+  bool reports_undefined_;
 };
 
 }  // namespace parley

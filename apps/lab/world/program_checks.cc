@@ -59,8 +59,10 @@ ProgramChecks::ProgramChecks(const World& world, const Tables& tables,
                              const CheckedPrograms& programs, Disabled disabled,
                              const PrincipalSet& faulty)
     : world_(world), programs_(programs), disabled_(std::move(disabled)) {
-  const PropertyMonitor::Selection selection{
-      .safety = disabled_.safety.empty(), .liveness = disabled_.liveness.empty(), .faulty = faulty};
+  const PropertyMonitor::Selection selection{.safety = disabled_.safety.empty(),
+                                             .liveness = disabled_.liveness.empty(),
+                                             .faulty = faulty,
+                                             .undefined = disabled_.safety.empty()};
   for (const auto& program : programs.programs) {
     watched_.emplace_back(*program, tables.instance(program->instance())->id, selection);
   }

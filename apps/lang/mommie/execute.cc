@@ -166,7 +166,36 @@ class Execution {
   Deeds& deeds_;
 };
 
+/// Returns the variables that are assigned on some path, and adds those assigned twice to `again`.
+std::uint64_t follow_assignments(const std::vector<Statement>& block, std::uint64_t& again) {
+  std::uint64_t assigned = 0;
+  for (const Statement& statement : block) {
+    const std::uint64_t own =
+        statement.kind == StatementKind::Assign ? variable_bit(statement.index) : 0;
+    const std::uint64_t inner =
+        follow_assignments(statement.body, again) | follow_assignments(statement.otherwise, again);
+    again |= statement.kind == StatementKind::For ? inner : assigned & (own | inner);
+    assigned |= own | inner;
+  }
+  return assigned;
+}
+
 }  // namespace
+
+std::uint64_t reassigned_variables(const Transition& transition) {
+  if (transition.trigger != TriggerForm::Condition) return 0;
+  std::uint64_t again = 0;
+  follow_assignments(transition.body, again);
+  // A body that always increments a counter needs no comparison, which may copy a large value.
+  const auto increments = [&](const Statement& one) {
+    if (one.kind != StatementKind::Assign || (again & variable_bit(one.index)) != 0) return false;
+    const Expr& sum = one.values[0];
+    return sum.op == Op::Plus && sum.operands[0].op == Op::Variable &&
+           sum.operands[0].index == one.index && sum.operands[1].op == Op::Literal &&
+           sum.operands[1].value.number() > 0;
+  };
+  return std::ranges::any_of(transition.body, increments) ? 0 : again;
+}
 
 std::uint64_t execute(const std::vector<Statement>& block, std::uint32_t role, Evaluator& evaluator,
                       std::vector<Value>& variables, Deeds& deeds) {

@@ -34,4 +34,8 @@ constexpr std::uint64_t variable_bit(std::uint32_t variable) {
   return std::uint64_t{1} << (variable < 63 ? variable : 63);
 }
 
+/// The variables (bits) that a condition transition may change and change back. Such a firing must
+/// not count as a change, or the transition would fire for ever.
+std::uint64_t reassigned_variables(const Transition& transition);
+
 }  // namespace parley::mommie

@@ -311,8 +311,16 @@ class Interpreter final : public parley::Role {
     count_quorums(planned);  // For the names that the body has of their members.
     evaluator_.take_undefined();
     EngineDeeds deeds{*planned_, number_, evaluator_, actions};
-    const std::uint64_t changed =
-        execute(planned.transition->body, number_, evaluator_, variables_, deeds);
+    const std::uint64_t compared = reassigned_variables(*planned.transition);
+    std::vector<std::pair<std::uint32_t, Value>> before;
+    for (std::uint32_t i = 0; compared != 0 && i < variables_.size(); ++i) {
+      if ((compared & variable_bit(i)) != 0) before.emplace_back(i, variables_[i]);
+    }
+    std::uint64_t changed =
+        execute(planned.transition->body, number_, evaluator_, variables_, deeds) & ~compared;
+    for (const auto& [index, value] : before) {
+      if (value != variables_[index]) changed |= variable_bit(index);
+    }
     if (evaluator_.take_undefined()) {
       actions.mark_undefined();
       report_undefined(actions, last_undefined(transition));

@@ -234,6 +234,12 @@ class TransitionPlanner {
     result_.reads |= uses.variables;
     std::set<std::uint16_t> watches;
     for (const std::uint32_t known : uses.known) watches.insert(plan_.numbers[known]);
+    // A firing that changed nothing is repeated when its body would see other statements.
+    for_each_expression(transition_, [&](const Expr& part) {
+      const bool may_ask = !part.patterns.empty() || part.op == Op::Definition;
+      if (transition_.trigger != TriggerForm::Condition || !may_ask) return;
+      for (const std::uint32_t known : uses_of_(part).known) watches.insert(plan_.numbers[known]);
+    });
     for (const Unless& unless : transition_.unless) {
       // A FORGET can make the pattern absent again.
       if (plan_.forgets[unless.pattern.record]) watches.insert(plan_.number_of(unless.pattern));

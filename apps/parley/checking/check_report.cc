@@ -475,8 +475,9 @@ std::string as_text(const CheckReport& report, bool counts) {
   }
   if (!found.never_happened.empty()) return text;
   for (const mommie::Property* property : found.cut_by_bound) {
-    text += fmt::format("undecided: {} is still pending where a BOUND ends a behaviour\n",
-                        property->name);
+    text += fmt::format(
+        "undecided: {} is still pending where a BOUND or the limit of a TIMEOUT ends a behaviour\n",
+        property->name);
   }
   if (!found.cut_by_bound.empty()) return text;
   return text + "holds within these bounds" +

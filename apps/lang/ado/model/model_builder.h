@@ -138,7 +138,9 @@ class Builder {
   // model_outcomes.cc
   void add_outcomes(const Site& site);
   void add_call(const Site& site);
+  static std::vector<Site> rival_sites(const Site& site, const ClientState& other);
   void add_pull(const Site& site);
+  void add_pulls_on_lost_calls(const Site& site);
   void add_invoke(const Site& site);
   void add_push(const Site& site);
   void remark_call(Code& code, const Site& site);
@@ -165,6 +167,7 @@ class Builder {
   void contest(Code& code, const ObjectState& object);
   void commit(Code& code, const ObjectState& object, const Expr& state);
   Expr copies(Code& code, const ObjectState& object, const Expr& call) const;
+  Expr late_calls(Code& code, const ObjectState& object, std::uint32_t method) const;
   void add_late_call(const ObjectState& object, std::uint32_t method);
   void add_late_branch(const ObjectState& object);
 

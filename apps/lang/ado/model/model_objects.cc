@@ -106,19 +106,20 @@ Expr Builder::copies(Code& code, const ObjectState& object, const Expr& call) co
   return size_of(comprehension(late, object.late, late, equal(records_.field(late, 0), call)));
 }
 
+Expr Builder::late_calls(Code& code, const ObjectState& object, std::uint32_t method) const {
+  const Expr late = code.bound("late", object.late.type.arguments.front());
+  const Expr call = records_.field(late, 0);
+  return comprehension(late, object.late, call,
+                       equal(records_.field(call, CallField::method), integer(method + 1)));
+}
+
 void Builder::add_late_call(const ObjectState& object, std::uint32_t method) {
   const Signature& signature = object.type->methods[method];
   const Type& late_type = object.late.type.arguments.front();
-  const auto calls = [&](Code& code) {
-    const Expr late = code.bound("late", late_type);
-    const Expr call = records_.field(late, 0);
-    return comprehension(late, object.late, call,
-                         equal(records_.field(call, CallField::method), integer(method + 1)));
-  };
   const Model::Action action{object.name, "commits late: " + signature.name, signature.span, false};
   add_transition(action, {negation(is_empty(object.late))}, [&](Code& code) {
-    code.require(negation(is_empty(calls(code))));
-    const Expr call = code.choose("call", calls(code));
+    code.require(negation(is_empty(late_calls(code, object, method))));
+    const Expr call = code.choose("call", late_calls(code, object, method));
     const Expr newest = records_.make(late_type, {call, predecessor(copies(code, object, call))});
     code.assign(object.late,
                 operation(Op::Without, object.late.type,

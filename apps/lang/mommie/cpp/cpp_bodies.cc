@@ -69,6 +69,10 @@ void CppRole::write_bodies() {
                  "& role) { role." + own_.transitions[i] + '(' + match + "); }, [&](" + own_.type +
                  "& role) { role." + own_.specs[i] + '(' + match + "); });");
     } else {
+      if (const std::uint64_t compared = reassigned_variables(transition); compared != 0) {
+        changed = "(ProgramFunctions::take_changed() & ~std::uint64_t{" + cpp_bits(compared) +
+                  "}) | " + compare_variables(own_.variables, compared, cases);
+      }
       cases.line(own_.transitions[i] + '(' + match + ");");
     }
     cases.line("return " + changed + ';');

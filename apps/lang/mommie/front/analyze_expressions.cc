@@ -363,6 +363,47 @@ Expr Analyzer::known(const Tree& tree, Scope& scope) {
   return whole;
 }
 
+namespace {
+
+/// The event, and those of the same name in later roles. Values select the roles by their types.
+std::vector<Expr> same_events(const Program& program, const Expr& first, bool has_values) {
+  const auto ports = first.is_output ? &Role::outputs : &Role::inputs;
+  const Signature& wanted = (program.roles[first.role].*ports)[first.index];
+  std::vector<Expr> events{first};
+  for (std::uint32_t role = first.role + 1; role < program.roles.size(); ++role) {
+    const std::vector<Signature>& declared = program.roles[role].*ports;
+    const auto found = std::ranges::find(declared, wanted.name, &Signature::name);
+    if (found == declared.end()) continue;
+    if (has_values &&
+        !std::ranges::equal(found->parameters, wanted.parameters, {}, &Slot::type, &Slot::type))
+      continue;
+    events.emplace_back(first).role = role;
+    events.back().index = static_cast<std::uint32_t>(found - declared.begin());
+  }
+  return events;
+}
+
+Expr members_of_all(const Program& program, std::span<const Expr> events) {
+  const Expr& members = program.roles[events.front().role].members;
+  if (events.size() == 1) return members;
+  return {.op = Op::Union,
+          .type = members.type,
+          .span = members.span,
+          .operands = {members, members_of_all(program, events.subspan(1))}};
+}
+
+Expr any_event(std::span<const Expr> events, const std::vector<Expr>& operands) {
+  Expr first = events.front();
+  first.operands = operands;
+  if (events.size() == 1) return first;
+  return {.op = Op::Or,
+          .type = first.type,
+          .span = first.span,
+          .operands = {first, any_event(events.subspan(1), operands)}};
+}
+
+}  // namespace
+
 Expr Analyzer::event(const Tree& tree, Scope& scope) {
   const bool output = tree.form == Form::OutputEvent;
   if (!scope.has_world) {
@@ -383,6 +424,7 @@ Expr Analyzer::event(const Tree& tree, Scope& scope) {
                .index = found->second.index,
                .role = role,
                .is_output = output};
+    const std::vector<Expr> events = same_events(program_, whole, !tree.operands.empty());
     // A name that the cause of a LEADSTO uses first stands for whatever it was.
     const auto operand = [&](const Tree& part, const Type& type, std::string_view what) {
       const bool fresh = scope.binds != nullptr && part.form == Form::Name && !local(part, scope) &&
@@ -390,7 +432,7 @@ Expr Analyzer::event(const Tree& tree, Scope& scope) {
       if (fresh) {
         Binding bound{.slot = add_slot(scope, {part.text, part.span}, type)};
         if (type.kind == TypeKind::Principal && what == "who") {
-          bound.value.push_back(program_.roles[role].members);
+          bound.value.push_back(members_of_all(program_, events));
         }
         scope.binds->binders.push_back(std::move(bound));
       }
@@ -413,7 +455,7 @@ Expr Analyzer::event(const Tree& tree, Scope& scope) {
       const Slot& parameter = signature.parameters[i];
       whole.operands.push_back(operand(tree.operands[i], parameter.type, parameter.name));
     }
-    return whole;
+    return any_event(events, whole.operands);
   }
   diagnostics_.error(
       "M0146", tree.name_span,

@@ -140,6 +140,7 @@ class Lexer : Scanner {
     const char first = text_[at_];
     for (const std::string_view symbol : symbols) {
       if (symbol[0] != first || text_.substr(at_, symbol.size()) != symbol) continue;
+      if (symbol == "<-" && at_ > 0 && text_[at_ - 1] == '<') continue;  // As in <<-2, 1>>.
       advance(symbol.size());
       if (symbol == "{") ++braces_;
       if (symbol == "}") --braces_;

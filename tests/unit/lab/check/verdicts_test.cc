@@ -196,7 +196,7 @@ ROLE Node : N {
   @@{ START t AFTER 1 s; @@}
   TRANSITION Tick
   WHEN TIMEOUT t
-  @@{ x <- x + 1; START t AFTER 1 s; @@}
+  @@{ x <- x + 1; IF x < 3 { START t AFTER 1 s; } @@}
 }
 )" + property +
          "\nTEST t { N = {a, b}; TIMEOUT t <= 3; SYMMETRIC N; }\n";
