@@ -192,7 +192,7 @@ TEST_F(NodeReloadTest, ATraceRecordsTheSettingsAndFollowsAppendedPrincipals) {
   const Bytes input = encode_input(reload_of(next));
   append_event(trace, trace_event({}, input, {}, {}));
   TraceReader reader = TraceReader::open(trace).value();
-  EXPECT_TRUE(equal(reader.header().settings, encode_settings(fake_.deployment)));
+  EXPECT_TRUE(equal(reader.header().settings, encode_settings(fake_.tables->deployment)));
   const TraceEvent event = reader.next().value().value();
   EXPECT_EQ(std::get<Reload>(decode_input(event.input, 3).value()).settings, encode_settings(next));
   EXPECT_EQ(reader.header().principals.back(), "r4");
