@@ -75,7 +75,7 @@ class ChangeRun final : private WorldObserver, private RevisionObserver, private
       report_.violation = {"progress_after_heal",
                            "expected the changes and all callers to finish after the faults were "
                            "healed, found unfinished:" +
-                               rest};
+                               rest + " (" + handovers_.stages() + ')'};
     }
     return finish();
   }

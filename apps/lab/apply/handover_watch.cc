@@ -92,6 +92,15 @@ bool HandoverWatch::is_over(InstanceId successor) const {
   return cancelled_.contains(successor) || instances_.at(successor).state().status().was_opened();
 }
 
+std::string HandoverWatch::stages() const {
+  constexpr std::array names{"serving", "copying", "sealed", "moved", "receiving", "rejected"};
+  std::string text;
+  for (const auto& [id, each] : instances_)
+    text += (text.empty() ? "" : ", ") + each.label() + ' ' +
+            names.at(static_cast<std::size_t>(each.stage));
+  return text;
+}
+
 std::vector<CheckTally> HandoverWatch::tallies() const {
   return {{.name = "one_revision",
            .evaluations = revisions_.size(),

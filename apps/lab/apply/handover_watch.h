@@ -23,6 +23,8 @@ class HandoverWatch {
 
   /// Whether the successor has been opened or cancelled.
   bool is_over(InstanceId successor) const;
+  /// The stage of each instance, for a message.
+  std::string stages() const;
   std::vector<CheckTally> tallies() const;
 
  private:

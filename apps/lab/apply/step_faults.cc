@@ -54,6 +54,9 @@ StepFaults::StepFaults(const ChangingCluster& cluster, const HandoverWatch& watc
   if (cluster.has(FaultClass::CrashRestart))
     armed_.emplace_back(aimed_steps.at(seed % aimed_steps.size()), &StepFaults::crash);
   arm(cluster.has(FaultClass::OneWayLink), aimed_steps.size(), &StepFaults::deafen);
+  // The movers then have to unseal the source.
+  if (prng_.below(2) == 0 && cluster.has(FaultClass::Partition))
+    armed_.emplace_back("seal", &StepFaults::stall_successor);
   arm(storage_fault_.has_value(), aimed_steps.size(), &StepFaults::damage_some_disk);
   // Byzantine nodes know only the instances of a script that is never cancelled.
   arm(prng_.below(3) == 0 && !cluster.plan.faults.empty() && cluster.faulty.empty(),
@@ -73,7 +76,8 @@ void StepFaults::on_request(PrincipalId node, const Request& request) {
   const auto method = decode_handover_method(resp::parts_of_call(request.value).method);
   if (!method || method->step == HandoverStep::Status) return;
   if (cluster_.has(FaultClass::Duplicate) && prng_.below(2) == 0)
-    send_late(request.instance, SharedBytes{request.value}, prng_.below(2) == 0 ? 50ms : 1000ms);
+    send_late(request.instance, SharedBytes{request.value}, 30ms * (1 << prng_.below(8)));
+  if (method->step == HandoverStep::Unseal) notes_.emplace_back("apply_unsealed");
   on_moment({aimed_name(method->step), node, method->successor});
 }
 
@@ -130,14 +134,27 @@ void StepFaults::crash(const Moment& moment) {
 void StepFaults::deafen(const Moment& /*moment*/) {
   const std::optional<PrincipalId> deaf =
       cluster_.draw_node(prng_, [](PrincipalId) { return true; });
-  if (!deaf) return;
-  const auto block = [this, to = *deaf](bool is_blocked) {
-    for (std::uint32_t from = 0; from < cluster_.world.nodes_count(); ++from) {
-      if (from != to.value) cluster_.world.network().block(PrincipalId{from}, to, is_blocked);
+  if (deaf) block_links_to({*deaf}, 2s);
+}
+
+void StepFaults::stall_successor(const Moment& moment) {
+  const revision::Revision& latest = cluster_.nodes.latest();
+  const revision::InstanceRecord* const successor = latest.instance(moment.successor);
+  const auto* const source =
+      successor == nullptr ? nullptr : latest.instance(successor->predecessor);
+  if (source != nullptr) block_links_to(successor->members - source->members, 4s);
+}
+
+void StepFaults::block_links_to(const PrincipalSet& nodes, Duration most) {
+  const auto block = [this, nodes](bool is_blocked) {
+    for (const PrincipalId to : nodes.members()) {
+      for (PrincipalId from{0}; from.value < cluster_.world.nodes_count(); ++from.value) {
+        if (from != to) cluster_.world.network().block(from, to, is_blocked);
+      }
     }
   };
   block(true);
-  within(2s, [block] { block(false); });
+  within(most, [block] { block(false); });
 }
 
 void StepFaults::damage_some_disk(const Moment& /*moment*/) {
@@ -195,7 +212,7 @@ void StepFaults::send_late(InstanceId instance, const SharedBytes& call, Duratio
       return entry != nullptr && entry->callers().contains(each);
     });
     if (node)
-      cluster_.world.submit(*node, instance, RequestId{prng_.next() << 32 | late_request},
+      cluster_.world.submit(*node, instance, RequestId{++late_calls_ << 32 | late_request},
                             port_engine_unwrapped, call);
   });
 }

@@ -52,6 +52,8 @@ class StepFaults {
   void restart_later(PrincipalId node);
   void crash(const Moment& moment);
   void deafen(const Moment& moment);
+  void stall_successor(const Moment& moment);
+  void block_links_to(const PrincipalSet& nodes, Duration most);
   void damage_some_disk(const Moment& moment);
   void cancel(const Moment& moment);
   void send_late(InstanceId instance, const SharedBytes& call, Duration most);
@@ -66,6 +68,7 @@ class StepFaults {
   std::optional<StorageFaults> storage_;  ///< Set once a disk has been damaged.
   bool abandons_mover_ = false;
   std::optional<std::pair<PrincipalId, InstanceId>> abandoned_;  ///< The mover and its successor.
+  std::uint64_t late_calls_ = 0;
   std::size_t scheduled_ = 0;
   std::vector<std::string> notes_;
 };

@@ -243,8 +243,9 @@ std::string Processes::unfinished() const {
   std::string list;
   for (std::size_t i = 0; i < processes_.size(); ++i) {
     if (processes_[i].done) continue;
-    list += (list.empty() ? "process " : ", process ") + std::to_string(i) + " at " +
-            tables_.deployment.principals[processes_[i].node.value].name;
+    list += (list.empty() ? "process " : ", process ") + std::to_string(i);
+    if (route_ == nullptr)
+      list += " at " + tables_.deployment.principals[processes_[i].node.value].name;
   }
   return list;
 }
