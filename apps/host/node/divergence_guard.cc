@@ -37,7 +37,8 @@ DivergenceGuard::Replica& DivergenceGuard::add(const InstanceRoute& route) {
 
 void DivergenceGuard::follow_instances() {
   std::erase_if(replicas_, [&](const Replica& each) {
-    return parts_.objects.supervisor_of(each.id) == nullptr;
+    const InstanceRoute* const route = tables_.instance(each.id);
+    return route == nullptr || !route->hosts.contains(self_);
   });
   for (const auto& each : parts_.objects.supervisors()) {
     const InstanceRoute& route = each->route();

@@ -242,6 +242,7 @@ std::string NodeService::metrics() const {
   out.gauge("parley_timers_pending", "Timers that are set.", {},
             static_cast<double>(driver_.timers_count()));
   for (const auto& [instance, position] : driver.decided_position) {
+    if (tables_.instance(instance) == nullptr) continue;
     out.gauge("parley_decided_position", "The highest position known to be decided.",
               {{"instance", instance_word(tables_, instance)}}, number(position));
   }

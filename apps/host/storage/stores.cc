@@ -119,6 +119,7 @@ Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId s
   if (Status opened = stores->open_former_stores(); !opened) return opened.error();
   if (Status placed = stores->place_guard(); !placed) return placed.error();
   if (Status erased = stores->erase_deleted(); !erased) return erased.error();
+  if (Status removed = stores->remove_unused_stores(); !removed) return removed.error();
   // Machine parts of mechanisms have no store of their own: they use the first.
   for (std::size_t i = 0; i < tables.mechanisms.size() && !stores->stores_.empty(); ++i) {
     if (!tables.mechanisms[i].interactive()) continue;
@@ -212,6 +213,7 @@ Status Stores::place_guard() {
 
 /// There is a log to copy only if the node has just opened its first durable store.
 Status Stores::move_guard_log(std::size_t to) {
+  if (place_of(guard_instance) == to) return {};
   const std::lock_guard lock{commit_mutex_};
   if (const std::size_t from = place_of(guard_instance).value_or(to); from != to) {
     Store& target = *stores_[to].store;
@@ -234,8 +236,11 @@ Result<std::map<InstanceId, Recovered>> Stores::add_instances(const Tables& runn
                                                               std::shared_ptr<const Tables> next) {
   later_tables_ = std::move(next);
   tables_ = later_tables_.get();
-  if (Status claimed = claim(); !claimed) return claimed.error();
   std::map<InstanceId, Recovered> logs;
+  // A reload of rules or keys must work while the disk is full or hangs.
+  if (tables_->deployment.revision == 0 && tables_->instances.size() == running.instances.size())
+    return logs;
+  if (Status claimed = claim(); !claimed) return claimed.error();
   for (const InstanceRoute& route : tables_->instances) {
     const InstanceRoute* const before = running.instance(route.id);
     const bool is_running = before != nullptr && before->hosts.contains(self_);
@@ -254,8 +259,8 @@ Result<std::map<InstanceId, Recovered>> Stores::add_instances(const Tables& runn
   if (!logs.empty() && place_of(guard_instance) &&
       recovery::guarded_objects(running, self_).empty())
     logs[guard_instance];
-  const std::lock_guard lock{commit_mutex_};
   for (auto& [instance, log] : logs) {
+    const std::lock_guard lock{commit_mutex_};
     Result<Recovered> read = stores_[store_of_instance_.at(instance)].store->recover(instance);
     if (!read) return read.error();
     log = std::move(*read);
@@ -292,7 +297,27 @@ Status Stores::erase_log(InstanceId instance, std::size_t place) {
   erased_.insert(instance);
   const StoreChange changes[] = {{instance, {Snapshot{end, {}}}}, {instance, {TrimPrefix{end}}}};
   if (Status written = store.append(changes); !written) return written;
-  return store.sync();
+  if (Status synced = store.sync(); !synced) return synced;
+  constexpr std::uint64_t copied_bytes_max = std::uint64_t{4} << 20;
+  return store.reclaim(copied_bytes_max);
+}
+
+/// A store that all objects have left is never written again, so it would never free its files.
+Status Stores::remove_unused_stores() {
+  if (tables_->deployment.revision == 0 ||
+      std::ranges::any_of(tables_->mechanisms, &Mechanism::interactive))
+    return {};
+  for (const auto& [name, number] : std::map<std::string, std::string>{record_.stores}) {
+    if (place_named(name)) continue;  // Every store with a recorded log is open.
+    record_.stores.erase(name);
+    if (Status written = write_cluster_record(directory_, record_); !written) return written;
+    // A crash must not leave half a store under a name that may be used again.
+    const std::filesystem::path unused = directory_ / (name + ".unused");
+    std::error_code ignored;
+    std::filesystem::rename(directory_ / name, unused, ignored);
+    std::filesystem::remove_all(unused, ignored);
+  }
+  return {};
 }
 
 std::vector<RepairableStore*> Stores::repairable() const {

@@ -75,6 +75,7 @@ class Stores {
   Status claim();
   Result<std::size_t> open_store(const PluginUse& use);
   Status open_former_stores();
+  Status remove_unused_stores();
   Status place_guard();
   Status move_guard_log(std::size_t to);
   Status erase_log(InstanceId instance, std::size_t place);

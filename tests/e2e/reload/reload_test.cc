@@ -78,6 +78,21 @@ TEST_F(TracedReloadTest, AProgramAndThenAnObjectAreAddedUnderLoadAndKeepTheirNum
   EXPECT_THAT(log_of("r2"), HasSubstr("bell has instance = 2, more has instance = 3"));
 }
 
+// Goal: the guard's log stays behind in the old store.
+TEST_F(ReloadTest, MovingToAnotherStoreIsNoLossOfDataAndLeavesNoMetrics) {
+  ASSERT_EQ(cli("r1", "SET kept 1").output, "OK\n");
+  edit("store = \"journal\"", "store = \"faulty\"");
+  const Finished applied = run_parley("apply " + file());
+  ASSERT_EQ(applied.status, 0) << applied.output;
+  EXPECT_TRUE(eventually([&] { return metrics("r2").find("kv#") == std::string::npos; }));
+  for (const std::string& node : names) kill_hard(node);
+  for (const std::string& node : names) start(node);
+  for (const std::string& node : names) {
+    EXPECT_TRUE(eventually([&] { return cli(node, "GET kept").output == "1\n"; }));
+    EXPECT_THAT(metrics(node), HasSubstr(R"(parley_store_faults_total{kind="rolled_back"} 0)"));
+  }
+}
+
 TEST_F(ReloadTest, ADroppedCAuthenticatorIsPutToUseButCannotBeReplaced) {
   const auto build = [&](const std::string& options) {
     return run_shell("cd " + directory_.string() + " && cc " + options +
