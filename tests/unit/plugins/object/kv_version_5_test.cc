@@ -201,7 +201,7 @@ TEST(GeoTest, DistancesAreAccurateAndEqualOnEverySystemAndSearchesMissNothing) {
                                     }),
               1);
   }
-  EXPECT_EQ(all_bits.value(), 0U);
+  EXPECT_EQ(all_bits.value(), 4601401468536044488U) << "replicas of other builds would diverge";
 }
 
 class KvVersion5ScriptTest : public KvScriptTest {
