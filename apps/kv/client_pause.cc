@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "apps/kv/command_words.h"
+#include "apps/kv/replica_queries.h"
 
 namespace parley::resp {
 
@@ -27,13 +28,13 @@ void ClientPause::end() {
   for (const auto& [client, done] : std::exchange(waiting_, {})) done(encode_result({}));
 }
 
-bool ClientPause::may_write(const CommandInfo* info, std::span<const std::string> words) {
-  if (info == nullptr || info->writes) return true;
-  const std::string name = lower_case(words.front());
-  if (info->reads || name.ends_with("_ro") || name == "script") return false;
-  // Only the store knows the flags of a stored script or function.
-  if (name != "eval" || words.size() < 2 || !words[1].starts_with("#!")) return true;
-  return words[1].find("no-writes") >= words[1].find('\n');
+bool ClientPause::may_write(const Object& store, std::span<const std::string> words) {
+  const std::unique_ptr<Object> copy = store.clone();
+  copy->set_cluster_version(cluster_version_supported);
+  const CommandReply verdict =
+      rehearse(*copy, 0, {"PARLEY.MAYWRITE", words[0], words.size() > 1 ? words[1] : ""});
+  if (const bool* const writes = std::get_if<bool>(&verdict.value)) return *writes;
+  return !store.reads_only(encode_words(unstamped, {words.begin(), words.end()}));
 }
 
 void ClientPause::wait(std::uint64_t client, Ask::Done done) {

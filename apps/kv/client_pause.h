@@ -19,8 +19,8 @@ class ClientPause {
 
   std::optional<Duration> ends_at() const { return ends_at_; }
   bool holds_reads() const { return holds_reads_; }
-  /// Whether CLIENT PAUSE WRITE holds a command of the store. `info` may be null.
-  static bool may_write(const CommandInfo* info, std::span<const std::string> words);
+  /// Whether CLIENT PAUSE WRITE holds a command of the store. `store` knows the flags of scripts.
+  static bool may_write(const Object& store, std::span<const std::string> words);
 
   void wait(std::uint64_t client, Ask::Done done);
   void leave(std::uint64_t client) { waiting_.erase(client); }

@@ -246,6 +246,8 @@ void ClientServices::on_event(const ObjectEvent& event, std::set<std::uint64_t>&
                                 Subscriptions::shard_channels);
     case Kind::KeyChanged:
       return tracker.on_changed(event.name, event.payload, event.revision);
+    case Kind::KeyRead:
+      return tracker.on_read(event.name, event.payload);
     case Kind::AllChanged:
       return tracker.on_all_changed(event.revision);
     case Kind::UserChanged:

@@ -44,6 +44,13 @@ class CommandStatistics {
   /// By index. Commands beyond its end have not run.
   const std::vector<Totals>& totals(bool own) const { return totals_[own ? 1 : 0]; }
 
+  /// Counts an error reply under its code. A script can invent any number of codes.
+  void add_error(std::string_view text) {
+    const std::string code{text.substr(0, std::min<std::size_t>(text.find_first_of(" :\r\n"), 32))};
+    if (errors.size() < 128 || errors.contains(code)) ++errors[code];
+  }
+
+  std::map<std::string, std::uint64_t> errors;
   /// The port's subcommands that have succeeded, by names such as `client|id`.
   std::map<std::string, Totals> subcommands;
 

@@ -227,6 +227,7 @@ void DataQueue::answer_joined(std::optional<ByteView> result, SessionHost& host,
       reply_of(facts_, result ? decode_result(*result) : std::nullopt, reads_, host);
   for (std::size_t i = 0; i < asked_; ++i) {
     if (entries_[i].silent) continue;
+    if (failed(reply)) host.statistics.add_error(std::get<CommandReply::Failure>(reply.value).text);
     // The words of a large command are not copied, and need no workaround.
     const bool is_small = entries_[i].end <= joined_bytes_max;
     append_reply(out, is_small ? adapt_cluster_error(words_asked(i), reply) : reply, protocol);
@@ -239,7 +240,10 @@ void DataQueue::append_counted(std::string& out, Reader& replies, SessionHost& h
   const std::size_t before = out.size();
   append_encoded_reply(out, replies, protocol);
   if (!replies.ok()) append_reply(out, failure("ERR the object's answer is malformed"), protocol);
-  if (out[before] == '-') count_refusal(std::string_view{out}.substr(before + 1), host);
+  if (out[before] != '-') return;
+  const std::string_view error = std::string_view{out}.substr(before + 1);
+  count_refusal(error, host);
+  host.statistics.add_error(error);
 }
 
 void DataQueue::answer_each(Reader replies, std::size_t count, SessionHost& host, std::string& out,

@@ -126,6 +126,13 @@ Lines command_lines(const PortFacts& facts, const CommandStatistics& statistics)
   return lines;
 }
 
+Lines error_lines(const CommandStatistics& statistics) {
+  Lines lines;
+  for (const auto& [code, count] : statistics.errors)
+    lines.add("errorstat_" + code, "count=" + std::to_string(count));
+  return lines;
+}
+
 Lines clients_lines(const PortFacts& facts, SessionHost& host,
                     std::span<const CommandReply> peers) {
   const CommandReply own = client_counts(host);
@@ -170,7 +177,8 @@ Sections sections_of(const PortFacts& facts, SessionHost& host, const CommandRep
                          .add("used_memory_rss", now.memory_bytes)
                          .add("maxmemory", now.object.memory_quota)
                          .add("maxmemory_human", human_bytes(now.object.memory_quota))
-                         .add("maxmemory_policy", "noeviction")},
+                         .add("maxmemory_policy", "noeviction")
+                         .add("lazyfree_pending_objects", "0")},
           {"Persistence", Lines{}
                               .add("loading", "0")
                               .add("rdb_bgsave_in_progress", "0")
@@ -193,6 +201,7 @@ Sections sections_of(const PortFacts& facts, SessionHost& host, const CommandRep
                       .add("used_cpu_sys", now.cpu_system_seconds)
                       .add("used_cpu_user", now.cpu_user_seconds)},
           {"Commandstats", command_lines(facts, host.statistics)},
+          {"Errorstats", error_lines(host.statistics)},
           // redis-py does not ask for CLUSTER SLOTS without this.
           {"Cluster", Lines{}.add("cluster_enabled", std::uint64_t{facts.has_object()})},
           {"Keyspace", keyspace_lines(keyspace)},

@@ -398,7 +398,10 @@ void Session::discard() {
 }
 
 void Session::reply(const CommandReply& reply) {
-  if (timed_ && !error_in(reply).empty()) timed_->has_failed = true;
+  if (const std::string_view error = error_in(reply); !error.empty()) {
+    host_.statistics.add_error(error);
+    if (timed_) timed_->has_failed = true;
+  }
   if (replies_now()) append_reply(output_, reply, protocol_);
 }
 

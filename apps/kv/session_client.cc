@@ -11,6 +11,16 @@
 namespace parley::resp {
 namespace {
 
+/// The running command has left the buffers, and counts with the size that it had there.
+void add_running_command(ClientInfo& client, const Words& words) {
+  CommandReply::Array request(words.size());
+  std::ranges::transform(words, request.begin(), bulk_reply);
+  std::string encoded;
+  append_reply(encoded, {std::move(request)}, Protocol::Resp2);
+  client.requests_bytes += encoded.size();
+  client.last_command = lower_case(words[0] + '|' + words[1]);
+}
+
 /// Applies one filter of CLIENT KILL. Returns an error if it is malformed.
 std::optional<CommandReply> keep_clients(std::vector<ClientInfo>& clients, std::string_view filter,
                                          const std::string& value, const PortFacts& facts) {
@@ -57,14 +67,14 @@ ClientInfo Session::info() const {
 
 CommandReply Session::client_info() {
   ClientInfo own = host_.with_socket_info(info());
-  own.last_command = "client|info";
+  add_running_command(own, {"client", "info"});
   return {"txt:" + client_lines({own}, facts_.address), CommandReply::Shape::Verbatim};
 }
 
 CommandReply Session::client_list(const Consultation& asked) {
   std::vector<ClientInfo> clients = host_.clients();
   for (ClientInfo& each : clients) {
-    if (each.id == id_) each.last_command = "client|list";
+    if (each.id == id_) add_running_command(each, asked.words);
   }
   return list_clients(facts_, std::move(clients), asked.words, items_in(asked.peers));
 }
@@ -80,16 +90,15 @@ bool Session::is_paused(const Judged& command) const {
   if (!host_.pause.ends_at() || command.refusal || !authenticated_ || pipeline_.refuses_calls())
     return false;
   const bool holds_reads = host_.pause.holds_reads();
+  const Object& store = host_.replica() == nullptr ? facts_.object : *host_.replica();
   if (command.own == nullptr)
-    return holds_reads ||
-           (!transaction_.is_open() && ClientPause::may_write(command.info, command.words));
+    return holds_reads || (!transaction_.is_open() && ClientPause::may_write(store, command.words));
   using Id = OwnCommandId;
   const Id id = command.own->id;
   if (holds_reads) return id != Id::Client || !equal_words(command.words.back(), "UNPAUSE");
   if (id != Id::Exec) return id == Id::Call || id == Id::Push;
   return std::ranges::any_of(transaction_.items(), [&](const Transaction::Item& item) {
-    return !item.own &&
-           ClientPause::may_write(facts_.commands.find(words_of(item).front()), words_of(item));
+    return !item.own && ClientPause::may_write(store, words_of(item));
   });
 }
 

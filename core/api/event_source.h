@@ -22,6 +22,7 @@ struct ObjectEvent {
     ShardMessage,
     MessagesLost,  ///< On channels that begin with `name`.
     KeyChanged,    ///< The client `payload` has changed the key `name`.
+    KeyRead,       ///< A script of the client `payload` has read the key `name`.
     AllChanged,
     UserChanged,  ///< The user `name` has the rules `payload`, or was deleted if that is empty.
   };

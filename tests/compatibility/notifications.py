@@ -103,7 +103,7 @@ def all_nodes_count_all_clients(servers: Servers) -> None:
     wait_until("none is counted", lambda: ask(port, "PUBSUB CHANNELS") == [])
 
 
-def an_expiry_in_an_idle_store_is_announced(servers: Servers) -> None:
+def expiries_and_changes_are_announced(servers: Servers) -> None:
     leader, one, other = leader_and_followers(servers)
     expect(ask(leader, "CONFIG SET notify-keyspace-events Ex"), "OK")
     listener = subscribed(other, "__keyevent@0__:expired")
@@ -113,6 +113,11 @@ def an_expiry_in_an_idle_store_is_announced(servers: Servers) -> None:
     expect([cache.read(), cache.read()], ["OK", "OK"])
     expect(target.read(), ["message", "__redis__:invalidate", ["brief"]])
     expect(listener.read(), ["message", "__keyevent@0__:expired", "brief"])
+    cache.send(f"CLIENT TRACKING OFF\r\nCLIENT TRACKING ON REDIRECT {number}")
+    cache.send("EVAL", "return redis.call('GET', 'undeclared')", "0")
+    expect([cache.read(), cache.read(), cache.read()], ["OK", "OK", None])
+    expect(ask(other, "SET undeclared 1"), "OK")
+    expect(target.read(), ["message", "__redis__:invalidate", ["undeclared"]])
 
 
 def post(port: int, path: str, login: str, body: str = "") -> tuple[int, dict[str, str]]:
@@ -205,7 +210,7 @@ CHECKS = [
     waiters_are_served_in_order_and_not_after_leaving,
     a_parked_client_can_be_released,
     all_nodes_count_all_clients,
-    an_expiry_in_an_idle_store_is_announced,
+    expiries_and_changes_are_announced,
     a_user_has_the_same_rules_everywhere,
     a_slow_subscriber_is_disconnected,
     waiters_and_subscribers_outlast_the_leader,

@@ -89,7 +89,7 @@ std::optional<CommandReply> ClientTracking::read_options(const Words& words, Tra
         return failure("ERR a node tracks at most 4096 prefixes of up to 1024 bytes");
       }
     } else if (option == "noloop") {
-      wanted.own_origin = std::to_string(facts_.life) + ':' + std::to_string(client_);
+      wanted.skips_own = true;
     } else if (option == "bcast") {
       wanted.broadcasts = true;
     } else if (option == "optin" || option == "optout") {
@@ -103,7 +103,7 @@ std::optional<CommandReply> ClientTracking::read_options(const Words& words, Tra
 }
 
 CommandReply ClientTracking::configure(const Consultation& asked) {
-  TrackingMode wanted;
+  TrackingMode wanted{.own_origin = std::to_string(facts_.life) + ':' + std::to_string(client_)};
   Words prefixes;
   if (auto refusal = read_options(asked.words, wanted, prefixes)) return *std::move(refusal);
   if (equal_words(asked.words[2], "OFF")) return host_.tracker.disable(client_), ok_reply();
@@ -153,7 +153,7 @@ CommandReply ClientTracking::describe() const {
       {"optin", own.opts_in},
       {"optout", own.opts_out},
       {own.opts_in ? "caching-yes" : "caching-no", own.has_chosen},
-      {"noloop", !own.own_origin.empty()},
+      {"noloop", own.skips_own},
       {"broken_redirect", own.has_broken_redirect}};
   CommandReply::Array flags;
   for (const auto& [name, is_set] : all) {
@@ -175,7 +175,7 @@ bool ClientTracking::begin_command() const {
 
 void ClientTracking::remember(std::span<const std::string> words) {
   const CommandInfo* const info = facts_.commands.find(words.front());
-  if (info == nullptr || info->writes || mode() == nullptr || mode()->broadcasts) return;
+  if (info == nullptr || !info->reads || mode() == nullptr || mode()->broadcasts) return;
   Words question{"COMMAND", "GETKEYS"};
   question.insert(question.end(), words.begin(), words.end());
   const CommandReply keys = facts_.commands.ask_empty(question);

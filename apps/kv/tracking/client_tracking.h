@@ -28,7 +28,7 @@ class ClientTracking {
 
   /// Whether the next command is tracked. This ends the effect of CLIENT CACHING.
   bool begin_command() const;
-  /// To be called before the command is submitted. It ignores a write.
+  /// To be called before the command is submitted. It ignores a write and a script.
   void remember(std::span<const std::string> words);
   /// Precondition: the client has no call in flight.
   void send_invalidations();

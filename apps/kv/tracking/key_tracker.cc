@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/kv/tracking/key_tracker.h"
 
+#include "apps/kv/command_words.h"
+
 namespace parley::resp {
 namespace {
 
@@ -46,6 +48,13 @@ void KeyTracker::remember(Client client, std::string_view key) {
   evict();
 }
 
+void KeyTracker::on_read(std::string_view key, std::string_view origin) {
+  const auto client =
+      static_cast<Client>(integer_of(origin.substr(origin.find(':') + 1)).value_or(0));
+  const TrackingMode* const mode = mode_of(client);
+  if (mode != nullptr && mode->own_origin == origin && !mode->broadcasts) remember(client, key);
+}
+
 void KeyTracker::evict() {
   while (bytes_ > bytes_max || (keys_max > 0 && std::ssize(readers_) > keys_max)) {
     auto next = readers_.lower_bound(evicted_);
@@ -82,7 +91,8 @@ void KeyTracker::on_changed(std::string_view key, std::string_view origin, std::
   // A client's own change leaves the key remembered, because the client may have read it since.
   const auto concerns = [&](Client client) {
     const Tracked& tracked = clients_.at(client);
-    return revision > tracked.revision && (origin.empty() || origin != tracked.mode.own_origin);
+    return revision > tracked.revision &&
+           (!tracked.mode.skips_own || origin != tracked.mode.own_origin);
   };
   for (const auto& [prefix, listeners] : prefixes_) {
     if (!key.starts_with(prefix)) continue;

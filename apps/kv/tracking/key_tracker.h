@@ -22,7 +22,8 @@ struct TrackingMode {
   bool broadcasts = false;
   bool opts_in = false;
   bool opts_out = false;
-  std::string own_origin{};  ///< With NOLOOP: how PARLEY.AS names this client.
+  bool skips_own = false;    ///< NOLOOP.
+  std::string own_origin{};  ///< How PARLEY.AS names this client: a prefix, a colon and its id.
   std::set<std::string> prefixes{};
   bool has_chosen = false;  ///< CLIENT CACHING applies to the next command.
   bool has_broken_redirect = false;
@@ -55,6 +56,8 @@ class KeyTracker {
   TrackingMode* mode_of(Client client);
 
   void remember(Client client, std::string_view key);
+  /// A script's reads come as events, in the order of the log.
+  void on_read(std::string_view key, std::string_view origin);
   void evict();
   void on_changed(std::string_view key, std::string_view origin, std::uint64_t revision);
   /// `revision` 0 concerns every client.

@@ -204,6 +204,7 @@ CommandReply run_parley_configure(Call& call);
 
 // About commands, and several as one.
 CommandReply run_command_command(Call& call);
+CommandReply run_parley_maywrite(Call& call);
 CommandReply run_parley_version(Call& call);
 CommandReply run_parley_watch(Call& call);
 CommandReply run_parley_batch(Call& call);

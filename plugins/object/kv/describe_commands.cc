@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// COMMAND and its subcommands.
+// COMMAND and its subcommands, and PARLEY.MAYWRITE.
 #include <algorithm>
 #include <string>
 
 #include "plugins/object/kv/commands.h"
+#include "plugins/object/kv/script/commands.h"
 #include "plugins/object/kv/server/catalog.h"
 
 namespace parley::kv {
@@ -128,6 +129,22 @@ CommandReply keys_reply(Call& call, Words words, bool with_flags) {
 }
 
 }  // namespace
+
+// PARLEY.MAYWRITE word+
+CommandReply run_parley_maywrite(Call& call) {
+  const Words words = call.words.subspan(1);
+  const CommandSpec* const spec = find_command(words[0]);
+  // In Redis, a read of a HyperLogLog may store its cached count.
+  if (spec == nullptr || spec->group == "hyperloglog") return {true};
+  if (spec->group != "scripting" || words.size() < 2) return {(spec->flags & reads) == 0};
+  if (spec->name.ends_with("_ro")) return {false};
+  if (spec->run == script::run_fcall) return {!script::is_read_only_function(call.state, words[1])};
+  if (server::has_subcommands(spec->name)) {
+    return {(server::categories_of(server::full_name_of(words)) &
+             server::categories_named("write")) != 0};
+  }
+  return {!script::is_read_only_script(call.state, words[1], spec->run == script::run_evalsha)};
+}
 
 CommandReply run_command_command(Call& call) {
   const std::string_view what = call.words.size() == 1 ? "info" : call.words[1];

@@ -21,7 +21,9 @@ constexpr ObjectEvent lane_summaries[] = {
 EventLane lane_of(const ObjectEvent& event) {
   using Kind = ObjectEvent::Kind;
   if (event.kind == Kind::KeyReady || event.kind == Kind::AllReady) return signals_lane;
-  if (event.kind == Kind::KeyChanged || event.kind == Kind::AllChanged) return changes_lane;
+  if (event.kind == Kind::KeyChanged || event.kind == Kind::KeyRead ||
+      event.kind == Kind::AllChanged)
+    return changes_lane;
   const bool notifies =
       event.kind == Kind::Message && event.name.starts_with(notification_channels);
   return notifies ? notifications_lane : messages_lane;

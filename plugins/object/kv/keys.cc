@@ -227,9 +227,12 @@ void Keys::note_change(std::string_view key) {
   }
 }
 
-void Keys::note_change_of_all() {
+void Keys::invalidate_all() {
   if (state_.audience.tracks_keys())
     state_.events.append({.kind = ObjectEvent::Kind::AllChanged, .revision = state_.version + 1});
+}
+
+void Keys::note_change_of_all() {
   if (moment_.changed_awaited_keys == nullptr) return;
   const Tree& waits = state_.waits.entries();
   moment_.meter.record(cost::insertion * waits.size() + cost::of_bytes(waits.bytes()));
@@ -245,6 +248,7 @@ void Keys::remove(const Entry& entry) {
 }
 
 void Keys::clear() {
+  invalidate_all();
   if (tree().empty()) return;
   if (state_.cluster_version > 1) state_.deletions = Deletions{state_.version};
   if (state_.has_collections()) ++state_.version;
@@ -254,6 +258,7 @@ void Keys::clear() {
 }
 
 void Keys::swap_with(std::size_t other_database) {
+  invalidate_all();
   note_change_of_all();
   Tree& other = state_.database_to_change(other_database);
   std::swap(tree_to_change(), other);

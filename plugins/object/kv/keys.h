@@ -130,7 +130,7 @@ struct Moment {
   bool has_added = false;           ///< A command has added data.
   bool has_removed = false;         ///< A command that cannot add data has removed some.
   std::string_view user{};          ///< Of PARLEY.AS, as `id:name`. Empty: the default user.
-  std::string_view origin{};        ///< The client that needs no invalidation for these changes.
+  std::string_view origin{};        ///< Names the client, if it tracks keys.
   bool script_refused = false;      ///< A script exceeded a budget, which undoes its transaction.
 };
 
@@ -241,6 +241,7 @@ class Keys {
   void put_made(std::string_view key, std::int64_t deadline_ms, Make&& make);
   void note_change(std::string_view key);
   void invalidate(std::string_view key, std::string_view origin);
+  void invalidate_all();
   void note_change_of_all();
   void remove(const Entry& entry);
   bool outlives_first_deadline(const Entry& entry) const;

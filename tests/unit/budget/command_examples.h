@@ -72,7 +72,7 @@ inline constexpr std::string_view constant[] = {
     "parley.reclaim", "parley.track", "parley.acl setuser u on ~k* +get", "parley.acl deluser u",
     "parley.as 1:u c get k:1", "parley.pubsub numsub c", "parley.pubsub channels c*",
     "parley.rules check on mget k:1", "parley.subscribers n 1 1 replace c news 1",
-    "parley.users nopass dryrun default mget k:1", "spublish c m",
+    "parley.users nopass dryrun default mget k:1", "spublish c m", "parley.maywrite eval x",
     "eval_ro $script 0 strlen string", "evalsha $sha 0 expire string 9",
     "evalsha_ro $sha 0 llen list", "fcall f 0 v", "fcall_ro f 0 v",
     "function list libraryname l* withcode", "script exists $sha", "parley.batch 2 object help",

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <gmock/gmock.h>
 
+#include <fstream>
 #include <sstream>
 
+#include "apps/kv/replica_queries.h"
+#include "core/base/digest.h"
+#include "tests/support/directories.h"
 #include "tests/unit/kv/session_node.h"
 
 namespace parley::resp::users_and_tracking_test {
@@ -94,6 +98,25 @@ TEST_F(UsersTest, RulesCanNameEveryCommandOfThePort) {
       EXPECT_EQ(say(0, ("ACL SETUSER u -" + name).append("|").append(line, 1)), "+OK");
     }
   }
+}
+
+TEST_F(UsersTest, TheStoredFormOfUsersSubscribersAndTurnsStaysTheSame) {
+  kv::KeyValues store;
+  store.set_cluster_version(5);
+  for (const char* line :
+       {"PARLEY.ACL SETUSER u on nopass %R~k* +get (&c +publish)", "PARLEY.TRACK",
+        "PARLEY.SUBSCRIBERS r1 7 1 REPLACE c c 2 p * 1", "PARLEY.WAIT 7:1 900 0 0 BLPOP q 0"}) {
+    Bytes method = store.parse_method(line).value();
+    restamp(method, clock_ms | stamp_deferrable_bit);
+    store.apply(method);
+  }
+  Bytes snapshot;
+  store.snapshot(snapshot);
+  std::string recorded;
+  std::ifstream{source_root() + "/tests/fixtures/format_10/kv_users_snapshot.hex"} >> recorded;
+  ASSERT_EQ(to_hex(snapshot), recorded);
+  ASSERT_TRUE(store.restore(snapshot));
+  EXPECT_EQ(rehearse(store, 0, {"PARLEY.AS", "1:u", "", "PUBLISH", "c", "m"}), number_reply(3));
 }
 
 class TrackingTest : public test::SessionNode {

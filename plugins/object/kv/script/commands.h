@@ -16,6 +16,10 @@ CommandReply run_script(Call& call);
 CommandReply run_fcall(Call& call);
 CommandReply run_function(Call& call);
 
+/// Whether the script, given by its text or its SHA-1, has the flag `no-writes`.
+bool is_read_only_script(const State& state, std::string_view script, bool is_sha);
+bool is_read_only_function(const State& state, std::string_view name);
+
 inline constexpr std::uint16_t script_flags = amplifies | not_in_scripts;
 inline constexpr std::string_view budget_difference =
     "A script that exceeds a budget or the memory quota fails, and none of its writes is applied.";

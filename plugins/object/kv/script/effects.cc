@@ -49,6 +49,8 @@ void apply_store_change(State& state, const StoreChange& change) {
   } else if (change.kind == ChangeKind::SetVersion) {
     const Tree::Cursor at = store.lower_bound(hash, change.key);
     if (at.is(hash, change.key)) store.own(at).set_version(change.version);
+  } else if (change.kind == ChangeKind::Read) {
+    state.events.append({ObjectEvent::Kind::KeyRead, 0, change.key, change.value});
   } else if (change.kind == ChangeKind::Erase) {
     store.erase(hash, change.key);
   } else if (change.kind == ChangeKind::EraseScripts) {

@@ -6,13 +6,15 @@
 //   effects = version_read:varint refusal:byte changes:bytes reply
 //   change  = 0 database:varint count:varint word:bytes...     a command that may write
 //           | kind key:bytes value:bytes version:varint        a change of State::scripts
+//
+// From version 5 on, the kind Read only causes an event: the client `value` has read the key.
 #pragma once
 
 #include "plugins/object/kv/commands.h"
 
 namespace parley::kv::script {
 
-enum class ChangeKind : std::uint8_t { Command, Put, SetVersion, Erase, EraseScripts };
+enum class ChangeKind : std::uint8_t { Command, Put, SetVersion, Erase, EraseScripts, Read };
 
 /// Why a script applied nothing. Before version_with_budgets, Budget is logged as None.
 enum class Refusal : std::uint8_t { None, Quota, Budget };

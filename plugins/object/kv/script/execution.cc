@@ -225,7 +225,19 @@ CommandReply Execution::run(Words words) {
   return run_data_command(*spec, words);
 }
 
+/// Only the leader knows what a script reads, so the log tells the node of a client that caches the
+/// reply. As in Redis 7.0, the first read also tracks all declared keys.
+void Execution::track_reads(const CommandSpec& spec, Words words) {
+  const auto track = [&](std::string_view key) {
+    if (!budget_.is_exceeded()) change_store({ChangeKind::Read, key, call_.moment.origin});
+  };
+  if (!std::exchange(has_read_, true))
+    std::ranges::for_each(keys_of(*find_command(call_.name), call_.words), track);
+  std::ranges::for_each(keys_of(spec, words), track);
+}
+
 CommandReply Execution::run_data_command(const CommandSpec& spec, Words words) {
+  if ((spec.flags & reads) != 0 && !call_.moment.origin.empty()) track_reads(spec, words);
   // A write that fails is logged too, because it removes expired keys.
   if ((spec.flags & reads) == 0) {
     if (read_only_) return error("Write commands are not allowed from read-only scripts.");

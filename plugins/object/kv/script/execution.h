@@ -49,6 +49,7 @@ class Execution final : private CommandRunner {
   bool permits(Words words) override;
   std::optional<CommandReply> run_connection_command(Words words);
   CommandReply run_data_command(const CommandSpec& spec, Words words);
+  void track_reads(const CommandSpec& spec, Words words);
   /// Call after a change was recorded and before it is made. Returns false if it must not be made.
   bool begin_change();
 
@@ -64,6 +65,7 @@ class Execution final : private CommandRunner {
   std::uint64_t held_ = 0;
   std::uint64_t random_reads_ = 0;
   bool read_only_ = false;
+  bool has_read_ = false;
 };
 
 /// The error if the third word is not a count of keys that follow it.

@@ -331,6 +331,13 @@ CommandReply call_function(Execution& execution) {
 
 }  // namespace
 
+bool is_read_only_function(const State& state, std::string_view name) {
+  if (!is_valid_name(name)) return false;
+  const std::string key = function_key(name);
+  const Entry* const entry = state.scripts.find(hash_of(key), key);
+  return entry != nullptr && StoredFunction::of(*entry).function.flags.has(Flags::no_writes);
+}
+
 CommandReply run_fcall(Call& call) {
   return run_prepared(call, call_function);
 }

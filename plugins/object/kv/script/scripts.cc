@@ -161,6 +161,16 @@ CommandReply manage_scripts(Execution& execution) {
 
 }  // namespace
 
+bool is_read_only_script(const State& state, std::string_view script, bool is_sha) {
+  if (is_sha) {
+    const std::string sha = lower_case(script.substr(0, sha_size + 1));
+    const Entry* const stored = state.scripts.find(hash_of(sha), sha);
+    script = stored == nullptr ? "" : stored->value();
+  }
+  std::optional<Flags> flags;
+  return !read_shebang(Source{script}, flags) && flags && flags->has(Flags::no_writes);
+}
+
 CommandReply run_eval(Call& call) {
   return run_prepared(call, evaluate_text);
 }

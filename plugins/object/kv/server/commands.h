@@ -24,6 +24,8 @@ inline constexpr std::array commands = std::to_array<CommandSpec>({
     {"parley.acl", -3, writes, 0, 0, 0, run_parley_acl, "server", "Changes or deletes users.", 5},
     {"parley.as", -4, reads, 0, 0, 0, run_parley_as, "transactions",
      "Runs a command with the permissions of a user.", 5},
+    {"parley.maywrite", -2, reads, 0, 0, 0, run_parley_maywrite, "server",
+     "Tells whether CLIENT PAUSE WRITE holds a command.", 5},
     {"parley.pubsub", -2, reads, 0, 0, 0, run_parley_pubsub, "server",
      "Lists and counts the subscriptions of all nodes.", 5},
     {"parley.rules", -2, reads, 0, 0, 0, run_parley_rules, "server",
