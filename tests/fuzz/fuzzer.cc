@@ -15,6 +15,7 @@ constexpr std::array table = {
     Fuzzer{"integer_set", fuzz_integer_set, integer_set_seeds, 500'000},
     Fuzzer{"set_record", fuzz_set_record, set_record_seeds, 300'000},
     Fuzzer{"set_record_writer", fuzz_set_record_writer, set_record_writer_seeds, 300'000},
+    Fuzzer{"registry", fuzz_registry, registry_seeds, 30'000},
     Fuzzer{"delta", fuzz_delta, delta_seeds, 300'000},
     Fuzzer{"http", fuzz_http, http_seeds, 50'000},
     Fuzzer{"resp", fuzz_resp, resp_seeds, 300'000},

@@ -84,6 +84,9 @@ std::vector<Bytes> set_record_writer_seeds();
 int fuzz_delta(ByteView bytes);
 std::vector<Bytes> delta_seeds();
 
+int fuzz_registry(ByteView bytes);
+std::vector<Bytes> registry_seeds();
+
 int fuzz_canary(ByteView bytes);
 std::vector<Bytes> canary_seeds();
 

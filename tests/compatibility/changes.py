@@ -1,0 +1,332 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests `parley plan` and `parley apply` on real nodes.
+
+Usage: changes.py BUILD [ARGUMENTS OF UNITTEST]
+
+Each node has a folder of its own, as on separate hosts. Only the keys are shared.
+"""
+
+import contextlib
+import json
+import shutil
+import socket
+import subprocess
+import sys
+import threading
+import unittest
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from servers import HOST, Reply, Servers, ask, read_reply, wait_until
+
+ROOT = Path(__file__).resolve().parents[2]
+BUILD = Path(sys.argv.pop(1)).resolve()
+BELL = """PROGRAM Bell;
+CONSTANT Set<Principal> N;
+ROLE Node : N {
+  INPUT push();
+  OUTPUT ring();
+  TRANSITION Ring WHEN INPUT push() @@{ OUTPUT ring(); @@}
+}
+"""
+TICKETS = """ADO Pool {
+  shared Nat sold := 0;
+  method Nat take() { sold := sold + 1; return sold; }
+}
+DApp Shop(stock: Pool) { proc Nat sell() { return stock.take()!; } }
+"""
+
+
+def table(name: str, kind: str, backend: str = "'multi_paxos'", store: str = "journal") -> str:
+    return (
+        f"[[object]]\nname = '{name}'\ntype = {kind}\nmembers = 'replicas'\n"
+        f"backend = {backend}\nstore = '{store}'\n"
+    )
+
+
+class Hosts(Servers):
+    """The nodes r0 to r4. `write` puts the attributes into the deployment files."""
+
+    def __init__(self) -> None:
+        super().__init__(5)
+        self.links = [self.reserve_port() for _ in self.ports]
+        self.members = [0, 1, 2]
+        self.gateways: list[int] = []
+        self.backend = "'multi_paxos'"
+        self.store = "journal"
+        self.link = "tcp"
+        self.tables = ""
+        self.served: list[str] = []
+        for index in range(len(self.ports)):
+            (self.home(index) / "plugins").mkdir(parents=True)
+
+    def home(self, index: int) -> Path:
+        return self.folder / f"host{index}"
+
+    def write(self, *indexes: int) -> None:
+        text = f"""schema = 1
+deployment = {{ name = 'kv', data_dir = 'data' }}
+keys = {{ directory = '../keys' }}
+plugins = {{ directories = ['plugins'] }}
+resp = {{ object = 'kv', request_timeout = '30s', serve = {self.served} }}
+groups = {{ replicas = {[f"r{index}" for index in self.members]} }}
+authentication = [{{ from = '*', mechanisms = ['hmac_sha256'] }}]
+link = [{{ from = '*', kind = '{self.link}' }}]
+[principals]
+"""
+        for index in self.members + self.gateways:
+            text += f"r{index}.address = '{HOST}:{self.links[index]}'\n"
+            if index in (self.gateways or self.members):
+                text += f"r{index}.resp = '{HOST}:{self.ports[index]}'\n"
+        text += self.tables + table("kv", "'kv'", self.backend, self.store)
+        if self.gateways:
+            text += f"clients = {[f'r{index}' for index in self.gateways]}\n"
+            text += "[[non_repudiation]]\nfrom = '*'\nmechanism = 'ed25519'\n"
+        for index in indexes or range(len(self.ports)):
+            (self.home(index) / "kv.toml").write_text(text)
+
+    def command(self, index: int) -> list[str]:
+        file = str(self.home(index) / "kv.toml")
+        return [str(BUILD / "bin/parley_node"), "run", file, "--node", f"r{index}"]
+
+    def is_ready(self, index: int) -> bool:
+        """A new node is started before it can serve, so each test waits for what it needs."""
+        return True
+
+    def parley(self, index: int, verb: str, *arguments: str, status: int = 0) -> str:
+        words = [str(BUILD / "bin/parley"), *verb.split(), "kv.toml", *arguments]
+        done = subprocess.run(
+            words, cwd=self.home(index), capture_output=True, text=True, timeout=150
+        )
+        assert done.returncode == status, (words, done.returncode, done.stdout, done.stderr)
+        return done.stdout if "--json" in arguments else done.stdout + done.stderr
+
+    def apply(self, index: int, *flags: str, status: int = 0) -> str:
+        return self.parley(index, "apply", "--timeout", "90s", *flags, status=status)
+
+    def expect(self, index: int, command: str, reply: str) -> None:
+        wait_until(
+            f"r{index} answers {command} with {reply}",
+            lambda: ask(self.ports[index], command) == reply,
+            90,
+        )
+
+    def begin(self) -> None:
+        self.write()
+        self.parley(0, "keys gen")
+        self.start(*self.members, *self.gateways)
+        for index in self.gateways or self.members:
+            self.expect(index, "SET first 1", "OK")
+
+    def restart(self, *indexes: int, wipes: bool = False) -> None:
+        for index in indexes:
+            self.kill(index)
+            if wipes:
+                shutil.rmtree(self.home(index) / "data")
+        self.start(*indexes)
+
+    def log(self, index: int) -> str:
+        return (self.folder / f"{index}.log").read_text(errors="replace")
+
+    def install_meter(self, indexes: list[int], *macros: str) -> None:
+        built = self.folder / "meter.so"
+        flags = ["-shared", "-fPIC", f"-I{ROOT}/core/api", *macros, "-o", str(built)]
+        subprocess.run(["cc", *flags, f"{ROOT}/tests/fixtures/meter.c"], check=True)
+        for index in indexes:
+            shutil.copy(built, self.home(index) / "plugins")
+
+    @contextlib.contextmanager
+    def writer(self, index: int) -> Iterator[None]:
+        """Increments a counter on one connection. No request may fail or count twice."""
+        replies: list[Reply] = []
+        ends = threading.Event()
+        with socket.create_connection((HOST, self.ports[index]), timeout=60) as connection:
+            stream = connection.makefile("rb")
+
+            def increment() -> None:
+                connection.sendall(b"INCR counter\r\n")
+                replies.append(read_reply(stream))
+
+            def repeat() -> None:
+                while not ends.wait(0.02):
+                    increment()
+
+            increment()
+            thread = threading.Thread(target=repeat)
+            thread.start()
+            try:
+                yield
+            finally:
+                ends.set()
+                thread.join()
+            increment()
+        for expected, reply in enumerate(replies, int(str(replies[0]))):
+            assert reply == str(expected), (expected, reply)
+
+
+class ChangeTest(unittest.TestCase):
+    def run(self, result: Any = None) -> Any:
+        self.hosts = Hosts()
+        problems = len(result.errors + result.failures)
+        with contextlib.closing(self.hosts):
+            super().run(result)
+            if len(result.errors + result.failures) > problems:
+                for log in sorted(self.hosts.folder.glob("*.log")):
+                    print(f"--- {log.name}\n{log.read_text(errors='replace')[-2500:]}")
+                print({index: each.poll() for index, each in self.hosts.processes.items()})
+        return result
+
+    def test_a_plugin_is_added_and_upgraded_without_a_restart(self) -> None:
+        hosts = self.hosts
+        hosts.begin()
+        hosts.tables, hosts.served = table("meter", "'meter'"), ["meter"]
+        hosts.write(1)
+        hosts.install_meter([0, 1])
+        with hosts.writer(0):
+            self.assertIn("start object meter", hosts.parley(1, "plan"))
+            self.assertIn("r2 refuses", hosts.apply(1, status=78))
+            self.assertEqual(list(hosts.folder.glob("*/data/*/revision")), [])
+            hosts.install_meter([2])
+            hosts.apply(1)
+            hosts.expect(2, "PARLEY.CALL meter tick", "total 1.")
+            self.assertEqual(json.loads(hosts.apply(1, "--json"))["state"], "unchanged")
+            hosts.install_meter([0, 1], "-DVERSION=2", "-DFIXED")
+            self.assertIn("expected version 2.0.0", hosts.apply(1, status=78))
+            hosts.install_meter([2], "-DVERSION=2", "-DFIXED")
+            self.assertIn("meter 1.0.0 -> 2.0.0", hosts.apply(1))
+            self.assertEqual(ask(hosts.ports[0], "PARLEY.CALL meter abort"), "total 1.")
+            # This version cannot read the state, so the second one stays, also after a restart.
+            hosts.install_meter([0, 1, 2], "-DVERSION=3", "-DFORMAT=2")
+            self.assertIn("abandoned", hosts.apply(1, status=1))
+        hosts.restart(0, 1, 2)
+        for index in hosts.members:
+            hosts.expect(index, "PARLEY.CALL meter abort", "total 1.")
+        hosts.tables, hosts.served = "", []
+        hosts.write()
+        self.assertIn("--delete meter", hosts.apply(0, status=78))
+        hosts.apply(0, "--delete", "meter")
+        self.assertRegex(str(ask(hosts.ports[2], "PARLEY.CALL meter read")), "^-NOTSERVED")
+
+    def test_nodes_come_and_go_by_name(self) -> None:
+        hosts = self.hosts
+        hosts.link = "tls"
+        hosts.begin()
+        with hosts.writer(1):
+            hosts.members = [4, 3, 0, 1, 2]
+            hosts.write()
+            hosts.parley(0, "keys gen")
+            hosts.start(3)
+            wait_until("r3 waits", lambda: "waiting for `parley apply`" in hosts.log(3))
+            hosts.apply(0, "--no-wait")
+            hosts.start(4)
+            hosts.apply(2)
+            hosts.members = [4, 3, 1]
+            hosts.write()
+            hosts.kill(2)
+            hosts.apply(3)
+            self.assertEqual(hosts.processes.pop(0).wait(60), 0)
+            self.assertIn("3 of 3 nodes are ready", hosts.parley(4, "status"))
+            # r2 has missed its removal, and returns with its old directory.
+            hosts.members = [4, 3, 1, 2]
+            hosts.write()
+            hosts.start(2)
+            hosts.apply(4)
+        hosts.restart(3, wipes=True)
+        wait_until("r3 recovers", lambda: "recovered" in hosts.log(3))
+        hosts.kill(1)
+        hosts.expect(2, "SET first 1 GET", "1")
+
+    def test_a_change_survives_the_crash_of_all_nodes(self) -> None:
+        hosts = self.hosts
+        hosts.begin()
+        hosts.backend = "'caspaxos'"
+        hosts.write()
+        self.assertIn("parley objects export", hosts.parley(0, "plan", status=78))
+        hosts.backend, hosts.store = "'chain'", "rocksdb"
+        hosts.write()
+        hosts.apply(0, "--no-wait")
+        hosts.restart(0, 1, 2)
+        hosts.expect(1, "GET first", "1")
+        hosts.apply(1)
+        hosts.members = [0, 1, 3]
+        hosts.write()
+        hosts.parley(0, "keys gen")
+        self.assertIn("parley apply", hosts.parley(0, "reload", status=78))
+        hosts.kill(2)
+        hosts.start(3)
+        hosts.apply(0)
+        hosts.expect(3, "GET first", "1")
+        hosts.parley(3, "reload")
+        hosts.kill(0)
+        hosts.parley(0, "config check", "--node", "r0")
+
+    def test_programs_and_dapps_come_and_go(self) -> None:
+        hosts = self.hosts
+        hosts.begin()
+        (hosts.home(0) / "bell.mommie").write_text(BELL)
+        (hosts.home(0) / "shop.ado").write_text(TICKETS)
+        hosts.served = ["shop"]
+        hosts.tables = table("pool", "{ source = 'shop.ado', ado = 'Pool' }") + (
+            "[[dapp]]\nname = 'shop'\nsource = 'shop.ado'\nuse = 'Shop'\nparts.stock = 'pool'\n"
+            "[[program]]\nname = 'bell'\nsource = 'bell.mommie'\nconstants.N = 'replicas'\n"
+            "store = 'journal'\n"
+        )
+        hosts.write(0)
+        hosts.apply(0)
+        hosts.expect(1, "PARLEY.CALL shop sell", "1")
+        (hosts.home(0) / "bell.mommie").write_text(BELL.replace("ring", "buzz"))
+        self.assertIn("--delete bell", hosts.apply(0, status=78))
+        hosts.apply(0, "--delete", "bell", "--renew", "pool", "--renew", "kv")
+        hosts.parley(0, "submit", "--node", "r0", "push()")
+        self.assertIn("buzz", hosts.parley(0, "watch", "--node", "r0", "--all", "--count", "2"))
+        hosts.restart(2)
+        hosts.expect(2, "PARLEY.CALL shop sell", "2")
+        # The change waits for a node that never starts.
+        hosts.members, hosts.tables, hosts.served = [0, 1, 2, 3], "", []
+        hosts.write(0)
+        hosts.parley(0, "keys gen")
+        hosts.apply(0, "--no-wait", *(f"--delete={name}" for name in ("pool", "shop", "bell")))
+        self.assertIn("still being applied", hosts.apply(1, status=69))
+        self.assertIn("cancelled", hosts.apply(1, "--cancel"))
+        self.assertIn("remove node r3", hosts.apply(1, "--delete", "pool"))
+        hosts.kill(1)
+        hosts.parley(1, "objects salvage", "kv", "data/r1", "kv.state")
+        self.assertIn(b"first", (hosts.home(1) / "kv.state").read_bytes())
+
+    def test_renewal_repairs_a_backend_that_cannot_recover(self) -> None:
+        hosts = self.hosts
+        hosts.backend = f"{{ source = '{ROOT}/apps/examples/multi_paxos/multi_paxos.mommie' }}"
+        hosts.begin()
+        hosts.restart(2, wipes=True)
+        self.assertEqual(hosts.processes.pop(2).wait(60), 74)
+        self.assertIn("--without", hosts.apply(0, "--renew", "kv", status=69))
+        hosts.apply(0, "--renew", "kv", "--without", "r2")
+        hosts.start(2)
+        hosts.expect(2, "GET first", "1")
+        hosts.kill(0)
+        hosts.expect(2, "SET first 1 GET", "1")
+        self.assertRegex(hosts.parley(1, "objects members", "kv", "remove", "r0"), "members +r1 r2")
+
+    def test_only_gateways_change_a_byzantine_cluster(self) -> None:
+        hosts = self.hosts
+        hosts.begin()
+        hosts.members, hosts.gateways, hosts.backend = [1, 2, 3, 4], [0], "'pbft'"
+        hosts.write(0, 3, 4)
+        hosts.parley(0, "keys gen")
+        hosts.start(3, 4)
+        with hosts.writer(0):
+            self.assertIn("scripts", hosts.apply(0))
+        self.assertIn("refused", str(ask(hosts.ports[1], "PING")))
+        self.assertIn("only a trusted node", hosts.apply(3, "--renew", "kv", status=78))
+        hosts.restart(0, wipes=True)
+        hosts.expect(0, "GET first", "1")
+        hosts.members, hosts.gateways, hosts.backend = [0, 1, 2], [], "'multi_paxos'"
+        hosts.write(0)
+        with hosts.writer(0):
+            hosts.apply(0)
+        hosts.expect(1, "GET first", "1")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

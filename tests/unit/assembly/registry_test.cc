@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/revision/registry.h"
+
+#include <gtest/gtest.h>
+
+#include <random>
+#include <set>
+
+namespace parley::revision::registry_test {
+
+Bytes proposal(std::uint64_t version, std::uint64_t number) {
+  return encode_revision({.number = number,
+                          .version = version,
+                          .documents = {Document{}},
+                          .nodes = {NodeRecord{"r1"}},
+                          .voters = {PrincipalId{0}}});
+}
+
+struct Faults {
+  bool wipes_a_voter = false;
+  bool voters_seem_down = false;
+};
+
+/// Three rival proposers restart, while messages are lost, repeated and reordered. Returns how many
+/// different first versions were decided.
+std::size_t decisions_under(const Faults& faults, std::uint64_t seed) {
+  struct Sent {
+    PrincipalId from;
+    PrincipalId to;
+    RegistryMessage message;
+  };
+  const PrincipalSet all{PrincipalId{0}, PrincipalId{1}, PrincipalId{2}};
+  const Electorate electorate{all, all, 0, faults.voters_seem_down ? PrincipalSet{} : all};
+  std::vector<Registry> nodes(3, Registry{RegistryState{}});
+  std::vector<RegistryState> disks(3);
+  std::vector<Sent> network;
+  std::set<Bytes> decided;
+  std::mt19937_64 random{seed};
+  for (int step = 0; step < 300; ++step) {
+    PrincipalId at{static_cast<std::uint32_t>(random() % 3)};
+    if (random() % 20 == 0) {
+      if (faults.wipes_a_voter && at.value == 0) disks[0] = {};
+      nodes[at.value] = Registry{disks[at.value]};
+    } else if (network.empty() || random() % 20 == 0) {
+      nodes[at.value].propose(proposal(1, random()), random(), electorate);
+    } else {
+      std::swap(network[random() % network.size()], network.back());
+      const Sent sent = network.back();
+      if (random() % 10 != 0) network.pop_back();
+      at = sent.to;
+      if (random() % 10 != 0) nodes[at.value].on_message(sent.from, sent.message, electorate);
+    }
+    Registry::Output output = nodes[at.value].take_output();
+    if (output.state) disks[at.value] = *output.state;
+    for (auto& [to, message] : output.messages) network.push_back({at, to, std::move(message)});
+    if (!disks[at.value].decided.empty()) decided.insert(disks[at.value].decided);
+  }
+  return decided.size();
+}
+
+std::size_t most_decisions_under(const Faults& faults) {
+  std::size_t most = 0;
+  for (std::uint64_t seed = 0; seed < 500 && most < 2; ++seed) {
+    most = std::max(most, decisions_under(faults, seed));
+  }
+  return most;
+}
+
+TEST(RegistryTest, RivalProposersDecideOnOneVersion) {
+  EXPECT_EQ(most_decisions_under({.voters_seem_down = true}), 1U);
+}
+
+TEST(RegistryTest, ALostDiskIsHarmlessOnlyBecauseAllLiveVotersAnswer) {
+  EXPECT_EQ(most_decisions_under({.wipes_a_voter = true}), 1U);
+  EXPECT_GT(most_decisions_under({.wipes_a_voter = true, .voters_seem_down = true}), 1U);
+}
+
+TEST(RegistryTest, OneUntrustedNodeCanNeitherProposeNorAnnounce) {
+  const Electorate electorate{{PrincipalId{0}}, {PrincipalId{0}}, 1};
+  Registry registry{RegistryState{}};
+  registry.on_message(PrincipalId{1}, {RegistryMessage::Kind::Accept, 0, {1, 1}, {}, proposal(1, 7)}, electorate);
+  EXPECT_TRUE(registry.state().proposal.empty());
+  const auto announce = [&](std::uint32_t node, std::uint64_t number) {
+    registry.on_message(PrincipalId{node}, {RegistryMessage::Kind::Decided, 5, {}, {}, proposal(5, number)}, electorate);
+    return registry.version();
+  };
+  EXPECT_EQ(announce(1, 7), 0U);
+  EXPECT_EQ(announce(1, 7), 0U);
+  EXPECT_EQ(announce(2, 8), 0U);
+  ASSERT_EQ(announce(3, 8), 5U);
+  EXPECT_EQ(registry.decided()->number, 8U);
+}
+
+TEST(RegistryTest, EveryDamagedOrTruncatedStateIsRejected) {
+  const Bytes stored = encode_registry_state({proposal(1, 1), {2, 3}, {2, 3}, proposal(2, 1)});
+  ASSERT_TRUE(decode_registry_state(stored));
+  for (std::size_t at = 0; at < stored.size(); ++at) {
+    Bytes damaged = stored;
+    damaged[at] ^= 1U;
+    EXPECT_FALSE(decode_registry_state(damaged)) << at;
+    EXPECT_FALSE(decode_registry_state(ByteView{stored}.first(at))) << at;
+  }
+}
+
+}  // namespace parley::revision::registry_test
