@@ -171,9 +171,10 @@ class Planner {
   void start_object(const ObjectEntry& object) {
     InstanceRecord& record = create(object.name, object.membership);
     record.origin = record.id;  // Its files then differ from those of any earlier namesake.
-    add_step(StepKind::Adopt, "start object " + object.name + " with backend " +
-                                  backend_name_of(object) + " on " +
-                                  next_.names_of(object.membership.members));
+    add_step(StepKind::Adopt,
+             "start object " + object.name + " with backend " + backend_name_of(object) + " on " +
+                 next_.names_of(object.membership.members),
+             record.id);
   }
 
   void plan_object(const ObjectEntry& object) {
@@ -320,7 +321,7 @@ class Planner {
   void plan_programs_and_dapps() {
     const auto keep_or_start = [&](bool is_same, const std::string& kind, const std::string& name) {
       (is_same ? keep(id_of(name)) : create(name)).document = current_.documents.size();
-      if (!is_same) add_step(StepKind::Adopt, "start " + kind + ' ' + name);
+      if (!is_same) add_step(StepKind::Adopt, "start " + kind + ' ' + name, numbers_.at(name));
     };
     for (const ProgramEntry& now : wanted_.deployment.programs) {
       const ProgramEntry* was = running_.deployment.program(id_of(now.name));

@@ -17,6 +17,7 @@ namespace parley {
 namespace {
 
 bool on_loopback(const PrincipalEntry& principal) {
+  if (principal.removed) return true;
   if (has_loopback_host(principal.address) || has_wildcard_host(principal.address)) return true;
   const Result<SocketAddress> address = resolve_address(principal.address, true);
   return address && address->is_loopback();

@@ -97,13 +97,17 @@ Result<revision::Contents> RevisionReader::read_with(const revision::Document& d
 }
 
 Result<revision::Contents> RevisionReader::read(const revision::Document& document) {
-  Result<revision::Contents> installed = read_with(document, {});
-  if (installed || document.plugins.empty()) return installed;
+  const Digest digest = sha256(revision::encode_revision({.documents = {document, {own_text_}}}));
+  const std::string key = to_hex(ByteView{digest.bytes});
+  if (const auto known = cache_.find(key); known != cache_.end()) return known->second;
+  Result<revision::Contents> contents = read_with(document, {});
   for (const std::filesystem::path& node : entries_of_folder(kept_)) {
+    if (contents || document.plugins.empty()) break;
     auto kept = read_with(document, node / kept_folder_name(document.plugins));
-    if (kept) return kept;
+    if (kept) contents = std::move(kept);
   }
-  return installed;
+  if (contents) cache_.emplace(key, *contents);
+  return contents;
 }
 
 Result<OpenedDeployment> RevisionReader::open(const revision::Revision& revision) {
@@ -157,6 +161,26 @@ std::vector<std::filesystem::path> node_directories(const Deployment& deployment
   return directories;
 }
 
+Result<OpenedDeployment> open_stored(const std::filesystem::path& file,
+                                     const std::vector<std::filesystem::path>& directories,
+                                     const OpenedDeployment& own,
+                                     const revision::Revision& stored) {
+  const Result<std::string> text = read_text_file(file, limits::toml_size_max);
+  if (!text) return text.error();
+  ReloadableDeployment plugins{file, directories};
+  RevisionReader::Cache cache;
+  Result<OpenedDeployment> applied =
+      RevisionReader{plugins, *text, own.deployment.data_dir, cache}.open(stored);
+  if (!applied || own.with_stand_ins == nullptr) return applied;
+  auto with_stand_ins = std::make_unique<Catalogue>(*applied->catalogue);
+  with_stand_ins->add(*own.with_stand_ins->find(PARLEY_KIND_OBJECT, application_type));
+  applied->with_stand_ins = std::move(with_stand_ins);
+  for (ObjectEntry& object : applied->deployment.objects) {
+    if (object.object.name == application_type) object.plugins = nullptr;
+  }
+  return applied;
+}
+
 std::variant<OpenedDeployment, int> open_applied(const std::filesystem::path& file,
                                                  const OpenOptions& options,
                                                  const std::vector<std::string>& nodes) {
@@ -166,17 +190,8 @@ std::variant<OpenedDeployment, int> open_applied(const std::filesystem::path& fi
   const auto stored = latest_revision(node_directories(own->deployment, nodes));
   if (!stored) return fail(stored.error(), options.json);
   if (*stored == nullptr) return opening;
-  const Result<std::string> text = read_text_file(file, limits::toml_size_max);
-  if (!text) return fail(text.error(), options.json);
-  ReloadableDeployment plugins{file, options.directories};
-  Result<OpenedDeployment> applied =
-      RevisionReader{plugins, *text, own->deployment.data_dir}.open(**stored);
+  Result<OpenedDeployment> applied = open_stored(file, options.directories, *own, **stored);
   if (!applied) return fail(applied.error(), options.json);
-  applied->warnings_json = std::move(own->warnings_json);
-  applied->with_stand_ins = std::move(own->with_stand_ins);
-  for (ObjectEntry& object : applied->deployment.objects) {
-    if (object.object.name == application_type) object.plugins = nullptr;
-  }
   return std::move(*applied);
 }
 

@@ -12,9 +12,14 @@ namespace parley {
 
 class RevisionReader {
  public:
-  /// `file` outlives the reader. `own_text` is a version of its content.
-  RevisionReader(ReloadableDeployment& file, std::string own_text, const std::string& data_dir)
+  /// What has been read, by a digest of the document and the own text.
+  using Cache = std::map<std::string, revision::Contents>;
+
+  /// `file` and `cache` outlive the reader. `own_text` is a version of its content.
+  RevisionReader(ReloadableDeployment& file, std::string own_text, const std::string& data_dir,
+                 Cache& cache)
       : file_(file),
+        cache_(cache),
         own_text_(std::move(own_text)),
         kept_(std::filesystem::path{data_dir} / "plugins.kept") {}
 
@@ -32,6 +37,7 @@ class RevisionReader {
                                        const std::filesystem::path& kept_plugins);
 
   ReloadableDeployment& file_;
+  Cache& cache_;
   std::string own_text_;
   std::filesystem::path kept_;
   std::map<std::string, std::string> backend_sources_;
@@ -40,6 +46,11 @@ class RevisionReader {
 /// The latest revision in these directories of nodes. Null: `parley apply` has never run there.
 Result<revision::SharedRevision> latest_revision(
     const std::vector<std::filesystem::path>& directories);
+
+/// The revision for a command, which has opened `file` as `own` with these plugin directories.
+Result<OpenedDeployment> open_stored(const std::filesystem::path& file,
+                                     const std::vector<std::filesystem::path>& directories,
+                                     const OpenedDeployment& own, const revision::Revision& stored);
 
 /// Of the named nodes, or of all if none is named.
 std::vector<std::filesystem::path> node_directories(const Deployment& deployment,

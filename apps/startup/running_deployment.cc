@@ -36,6 +36,21 @@ bool has_all_nodes_here(const Revision& revision, const std::filesystem::path& d
   });
 }
 
+/// The file alone would start an empty instance in place of one that `parley apply` has created.
+Status check_needs_no_revision(const std::vector<std::filesystem::path>& directories) {
+  const auto was_applied = [](const auto& object) {
+    return object.first.find('.') != std::string::npos;
+  };
+  for (const std::filesystem::path& directory : directories) {
+    const std::optional<ClusterRecord> record = read_intact_record(directory);
+    if (!record || std::ranges::none_of(record->objects, was_applied)) continue;
+    return Error{ErrorCode::Io,
+                 (directory / "revision").string() +
+                     " is missing; start the node while a peer runs, or copy the file from one"};
+  }
+  return {};
+}
+
 Status check_transition(const OpenedDeployment& from, const OpenedDeployment& to,
                         const PrincipalSet& nodes) {
   const auto before = from.tables();
@@ -52,6 +67,7 @@ Status check_transition(const OpenedDeployment& from, const OpenedDeployment& to
 std::variant<OpenedDeployment, int> RunningDeployment::open_file(std::string* problems,
                                                                  std::string* warnings) {
   const Result<std::string> text = read_text_file(path(), limits::toml_size_max);
+  cache_.clear();
   offered_ = {.own = {text ? *text : ""}, .revision = running_.revision};
   OpenOptions options = running_.revision ? file_.revision_options() : file_.reload_options();
   options.problems = problems;
@@ -91,7 +107,11 @@ Result<OpenedDeployment> RunningDeployment::open_revision(OpenedDeployment own,
   }
   const auto stored = latest_revision(node_directories(own.deployment, nodes));
   if (!stored) return stored.error();
-  if (*stored == nullptr) return own;
+  if (*stored == nullptr) {
+    const Status plain = check_needs_no_revision(node_directories(own.deployment, nodes));
+    if (!plain) return plain.error();
+    return own;
+  }
   offered_.revision = *stored;
   const Revision& latest = **stored;
   if (!revision::defines_same_cluster(offered_.own.text,
@@ -185,6 +205,7 @@ Result<RereadDeployment> RunningDeployment::deployment_for(revision::SharedRevis
     next = current;
   }
   const bool is_new = current == nullptr || next->number > current->number;
+  if (is_new) cache_.clear();
   offered_ = {.own = {is_new ? own_text_for(next->documents.back()) : running_.own.text},
               .revision = next};
   RevisionReader documents = reader(offered_.own.text);
@@ -197,6 +218,7 @@ Result<revision::ChangePlan> RunningDeployment::plan(const revision::SharedRevis
   if (current == nullptr && running_.revision != nullptr) {
     return Error{ErrorCode::Unavailable, "the cluster has changed meanwhile; repeat the command"};
   }
+  cache_.clear();
   const Result<Revision> from = current == nullptr ? first_revision() : *current;
   if (!from) return from.error();
   Result<revision::ChangePlan> made = planning(*from, [this](const revision::Document& document) {

@@ -41,7 +41,9 @@ class RunningDeployment final : public revision::RevisionSource {
   std::variant<OpenedDeployment, int> open_file(std::string* problems, std::string* warnings);
   Result<OpenedDeployment> open_revision(OpenedDeployment own,
                                          const std::vector<std::string>& nodes);
-  RevisionReader reader(const std::string& own_text) { return {file_, own_text, data_dir_}; }
+  RevisionReader reader(const std::string& own_text) {
+    return {file_, own_text, data_dir_, cache_};
+  }
   std::string own_text_for(const revision::Document& applied) const;
   Status keep_plugins(RevisionReader& from, const revision::Revision& revision) const;
   Result<revision::Revision> first_revision();
@@ -49,6 +51,7 @@ class RunningDeployment final : public revision::RevisionSource {
   Status check_plan(const revision::Revision& current, revision::ChangePlan& plan, bool will_apply);
 
   ReloadableDeployment file_;
+  RevisionReader::Cache cache_;  ///< Cleared when the operator may have replaced a plugin.
   std::string data_dir_;
   std::string first_node_;  ///< Names the process's folder of kept plugins.
   Version offered_;

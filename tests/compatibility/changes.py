@@ -9,6 +9,7 @@ Each node has a folder of its own, as on separate hosts. Only the keys are share
 import contextlib
 import json
 import shutil
+import signal
 import socket
 import subprocess
 import sys
@@ -260,6 +261,37 @@ class ChangeTest(unittest.TestCase):
         hosts.parley(3, "reload")
         hosts.kill(0)
         hosts.parley(0, "config check", "--node", "r0")
+        hosts.kill(1)
+        hosts.kill(3)
+        for file in hosts.home(0).glob("data/r0/revision*"):
+            file.unlink()
+        self.assertIn("revision is missing", hosts.parley(0, "run", "--node", "r0", status=74))
+
+    def test_one_process_runs_and_exports_the_nodes_of_its_revision(self) -> None:
+        hosts = self.hosts
+        hosts.write()
+        process = subprocess.Popen(hosts.command(0)[:-2], stdout=subprocess.DEVNULL)
+        hosts.processes[0] = process
+        hosts.expect(0, "SET first 1", "OK")
+        hosts.members = [2, 1]
+        hosts.write()
+        hosts.apply(0, "--renew", "kv")
+        process.terminate()
+        self.assertEqual(process.wait(60), 0)
+        hosts.parley(0, "objects export", "kv", "kv.state")
+        self.assertIn(b"first", (hosts.home(0) / "kv.state").read_bytes())
+
+    def test_a_recorded_change_of_format_10_finishes(self) -> None:
+        """The recording has r0 after `--renew kv`, while it waits for r1 before a move to chain."""
+        hosts = self.hosts
+        shutil.unpack_archive(ROOT / "tests/fixtures/format_10/kv_revision.tar.xz", hosts.folder)
+        hosts.members, hosts.backend = [0, 1], "'chain'"
+        hosts.write()
+        hosts.start(0)
+        hosts.expect(0, "GET first", "1")
+        hosts.start(1)
+        wait_until("the change ends", lambda: "revision 2 is applied" in hosts.log(1))
+        hosts.expect(1, "GET first", "1")
 
     def test_programs_and_dapps_come_and_go(self) -> None:
         hosts = self.hosts
@@ -300,6 +332,7 @@ class ChangeTest(unittest.TestCase):
         hosts.begin()
         hosts.restart(2, wipes=True)
         self.assertEqual(hosts.processes.pop(2).wait(60), 74)
+        self.assertIn("--renew kv --without r2", hosts.log(2))
         self.assertIn("--without", hosts.apply(0, "--renew", "kv", status=69))
         hosts.apply(0, "--renew", "kv", "--without", "r2")
         hosts.start(2)
@@ -329,4 +362,5 @@ class ChangeTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # Unwinds, and stops the nodes.
     unittest.main(verbosity=2)

@@ -15,7 +15,9 @@ int fuzz_registry(ByteView bytes) {
   const auto decided = revision::decode_revision(message->payload);
   if (!decided) return refused;
   if (encode_revision(*decided) != message->payload) return 3;
-  return decided->step() == nullptr || after_step(*decided).steps_done > decided->steps_done ? accepted : 4;
+  return decided->step() == nullptr || after_step(*decided).steps_done > decided->steps_done
+             ? accepted
+             : 4;
 }
 
 std::vector<Bytes> registry_seeds() {

@@ -213,7 +213,9 @@ void assess_health(ClusterStatus& status) {
   std::vector<std::string> unavailable;
   std::vector<std::string> diverged;
   for (const InstanceStatus& instance : status.instances) {
-    if (!instance.available) unavailable.push_back(instance.name);
+    // NAME#NUMBER is the other instance of a handover, which clients do not depend on.
+    const bool is_spare = instance.name.find('#') != std::string::npos;
+    if (!instance.available && !is_spare) unavailable.push_back(instance.name);
     if (instance.comparison.outcome == "different") diverged.push_back(instance.name);
   }
   const std::size_t ready = status.nodes.size() - silent.size() - unready.size();

@@ -115,11 +115,12 @@ void NodeReporter::begin_round() {
 
 void NodeReporter::on_round_done(const PrincipalSet& shown) {
   const Tables& tables = parts_.tables;
-  dashboard::ClusterStatus status{.deployment = tables.deployment.name,
-                                  .observer = name(parts_.self),
-                                  .nodes_total = tables.deployment.principals.size(),
-                                  .instances = dashboard::describe_instances(tables, shown),
-                                  .routes = dashboard::describe_routes(tables, shown)};
+  dashboard::ClusterStatus status{
+      .deployment = tables.deployment.name,
+      .observer = name(parts_.self),
+      .nodes_total = tables.deployment.principals.size() - tables.deployment.removed().size(),
+      .instances = dashboard::describe_instances(tables, shown),
+      .routes = dashboard::describe_routes(tables, shown)};
   shown.for_each([&](PrincipalId node) {
     status.nodes.push_back(node == parts_.self ? dashboard::answered_with(report())
                                                : exchange_.status_of(node));
@@ -140,7 +141,8 @@ PrincipalSet NodeReporter::shown_nodes() const {
   const std::size_t count = tables.deployment.principals.size();
   PrincipalSet shown{parts_.self};
   const auto show = [&](PrincipalId node) {
-    if (shown.size() < dashboard::shown_nodes_max && node.value < count) shown.insert(node);
+    if (node.value >= count || tables.deployment.principals[node.value].removed) return;
+    if (shown.size() < dashboard::shown_nodes_max) shown.insert(node);
   };
   for (const InstanceRoute& route : tables.instances) {
     if (!route.roles.empty() || !route.hosts.contains(parts_.self)) continue;
@@ -154,7 +156,7 @@ PrincipalSet NodeReporter::shown_nodes() const {
   for (const ObjectEntry& object : tables.deployment.objects) {
     object.membership.members.for_each(show);
   }
-  for (std::uint32_t node = 0; node < dashboard::shown_nodes_max; ++node) show(PrincipalId{node});
+  for (std::uint32_t node = 0; node < count; ++node) show(PrincipalId{node});
   return shown;
 }
 

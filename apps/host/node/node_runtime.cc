@@ -229,7 +229,10 @@ void NodeRuntime::boot(Boot boot) {
   disk_ = std::make_shared<DiskMonitor>(objects_->service(), *driver_, *stores_);
   service_->tell_of(*disk_);
   service_->set_running(true);
-  health_->ignore_spares([this](InstanceId id) { return objects_->service().serving(id) != id; });
+  health_->ignore_spares([this](InstanceId id) {
+    return objects_->service().serving(id) != id ||
+           (revisions_ != nullptr && revisions_->is_starting(id));
+  });
   health_->start();
   divergence_->start();
   backup_ = std::make_shared<BackupMonitor>(objects_->service(), *health_);

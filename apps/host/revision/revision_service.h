@@ -38,6 +38,8 @@ class RevisionService final : private ReconcilerHost {
   /// Returns false unless the frame is an authentic one of the registry.
   bool on_frame(PrincipalId from, ByteView frame);
   void serve(const HttpRequest& request, const HttpListener::Respond& respond);
+  /// Whether the change in progress has added the instance, and still waits for nodes to start it.
+  bool is_starting(InstanceId instance) const;
   void add_to(dashboard::NodeReport& report);
 
  private:

@@ -27,6 +27,14 @@ std::string steps_to_replace_member(const std::string& object, const std::string
       object, node);
 }
 
+std::string steps_to_renew(const std::string& object, const std::string& node) {
+  return fmt::format(
+      "  2. Otherwise hand {0} over to a new instance, in which {1} has promised nothing. On "
+      "another node, run: parley apply FILE --renew {0} --without {1}\n"
+      "  3. Start {1} again.",
+      object, node);
+}
+
 std::string steps_to_rebuild(const std::string& object, const std::string& node) {
   return fmt::format(
       "  2. Otherwise keep {1} stopped. The other members serve as long as a majority runs.\n"
@@ -115,11 +123,14 @@ std::optional<std::string> manual_recovery_steps(const Tables& tables, Principal
   }
   const ObjectEntry& object = *deployment.object(route->id);
   const std::string& backend = object.backend.name;
-  const bool reconfigures = Capabilities{tables, object}.has(Capability::MembershipChange);
+  const Capabilities capabilities{tables, object};
+  auto* steps =
+      capabilities.has(Capability::MembershipChange) ? &steps_to_replace_member : &steps_to_rebuild;
+  if (capabilities.has(Capability::WholeState) && object.object.name != "oracle")
+    steps = &steps_to_renew;
   return text(
       "backend " + backend + " of object " + route->name + " cannot restore it from its peers",
-      reconfigures ? steps_to_replace_member(route->name, node)
-                   : steps_to_rebuild(route->name, node));
+      steps(route->name, node));
 }
 
 }  // namespace parley

@@ -44,7 +44,7 @@ HttpObjectClient::HttpObjectClient(const Deployment& deployment, const ObjectEnt
     : path_("/objects/" + object.name + '/'),
       version_series_("\nparley_cluster_version{object=\"" + object.name + "\"} ") {
   // The word of a single replica of a Byzantine backend proves nothing.
-  const PrincipalSet asked = object.callers();
+  const PrincipalSet asked = object.callers() - deployment.removed();
   asked.for_each([&](PrincipalId node) { nodes_.emplace_back(deployment, node); });
   std::stable_partition(nodes_.begin(), nodes_.end(),
                         [](const AdminClient& node) { return node.has_socket(); });

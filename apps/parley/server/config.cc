@@ -15,6 +15,7 @@
 #include "apps/startup/failure.h"
 #include "apps/startup/local_nodes.h"
 #include "apps/startup/opened_deployment.h"
+#include "apps/startup/revision_reader.h"
 #include "apps/text/json_writer.h"
 #include "apps/text/quantity.h"
 #include "apps/text/suggestion.h"
@@ -65,15 +66,28 @@ int check_file(const ConfigOptions& options) {
   return exit_code::ok;
 }
 
+/// After `parley apply`, the nodes start from their stored revision instead of the file.
+Status check_start(const ConfigOptions& options, const OpenedDeployment& opened,
+                   StartupCheck startup) {
+  if (startup.local_nodes.empty()) return check_startup(opened, startup);
+  const auto stored = latest_revision(node_directories(opened.deployment, options.nodes));
+  if (!stored) return stored.error();
+  if (*stored == nullptr) return check_startup(opened, startup);
+  const Result<OpenedDeployment> applied = open_stored(
+      options.file, {options.directories.begin(), options.directories.end()}, opened, **stored);
+  if (!applied) return applied.error();
+  const auto nodes = chosen_nodes(applied->deployment, options.nodes);
+  startup.local_nodes = nodes ? *nodes : std::vector<PrincipalId>{};
+  return check_startup(*applied, startup);
+}
+
 /// Does what `parley run` does before it opens stores and sockets. Returns the exit code.
 int check_as_run(const ConfigOptions& options) {
-  const auto opening =
-      open_applied(options.file,
-                   {.directories = {options.directories.begin(), options.directories.end()},
-                    .exploration = options.exploration,
-                    .json = options.json,
-                    .reviews_settings = true},
-                   options.nodes);
+  const auto opening = open_deployment(
+      options.file, {.directories = {options.directories.begin(), options.directories.end()},
+                     .exploration = options.exploration,
+                     .json = options.json,
+                     .reviews_settings = true});
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   const auto& opened = std::get<OpenedDeployment>(opening);
   const Result<std::vector<PrincipalId>> nodes = chosen_nodes(opened.deployment, options.nodes);
@@ -82,7 +96,7 @@ int check_as_run(const ConfigOptions& options) {
   }
   StartupCheck startup{.local_nodes = {}, .generates_keys = options.nodes.empty()};
   if (nodes && !options.exploration) startup.local_nodes = *nodes;
-  if (const Status runs = check_startup(opened, startup); !runs) {
+  if (const Status runs = check_start(options, opened, startup); !runs) {
     return fail(exit_code::configuration, runs.error().message, options.json);
   }
   if (options.json) {

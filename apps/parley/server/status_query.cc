@@ -64,7 +64,7 @@ std::vector<PrincipalId> nodes_to_ask(const Deployment& deployment) {
   std::vector<PrincipalId> nodes;
   nodes.reserve(deployment.principals.size());
   for (std::uint32_t node = 0; node < deployment.principals.size(); ++node) {
-    nodes.emplace_back(node);
+    if (!deployment.principals[node].removed) nodes.emplace_back(node);
   }
   std::ranges::stable_partition(nodes, [&](PrincipalId node) {
     std::error_code ignored;
@@ -101,6 +101,12 @@ void add_answer(ClusterStatus& status, const std::string& node, Result<ClusterSt
   if (status.observer.empty()) {
     status.observer = answer->observer;
     status.routes = answer->routes;
+    // After `parley apply`, the cluster knows its nodes better than a file that may be outdated.
+    const auto has_revision = [](const NodeStatus& each) {
+      return each.report && each.report->revision > 0;
+    };
+    if (status.nodes.empty() && std::ranges::any_of(answer->nodes, has_revision))
+      status.nodes_total = 0;
   }
   dashboard::merge(status, std::move(answer).value());
 }
@@ -109,7 +115,8 @@ void add_answer(ClusterStatus& status, const std::string& node, Result<ClusterSt
 
 ClusterStatus query_status(const Deployment& deployment) {
   const auto name = [&](PrincipalId node) { return deployment.principals[node.value].name; };
-  ClusterStatus status{.deployment = deployment.name, .nodes_total = deployment.principals.size()};
+  ClusterStatus status{.deployment = deployment.name,
+                       .nodes_total = deployment.principals.size() - deployment.removed().size()};
   const std::vector<PrincipalId> nodes = nodes_to_ask(deployment);
   add_answer(status, name(nodes.front()), trusted_status_from(deployment, nodes.front()));
 

@@ -57,7 +57,8 @@ Result<NodeDirectory> NodeDirectory::open(const std::filesystem::path& path) {
 }
 
 Status check_object_is_stored(const Deployment& deployment, const ObjectEntry& object) {
-  for (const PrincipalId node : (object.hosts() - object.clients).members()) {
+  for (const PrincipalId node :
+       (object.hosts() - object.clients - deployment.removed()).members()) {
     const auto directory =
         std::filesystem::path{deployment.data_dir} / deployment.principals[node.value].name;
     // With a damaged record or another store, the node's start reports what is wrong.

@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "apps/handover/handover_object.h"
 #include "apps/host/code/code_record.h"
 #include "apps/parley/objects/state_file.h"
 #include "apps/parley/stores/node_directory.h"
@@ -68,7 +69,7 @@ Status check_backend(const Tables& tables, std::size_t number, bool has_register
 Status check_record(const NodeDirectory& directory, const ObjectEntry& object,
                     InstanceId instance) {
   if (!directory.record()) return {};
-  const auto written = directory.record()->objects.find(object.name);
+  const auto written = directory.record()->objects.find(object.storage_name());
   const std::string place = directory.path().string() + ": ";
   if (written == directory.record()->objects.end()) {
     return Error{ErrorCode::Configuration, place + "the node has no replica of " + object.name};
@@ -183,12 +184,41 @@ Result<SalvagedState> salvage_state(const SalvageRequest& request, const Tables&
                        : salvage_log(log, initial, request.committed_only);
 }
 
+/// The path may also be that of a store, or of one that was set aside.
+std::string node_directory_of(const fs::path& path) {
+  std::error_code ignored;
+  const fs::path full = fs::absolute(path, ignored);
+  for (const char* above : {".", "..", "../.."}) {
+    if (fs::exists(full / above / "cluster.toml", ignored)) return full / above;
+  }
+  return full;
+}
+
+/// Around a handover, the instance with the object's name may not hold its latest state.
+Status check_handover(const Deployment& deployment, const ObjectEntry& object,
+                      SalvagedState& salvaged) {
+  const HandoverStage stage = handover_stage(*salvaged.state);
+  std::string other = "the directory of another node";
+  for (const ObjectEntry& each : deployment.objects) {
+    if (&each != &object && each.object_id() == object.object_id()) other = "'" + each.name + "'";
+  }
+  if (stage == HandoverStage::Receiving || stage == HandoverStage::Rejected) {
+    return Error{ErrorCode::BadSource,
+                 "this copy of " + object.name + " was still being handed over; salvage " + other};
+  }
+  if (stage != HandoverStage::Serving) {
+    salvaged.notes.push_back("A handover was in progress. For any later writes, salvage " + other +
+                             '.');
+  }
+  return {};
+}
+
 }  // namespace
 
 int salvage_object(const SalvageRequest& request) {
   auto opening =
       open_applied(request.object.deployment, {.directories = request.object.directories},
-                   {std::filesystem::absolute(request.directory).string()});
+                   {node_directory_of(request.directory)});
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   const Result<std::shared_ptr<const Tables>> tables = std::get<OpenedDeployment>(opening).tables();
   if (!tables) return fail(tables.error());
@@ -209,12 +239,16 @@ int salvage_object(const SalvageRequest& request) {
     if (!report.detail.empty()) error.message += "\n" + report.detail;
     return fail(error);
   }
+  if (const Status whole = check_handover(deployment, deployment.objects[number], *salvaged);
+      !whole)
+    return fail(whole.error());
   ExportParts parts{dynamic_cast<const SessionObject&>(*salvaged->state)};
   while (parts.measure_part()) {
   }
   ExportOutput out{request.file};
   Status written = write_state_file(
-      {deployment.objects[number].object.name, *named, deployment.name, parts.size()},
+      {deployment.objects[number].object.name, std::string{base_name(*named)}, deployment.name,
+       parts.size()},
       [&] { return parts.next(); }, out);
   if (written) written = out.commit();
   if (!written) return fail(written.error());

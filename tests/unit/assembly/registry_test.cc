@@ -78,10 +78,13 @@ TEST(RegistryTest, ALostDiskIsHarmlessOnlyBecauseAllLiveVotersAnswer) {
 TEST(RegistryTest, OneUntrustedNodeCanNeitherProposeNorAnnounce) {
   const Electorate electorate{{PrincipalId{0}}, {PrincipalId{0}}, 1};
   Registry registry{RegistryState{}};
-  registry.on_message(PrincipalId{1}, {RegistryMessage::Kind::Accept, 0, {1, 1}, {}, proposal(1, 7)}, electorate);
+  registry.on_message(PrincipalId{1},
+                      {RegistryMessage::Kind::Accept, 0, {1, 1}, {}, proposal(1, 7)}, electorate);
   EXPECT_TRUE(registry.state().proposal.empty());
   const auto announce = [&](std::uint32_t node, std::uint64_t number) {
-    registry.on_message(PrincipalId{node}, {RegistryMessage::Kind::Decided, 5, {}, {}, proposal(5, number)}, electorate);
+    registry.on_message(PrincipalId{node},
+                        {RegistryMessage::Kind::Decided, 5, {}, {}, proposal(5, number)},
+                        electorate);
     return registry.version();
   };
   EXPECT_EQ(announce(1, 7), 0U);
