@@ -9,6 +9,8 @@ namespace {
 using EventKind = ReplicationEvent::Kind;
 constexpr Duration replication_tick = 200ms;
 constexpr std::size_t replication_event_size = std::size_t{256} << 10;
+/// Each attempt makes the server fork.
+constexpr int snapshot_attempts_max = 3;
 /// Beyond this, the server has to buffer its writes.
 constexpr std::size_t replication_queue_max = std::size_t{512} << 20;
 
@@ -64,12 +66,18 @@ void ReplicationLink::run() {
     if (is_stopping_) return;
     const Error& error = server.status().error();
     if (error.code != ErrorCode::Unavailable) return push(EventKind::Refused, error.message);
+    if (unfinished_snapshots_ == snapshot_attempts_max) {
+return push(EventKind::Refused, error.message + "; the server cannot send a snapshot, and its log says why");
+}
     push(EventKind::Broken, error.message);
   }
 }
 
 void ReplicationLink::synchronize(RedisConnection& server) {
   server.require({"REPLCONF", "capa", "eof", "capa", "psync2"});
+  // Otherwise Valkey saves in an old format, which fails at a field with a deadline. Redis refuses.
+  server.send({"REPLCONF", "version", "9.1.0"});
+  server.read_reply();
   server.send(history_.empty() ? Words{"PSYNC", "?", "-1"}
                                : Words{"PSYNC", history_, std::to_string(offset_ + 1)});
   const std::string line = server.read_line();
@@ -89,6 +97,7 @@ void ReplicationLink::synchronize(RedisConnection& server) {
 /// sends nothing until the replica has acknowledged.
 void ReplicationLink::receive_snapshot(RedisConnection& server, std::string history,
                                        std::uint64_t offset) {
+  ++unfinished_snapshots_;
   constexpr std::string_view marked = "$EOF:";
   const std::string head = server.read_line();
   if (!head.starts_with('$'))
@@ -107,6 +116,7 @@ void ReplicationLink::receive_snapshot(RedisConnection& server, std::string hist
   history_ = std::move(history);
   offset_ = offset;
   acknowledged_ = 0;
+  unfinished_snapshots_ = 0;
   push(EventKind::Snapshot, std::move(file));
   push(EventKind::Writes, std::move(writes));
 }

@@ -49,6 +49,7 @@ class ReplicationLink {
   // Of the thread.
   std::string history_;
   std::uint64_t offset_ = 0;
+  int unfinished_snapshots_ = 0;
 
   std::atomic<std::uint64_t> acknowledged_{0};
   std::atomic<bool> is_stopping_{false};
