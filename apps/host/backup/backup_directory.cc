@@ -50,14 +50,25 @@ void read_backup_series(BackupSeries& series, const std::vector<std::filesystem:
   }
 }
 
-/// The number of the last base that was taken by `cutoff_ms` and has a tail; 0 if there is none.
+/// The number of the last base that was taken by `cutoff_ms` and can be restored; 0 if there is
+/// none.
 std::uint64_t last_base_by(const std::vector<std::filesystem::path>& files,
                            std::uint64_t cutoff_ms) {
   std::uint64_t found = 0;
-  for (std::size_t i = 0; i + 1 < files.size(); ++i) {
-    if (files[i].extension() != ".base" || files[i + 1].extension() != ".tail") continue;
-    const Result<BackupHead> head = read_backup_head(files[i]);
-    if (head && head->span.from_ms <= cutoff_ms) found = backup_number_of(files[i]);
+  std::uint64_t base = 0;  // It still needs a tail that covers a time.
+  std::uint64_t taken_ms = 0;
+  for (const std::filesystem::path& file : files) {
+    const bool is_base = file.extension() == ".base";
+    if ((!is_base && base == 0) || backup_number_of(file) == 0) continue;
+    const Result<BackupHead> head = read_backup_head(file);
+    if (!head) {
+      base = 0;
+    } else if (is_base && head->span.from_ms <= cutoff_ms) {
+      base = backup_number_of(file);
+      taken_ms = head->span.from_ms;
+    } else if (!is_base && head->span.to_ms >= std::max(taken_ms, head->span.from_ms)) {
+      found = std::exchange(base, 0);
+    }
   }
   return found;
 }

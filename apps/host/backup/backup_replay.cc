@@ -95,7 +95,8 @@ Result<RestoredState> BackupReplay::restore(std::span<BackupSeries> all,
       return Error{ErrorCode::Configuration,
                    "at that time the object ran " + describe_code(best->origin.code) +
                        ", and the deployment has " + describe_code(code_) +
-                       "; restore with --output and a deployment file that has the earlier code, "
+                       "; restore with --output and a deployment file that has the earlier code "
+                       "and another data_dir, "
                        "and import the result"};
     }
     if (std::unique_ptr<Object> state = replay(*best, shortest, time_ms.value_or(UINT64_MAX)))

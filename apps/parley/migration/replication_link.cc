@@ -67,8 +67,9 @@ void ReplicationLink::run() {
     const Error& error = server.status().error();
     if (error.code != ErrorCode::Unavailable) return push(EventKind::Refused, error.message);
     if (unfinished_snapshots_ == snapshot_attempts_max) {
-return push(EventKind::Refused, error.message + "; the server cannot send a snapshot, and its log says why");
-}
+      return push(EventKind::Refused,
+                  error.message + "; the server cannot send a snapshot, and its log says why");
+    }
     push(EventKind::Broken, error.message);
   }
 }

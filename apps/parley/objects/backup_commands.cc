@@ -155,8 +155,8 @@ int write_restored(const Served& served, const SessionObject& state, const std::
 
 int report_backups(const BackupRequest& request, bool verifies) {
   const bool json = request.object.json;
-  const auto opening = open_deployment(request.object.deployment,
-                                       {.directories = request.object.directories, .json = json});
+  const auto opening = open_applied(request.object.deployment,
+                                    {.directories = request.object.directories, .json = json});
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   const auto& opened = std::get<OpenedDeployment>(opening);
   const Result<std::filesystem::path> root = backup_root(request, opened.deployment);

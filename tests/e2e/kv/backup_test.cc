@@ -83,5 +83,22 @@ TEST_F(ContinuousBackupTest, TheStoreServesWhileItsBackupFailsAndTheBackupResume
   expect_restores(resumed, "1\n2\n");
 }
 
+TEST_F(ContinuousBackupTest, CoversTheTimesBeforeAndAfterAHandover) {
+  cli("r1", "SET a 1");
+  const std::string before = quiet_moment("r1");
+  const Finished applied = run_parley("apply " + file() + " --renew kv");
+  ASSERT_EQ(applied.status, 0) << applied.output;
+  cli("r1", "SET b 2");
+  const std::string after = quiet_moment("r1");
+  expect_restores(before, "1\n\n");
+  expect_restores(after, "1\n2\n");
+}
+
+TEST_F(ContinuousBackupTest, RestoresTheFilesOfFormat10) {
+  const std::string from = " --from " + source_root() + "/tests/fixtures/format_10/backup";
+  EXPECT_EQ(run_parley("backup verify " + file() + from).status, 0);
+  expect_restores("latest" + from, "base\ntail\n");
+}
+
 }  // namespace
 }  // namespace parley::e2e::backup_test

@@ -200,6 +200,15 @@ TEST_F(BackupTest, RetentionKeepsWhatTheCutoffNeeds) {
   EXPECT_FALSE(std::filesystem::exists(root_ / "r1" / "1"));
 }
 
+TEST_F(BackupTest, ABaseOfALaggingReplicaDoesNotReplaceTheLastOneThatCanBeRestored) {
+  write_two_bases();
+  begin("2");
+  decide(15'000, 14'000, 'c');
+  poll(16'000, 14'000);
+  prune_backups(series_, "test", 99'000);
+  EXPECT_EQ(restored(std::nullopt), "ab");
+}
+
 TEST(BackupTimeTest, ATimeNeedsItsZone) {
   constexpr std::uint64_t moment_ms = 1'772'373'909'250;
   EXPECT_EQ(backup_time_text(moment_ms), "2026-03-01T14:05:09.250Z");
