@@ -21,9 +21,12 @@ every_value=(--set 'replicas=5,store=rocksdb,antiAffinity=preferred'
   --set 'resp.clients_max=1000000,resp.memory_quota=1GiB,persistence.storageClass=fast'
   --set 'nodeSelector.disk=ssd,tolerations[0].operator=Exists,podAnnotations.team=a: b'
   --set 'imagePullSecrets[0].name=pull' --set-string keys.secretName=123
+  --set 'objects.jobs.type=queue,objects.kv.backend.lease=100ms,config.check.scrub_rate=1MiB'
+  --set 'config.deployment.spread_leaders=false,apply.delete={old},apply.pod=1'
   --set $'extraConfig=[limits]\nframe_size_max = "8MiB"')
 optional_values=(--set 'zoneSpread=required,clientTlsSecret=tls,sourceVolume.configMap.name=sources'
   --set 'pluginVolume.persistentVolumeClaim.claimName=plugins'
+  --set 'backupVolume.persistentVolumeClaim.claimName=backups,config.backup.retention=24h'
   --set 'resp.ordered_pipelines=false,resp.serve={kv}')
 
 check_optional_values() {
@@ -32,7 +35,8 @@ check_optional_values() {
   helm template parley "$chart" "${optional_values[@]}" >optional.yaml
   for text in DoNotSchedule 'ordered_pipelines = false' 'serve = ["kv"]' 'claimName: plugins' \
     'tls_key_file = "/run/parley-tls/tls.key"' 'directories = ["/opt/parley/plugins"]' \
-    'mountPath: '{/run/parley-tls,/opt/parley/plugins,/opt/parley/sources}; do
+    'directory = "/var/backups/parley"' 'retention = "24h"' \
+    'mountPath: '{/run/parley-tls,/var/backups/parley,/opt/parley/plugins,/opt/parley/sources}; do
     grep -q -F "$text" optional.yaml || fail "expected $text"
     if grep -q -F "$text" default.yaml; then fail "the defaults must not render $text"; fi
   done
@@ -122,9 +126,15 @@ install_and_upgrade() {
   [[ $(kubectl get services -l "$selector" -o name) == service/parley-peers ]] ||
     fail "the ServiceMonitor must select only the headless service"
   "${checksum[@]}" >before
-  helm upgrade parley "$chart" --set log.level=debug
+  # No controller runs the Jobs of the hooks. image.sh runs their commands.
+  helm upgrade parley "$chart" --no-hooks --set replicas=5,store=rocksdb,objects.jobs.type=queue
+  [[ $("${checksum[@]}") == "$(<before)" ]] || fail "new nodes and objects must replace no pod"
+  refuses pre-upgrade helm upgrade parley "$chart" --set replicas=3 --timeout 2s
+  prints 5 kubectl get statefulset parley -o 'jsonpath={.spec.replicas}'
+  helm upgrade parley "$chart" --no-hooks --set log.level=debug
   [[ $("${checksum[@]}") != "$(<before)" ]] || fail "a new configuration must replace the pods"
-  refuses 'cannot change' helm upgrade parley "$chart" --set replicas=5
+  kubectl annotate configmap parley 'parley/fixed-values=replicas=3 store=journal'
+  refuses 'upgrade the chart first' helm upgrade parley "$chart" --set replicas=5
   helm uninstall parley
 }
 
@@ -136,4 +146,4 @@ if ! available etcd kube-apiserver openssl; then
 fi
 step "an API server" start_api_server
 step "it accepts the chart and the Jobs, under the restricted standard" check_against_server
-step "the chart installs and upgrades, and refuses to change the members" install_and_upgrade
+step "the chart installs and upgrades, and removes no pod before its hook" install_and_upgrade

@@ -78,32 +78,96 @@ probe() {
 
 # render_chart HELM_OPTION...
 render_chart() {
-  helm template parley "$configs/kubernetes/parley" --namespace store "$@" | as_json >chart.json
+  helm template parley "$configs/kubernetes/parley" --namespace store \
+    --set backupVolume.persistentVolumeClaim.claimName=backups "$@" | as_json >chart.json
   jq '.[] | select(.kind == "StatefulSet").spec.template.spec' chart.json >pod.json
 }
 
-# A new pod keeps only its data, and gets the current ConfigMap and Secret.
-start_pod() {
-  local volume fields="{\"metadata.name\": \"$1\"}"
-  for volume in config bundles keys data; do new_volume "volumes/$1/$volume" pod.json; done
+# write_config_map CHART_FILE NAME FOLDER
+write_config_map() {
+  local key
+  jq --arg name "$2" '.[] | select(.kind == "ConfigMap" and .metadata.name == $name).data' "$1" \
+    >files.json
+  for key in $(jq -r 'keys[]' files.json); do
+    jq -j --arg key "$key" '.[$key]' files.json >"$3/$key"
+  done
+}
+
+# prepare_pod POD SPEC CHART_FILE: a new pod keeps only its data, and gets the ConfigMap and Secret.
+prepare_pod() {
+  local volume
+  for volume in config next bundles keys data backups; do new_volume "volumes/$1/$volume" "$2"; done
   find "volumes/$1"/{config,bundles,keys} -mindepth 1 -delete
-  jq -r '.[] | select(.kind == "ConfigMap").data["parley.toml"]' chart.json \
-    >"volumes/$1/config/parley.toml"
-  install -m "$(printf %o "$(jq '.volumes[].secret.defaultMode // empty' pod.json)")" \
+  write_config_map "$3" parley "volumes/$1/config"
+  install -m "$(printf %o "$(jq '.volumes[].secret.defaultMode // empty' "$2")")" \
     "$image$cluster"/bundles/* "volumes/$1/bundles"
-  run_container on "$1" pod.json '.initContainers[0]' "$fields"
-  run_container start "$1" pod.json '.containers[0]' "$fields"
+  run_container on "$1" "$2" '.initContainers[0]' "{\"metadata.name\": \"$1\"}"
+}
+
+start_pod() {
+  prepare_pod "$1" pod.json chart.json
+  run_container start "$1" pod.json '.containers[0]' "{\"metadata.name\": \"$1\"}"
+}
+
+# run_hook pre|post INSTALLED_CHART_FILE
+run_hook() {
+  local claim
+  jq --arg name "parley-$1" '.[] | select(.kind == "Job" and .metadata.name == $name)
+    | .spec.template.spec' chart.json >hook.json
+  claim=$(jq -r '.volumes[] | select(.name == "data").persistentVolumeClaim.claimName' hook.json)
+  mkdir -p volumes/hook
+  ln -sfn "../${claim#data-}/data" volumes/hook/data
+  prepare_pod hook hook.json "$2"
+  write_config_map chart.json "parley-$1" volumes/hook/next
+  run_container on hook hook.json '.containers[0]' '{}'
+}
+
+# upgrade HELM_OPTION...: what Helm and the controllers do if the template of the pods is unchanged.
+upgrade() {
+  local index before after replicas='.[] | select(.kind == "StatefulSet").spec.replicas'
+  cp chart.json installed.json
+  render_chart "$@"
+  run_hook pre installed.json || { mv installed.json chart.json && return 1; }
+  before=$(jq "$replicas" installed.json)
+  after=$(jq "$replicas" chart.json)
+  for ((index = 0; index < before || index < after; ++index)); do
+    if ((index >= before)); then
+      start_pod "parley-$index"
+    elif ((index >= after)); then
+      is_idle "parley-$index" || stop "parley-$index" TERM
+    else
+      write_config_map chart.json parley "volumes/parley-$index/config"
+    fi
+  done
+  run_hook post chart.json
+  eventually prints "$after of $after nodes are ready" in_pod status /etc/parley/parley.toml
+  prints hello redis "parley-$((after - 1))" 127.0.0.1 "$password" GET greeting
+}
+
+in_pod() { on parley-0 --as "$(instruction USER)" parley "$@"; }
+
+change_nodes_and_objects() {
+  local process
+  process=$(ip netns pids parley-0)
+  upgrade --set replicas=5,objects.jobs.type=queue
+  refuses --delete upgrade --set replicas=5
+  upgrade --set 'replicas=3,apply.delete={jobs}'
+  upgrade --set replicas=5
+  upgrade --set objects.kv.backend.lease=100ms
+  upgrade
+  [[ $(ip netns pids parley-0) == "$process" ]] || fail "parley-0 has restarted"
+  eventually in_pod backup verify /etc/parley/parley.toml
 }
 
 # The names of the pods are those that Kubernetes derives from the StatefulSet.
 start_pods() {
   local names pod
   render_chart
-  mapfile -t names < <(jq -r '.[] | select(.kind == "StatefulSet") | range(.spec.replicas) as $i
+  mapfile -t names < <(jq -r '.[] | select(.kind == "StatefulSet") | range(5) as $i
     | "\(.metadata.name)-\($i).\(.spec.serviceName).store.svc"' chart.json)
-  new_hosts "$image" "${names[@]}"
+  new_hosts "$image" "${names[@]}" hook
   in_root "$image" parley init "$cluster" \
-    --hosts parley-0=parley-0,parley-1=parley-1,parley-2=parley-2
+    --hosts "$(seq 0 6 | sed 's/.*/parley-&=parley-&/' | paste -s -d ,)"
   start_pod parley-0
   eventually probe parley-0 startupProbe
   probe parley-0 livenessProbe
@@ -111,7 +175,7 @@ start_pods() {
   for pod in parley-{1,2}; do start_pod "$pod"; done
   for pod in parley-{0,1,2}; do eventually probe "$pod" readinessProbe; done
   prints OK redis parley-0 "${names[1]}" "$password" SET greeting hello
-  eventually on parley-0 --as "$(instruction USER)" parley status /etc/parley/parley.toml
+  eventually in_pod status /etc/parley/parley.toml
 }
 
 replace_pods() {
@@ -185,6 +249,7 @@ run_compose() {
 step "the instructions of the Containerfile" build_image
 if available helm kubectl; then
   step "the chart's pods serve the store and pass their probes" start_pods
+  step "the hooks add and remove nodes and objects" change_nodes_and_objects
   step "rolling updates replace their certificates and keys" replace_keys
   step "the Jobs simulate in shards and merge the reports" run_jobs
 else

@@ -8,9 +8,9 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# The number of members: 3, 5 or 7. It cannot change after the installation.
+# The number of members: 3, 5 or 7. The pods need the keys for new members before you raise it.
 replicas: 3
-# The storage plugin: journal or rocksdb. It cannot change after the installation.
+# The storage plugin: journal or rocksdb.
 store: journal
 # Set it to false once the store is in service, so that pods with empty volumes never found a new one.
 allowFounding: true
@@ -27,16 +27,33 @@ log:
 
 # Further keys of the table [resp], such as { memory_quota: 256MiB, clients_max: 1000 }.
 resp: {}
-# TOML that is appended to the deployment file, such as a [limits] table.
+# Objects by name, such as { jobs: { type: queue }, kv: { backend: { use: chain } } }. The object kv
+# always exists. By default an object is of type kv, on multi_paxos, with all pods as members.
+objects: {}
+# Any other tables and keys of the deployment file, such as { limits: { frame_size_max: 8MiB } }.
+# They override the chart's own, and a list replaces the chart's list.
+config: {}
+# TOML that is appended to the deployment file. A change of it always replaces the pods.
 extraConfig: ""
+
+# How `helm upgrade` runs `parley apply`.
+apply:
+  # The objects and programs whose data it may delete.
+  delete: []
+  # The pods that are down for good, and that it should not wait for.
+  without: []
+  # The number of the pod that it talks to.
+  pod: 0
 
 # A Secret of type kubernetes.io/tls. With it, the Redis port accepts only TLS.
 clientTlsSecret: ""
 # A volume with your plugins, such as { persistentVolumeClaim: { claimName: plugins } }.
 pluginVolume: {}
 # A volume with sources, such as { configMap: { name: sources } }. It is mounted at
-# /opt/parley/sources, where extraConfig can refer to its files.
+# /opt/parley/sources, where `objects` and `config` can refer to its files.
 sourceVolume: {}
+# A volume that all pods can write, for continuous backups. config.backup has their settings.
+backupVolume: {}
 
 persistence:
   # At least four times the memory quota, plus 256Mi.

@@ -1,62 +1,68 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
 
-{{/* The deployment file of all pods. */}}
-{{- define "parley.deployment" -}}
-schema = 1
-
-[deployment]
-name = "{{ .Release.Name }}"
-data_dir = "/var/lib/parley"
-{{- if eq (toString .Values.allowFounding) "false" }}
-allow_founding = false
-{{- end }}
+{{/* The tables that the chart's values stand for, as YAML. */}}
+{{- define "parley.tables" -}}
+deployment:
+  name: {{ quote .Release.Name }}
+  data_dir: /var/lib/parley
+  {{- if eq (toString .Values.allowFounding) "false" }}
+  allow_founding: false
+  {{- end }}
 {{- if .Values.pluginVolume }}
-
-[plugins]
-directories = ["/opt/parley/plugins"]
+plugins: { directories: [/opt/parley/plugins] }
+{{- end }}
+{{- if .Values.backupVolume }}
+backup: { directory: /var/backups/parley }
+{{- end }}
+principals:
+  {{- range $index := until (int .Values.replicas) }}
+  {{- $pod := printf "%s-%d" $.Release.Name $index }}
+  {{ $pod }}:
+    address: {{ $pod }}.{{ include "parley.domain" $ }}:7000
+    listen: 0.0.0.0:7000
+    metrics: 0.0.0.0:9400
+    resp: 0.0.0.0:6379
+  {{- end }}
+keys: { directory: /run/parley/keys, epoch: {{ int .Values.keys.epoch }} }
+link: [{ between: "* <-> *", kind: tls }]
+authentication: [{ between: "* <-> *", mechanisms: [hmac_sha256] }]
+object:
+  {{- $objects := .Values.objects | default dict }}
+  {{- range $name := prepend (keys $objects | sortAlpha) "kv" | uniq }}
+  {{- $defaults := dict "name" $name "type" "kv" "members" "*" "backend" (dict "use" "multi_paxos") "store" (dict "use" $.Values.store) }}
+  {{- if or (eq $name "kv") (kindIs "map" (get $objects $name)) }}
+  - {{ mergeOverwrite $defaults (get $objects $name | default dict) | toJson }}
+  {{- end }}
+  {{- end }}
+resp:
+  object: kv
+  on_outage: close
+  auth_file: /run/parley/redis.password
+  {{- if .Values.clientTlsSecret }}
+  tls_certificate_file: /run/parley-tls/tls.crt
+  tls_key_file: /run/parley-tls/tls.key
+  {{- end }}
+log: {{ toJson .Values.log }}
 {{- end }}
 
-[principals]
-{{- range $index := until (int .Values.replicas) }}
-{{- $pod := printf "%s-%d" $.Release.Name $index }}
-{{ $pod }} = { address = "{{ $pod }}.{{ include "parley.domain" $ }}:7000", listen = "0.0.0.0:7000", metrics = "0.0.0.0:9400", resp = "0.0.0.0:6379" }
+{{/*
+The deployment file as JSON with three texts: the whole `file`, the `layout` that `parley apply`
+changes, and the `settings` that a pod reads when it starts. extraConfig may belong to either.
+*/}}
+{{- define "parley.deployment" -}}
+{{- $settings := mergeOverwrite (include "parley.tables" . | fromYaml) (dict "resp" .Values.resp) (.Values.config | default dict) }}
+{{- $layout := pick $settings "principals" "groups" "object" "program" "topology" "dapp" }}
+{{- range keys $layout }}{{ $_ := unset $settings . }}{{ end }}
+{{- $settings = include "parley.toml.tables" $settings }}
+{{- $layout = include "parley.toml.tables" $layout }}
+{{- $extra := printf "\n\n%s" .Values.extraConfig }}
+{{- dict "file" (print "schema = 1" $settings $layout $extra | trim) "layout" (print $layout $extra) "settings" (print $settings $extra) | toJson }}
 {{- end }}
 
-[keys]
-directory = "/run/parley/keys"
-epoch = {{ int .Values.keys.epoch }}
-
-[[link]]
-between = "* <-> *"
-kind = "tls"
-
-[[authentication]]
-between = "* <-> *"
-mechanisms = ["hmac_sha256"]
-
-[[object]]
-name = "kv"
-type = "kv"
-members = "*"
-backend = { use = "multi_paxos" }
-store = { use = "{{ .Values.store }}" }
-
-[resp]
-object = "kv"
-auth_file = "/run/parley/redis.password"
-{{- if .Values.clientTlsSecret }}
-tls_certificate_file = "/run/parley-tls/tls.crt"
-tls_key_file = "/run/parley-tls/tls.key"
-{{- end }}
-{{- range $key, $value := .Values.resp }}
-{{ $key }} = {{ if kindIs "float64" $value }}{{ int64 $value }}{{ else }}{{ toJson $value }}{{ end }}
-{{- end }}
-
-[log]
-level = "{{ .Values.log.level }}"
-format = "{{ .Values.log.format }}"
-{{- with .Values.extraConfig }}
-
-{{ . }}
-{{- end }}
+{{/* The entries of a ConfigMap with the deployment file. */}}
+{{- define "parley.files" -}}
+{{- $deployment := include "parley.deployment" . | fromJson -}}
+parley.toml: | {{- $deployment.file | nindent 2 }}
+layout.sha256: {{ sha256sum $deployment.layout | quote }}
+replicas: {{ int .Values.replicas | quote }}
 {{- end }}

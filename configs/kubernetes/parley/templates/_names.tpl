@@ -20,18 +20,3 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- define "parley.domain" -}}
 {{ .Release.Name }}-peers.{{ .Release.Namespace }}.svc
 {{- end }}
-
-{{/* What the containers of a pod have in common. A node has the name of its pod. */}}
-{{- define "parley.container" -}}
-image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
-imagePullPolicy: {{ .Values.image.pullPolicy }}
-env:
-  - name: PARLEY_NODE
-    valueFrom:
-      fieldRef: { fieldPath: metadata.name }
-resources: {{ toJson .Values.resources }}
-securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: { drop: [ALL] }
-{{- end }}

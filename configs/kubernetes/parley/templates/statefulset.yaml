@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
+{{- $node := "{ name: PARLEY_NODE, valueFrom: { fieldRef: { fieldPath: metadata.name } } }" }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -17,14 +18,10 @@ spec:
     metadata:
       labels: {{- include "parley.labels" . | nindent 8 }}
       annotations:
-        checksum/config: {{ include "parley.deployment" . | sha256sum | quote }}
+        checksum/config: {{ (include "parley.deployment" . | fromJson).settings | sha256sum | quote }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
-      nodeSelector: {{ toJson .Values.nodeSelector }}
-      tolerations: {{ toJson .Values.tolerations }}
+      {{- include "parley.pod" . | nindent 6 }}
       affinity:
         podAntiAffinity:
           {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "parley.selector" . | fromYaml)) }}
@@ -41,25 +38,15 @@ spec:
           whenUnsatisfiable: {{ eq .Values.zoneSpread "required" | ternary "DoNotSchedule" "ScheduleAnyway" }}
           labelSelector: {{ toJson $term.labelSelector }}
       {{- end }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        # Otherwise every start would give the group access to the node's private directories.
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
       initContainers:
-        # Only this container sees the Secret. The node gets its own keys and no others.
-        - name: keys
-          {{- include "parley.container" . | nindent 10 }}
-          command: [tar, -C, /run/parley, -xf, /bundles/$(PARLEY_NODE).tar, keys, redis.password]
-          volumeMounts:
-            - { name: bundles, mountPath: /bundles, readOnly: true }
-            - { name: keys, mountPath: /run/parley }
+        - {{- include "parley.keys" . | nindent 10 }}
+          env: [{{ $node }}]
+          resources: {{ toJson .Values.resources }}
       containers:
         - name: parley
           {{- include "parley.container" . | nindent 10 }}
+          env: [{{ $node }}]
+          resources: {{ toJson .Values.resources }}
           command: [parley, run, /etc/parley/parley.toml]
           ports:
             - { name: redis, containerPort: 6379 }
@@ -82,35 +69,14 @@ spec:
             timeoutSeconds: 2
           terminationMessagePolicy: FallbackToLogsOnError
           volumeMounts:
-            - { name: config, mountPath: /etc/parley, readOnly: true }
-            - { name: keys, mountPath: /run/parley, readOnly: true }
-            - { name: data, mountPath: /var/lib/parley }
-            {{- if .Values.clientTlsSecret }}
-            - { name: client-tls, mountPath: /run/parley-tls, readOnly: true }
-            {{- end }}
-            {{- if .Values.pluginVolume }}
-            - { name: plugins, mountPath: /opt/parley/plugins, readOnly: true }
-            {{- end }}
-            {{- if .Values.sourceVolume }}
-            - { name: sources, mountPath: /opt/parley/sources, readOnly: true }
+            {{- include "parley.mounts" . | nindent 12 }}
+            {{- if .Values.backupVolume }}
+            - { name: backups, mountPath: /var/backups/parley }
             {{- end }}
       volumes:
-        - name: config
-          configMap: { name: {{ .Release.Name }} }
-        - name: bundles
-          secret: { secretName: {{ include "parley.secret" . | quote }}, defaultMode: 288 } # 0440
-        - name: keys
-          emptyDir: { medium: Memory, sizeLimit: 8Mi }
-        {{- with .Values.clientTlsSecret }}
-        - name: client-tls
-          secret: { secretName: {{ quote . }}, defaultMode: 288 } # 0440
-        {{- end }}
-        {{- with .Values.pluginVolume }}
-        - name: plugins
-          {{- toYaml . | nindent 10 }}
-        {{- end }}
-        {{- with .Values.sourceVolume }}
-        - name: sources
+        {{- include "parley.volumes" . | nindent 8 }}
+        {{- with .Values.backupVolume }}
+        - name: backups
           {{- toYaml . | nindent 10 }}
         {{- end }}
   volumeClaimTemplates:

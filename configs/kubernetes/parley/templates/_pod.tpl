@@ -1,0 +1,75 @@
+{{/* SPDX-License-Identifier: Apache-2.0 */}}
+
+{{/* What the pods of the nodes and of the hooks have in common. */}}
+{{- define "parley.pod" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
+nodeSelector: {{ toJson .Values.nodeSelector }}
+tolerations: {{ toJson .Values.tolerations }}
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  # Otherwise every start would give the group access to the node's private directories.
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+  # Under SELinux, two pods can share a volume only if they have the same level.
+  seLinuxOptions: { level: "s0:c100,c101" }
+{{- end }}
+
+{{- define "parley.container" -}}
+image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+{{- end }}
+
+{{/* Only this init container sees the Secret. A node gets its own keys and no others. */}}
+{{- define "parley.keys" -}}
+name: keys
+{{ include "parley.container" . }}
+command: [tar, -C, /run/parley, -xf, /bundles/$(PARLEY_NODE).tar, keys, redis.password]
+volumeMounts:
+  - { name: bundles, mountPath: /bundles, readOnly: true }
+  - { name: keys, mountPath: /run/parley }
+{{- end }}
+
+{{- define "parley.mounts" -}}
+- { name: config, mountPath: /etc/parley, readOnly: true }
+- { name: keys, mountPath: /run/parley, readOnly: true }
+- { name: data, mountPath: /var/lib/parley }
+{{- if .Values.clientTlsSecret }}
+- { name: client-tls, mountPath: /run/parley-tls, readOnly: true }
+{{- end }}
+{{- if .Values.pluginVolume }}
+- { name: plugins, mountPath: /opt/parley/plugins, readOnly: true }
+{{- end }}
+{{- if .Values.sourceVolume }}
+- { name: sources, mountPath: /opt/parley/sources, readOnly: true }
+{{- end }}
+{{- end }}
+
+{{- define "parley.volumes" -}}
+- name: config
+  configMap: { name: {{ .Release.Name }} }
+- name: bundles
+  secret: { secretName: {{ include "parley.secret" . | quote }}, defaultMode: 288 } # 0440
+- name: keys
+  emptyDir: { medium: Memory, sizeLimit: 8Mi }
+{{- with .Values.clientTlsSecret }}
+- name: client-tls
+  secret: { secretName: {{ quote . }}, defaultMode: 288 } # 0440
+{{- end }}
+{{- with .Values.pluginVolume }}
+- name: plugins
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.sourceVolume }}
+- name: sources
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
