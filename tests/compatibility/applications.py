@@ -68,8 +68,9 @@ class Application:
     file: str
     check: Callable[[Journal], str]
     needs: str  # The package or module, as its language imports it.
-    # The worker takes a job with a plain pop, so that a lost reply loses the job with any server.
-    pops_unreliably: bool = False
+    # The worker's concurrent plain pops. Each loses its job with its reply, with any server.
+    unreliable_pops: int = 0
+    exits_if_interrupted: bool = False  # The worker survives a broken connection only when idle.
 
     def command(self, role: str) -> list[str]:
         path = LIBRARIES / self.file
@@ -92,9 +93,12 @@ class Application:
 APPLICATIONS = {
     "redis-py": Application("redis_py_lock.py", check_lock, "redis"),
     "django-redis": Application("django_counter.py", check_counter, "django_redis"),
-    "rq": Application("rq_queue.py", check_queue, "rq", pops_unreliably=True),
-    "celery": Application("celery_queue.py", check_queue, "celery", pops_unreliably=True),
-    "sidekiq": Application("sidekiq_queue.rb", check_queue, "sidekiq", pops_unreliably=True),
+    "rq": Application(
+        "rq_queue.py", check_queue, "rq", unreliable_pops=1, exits_if_interrupted=True
+    ),
+    "celery": Application("celery_queue.py", check_queue, "celery", unreliable_pops=1),
+    "sidekiq": Application("sidekiq_queue.rb", check_queue, "sidekiq", unreliable_pops=4),
+    "huey": Application("huey_queue.py", check_queue, "huey", unreliable_pops=4),
     "bullmq": Application("bullmq_queue.cjs", check_queue, "bullmq"),
     "redlock": Application("redlock_lock.cjs", check_lock, "redlock"),
     "rate-limiter-flexible": Application(
@@ -187,9 +191,10 @@ def exercise(run: Run, tasks: int, with_early_worker: bool) -> str:
 def test(name: str, options: argparse.Namespace) -> bool:
     application = APPLICATIONS[name]
     tasks = options.jobs // 10 if application.check is check_lock else options.jobs
-    with_early_worker = options.early_workers or not application.pops_unreliably
+    with_early_worker = options.early_workers or not application.unreliable_pops
     start = time.monotonic()
-    with running(RedisWithSentinel() if options.redis else Parley(options.build)) as servers:
+    servers = RedisWithSentinel() if options.redis else Parley(options.build).closing_on_outage()
+    with running(servers):
         run = Run(application, servers)
         with run:
             try:
@@ -201,6 +206,17 @@ def test(name: str, options: argparse.Namespace) -> bool:
             for line in run.errors() if options.errors or not passed else []:
                 print("  " + line, flush=True)
     return passed
+
+
+def find_libraries(names: list[str], build: Path) -> list[str]:
+    """Returns those that are installed, and reports the others."""
+    os.environ.setdefault("NODE_PATH", str(build.resolve() / "node_clients/node_modules"))
+    os.environ.setdefault("PYTHONPATH", str(build.resolve() / "huey"))
+    os.environ["PYTHONDONTWRITEBYTECODE"] = "1"
+    missing = [name for name in names if not APPLICATIONS[name].is_installed()]
+    for name in missing:
+        print(f"SKIPPED: {name} is not installed; ./dev redis applications installs it")
+    return [name for name in names if name not in missing]
 
 
 def main() -> int:
@@ -217,15 +233,13 @@ def main() -> int:
     options = parser.parse_args()
     if options.jobs < 200:
         parser.error(f"--jobs: expected at least 200, found {options.jobs}")
-    os.environ.setdefault("NODE_PATH", str(options.build.resolve() / "node_clients/node_modules"))
-    os.environ["PYTHONDONTWRITEBYTECODE"] = "1"
     for name in options.names:
         if name not in APPLICATIONS:
             parser.error(f"expected one of {' '.join(APPLICATIONS)}; found '{name}'")
-        if not APPLICATIONS[name].is_installed():
-            print(f"SKIPPED: {name} is not installed; ./dev redis applications installs it")
-            return 3
-    return 0 if all([test(name, options) for name in options.names]) else 1
+    names = find_libraries(options.names, options.build)
+    if not all([test(name, options) for name in names]):
+        return 1
+    return 0 if names == options.names else 3
 
 
 if __name__ == "__main__":

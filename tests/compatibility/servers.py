@@ -167,7 +167,7 @@ class RedisWithSentinel(Redis):
 
 
 class Parley(Servers):
-    """Three nodes with the defaults of configs/kv.toml. `build` has bin/parley and plugins/."""
+    """Three nodes with the default settings. `build` has bin/parley and plugins/."""
 
     def __init__(self, build: Path) -> None:
         super().__init__(3)
@@ -200,6 +200,11 @@ store = "journal"
         keys = subprocess.run([self.program, "keys", "gen", self.deployment], capture_output=True)
         if keys.returncode != 0:
             raise RuntimeError(keys.stderr.decode())
+
+    def closing_on_outage(self) -> "Parley":
+        text = self.deployment.read_text()
+        self.deployment.write_text(text.replace("resp = { ", 'resp = { on_outage = "close", '))
+        return self
 
     def use_backend(self, backend: str) -> None:
         """The backends other than multi_paxos get a configuration master."""

@@ -16,6 +16,12 @@ ensure_test_applications() {
   ensure_node_packages node_redis_6 redis@6.4.0
 }
 
+# Debian has no huey. Without a Python of its own, the package lands directly in the prefix.
+ensure_huey() {
+  if [[ -d build/huey/huey ]] || ! command -v micromamba >/dev/null; then return; fi
+  micromamba create -y -q -p "$PWD/build/huey" -c conda-forge --no-deps huey=2.6.0
+}
+
 # Unpacks Debian's source package of Redis. apt gets a list of sources and a state of its own, so
 # that the system's configuration stays as it is.
 ensure_redis_source() {
@@ -39,8 +45,8 @@ ensure_redis_source() {
 
 verb_redis() {
   local name=${1:-} options=()
-  [[ $name =~ ^(suite|applications|migration|commands)$ ]] ||
-    fail "redis: expected suite, applications, migration or commands; found '$name'"
+  [[ $name =~ ^(suite|applications|outages|migration|commands)$ ]] ||
+    fail "redis: expected suite, applications, outages, migration or commands; found '$name'"
   shift
   verb_setup
   ensure_redis_server
@@ -53,12 +59,19 @@ verb_redis() {
       options=(--source "$redis_source")
       ;;
     migration) ensure_current_servers ;;
-    applications)
+    applications | outages)
       ensure_test_applications
       ensure_packages python3-django-redis python3-rq python3-celery ruby-sidekiq
+      ensure_huey
       ;;
   esac
   configure_gcc
   compile build parley every_plugin
+  if [[ $name == applications ]] && (($# == 0)); then
+    local status=0
+    "$python" -B tests/compatibility/applications.py || status=$?
+    "$python" -B tests/compatibility/outages.py || ((status != 0)) || status=1
+    return "$status"
+  fi
   exec "$python" -B "tests/compatibility/$name.py" "${options[@]}" "$@"
 }
