@@ -43,13 +43,17 @@ bool pursue_transfer(ServiceDriver& driver, InstanceId object, const LeadershipT
 std::optional<LeaderSpreader::Move> LeaderSpreader::next_move(Duration now,
                                                               std::span<const Placement> objects) {
   const std::map<InstanceId, Observed> before = std::exchange(observed_, {});
-  std::optional<Move> move;
+  std::vector<PrincipalSet> unsettled;
   for (const Placement& each : objects) {
     const auto known = before.find(each.object);
     const bool is_unchanged = known != before.end() && known->second.placement == each;
     const Duration since = is_unchanged ? known->second.since : now;
     observed_[each.object] = {each, since};
-    if (each.candidates.empty() || now - since < settling_time) continue;
+    if (!each.candidates.empty() && now - since < settling_time) unsettled.push_back(each.members);
+  }
+  std::optional<Move> move;
+  for (const Placement& each : objects) {
+    if (each.candidates.empty() || std::ranges::count(unsettled, each.members) > 0) continue;
     if (const auto to = less_loaded_member(each, objects)) move = Move{each.object, *to};
   }
   if (move) observed_.erase(move->object);  // A transfer that fails is not repeated at once.

@@ -23,7 +23,7 @@ bool pursue_transfer(ServiceDriver& driver, InstanceId object, const LeadershipT
 /// these objects, so they count alike and never pass a leadership back and forth.
 class LeaderSpreader {
  public:
-  /// An object moves only after its leader and its candidates have been the same for this long.
+  /// A node moves nothing until it has led each object, with the same candidates, for this long.
   static constexpr Duration settling_time = 10s;
 
   struct Placement {

@@ -55,6 +55,7 @@ void LeaderTransfers::spread() {
   if (!tables.deployment.spread_leaders) return;
   std::vector<LeaderSpreader::Placement> placements;
   for (const InstanceRoute& route : tables.instances) {
+    if (base_name(route.name) != route.name) return;  // A handover would count its object twice.
     const InstanceHealth* health = health_.find(route.id);
     const bool keeps_leader =
         health != nullptr && health->view().replica && health->view().replica->heartbeat > 0s;
