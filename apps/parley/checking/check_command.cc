@@ -14,6 +14,7 @@
 #include "apps/lang/ado/compile.h"
 #include "apps/lang/language.h"
 #include "apps/lang/mommie/compile.h"
+#include "apps/parley/checking/mutation_check.h"
 #include "apps/parley/checking/test_runner.h"
 #include "apps/parley/language/source_file.h"
 #include "apps/parley/limit_watchdog.h"
@@ -142,7 +143,14 @@ int check_program(const CheckRequest& request) {
   if (request.file.empty()) {
     return fail(exit_code::usage, "expected a program, or --replay with a file", request.json);
   }
-  return run_tests(request, [&] { return open_tests(request); });
+  if (!request.mutate) return run_tests(request, [&] { return open_tests(request); });
+  const Result<SourceText> source = language::read_source(request.file);
+  if (source && language_of(*source) != Language::Mommie) {
+    return fail(exit_code::usage, "--mutate: expected a .mommie program", request.json);
+  }
+  const Opened opened = open_program(request.file, request.test, request.json);
+  if (!opened.compiled) return opened.exit_code;
+  return check_mutants(opened.compiled->analysis.program, {request.file, opened.source}, request);
 }
 
 int replay_counterexample(const std::string& file, const CheckRequest& request) {

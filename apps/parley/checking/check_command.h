@@ -19,6 +19,7 @@ struct CheckRequest {
   std::string emit_test{};       ///< Where to write one that can be replayed.
   bool counts = false;
   bool json = false;
+  bool mutate = false;
 };
 
 /// Effect: prints the verdict. Returns the exit code.

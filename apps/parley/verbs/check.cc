@@ -51,6 +51,8 @@ void add_check(CLI::App& app, Action& action) {
   verb->add_option("--emit-test", request->emit_test,
                    "Write a counterexample to this file, for --replay");
   verb->add_flag("--counts", request->counts, "Print states and steps by action");
+  verb->add_flag("--mutate", request->mutate, "List the weakened programs that no TEST catches")
+      ->excludes("--replay", "--html", "--emit-test", "--counts");
   verb->add_flag("--json", request->json, "Print JSON");
   auto dialect = std::make_shared<std::string>();
   verb->add_option("-f", *dialect,
@@ -58,7 +60,7 @@ void add_check(CLI::App& app, Action& action) {
       ->check(CLI::IsMember({"paper"}));
   verb->callback([&action, request, replay, dialect] {
     action = [request, replay, dialect] {
-      if (CLI::detail::to_lower(request->file).ends_with(".pf")) {
+      if (!request->mutate && CLI::detail::to_lower(request->file).ends_with(".pf")) {
         return check_protocols(*request, !dialect->empty());
       }
       return replay->empty() ? check_program(*request) : replay_counterexample(*replay, *request);

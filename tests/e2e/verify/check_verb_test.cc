@@ -125,5 +125,31 @@ TEST_F(CheckVerbTest, ACounterexampleIsKeptAsATest) {
   EXPECT_TRUE(contains(never.output, "step 1 is no longer possible")) << never.output;
 }
 
+TEST_F(CheckVerbTest, AMutantSurvivesUntilATestHasItsFault) {
+  const auto mutate = [&](const std::string& limits) {
+    std::ofstream{folder_ / "once.mommie"} << R"(PROGRAM Once;
+      CONSTANT Set<Principal> N;
+      RECORD Vote { Bool yes; }
+      ROLE Node : N {
+        VAR Bool voted = FALSE;
+        INPUT vote(Bool yes);
+        WHEN INPUT vote(yes) WHERE NOT voted @@{ voted <- TRUE; PUBLISH [ME, N, N] Vote(yes); @@}
+      }
+      INVARIANT One == CARD(PUBLISHED SET OF [N >= 1] Vote) <= 1;
+      TEST t { INPUT vote <= 2; )" << limits
+                                           << '}';
+    return run_parley("check --mutate " + (folder_ / "once.mommie").string());
+  };
+  const Finished weak = mutate("N = {a};");
+  EXPECT_EQ(weak.status, 1);
+  EXPECT_TRUE(
+      weak.output.ends_with("once.mommie:5: VAR Bool voted = FALSE;\n"
+                            "  survived: voted made VOLATILE (column 18)\n"
+                            "mutants: 2 caught, 1 survived, 0 undecided\n"))
+      << weak.output;
+  EXPECT_EQ(mutate("N = {a}; CRASH <= 1;").status, 0);
+  EXPECT_NE(mutate("N = {a, b};").output.find("violated without any mutation"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace parley::e2e::check_verb_test

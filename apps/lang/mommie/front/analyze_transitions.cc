@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "apps/lang/mommie/front/analyzer.h"
+#include "apps/lang/mommie/front/durable.h"
 #include "apps/lang/mommie/walk.h"
 
 namespace parley::mommie {
@@ -28,21 +29,8 @@ Transition Analyzer::transition(const syntax::Transition& source, std::uint32_t 
   result.body = block(source.body, scope);
   result.cpp = source.cpp;
   result.cpp_span = source.cpp_span;
-  const std::vector<Variable>& variables = program_.roles[role].variables;
-  for_each_statement(result.body, [&](const Statement& statement) {
-    // Of a faulty assignment there may be no variable at all.
-    const bool writes = statement.kind == StatementKind::Assign &&
-                        statement.index < variables.size() &&
-                        !variables[statement.index].is_volatile;
-    const bool speaks = statement.kind == StatementKind::Publish &&
-                        statement.index < program_.records.size() &&
-                        !program_.records[statement.index].is_volatile;
-    result.durable |= writes || speaks;
-    for_each_expression(statement, [&](const Expr& expression) {
-      result.durable |= expression.op == Op::External;
-      result.chooses |= expression.op == Op::Choose;
-    });
-  });
+  result.durable = is_durable(program_, program_.roles[role], result);
+  for_each_expression(result, [&](const Expr& part) { result.chooses |= part.op == Op::Choose; });
   check_any_fields(result);
   if (result.trigger != TriggerForm::Condition) return result;
   if (result.guards.empty()) {
