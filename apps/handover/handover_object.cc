@@ -257,7 +257,10 @@ SessionObject& HandoverObject::writable_copy() {
 bool HandoverObject::apply_at_successor(const HandoverMethod& method) {
   if (status_.stage != HandoverStage::Receiving) return false;
   if (method.step == HandoverStep::Install) return install(method);
-  if (!status_.has_base) return false;
+  if (!status_.has_base) {
+    if (method.step == HandoverStep::Open && method.size == 1) reset(HandoverStage::Serving);
+    return status_.was_opened();
+  }
   if (method.step == HandoverStep::Open) {
     open();
     return true;

@@ -31,7 +31,8 @@ enum class HandoverStep : std::uint8_t {
   // At the successor.
   Install,  ///< `data` is a BasePiece, at `offset` in a part of `size` bytes.
   Replay,   ///< `data` is the tail from `offset` on.
-  Open,
+  Open,     ///< With a `size` of 1 the store is volatile, and a successor that lost its copy opens
+            ///< empty.
 };
 
 enum class HandoverStage : std::uint8_t { Serving, Copying, Sealed, Moved, Receiving, Rejected };

@@ -71,7 +71,7 @@ std::optional<Mover::Request> Mover::next(Duration now) {
   if (only_watches) return watch();
   if (is_released_) {
     if (!spec_.calls_successor) return std::nullopt;
-    return request(false, {HandoverStep::Open});
+    return request(false, {.step = HandoverStep::Open, .size = spec_.is_volatile ? 1U : 0U});
   }
   if (std::optional<Request> last_resort = give_up(now)) return last_resort;
   is_working_ = should_work(now);

@@ -41,6 +41,7 @@ class Mover {
     // A node that cannot call both instances only watches, cancels and opens.
     bool calls_source = true;
     bool calls_successor = true;
+    bool is_volatile = false;  ///< The successor's store forgets everything in a restart.
     HandoverOptions options{};
   };
   struct Request {

@@ -39,6 +39,10 @@ bool encodes_examples_alike(const Object& before, const Object& after) {
   return true;
 }
 
+bool has_volatile_store(const Tables& tables, const ObjectEntry& entry) {
+  return !tables.catalogue->store(entry.store.name)->durable();
+}
+
 const GatewayFeed* gateway_feed_of(const ServiceDriver& driver, InstanceId instance) {
   return dynamic_cast<const GatewayFeed*>(backend_in(driver.machine(instance)));
 }
@@ -48,7 +52,8 @@ const GatewayFeed* gateway_feed_of(const ServiceDriver& driver, InstanceId insta
 Handovers::Handovers(ObjectService& service, const HandoverOptions& options)
     : service_(service),
       options_(options),
-      dapp_timer_(service.driver().make_timer([this] { tell_dapps(); })) {}
+      dapp_timer_(service.driver().make_timer([this] { tell_dapps(); })),
+      reopen_timer_(service.driver().make_timer([this] { reopen_volatile(); })) {}
 
 void Handovers::follow_tables(bool is_running) {
   is_running_ = is_running;
@@ -67,6 +72,25 @@ void Handovers::follow_tables(bool is_running) {
   for (auto& [successor, run] : runs_) run.timer->start_after({});
   update_routes();
   tell_dapps();
+  reopen_volatile();
+}
+
+/// An instance with a volatile store returns to its initial state if all its members restart. A
+/// former successor would then wait for a source that no longer exists.
+void Handovers::reopen_volatile() {
+  const Tables& tables = service_.tables();
+  for (const ObjectEntry& entry : tables.deployment.objects) {
+    if (!is_running_ || entry.predecessor == InstanceId{} || runs_.contains(entry.instance) ||
+        !entry.callers().contains(service_.self()) || !has_volatile_store(tables, entry))
+      continue;
+    reopen_timer_->start_after(handover_request_grace);
+    const HandoverObject* const replica = replica_of(entry.instance);
+    if (replica == nullptr ? !entry.is_byzantine() : replica->status().was_opened()) continue;
+    const Bytes method = encode_handover_method({.step = HandoverStep::Open, .size = 1});
+    service_.driver().request(entry.instance, port_engine_unwrapped,
+                              resp::encode_call_of_parts(true, handover_request_grace, method, {}),
+                              handover_request_grace, [](const std::optional<SharedBytes>&) {});
+  }
 }
 
 void Handovers::add_run(const ObjectEntry& source, const ObjectEntry& successor) {
@@ -81,6 +105,7 @@ void Handovers::add_run(const ObjectEntry& source, const ObjectEntry& successor)
       .changes_code = !runs_same_code(tables, source, successor),
       .calls_source = source.callers().contains(self),
       .calls_successor = successor.callers().contains(self),
+      .is_volatile = has_volatile_store(tables, successor),
       .options = options_};
   if (const HandoverObject* const replica = is_running_ ? replica_of(source.instance) : nullptr) {
     spec.options.tail_bytes_max =

@@ -83,6 +83,7 @@ class Handovers {
   void call(InstanceId successor, const Mover::Request& request);
   void update_routes();
   void tell_dapps();
+  void reopen_volatile();
 
   ObjectService& service_;
   HandoverOptions options_;
@@ -95,6 +96,7 @@ class Handovers {
   std::deque<std::pair<InstanceId, Branch>> branches_;  ///< The latest that were pulled.
   std::map<InstanceId, std::shared_ptr<const void>> uses_;
   std::unique_ptr<ServiceDriver::Timer> dapp_timer_;
+  std::unique_ptr<ServiceDriver::Timer> reopen_timer_;
 };
 
 }  // namespace parley

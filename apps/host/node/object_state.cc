@@ -57,21 +57,24 @@ void write_object_state(ObjectService& objects, const InstanceRoute& instance,
                      "the node's memory cannot hold it beside the present data, and nothing was "
                      "changed; export and delete that data first, or add memory"));
   }
-  const auto answered = [&objects, id, upload = decoded->upload,
+  const auto answered = [&objects, asked = id, upload = decoded->upload,
                          done = std::move(respond)](const ServiceAnswer& answer) {
     const Tables& tables = objects.tables();
+    const ReplicaSupervisor* const supervisor = objects.supervisor_of(objects.serving(asked));
+    if (supervisor == nullptr)
+      return done(json_failure(500, "the object has left this node, so the outcome is unknown"));
     const std::optional<Outcome> pushed = successful_outcome(answer);
     if (!pushed) {
       const auto failure = answer.value ? decode_outcome(*answer.value) : std::nullopt;
-      if (failure && !failure->value.empty() && objects.supervisor_of(id)->partitions() != nullptr)
+      if (failure && !failure->value.empty() && supervisor->partitions() != nullptr)
         return done(json_failure(500, text_of(failure->value)));
       return done(outcome_response(
-          *tables.initial_state(id), port_push, false, answer.value,
+          *tables.initial_state(supervisor->route().id), port_push, false, answer.value,
           [&](PrincipalId who) { return tables.deployment.principals.at(who.value).name; }));
     }
     const std::optional<UploadAnswer> taken = decode_upload_answer(pushed->value);
     if (!taken) return done(json_failure(500, "the backend's reply is malformed"));
-    if (UploadSweeper* const sweeper = objects.supervisor_of(id)->sweeper())
+    if (UploadSweeper* const sweeper = supervisor->sweeper())
       sweeper->on_piece({upload, taken->kind == UploadAnswer::Kind::More ? taken->have : 0});
     done(upload_response(*taken));
   };

@@ -103,7 +103,10 @@ void StateExports::review_running() {
     // The connection is the only other owner.
     if (!each->is_measuring() && each.use_count() == 1) return true;
     const bool is_exceeded = guards_.at(each->object()).is_exceeded();
-    if (!is_exceeded && objects_.driver().suspension(each->object()) == nullptr) return false;
+    // The copy outlives an instance that was deleted after a handover.
+    const bool is_deleted = objects_.tables().instance(each->object()) == nullptr;
+    if (!is_exceeded && (is_deleted || objects_.driver().suspension(each->object()) == nullptr))
+      return false;
     const char* const why =
         is_exceeded ? "an export was ended, because the data that clients have changed since it "
                       "began takes too much memory"
@@ -126,8 +129,15 @@ bool StateExports::has_room_for(InstanceId object) const {
 }
 
 /// Returns whether the request has been answered or has become an export.
-bool StateExports::advance(const Request& request) {
+bool StateExports::advance(Request& request) {
   ServiceDriver& driver = objects_.driver();
+  const InstanceId serving = objects_.serving(request.object);
+  if (std::exchange(request.object, serving) != serving) capture_.reset();
+  if (objects_.supervisor_of(serving) == nullptr) {
+    capture_.reset();
+    request.respond(capture_failure(StateCapture::Progress::NoReplica));
+    return true;
+  }
   if (!capture_) {
     if (driver.now() >= request.waits_until) {
       request.respond(export_refusal("busy", "this node is busy with other exports"));

@@ -36,7 +36,7 @@ class StateExports {
 
   void poll();
   void review_running();
-  bool advance(const Request& request);
+  bool advance(Request& request);
   bool has_room_for(InstanceId object) const;
 
   ObjectService& objects_;

@@ -28,7 +28,8 @@ StateCapture::StateCapture(ObjectService& objects, InstanceId object)
 }
 
 StateCapture::~StateCapture() {
-  if (marks_ == nullptr) return;
+  // The marks are gone if the instance has stopped.
+  if (marks_ == nullptr || objects_.supervisor_of(object_) != &supervisor_) return;
   marks_->awaited = 0;
   marks_->exported.reset();
 }

@@ -208,6 +208,13 @@ TEST(HandoverTest, AHandoverInFormat10IsFinished) {
   EXPECT_EQ(run.sent.back().method, (Bytes{5, 'C', 'V', 5, 0, 0, 2, 0, 'H', 'O', 12, 2, 0, 0, 0}));
 }
 
+TEST(HandoverTest, OnlyAVolatileSuccessorOpensWithoutACopy) {
+  Replicas successor{true};
+  EXPECT_FALSE(successor.accepts(HandoverStep::Open, 0, 0));
+  EXPECT_TRUE(successor.accepts(HandoverStep::Open, 0, 1));
+  EXPECT_EQ(diversion_of(successor.write(1, {"INCR", "n"})), Diversion::None);
+}
+
 TEST(HandoverTest, TheSourceCancelsWhenItsTailIsFull) {
   Replicas source{false};
   ASSERT_TRUE(source.accepts(HandoverStep::Begin, 0, 100'000));
