@@ -52,7 +52,7 @@ DAppMachine::DAppMachine(const Code& code, const Deployment& deployment, const D
       parts_.set_serving(object.object_id(), wire.to);
     }
     if (wire.port != port_pull) continue;
-    std::vector<PrincipalId>& hosts = searches_[wire.to].hosts;
+    std::vector<PrincipalId>& hosts = searches_[wired_object(wire.from)].hosts;
     hosts = object.membership.order;
     object.standby.for_each([&](PrincipalId node) { hosts.push_back(node); });
     std::erase(hosts, self);

@@ -39,5 +39,10 @@ constexpr PortId wired_port(InstanceId object, PortId port) {
   return PortId{static_cast<std::uint16_t>(object.value * 8 + port.value)};
 }
 
+/// The number by which the DApp's code knows the object. The wire may lead to a successor.
+constexpr InstanceId wired_object(PortId port) {
+  return InstanceId{static_cast<std::uint16_t>(port.value / 8)};
+}
+
 }  // namespace dapp
 }  // namespace parley
