@@ -120,7 +120,7 @@ TEST_F(HandoverProcessTest, LargeValuesCarryOverAndAnOpenBranchFails) {
   const Finished exported = run_parley("objects export " + arguments);
   EXPECT_EQ(exported.status, 0) << exported.output;
   EXPECT_EQ(ask("r3", {"FLUSHALL"}), "OK");
-  const Finished imported = run_parley("objects import " + arguments);
+  const Finished imported = run_parley("objects import --replace " + arguments);
   EXPECT_EQ(imported.status, 0) << imported.output;
   EXPECT_EQ(ask("r3", {"STRLEN", "large"}), std::to_string(chunk.size()));
   EXPECT_EQ(ask("r3", {"GET", "n"}), std::to_string(count));
