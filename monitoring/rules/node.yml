@@ -2,25 +2,28 @@
 #
 # Recording rules and alerts for the metrics that every node exports at /metrics. Each runbook_url
 # leads to a page of docs/runbooks, which `parley monitor` writes for Prometheus to serve.
+#
+# Every aggregation keeps the labels that tell deployments apart: `deployment` from targets.json,
+# or `namespace` and `service` on Kubernetes.
 groups:
   - name: parley_node_records
     rules:
       - record: instance:parley_step_seconds:p99
-        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(parley_step_seconds_bucket[5m])))
+        expr: histogram_quantile(0.99, sum by (job, deployment, namespace, service, instance, le) (rate(parley_step_seconds_bucket[5m])))
       - record: instance:parley_fsync_seconds:p99
-        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(parley_fsync_seconds_bucket[5m])))
+        expr: histogram_quantile(0.99, sum by (job, deployment, namespace, service, instance, le) (rate(parley_fsync_seconds_bucket[5m])))
       - record: instance:parley_persists_per_fsync:ratio
         expr: >-
           rate(parley_effects_total{effect="persist"}[5m])
           / ignoring (effect) rate(parley_fsync_seconds_count[5m])
       - record: instance:parley_inputs:rate
-        expr: sum by (job, instance) (rate(parley_inputs_total[5m]))
+        expr: sum by (job, deployment, namespace, service, instance) (rate(parley_inputs_total[5m]))
       - record: instance:parley_link_drops:rate
         expr: >-
-          sum by (job, instance) (rate(parley_link_queue_full_drops_total[5m])
+          sum by (job, deployment, namespace, service, instance) (rate(parley_link_queue_full_drops_total[5m])
           + rate(parley_link_oversize_drops_total[5m]))
       - record: job:parley_decided_position:max
-        expr: max by (job, exported_instance) (parley_decided_position)
+        expr: max by (job, deployment, namespace, service, exported_instance) (parley_decided_position)
 
   - name: parley_node_alerts
     rules:
@@ -81,8 +84,8 @@ groups:
 
       - alert: ParleyTooFewMembers
         expr: >-
-          max by (job, exported_instance) (parley_members_available)
-          < max by (job, exported_instance) (parley_members_expected)
+          max by (job, deployment, namespace, service, exported_instance) (parley_members_available)
+          < max by (job, deployment, namespace, service, exported_instance) (parley_members_expected)
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -91,7 +94,7 @@ groups:
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleytoofewmembers"
 
       - alert: ParleyFrequentElections
-        expr: max by (job, exported_instance) (increase(parley_leader_changes_total[15m])) >= 4
+        expr: max by (job, deployment, namespace, service, exported_instance) (increase(parley_leader_changes_total[15m])) >= 4
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.exported_instance }} elected {{ $value | humanize }} leaders in 15 minutes"
@@ -192,7 +195,7 @@ groups:
 
       # Without a quorum there are too few clocks to compare.
       - alert: ParleyClockSkew
-        expr: parley_clock_agreed == 0 unless on (job, instance) parley_has_quorum == 0
+        expr: parley_clock_agreed == 0 unless on (job, deployment, namespace, service, instance) parley_has_quorum == 0
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -209,7 +212,7 @@ groups:
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleyhierarchystatelost"
 
       - alert: ParleyConfigurationDiffers
-        expr: count by (job) (count by (job, hash) (parley_config_hash_info)) > 1
+        expr: count by (job, deployment, namespace, service) (count by (job, deployment, namespace, service, hash) (parley_config_hash_info)) > 1
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -247,11 +250,11 @@ groups:
       # leader reports the lag, a node is compared with what the others had decided a minute ago.
       - alert: ParleyNodeBehind
         expr: >-
-          max by (job, instance, exported_instance)
+          max by (job, deployment, namespace, service, instance, exported_instance)
           (label_replace(parley_follower_lag_entries, "instance", "$1", "peer", "(.*)")) > 1000
-          or (job:parley_decided_position:max offset 1m - on (job, exported_instance)
+          or (job:parley_decided_position:max offset 1m - on (job, deployment, namespace, service, exported_instance)
           group_right () parley_decided_position > 1000
-          unless on (job, exported_instance) parley_is_leader)
+          unless on (job, deployment, namespace, service, exported_instance) parley_is_leader)
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -325,7 +328,7 @@ groups:
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleylinkflaps"
 
       - alert: ParleyPeerRestarts
-        expr: max by (job, peer) (increase(parley_link_peer_restarts_total[15m])) > 3
+        expr: max by (job, deployment, namespace, service, peer) (increase(parley_link_peer_restarts_total[15m])) > 3
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.peer }} has restarted {{ $value | humanize }} times in 15 minutes"
@@ -333,7 +336,7 @@ groups:
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleypeerrestarts"
 
       - alert: ParleyStrangers
-        expr: sum by (job, instance) (increase(parley_link_refused_total{reason=~"hello|corrupt|too_long|certificate|encryption"}[15m])) > 20
+        expr: sum by (job, deployment, namespace, service, instance) (increase(parley_link_refused_total{reason=~"hello|corrupt|too_long|certificate|encryption"}[15m])) > 20
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} refuses connections"
@@ -407,3 +410,12 @@ groups:
           summary: "the backup of {{ $labels.object }} at {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
           description: "Later writes cannot be restored from this node's files. Its log names the cause."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleybackupstale"
+
+      - alert: ParleyMetricsAbsent
+        expr: absent(up{job="parley"}) or (up{job="parley"} == 1 unless parley_ready)
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Prometheus receives no metrics from {{ or $labels.instance `any node` }}"
+          description: "No other alert can fire without metrics. Check the scrape targets."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleymetricsabsent"

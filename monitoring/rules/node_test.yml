@@ -234,6 +234,8 @@ tests:
   - name: a slow disk and a slow machine
     interval: 1m
     input_series:
+      - &scraped { series: 'up{job="parley",instance="r9"}', values: 1x200 }
+      - &ready { series: 'parley_ready{job="parley",instance="r9"}', values: 1x200 }
       - { series: 'parley_fsync_seconds_bucket{job="parley", instance="r1", le="0.253952"}', values: "0x30" }
       - { series: 'parley_fsync_seconds_bucket{job="parley", instance="r1", le="0.507904"}', values: "0+100x30" }
       - { series: 'parley_fsync_seconds_bucket{job="parley", instance="r1", le="+Inf"}', values: "0+100x30" }
@@ -407,6 +409,8 @@ tests:
   - name: a replica that gives no digest
     interval: 1m
     input_series:
+      - *scraped
+      - *ready
       - { series: 'parley_state_comparison{job="parley", instance="r1", object="kv", outcome="partial"}', values: "1x130" }
     promql_expr_test:
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 110m, exp_samples: [] }
@@ -418,6 +422,8 @@ tests:
   - name: replicas that differ
     interval: 1m
     input_series:
+      - *scraped
+      - *ready
       - { series: 'parley_state_comparison{job="parley", instance="r1", object="kv", outcome="equal"}', values: "1x5 stale" }
       - { series: 'parley_state_comparison{job="parley", instance="r1", object="kv", outcome="different"}', values: "_x6 1x5" }
       - { series: 'parley_state_comparison{job="parley", instance="r1", object="sum", outcome="suspect"}', values: "_x6 1x5" }
@@ -434,6 +440,8 @@ tests:
   - name: a suspended object and a forgotten freeze
     interval: 1m
     input_series:
+      - *scraped
+      - *ready
       - { series: 'parley_suspended{job="parley", instance="r1", exported_instance="a"}', values: "0x15 1x5" }
       - { series: 'parley_frozen{job="parley", instance="r1", exported_instance="b"}', values: "1x20" }
     promql_expr_test:
@@ -447,6 +455,8 @@ tests:
   - name: a conflicting history and a hierarchy that lost its state
     interval: 1m
     input_series:
+      - *scraped
+      - *ready
       - { series: 'parley_history_conflict{job="parley", instance="r1", exported_instance="kv"}', values: "0x5 1x5" }
       - { series: 'parley_properties_state_lost_total{job="parley", instance="c1", exported_instance="p"}', values: "0x5 1x5" }
     promql_expr_test:
@@ -460,6 +470,8 @@ tests:
   - name: a backup that has stopped
     interval: 1m
     input_series:
+      - *scraped
+      - *ready
       - { series: 'parley_backup_age_seconds{job="parley", instance="r1", object="kv"}', values: "5+60x10" }
       - { series: 'parley_backup_interval_seconds{job="parley", instance="r1", object="kv"}', values: "10x10" }
     promql_expr_test:
@@ -468,3 +480,18 @@ tests:
         eval_time: 7m
         exp_samples:
           - { labels: '{alertname="ParleyBackupStale"}', value: 1 }
+
+  - name: deployments in one Prometheus are independent, and absent metrics raise an alert
+    interval: 1m
+    input_series:
+      - { series: 'parley_config_hash_info{job="parley",deployment="blue",instance="r1",hash="a"}', values: 1x12 }
+      - { series: 'parley_config_hash_info{job="parley",deployment="green",instance="r1",hash="b"}', values: 1x12 }
+      - { series: 'parley_members_available{job="parley",namespace="east",exported_instance="kv"}', values: 5x12 }
+      - { series: 'parley_members_available{job="parley",namespace="west",exported_instance="kv"}', values: 4x12 }
+      - { series: 'parley_members_expected{job="parley",namespace="west",exported_instance="kv"}', values: 5x12 }
+    promql_expr_test:
+      - expr: count by (alertname, namespace) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - { labels: '{alertname="ParleyTooFewMembers",namespace="west"}', value: 1 }
+          - { labels: '{alertname="ParleyMetricsAbsent"}', value: 1 }

@@ -26,7 +26,8 @@ lint_javascript() {
   ensure_test_applications || return # For their type declarations.
   say "ESLint and tsc on $# files"
   NODE_PATH=$PWD/$tools "$tools/.bin/eslint" --max-warnings 0 --no-warn-ignored "$@" || status=1
-  for project in apps/host/dashboard tests/e2e/dashboard tests/compatibility/libraries; do
+  for project in apps/host/dashboard apps/parley/monitor tests/e2e/dashboard \
+    tests/compatibility/libraries; do
     "$tools/.bin/tsc" --project "$project" || status=1
   done
   return "$status"

@@ -35,18 +35,15 @@ std::vector<std::string> absent_metrics(const Deployment& deployment) {
     absent.emplace_back("parley_resp_");
   if (hierarchies == 0) absent.emplace_back("parley_properties_");
   if (!deployment.objects.empty()) return absent;
-  absent.insert(absent.end(), {"parley_is_leader", "parley_has_leader", "parley_replication_lag",
-                               "parley_follower_lag", "parley_leader_changes", "parley_decided_"});
+  absent.insert(absent.end(),
+                {"parley_is_leader", "parley_has_leader", "parley_replication_lag",
+                 "parley_follower_lag", "parley_leader_changes", "parley_decided_", "parley_kv_"});
   if (hierarchies == deployment.programs.size()) absent.emplace_back("parley_members_");
   return absent;
 }
 
-/// Returns the panel with those of its queries that can have data, and removes the others.
-Panel keep_possible_queries(Json& shipped, const std::vector<std::string>& absent) {
-  Panel panel{shipped["title"].get<std::string>(),
-              shipped["description"].get<std::string>(),
-              shipped["fieldConfig"]["defaults"]["unit"].get<std::string>(),
-              {}};
+/// Removes the queries that cannot have data.
+void keep_possible_queries(Json& shipped, const std::vector<std::string>& absent) {
   Json targets = Json::array();
   for (Json& target : shipped["targets"]) {
     const auto expression = target["expr"].get<std::string>();
@@ -54,11 +51,9 @@ Panel keep_possible_queries(Json& shipped, const std::vector<std::string>& absen
       return expression.find(metric) != std::string::npos;
     };
     if (std::any_of(absent.begin(), absent.end(), is_used)) continue;
-    panel.queries.push_back({expression, target["legendFormat"].get<std::string>()});
     targets.push_back(target);
   }
   shipped["targets"] = std::move(targets);
-  return panel;
 }
 
 /// The shipped panel is orange from two ready nodes and green from three.
@@ -73,7 +68,6 @@ void scale_ready_thresholds(Json& panel, const Deployment& deployment) {
 
 Dashboard cluster_dashboard(Json grafana, const Deployment& deployment) {
   const std::vector<std::string> absent = absent_metrics(deployment);
-  std::vector<PanelRow> rows{{"Overview", {}}};
   Json kept = Json::array();
   Json heading;  // Of the current row, until one of its panels is kept.
   for (Json& shipped : grafana["panels"]) {
@@ -81,18 +75,14 @@ Dashboard cluster_dashboard(Json grafana, const Deployment& deployment) {
       heading = shipped;
       continue;
     }
-    Panel panel = keep_possible_queries(shipped, absent);
-    if (panel.queries.empty()) continue;
-    if (panel.title == "Nodes ready") scale_ready_thresholds(shipped, deployment);
-    if (!heading.is_null()) {
-      rows.push_back({heading["title"].get<std::string>(), {}});
-      kept.push_back(std::exchange(heading, nullptr));
-    }
-    rows.back().panels.push_back(std::move(panel));
+    keep_possible_queries(shipped, absent);
+    if (shipped["targets"].empty()) continue;
+    if (shipped["title"] == "Nodes ready") scale_ready_thresholds(shipped, deployment);
+    if (!heading.is_null()) kept.push_back(std::exchange(heading, nullptr));
     kept.push_back(shipped);
   }
   grafana["panels"] = std::move(kept);
-  return {"parley", "Cluster", std::move(rows), grafana_text(grafana)};
+  return {"parley", "Cluster", grafana_text(grafana)};
 }
 
 Json grid_position(std::size_t x, std::size_t y, std::size_t width, std::size_t height) {
@@ -114,7 +104,7 @@ Json time_series(const Panel& panel) {
 
 /// The dashboard shares its variables and settings with the shipped one, which is `grafana`.
 Dashboard instance_dashboard(Json grafana, const std::string& kind, const std::string& instance,
-                             std::vector<PanelRow> rows) {
+                             const std::vector<PanelRow>& rows) {
   Json panels = Json::array();
   const auto place = [&](Json panel, Json position) {
     panel["id"] = panels.size() + 1;
@@ -136,7 +126,7 @@ Dashboard instance_dashboard(Json grafana, const std::string& kind, const std::s
   grafana["uid"] = fmt::format("parley-{:016x}", fingerprint(view_of(instance)));
   grafana["panels"] = std::move(panels);
   return {kind + '-' + instance, (kind == "program" ? "Program " : "Backend of ") + instance,
-          std::move(rows), grafana_text(grafana)};
+          grafana_text(grafana)};
 }
 
 }  // namespace
@@ -149,9 +139,9 @@ std::vector<Dashboard> dashboards_of(const OpenedDeployment& opened) {
         instance_dashboard(shipped, "program", program.name, program_panels(opened, program)));
   }
   for (const ObjectEntry& object : opened.deployment.objects) {
-    std::vector<PanelRow> rows = backend_panels(opened, object);
+    const std::vector<PanelRow> rows = backend_panels(opened, object);
     if (rows.empty()) continue;
-    dashboards.push_back(instance_dashboard(shipped, "backend", object.name, std::move(rows)));
+    dashboards.push_back(instance_dashboard(shipped, "backend", object.name, rows));
   }
   return dashboards;
 }

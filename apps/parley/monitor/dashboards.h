@@ -4,7 +4,6 @@
 // that cannot have data, and one dashboard for each program and each backend written in MOMMIE.
 #pragma once
 
-#include "apps/parley/monitor/panel.h"
 #include "apps/startup/opened_deployment.h"
 
 namespace parley {
@@ -12,7 +11,6 @@ namespace parley {
 struct Dashboard {
   std::string name;  ///< Of its file, without the extension.
   std::string title;
-  std::vector<PanelRow> rows;
   std::string grafana_json;
 };
 

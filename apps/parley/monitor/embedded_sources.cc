@@ -2,6 +2,7 @@
 #include "apps/parley/monitor/embedded_sources.h"
 
 #include "core/base/assert.h"
+#include "parley_monitor_page.h"
 #include "parley_monitoring_json.h"
 #include "parley_monitoring_yaml.h"
 #include "parley_operating.h"
@@ -30,6 +31,12 @@ std::map<std::string, std::string_view> operator_documents() {
     documents.emplace("operating/" + std::string{file.path}, file.text);
   }
   return documents;
+}
+
+std::map<std::string, std::string> monitor_page_files() {
+  std::map<std::string, std::string> files;
+  for (const EmbeddedFile& file : embedded_monitor_page) files.emplace(file.path, file.text);
+  return files;
 }
 
 }  // namespace parley

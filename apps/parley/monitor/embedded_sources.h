@@ -15,4 +15,7 @@ std::string_view shipped_monitoring_file(std::string_view path);
 /// The Markdown of docs/runbooks and docs/operating, by path below docs/.
 std::map<std::string, std::string_view> operator_documents();
 
+/// The files of page/, by name.
+std::map<std::string, std::string> monitor_page_files();
+
 }  // namespace parley

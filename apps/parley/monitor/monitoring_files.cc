@@ -62,7 +62,8 @@ Result<std::string> scrape_targets(const Deployment& deployment, const Monitorin
                          ", which only a Prometheus on the same machine can reach");
     }
     out.begin_object().key("targets").begin_array().text(address).end_array();
-    out.key("labels").begin_object().key("instance").text(node.name).end_object().end_object();
+    out.key("labels").begin_object().key("instance").text(node.name);
+    out.key("deployment").text(deployment.name).end_object().end_object();
   }
   if (node_at.empty()) {
     return Error{ErrorCode::Configuration,
@@ -158,7 +159,7 @@ Result<MonitoringFiles> monitoring_files(const OpenedDeployment& opened,
   for (const Dashboard& dashboard : dashboards) {
     files.contents["grafana/dashboards/" + dashboard.name + ".json"] = dashboard.grafana_json;
   }
-  for (auto& [path, page] : web_pages(opened.deployment.name, dashboards)) {
+  for (auto& [path, page] : web_pages(opened.deployment.name, options.prometheus_url, dashboards)) {
     files.contents["www/" + path] = std::move(page);
   }
   return files;

@@ -8,8 +8,10 @@
 #include <filesystem>
 #include <sstream>
 
+#include "apps/host/dashboard/page_files.h"
 #include "apps/parley/monitor/embedded_sources.h"
 #include "apps/parley/monitor/replace_each.h"
+#include "apps/text/json_writer.h"
 
 namespace parley {
 namespace {
@@ -39,49 +41,16 @@ std::string html_page(std::string_view title, std::string_view body) {
       html_text(title), page_style, body);
 }
 
-std::string percent_encoded(std::string_view text) {
-  std::string encoded;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    encoded +=
-        std::isalnum(byte) != 0 || c == '_' ? std::string(1, c) : fmt::format("%{:02X}", byte);
+/// See `Definitions` in definitions.d.ts.
+std::string definitions_json(const std::string& deployment, const std::string& prometheus_url,
+                             const std::vector<Dashboard>& dashboards) {
+  std::string list;
+  for (const Dashboard& one : dashboards) {
+    list += fmt::format(R"({}{{"title": {}, "grafana": {}}})", list.empty() ? "" : ",\n",
+                        json_quoted(one.title), one.grafana_json);
   }
-  return encoded;
-}
-
-/// A link to Prometheus's own graphs of these panels, one graph for each query.
-std::string graph_link(const std::string& title, const std::vector<Panel>& panels) {
-  std::string query;
-  int graphs = 0;
-  for (const Panel& panel : panels) {
-    for (const PanelQuery& one : panel.queries) {
-      query += fmt::format("{0}g{1}.range_input=15m&amp;g{1}.tab=0&amp;g{1}.expr={2}",
-                           graphs == 0 ? "" : "&amp;", graphs,
-                           percent_encoded(replace_each(one.expression, "$job", "parley")));
-      ++graphs;
-    }
-  }
-  return fmt::format("<a href=\"../graph?{}\">{}</a>", query, html_text(title));
-}
-
-std::string index_page(const std::string& deployment, const std::vector<Dashboard>& dashboards) {
-  std::string body =
-      "<h1>Parley: " + html_text(deployment) +
-      "</h1>\n<p>Each link opens the queries of a dashboard's panel or row as graphs "
-      "in Prometheus. The <a href=\"runbooks/alerts.html\">runbook</a> explains the "
-      "alerts.</p>\n";
-  for (const Dashboard& dashboard : dashboards) {
-    body += "<h2>" + html_text(dashboard.title) + "</h2>\n";
-    for (const PanelRow& row : dashboard.rows) {
-      body += "<h3>" + graph_link(row.title, row.panels) + "</h3>\n<ul>\n";
-      for (const Panel& panel : row.panels) {
-        body += "<li>" + graph_link(panel.title, {panel}) + ". " +
-                replace_each(html_text(panel.description), "\n\n", "<br>") + "</li>\n";
-      }
-      body += "</ul>\n";
-    }
-  }
-  return html_page("Parley: " + deployment, body);
+  return fmt::format(R"({{"deployment": {}, "prometheus": {}, "dashboards": [{}]}})",
+                     json_quoted(deployment), json_quoted(prometheus_url), list);
 }
 
 /// Gives a heading the anchor that it has on GitHub. Other lines are returned unchanged.
@@ -138,8 +107,14 @@ std::string document_page(const std::string& path, const Documents& documents) {
 }  // namespace
 
 std::map<std::string, std::string> web_pages(const std::string& deployment,
+                                             const std::string& prometheus_url,
                                              const std::vector<Dashboard>& dashboards) {
-  std::map<std::string, std::string> pages{{"index.html", index_page(deployment, dashboards)}};
+  std::map<std::string, std::string> pages = monitor_page_files();
+  pages["dashboards.json"] = definitions_json(deployment, prometheus_url, dashboards);
+  for (const std::string shared :
+       {"chart.min.js", "elements.js", "format.js", "icon.svg", "style.css"}) {
+    pages[shared] = dashboard::page_file("/dashboard/" + shared).value().body;
+  }
   const Documents documents = operator_documents();
   for (const auto& [path, markdown] : documents) {
     pages.emplace(replace_each(path, ".md", ".html"), document_page(path, documents));

@@ -48,7 +48,8 @@ void add_monitor(CLI::App& app, Action& action) {
   config->add_option("-o,--out", written->request.out,
                      "Directory to write (default: parley-monitoring)");
   config->add_option("--prometheus-url", written->request.prometheus_url,
-                     "URL at which Grafana reaches Prometheus (default: http://127.0.0.1:9090)");
+                     "URL of Prometheus, for Grafana and for www on another server "
+                     "(default: http://127.0.0.1:9090)");
 
   CLI::App* up = verb->add_subcommand("up", "Run Prometheus on loopback until Ctrl-C");
   up->footer("Example:\n  parley monitor up configs/kv.toml --port 9091");

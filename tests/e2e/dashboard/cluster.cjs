@@ -74,6 +74,14 @@ class Cluster {
     for (const node of nodes) this.processes.set(node, child);
   }
 
+  /** Starts `parley monitor up`. Prometheus ends with it. */
+  async monitor() {
+    const port = String((await freePorts(1))[0]);
+    this.processes.set('monitor', this.spawn(path.join(parley, '../parley'),
+      ['monitor', 'up', this.file, '--port', port, '--out', path.join(this.folder, 'monitor')]));
+    return `http://127.0.0.1:${port}`;
+  }
+
   /** @param {string} node @param {NodeJS.Signals} signal */
   signal(node, signal) {
     this.processes.get(node)?.kill(signal);
@@ -89,7 +97,7 @@ class Cluster {
   async destroy() {
     const running = this.children.filter((child) => child.kill('SIGKILL'));
     await Promise.all(running.map((child) => once(child, 'exit')));
-    fs.rmSync(this.folder, { recursive: true, force: true });
+    fs.rmSync(this.folder, { recursive: true, force: true, maxRetries: 10 });
   }
 }
 

@@ -205,3 +205,29 @@ test('a page without Chart.js says that the charts are missing', async (context)
   await shows(page, '#charts', 'built without Chart.js');
   await shows(page, '#nodes', /unready.*object kv: /);
 });
+
+test('the Prometheus dashboards show an outage', async (context) => {
+  const cluster = await Cluster.create(context, 'kv.toml');
+  for (const node of replicas) cluster.start(node);
+  const url = await cluster.monitor();
+  const page = await open(context, `${url}/user/`, async (blank) => {
+    while (!(await fetch(`${url}/-/ready`)).ok) await blank.waitForTimeout(100);
+  });
+  await shows(page, '.stat.good', /Nodes ready3/);
+  cluster.spawn('redis-cli',
+    ['-p', cluster.port('r1', 'resp'), '-r', '-1', '-i', '0.02', 'incr', 'n']);
+  await shows(page, '.timeseries', /Commands by name.*incr [\d.]+\/s/i);
+  cluster.signal('r3', 'SIGKILL');
+  await shows(page, '.stat.warn', /Nodes ready2/);
+  await shows(page, '.timeseries', /Free disk.*r2 [\d.,]+ .iBr3 –$/);
+  const link = page.locator('.banner').filter({ hasText: 'r3 is not responding' }).locator('a');
+  assert.equal(await link.getAttribute('href'), 'runbooks/alerts.html#parleynodedown');
+  await checkLayouts(page, 'prometheus');
+
+  await page.selectOption('#dashboard', 'Metrics: links');
+  await page.selectOption('#node', 'r2');
+  await page.reload();
+  await shows(page, '.legend', /^r2 \d+$/);
+  await page.route('**/api/**', (route) => route.abort());
+  await shows(page, 'body.stale .banner.bad', 'Prometheus does not answer');
+});

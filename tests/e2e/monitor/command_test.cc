@@ -102,8 +102,8 @@ c = { address = "c.example:7002" })"));
   EXPECT_THAT(written.output, HasSubstr("b serves its metrics on 127.0.0.1:9401"));
   EXPECT_THAT(written.output, HasSubstr("c has no `metrics` address"));
   EXPECT_EQ(json_in(path("out/targets.json")), nlohmann::json::parse(R"([
-      {"targets": ["a.example:9400"], "labels": {"instance": "a"}},
-      {"targets": ["127.0.0.1:9401"], "labels": {"instance": "b"}}])"));
+      {"targets": ["a.example:9400"], "labels": {"instance": "a", "deployment": "own"}},
+      {"targets": ["127.0.0.1:9401"], "labels": {"instance": "b", "deployment": "own"}}])"));
 }
 
 TEST_F(MonitorCommandTest, APathStaysTextInGrafanasProvisioning) {

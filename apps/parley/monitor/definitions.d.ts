@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The parts of Grafana's dashboards and of Prometheus's answers that the page reads.
+
+export interface PanelDefinition {
+  type: 'row' | 'stat' | 'timeseries';
+  title: string;
+  description?: string;
+  gridPos: { w: number };
+  fieldConfig?: {
+    defaults: { unit: string; thresholds?: { steps: { color: string; value: number | null }[] } };
+  };
+  targets?: { expr: string; legendFormat: string }[];
+}
+
+/** The file dashboards.json. */
+export interface Definitions {
+  deployment: string;
+  prometheus: string;
+  dashboards: { title: string; grafana: { panels: PanelDefinition[] } }[];
+}
+
+export type Labels = Record<string, string>;
+/** Seconds since the epoch, and a number as text. */
+export type Sample = [number, string];
+export interface Series { metric: Labels; value?: Sample; values?: Sample[] }
+export interface Alert { state: 'pending' | 'firing'; labels: Labels; annotations: Labels }
+
+/** What the user has chosen. The selectors are lists of label matchers. */
+export interface View {
+  cluster: string;
+  filtered: string;
+  start: number;
+  end: number;
+  step: number;
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Draws one panel of a Grafana dashboard. A series without a current sample shows no value.
+import { element, muted, seriesVariable, themeColor } from './elements.js';
+import { absent, bytes, clockTime, count, duration, latency } from './format.js';
+
+/** @import { Chart, ChartOptions } from 'chart.js' */
+/** @import { Labels, PanelDefinition, View } from '../definitions' */
+/** @import { Prometheus } from './prometheus.js' */
+
+/** @param {number} value */
+function plain(value) {
+  return Math.abs(value) < 100 ? String(Number(value.toPrecision(3))) : count(value);
+}
+
+/** @type {Record<string, (value: number) => string>} By the names of Grafana's units. */
+const units = {
+  s: (value) => (value < 120 ? latency(value * 1e6) : duration(value)),
+  ops: (value) => `${plain(value)}/s`,
+  bytes,
+  Bps: (value) => `${bytes(value)}/s`,
+  percentunit: (value) => `${plain(100 * value)}%`,
+};
+/** @type {Record<string, string>} */
+const tones = { green: 'good', orange: 'warn', red: 'bad' };
+const sharedLabels = ['__name__', 'job', 'deployment', 'namespace', 'service'];
+
+/** @param {string} pattern @param {Labels} labels */
+function seriesName(pattern, labels) {
+  return pattern.replace(/\{\{(\w+)\}\}/g, (_, name) => labels[name] ?? '') ||
+    Object.keys(labels).filter((name) => !sharedLabels.includes(name))
+      .map((name) => labels[name]).join(' ');
+}
+
+/** @param {(value: number) => string} format @param {View} view @returns {ChartOptions<'line'>} */
+function chartOptions(format, view) {
+  const color = () => themeColor('--muted');
+  const time = (/** @type {unknown} */ x) => clockTime(1000 * Number(x));
+  return {
+    animation: false, maintainAspectRatio: false, parsing: false,
+    interaction: { mode: 'nearest', axis: 'x', intersect: false },
+    plugins: {
+      legend: { display: false },
+      tooltip: {
+        callbacks: {
+          title: ([item]) => time(item?.parsed.x),
+          label: ({ dataset, parsed }) => `${dataset.label}: ${format(parsed.y)}`,
+        },
+      },
+    },
+    scales: {
+      x: {
+        type: 'linear', min: view.start, max: view.end, grid: { display: false },
+        ticks: { color, count: 3, maxRotation: 0, align: 'inner', callback: time },
+      },
+      y: {
+        beginAtZero: true, grace: '5%',
+        grid: { color: () => themeColor('--line'), drawBorder: false },
+        ticks: { color, maxTicksLimit: 5, callback: (y) => format(Number(y)) },
+      },
+    },
+  };
+}
+
+export class Panel {
+  /** @type {Chart<'line', { x: number, y: number }[]> | undefined} */
+  chart;
+  canvas = element('canvas', '');
+  notice = element('p', '');
+  legend = element('div', 'legend row scroll');
+  figure = element('div', 'figure', absent);
+
+  /** @param {PanelDefinition} definition */
+  constructor(definition) {
+    const { type, title, description = '', gridPos } = definition;
+    this.definition = definition;
+    this.node = type === 'row' ? element('h2', '', title)
+      : element('section', `card panel ${type}`, element('h3', '', title));
+    this.node.style.setProperty('--width', String(gridPos.w));
+    Object.assign(this.canvas, { role: 'img', ariaLabel: title });
+    if (type === 'stat') {
+      this.node.title = description;
+      this.node.append(this.figure);
+    } else if (type === 'timeseries') {
+      this.node.append(element('p', 'caption', description),
+        element('div', 'plot', this.canvas, this.notice), this.legend);
+    }
+  }
+
+  /** @param {number} value @returns {string} */
+  format(value) {
+    if (!Number.isFinite(value)) return absent;
+    if (value <= 0) return value === 0 ? '0' : `-${this.format(-value)}`;
+    return (units[this.definition.fieldConfig?.defaults.unit ?? ''] ?? plain)(value);
+  }
+
+  /** @param {Prometheus} prometheus @param {View} view */
+  async update(prometheus, view) {
+    const { type, targets = [] } = this.definition;
+    // The thresholds of a single figure are meant for the whole cluster.
+    const selector = type === 'stat' ? view.cluster : view.filtered;
+    const series = await Promise.all(targets.map(async ({ expr, legendFormat }) => {
+      const query = expr.replaceAll('job="$job"', () => selector);
+      const found = type === 'stat' ? prometheus.current(query) : prometheus.history(query, view);
+      return (await found).map(({ metric, value, values }) => ({
+        label: seriesName(legendFormat, metric),
+        data: (value ? [value] : values ?? []).map(([x, y]) => ({ x, y: Number(y) }))
+          .filter(({ y }) => Number.isFinite(y)),
+      }));
+    }));
+    const lines = series.flat().filter(({ data }) => data.length > 0);
+    if (type === 'stat') this.showFigure(lines[0]?.data[0]?.y ?? NaN);
+    if (type === 'timeseries') this.showLines(lines, view);
+  }
+
+  /** @param {number} value */
+  showFigure(value) {
+    const steps = this.definition.fieldConfig?.defaults.thresholds?.steps ?? [];
+    const reached = steps.filter((step) => value >= (step.value ?? -Infinity)).at(-1);
+    this.node.className = `card panel stat ${tones[reached?.color ?? ''] ?? ''}`;
+    this.figure.textContent = this.format(value);
+  }
+
+  /** @param {{ label: string, data: { x: number, y: number }[] }[]} lines @param {View} view */
+  showLines(lines, view) {
+    this.legend.replaceChildren(...lines.map(({ label, data }, i) => {
+      const swatch = element('span', 'swatch');
+      swatch.style.background = `var(${seriesVariable(i)})`;
+      const latest = data.find(({ x }) => x === view.end)?.y ?? NaN;
+      return element('span', '', swatch, muted(`${label} `), this.format(latest));
+    }));
+    this.notice.textContent = window.Chart ? 'No data in this period' : 'Built without Chart.js';
+    this.notice.hidden = lines.length > 0 && window.Chart !== undefined;
+    this.canvas.style.visibility = this.notice.hidden ? '' : 'hidden';
+    if (window.Chart === undefined) return;
+    this.chart ??= new window.Chart(this.canvas, { type: 'line', data: { datasets: [] } });
+    this.chart.options = chartOptions((value) => this.format(value), view);
+    this.chart.data.datasets = lines.map((line, i) => {
+      const color = () => themeColor(seriesVariable(i));
+      return {
+        ...line, borderColor: color, backgroundColor: color, borderWidth: 1.5,
+        pointRadius: line.data.length === 1 ? 1.5 : 0, spanGaps: view.step,
+      };
+    });
+    this.chart.update();
+  }
+}
