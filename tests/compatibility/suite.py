@@ -28,6 +28,10 @@ TEST_SECONDS_MAX = 600
 
 # The options of the suite that leave out what only Redis's implementation can show.
 PORTABLE = "--ignore-encoding --tags '-needs:debug -needs:pfdebug -needs:repl'"
+# With these options, the tests of eviction do not count either. They have no tag of their own.
+EVICTION = re.compile("can set L[RF]U|evicted events|message of eviction keys")
+# Against an external server, these files report tests as passed whose bodies are skipped.
+EMPTY_FILES = ("integration/replication-buffer", "unit/violations")
 
 # Runs in the suite's process before a file, so that a failure does not hide later tests.
 ISOLATION = r"""
@@ -147,7 +151,7 @@ def suite_files(source: Path) -> dict[str, str]:
     """The paths of all files of the suite, by name. Many have no test for an external server."""
     script = (source / "tests/test_helper.tcl").read_text()
     units = script.partition("set ::all_tests {")[2].partition("}")[0].split()
-    return {Path(unit).name: unit for unit in units}
+    return {Path(unit).name: unit for unit in units if unit not in EMPTY_FILES}
 
 
 def run_file(options: argparse.Namespace, name: str, make: Callable[[], Servers]) -> Outcome:
@@ -207,6 +211,8 @@ def main() -> int:
     expected_total = passed_total = 0
     for name in options.files:
         expected = passed_by_redis(options, name)
+        if options.options == PORTABLE:
+            expected = [test for test in expected if not EVICTION.search(test)]
         if not expected:
             continue
         start = time.monotonic()

@@ -120,7 +120,9 @@ std::string fold_bits(std::string_view operation, std::span<const StringValue> o
 /// the union of the others.
 std::string select_bits(std::string_view operation, std::span<const StringValue> operands,
                         std::size_t size) {
-  const auto only_left = [](char left, char right) { return static_cast<char>(left & ~right); };
+  const auto subtract = [](char operand, char result) {
+    return static_cast<char>(result & ~operand);
+  };
   if (operation == "one") {
     std::string seen(size, '\0');
     std::string repeated(size, '\0');
@@ -134,14 +136,14 @@ std::string select_bits(std::string_view operation, std::span<const StringValue>
         }
       });
     }
-    combine(seen, StringValue{repeated}, only_left);
+    combine(seen, StringValue{repeated}, subtract);
     return seen;
   }
   std::string first = fold_bits("or", operands.first(1), size);
   std::string others = fold_bits("or", operands.subspan(1), size);
   if (operation == "diff1") first.swap(others);
   operation == "andor" ? combine(first, StringValue{others}, std::bit_and<char>{})
-                       : combine(first, StringValue{others}, only_left);
+                       : combine(first, StringValue{others}, subtract);
   return first;
 }
 

@@ -42,7 +42,8 @@ INSTANTIATE_TEST_SUITE_P(Fixtures, LaterFormatsTest,
                                            Recording{9, "kv_caspaxos", {"r2", "r4"}, true},
                                            Recording{9, "kv_chain", {"r1", "r4"}, true},
                                            Recording{9, "kv_program", {"r1", "r2"}, true},
-                                           Recording{9, "kv_pbft", {"g1"}, true}),
+                                           Recording{9, "kv_pbft", {"g1"}, true},
+                                           Recording{10, "kv_data", {"r2"}}),
                          [](const auto& shown) { return shown.param.name; });
 
 }  // namespace

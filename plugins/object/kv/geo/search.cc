@@ -39,7 +39,12 @@ class QueryParser {
     } else if (!is_search_) {
       const bool by_member = call_.name.starts_with("georadiusbymember");
       if (Refusal refusal = take_centre(by_member)) return refusal;
-      if (Refusal refusal = take_extent(false)) return refusal;
+      if (by_member && set_ == nullptr) {
+        take(2);  // Redis does not check the radius in this case.
+        has_extent_ = true;
+      } else if (Refusal refusal = take_extent(false)) {
+        return refusal;
+      }
     }
     while (!rest_.empty()) {
       if (Refusal refusal = take_option()) return refusal;

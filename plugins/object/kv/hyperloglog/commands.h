@@ -20,7 +20,8 @@ inline constexpr std::array commands = std::to_array<CommandSpec>({
     {"pfadd", -2, writes | grows | amplifies | fast, 1, 1, 1, run_pfadd, group,
      "Adds elements to a HyperLogLog.", 5},
     {"pfcount", -2, reads, 1, -1, 1, run_pfcount, group,
-     "Estimates the number of distinct elements.", 5, "It does not cache the count in the value."},
+     "Estimates the number of distinct elements.", 5,
+     "It does not cache the count in the value, so a read-only script may call it."},
     {"pfmerge", -2, writes | grows | amplifies, 1, -1, 1, run_pfmerge, group,
      "Stores the union of HyperLogLogs.", 5},
 });

@@ -51,6 +51,15 @@ TEST_F(KvVersion5Test, AnOldLogDoesNotRunTheNewerOptions) {
   }
 }
 
+TEST_F(KvVersion5Test, TheNewerBitOperationsSetTheFirstOperandApart) {
+  ask("mset a x b 1");
+  for (const auto& [operation, result] :
+       {std::pair{"diff", "H"}, {"diff1", "\1"}, {"andor", "0"}, {"one", "H"}}) {
+    call({"bitop", operation, "out", "a", "b", "b"});
+    EXPECT_EQ(ask("get out"), result) << operation;
+  }
+}
+
 // Goal: reads skip expired fields, whether or not a write has removed them yet.
 TEST_F(KvVersion5Test, ExpiringFieldsFollowAModel) {
   Prng random{1};
