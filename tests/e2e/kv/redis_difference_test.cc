@@ -244,7 +244,8 @@ TEST_F(RedisDifferenceTest, RandomRulesPermitTheSameCommands) {
   object.set_cluster_version(kv::version_with_users);
   resp::test::Client client{object};
   // docs/clients/redis-users.md lists these differences. Redis refuses a SORT pattern only later.
-  const std::set<std::string> stricter{"bitfield", "xreadgroup", "sort", "sort_ro"};
+  const std::set<std::string> stricter{"bitfield", "xreadgroup", "xclaim", "xautoclaim",
+                                       "pfmerge",  "sort",       "sort_ro"};
   std::set<std::string> differing;
   std::array<std::size_t, 2> verdicts{};
   for (std::uint64_t seed = 0; seed < 200; ++seed) {

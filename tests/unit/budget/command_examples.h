@@ -70,7 +70,7 @@ inline constexpr std::string_view constant[] = {
     "xackdel stream busy acked ids 1 1", "xtrim stream minid 9 delref", "function dump",
     "parley.configure script-max-memory 0", "parley.settings", "parley.nextexpiry",
     "parley.reclaim", "parley.track", "parley.acl setuser u on ~k* +get", "parley.acl deluser u",
-    "parley.as 1:u c get k:1", "parley.pubsub numsub c", "parley.pubsub channels c*",
+    "parley.as '' c get k:1", "parley.pubsub numsub c", "parley.pubsub channels c*",
     "parley.rules check on mget k:1", "parley.subscribers n 1 1 replace c news 1",
     "parley.users nopass dryrun default mget k:1", "spublish c m", "parley.maywrite eval x",
     "eval_ro $script 0 strlen string", "evalsha $sha 0 expire string 9",
