@@ -18,6 +18,7 @@ struct LongFunction {
 const std::vector<LongFunction>& long_functions() {
   static const std::vector<LongFunction> table = {
       {"tests/tidy/rules.cc", "rules()", "one table of rules and their examples"},
+      {"tests/tidy/includes.cc", "rooms()", "one table, with a row for each folder"},
       {"plugins/object/kv/command_table.cc", "basic_commands", "one row a command"},
   };
   return table;

@@ -10,7 +10,7 @@
 
 namespace parley {
 
-/// The default of each key. nullopt if some key has none.
-std::optional<Config> config_of_defaults(const parley_plugin& plugin);
+/// The `given` value of each key, or else its default. nullopt if some key has neither.
+std::optional<Config> config_of_defaults(const parley_plugin& plugin, const Config& given);
 
 }  // namespace parley

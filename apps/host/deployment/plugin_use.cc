@@ -107,11 +107,12 @@ const PluginSchema* named_plugin(const Reading& reading, parley_kind kind, const
   return name.kind == TomlValue::Kind::String ? reading.plugins.find(kind, name.text) : nullptr;
 }
 
-std::optional<Config> config_of_defaults(const parley_plugin& plugin) {
+std::optional<Config> config_of_defaults(const parley_plugin& plugin, const Config& given) {
   const PluginSchemas none;
   const Reading reading{.plugins = none, .options = {}, .file = {}, .directory = {}};
-  std::map<std::string, ConfigValue, std::less<>> values;
+  std::map<std::string, ConfigValue, std::less<>> values = given.values();
   for (const parley_field& field : std::span{plugin.fields, plugin.fields_count}) {
+    if (values.contains(field.name)) continue;
     const auto value = field.required == 0 ? decode_default(reading, field) : std::nullopt;
     if (!value) return std::nullopt;
     values.emplace(field.name, *value);

@@ -11,7 +11,6 @@
 #include <cstring>
 
 #include "apps/assembly/numbering.h"
-#include "apps/host/deployment/default_config.h"
 #include "apps/host/keys/proof_keys.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
@@ -24,6 +23,7 @@
 #include "apps/host/storage/repairable_store.h"
 #include "apps/host/storage/store_remains.h"
 #include "apps/host/storage/store_replacement.h"
+#include "apps/host/storage/store_settings.h"
 #include "apps/service/resp_settings.h"
 #include "core/api/store_damage.h"
 #include "core/kernel/log_entry.h"
@@ -173,15 +173,9 @@ Status Stores::open_former_stores() {
   }
   for (const std::string& name : names) {
     if (!record_.stores.contains(name) || place_named(name)) continue;
-    const Plugin* const plugin = tables_->catalogue->find(PARLEY_KIND_STORE, name);
-    const auto config = plugin == nullptr ? std::nullopt : config_of_defaults(*plugin->descriptor);
-    if (!config) {
-      return Error{ErrorCode::Configuration,
-                   (directory_ / name).string() +
-                       ": this store still holds data of the node, so its plugin must stay "
-                       "installed and have a default for every key"};
-    }
-    if (const Result<std::size_t> place = open_store({name, *config}); !place) return place.error();
+    const Result<PluginUse> use = read_store_settings(directory_, name, *tables_->catalogue);
+    if (!use) return use.error();
+    if (const Result<std::size_t> place = open_store(*use); !place) return place.error();
   }
   return {};
 }
@@ -194,6 +188,10 @@ Status Stores::place_guard() {
   const auto is_durable = [&](std::size_t i) {
     return record_.stores.contains(stores_[i].use.name);
   };
+  for (std::size_t i = 0; pins && i < stores_.size(); ++i) {
+    if (!is_durable(i)) continue;
+    if (Status kept = write_store_settings(directory_, stores_[i].use); !kept) return kept;
+  }
   const std::optional<std::size_t> current = place_of(guard_instance);
   std::optional<std::size_t> place =
       current && is_durable(*current) ? current : place_named(record_.guard_store);
@@ -316,6 +314,7 @@ Status Stores::remove_unused_stores() {
     std::error_code ignored;
     std::filesystem::rename(directory_ / name, unused, ignored);
     std::filesystem::remove_all(unused, ignored);
+    std::filesystem::remove(directory_ / (name + ".settings"), ignored);
   }
   return {};
 }

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The file STORE.settings in a node's directory. A store that the objects have left may still hold
+// the recovery guard's log, and the deployment then no longer says how to open it.
+#pragma once
+
+#include <filesystem>
+
+#include "core/base/result.h"
+#include "core/kernel/catalogue.h"
+#include "core/kernel/deployment.h"
+
+namespace parley {
+
+/// Durably replaces the file if it differs.
+Status write_store_settings(const std::filesystem::path& directory, const PluginUse& store);
+/// Keys that the file lacks have their defaults, as do all if it is missing or damaged.
+Result<PluginUse> read_store_settings(const std::filesystem::path& directory,
+                                      const std::string& store, const Catalogue& catalogue);
+
+}  // namespace parley
