@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/startup/running_deployment.h"
 
+#include <fmt/core.h>
+
 #include "apps/assembly/reload_rules.h"
 #include "apps/host/deployment/text_file.h"
 #include "apps/host/links/greeter.h"
@@ -125,6 +127,13 @@ Result<OpenedDeployment> RunningDeployment::open_revision(OpenedDeployment own,
   if (!opened) return opened;
   if (Status kept = keep_plugins(documents, latest); !kept)
     log_warning(first_node_, kept.error().message);
+  const auto& applied = latest.documents.back().plugins;
+  for (const auto& [key, version] : documents.contents_of(own.deployment, *own.catalogue).plugins) {
+    if (!applied.contains(key) || applied.at(key) == version) continue;
+    log_warning(first_node_,
+                fmt::format("{} keeps version {} until `parley apply` upgrades it to {}", key,
+                            applied.at(key), version));
+  }
   const auto started = chosen_nodes(opened->deployment, nodes);
   // The nodes of a process run one version, so each must have stored it.
   for (const PrincipalId node : started ? *started : std::vector<PrincipalId>{}) {

@@ -270,7 +270,8 @@ class ChangeTest(unittest.TestCase):
     def test_one_process_runs_and_exports_the_nodes_of_its_revision(self) -> None:
         hosts = self.hosts
         hosts.write()
-        process = subprocess.Popen(hosts.command(0)[:-2], stdout=subprocess.DEVNULL)
+        with open(hosts.folder / "0.log", "ab") as log:
+            process = subprocess.Popen(hosts.command(0)[:-2], stdout=log, stderr=log)
         hosts.processes[0] = process
         hosts.expect(0, "SET first 1", "OK")
         hosts.members = [2, 1]

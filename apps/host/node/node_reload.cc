@@ -49,6 +49,8 @@ Result<NodeRuntime::ApplyReload> NodeRuntime::prepare_reload(const Deployment& d
     use_tables(next);
     if (driver_->has_failed()) return;
     objects_->reload();
+    // The default quota depends on the objects that the first call has started.
+    if (!next.recovered.empty()) objects_->reload();
     disk_->follow_instances();
     divergence_->follow_instances();
     for (const Task& part : parts) part();

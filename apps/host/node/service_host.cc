@@ -81,9 +81,9 @@ std::uint64_t ServiceHost::derived_quota() const {
     sharing.copies_state |= !each->shares_memory();
     // Counting both instances of a handover would halve the quota, and refuse writes meanwhile.
     const ObjectEntry* const object = service_.tables().deployment.object(each->route().id);
-    if (object != nullptr && service_.tables().instance(object->predecessor) != nullptr &&
-        service_.tables().instance(object->predecessor)->hosts.contains(service_.self()))
-      continue;
+    if (object == nullptr) continue;
+    const InstanceRoute* const source = service_.tables().instance(object->predecessor);
+    if (source != nullptr && source->hosts.contains(service_.self())) continue;
     sharing.in_process += std::min(nodes_in_process_, each->route().hosts.size());
     each->route().hosts.for_each([&](PrincipalId host) {
       if (machine_of(principals[host.value].address) != own) return;

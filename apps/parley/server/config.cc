@@ -77,7 +77,8 @@ Status check_start(const ConfigOptions& options, const OpenedDeployment& opened,
       options.file, {options.directories.begin(), options.directories.end()}, opened, **stored);
   if (!applied) return applied.error();
   const auto nodes = chosen_nodes(applied->deployment, options.nodes);
-  startup.local_nodes = nodes ? *nodes : std::vector<PrincipalId>{};
+  startup.local_nodes = {};
+  if (nodes) startup.local_nodes = *nodes;
   return check_startup(*applied, startup);
 }
 

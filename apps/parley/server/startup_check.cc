@@ -96,7 +96,7 @@ Status check_local_node(const OpenedDeployment& opened, const Tables& tables, Pr
   for (const ObjectEntry& object : deployment.objects) {
     // Only the application knows the version of its class.
     if (opened.catalogue->object(object.object.name) == nullptr ||
-        is_marked_frozen(directory, object.name))
+        is_marked_frozen(directory, object.storage_name()))
       continue;
     if (Status same = check_recorded_code(directory, tables, object); !same) return same;
   }
