@@ -239,7 +239,9 @@ void SimulatedHosts::check_comparison(const Tables& tables, const ReplicaSupervi
 }
 
 void SimulatedHosts::check_time(const Host& host, const ReplicaSupervisor& supervisor) {
-  if (&supervisor.route() != timed_ || violation_) return;
+  if (timed_ == nullptr || supervisor.route().id != timed_->id || supervisor.clock() == nullptr ||
+      violation_)
+    return;
   const PrincipalSet members = host.membership(timed_->id)->members;
   has_wrong_majority_ = has_wrong_majority_ || 2 * (members & ever_wrong_).size() > members.size();
   if (supervisor.clock()->source() == TimeSource::Provisional) had_provisional_time_ = true;

@@ -146,8 +146,10 @@ TEST(RedisWorkloadTest, AGatewayThatBelievesTheEventsOfOneReplicaIsFound) {
   for (const char* deployment : {"byzantine/pbft.toml", "byzantine/hotstuff.toml"}) {
     const CampaignReport mutant =
         run_seeds(deployment, plan, 100, ServiceMutation::TrustsOneReplica);
-    EXPECT_TRUE(first_violation(mutant).starts_with("redis_message_order"))
-        << first_violation(mutant);
+    // The event that the replica leaves out may be a message or a signal.
+    const std::string found = first_violation(mutant);
+    EXPECT_TRUE(found.starts_with("redis_message_order") || found.starts_with("redis_wake_up"))
+        << found;
     std::cout << first_violation(mutant) << '\n';
     EXPECT_EQ(first_violation(run_seeds(deployment, plan, mutant.runs)), "") << deployment;
   }
