@@ -160,7 +160,10 @@ class Planner {
   bool is_only_a_master(InstanceId id) const {
     // A cancelled change may have deleted those instances, and not yet the Oracle.
     const ObjectEntry* const object = running_.deployment.object(id);
-    const bool is_left_over = object != nullptr && object->object.name == "oracle" && std::ranges::any_of(current_.steps, [&](const PlanStep& step) { return step.kind == StepKind::Delete && step.instance == id; });
+    const bool is_left_over = object != nullptr && object->object.name == "oracle" &&
+                              std::ranges::any_of(current_.steps, [&](const PlanStep& step) {
+                                return step.kind == StepKind::Delete && step.instance == id;
+                              });
     return (is_left_over || is_wired_to(running_.deployment.objects, id)) &&
            !is_wired_to(running_.deployment.programs, id);
   }

@@ -241,6 +241,7 @@ class ChangeRun final : private WorldObserver, private RevisionObserver, private
       ++covered_.decisions;
       violate(invariants_.on_decide(node, decided));
       violate(handovers_.on_decide(decided));
+      faults_.on_decide(decided);
     }
     if (!setting_.simulator.options().refinement) return;
     for (const NodeOutput::Noted& noted : output.notes) {

@@ -53,7 +53,7 @@ StepFaults::StepFaults(const ChangingCluster& cluster, const HandoverWatch& watc
   abandons_mover_ = prng_.below(4) == 0 && cluster.script.is_redundant() && !storage_fault_;
   if (cluster.has(FaultClass::CrashRestart))
     armed_.emplace_back(aimed_steps.at(seed % aimed_steps.size()), &StepFaults::crash);
-  arm(cluster.has(FaultClass::OneWayLink), aimed_steps.size(), &StepFaults::deafen);
+  arm(cluster.has(FaultClass::OneWayLink), mover_steps_count, &StepFaults::deafen);
   // The movers then have to unseal the source.
   if (prng_.below(2) == 0 && cluster.has(FaultClass::Partition))
     armed_.emplace_back("seal", &StepFaults::stall_successor);
@@ -79,6 +79,19 @@ void StepFaults::on_request(PrincipalId node, const Request& request) {
     send_late(request.instance, SharedBytes{request.value}, 30ms * (1 << prng_.below(8)));
   if (method->step == HandoverStep::Unseal) notes_.emplace_back("apply_unsealed");
   on_moment({aimed_name(method->step), node, method->successor});
+}
+
+/// A client's last call before a step is logged once more after it, as a retry would be.
+void StepFaults::on_decide(const NodeOutput::Decided& decided) {
+  if (!cluster_.has(FaultClass::Duplicate)) return;
+  if (!decode_handover_method(decided.value)) {
+    if (session_call_of(decided.value)) last_calls_.insert_or_assign(decided.instance, decided);
+  } else if (const auto last = last_calls_.extract(decided.instance)) {
+    send_late(decided.instance,
+              SharedBytes{
+                  resp::encode_call_of_parts(true, 2s, without_settings(last.mapped().value), {})},
+              {});
+  }
 }
 
 void StepFaults::on_stored(PrincipalId node, const revision::Revision& revision) {
@@ -203,9 +216,8 @@ void StepFaults::cancel(const Moment& moment) {
             aim_spread);
 }
 
-/// Stands for a rival mover whose call was delayed.
 void StepFaults::send_late(InstanceId instance, const SharedBytes& call, Duration most) {
-  within(most, [this, instance, call] {
+  cluster_.hosts.schedule(draw_up_to(prng_, most), [this, instance, call] {
     const auto node = cluster_.draw_node(prng_, [&](PrincipalId each) {
       const ObjectEntry* const entry =
           cluster_.nodes.version(each).tables->deployment.object(instance);

@@ -22,6 +22,7 @@ class StepFaults {
   const std::vector<std::string>& notes() const { return notes_; }
 
   void on_request(PrincipalId node, const Request& request);
+  void on_decide(const NodeOutput::Decided& decided);
   void on_stored(PrincipalId node, const revision::Revision& revision);
   void on_crashed(PrincipalId node);
 
@@ -68,6 +69,7 @@ class StepFaults {
   std::optional<StorageFaults> storage_;  ///< Set once a disk has been damaged.
   bool abandons_mover_ = false;
   std::optional<std::pair<PrincipalId, InstanceId>> abandoned_;  ///< The mover and its successor.
+  std::map<InstanceId, NodeOutput::Decided> last_calls_;         ///< Of clients, under a session.
   std::uint64_t late_calls_ = 0;
   std::size_t scheduled_ = 0;
   std::vector<std::string> notes_;

@@ -110,7 +110,7 @@ TEST_F(DeploymentCopyTest, CheckStatesToleranceAndLimitsAndWarnsOfSettings) {
       {"use = 'chain'", "", "", "tolerates 1 failed member, while object 'oracle' serves"},
       {"use = 'caspaxos'", "", "", "does not support commands on several keys"},
       {program, "", "", "the backend does not state its quorums"},
-      {program, "standby = 'd'", "D0110", "does not support membership changes"},
+      {program, "standby = 'd'", "", "the backend does not state its quorums"},
       {"use = 'vertical_paxos', write_quorum = 'majorty'", "", "D0111", "`write_quorum`"},
       {"use = 'vertical_paxos', write_quorum = 'one'", "", "D0112", "at least 1 disk\n"},
       {"use = 'primary_backup', members_min = 1", "", "D0112", "`members_min`"},
