@@ -68,7 +68,7 @@ std::optional<Mover::Request> Mover::next(Duration now) {
   if (progress().is_over()) return std::nullopt;
   const bool only_watches =
       spec_.options.mutation == HandoverMutation::OnlyOneMover && spec_.rank > 0;
-  if (only_watches) return watch();
+  if (only_watches && !is_released_) return watch();
   if (is_released_) {
     if (!spec_.calls_successor) return std::nullopt;
     return request(false, {.step = HandoverStep::Open, .size = spec_.is_volatile ? 1U : 0U});
