@@ -122,7 +122,7 @@ class ModelPrinter {
     return members(value, [&](const Symbolic& one) {
       if (id.kind == CellKind::Addressed) {
         const std::string verifier = text({.kind = TypeKind::Principal}, one.parts[0]);
-        return "PUBLISHED [" + name + ", " + verifier + "] " +
+        return "PUBLISHED [" + name + ", " + verifier + ", NOONE] " +
                text({.kind = TypeKind::Record, .index = id.index}, one.parts[1]);
       }
       const std::string member = text(type.arguments[0], one);

@@ -167,7 +167,10 @@ Term Counting::nth(const Symbolic& set, const Term& position, const Term& absent
 Term Counting::remainder(const Term& dividend, const Term& divisor) {
   if (number_of(divisor)) return arithmetic("mod", dividend, divisor);
   if (universe_.is_small()) {
-    // A small universe has only small divisors, for which the remainder is linear.
+    if (divisor->kind == TermKind::Symbol) {
+      return either(less(number(0), divisor), arithmetic("mod", dividend, divisor), number(0));
+    }
+    // Other divisors are usually sizes. They are kept small, so that the remainder is linear.
     Term result = remainder_symbol(dividend, divisor);
     const auto largest = static_cast<std::int64_t>(universe_.size().principals);
     state(result, all({at_most(divisor, number(largest)), equal(result, number(0))}));

@@ -149,7 +149,7 @@ class MagnitudeFlow {
       case Op::Card:
         return Magnitude::Fixed;
       case Op::Mod:
-        return operands[1];
+        return std::max(operands[1], std::min(operands[0], Magnitude::Counter));
       case Op::Plus:
       case Op::Minus:
       case Op::Times:

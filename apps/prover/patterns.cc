@@ -19,6 +19,18 @@ Symbolic issuer_set(Translator& translator, const Expr& issuers, IssuerForm form
   return set.is_set ? set : singleton(set);
 }
 
+bool reads_own_names(const Pattern& pattern) {
+  bool found = false;
+  const auto look = [&](const Expr& part) {
+    found |= part.op == Op::Local &&
+             (part.index == pattern.record_slot || part.index == pattern.issuers_slot);
+  };
+  for_each_expression(pattern.issuers, look);
+  for_each_expression(pattern.count, look);
+  if (pattern.verifiers) for_each_expression(*pattern.verifiers, look);
+  return found;
+}
+
 /// Whether some transition can tell that a statement of the record has not arrived.
 bool is_absence_observed(const Program& program, std::uint32_t record) {
   bool found = false;
@@ -40,8 +52,15 @@ PatternMatcher::PatternMatcher(Translator& translator, const Pattern& pattern, b
       encoding_(translator.encoding),
       pattern_(pattern),
       in_transition_(in_transition),
-      issuers_(issuer_set(translator, pattern.issuers, pattern.form, pattern.count)),
-      threshold_(pattern.merges() ? translator.formula(pattern.count) : number(1)) {}
+      issuers_(set_of({})),
+      threshold_(number(1)) {
+  if (reads_own_names(pattern)) {
+    encoding_.refusals.try_emplace(pattern.span, "a pattern whose brackets use its own names");
+    return;
+  }
+  issuers_ = issuer_set(translator, pattern.issuers, pattern.form, pattern.count);
+  if (pattern.merges()) threshold_ = translator.formula(pattern.count);
+}
 
 Symbolic PatternMatcher::statements_of(const Symbolic& issuer) {
   const State& state = in_transition_ ? encoding_.before : *translator_.state;

@@ -139,6 +139,7 @@ Term arithmetic(const std::string& name, const Term& left, const Term& right) {
   std::int64_t result = 0;
   if (first && second &&
       ((name == "+" && !__builtin_add_overflow(*first, *second, &result)) ||
+       (name == "*" && !__builtin_mul_overflow(*first, *second, &result)) ||
        (name == "-" && !__builtin_sub_overflow(*first, *second, &result)))) {
     return number(result);
   }

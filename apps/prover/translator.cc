@@ -244,7 +244,7 @@ Symbolic Translator::calculate(const Expr& expression) {
                               expression.operands[0].type.is_natural() &&
                               number_of(right.term) >= 0;
   if (stays_in_range) return scalar(result);
-  if (encoding.risks.contains(expression.span)) {
+  if (encoding.risks.contains(expression.span) || (number_of(left.term) && number_of(right.term))) {
     require(has_64_bits(result), expression, "the result overflows 64 bits");
   } else if (!has_only_constant_symbols(result)) {
     encoding.counters.insert(expression.span);

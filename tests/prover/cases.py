@@ -114,6 +114,8 @@ UNDEFINED = [
     ("VAR Map<Nat, Nat> m = {};" + on_input("x <- m[k];"), "", "lacks the key"),
     ("VAR Option<Nat> o = NONE;" + on_input("x <- GET(o);"), "", "NONE"),
     (on_input("x <- MIN({k} MINUS {1});"), "", "empty"),
+    (on_input("x <- (k MOD 1000) * 2000000000 * 2000000000 * 2;"), "", "overflows"),
+    (on_input("x <- 2000000000 * 2000000000 * 4;"), "", "overflows"),
     (on_input("x <- x + x + 1;"), "", "overflows"),
     ("WHEN [p: N == 1, ME, NOONE] Vote v @@{ x <- v.value + 1; @@}", "BYZANTINE <= 1;",
      "overflows"),
@@ -123,6 +125,8 @@ UNDEFINED = [
 REFUSED = [
     ("VAR Seq<Nat> q = <<>>;", "", "M0223", 8),
     (on_input("FOR i IN 0 .. k { x <- x + 1; }"), "", "M0223", 8),
+    ("WHEN [N >= v.value, ME, NOONE] Vote v @@{ x <- 1; @@}", "", "M0223", 8),
+    ("VAR Principal p = MAX(N);", "", "M0132", 8),
     ("", "ASSUME CARD(N) > 3 AND CARD(N) < 3;", "M0224", 4),
     ("", "ASSUME FAULTY SUBSETEQ N AND CARD(FAULTY) > CARD(N);", "M0224", 4),
 ]

@@ -26,7 +26,7 @@ std::vector<std::string> proof_assumptions(const ProofResult& result) {
   if (!result.report.has_byzantine) lines.emplace_back("no member is Byzantine");
   lines.emplace_back("arithmetic on constants does not overflow 64 bits");
   for (const SourceSpan& span : result.report.counters) {
-    lines.push_back(proof_place(result, span) + ": the counter does not overflow 64 bits");
+    lines.push_back(proof_place(result, span) + ": the arithmetic does not overflow 64 bits");
   }
   for (const mommie::Role& role : result.program.roles) {
     for (const mommie::Transition& transition : role.transitions) {

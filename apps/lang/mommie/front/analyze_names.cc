@@ -442,8 +442,8 @@ std::optional<Expr> Analyzer::builtin(const Tree& tree, Scope& scope, const Type
     whole.type = member;
     whole.operands.push_back(typed(tree.operands[1], scope, integer(), "the position, from 0"));
   } else if (tree.text == "MIN" || tree.text == "MAX") {
-    fit = wants(TypeKind::Set, "a set of numbers") &&
-          (member.kind == TypeKind::Int || member.kind == TypeKind::Unknown);
+    const bool of_numbers = member.kind == TypeKind::Int || member.kind == TypeKind::Unknown;
+    fit = wants(of_numbers ? TypeKind::Set : TypeKind::Unknown, "a set of numbers");
     whole.type = integer();
     whole.type.low = member.low;
     whole.type.high = member.high;

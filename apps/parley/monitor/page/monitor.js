@@ -101,7 +101,8 @@ async function refresh() {
   const view = { cluster, filtered: filters.join(), start: end - seconds, end, step };
   show('health', ...await healthBanners(deployment, targets.length > 0));
   await chooseDashboard();
-  await Promise.all(panels.map((panel) => panel.update(prometheus, view)));
+  await Promise.all(panels.map(
+    (panel) => panel.update(prometheus, view).catch((error) => panel.showFailure(error, view))));
   show('updated', `Updated ${clockTime(1000 * end)}`);
 }
 

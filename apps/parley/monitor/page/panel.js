@@ -113,6 +113,13 @@ export class Panel {
     if (type === 'timeseries') this.showLines(lines, view);
   }
 
+  /** @param {unknown} error @param {View} view */
+  showFailure(error, view) {
+    if (this.definition.type === 'stat') this.showFigure(NaN);
+    else this.showLines([], view);
+    this.notice.textContent = `The query failed. ${error}`;
+  }
+
   /** @param {number} value */
   showFigure(value) {
     const steps = this.definition.fieldConfig?.defaults.thresholds?.steps ?? [];
