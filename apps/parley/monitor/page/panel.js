@@ -19,7 +19,7 @@ const units = {
   ops: (value) => `${plain(value)}/s`,
   bytes,
   Bps: (value) => `${bytes(value)}/s`,
-  percentunit: (value) => `${plain(100 * value)}%`,
+  percentunit: (value) => `${Math.round(1000 * value) / 10}%`,
 };
 /** @type {Record<string, string>} */
 const tones = { green: 'good', orange: 'warn', red: 'bad' };
@@ -142,6 +142,9 @@ export class Panel {
     if (window.Chart === undefined) return;
     this.chart ??= new window.Chart(this.canvas, { type: 'line', data: { datasets: [] } });
     this.chart.options = chartOptions((value) => this.format(value), view);
+    if (this.definition.fieldConfig?.defaults.unit === 'percentunit') {
+      Object.assign(this.chart.options.scales?.['y'] ?? {}, { suggestedMax: 1, grace: 0 });
+    }
     this.chart.data.datasets = lines.map((line, i) => {
       const color = () => themeColor(seriesVariable(i));
       return {
