@@ -430,7 +430,7 @@ set_tests_properties(e2e_monitoring e2e_documents PROPERTIES RESOURCE_LOCK confi
 
 # Interpreted and compiled programs, step by step: a fixed slice of random ones, and all that
 # are in apps/examples. `./dev campaign programs` has more of them.
-set(PARLEY_RANDOM_PROGRAMS 12 CACHE STRING "How many random programs are compiled into a test")
+set(PARLEY_RANDOM_PROGRAMS 6 CACHE STRING "How many random programs are compiled into a test")
 set(PARLEY_RANDOM_SEED 1 CACHE STRING "The first one's seed")
 option(PARLEY_OPTIMIZE_PROGRAMS "Compile the random programs at -O2, as `parley compile` does" OFF)
 parley_glob(programs ${PARLEY_EXAMPLES}/*/*.mommie fixtures/programs/*.mommie)

@@ -17,6 +17,9 @@ endif()
 # GCC collects its garbage from 512 MiB instead of 128 MiB, which saves it about 7% of its time.
 add_compile_options($<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288>)
 
+# Unoptimized code then has no instances of std::move and std::forward.
+add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:-ffold-simple-inlines>)
+
 # Options that override the level of a Release or Sanitize build. Other build types keep their own.
 if(CMAKE_BUILD_TYPE STREQUAL Release)
   set(PARLEY_UNOPTIMIZED -O0)

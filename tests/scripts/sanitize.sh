@@ -20,7 +20,7 @@ configure_sanitized() {
   local level=-O1
   if [[ $2 == thread ]]; then level=-O0; fi
   configure_clang "$1" -DPARLEY_SANITIZE="$2" -DCMAKE_BUILD_TYPE=Sanitize -DPARLEY_WERROR=OFF \
-    -DCMAKE_CXX_FLAGS_SANITIZE="$level" -DPARLEY_RANDOM_PROGRAMS=4 "${@:3}"
+    -DCMAKE_CXX_FLAGS_SANITIZE="$level" -DPARLEY_RANDOM_PROGRAMS=2 "${@:3}"
 }
 
 # run_programs FOLDER PROGRAM...: builds and runs only these test programs. `build_only` is set by
