@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/apply/change_script.h"
 
+#include "apps/assembly/reload_rules.h"
 #include "apps/lab/redis/redis_workload.h"
 #include "apps/lab/world/workload.h"
 #include "apps/revision/electorate.h"
@@ -36,13 +37,41 @@ void add_instances(Deployment& all, const Deployment& next) {
   std::ranges::copy(next.non_repudiation, std::back_inserter(all.non_repudiation));
 }
 
+/// A revision does not carry these settings, so the nodes keep those of their own file.
+revision::DocumentReader with_node_settings(const revision::DocumentReader& read,
+                                            const Deployment& first) {
+  return
+      [read, own = std::make_shared<const Deployment>(first)](const revision::Document& document) {
+        const auto settings = [](auto& file) {
+          return std::tie(file.data_dir, file.key_epoch, file.plugin_call_limit, file.limits,
+                          file.trace, file.check);
+        };
+        Result<revision::Contents> contents = read(document);
+        if (contents) settings(contents->deployment) = settings(*own);
+        if (contents && own->resp != nullptr) contents->deployment.resp = own->resp;
+        return contents;
+      };
+}
+
+/// Whether each node of the next revision that runs already can change to it.
+Status check_transition(RevisionTables& tables, const revision::Revision& running,
+                        const revision::Revision& next) {
+  const Result<DeploymentVersion> before = tables.of(running);
+  const Result<DeploymentVersion> after = tables.of(next);
+  if (!before || !after) return (before ? after : before).error();
+  for (const PrincipalId node : (running.present() & next.present()).members()) {
+    if (Status fits = check_adoption(*before->tables, *after->tables, node); !fits) return fits;
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<std::shared_ptr<const ChangeScript>> ChangeScript::make(const ChangeFiles& files,
                                                                const Deployment& first,
                                                                HashFunction hash) {
   const auto script = std::make_shared<ChangeScript>();
-  script->setting_ = {.read = files.read,
+  script->setting_ = {.read = with_node_settings(files.read, first),
                       .first = revision::first_revision(first, files.first),
                       .hash = hash,
                       .mutation = files.mutation};
@@ -67,6 +96,9 @@ Status ChangeScript::rehearse(const Deployment& first) {
     const auto planned =
         plan_change(current, request, survey_without_faults(current, first), setting_.read);
     if (!planned) return refuse(planned.error());
+    RevisionTables tables{setting_};
+    if (const Status fits = check_transition(tables, current, planned->next); !fits)
+      return refuse(fits.error());
     for (current = planned->next;; current = after_step(current)) {
       const Result<revision::Contents> contents = compose(current, setting_.read);
       if (!contents) return refuse(contents.error());

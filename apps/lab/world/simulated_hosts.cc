@@ -5,6 +5,7 @@
 
 #include "apps/assembly/live_tables.h"
 #include "apps/service/comparison/state_comparison.h"
+#include "apps/service/member_changer.h"
 #include "apps/service/resp_settings.h"
 #include "core/api/managed_object.h"
 #include "core/objects/session_object.h"
@@ -250,7 +251,7 @@ void SimulatedHosts::check_time(const Host& host, const ReplicaSupervisor& super
   const Duration time = supervisor.clock()->time_at(host.now());
   const Duration error = std::chrono::abs(time - (simulated_epoch + world_.now()));
   if (error <= 2 * resp_of(tables_.deployment).clock_skew_max) return;
-  violation_ = {"agreed_time", "node " + tables_.deployment.principals[host.node().value].name +
+  violation_ = {"agreed_time", "node " + member_name(tables_, host.node()) +
                                    ": expected its clock to agree with the majority, found it " +
                                    std::to_string(error / 1ms) + " ms off"};
 }

@@ -93,6 +93,11 @@ TEST(ApplySimulationTest, AChangeThatWasCancelledAtAnyStepCanBeRepeated) {
   }
 }
 
+TEST(ApplySimulationTest, NodesKeepTheirOwnPathsAndSettings) {
+  const CampaignReport report = run_seeds({"../kv_raft", "../operator/chain_3"}, aimed({}), 1);
+  EXPECT_EQ(evaluations(report, "opened_equals_sealed"), 1U);
+}
+
 TEST(ApplySimulationTest, AMemberOfAProgramThatLosesItsDiskIsRenewed) {
   EXPECT_TRUE(run_seeds({"multi_paxos", "program"}, aimed({FaultClass::Wiped}), 4)
                   .notes.contains("apply_renewed"));
