@@ -95,7 +95,8 @@ void Chain::on_start(ByteView kept, Effects& effects) {
 }
 
 void Chain::on_message(const Deliver& deliver, Effects& effects) {
-  if (has_left_to_stop()) return;
+  // The answer to a heartbeat reminds the head of the new epoch.
+  if (has_left_to_stop() && deliver.type != Heartbeat::type) return;
   note_path(deliver, /*is_detour=*/false, effects);
   dispatch(deliver, effects);
 }
