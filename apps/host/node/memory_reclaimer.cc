@@ -24,6 +24,7 @@ MemoryReclaimer::MemoryReclaimer(EventLoop& loop, ObjectService& service)
 
 void MemoryReclaimer::on_check() {
   check_timer_.start_after(heap_check_interval);
+  retired_.review();
   std::uint64_t stored = 0;
   std::uint64_t quotas = 0;
   for (const auto& each : service_.supervisors()) {

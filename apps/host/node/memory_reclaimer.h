@@ -5,6 +5,7 @@
 // between the other tasks of the node's thread.
 #pragma once
 
+#include "apps/host/node/retired_states.h"
 #include "apps/host/os/event_loop.h"
 #include "apps/host/os/heap.h"
 #include "apps/service/object_service.h"
@@ -30,6 +31,7 @@ class MemoryReclaimer {
   void end_pass();
 
   ObjectService& service_;
+  RetiredStates retired_{service_};
   LoopTimer check_timer_;
   LoopTimer slice_timer_;
   std::optional<Pass> pass_;
