@@ -94,7 +94,7 @@ TEST(ApplySimulationTest, AChangeThatWasCancelledAtAnyStepCanBeRepeated) {
 }
 
 TEST(ApplySimulationTest, NodesKeepTheirOwnPathsAndSettings) {
-  const CampaignReport report = run_seeds({"../kv_raft", "../operator/chain_3"}, aimed({}), 1);
+  const CampaignReport report = run_seeds({"multi_paxos", "../byzantine/pbft"}, aimed({}), 1);
   EXPECT_EQ(evaluations(report, "opened_equals_sealed"), 1U);
 }
 
