@@ -91,8 +91,8 @@ void check_byzantine_keys(TableReader& table, const ObjectEntry& object, bool is
   if (!object.membership.learners.empty()) {
     refuse("learners", "only members keep a replica; a node that serves callers is a client");
   }
-  if (!object.standby.empty()) refuse("standby", "its members are fixed");
-  if (table.entry("configuration") != nullptr) refuse("configuration", "its members are fixed");
+  if (table.entry("configuration") != nullptr)
+    refuse("configuration", "its members change by a handover");
   if (object.object.name == "oracle") {
     error("type", "an Oracle cannot use " + backend)
         .note("every node that hosts an Oracle calls it, and a replica takes no calls");

@@ -77,6 +77,8 @@ class ObjectsSection {
     object.standby =
         read_others(table, "standby", membership.members | membership.learners, "a standby");
     object.clients = read_others(table, "clients", {}, "a client");
+    // Such a standby may not take calls, so it hosts nothing until a handover makes it a member.
+    if (object.is_byzantine()) object.standby.clear();
     override_members(object);
   }
 

@@ -88,7 +88,7 @@ fs::path StoreDeployment::write(const std::string& name) const {
       << "\ntype = \"kv\"\nmembers = \"replicas\"\nstore = \"journal\"\n";
   if (layout.has_gateway)
     out << "clients = " << json_quoted(node_name(layout.ports().front())) << '\n';
-  if (layout.extra == Extra::Standby && !layout.has_gateway)
+  if (layout.extra == Extra::Standby)
     out << "standby = " << json_quoted(node_name(layout.standby())) << '\n';
   out << "\n[object.backend]\n"
       << backend << "\n[resp]\nobject = " << json_quoted(store_object) << '\n';
