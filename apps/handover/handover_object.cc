@@ -13,7 +13,7 @@ constexpr std::uint8_t handover_snapshot_prefix[] = {0, 'H', 'O'};
 enum HandoverSection : std::uint8_t { handover_buffer, handover_state };
 
 bool is_reading_step(HandoverStep step) {
-  return step == HandoverStep::Status || step == HandoverStep::ReadBase ||
+  return step == HandoverStep::Inspect || step == HandoverStep::ReadBase ||
          step == HandoverStep::ReadTail;
 }
 
@@ -84,7 +84,7 @@ Bytes HandoverObject::apply(ByteView method) {
     const WatchedCall call{watch_, PluginEvent::Copy};
     if (!is_reading_step(own->step)) raise_version();
     Bytes data;
-    const bool is_accepted = own->step == HandoverStep::Status ||
+    const bool is_accepted = own->step == HandoverStep::Inspect ||
                              (call.may_run && (status_.was_opened() ? apply_at_source(*own, data)
                                                                     : apply_at_successor(*own)));
     return encode_handover_result({status_, is_accepted, data});

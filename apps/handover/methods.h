@@ -17,7 +17,7 @@
 namespace parley {
 
 enum class HandoverStep : std::uint8_t {
-  Status,
+  Inspect,
   // At the source.
   Begin,        ///< Keeps a base, and a tail of at most `size` bytes.
   BeginSealed,  ///< Also seals, because new code must not replay what old code has answered.
@@ -48,7 +48,7 @@ enum class CancelReason : std::uint8_t {
 };
 
 struct HandoverMethod {
-  HandoverStep step = HandoverStep::Status;
+  HandoverStep step = HandoverStep::Inspect;
   InstanceId successor{};
   std::uint64_t offset = 0;
   std::uint64_t size = 0;

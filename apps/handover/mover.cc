@@ -91,7 +91,7 @@ std::optional<Mover::Request> Mover::watch() {
   if (!spec_.calls_source && !spec_.calls_successor) return std::nullopt;
   if (refreshes_ > 0) --refreshes_;
   return request(spec_.calls_source && (!asked_source_ || !spec_.calls_successor),
-                 {HandoverStep::Status});
+                 {HandoverStep::Inspect});
 }
 
 std::optional<Mover::Request> Mover::give_up(Duration now) {
@@ -115,7 +115,7 @@ std::optional<Mover::Request> Mover::give_up(Duration now) {
 
 Mover::Request Mover::work() {
   if (is_begun()) return successor_->has_base ? copy_tail() : copy_base();
-  if (successor_failed_) return request(false, {HandoverStep::Status});
+  if (successor_failed_) return request(false, {HandoverStep::Inspect});
   return request(true,
                  {.step = spec_.changes_code ? HandoverStep::BeginSealed : HandoverStep::Begin,
                   .size = spec_.options.tail_bytes_max});
@@ -150,7 +150,7 @@ Mover::Request Mover::copy_tail() {
   }
   if (!tail_.empty())
     return request(false, {.step = HandoverStep::Replay, .offset = offset, .data = tail_});
-  if (successor_failed_) return request(false, {HandoverStep::Status});
+  if (successor_failed_) return request(false, {HandoverStep::Inspect});
   if (!is_sealed && (source_->has_base || offset > source_->tail_begin + 8 * options.piece_size))
     return request(true, {.step = HandoverStep::Trim, .offset = offset});
   const bool seals = !is_sealed && complete_reads_ >= complete_reads_before_seal;

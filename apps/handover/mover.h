@@ -46,7 +46,7 @@ class Mover {
   };
   struct Request {
     bool is_for_source = false;
-    HandoverStep step = HandoverStep::Status;
+    HandoverStep step = HandoverStep::Inspect;
     Bytes method{};
     Duration timeout{};
   };
@@ -100,7 +100,7 @@ class Mover {
   Duration progressed_at_;
 
   bool asked_source_ = false;
-  HandoverStep asked_ = HandoverStep::Status;
+  HandoverStep asked_ = HandoverStep::Inspect;
   Duration asked_at_{};
 
   Bytes part_;  ///< The part of the base that the successor needs next, if it was read.

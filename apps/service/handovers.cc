@@ -179,7 +179,7 @@ void Handovers::step(InstanceId successor) {
   if (run.mover.is_released() && !run.source_end &&
       gateway_feed_of(service_.driver(), run.source) != nullptr) {
     return call(successor,
-                {true, HandoverStep::Status, encode_handover_method({}), handover_request_grace});
+                {true, HandoverStep::Inspect, encode_handover_method({}), handover_request_grace});
   }
   if (!run.mover.progress().is_over()) run.timer->start_after(options_.watch_interval);
 }

@@ -74,7 +74,7 @@ void StepFaults::on_request(PrincipalId node, const Request& request) {
       static_cast<std::uint32_t>(request.request.value) == late_request)
     return;
   const auto method = decode_handover_method(resp::parts_of_call(request.value).method);
-  if (!method || method->step == HandoverStep::Status) return;
+  if (!method || method->step == HandoverStep::Inspect) return;
   if (cluster_.has(FaultClass::Duplicate) && prng_.below(2) == 0)
     send_late(request.instance, SharedBytes{request.value}, 30ms * (1 << prng_.below(8)));
   if (method->step == HandoverStep::Unseal) notes_.emplace_back("apply_unsealed");
