@@ -5,6 +5,7 @@
 
 #include "apps/assembly/reload_rules.h"
 #include "apps/host/deployment/text_file.h"
+#include "apps/host/deployment/toml_tree.h"
 #include "apps/host/links/greeter.h"
 #include "apps/host/os/log.h"
 #include "apps/host/revision/revision_file.h"
@@ -21,6 +22,17 @@ using revision::Revision;
 std::string applied_text_of(const revision::Document& document) {
   const auto files = revision::decode_fields<revision::DocumentFiles>(view_of(document.content));
   return files ? files->text : "";
+}
+
+/// A node reads an applied file with its own [deployment] table, which would hide another name.
+Status check_deployment_name(const revision::Document& applied, const std::string& expected) {
+  Diagnostics ignored;
+  const TomlValue tree = parse_toml(applied_text_of(applied), ignored).value_or(TomlValue{});
+  const TomlEntry* const table = tree.find("deployment");
+  const TomlEntry* const name = table == nullptr ? nullptr : table->value.find("name");
+  if (name == nullptr || name->value.text == expected) return {};
+  return Error{ErrorCode::Configuration, "expected a file of deployment '" + expected +
+                                             "', found one of '" + name->value.text + "'"};
 }
 
 Result<RereadDeployment> as_reread(Result<OpenedDeployment> opened) {
@@ -230,11 +242,24 @@ Result<revision::ChangePlan> RunningDeployment::plan(const revision::SharedRevis
   cache_.clear();
   const Result<Revision> from = current == nullptr ? first_revision() : *current;
   if (!from) return from.error();
-  Result<revision::ChangePlan> made = planning(*from, [this](const revision::Document& document) {
+  const revision::DocumentReader read_document = [this](const revision::Document& document) {
     return reader(own_text_for(document)).read(document);
-  });
-  if (made) warn_of_rebuilt_plugins(*made);
-  if (!made || made->next.number == from->number) return made;
+  };
+  Result<revision::ChangePlan> made = planning(*from, read_document);
+  if (!made) return made;
+  const std::string text = applied_text_of(made->next.documents.back());
+  if (own_text_for(made->next.documents.back()) != text) {
+    made->warnings.push_back("the node runs from another file, " + path().string() +
+                            ", and keeps its addresses, paths, limits and rules");
+  } else if (!made->is_new && from->step() == nullptr && running_.own.text != text) {
+    // The file arrived after its revision, or a reload has replaced its settings. The planner
+    // repeats a revision that is incomplete.
+    Revision incomplete = *from;
+    incomplete.failure = "the node runs other settings";
+    if (auto repeated = planning(incomplete, read_document)) made = std::move(repeated);
+  }
+  warn_of_rebuilt_plugins(*made);
+  if (made->next.number == from->number) return made;
   if (Status fits = check_plan(*from, *made, will_apply); !fits) return fits.error();
   return made;
 }
@@ -262,10 +287,7 @@ Status RunningDeployment::check_plan(const Revision& current, revision::ChangePl
                                      bool will_apply) {
   const revision::Document& applied = plan.next.documents.back();
   const std::string own_text = own_text_for(applied);
-  if (own_text != applied_text_of(applied)) {
-    plan.warnings.push_back("the node runs from another file, " + path().string() +
-                            ", and keeps its addresses, paths, limits and rules");
-  }
+  if (Status same = check_deployment_name(applied, tables_->deployment.name); !same) return same;
   Revision last = plan.next;
   while (last.step() != nullptr) last = after_step(last);
   const Result<OpenedDeployment> before = reader(running_.own.text).open(current);

@@ -209,6 +209,21 @@ class ChangeTest(unittest.TestCase):
         hosts.apply(0, "--delete", "meter")
         self.assertRegex(str(ask(hosts.ports[2], "PARLEY.CALL meter read")), "^-NOTSERVED")
 
+    def test_a_file_is_compared_with_the_running_name_and_settings(self) -> None:
+        hosts = self.hosts
+        hosts.begin()
+        hosts.apply(0)
+        file = hosts.home(0) / "kv.toml"
+        text = file.read_text()
+        file.write_text(text.replace("'30s'", "'40s'"))
+        hosts.parley(0, "reload")
+        file.write_text(text)
+        for state in ("applied", "unchanged"):
+            self.assertEqual(json.loads(hosts.apply(0, "--json"))["state"], state)
+        other = text.replace("'kv', data_dir = 'data'", f"'test', data_dir = '{file.parent}/data'")
+        (hosts.home(4) / "kv.toml").write_text(other)
+        self.assertIn("found one of 'test'", hosts.apply(4, status=78))
+
     def test_nodes_come_and_go_by_name(self) -> None:
         hosts = self.hosts
         hosts.link = "tls"
